@@ -328,13 +328,13 @@ describe('the pages for look-up', () => {
   });
 });
 
-describe('ARCHITECTURE.md', () => {
+describe('protocol.md', () => {
   test('has a row for every message of the protocol', () => {
     const files = ['message', 'leading', 'pursuit'].map((name) => `src/protocol/${name}.ts`);
     const text = files.map((file) => sourceOf(file, textOf(file)).text).join('\n');
     const types = [...text.matchAll(/readonly type: '([a-z-]+)'/g)].map((match) => match[1]);
     expect(types).not.toEqual([]);
-    const rows = tableKeys(section(textOf('docs/internals/ARCHITECTURE.md'), 'Messages'));
-    expect(rows.toSorted()).toEqual(types.toSorted());
+    const rows = tableKeys(section(textOf('docs/internals/protocol.md'), '3. Messages'));
+    expect(rows.map((row) => row.toLowerCase()).toSorted()).toEqual(types.toSorted());
   });
 });
