@@ -1,6 +1,6 @@
 /**
- * Where a call came from, in the code of whoever uses the simulator. Taken at the call, read only
- * when somebody asks: most are thrown away unread.
+ * The place of a call in the user's code. It is captured at the call and parsed only on demand,
+ * because most places are never read.
  */
 
 import { fileURLToPath } from 'node:url';

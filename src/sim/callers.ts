@@ -1,7 +1,6 @@
 /**
- * Whatever a peer keeps for its application, some call of that application waits for or holds:
- * when a call is over, however it came to that, nothing of it is left. A claim that nobody knows
- * of would be granted one day, and never released.
+ * Checks that each claim of a peer belongs to a call that waits or holds. A call that has ended
+ * must leave no claim behind. Such a claim would be granted later, and never released.
  */
 
 import { type CheckerSetup, Violation } from './checker.ts';
@@ -17,7 +16,7 @@ const lookSteps = 16;
 
 interface Callers {
   readonly clients: Clients;
-  /** Those whose peers nobody but these clients asks for anything. */
+  /** The hosts whose peers only these clients use. */
   readonly hosts: readonly Host[];
 }
 
@@ -33,7 +32,7 @@ export function watchCallers(setup: CheckerSetup, books: Books, callers: Callers
   });
 }
 
-/** What is kept for nobody, in words. */
+/** Describes a claim that belongs to no call. */
 function leakOf(core: CoreView, clients: Clients, nowUs: number): string | null {
   if (core.claims.size === 0) return null;
   const calls = clients.open().filter(({ host }) => host === core.host);

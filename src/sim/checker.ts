@@ -6,11 +6,11 @@
 import type { Host } from './host.ts';
 import type { Observer, World } from './world.ts';
 
-/** A promise that was broken. */
+/** A check found that a guarantee or a protocol rule was violated. */
 export class Violation extends Error {
   /** The check that found it, e.g. `exclusion`. */
   readonly check: string;
-  /** In true time. */
+  /** The time of the violation, in milliseconds of virtual time. */
   readonly atMs: number;
 
   constructor(check: string, message: string, atMs: number) {

@@ -1,8 +1,8 @@
 /**
- * Of those who wait in a circle, and have said what they hold, one is told so in time: once nothing
- * is wrong any more, the youngest looks for it within a `deadlockProbeAfter`; if it looks a moment
- * before all voters know of the circle, within another (rule 9.1). From there it takes two messages
- * for each claim of the circle, twice around (rule 9.4).
+ * If deadlocked callers have declared their locks, one of them fails in time. Once all faults have
+ * ended, the youngest looks for it within a `deadlockProbeAfter`; if it looks a moment before all
+ * voters know of the cycle, within another (rule 9.1). From there it takes two messages for each
+ * claim of the cycle, twice around (rule 9.4).
  */
 
 import { conflicts } from '../protocol/claim.ts';

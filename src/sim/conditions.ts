@@ -1,6 +1,6 @@
 /**
  * Conditions that a scenario waits for. Each is looked at when it is set and after every turn of
- * the world, so that whoever waits goes on before anything else happens.
+ * the world, so that the scenario continues before anything else happens.
  */
 
 import type { Kernel } from './kernel.ts';

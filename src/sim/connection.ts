@@ -29,7 +29,7 @@ export class End implements Connection {
   #other: End | undefined;
   #handlers: ConnectionHandlers = { onClose() {}, onMessage() {}, onOpen() {} };
   #state: 'connecting' | 'open' | 'closing' | 'closed' = 'connecting';
-  /** Nothing that is sent here arrives, and nobody is told. */
+  /** Nothing that is sent here arrives, and neither end notices. */
   #isDeaf = false;
   /** Bytes that were sent and have not arrived. */
   #backlog = 0;
@@ -282,7 +282,7 @@ export class End implements Connection {
         this.#backlog += bytes.length;
         return this.#arriveAt(kernel.nowUs + 3 * this.link.delayUs(index) + 1_000, bytes);
       case 'corrupted':
-        // A byte that MessagePack never uses: what is false and yet well formed, nobody could tell.
+        // A byte that MessagePack never uses. A peer could not detect well-formed damage.
         return this.#carry(Uint8Array.of(0xc1, ...bytes.subarray(1)), index);
       case 'truncated':
         return this.#carry(bytes.subarray(0, this.link.choice(index, bytes.length)), index);

@@ -1,8 +1,8 @@
 /**
  * What an application is promised about elections: no two works of an election are led at once, by
- * the clocks of those who lead; none begins that does not lead, and none goes on unaware that it
- * leads no more. Whoever looks is shown leaders that were granted, with the token and the value
- * that they have, each later than the one before.
+ * the clocks of the leaders; none begins that does not lead, and none goes on unaware that it leads
+ * no more. An observer is shown leaders that were granted, with the token and the value that they
+ * have, each later than the one before.
  */
 
 import type { Leader } from '../peer/election.ts';

@@ -1,6 +1,6 @@
 /**
  * What the applications of a mesh do about elections in a run: they campaign and lead, run what is
- * to run always, and look who leads. Those who watch are told of it all.
+ * to run always, and look who leads. Listeners receive each of these events.
  */
 
 import type { Election, Leader } from '../peer/election.ts';
@@ -39,7 +39,7 @@ export class Elections {
   readonly views: Set<View> = new Set();
   /** A work begins. */
   readonly began: ((term: Term) => void)[] = [];
-  /** Somebody sees another lead, or nobody; also at its first look. */
+  /** An observer sees a new leader, or no leader. Also called for its first view. */
   readonly shown: ((view: View, leader: Leader | null) => void)[] = [];
   readonly #world: World;
   #campaigns = 0;

@@ -1,5 +1,5 @@
 /**
- * Simulations as properties of fast-check.
+ * Arbitraries for testing simulations with fast-check.
  *
  * @module
  */

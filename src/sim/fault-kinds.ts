@@ -1,6 +1,4 @@
-/**
- * What a kind of fault is, to those who draw.
- */
+/** A kind of fault, as the plan generator sees it. */
 
 import type { Fault, FaultKind } from './plan.ts';
 import type { Scene, Target } from './scene.ts';

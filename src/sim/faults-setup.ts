@@ -13,6 +13,6 @@ export interface FaultsSetup {
   readonly mesh: PlanMesh;
   /** Told when a host cannot be started. */
   onStartFailed(host: Host, error: unknown): void;
-  /** Told when a process has ended, whoever ended it. */
+  /** Called when a process has ended, for any reason. */
   onDeath(host: Host): void;
 }

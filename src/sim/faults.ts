@@ -13,7 +13,7 @@ import type { Fault } from './plan.ts';
 /** How long after it a fault that is over at once counts as active. */
 const aftermathMs = 500;
 
-/** How long whoever runs the peers waits before it starts one again that has given up. */
+/** How long the supervisor waits before it restarts a peer that has given up. */
 const restartMs = 1_000;
 
 export class Faults {
@@ -100,7 +100,7 @@ export class Faults {
     }
   }
 
-  /** Starts a host, as whoever runs it would; again and again where it refuses. */
+  /** Starts a host as a supervisor would, and retries if the start fails. */
   start(host: Host): void {
     if (host.isUp) return;
     host.start().catch((error: unknown) => {

@@ -1,6 +1,4 @@
-/**
- * A plan with fewer hosts or fewer names: what those who are left do stays.
- */
+/** A plan with fewer hosts or fewer names. The remaining hosts keep their steps. */
 
 import { namesOf } from './acts.ts';
 import { isAct } from './parse-plan.ts';

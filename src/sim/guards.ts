@@ -1,11 +1,11 @@
 /**
  * Keeps the real world out of a simulated run: inside of `runGuarded`, and in all that is started
- * there, whatever would make two runs of a seed differ throws, and names who called it.
+ * there, whatever would make two runs of a seed differ throws, and names its caller.
  *
- * The guards are put in place of the functions themselves, for as long as somebody has them
- * installed; outside of a run they pass every call on, so that the test runner, and whatever else
- * is in this process, goes on as before. They see neither what was taken from its place earlier,
- * as in `const { now } = Date` at the top of a module, nor the time of day in `Intl`.
+ * The guards are put in place of the functions themselves, for as long as they are installed;
+ * outside of a run they pass every call on, so that the test runner, and whatever else is in this
+ * process, goes on as before. They see neither what was taken from its place earlier, as in `const
+ * { now } = Date` at the top of a module, nor the time of day in `Intl`.
  */
 
 import { AsyncLocalStorage } from 'node:async_hooks';
@@ -13,7 +13,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { dateNames, guardedNames } from './guarded-names.ts';
 import { RealWorldError, type RefusedCall } from './real-world-error.ts';
 
-/** Is told of every refused call, since whoever made it may swallow the error. */
+/** Receives every refused call, because the caller may swallow the error. */
 export type ViolationListener = (error: RealWorldError) => void;
 
 type Callable = (...args: never[]) => unknown;

@@ -1,6 +1,6 @@
 /**
- * The simulator: real peers on simulated clocks, disks and connections, the same for the same seed.
- * For tests of whatever is built on locks.
+ * The simulator, for testing code that uses locks. It runs real peers on simulated clocks, disks
+ * and connections. The same seed gives the same run.
  *
  * @module
  */

@@ -7,13 +7,14 @@
 export type Latency =
   | { readonly kind: 'constant'; readonly us: number }
   | { readonly kind: 'uniform'; readonly leastUs: number; readonly mostUs: number }
-  /** `leastUs`, and then exponential with this mean. */
+  /** `leastUs` plus an exponentially distributed delay with the mean `meanUs`. */
   | { readonly kind: 'exponential'; readonly leastUs: number; readonly meanUs: number }
   /**
-   * As a network with a long tail: half are within `medianUs`, one in forty beyond 4 times that.
+   * A long tail: half of the delays are within `medianUs`, and one in forty exceeds four times
+   * that.
    */
   | { readonly kind: 'log-normal'; readonly medianUs: number }
-  /** `usualUs`, but for one in a thousand. */
+  /** `usualUs`, but `rareUs` for one message in a thousand. */
   | { readonly kind: 'bimodal'; readonly usualUs: number; readonly rareUs: number };
 
 /** Networks by name. */

@@ -1,7 +1,4 @@
-/**
- * Sequences of commands for locks, with what must come of each: for tests by model, of peers or of
- * whatever someone has built on them.
- */
+/** Sequences of lock commands, for model-based tests of peers or of code that is built on them. */
 
 import fc, { type Arbitrary } from 'fast-check';
 import type { Lock, LockMode } from '../peer/lock.ts';
@@ -9,16 +6,16 @@ import { type LockCommand, type LockSubject, Player, peers } from './lock-player
 import { knownOptions, numberOf, refuse } from './refusals.ts';
 import type { Sim } from './sim.ts';
 
-/** What commands are drawn for. */
+/** Options of {@link lockCommands}. */
 export interface LockCommandsOptions {
   /**
-   * How many commands at most.
+   * The maximum number of commands in a sequence.
    *
    * @default 30
    */
   readonly length?: number | undefined;
   /**
-   * The names that are locked; fewer conflict more often.
+   * The lock names to use. Fewer names cause more conflicts.
    *
    * @default x, y
    */
@@ -30,7 +27,7 @@ export interface LockCommandsOptions {
    */
   readonly nodes?: number | undefined;
   /**
-   * Whether some commands steal: the peers must be made with `allowSteal`.
+   * Whether to include commands that steal. The peers then need `allowSteal`.
    *
    * @default false
    */
@@ -40,10 +37,10 @@ export interface LockCommandsOptions {
 const act = 'draw commands';
 
 /**
- * Sequences of commands as an arbitrary of fast-check: `fc.asyncProperty(lockCommands(), …)`. A
- * sequence that fails is made shorter by fast-check.
+ * Returns a fast-check arbitrary of command sequences: `fc.asyncProperty(lockCommands(), …)`.
+ * fast-check shrinks a sequence that fails.
  *
- * @throws `TypeError` for impossible options
+ * @throws `TypeError` for invalid options
  */
 export function lockCommands(options: LockCommandsOptions = {}): Arbitrary<LockScript> {
   knownOptions(act, options, ['length', 'names', 'nodes', 'steals']);
@@ -98,7 +95,7 @@ export function lockCommands(options: LockCommandsOptions = {}): Arbitrary<LockS
 
 /** A sequence of commands. */
 export class LockScript {
-  /** In the order in which they are done. */
+  /** The commands, in the order in which they run. */
   readonly commands: readonly LockCommand[];
 
   /** @internal */
@@ -107,11 +104,11 @@ export class LockScript {
   }
 
   /**
-   * Does the commands one after the other in a simulation of its own, and checks what comes of
-   * each.
+   * Runs the commands in order, and checks each result against a model of locks. Use a new
+   * simulation for each script.
    *
-   * @param subject what is tested instead of the peers
-   * @throws {Error} at the first command that comes out as the model does not allow
+   * @param subject the lock implementation to test; by default, the peers
+   * @throws {Error} at the first result that the model does not allow
    */
   async run<Held = Lock>(sim: Sim, subject?: LockSubject<Held>): Promise<void> {
     const player = subject === undefined ? new Player(sim, peers) : new Player(sim, subject);

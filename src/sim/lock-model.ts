@@ -16,9 +16,9 @@ export interface Attempt {
 
 interface Holder extends Attempt {
   isShared: boolean;
-  /** Until when nobody can say whether it still holds; `null`: it does. */
+  /** Until when it is unknown whether it still holds; `null`: it does. */
   doubtUntilMs: number | null;
-  /** Nobody has it in hand any more, but the voters may still keep it. */
+  /** No caller holds it any more, but the voters may still keep it. */
   isOrphan: boolean;
 }
 
@@ -48,7 +48,7 @@ export class LockModel {
     return !this.#down.has(node);
   }
 
-  /** Whether a node has a name in hand: `maybe` while nobody can say. */
+  /** Whether a node holds a name; `maybe` while that is unknown. */
   holds(node: number, name: string, nowMs: number): 'yes' | 'no' | 'maybe' {
     const holder = this.#find(node, name, nowMs);
     if (holder === undefined) return 'no';
@@ -98,7 +98,7 @@ export class LockModel {
     return new Set(['failed', 'taken', ...(isPossible ? ['granted' as const] : [])]);
   }
 
-  /** It has stolen in vain: whoever holds it may lose it all the same. */
+  /** A steal has failed. The holder may still lose the lock. */
   stoleInVain({ name }: Attempt, nowMs: number): void {
     this.#wantedUntilMs.set(name, nowMs + 3 * this.#setup.leaseMs);
     for (const holder of this.#known(nowMs)) {
@@ -107,14 +107,14 @@ export class LockModel {
   }
 
   grant(attempt: Attempt, nowMs: number): void {
-    // Whoever was in doubt has lost it, or nobody else could have it.
+    // This grant shows that the holders in doubt have lost the lock.
     this.#holders = this.#holders.filter((holder) => !areRivals(holder, attempt));
     const holder = { ...attempt, doubtUntilMs: null, isOrphan: false };
     this.#holders.push(holder);
     this.#doubt(holder, nowMs);
   }
 
-  /** The holder shares it from now on; to those who do not hear it, it is as it was. */
+  /** The holder shares the lock from now on. Nodes that it cannot reach see no change. */
   downgrade(node: number, name: string, nowMs: number): void {
     const holder = this.#find(node, name, nowMs);
     if (holder === undefined || holder.isShared) return;
@@ -133,7 +133,7 @@ export class LockModel {
     if (this.#hasQuorum(node)) holder.doubtUntilMs = null;
   }
 
-  /** The holder gives it back, which those who hear it know at once. */
+  /** The holder releases the lock. Nodes that it can reach know this at once. */
   release(node: number, name: string, nowMs: number): void {
     if (!this.#hasQuorum(node)) return this.lose(node, name, nowMs);
     const holder = this.#find(node, name, nowMs);
@@ -162,7 +162,7 @@ export class LockModel {
     this.#change(nowMs);
   }
 
-  /** Nobody is cut off, and all are up. */
+  /** All nodes are up and connected. */
   heal(nowMs: number): void {
     this.#cutOff.clear();
     this.#down.clear();
@@ -175,7 +175,7 @@ export class LockModel {
     });
   }
 
-  /** Those who may hold at this time; who can still be asked is, before it is forgotten. */
+  /** The possible holders at this time. A holder is asked, if possible, before it is forgotten. */
   #known(nowMs: number): readonly Holder[] {
     this.#holders = this.#holders.filter(({ node, doubtUntilMs, isOrphan }) => {
       if (doubtUntilMs === null || doubtUntilMs >= nowMs) return true;

@@ -55,8 +55,8 @@ export interface LockSubject<Held> {
   /** Shares what is held exclusively. Without it, a command to do so does nothing. */
   downgrade?(held: Held): Promise<unknown>;
   /**
-   * Takes a lock, exclusively, from whoever holds it; `null` when that took longer than
-   * `timeoutMs`. Without it, a command to do so does nothing.
+   * Steals a lock from its holder, exclusively. Returns `null` after `timeoutMs`. If this method is
+   * absent, steal commands do nothing.
    */
   steal?(node: SimNode, name: string, timeoutMs: number): Promise<Held | null>;
 }
@@ -219,7 +219,7 @@ export class Player<Held> {
       await this.#subject.downgrade(inHand.held);
       this.#model.downgrade(inHand.node, inHand.name, this.#sim.now);
     } catch (error) {
-      // That it is lost, whoever looks at it sees, too.
+      // A later look at the lock also shows the loss.
       if (!(error instanceof LockLostError)) throw error;
     }
   }

@@ -8,7 +8,7 @@
 export interface ClockSetting {
   /** How far the wall clock is ahead, in milliseconds; negative when it is behind. */
   readonly offsetMs: number;
-  /** By how many millionths the monotonic clock is fast; negative when it is slow. */
+  /** The drift of the monotonic clock in parts per million. Positive is fast, negative is slow. */
   readonly driftPpm: number;
 }
 

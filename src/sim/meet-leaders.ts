@@ -1,7 +1,7 @@
 /**
- * Once all is healed and nobody asks for anything: those who have looked ever since, and one more
- * on each host, see nobody lead. Then one is elected, and all see it; it goes, and all see that.
- * When nobody looks any more, nothing of it is left.
+ * Checks elections after all faults and claims have ended. The existing observers, and a new one on
+ * each host, must see no leader. Then a leader is elected and leaves, and all must see both
+ * changes. After the last observer stops, no election state may remain.
  */
 
 import { isElection, namesOf } from './acts.ts';
@@ -34,7 +34,7 @@ export function electionsIn({ steps }: Plan): readonly string[] {
   return [...new Set(names)];
 }
 
-/** @throws {Violation} when somebody does not see what is so, or something is left */
+/** @throws {Violation} if an observer sees the wrong leader, or election state remains */
 export async function meetLeaders(setup: MeetingSetup): Promise<void> {
   const names = electionsIn(setup.plan);
   for (const name of names) await meet(setup, name);
@@ -66,14 +66,14 @@ function campaignFor(name: string, holdMs: number): Operation {
   return { do: 'acquire', host: 0, ...what, holdMs, ...plain };
 }
 
-/** Those who look, on peers that run. */
+/** The observers on running peers. */
 function viewsOf({ clients }: MeetingSetup, name: string): readonly View[] {
   return [...clients.elections.views].filter(({ election, host, peer }) => {
     return election.name === name && host.peer === peer;
   });
 }
 
-/** Those who do not see that this one leads, or nobody; in words. */
+/** Describes the observers that do not see the expected leader, or its absence. */
 function wrongViews(setup: MeetingSetup, name: string, term: Term | null): readonly string[] {
   return viewsOf(setup, name).flatMap(({ host, election: { current } }) => {
     const mayMiss = !setup.isFenced && current === null;
@@ -83,7 +83,7 @@ function wrongViews(setup: MeetingSetup, name: string, term: Term | null): reado
   });
 }
 
-/** What is kept of elections though nobody looks. */
+/** Election state that remains without an observer. */
 function leftOvers({ hosts }: MeetingSetup): readonly string[] {
   return hosts.flatMap(({ core, name }) => {
     const { elections = 0, observed = 0 } = core?.sizes ?? {};

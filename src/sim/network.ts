@@ -54,7 +54,7 @@ export class Network {
   readonly #listeners = new Map<string, Listening>();
   readonly #pairs = new Set<Pair>();
   readonly #remembered = new Map<Link, Map<number, Uint8Array>>();
-  /** Machines that do not answer, not even to say that nobody listens. */
+  /** Machines that do not answer, not even to refuse a connection. */
   readonly #dark = new Set<string>();
   #ports = 40_000;
 

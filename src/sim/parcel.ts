@@ -20,7 +20,7 @@ export interface Parcel {
   readonly wire: ParcelWire;
   /** Of a message. */
   readonly bytes: Uint8Array | null;
-  /** Whether nobody is there any more to whom it could matter. */
+  /** Whether the receiver is gone, so that delivery would have no effect. */
   isMoot(): boolean;
 }
 

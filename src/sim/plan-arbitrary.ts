@@ -14,9 +14,9 @@ import { smallerPlans } from './reductions.ts';
 const seedMax = 0x7fff_ffff;
 
 /**
- * Plans of a swarm: another mesh, other clients and other faults each time.
+ * Returns a fast-check arbitrary of plans. Each plan has a random mesh, clients and faults.
  *
- * @throws `TypeError` for impossible options
+ * @throws `TypeError` for invalid options
  */
 export function simPlan(options: DrawOptions = {}): Arbitrary<Plan> {
   drawPlan(0, options);

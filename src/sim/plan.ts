@@ -27,7 +27,7 @@ export interface Plan {
   readonly steps: readonly PlanStep[];
 }
 
-/** The peers and what lies between them. */
+/** The peers and the network of a plan. */
 export interface PlanMesh {
   readonly voters: number;
   /** Peers that do not vote. */
@@ -49,7 +49,7 @@ export interface PlanMesh {
   readonly limits: PlanLimits;
 }
 
-/** The bounds of peers that send them down rare paths when they are small. */
+/** Limits of the peers. Small values exercise rare code paths. */
 export interface PlanLimits {
   /** See `endingsMax` of `PeerLimits`. */
   readonly endingsMax: number;
@@ -80,28 +80,30 @@ export type When =
 /** A step of a client, or a fault. Times are in milliseconds; `forMs` is how long a fault lasts. */
 export type Act = Operation | Looking | Fault;
 
-/** A claim from its call to its end; or what is done about an election, the first of its names. */
+/** One claim from its call to its end, or an action on the election named by the first name. */
 export interface Operation {
   readonly do: 'acquire';
   readonly host: number;
   readonly names: readonly string[];
   readonly mode: 'exclusive' | 'shared';
   /**
-   * For all of the names, or for any of them; who is polite waits, and lets go when wanted; who
-   * shares waits, and shares what it holds after half of its time; who steals asks exclusively.
+   * How the client behaves. It requests all of the names, or any one of them.
    *
-   * Who leads campaigns until it has led for its time, in all; who resigns leads as well, and
-   * resigns after half of its time. What runs always is stopped when it has run for its time, and
-   * fails after half of it. Who observes sees who leads for its time; 0: while its peer lives.
-   *
-   * Who nests asks for the names one by one, holding those before: says so, or does not and gives
-   * up in time, or says so and shares each after a while, or lets go of it, asking on all the same.
+   * - A polite client releases the lock when it is contended.
+   * - A sharing client downgrades after half of its time.
+   * - A stealing client requests an exclusive lock.
+   * - A leader campaigns until it has led for its total time. With `resign`, it resigns halfway.
+   * - With `always`, the work fails halfway, and is stopped after its total time.
+   * - An observer watches the election for its time. 0 means as long as its peer lives.
+   * - A nesting client requests the names one by one, and declares the locks that it holds. With
+   *   `nest unsaid`, it declares nothing and gives up in time. The other variants downgrade or
+   *   release each lock after a while.
    */
   readonly patience:
     | ('wait' | 'try' | 'any' | 'try any' | 'polite' | 'share' | 'steal')
     | ('lead' | 'resign' | 'always' | 'observe')
     | ('nest' | 'nest unsaid' | 'nest and share' | 'nest and let go');
-  /** Released so long after the grant; who nests asks for the next after its part of that. */
+  /** The time from grant to release. A nesting client divides it among its names. */
   readonly holdMs: number;
   /** The call's own limit; 0: none. */
   readonly timeoutMs: number;
@@ -113,7 +115,7 @@ export interface Operation {
   readonly lingerMs: number;
 }
 
-/** A look at what all voters keep: `query` of the mesh. */
+/** A `query` of the locks on all voters. */
 export interface Looking {
   readonly do: 'look';
   readonly host: number;
@@ -136,9 +138,9 @@ export type Fault =
     }
   /** The peer is closed by its application, and starts again after `forMs`. */
   | { readonly do: 'stop'; readonly host: number; readonly drainMs: number; readonly forMs: number }
-  /** The process stands still; its clocks do not. */
+  /** The process is paused. Its clocks continue to run. */
   | { readonly do: 'pause'; readonly host: number; readonly forMs: number }
-  /** The machine stands still, its monotonic clock too; the wall clock does not. */
+  /** The machine and its monotonic clock stop. The wall clock continues to run. */
   | { readonly do: 'suspend'; readonly host: number; readonly forMs: number }
   /** Each turn takes that long. */
   | {
@@ -166,7 +168,7 @@ export type Fault =
       readonly to: number;
       readonly forMs: number;
     }
-  /** The connections of a pair break; each end is told in its time. */
+  /** The connections of a pair break; each end notices after its own delay. */
   | {
       readonly do: 'reset';
       readonly a: number;
@@ -193,7 +195,7 @@ export type Fault =
       readonly extraMs: number;
       readonly forMs: number;
     }
-  /** Single messages of a direction are hurt, in millionths: more than a WebSocket does. */
+  /** Single messages in one direction suffer a mishap, at a rate in parts per million. */
   | {
       readonly do: 'hostile';
       readonly from: number;
@@ -202,7 +204,7 @@ export type Fault =
       readonly ppm: number;
       readonly forMs: number;
     }
-  /** The mesh is divided; `order` says who stands where, by index. */
+  /** The network is partitioned. `order` lists the hosts of the shape by index. */
   | {
       readonly do: 'partition';
       readonly shape: Shape;
@@ -217,7 +219,7 @@ export type Fault =
   | { readonly do: 'duplicate'; readonly host: number; readonly forMs: number }
   /** A new member joins, if the mesh has any, takes locks now and then, and leaves. */
   | { readonly do: 'join'; readonly leaves: 'close' | 'crash'; readonly forMs: number }
-  /** A peer with other mesh options knocks. */
+  /** A peer with other mesh options tries to connect. */
   | { readonly do: 'misfit'; readonly forMs: number }
   /** Writes to the disk of a host fail, or take longer. */
   | {
@@ -228,5 +230,5 @@ export type Fault =
       readonly forMs: number;
     };
 
-/** What a plan is made of that no client does. */
+/** The kinds of faults in a plan. */
 export type FaultKind = Fault['do'];

@@ -1,7 +1,7 @@
 /**
- * Named points of the protocol: moments at which a fault is worth more than at any other time, and
- * for which a scenario can wait. A point is passed by a host; those who listen are told when the
- * turn in which it was passed is over, before anything else happens in the world.
+ * Named points of the protocol: moments at which a fault is most likely to reveal a bug. A scenario
+ * can wait for a host to pass a point. Listeners are called at the end of that host's turn, before
+ * any other event.
  */
 
 import type { Message } from '../protocol/message.ts';
@@ -9,10 +9,12 @@ import type { Host } from './host.ts';
 import type { Observer, SeenStep } from './world.ts';
 
 /**
+ * A moment in the protocol that a scenario can wait for.
+ *
  * - `commit sent`, `vote delivered` …: a message of that type left a host, or arrived at one. Sent:
  *   handed to the network, not delivered yet.
  * - `all votes in`: a claim has just been granted; its COMMIT is not sent yet, but will be.
- * - `claim failed`, `claim lost`: the core has told so.
+ * - `claim failed`, `claim lost`: the core has reported this outcome.
  * - `link up`, `link down`: as the host sees it.
  * - `mark asked`: a voter has asked for a high-water mark to be made durable.
  */

@@ -46,7 +46,7 @@ export class Process implements Runtime, Actor {
     this.machine = setup.machine;
     this.watcher = {
       onStep: (core, step) => {
-        // What somebody does with the peer of a dead process is nowhere seen.
+        // Calls on the peer of a dead process are not observed.
         if (!this.#isAlive) return;
         this.#stepCount += 1;
         setup.watcher.onStep(core, step);

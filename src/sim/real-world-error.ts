@@ -13,8 +13,8 @@ export interface RefusedCall {
 }
 
 /**
- * Code under simulation called something of the real world: a clock, a timer, chance, the network,
- * a process or a file. Two runs of the same seed would no longer be the same.
+ * Simulated code used a real clock, timer, random generator, socket, process or file. The call is
+ * refused, because two runs of the same seed could differ.
  */
 export class RealWorldError extends Error {
   override readonly name = 'RealWorldError';
@@ -22,7 +22,10 @@ export class RealWorldError extends Error {
   readonly code = 'ERR_SIM_REAL_WORLD';
   /** What was called: `Math.random`. */
   readonly call: string;
-  /** `src/service.ts:12:3`, from the working directory; `null` when Node itself made the call. */
+  /**
+   * The place of the call, such as `src/service.ts:12:3`, relative to the working directory. `null`
+   * if Node itself made the call.
+   */
   readonly callSite: string | null;
 
   /**
@@ -39,7 +42,7 @@ export class RealWorldError extends Error {
   }
 }
 
-/** Where no frame is anybody's: Node loads a module, or calls what was handed to it. */
+/** For a stack without user code: Node loads a module, or calls a callback directly. */
 const byNode = 'called by Node itself, perhaps for an import()';
 
 /** Enough to get out of Node and the libraries, where they are what calls. */

@@ -85,7 +85,7 @@ function chooseCore({ plan, hosts }: RecoverySetup): readonly Host[] {
 /**
  * 3 (prepareTimeout + lease) and ten round trips, the time that clients hold what they get, that
  * for which campaigns pause: each once for the faults, and once for each other that it meets, and
- * that for which those who nest may wait in circles, looked for at one voter more each time (9.1).
+ * that for which nesting clients may be deadlocked, looked for at one voter more each time (9.1).
  */
 function liveBoundMs({ plan, world, clients, hosts }: RecoverySetup): number {
   const { leaseMs, prepareTimeoutMs } = plan.mesh;
@@ -171,7 +171,7 @@ function stuck({ clients, world }: RecoverySetup, { core, unready, boundMs }: St
   return new Violation('liveness', message, world.nowMs);
 }
 
-/** Everybody is up and linked, nobody asks any more, and two leases pass. */
+/** All peers are up and linked, the clients have stopped, and two leases pass. */
 async function rest(setup: RecoverySetup): Promise<void> {
   const { plan, world, hosts, clients } = setup;
   const boundMs = liveBoundMs(setup);

@@ -18,7 +18,7 @@ import type { TraceRecorder } from './trace/recorder.ts';
 import { formatMs } from './waits.ts';
 import type { Witness } from './witness.ts';
 
-/** What a user writes. */
+/** The body of a simulated test. It is called once for each run, and fails the run by throwing. */
 export type Scenario = (sim: Sim) => void | Promise<void>;
 
 /** Which run it is. */

@@ -1,6 +1,6 @@
 /**
- * Runs a scenario with one seed after the other, until one fails; and then finds out what little is
- * needed for that, and says how to repeat it.
+ * Runs a scenario for each seed until one fails. Then finds the faults that the failure needs, and
+ * reports how to repeat it.
  */
 
 import { isFault } from './acts.ts';
@@ -21,15 +21,15 @@ import { formatToken, parseToken, type SimRunName } from './sim-token.ts';
 import { TraceRecorder } from './trace/recorder.ts';
 import { Witness } from './witness.ts';
 
-/** What a simulation has come to. */
+/** The result of a simulation in which every seed passed. */
 export interface SimReport {
   /** What faults have done, by kind of effect. */
   readonly effects: Readonly<Record<string, number>>;
-  /** Locks that were granted. */
+  /** How many locks were granted. */
   readonly grants: number;
-  /** Those that were granted while something was wrong. */
+  /** How many locks were granted during a fault. */
   readonly grantsUnderFault: number;
-  /** Of all that happened: equal for equal runs. */
+  /** A hash of all events. Equal runs have equal hashes. */
   readonly hash: string;
   /** Frames between peers that carried no message, and only renewed leases. */
   readonly keepAlives: number;
@@ -37,11 +37,11 @@ export interface SimReport {
   readonly messages: number;
   /** How many seeds were run. */
   readonly seeds: number;
-  /** Virtual time that went by in all, in milliseconds. */
+  /** The total virtual time of all runs, in milliseconds. */
   readonly simulatedMs: number;
   /**
-   * The goals that were reached, sorted: those of the scenario and, with `checks`, situations that
-   * the library's own campaigns look for, such as `a claim was lost by its lease`.
+   * The goals that were reached, sorted. With `checks`, the list includes built-in goals, such as
+   * `a claim was lost by its lease`.
    */
   readonly witnessed: readonly string[];
 }
@@ -53,20 +53,20 @@ export type DescribeRepeat = (token: string) => string;
 const shrinkRunsMax = 120;
 
 /**
- * Runs a scenario on a simulated mesh: real peers on simulated clocks, disks and connections, all
- * of it from a seed. The scenario, and the programs that it puts on the nodes, are ordinary async
- * code, and run the same each time, as long as they take time and chance from what they are given;
- * a clock, a timer or chance of the real world throws, and fails the run.
+ * Runs a scenario on a mesh of real peers with simulated clocks, disks and connections. The
+ * scenario and its programs are ordinary async code. They must take time and random values from the
+ * simulator, so that the same seed gives the same run. A call to a real clock, timer or random
+ * generator throws, and fails the run.
  *
- * Takes no real time but for what is computed. Any number of simulations may run in one process, at
- * the same time, too.
+ * Waiting takes no real time. Several simulations can run at the same time in one process.
  *
- * @returns what happened, once every seed has passed
- * @throws {SimFailure} at the first seed that fails: the scenario or a program threw, a check found
- * a broken promise, something of the real world was called, or nobody came any further
- * @throws {SimGoalsError} when a goal was reached in none of the seeds
- * @throws `TypeError` for impossible options, or a token of another version or other options
- * @throws {ConfigError} for impossible options of the peers
+ * @returns a report, once every seed has passed
+ * @throws {SimFailure} at the first seed that fails: the scenario or a program threw, a check
+ * failed, the code used a real clock, timer, file or socket, or the run hung
+ * @throws {SimGoalsError} if a goal was not reached by any seed
+ * @throws `TypeError` for invalid options, or a `replay` token from another version or other
+ * options
+ * @throws {ConfigError} for invalid peer options
  */
 export async function runSim(options: SimOptions, scenario: Scenario): Promise<SimReport> {
   return await runSeeds(options, scenario, (token) => `runSim({ …, replay: '${token}' }, …)`);
@@ -162,7 +162,7 @@ class Seeds {
     if (this.#recorder !== undefined) this.#sim.onTrace?.(this.#recorder.trace());
   }
 
-  /** Of the run that is told of, if anybody wants its trace. */
+  /** A recorder for the reported run, if the option `trace` is set. */
   #createRecorder(): TraceRecorder | undefined {
     this.#recorder = this.#sim.onTrace === null ? undefined : new TraceRecorder();
     return this.#recorder;

@@ -1,7 +1,4 @@
-/**
- * Channels between the programs of nodes: what a service says to its other instances, over the same
- * simulated network as the peers.
- */
+/** Channels between the programs of nodes. They use the same simulated network as the peers. */
 
 import type { Connection } from '../peer/transport.ts';
 import type { Process } from './process.ts';
@@ -19,8 +16,8 @@ interface Receiver {
 }
 
 /**
- * One end of a channel: what is sent arrives whole, in order, once, or the channel closes. Messages
- * are copied as JSON.
+ * One end of a channel. Each message arrives whole, in order and once, or the channel closes.
+ * Messages are copied as JSON.
  */
 export class SimChannel implements AsyncIterable<unknown> {
   /** The other end: the id of its node, and a port. */
@@ -57,10 +54,7 @@ export class SimChannel implements AsyncIterable<unknown> {
     return this.#state === 'closed';
   }
 
-  /**
-   * Sends a value that JSON can hold. On a channel that has closed, or closes before it arrives, it
-   * is lost.
-   */
+  /** Sends a JSON value. The message is lost if the channel closes before the message arrives. */
   send(message: unknown): void {
     const bytes = new TextEncoder().encode(JSON.stringify(message ?? null));
     if (this.#state === 'open') this.#connection.send(bytes);
@@ -70,7 +64,7 @@ export class SimChannel implements AsyncIterable<unknown> {
   /**
    * Waits for the next message.
    *
-   * @throws {Error} once the channel is closed and all that arrived was received
+   * @throws {Error} once the channel is closed and no unread message is left
    */
   receive(): Promise<unknown> {
     if (this.#arrived.length > 0) return Promise.resolve(this.#arrived.shift());
@@ -100,7 +94,7 @@ export class SimChannel implements AsyncIterable<unknown> {
     }
   }
 
-  /** Closes it, after what was sent. */
+  /** Closes the channel after the messages that were already sent. */
   close(reason = 'done'): void {
     if (this.isClosed) return;
     this.#connection.close(reason);

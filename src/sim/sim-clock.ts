@@ -35,8 +35,8 @@ export class SimClock {
   /**
    * Sets the wall clock, as an operator or a time service does.
    *
-   * @param ms by how many milliseconds ahead; back, if negative
-   * @throws `TypeError` for an impossible time
+   * @param ms the change in milliseconds; a negative value sets the clock back
+   * @throws `TypeError` for an invalid time
    */
   jump(ms: number): void {
     const bounds = { what: 'the time', least: -yearMs, most: yearMs };
@@ -45,25 +45,25 @@ export class SimClock {
   }
 
   /**
-   * Lets the monotonic clock run at another rate from now on. If the rates of two nodes differ by
-   * more than the `maxClockDrift` of the peers (1 % unless set), two of them may hold one lock.
+   * Changes the rate of the monotonic clock. If the rates of two nodes differ by more than the
+   * `maxClockDrift` of the peers (1 % unless set), two of them may hold one lock.
    *
-   * @param ppm by how many millionths it is fast; slow, if negative
-   * @throws `TypeError` for an impossible rate
+   * @param ppm the drift in parts per million; positive is fast, negative is slow
+   * @throws `TypeError` for an invalid rate
    */
   drift(ppm: number): void {
     driftOf(`set the clock of ${this.#host.name}`, ppm, 'the drift');
     this.#stage.begin({ do: 'drift', host: this.#index, ppm });
   }
 
-  /** Lets the monotonic clock stand still while the process runs on: no timer rings. */
+  /** Stops the monotonic clock. The process continues to run, but its timers do not fire. */
   freeze(): void {
     this.#stage.noteFrozen();
     this.#host.machine.clock.freeze(this.#stage.world.kernel.nowUs);
     this.#host.process.onClockChange();
   }
 
-  /** Lets a frozen clock run on, from where it stood. */
+  /** Restarts a frozen clock from the time at which it stopped. */
   thaw(): void {
     this.#host.machine.clock.thaw(this.#stage.world.kernel.nowUs);
     this.#host.process.onClockChange();

@@ -1,10 +1,8 @@
-/**
- * What goes wrong in a simulation, as errors.
- */
+/** The errors of a simulation. */
 
 import { formatMs } from './waits.ts';
 
-/** What was waited for did not come about in time. */
+/** A wait of the scenario timed out, in virtual time. */
 export class SimTimeoutError extends Error {
   override readonly name = 'SimTimeoutError';
   /** Stable: branch on this rather than on the message. */
@@ -12,14 +10,14 @@ export class SimTimeoutError extends Error {
 }
 
 /**
- * A run came to a standstill: its time was over, or nothing was left to happen, and the scenario
- * had not ended. The message lists who was waiting for what.
+ * The run hung: it reached a limit, or no event was left, before the scenario ended. The message
+ * lists the pending waits.
  */
 export class SimHangError extends Error {
   override readonly name = 'SimHangError';
   /** Stable: branch on this rather than on the message. */
   readonly code = 'ERR_SIM_HANG';
-  /** Who was waiting for what, since when, and where in the code that was asked. */
+  /** The pending waits, each with its start time and its place in the code. */
   readonly waits: readonly string[];
 
   /** @internal */
@@ -40,7 +38,7 @@ export class SimDifferenceError extends Error {
   readonly code = 'ERR_SIM_DIFFERENCE';
 }
 
-/** Goals that none of the seeds has reached. */
+/** At least one goal was not reached by any seed. */
 export class SimGoalsError extends Error {
   override readonly name = 'SimGoalsError';
   /** Stable: branch on this rather than on the message. */
@@ -58,21 +56,21 @@ export class SimGoalsError extends Error {
 
 /** The fields of a {@link SimFailure}. */
 export interface SimFailureDetails {
-  /** When, in milliseconds of virtual time. */
+  /** The time of the failure, in milliseconds of virtual time. */
   readonly at: number;
   /** What went wrong: the scenario's own error, or what a check found. */
   readonly cause: unknown;
-  /** The last things that happened, in order. */
+  /** The last events before the failure, in order. */
   readonly events: readonly string[];
-  /** The faults that were needed, in the words of plans; empty where none was. */
+  /** Descriptions of the faults that the failure needs. Empty if it needs no fault. */
   readonly faults: readonly string[];
-  /** How to repeat it, on one line. */
+  /** One line that says how to repeat the run. */
   readonly repeat: string;
   /** The seed that failed. */
   readonly seed: number;
-  /** Who told: `scenario`, `node a`, `hang`, `real world`, or the name of a check. */
+  /** The source of the failure: `scenario`, `node a`, `hang`, `real world`, or a check's name. */
   readonly source: string;
-  /** Names the very run, for the option `replay`. */
+  /** Identifies this run. Pass it as the option `replay` to repeat the run. */
   readonly token: string;
 }
 
@@ -84,19 +82,19 @@ export class SimFailure extends Error implements Omit<SimFailureDetails, 'cause'
   override readonly name = 'SimFailure';
   /** Stable: branch on this rather than on the message. */
   readonly code = 'ERR_SIM_FAILURE';
-  /** When, in milliseconds of virtual time. */
+  /** The time of the failure, in milliseconds of virtual time. */
   readonly at: number;
-  /** The last things that happened, in order. */
+  /** The last events before the failure, in order. */
   readonly events: readonly string[];
-  /** The faults that were needed, in the words of plans; empty where none was. */
+  /** Descriptions of the faults that the failure needs. Empty if it needs no fault. */
   readonly faults: readonly string[];
-  /** How to repeat it, on one line. */
+  /** One line that says how to repeat the run. */
   readonly repeat: string;
   /** The seed that failed. */
   readonly seed: number;
-  /** Who told: `scenario`, `node a`, `hang`, `real world`, or the name of a check. */
+  /** The source of the failure: `scenario`, `node a`, `hang`, `real world`, or a check's name. */
   readonly source: string;
-  /** Names the very run, for the option `replay`. */
+  /** Identifies this run. Pass it as the option `replay` to repeat the run. */
   readonly token: string;
 
   /** @internal */

@@ -8,7 +8,7 @@ import type { Link, Tap } from './link.ts';
 import { numberOf, refuse, wordOf } from './refusals.ts';
 import type { Stage } from './stage.ts';
 
-/** The type of a message between peers; ARCHITECTURE.md has the list. */
+/** The type of a protocol message between peers. */
 export type SimMessageType = Message['type'];
 
 // A record, so that a message that is missing here does not compile.
@@ -37,7 +37,7 @@ const messageTypes: Readonly<Record<SimMessageType, true>> = Object.freeze({
   yield: true,
 });
 
-/** Messages of one type that get lost on a link; see {@link SimLink.drop}. */
+/** A rule that drops messages on a link; see {@link SimLink.drop}. */
 export class SimDrop {
   readonly #type: SimMessageType | null;
   #left = Number.POSITIVE_INFINITY;
@@ -53,15 +53,15 @@ export class SimDrop {
     return this.#count;
   }
 
-  /** Loses the next one only. */
+  /** Drops only the next matching frame. */
   once(): this {
     return this.times(1);
   }
 
   /**
-   * Loses only the next few.
+   * Drops only the next `count` matching frames.
    *
-   * @throws `TypeError` for an impossible number
+   * @throws `TypeError` for an invalid number
    */
   times(count: number): this {
     const bounds = { what: 'times', least: 0, most: Number.MAX_SAFE_INTEGER, whole: true };
@@ -69,7 +69,7 @@ export class SimDrop {
     return this;
   }
 
-  /** Loses no more. */
+  /** Stops dropping frames. */
   stop(): void {
     this.#left = 0;
   }
@@ -103,12 +103,12 @@ export class SimLink {
     this.to = link.to;
   }
 
-  /** Whether it lets nothing through at present. */
+  /** Whether the link is blocked. */
   get isHeld(): boolean {
     return this.#link.isHeld;
   }
 
-  /** Lets nothing through; what is sent meanwhile comes after `release()`, unless given up. */
+  /** Blocks the link. Its messages arrive after `release()`, if their connection is still open. */
   hold(): void {
     const link = this.#link;
     link.hold();
@@ -122,10 +122,10 @@ export class SimLink {
   }
 
   /**
-   * Makes it slower.
+   * Makes the link slower.
    *
-   * @param factor by which each message takes longer, at least 1
-   * @throws `TypeError` for an impossible factor
+   * @param factor multiplies the delay of each message; at least 1
+   * @throws `TypeError` for an invalid factor
    */
   slow(factor: number): void {
     const bounds = { what: 'the factor', least: 1, most: 1_000_000 };
@@ -139,11 +139,11 @@ export class SimLink {
   }
 
   /**
-   * Loses frames on their way, as no WebSocket does by itself: the receiver finds a gap, and the
-   * two make a new connection. Several messages may share a frame, and are then lost together.
+   * Drops frames, which a real WebSocket never does. The receiver detects the gap, and the two
+   * peers reconnect. Messages that share a frame are lost together.
    *
-   * @param type loses frames with a message of this type only; without it, any
-   * @returns how many: all of them from now on, unless told `once()` or `times(n)`
+   * @param type drops only frames that contain a message of this type; by default, all frames
+   * @returns the rule, which applies until you limit it with `once()`, `times(n)` or `stop()`
    * @throws `TypeError` for an unknown type
    */
   drop(type?: SimMessageType): SimDrop {

@@ -1,7 +1,4 @@
-/**
- * What can be expected of simulations, for `expect` of vitest, or of whatever has matchers of that
- * form.
- */
+/** Matchers for simulations. They work with vitest's `expect` and with compatible libraries. */
 
 import { refuse } from './refusals.ts';
 import type { SimReport } from './run-sim.ts';
@@ -11,23 +8,23 @@ import { SimTimeoutError } from './sim-errors.ts';
 /** The matchers that `lockmesh/sim/vitest` adds. */
 export interface SimMatchers {
   /**
-   * Of a `Sim`: all that is wrong ends, and then every node is up, ready, and sees every voter vote
-   * within so many milliseconds of virtual time. Await it.
+   * Ends all faults of a `Sim`. Expects that within `ms` of virtual time every node is up, is
+   * ready, and sees every voter vote. Await the result.
    */
   toConvergeWithin(ms: number): Promise<void>;
-  /** Of a `Sim`, or the report of a simulation: the goal was reached. */
+  /** Expects that a `Sim` or a `SimReport` has reached the goal. */
   toHaveWitnessed(goal: string): void;
 }
 
-/** What a matcher finds. */
+/** The result of a matcher. */
 export interface SimVerdict {
-  /** Whether it is as expected. */
+  /** Whether the value matches. */
   readonly pass: boolean;
-  /** What to say when it is not, or should not be. */
+  /** Returns the text to show if the expectation fails. */
   readonly message: () => string;
 }
 
-/** To be given to `expect.extend`. */
+/** The matchers, in the form that `expect.extend` takes. */
 export const simMatchers = {
   async toConvergeWithin(received: unknown, ms: number): Promise<SimVerdict> {
     if (!(received instanceof Sim))

@@ -16,22 +16,24 @@ import type { SimProcess, SimService } from './sim-process.ts';
 import { Program } from './sim-program.ts';
 import type { Stage } from './stage.ts';
 
-/** A node by its id, or by its place among `sim.nodes`. */
+/** The id of a node, or its index in `sim.nodes`. */
 export type SimNodeName = string | number;
 
-/** How a process dies. */
+/** Options of {@link SimNode.crash}. */
 export interface SimCrashOptions {
   /**
-   * What becomes of the node's disk, if it has one: a write that is under way is kept or lost, or
-   * all that is on it is gone.
+   * What happens to the node's disk, if it has one. A write in progress is kept or lost, or the
+   * whole disk is erased.
    *
    * @default 'last write lost'
    */
   readonly disk?: 'last write kept' | 'last write lost' | 'wiped' | undefined;
   /**
-   * What the others see: its connections break once what was sent has arrived (`reset`), or without
-   * that (`reset, tail lost`), or nothing at all is heard any more, as when the power fails
-   * (`silent`).
+   * What the other nodes see.
+   *
+   * - `reset`: the connections break after the data in transit has arrived.
+   * - `reset, tail lost`: the connections break, and the data in transit is lost.
+   * - `silent`: the node stops answering, as in a power failure.
    *
    * @default 'reset, tail lost'
    */
@@ -41,7 +43,7 @@ export interface SimCrashOptions {
 /** How to stop a node as a deploy does. */
 export interface SimStopOptions {
   /**
-   * How long locks that are held may stay so, in milliseconds; see `close()` of the peer.
+   * How long to wait for the release of held locks, in milliseconds; see the peer's `close()`.
    *
    * @default 0
    */
@@ -63,7 +65,7 @@ export class SimNode {
   readonly clock: SimClock;
   /** The id of its peer. */
   readonly id: string;
-  /** Its place among `sim.nodes`. */
+  /** The node's index in `sim.nodes`. */
   readonly index: number;
   readonly #stage: Stage;
   readonly #host: Host;
@@ -88,18 +90,18 @@ export class SimNode {
     });
   }
 
-  /** Whether its process runs, or stands still, with a peer in it. */
+  /** Whether the node has a live process with a peer. A paused node is up. */
   get isUp(): boolean {
     return this.#host.isUp;
   }
 
-  /** Whether it stands still: paused, or suspended. */
+  /** Whether the node is paused or suspended. */
   get isPaused(): boolean {
     return this.#host.machine.isPaused;
   }
 
   /**
-   * The peer that runs here: the very same as in production, and another one after each restart.
+   * The node's peer, which runs the same code as in production. Each restart creates a new peer.
    *
    * @throws {Error} while the node is down
    */
@@ -110,7 +112,7 @@ export class SimNode {
   }
 
   /**
-   * How much the peer keeps in memory, for bounds: whether anything is left when all is over.
+   * Counts of the items that the peer keeps in memory. Use them to test for leaks.
    *
    * @throws {Error} while the node is down
    */
@@ -121,11 +123,11 @@ export class SimNode {
   }
 
   /**
-   * Kills the process, as `kill -9` or a pulled plug do: its memory is gone, and nothing that it
-   * waited for ever returns. Does nothing to a node that is down. It stays down until `restart()`
-   * or `sim.heal()`.
+   * Kills the process, like `kill -9` or a power failure. Its memory is lost, and its pending calls
+   * never return. The node stays down until `restart()` or `sim.heal()`. Does nothing if the node
+   * is already down.
    *
-   * @throws `TypeError` for impossible options
+   * @throws `TypeError` for invalid options
    */
   crash(options: SimCrashOptions = {}): void {
     const act = `crash ${this.id}`;
@@ -137,12 +139,12 @@ export class SimNode {
   }
 
   /**
-   * Stops the process as a deploy does: the `signal` of each program aborts, then the peer closes,
-   * and all ends. Does nothing to a node that is down. It stays down until `restart()` or
-   * `sim.heal()`.
+   * Stops the process, as a deploy does. The `signal` of each program aborts, then the peer closes,
+   * then the process ends. The node stays down until `restart()` or `sim.heal()`. Does nothing if
+   * the node is already down.
    *
    * @returns once the process has ended
-   * @throws `TypeError` for impossible options
+   * @throws `TypeError` for invalid options
    */
   async stop(options: SimStopOptions = {}): Promise<void> {
     const act = `stop ${this.id}`;
@@ -161,10 +163,10 @@ export class SimNode {
   }
 
   /**
-   * Starts the process, and with it the programs given to `run`; a node that is up is stopped
+   * Starts the process and the programs that were passed to `run`. A node that is up is stopped
    * first.
    *
-   * @returns the new peer, once it is open; it goes on to link with the others by itself
+   * @returns the new peer, once it is open; it then connects to the other peers
    * @throws `TypeError` for invalid options
    * @throws {ConfigError} for invalid peer options
    */
@@ -184,28 +186,28 @@ export class SimNode {
   }
 
   /**
-   * Lets the process stand still, as a long collection does; its clocks go on. What arrives
-   * meanwhile, timers above all, comes late and in one burst.
+   * Pauses the process, like a long garbage collection. Its clocks continue to run. Timers and
+   * messages that become due during the pause are handled in one burst afterwards.
    *
    * @param ms for how many milliseconds; without it, until `resume()` or `sim.heal()`
-   * @throws `TypeError` for an impossible time
+   * @throws `TypeError` for an invalid time
    */
   pause(ms?: number): void {
     if (ms !== undefined) msOf(`pause ${this.id}`, ms);
     this.#stand(ms, this.#begin({ do: 'pause', host: this.index, forMs: 0 }));
   }
 
-  /** Ends what `pause` and `suspend` have begun. */
+  /** Resumes a node after `pause` or `suspend`. */
   resume(): void {
     for (const end of this.#pauses.splice(0)) end();
   }
 
   /**
-   * Suspends the machine, as a closed lid does: the process stands still and its monotonic clock
-   * with it; the wall clock goes on.
+   * Suspends the machine, like closing the lid of a laptop. The process and its monotonic clock
+   * stop. The wall clock continues to run.
    *
    * @param ms for how many milliseconds; without it, until `resume()` or `sim.heal()`
-   * @throws `TypeError` for an impossible time
+   * @throws `TypeError` for an invalid time
    */
   suspend(ms?: number): void {
     if (ms !== undefined) msOf(`suspend ${this.id}`, ms);
@@ -213,17 +215,16 @@ export class SimNode {
   }
 
   /**
-   * Runs a program on this node, beside its peer: the part of a service that holds locks. It is
-   * started again, from its beginning, whenever the process is; what it waits for through the
-   * {@link SimProcess} that it is given never returns once the process is dead, and is late when it
-   * was paused. An error that the program throws fails the run.
+   * Runs a program on this node: the part of your service that uses locks. The program starts from
+   * its beginning each time the process starts. Its waits through {@link SimProcess} return late
+   * after a pause, and never after a crash. If the program throws, the run fails.
    *
-   * Time passes only while it waits. One that asks again at once whenever it is refused, as it is
-   * by a peer that has closed, goes round in a circle, and fails the run: let it sleep before it
-   * does, and end when `signal` has aborted.
+   * Virtual time advances only while the program waits. A program that retries a failed call
+   * without a pause therefore fails the run, for example after its peer has closed. Sleep before
+   * each retry. Return when `signal` aborts.
    *
-   * @returns what the program returns, the first time it does
-   * @throws `TypeError` unless it is a function
+   * @returns the first result that the program returns
+   * @throws `TypeError` if `service` is not a function
    */
   run<Result>(service: SimService<Result>): Promise<Result> {
     functionOf(`run on ${this.id}`, service, 'the program');

@@ -1,7 +1,4 @@
-/**
- * What a simulation may be told, in the form users write it. Checked and completed by
- * resolve-sim.ts.
- */
+/** The options of a simulation. resolve-sim.ts checks them and adds the defaults. */
 
 import type { PeerOptions } from '../peer/options.ts';
 import type { Latency } from './latency.ts';
@@ -15,8 +12,9 @@ export type SimNetwork = 'loopback' | 'local' | 'region' | 'world' | 'jittery';
 /** How the clocks of a node differ from true time when the run begins. */
 export interface SimClockOptions {
   /**
-   * By how many millionths the monotonic clock is fast; negative when it is slow. Peers assume that
-   * the clocks of no two nodes differ by more than their `maxClockDrift`, 10,000 by default.
+   * The drift of the monotonic clock in parts per million (ppm). Positive is fast, negative is
+   * slow. Peers assume that the rates of any two clocks differ by at most `maxClockDrift`, which
+   * equals 10,000 ppm by default.
    *
    * @default drawn from the seed, -100 to 100
    */
@@ -39,10 +37,10 @@ export interface SimNodeOptions {
    * @default false
    */
   readonly disk?: boolean | undefined;
-  /** The id of its peer, too: 1 to 32 of `a-z 0-9 -`, beginning with a letter. */
+  /** The id of the node and its peer: 1 to 32 characters of `a-z 0-9 -`, first a letter. */
   readonly id: string;
   /**
-   * Whether its peer is one of the voters; if not, the mesh has `members`.
+   * Whether the peer is a voter. If any node is not, the mesh option `members` is set.
    *
    * @default true
    */
@@ -58,8 +56,8 @@ export type SimPeerOptions = Omit<
 /** How to run a simulation. */
 export interface SimOptions {
   /**
-   * Whether the library's own promises are checked in each run, exclusion and fencing above all,
-   * and with them each step that a peer takes to keep them; or, with `'promises'`, they alone.
+   * Which checks run. `'promises'` checks the guarantees of lockmesh, such as exclusion and
+   * fencing. `true` also checks each protocol step of each peer. `false` turns both off.
    *
    * @default true
    */
@@ -72,78 +70,82 @@ export interface SimOptions {
    */
   readonly cold?: boolean | undefined;
   /**
-   * What goes wrong by itself: `swarm()` draws faults from the seed; a plan brings its own, of
-   * which the operations and the mesh are left out.
+   * The faults to inject. `swarm()` generates faults from the seed. A plan supplies only its
+   * faults; its operations and its mesh are ignored.
    *
    * @default nothing
    */
   readonly faults?: Swarm | Plan | undefined;
   /**
-   * Goals that `sim.sometimes` must reach in at least one of the seeds, besides those that the
-   * scenario names when it is run.
+   * Goals that at least one seed must reach, in addition to the goals that the scenario declares
+   * with `sim.sometimes`.
    *
    * @default none
    */
   readonly goals?: readonly string[] | undefined;
   /**
-   * How long a message takes from node to node: about 0.05 ms (`loopback`), 0.3 ms (`local`), 1.5
-   * ms with a long tail (`region`), 40 to 120 ms (`world`), 0.5 ms and one in a thousand 200 ms
-   * (`jittery`); a number of milliseconds, always the same; or a distribution.
+   * The one-way delay between nodes: a fixed number of milliseconds, a distribution, or a name.
+   *
+   * - `loopback`: 0.05 ms.
+   * - `local`: about 0.3 ms.
+   * - `region`: about 1.5 ms, with a long tail.
+   * - `world`: 40 to 120 ms.
+   * - `jittery`: 0.5 ms, but 200 ms for one message in a thousand.
    *
    * @default 'local'
    */
   readonly network?: SimNetwork | Latency | number | undefined;
   /**
-   * The nodes: how many (1 to 256, called `a`, `b`, `c` …), or their ids, or one by one. At
-   * most 32 of them vote.
+   * The number of nodes (1 to 256, named `a`, `b`, `c` …), or a list of ids or node options. At
+   * most 32 nodes can vote.
    *
    * @default 3
    */
   readonly nodes?: number | readonly (string | SimNodeOptions)[] | undefined;
   /**
-   * The options of the peers, the same for all or for each. Peers that differ in an option of the
-   * mesh refuse each other, as anywhere. They log nothing unless given a `logger`.
+   * The options of all peers, or a function that returns the options for one node. Peers with
+   * different mesh options refuse each other, as in production. Peers log only if you pass a
+   * `logger`.
    *
    * @default those of `createPeer`
    */
   readonly peer?: SimPeerOptions | ((node: { readonly id: string }) => SimPeerOptions) | undefined;
   /**
-   * Repeats the one run that the token of a failure names, instead of the seeds. For `undefined`
-   * and `''` the seeds are run.
+   * The token of a failure. The simulation repeats that one run and ignores `seeds`. `undefined`
+   * and `''` mean no replay.
    */
   readonly replay?: string | undefined;
   /**
-   * The seeds: run one after the other until one fails. A number runs 1 to that many; a list runs
-   * those. More seeds find more; each costs as much as the scenario.
+   * The seeds to run, in order, until one fails. A number `n` means the seeds 1 to `n`. More seeds
+   * find more bugs, and each seed costs one run of the scenario.
    *
    * @default 1
    */
   readonly seeds?: number | readonly number[] | undefined;
   /**
-   * Whether to look for the fewest faults that still make a failing seed fail, by running it again
-   * with some left out.
+   * Whether to rerun a failing seed with fewer faults, to find the faults that the failure needs.
    *
    * @default true
    */
   readonly shrink?: boolean | undefined;
   /**
-   * How long the scenario may take, in milliseconds of virtual time. Then the run fails, and says
-   * who was waiting for what.
+   * How long the scenario may take, in milliseconds of virtual time. Then the run fails, and lists
+   * the pending waits.
    *
    * @default 600_000
    */
   readonly timeout?: number | undefined;
   /**
-   * Is given the trace of the run that is told of: of a seed that fails, with the fewest faults
-   * that make it fail; else of the last seed, or of the one run of `replay`. To be drawn by
-   * `traceToHtml`, for one.
+   * Receives the trace of one run, for example to pass it to `traceToHtml`. After a failure, this
+   * is the failing run with the fewest faults. Otherwise it is the run of the last seed, or of
+   * `replay`.
    *
    * @default none is recorded
    */
   readonly trace?: ((trace: Trace) => void) | undefined;
   /**
-   * Whether each seed is run twice, and fails when the two runs differ: the scenario then depends
-   * on something besides the seed.
+   * Whether to run each seed twice, and fail if the two runs differ. A difference means that the
+   * scenario depends on something besides the seed.
    *
    * @default false
    */

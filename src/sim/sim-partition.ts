@@ -9,35 +9,36 @@ import type { Stage } from './stage.ts';
 /** How a partition is made, and for how long. */
 export interface SimPartitionOptions {
   /**
-   * Whether the connections across it break at once, and both ends notice. Otherwise they carry
-   * nothing, and it is for the peers to notice.
+   * Whether the connections across the partition break at once, and both ends notice. Otherwise
+   * they go silent, and the peers must detect that.
    *
    * @default false
    */
   readonly breaks?: boolean | undefined;
   /**
-   * Lets it come and go, each for so many milliseconds; only of a shape.
+   * Turns the partition on and off. Each phase lasts this many milliseconds. Works with a shape,
+   * but not with groups.
    *
-   * @default it stays
+   * @default the partition stays on
    */
   readonly every?: number | undefined;
   /**
-   * How long it lasts, in milliseconds; `swizzle` needs it.
+   * How long the partition lasts, in milliseconds. Required for the shape `swizzle`.
    *
    * @default until it is healed
    */
   readonly for?: number | undefined;
   /**
-   * Who stands where in a shape, by id or place; those who are left out are not part of it.
+   * The nodes of a shape in order, by id or index. Other nodes are not part of the partition.
    *
    * @default the order of the nodes
    */
   readonly order?: readonly (string | number)[] | undefined;
 }
 
-/** A partition that stands, or stood. */
+/** A partition that `sim.partition` has created. */
 export interface SimPartition {
-  /** Ends it. Further calls do nothing. */
+  /** Ends the partition. Further calls do nothing. */
   heal(): void;
 }
 
@@ -59,7 +60,7 @@ const shapes: Readonly<Record<Shape, true>> = Object.freeze({
   swizzle: true,
 });
 
-/** @throws `TypeError` for impossible options */
+/** @throws `TypeError` for invalid options */
 export function beginPartition(
   stage: Stage,
   { groups, shape, order }: Division,

@@ -1,6 +1,4 @@
-/**
- * What a program on a node is given: all that it may touch of the outside, as that node sees it.
- */
+/** The simulated environment of a program: its peer, clocks, random numbers and network. */
 
 import type { Peer } from '../peer/peer.ts';
 import type { Host } from './host.ts';
@@ -17,44 +15,44 @@ export interface SimSleepOptions {
 }
 
 /**
- * One run of a program on a node, from a start of its process to the end. Its members need no
- * `this`, so that they can be handed to the service under test one by one.
+ * The environment of a program, from the start of its process to the end. The functions do not use
+ * `this`, so you can pass them separately to the service under test.
  */
 export interface SimProcess {
   /** The id of the node. */
   readonly id: string;
-  /** The peer on this node, of this start. */
+  /** The peer of this process. */
   readonly peer: Peer;
-  /** Aborts when the node is stopped properly. A crash tells nobody. */
+  /** Aborts when the node is stopped gracefully. It does not abort in a crash. */
   readonly signal: AbortSignal;
   /**
-   * Opens a channel to what listens on another node.
+   * Opens a channel to a service that listens on another node.
    *
    * @throws `TypeError` for an unknown node
    */
   readonly connect: (node: string, service: string) => SimChannel;
-  /** Calls back with each channel that is opened to this node under that name. */
+  /** Calls `onChannel` for each channel that is opened to `service` on this node. */
   readonly listen: (service: string, onChannel: (channel: SimChannel) => void) => void;
   /** What the monotonic clock of the node shows, in milliseconds. */
   readonly now: () => number;
-  /** At least 0 and less than 1; the same for the same seed. */
+  /** Returns a random number from the seed: at least 0 and less than 1. */
   readonly random: () => number;
   /**
-   * Calls something outside of the mesh, such as a database: `act` runs one network delay from now,
-   * whether or not this process still lives, and what it returns or throws arrives after another.
+   * Calls a system outside the mesh, such as a database. `act` runs after one network delay, even
+   * if this process has crashed by then. Its result or error arrives after a second delay.
    */
   readonly request: <Result>(act: () => Result | Promise<Result>) => Promise<Result>;
   /**
-   * Waits, by the clock of this node; late when it was paused, for ever when it has crashed.
+   * Waits for `ms` on this node's clock. Returns late after a pause, and never after a crash.
    *
-   * @throws `TypeError` for an impossible time
+   * @throws `TypeError` for an invalid time
    */
   readonly sleep: (ms: number, options?: SimSleepOptions) => Promise<void>;
   /** What the wall clock of the node shows, in milliseconds since 1970. */
   readonly wall: () => number;
 }
 
-/** A program that runs on a node, started anew with each process. */
+/** A program that runs on a node. It starts again after each restart of the node. */
 export type SimService<Result> = (process: SimProcess) => Result | Promise<Result>;
 
 /** What the program of one start is given. */

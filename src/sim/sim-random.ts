@@ -1,13 +1,11 @@
-/**
- * Chance for scenarios, from the seed of the run.
- */
+/** Random values for scenarios, from the seed of the run. */
 
 import { Stream } from './random.ts';
 import { numberOf, refuse } from './refusals.ts';
 
 const wholes = { least: -Number.MAX_SAFE_INTEGER, most: Number.MAX_SAFE_INTEGER, whole: true };
 
-/** A sequence of draws: the same for the same seed, on every machine. */
+/** A random generator. The same seed gives the same values on every machine. */
 export class SimRandom {
   readonly #stream: Stream;
 
@@ -33,7 +31,7 @@ export class SimRandom {
   }
 
   /**
-   * Whether something of this probability, from 0 to 1, happens.
+   * Returns `true` with the given probability, from 0 to 1.
    *
    * @throws `TypeError` for any other number
    */
@@ -43,9 +41,9 @@ export class SimRandom {
   }
 
   /**
-   * One of the items.
+   * Returns a random item.
    *
-   * @throws `TypeError` when there is none
+   * @throws `TypeError` if the list is empty
    */
   pick<Item>(items: readonly Item[]): Item {
     const at = this.#stream.below(items.length);
@@ -54,7 +52,7 @@ export class SimRandom {
     return refuse('draw', 'the list must have an item', items);
   }
 
-  /** The items in another order. */
+  /** Returns the items in random order. */
   shuffled<Item>(items: readonly Item[]): Item[] {
     return this.#stream.shuffled(items);
   }

@@ -1,7 +1,4 @@
-/**
- * A mesh in which nothing arrives unless its author says so: the order of all that happens is then
- * the scenario's, and none of it takes time.
- */
+/** Manual delivery of messages. The scenario decides the order, and delivery takes no time. */
 
 import { kindOfMessage, type Parcel, type ParcelWire } from './parcel.ts';
 import type { Passing } from './point.ts';
@@ -17,11 +14,10 @@ const movesMax = 200;
 type Ends = readonly [to: string, from: string];
 
 /**
- * Moves the messages between the nodes one by one; see {@link Sim.stepwise}. What only says that
- * a node lives passes by itself, where nothing waits before it, and so does what programs say.
+ * Delivers the messages between nodes one by one; see {@link Sim.stepwise}. Keep-alives and channel
+ * messages pass automatically, unless another message is queued before them.
  *
- * Each move takes no virtual time, and is over, with all that follows from it on its node, when its
- * promise resolves.
+ * A delivery takes no virtual time. Its promise resolves after the node has handled it.
  */
 export class SimSteps {
   readonly #stage: Stage;
@@ -47,10 +43,10 @@ export class SimSteps {
   }
 
   /**
-   * Lets the next message of `from` arrive at `node`: what `from` had to say at the end of one
-   * turn.
+   * Delivers the next frame from `from` to `node`. A frame contains the messages of one turn of the
+   * sender's event loop.
    *
-   * @returns whether there was one
+   * @returns whether a frame was waiting
    */
   async hear(node: SimNodeName, from: SimNodeName): Promise<boolean> {
     const ends: Ends = [this.#idOf(node), this.#idOf(from)];
@@ -68,9 +64,9 @@ export class SimSteps {
   }
 
   /**
-   * Lets `node` see that its connection to `from` is gone. What it has not heard on it is lost.
+   * Makes `node` notice that its connection to `from` has ended. Undelivered messages are lost.
    *
-   * @returns whether one is
+   * @returns whether a connection had ended
    */
   async part(node: SimNodeName, from: SimNodeName): Promise<boolean> {
     const ends: Ends = [this.#idOf(node), this.#idOf(from)];
@@ -85,12 +81,12 @@ export class SimSteps {
   }
 
   /**
-   * Lets `node` see a new connection to `from`, once the old one is gone: of the handshake only as
-   * much passes as that takes. The end that was dialled is the first to see it; where the other is
-   * to see it first, both do. If need be, both ends see that the old one is gone, and the time goes
-   * by that is waited before a dial.
+   * Makes `node` see a new connection to `from`, after the old connection has ended. Delivers only
+   * the part of the handshake that this needs. The accepting end sees a connection first, so if
+   * `node` is the dialling end, both ends see it. If necessary, both ends first notice the end of
+   * the old connection, and the reconnect delay passes.
    *
-   * @returns whether there is one
+   * @returns whether `node` has a new connection
    */
   async meet(node: SimNodeName, from: SimNodeName): Promise<boolean> {
     const ends: Ends = [this.#idOf(node), this.#idOf(from)];
@@ -112,14 +108,14 @@ export class SimSteps {
   }
 
   /**
-   * Breaks the connection of two nodes. Each may hear what is under way to it, until it sees that
-   * the connection is gone; what is sent from now on is lost.
+   * Breaks the connection between two nodes. Each node can still receive the messages in transit
+   * until it notices the break. Later messages are lost.
    */
   cut(one: SimNodeName, other: SimNodeName): void {
     this.#stage.world.network.sever(this.#idOf(one), this.#idOf(other));
   }
 
-  /** Lets everything arrive again, as the network lets it. */
+  /** Returns to automatic delivery. */
   open(): void {
     for (const link of this.#stage.world.network.links()) link.releaseAll();
   }
@@ -142,7 +138,7 @@ export class SimSteps {
     return this.#waiting(ends).find(isMeant);
   }
 
-  /** What is under way, but for what nobody is there for any more. */
+  /** The parcels in transit, except those whose receiver is gone. */
   #waiting(ends: Ends): readonly Parcel[] {
     const link = this.#link(ends);
     for (const parcel of link.parcels) if (parcel.isMoot()) link.take(parcel, 'lose');

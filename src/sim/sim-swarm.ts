@@ -1,7 +1,4 @@
-/**
- * Faults by chance, for scenarios: drawn from the seed as the campaigns of this library draw
- * theirs, with the operations left to the scenario.
- */
+/** Random faults for scenarios, generated from the seed. The scenario supplies the operations. */
 
 import { isFault } from './acts.ts';
 import type { FaultStep } from './fault-steps.ts';
@@ -19,32 +16,32 @@ import type { Strategy } from './strategies/strategy.ts';
 import { uniform } from './strategies/uniform.ts';
 import { type Weighted, weighted } from './weighted.ts';
 
-/** A kind of fault that a swarm may draw. */
+/** A kind of fault that {@link swarm} can generate. */
 export type SimFaultKind = Exclude<FaultKind, 'duplicate' | 'join' | 'misfit'>;
 
-/** What a swarm does not leave to chance. */
+/** Options of {@link swarm}. */
 export interface SwarmOptions {
   /**
-   * For how long faults begin, in milliseconds of virtual time from the start of the scenario. Each
-   * lasts up to a few leases, and some clocks stay wrong.
+   * The period in which faults begin, in milliseconds of virtual time from the start of the
+   * scenario. Each fault lasts up to a few leases. Some clock changes are permanent.
    *
    * @default 60_000
    */
   readonly for?: number | undefined;
   /**
-   * The kinds of faults that there may be; each seed leaves some of them out, and has one fault at
-   * least if the nodes have a place for any: `disk` and `strobe` need a disk at each that votes.
+   * The allowed kinds of faults. Each seed uses a subset, and has at least one fault if any kind
+   * applies to the nodes. `disk` and `strobe` need a disk on every voter.
    *
    * @default all of them
    */
   readonly kinds?: readonly SimFaultKind[] | undefined;
 }
 
-/** Faults by chance; see {@link swarm}. */
+/** Settings for random faults; see {@link swarm}. */
 export interface Swarm {
-  /** Those that there may be. */
+  /** The allowed kinds of faults. */
   readonly kinds: readonly SimFaultKind[];
-  /** For how long faults begin, in milliseconds. */
+  /** The period in which faults begin, in milliseconds. */
   readonly forMs: number;
 }
 
@@ -72,10 +69,11 @@ const allKinds: Readonly<Record<SimFaultKind, true>> = Object.freeze({
 const swarms = new WeakSet<object>();
 
 /**
- * Faults drawn from the seed, of another mix in each: crashes, pauses, partitions, slow and broken
- * links, wrong clocks, some of them aimed at moments of the protocol. Each ends by itself.
+ * Returns a value for the option `faults` that injects a different mix of faults for each seed. The
+ * faults include crashes, pauses, partitions, slow or broken links, and wrong clocks. Some begin at
+ * points of the protocol. The scenario does not need to end them.
  *
- * @throws `TypeError` for impossible options
+ * @throws `TypeError` for invalid options
  */
 export function swarm(options: SwarmOptions = {}): Swarm {
   const act = 'draw faults';

@@ -18,20 +18,20 @@ export interface SimUntilOptions {
    */
   readonly timeout?: number | undefined;
   /**
-   * What is waited for, for people.
+   * A description of the condition, for error messages.
    *
-   * @default the condition as it is written
+   * @default the source code of the condition
    */
   readonly what?: string | undefined;
 }
 
-/** One passing of a point of the protocol. */
+/** Reports that a node has passed a point of the protocol. */
 export interface SimPassing {
   /** When, in milliseconds of virtual time. */
   readonly at: number;
   /** The id of the node that passed it. */
   readonly node: string;
-  /** The node to or from which the message went, or whose link it is; `null` for other points. */
+  /** The node at the other end of the message or link. `null` for other kinds of points. */
   readonly other: string | null;
 }
 
@@ -50,7 +50,7 @@ interface Pending<Result> {
   giveUp(error: unknown): void;
 }
 
-/** @throws `TypeError` for impossible options */
+/** @throws `TypeError` for invalid options */
 export async function waitUntil(
   stage: Stage,
   condition: () => unknown,
@@ -67,7 +67,7 @@ export async function waitUntil(
   });
 }
 
-/** @throws `TypeError` for impossible options */
+/** @throws `TypeError` for invalid options */
 export async function waitAt(stage: Stage, barrier: Barrier): Promise<SimPassing> {
   const { point, node } = barrier;
   const act = 'wait at a point';
@@ -122,7 +122,7 @@ async function bounded<Result>(
   }
 }
 
-/** From `bounded` to whoever called the method of `Sim`. */
+/** From `bounded` to the caller of the method of `Sim`. */
 const framesMax = 10;
 
 function timeoutOf(act: string, timeout: number | undefined): number | null {

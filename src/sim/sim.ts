@@ -16,12 +16,12 @@ import type { Stage } from './stage.ts';
 
 export type { SimNodeName } from './sim-node.ts';
 
-/** What to wait for, besides the point itself. */
+/** Options of {@link Sim.at}. */
 export interface SimAtOptions {
-  /** The node that passes it; any, unless given. */
+  /** The node that must pass the point. By default, any node. */
   readonly node?: SimNodeName | undefined;
   /**
-   * At which passing, counted from the call.
+   * How many times the point must be passed, counted from the call.
    *
    * @default 1
    */
@@ -32,7 +32,7 @@ export interface SimAtOptions {
    * @default as long as the run lasts
    */
   readonly timeout?: number | undefined;
-  /** The node to or from which the message went, or whose link it is; any, unless given. */
+  /** The node at the other end of the message or link. By default, any node. */
   readonly with?: SimNodeName | undefined;
 }
 
@@ -40,9 +40,9 @@ export interface SimAtOptions {
 export interface SimMesh {
   /** How long a silent peer keeps its locks, in milliseconds. */
   readonly lease: number;
-  /** How many of a name's voters decide. */
+  /** How many of a lock's voters must agree to grant it. */
   readonly quorum: number;
-  /** How many voters a name has. */
+  /** How many voters each lock has. */
   readonly replicas: number;
   /** The ids of the voters, sorted. */
   readonly voters: readonly string[];
@@ -52,7 +52,7 @@ export interface SimMesh {
 export class Sim {
   /** The nodes, in the order of the options. */
   readonly nodes: readonly SimNode[];
-  /** Chance from the seed, for the scenario: what it draws changes nothing else. */
+  /** The scenario's random generator. Using it does not affect other random values of the run. */
   readonly random: SimRandom;
   /** The seed of this run. */
   readonly seed: number;
@@ -67,7 +67,7 @@ export class Sim {
     this.random = new SimRandom(stage.seed);
   }
 
-  /** True time, which no node knows: milliseconds since the run began. */
+  /** True time: the virtual milliseconds since the run began. Each node has its own clocks. */
   get now(): number {
     return this.#stage.nowMs;
   }
@@ -88,17 +88,17 @@ export class Sim {
   }
 
   /**
-   * A node by its id, or by its place among `nodes`.
+   * Returns a node by its id, or by its index in `nodes`.
    *
-   * @throws `TypeError` when there is none
+   * @throws `TypeError` for an unknown node
    */
   node(which: SimNodeName): SimNode {
     return this.#find('find the node', which);
   }
 
   /**
-   * The direction from one node to another, or from or to `'outside'`: what programs reach by
-   * `request`.
+   * Returns the one-way link from one node to another. Either end may be `'outside'`, which stands
+   * for the systems that programs call with `request`.
    *
    * @throws `TypeError` when there is no such node, or both are the same
    */
@@ -118,11 +118,11 @@ export class Sim {
   }
 
   /**
-   * Divides the mesh.
+   * Partitions the network.
    *
-   * @param how a shape, or groups of nodes that do not hear each other; nodes that are in none
-   * form a group of their own
-   * @throws `TypeError` for an unknown shape, a node that there is not, or one in two groups
+   * @param how a shape, or groups of nodes that cannot reach each other; unlisted nodes form one
+   * more group
+   * @throws `TypeError` for an unknown shape, an unknown node, or a node in two groups
    */
   partition(
     how: Shape | readonly (readonly SimNodeName[])[],
@@ -139,25 +139,25 @@ export class Sim {
   }
 
   /**
-   * Ends all that is wrong: partitions, held and slow links, pauses, and whatever the options let
-   * go wrong, now and later. Nodes that are down are started; clocks stay as they were set.
+   * Ends all faults: partitions, held and slow links, and pauses. Cancels the current and future
+   * faults of the option `faults`. Starts the nodes that are down. Clocks keep their settings.
    */
   heal(): void {
     this.#stage.heal();
   }
 
   /**
-   * From now on nothing arrives between nodes unless it is told to, thing by thing, until
-   * `heal()` or `open()` of what this returns.
+   * Stops automatic delivery between nodes. Use the returned object to deliver messages one by one.
+   * Its `open()`, or `sim.heal()`, restores automatic delivery.
    */
   stepwise(): SimSteps {
     return new SimSteps(this.#stage, (which) => this.#find('step', which).id);
   }
 
   /**
-   * Waits, in true time.
+   * Waits for `ms` of virtual time, independent of the clocks of the nodes.
    *
-   * @throws `TypeError` for an impossible time
+   * @throws `TypeError` for an invalid time
    */
   sleep(ms: number): Promise<void> {
     msOf('sleep', ms);
@@ -171,24 +171,24 @@ export class Sim {
   }
 
   /**
-   * Waits until a condition holds. It is looked at now, and whenever anything has happened; those
-   * who wait go on before anything else does.
+   * Waits until a condition holds. The condition is checked now and after each event. The caller
+   * continues before the next event.
    *
    * @throws {SimTimeoutError} when it does not hold within `options.timeout`
    * @throws what the condition throws
-   * @throws `TypeError` for impossible options, or when the condition answers with a promise
+   * @throws `TypeError` for invalid options, or when the condition returns a promise
    */
   async until(condition: () => unknown, options: SimUntilOptions = {}): Promise<void> {
     await waitUntil(this.#stage, condition, options);
   }
 
   /**
-   * Waits at a point of the protocol: resolved once the turn in which it is passed is over, and
-   * before anything else happens anywhere. After `commit sent`, say, the message is on its way, and
-   * has arrived nowhere.
+   * Waits until a node passes a point of the protocol. Resolves at the end of that node's turn,
+   * before any other event. For example, after `commit sent` the message is in transit and has not
+   * arrived yet.
    *
    * @throws {SimTimeoutError} when it is not passed within `options.timeout`
-   * @throws `TypeError` for an unknown point, or impossible options
+   * @throws `TypeError` for an unknown point, or invalid options
    */
   async at(point: Point, options: SimAtOptions = {}): Promise<SimPassing> {
     const act = 'wait at a point';
@@ -200,9 +200,9 @@ export class Sim {
   }
 
   /**
-   * Declares a goal, something that should happen in some runs, and whether it has happened here. A
-   * goal that none of the seeds has reached fails them all: they would have shown less than they
-   * seem to.
+   * Declares a goal, which is a situation that some runs must reach. `isReached` says whether this
+   * run has reached it. If no seed reaches the goal, the simulation fails, because that situation
+   * was never tested.
    *
    * @throws `TypeError` unless the goal is a string
    */
@@ -211,14 +211,13 @@ export class Sim {
     this.#stage.witness.note(goal, isReached);
   }
 
-  /** Notes a line among the events that a failure tells. */
+  /** Adds a line to the events that a failure report shows. */
   log(line: string): void {
     this.#stage.trail.note(line);
   }
 
   /**
-   * Ends all that is wrong, and waits until every node is up, its peer is ready and sees every
-   * voter vote.
+   * Ends all faults, and waits until every node is up, its peer is ready and sees every voter vote.
    *
    * @param ms how long that may take, in milliseconds of virtual time
    * @throws {SimTimeoutError} when it takes longer

@@ -1,6 +1,4 @@
-/**
- * Reads a stack for the place that somebody wants to see.
- */
+/** Finds the place in a stack trace to show to the user. */
 
 import { isAbsolute, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -171,7 +171,7 @@ export class Stage {
     this.faults.healAll();
   }
 
-  /** Nothing happens any more, whoever still holds on to a node. */
+  /** Ends the run. Later calls on its nodes cause no events. */
   end(): void {
     for (const { process } of this.world.hosts.values()) process.die();
   }

@@ -1,5 +1,5 @@
 /**
- * Simulations as tests of vitest.
+ * Runs simulations as vitest tests.
  *
  * @module
  */
@@ -27,7 +27,7 @@ const replayVariable = 'LOCKMESH_SIM_REPLAY';
 /** How long a test may take in real time, unless it says so: it ends in virtual time by itself. */
 const wallMsMax = 600_000;
 
-/** The options of a test: those of a simulation, and one more. */
+/** The options of a simulation, plus a limit in real time. */
 export interface SimTestOptions extends SimOptions {
   /**
    * How long all seeds together may take in real time, in milliseconds; then vitest gives up.
@@ -40,9 +40,9 @@ export interface SimTestOptions extends SimOptions {
 /** Declares a test that runs a scenario with each seed; see {@link simTest}. */
 export type DeclareSimTest = (name: string, options: SimTestOptions, scenario: Scenario) => void;
 
-/** {@link simTest}, with ways to run only some. */
+/** The type of {@link simTest}, with `only` and `skip`. */
 export interface SimTest extends DeclareSimTest {
-  /** Declares the test, and lets no others of the file run. */
+  /** Declares the test with vitest's `test.only`. */
   readonly only: DeclareSimTest;
   /** Declares the test, and does not run it. */
   readonly skip: DeclareSimTest;
@@ -56,10 +56,9 @@ type Declare = (
 ) => void;
 
 /**
- * Declares one test of vitest that runs a scenario with each of its seeds; see `runSim` of
- * `lockmesh/sim` for what a scenario is. A failure prints the line that repeats the run that
- * failed, and nothing but that: with `LOCKMESH_SIM_REPLAY` set to its token, tests with other
- * options are skipped.
+ * Declares a vitest test that runs a scenario once for each seed; see `runSim` in `lockmesh/sim`. A
+ * failure prints a command that repeats only the failed run. The command sets
+ * `LOCKMESH_SIM_REPLAY`, which skips simulations that have different options.
  */
 export const simTest: SimTest = Object.freeze(
   Object.assign(declaring(test), { only: declaring(test.only), skip: declaring(test.skip) }),

@@ -3,8 +3,8 @@
  * whatever part of the plan remains (protocol.md, section 1).
  *
  * Without state files they stay within a lease of each other and are never set back. With them they
- * are set as anybody likes, but no farther apart than peers accept (`maxClockAhead`, 1 h): a clock
- * beyond that is refused, which is right, and stops a test.
+ * are set freely, but no farther apart than peers accept (`maxClockAhead`, 1 h): a clock beyond
+ * that is refused, which is right, and stops a test.
  */
 
 import type { Plan, PlanMesh } from './plan.ts';

@@ -112,7 +112,7 @@ export class World {
     for (const observer of this.#observers) observer.onKilled?.(host);
   }
 
-  /** Tells those who want to know. @returns what tells them that it is over */
+  /** Reports a fault to the observers. @returns a function that reports its end */
   onFault(fault: () => SeenFault): () => void {
     const ends = this.#observers.flatMap((observer) => observer.onFault?.(fault()) ?? []);
     return () => {

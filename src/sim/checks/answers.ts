@@ -31,7 +31,7 @@ export class Answers extends BookChecker {
       this.violate(`${describeClaim(claim)}, is numbered ${round}`);
     }
     for (const other of this.books.claims.olderWaiting(claim)) {
-      // Who steals waits for nobody who does not (rule 8.8).
+      // A stealing claim waits only for other stealing claims (rule 8.8).
       if (claim.asked.patience === 'steal' && other.asked.patience !== 'steal') continue;
       if (beganLater(other, claim)) continue;
       this.violate(`out of order: ${describeClaim(claim)}; ${describeClaim(other)}, still waits`);

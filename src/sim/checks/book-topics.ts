@@ -1,6 +1,6 @@
 /**
- * What the books tell, each to whoever listens for it: in the order in which it happens, and before
- * the outputs of the step are carried out.
+ * The events that the books send to their listeners: in order, and before the outputs of the step
+ * are carried out.
  */
 
 import type { Message } from '../../protocol/message.ts';

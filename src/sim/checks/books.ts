@@ -1,9 +1,9 @@
 /**
- * Reads each step of each core once, keeps account of what follows from it, and tells those who
- * check or count. It sees inputs and outputs, and nothing of the inside of a core.
+ * Reads each step of each core once, keeps account of what follows from it, and notifies checkers
+ * and counters. It sees inputs and outputs, and nothing of the inside of a core.
  *
  *     step ─▶ time passes ─▶ input ─▶ outputs, in order
- *                 └────────────┴─────────┴──▶ told to whoever listens for it
+ *                 └────────────┴─────────┴──▶ sent to the listeners
  */
 
 import type { WatchedCore } from '../../peer/runtime.ts';

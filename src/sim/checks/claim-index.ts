@@ -13,7 +13,7 @@ type ByState = { readonly [State in Claim['state']]: Set<Claim> };
 interface OnName {
   readonly exclusive: ByState;
   readonly shared: ByState;
-  /** How many have been asked for since nobody was on it. */
+  /** How many claims were made since the name last had none. */
   asked: number;
 }
 

@@ -1,7 +1,7 @@
 /**
  * From when until when each claim has waited, and was held: who kept whom waiting at which moment.
- * Moments are steps, of whatever core. What is over is forgotten, unless somebody who holds
- * something meanwhile has waited since.
+ * Moments are steps, of whatever core. An ended claim is forgotten, unless a caller that holds
+ * another lock has been waiting since then.
  */
 
 import { conflicts, isBefore, isExclusive, sharedOnly } from '../../protocol/claim.ts';
@@ -16,7 +16,7 @@ export interface ClaimSpan {
   readonly peer: PeerId;
   /** As asked for. */
   readonly resources: readonly Resource[];
-  /** `null` until it is said to somebody. */
+  /** `null` until it is sent to a peer. */
   ticket: Stamp | null;
   readonly askedAt: number;
   grantedAt: number;

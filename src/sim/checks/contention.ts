@@ -1,6 +1,6 @@
 /**
- * A voter tells the owner of what may linger, in the turn in which it comes about, that somebody
- * stands behind it: once for each PREPARE of it that was heard on the present link (rule 8.3).
+ * A voter tells the owner of what may linger, in the turn in which it comes about, that another
+ * claim waits behind it: once for each PREPARE of it that was heard on the present link (rule 8.3).
  */
 
 import type { RoundNumber } from '../../protocol/ids.ts';

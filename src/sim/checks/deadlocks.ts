@@ -133,7 +133,7 @@ export class Deadlocks extends BookChecker {
   }
 }
 
-/** While `target` was in the way of one that waits: by itself, or of those who wait before that. */
+/** While `target` blocked a waiter: directly, or by blocking the waiters ahead of it. */
 function keptOutBy(waiter: ClaimSpan, target: ClaimSpan, known: readonly Between[]): Span {
   let widest: Span = { from: 0, to: -1 };
   const before = new Set([betweenOf(waiter)]);

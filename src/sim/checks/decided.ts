@@ -61,7 +61,9 @@ function noteSupportOf(claim: Claim, token: Stamp): void {
   if (hasQuorum(claim)) core.votes.hold(number);
 }
 
-/** Whether enough voters support a claim; of the core's own voter, which nobody hears, the best. */
+/**
+ * Whether enough voters support a claim. The core's own vote is not visible, so assume the best.
+ */
 export function hasQuorum(claim: Claim): boolean {
   return supportEach(claim, claim.supporters);
 }

@@ -1,7 +1,7 @@
 /**
  * A claim is held no longer than its votes count: until the (N − q + 1)-th latest of their limits,
  * each by the newest stamp that was echoed in the vote's own session, and for no longer than it may
- * be (rules 6.4 to 6.6). Its own vote, which nobody hears, may have no limit.
+ * be (rules 6.4 to 6.6). Its own vote, which is never sent, may have no limit.
  */
 
 import type { CheckerSetup } from '../checker.ts';

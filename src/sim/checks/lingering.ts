@@ -1,7 +1,7 @@
 /**
- * A lock that stays with its peer (rules 8.1 to 8.6): it goes to a claim for the same, with the
- * next token, which a quorum has voted for; to nobody once somebody else is known to want it; and
- * of what nobody holds, whoever wants it hears in the same turn.
+ * Checks cached locks (rules 8.1 to 8.6). A cached lock goes to a claim for the same names, with
+ * the next token, which a quorum has voted for. It is not reused once it is known to be contended.
+ * If it has no holder then, it is released in the same turn.
  */
 
 import type { ClaimId, RoundNumber } from '../../protocol/ids.ts';

@@ -1,6 +1,6 @@
 /**
- * A voter answers whoever looks with what it keeps at that moment; and whoever looks is told, once,
- * what all who answered have said, and at once who cannot answer (rule 10.5).
+ * A voter answers a query with its current entries. The caller receives all answers, once, and does
+ * not wait for voters that cannot answer (rule 10.5).
  */
 
 import type { LookNumber, PeerId } from '../../protocol/ids.ts';
@@ -183,7 +183,7 @@ function keptBy(core: CoreView, name: string | null): Pick<Answer, 'kept' | 'sur
   return { kept, sure };
 }
 
-/** Whether it is a try that nobody would hear the refusal of: its owner has no link. */
+/** Whether it is a non-blocking claim whose refusal cannot be sent: its owner has no link. */
 function mayBeRefused({ links }: CoreView, entry: KeptEntry): boolean {
   const { committedAt, generation, id, patience } = entry;
   if (patience !== 'try' || committedAt !== null || generation !== unvoted) return false;

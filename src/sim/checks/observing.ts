@@ -19,7 +19,7 @@ import { describeCore } from './wording.ts';
 
 /** What one core knows of an election that it observes. */
 interface Observed {
-  /** The token of whom it shows; 0: nobody. */
+  /** The token of the leader that it shows; 0 if there is no leader. */
   shown: number;
   /** The greatest that it has shown, and that it knows to have ended. */
   last: number;
@@ -38,7 +38,7 @@ export class Observing extends BookChecker {
   readonly #due = new Map<CoreView, Map<LinkView, Due>>();
   /** What the other end of a link observes. */
   readonly #observers = new WeakMap<LinkView, Set<string>>();
-  /** Entries of those who want to lead, and of those who were told to. */
+  /** Entries of candidates and of elected leaders. */
   readonly #candidates = new WeakSet<KeptEntry>();
   readonly #leading = new WeakSet<KeptEntry>();
 

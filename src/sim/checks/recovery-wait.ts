@@ -1,9 +1,8 @@
 /**
- * A restarted voter casts no vote until nobody counts what it forgot (section 7 of
- * protocol.md): until every other voter has said SETTLED to this incarnation, or a lease has
- * passed; in a mesh with non-voting members, until a lease has passed. From then on no floor is
- * below what its hybrid clock showed, which covers what the forgotten incarnation has seen (rule
- * 7.5).
+ * A restarted voter casts no vote until no peer counts what it forgot (section 7 of protocol.md):
+ * until every other voter has said SETTLED to this incarnation, or a lease has passed; in a mesh
+ * with non-voting members, until a lease has passed. From then on no floor is below what its hybrid
+ * clock showed, which covers what the forgotten incarnation has seen (rule 7.5).
  */
 
 import type { PeerId } from '../../protocol/ids.ts';

@@ -1,9 +1,9 @@
 /**
  * A round is granted by the votes of a quorum: effective ones, for the token that it is granted
  * with, of the newest sessions that its coordinator has heard of, and none that was given back
- * (rules 5.2, 5.4, 6.4, 6.5). No round is both granted and aborted; and of one that is released
- * as soon as it is granted, before anything else happens, nobody hears that it was (5.5): so of
- * several alternatives nobody hears of two.
+ * (rules 5.2, 5.4, 6.4, 6.5). No round is both granted and aborted; and of one that is released as
+ * soon as it is granted, before anything else happens, no peer hears that it was (5.5): so of
+ * several alternatives no peer hears of two.
  */
 
 import type { RoundNumber } from '../../protocol/ids.ts';

@@ -63,7 +63,7 @@ export class Searches {
     const isFirst = passed === path.length;
     const isHome = type === 'chase' && partsOf(of.origin).peer === core.core.peer;
     if (isFirst) search.first.push({ path, at: now });
-    // Whoever is back may ask itself next.
+    // A peer that the search has returned to may ask itself next.
     if (core.isVoter && (!isFirst || isHome)) {
       search.kept.set(core.core.peer, undecidedAt(core));
     }

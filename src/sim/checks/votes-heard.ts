@@ -72,7 +72,7 @@ export class VotesHeard {
     this.#rounds.set(number, { votes: new Map(), returned: new Map(), isHeld: false });
   }
 
-  /** It has been decided: what it has of votes it keeps, whoever forgets them (rule 6.5). */
+  /** The round is decided. It keeps its votes, even if a voter forgets them (rule 6.5). */
   hold(number: RoundNumber): void {
     const round = this.#rounds.get(number);
     if (round !== undefined) round.isHeld = true;

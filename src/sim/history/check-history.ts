@@ -15,17 +15,17 @@ import { sweep } from './sweep.ts';
 import { orderByTokens } from './token-order.ts';
 import type { HistoryUnknown, HistoryVerdict } from './verdict.ts';
 
-/** How to judge a history. */
+/** Options of {@link checkHistory}. */
 export interface CheckHistoryOptions extends Partial<HistoryModel> {
   /**
-   * How many configurations may be looked at before the verdict is `unknown`: ways in which the
-   * operations under way at one moment could have gone.
+   * How many configurations to search before the verdict is `unknown`. A configuration is one
+   * possible outcome of the operations that are in progress at one moment.
    *
    * @default 2_000_000
    */
   readonly budget?: number | undefined;
   /**
-   * Whether all is searched, also where there are quicker ways. The verdict is the same.
+   * Whether to use the full search even if a faster method applies. The verdict is the same.
    *
    * @default false
    */
@@ -36,10 +36,10 @@ export interface CheckHistoryOptions extends Partial<HistoryModel> {
 const budgetDefault = 2_000_000;
 
 /**
- * Judges `history`, whose operations may be in any order.
+ * Checks whether `history` is linearizable. Its operations may be listed in any order.
  *
- * @param options the model is the one that fits what is in the history, unless given
- * @throws {HistoryError} when an operation is malformed, or none of the model's
+ * @param options by default, the model is chosen from the contents of the history
+ * @throws {HistoryError} if an operation is malformed, or the model does not support it
  */
 export function checkHistory(
   history: readonly HistoryOperation[],

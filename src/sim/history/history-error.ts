@@ -2,7 +2,7 @@
  * Why a history cannot be read, judged or exported.
  */
 
-/** A history is not what it must be; the message says where, and what is wanted. */
+/** A history is invalid. The message says where, and what was expected. */
 export class HistoryError extends Error {
   override readonly name = 'HistoryError';
   /** Stable: branch on this rather than on the message. */

@@ -1,6 +1,4 @@
-/**
- * Histories of locks: what they are made of, how they are recorded, judged, written and read.
- */
+/** Lock histories: their format, and functions to record, check, write and read them. */
 
 export { type CheckHistoryOptions, checkHistory } from './check-history.ts';
 export { HistoryError } from './history-error.ts';

@@ -9,10 +9,9 @@ import { type HistoryOperation, holdOf, namesOf } from './operation.ts';
 import { requireOperations } from './require-operations.ts';
 
 /**
- * - `mutex`: `:acquire` and `:release`, for `knossos.model/mutex`. Their value, at which that model
- *   does not look, is `{:client k}` for hold k, with the token of what was granted as its `:fence`,
- *   for models that know owners and fences. A lost lock is a `:release` with `:lost true`; looks
- *   are left out.
+ * - `mutex`: `:acquire` and `:release`, for `knossos.model/mutex`. Their value, which that model
+ *   ignores, is `{:client k}` for hold k, with the fencing token as its `:fence`, for models that
+ *   know owners and fences. A lost lock is a `:release` with `:lost true`; looks are left out.
  * - `cas-register`: `:cas [nil k]` for a grant of hold k, `:cas [k nil]` for its end, `:read k` for
  *   a look that found it held, for `knossos.model/cas-register`, which begins with nil.
  */
@@ -34,11 +33,11 @@ interface Event {
 }
 
 /**
- * Writes a history as Jepsen keeps its own. With several names in it, each value is a tuple of the
- * name and the value, as `jepsen.independent` has it.
+ * Writes a history in Jepsen's format. If the history has several lock names, each value is a tuple
+ * of name and value, as in `jepsen.independent`.
  *
- * @throws {HistoryError} when an operation is malformed, is shared, is of several names at once or
- * takes several permits: the models of Jepsen know none of these
+ * @throws {HistoryError} if an operation is malformed, or Jepsen's models do not support it: it is
+ * shared, has several names, or takes several permits
  */
 export function toJepsen(
   history: readonly HistoryOperation[],

@@ -223,7 +223,7 @@ function without(held: readonly Move[], hold: number): readonly Move[] | null {
   return held.length === 1 ? none : held.toSpliced(at, 1);
 }
 
-/** The same, but that one of them leaves room for those who share with it. */
+/** The same, but that one of them leaves room for other shared holders. */
 function sharing(held: readonly Move[], hold: number): readonly Move[] | null {
   const at = held.findIndex((each) => each.hold === hold);
   const grant = held[at];

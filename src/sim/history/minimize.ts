@@ -23,7 +23,7 @@ const spentMax = 200_000;
 
 /**
  * Drops what is not needed. Without a hold no order becomes impossible that was possible with it,
- * unless somebody was refused because of it: then all is kept that could be the reason.
+ * unless a client was refused because of it: then all is kept that could be the reason.
  */
 export function minimize(
   moves: readonly Move[],

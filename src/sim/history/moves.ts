@@ -33,7 +33,7 @@ export interface Move {
   hold: number;
   wants: readonly Want[];
   readonly call: number;
-  /** Until when it has happened; infinite for one of which nobody knows. */
+  /** Until when it has happened; infinite if its result is unknown. */
   readonly until: number;
   /** `null` where there is none, or it does not matter. */
   readonly token: number | null;
@@ -65,7 +65,7 @@ export function movesOf(history: readonly HistoryOperation[], rules: LockRules):
     moves.push({
       index,
       kind,
-      // Where nobody is in anybody's way, each grant is by itself.
+      // If the model has no exclusion, each grant is independent.
       hold: numberOf(holds, rules.excludes ? holdOf(operation) : String(index)),
       wants: wantsOf({ operation, index, rules, names, known }),
       call: operation.call,
@@ -142,8 +142,8 @@ function misfit(index: number, { name }: LockRules, what: string): HistoryError 
 }
 
 /**
- * Drops grants of which nobody knows, where nothing else is known of their holds: to leave them out
- * is always possible, and never worse, unless somebody could have been refused for them.
+ * Drops grants with an unknown result, where nothing else is known of their holds: to leave them
+ * out is always possible, and never worse, unless a client could have been refused for them.
  */
 function withoutIdleGuesses(moves: readonly Move[], { isStrict }: LockRules): readonly Move[] {
   if (isStrict || moves.every(isCertain)) return moves;

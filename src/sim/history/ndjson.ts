@@ -7,12 +7,10 @@ import type { HistoryOperation } from './operation.ts';
 import { faultOf } from './require-operations.ts';
 
 /**
- * Reads a history: a line for each operation, each a JSON object with the fields of
- * {@link HistoryOperation}. Empty lines and a byte order mark are left out, and fields that it does
- * not know are let be.
+ * Parses a history. Each line is a JSON object with the fields of {@link HistoryOperation}. Empty
+ * lines, a byte order mark and unknown fields are ignored.
  *
- * @throws {HistoryError} which names the first line that is malformed, counted from 1, and what it
- * must be
+ * @throws {HistoryError} for the first malformed line, with its number (from 1) and the reason
  */
 export function parseHistory(text: string): HistoryOperation[] {
   const history: HistoryOperation[] = [];

@@ -6,25 +6,29 @@
 import type { LockMode } from '../../peer/lock.ts';
 
 /**
+ * The kind of an operation.
+ *
  * - `acquire` waits for a lock, `try` does not.
- * - `downgrade`: what is held exclusively, on any of its names, is shared from then on.
- * - `release` gives it back.
- * - `lost`: it ended without its holder's doing: its lease ran out, or the holder died.
- * - `look`: its holder asked whether it still has it.
+ * - `downgrade` changes an exclusive lock to a shared lock, for all its names.
+ * - `release` releases the lock.
+ * - `lost`: the lock ended without a release, because its lease expired or its holder crashed.
+ * - `look`: the holder checked whether it still holds the lock.
  */
 export type HistoryAct = 'acquire' | 'try' | 'downgrade' | 'release' | 'lost' | 'look';
 
 /**
- * - `ok`: it was done; of `acquire` and `try`, granted.
- * - `busy`, `timeout`: not granted, since another had it, or had it for too long.
- * - `failed`: not granted, for whatever other reason; nothing was done.
- * - `held`: a `look` found it held. `gone`: a `look`, `release` or `downgrade` found it over.
- * - `unknown`: no answer, or one that says nothing: it may have been done, at any time since the
- *   call, or may yet be, or never.
+ * The result of an operation.
+ *
+ * - `ok`: the operation succeeded. For `acquire` and `try`, the lock was granted.
+ * - `busy`, `timeout`: not granted, because another holder had the lock, or kept it too long.
+ * - `failed`: not granted for another reason. The operation had no effect.
+ * - `held`: a `look` found that the lock is held.
+ * - `gone`: a `look`, `release` or `downgrade` found that the lock had ended.
+ * - `unknown`: the operation may take effect at any time after its call, or never.
  */
 export type HistoryResult = 'ok' | 'busy' | 'timeout' | 'failed' | 'held' | 'gone' | 'unknown';
 
-/** A name that is locked, and how. */
+/** A lock name with its mode. */
 export interface HistoryName {
   readonly name: string;
   /** @default the mode of the operation */
@@ -33,33 +37,33 @@ export interface HistoryName {
 
 /** One operation of one client. */
 export interface HistoryOperation {
-  /** Who asks. */
+  /** The id of the calling client. */
   readonly client: string;
-  /** What is asked for. */
+  /** The kind of the operation. */
   readonly op: HistoryAct;
-  /** All names that are locked by it, or were; at least one. */
+  /** All names of the lock; at least one. */
   readonly names: readonly (string | HistoryName)[];
-  /** Of each name that is given without one. @default 'exclusive' */
+  /** The mode for names that have no mode of their own. @default 'exclusive' */
   readonly mode?: LockMode;
   /** How many permits of a semaphore. @default 1 */
   readonly permits?: number;
   /**
-   * Which lock is meant: the same for its acquire, its looks and its end. Needed by clients that
-   * have several of the same names at once.
+   * An id that all operations on one held lock share, from its acquire to its end. Required if a
+   * client holds several locks on the same names at once.
    *
    * @default made of the client and the names
    */
   readonly hold?: string;
-  /** When it was called: in any unit, by one clock for all. */
+  /** The time of the call, in any unit. All operations must use the same clock. */
   readonly call: number;
   /**
-   * When it returned, by the same clock; `null`: not yet, when the history ended. Two operations of
-   * which one returns in the very moment in which the other is called count as concurrent.
+   * The time of the return, or `null` if the history ended first. If one operation returns at
+   * exactly the time at which another is called, the two count as concurrent.
    */
   readonly return: number | null;
-  /** What came of it; `unknown` where it has not returned. */
+  /** The result. `unknown` if the operation has not returned. */
   readonly result: HistoryResult;
-  /** The fencing token, of what was granted; a whole number, at most 2^53 - 1. */
+  /** The fencing token of a grant: a whole number, at most 2^53 - 1. */
   readonly token?: number;
 }
 

@@ -1,6 +1,4 @@
-/**
- * Records a history while it happens, of whatever can say when it calls and what it is answered.
- */
+/** Records a history from the calls and results of any lock implementation. */
 
 import { HistoryError } from './history-error.ts';
 import type { HistoryOperation, HistoryResult } from './operation.ts';
@@ -8,33 +6,34 @@ import type { HistoryOperation, HistoryResult } from './operation.ts';
 /** How to record. */
 export interface HistoryRecorderOptions {
   /**
-   * The clock: the same for all that is recorded, and never set back. In any unit; the finer, the
-   * more is known of what came first. Of a real run, say `() => Number(process.hrtime.bigint())`.
+   * Returns the current time, in any unit. All operations must use the same clock, and it must
+   * never go back. A finer clock orders more operations. For a real run, use for example `() =>
+   * Number(process.hrtime.bigint())`.
    */
   now(): number;
   /**
-   * By how much the clocks of several machines may differ, in the unit of `now`: each operation is
-   * taken to have lasted longer by so much, at both ends.
+   * The maximum difference between the clocks of the machines, in the unit of `now`. The recorder
+   * extends each operation by this amount at both ends.
    *
    * @default 0
    */
   readonly error?: number | undefined;
-  /** Sees each operation once it has returned, for instance to write it to a file. */
+  /** Receives each operation once it has returned, for instance to write it to a file. */
   readonly onOperation?: ((operation: HistoryOperation) => void) | undefined;
 }
 
-/** What is asked for. */
+/** The fields of an operation that are known when it is called. */
 export type HistoryAsk = Omit<HistoryOperation, 'call' | 'return' | 'result' | 'token'>;
 
 /** An operation that has been called. */
 export interface HistoryCall {
-  /** It has returned. What comes after the first answer is ignored. */
+  /** Records the result. Only the first call has an effect. */
   answer(result: HistoryResult, token?: number): void;
-  /** It was none: it asked for the impossible, say. */
+  /** Removes the operation from the history, for example because its arguments were invalid. */
   cancel(): void;
 }
 
-/** A lock that somebody has, for the recorder to look at. @internal */
+/** A held lock that the recorder can inspect. @internal */
 export interface RecordedHold {
   readonly client: string;
   readonly names: readonly string[];
@@ -49,7 +48,7 @@ export class HistoryRecorder {
   readonly #holds = new Set<RecordedHold>();
   #numbers = 0;
 
-  /** @throws {HistoryError} when `error` is no number from 0 */
+  /** @throws {HistoryError} unless `error` is a number of at least 0 */
   constructor(options: HistoryRecorderOptions) {
     const { error = 0 } = options;
     if (!Number.isFinite(error) || error < 0) {
@@ -64,12 +63,12 @@ export class HistoryRecorder {
     return this.#history.filter((operation) => operation !== null);
   }
 
-  /** What the clock shows. */
+  /** Returns the current time of the recorder's clock. */
   now(): number {
     return this.#options.now();
   }
 
-  /** Something is called now. */
+  /** Records the start of an operation. Use the returned object to record its result. */
   call(asked: HistoryAsk): HistoryCall {
     const at = this.#history.length;
     const call = this.now() - this.#error;
@@ -93,9 +92,9 @@ export class HistoryRecorder {
   }
 
   /**
-   * A hold has ended without its holder's doing, at some moment since `since`, by the clock.
+   * Records that a lock was lost at some time after `since`.
    *
-   * @param isKnown whether it is over now; if not, it may be, or end later
+   * @param isKnown whether the lock has certainly ended; otherwise it may also end later
    */
   lost(asked: Omit<HistoryAsk, 'op'>, since: number, isKnown = true): void {
     const operation: HistoryOperation = {
@@ -107,7 +106,7 @@ export class HistoryRecorder {
     this.#options.onOperation?.(operation);
   }
 
-  /** The process of a client has ended: what it held may end, when the others find out. */
+  /** Records the end of a client's process. Its locks may end at any later time. */
   died(client: string): void {
     for (const hold of [...this.#holds]) if (hold.client === client) hold.die();
   }
@@ -118,7 +117,7 @@ export class HistoryRecorder {
     return `${client}.${this.#numbers}`;
   }
 
-  /** Somebody has a lock; others of the same names are looked at. @internal */
+  /** Registers a held lock, and inspects the other locks on the same names. @internal */
   begin(hold: RecordedHold): void {
     for (const other of [...this.#holds]) {
       if (other.names.some((name) => hold.names.includes(name))) other.look();

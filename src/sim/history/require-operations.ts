@@ -1,6 +1,4 @@
-/**
- * What an operation must be, whoever wrote it: looked at before anything is judged.
- */
+/** Validates the operations of a history, from any source, before the history is checked. */
 
 import { HistoryError } from './history-error.ts';
 import type { HistoryAct, HistoryOperation, HistoryResult } from './operation.ts';

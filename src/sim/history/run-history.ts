@@ -110,7 +110,7 @@ export class RunHistory {
       const now = this.#now();
       this.#add(claim, 'release', { call: now, return: now, result: 'ok' });
     } else {
-      // Time had ended it before, and nobody had looked.
+      // The claim had already expired, unnoticed.
       this.#onLost(claim);
     }
     this.#courses.delete(claim);
@@ -123,7 +123,7 @@ export class RunHistory {
     this.#courses.delete(claim);
   }
 
-  /** What a process held has ended with it; whom it asked, nobody will know. */
+  /** The locks of a process end with it. The results of its pending calls stay unknown. */
   #onGone(core: CoreView): void {
     for (const claim of core.claims.values()) {
       if (claim.grant !== null) this.#onLost(claim);

@@ -41,7 +41,7 @@ function place(grant: Move, names: Map<number, OnName>): Move | null {
     if (before !== null && before.at > (after?.at ?? Number.NEGATIVE_INFINITY)) after = before;
   }
   if (after !== null && after.at > grant.until) return after.grant;
-  // Whoever made this one late makes those late that come after it.
+  // The grant that delayed this one also delays the grants after it.
   const placed: Placed =
     after === null || after.at <= grant.call ? { at: grant.call, grant } : after;
   for (const { name, isExclusive } of grant.wants)

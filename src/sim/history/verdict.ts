@@ -1,18 +1,16 @@
-/**
- * What comes of judging a history.
- */
+/** The result of checking a history. */
 
 import type { HistoryModelName } from './lock-rules.ts';
 
-/** A lock that was held when an operation could not be placed. */
+/** A lock that was held at the time of the illegal operation. */
 export interface HistoryHolder {
   readonly client: string;
   readonly names: readonly string[];
-  /** The operation by which it was granted: its index in the history. */
+  /** The index in the history of the operation that acquired the lock. */
   readonly operation: number;
 }
 
-/** There is an order in which all operations could have happened, one at a time. */
+/** The history is linearizable: its operations could have happened one at a time. */
 export interface HistoryOk {
   readonly verdict: 'ok';
   readonly model: HistoryModelName;
@@ -20,24 +18,24 @@ export interface HistoryOk {
   readonly operations: number;
 }
 
-/** There is none. */
+/** The history is not linearizable: the model allows no order of its operations. */
 export interface HistoryIllegal {
   readonly verdict: 'illegal';
   readonly model: HistoryModelName;
   readonly operations: number;
-  /** The operation that could not be placed: its index in the history. */
+  /** The index in the history of the operation that fits no legal order. */
   readonly unplaced: number;
-  /** Why it could not be. */
+  /** Why that operation is illegal. */
   readonly reason: string;
-  /** Who held what then. */
+  /** The locks that were held at that time. */
   readonly holders: readonly HistoryHolder[];
-  /** Operations that have no order even by themselves; indices, in the order of the calls. */
+  /** The indices of a subset of operations that is already illegal, in the order of their calls. */
   readonly because: readonly number[];
-  /** All of this for people, several lines. */
+  /** A readable explanation, on several lines. */
   readonly message: string;
 }
 
-/** Nobody knows. */
+/** The check could not decide whether the history is linearizable. */
 export interface HistoryUnknown {
   readonly verdict: 'unknown';
   readonly model: HistoryModelName;

@@ -8,19 +8,19 @@ import { isTimed } from './times.ts';
 import type { Trace } from './trace-event.ts';
 import type { TraceReport } from './trace-report.ts';
 
-/** What is known of the run besides its trace. */
+/** Options of {@link checkTrace}. */
 export interface CheckTraceOptions {
   /**
-   * By how much the wall clocks of two machines may differ, in milliseconds. Where true time was
-   * not recorded, two holders are only told of if they overlap by more. More overlooks short
-   * overlaps; less takes clocks that differ for overlaps.
+   * The maximum difference between the wall clocks of two machines, in milliseconds. In a trace
+   * without true time, two holders are reported only if they overlap by more than this. A larger
+   * value misses short overlaps. A smaller value can report clock differences as overlaps.
    *
-   * @default 100; nothing where true time was recorded
+   * @default 100, or 0 if the trace has true time
    */
   readonly clockSkew?: number | undefined;
   /**
-   * Promises that are not checked, since what they rest on was not given in this run: clocks that
-   * run at about the same rate (`exclusion`), voters that keep their memory (`tokens`).
+   * Guarantees to skip, because the run did not meet their assumptions. `exclusion` assumes that
+   * clocks run at about the same rate. `tokens` assumes that voters keep their state.
    *
    * @default none
    */
@@ -31,9 +31,10 @@ export interface CheckTraceOptions {
 const clockSkewMs = 100;
 
 /**
- * Judges a trace.
+ * Checks a trace. Replays the recorded inputs of each peer, compares the outputs with the recorded
+ * outputs, and runs the simulator's checks on each step.
  *
- * @throws `TypeError` for impossible options
+ * @throws `TypeError` for invalid options
  */
 export function checkTrace(trace: Trace, options: CheckTraceOptions = {}): TraceReport {
   const skewMs = options.clockSkew ?? (isTimed(trace) ? 0 : clockSkewMs);

@@ -14,7 +14,7 @@ import type { Output } from '../../protocol/output.ts';
 import { linesOf } from './describe-difference.ts';
 import { isOfPeer, type PeerEvent, type TraceEvent } from './trace-event.ts';
 
-/** What an event is, for those who draw it. */
+/** The kind of an event, for diagrams. */
 export type EventKind =
   | 'life'
   | 'call'

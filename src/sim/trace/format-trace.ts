@@ -4,7 +4,7 @@
 
 import type { Trace } from './trace-event.ts';
 
-/** Lines of JSON, each ended; `Infinity` is `null` in them. */
+/** Returns one line of JSON for each event, each with a newline. `Infinity` becomes `null`. */
 export function formatTrace(trace: Trace): string {
   return trace.map((event) => `${JSON.stringify(event)}\n`).join('');
 }

@@ -1,6 +1,4 @@
-/**
- * The options of a peer whose core was made of these; where it listens, nobody knows.
- */
+/** The options of a peer whose core was made of these; its listen address is unknown. */
 
 import type { PeerOptions } from '../../peer/options.ts';
 import type { NodeOptions } from '../../protocol/options.ts';

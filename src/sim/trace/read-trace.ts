@@ -9,7 +9,7 @@ import { inputOf, nodeOptionsOf, outputOf, peerOf } from './read-core.ts';
 import type { FromSimulator, RecordedEvent, Trace } from './trace-event.ts';
 import { flagOf, listOf, type Raw, rawOf, textOf, Unfit, unfit, wholeOf, wordOf } from './unfit.ts';
 
-/** A line that is not of a trace. */
+/** A line of a trace is malformed. */
 export class TraceSyntaxError extends Error {
   override readonly name = 'TraceSyntaxError';
   /** Stable: branch on this rather than on the message. */
@@ -25,12 +25,11 @@ export class TraceSyntaxError extends Error {
 }
 
 /**
- * Reads what peers have recorded, each in its own file, or what a simulation has, and puts it in
- * one order, with vector clocks and causes. What a process was writing when it ended, and could not
- * finish, is left out.
+ * Parses the trace files of peers or of a simulation. Merges their events into one order, with
+ * vector clocks and causes. Ignores a line that a process left unfinished when it ended.
  *
  * @param texts the contents of the files: lines of JSON
- * @throws {TraceSyntaxError} for a line that is not of a trace
+ * @throws {TraceSyntaxError} for a malformed line
  */
 export function readTrace(...texts: readonly string[]): Trace {
   return mergeTraces(texts.map(readRecords));

@@ -12,10 +12,10 @@ import { style } from './page/style.ts';
 import { type Story, type StoryEvent, storyOf } from './story.ts';
 import { isOfPeer, type Trace } from './trace-event.ts';
 
-/** What a page says of itself. */
+/** Options of {@link traceToHtml}. */
 export interface HtmlOptions {
   /**
-   * What stands at its top.
+   * The title of the page.
    *
    * @default 'Trace'
    */
@@ -23,7 +23,7 @@ export interface HtmlOptions {
 }
 
 /**
- * Draws a trace.
+ * Draws a trace as a self-contained HTML page.
  *
  * @returns the page, to be written to a file and opened in a browser
  */

@@ -9,8 +9,8 @@ import type { Trace } from './trace-event.ts';
 /** How much of a trace is drawn. */
 export interface MermaidOptions {
   /**
-   * How many events, at most: the last ones, which are those before a violation. More is more than
-   * most hosts draw.
+   * The maximum number of events to draw, counted from the end of the trace. Most code hosts do not
+   * render diagrams that are larger than the default.
    *
    * @default 150
    */

@@ -9,27 +9,27 @@ import type { TraceRecord } from '../../peer/trace-record.ts';
 export interface FromSimulator {
   /** True time in milliseconds. */
   readonly at?: number;
-  /** The machine, where several may run a peer of one id. */
+  /** The machine. It distinguishes processes that use the same peer id. */
   readonly host?: string;
-  /** Whether the process ended without a word. */
+  /** Whether the process was killed. */
   readonly killed?: true;
 }
 
-/** Something went wrong, or is right again. */
+/** The start or the end of a fault. */
 export interface TraceFault {
   readonly type: 'fault';
   /** True time in milliseconds. */
   readonly at: number;
-  /** Numbers the faults of a run from 1; the end of one has the number of its beginning. */
+  /** The number of the fault in its run, from 1. Its start and its end have the same number. */
   readonly fault: number;
   readonly phase: 'begins' | 'ends' | 'once';
-  /** The machines that it befalls. */
+  /** The affected machines. */
   readonly hosts: readonly string[];
-  /** In words. */
+  /** A description of the fault. */
   readonly what: string;
 }
 
-/** A promise was broken. */
+/** A check found a violation. */
 export interface TraceViolation {
   readonly type: 'violation';
   /** True time in milliseconds. */
@@ -42,37 +42,39 @@ export interface TraceViolation {
 /** As it was recorded. */
 export type RecordedEvent = (TraceRecord & FromSimulator) | TraceFault | TraceViolation;
 
-/** The place of an event among all. */
+/** The position of an event in a trace. */
 export interface TracePlace {
-  /** Unlike that of any other event of the trace. */
+  /** Unique within the trace. */
   readonly id: string;
-  /** The event that led to it; `null` where none is known: time passed, an application called. */
+  /**
+   * The id of the event that caused this event. `null` if unknown, as for a timer or an API call.
+   */
   readonly cause: string | null;
 }
 
 /** The place of an event of a peer. */
 export interface PeerPlace extends TracePlace {
-  /** One line of events: the machine, or else the id of the peer. */
+  /** The timeline of the event: its machine if known, otherwise the id of its peer. */
   readonly lane: string;
   /** One incarnation: `a` for the first of lane a that is known, then `a#2`, `a#3`, …. */
   readonly process: string;
   /**
-   * Vector clock: of each process, how many of its events led to this one, itself included. Of two
-   * events neither of which is in the other's past, nobody can say which came first.
+   * The vector clock: for each process, how many of its events led to this event, including the
+   * event itself. If neither of two events led to the other, their order is unknown.
    */
   readonly clock: Readonly<Record<string, number>>;
 }
 
-/** An event of a peer, in its place. */
+/** An event of a peer, with its position in the trace. */
 export type PeerEvent = TraceRecord & FromSimulator & PeerPlace;
 
-/** What only the simulator knows, in its place. */
+/** A fault or a violation from the simulator, with its position in the trace. */
 export type WorldEvent = (TraceFault | TraceViolation) & TracePlace;
 
 /** One event of a trace. */
 export type TraceEvent = PeerEvent | WorldEvent;
 
-/** Events in an order in which they may have happened: causes come before what they led to. */
+/** Events in an order in which they may have happened: causes come before their effects. */
 export type Trace = readonly TraceEvent[];
 
 export function isOfPeer(event: TraceEvent): event is PeerEvent {

@@ -2,23 +2,23 @@
  * What comes of judging a trace.
  */
 
-/** Something that is not as it should be. */
+/** A problem that `checkTrace` found. */
 export interface TraceFinding {
-  /** The check that found it; `replay` where a core asks for something else than was recorded. */
+  /** The check that found the problem. `replay` means that the replay differs from the record. */
   readonly check: string;
   /** The id of the event. */
   readonly event: string;
   readonly message: string;
 }
 
-/** What a trace was found to be. */
+/** The result of `checkTrace`. */
 export interface TraceReport {
-  /** What is wrong, in order. Nothing in it: the trace is as the protocol would have it. */
+  /** The problems, in order. Empty if the checked steps follow the protocol. */
   readonly findings: readonly TraceFinding[];
-  /** Steps that were run again, and compared. */
+  /** How many steps were replayed and compared. */
   readonly compared: number;
-  /** Grants that were checked. */
+  /** How many grants were checked. */
   readonly grants: number;
-  /** What could not be judged, and why. */
+  /** The parts that could not be checked, and why. */
   readonly unjudged: readonly string[];
 }
