@@ -64,7 +64,7 @@ interface Keys {
 interface Contention {
   readonly key: string;
   readonly contenders: number;
-  /** How long those who wait at the end may still do so, in milliseconds. */
+  /** How long waiters may still wait after the end, in milliseconds. */
   readonly graceMs: number;
 }
 
@@ -75,8 +75,8 @@ export interface Latencies {
 }
 
 /**
- * Of each grant: when asked for, when had, when given back; one after the other. Of one that had
- * not come when nobody waited for it any more, the last two are Infinity.
+ * Three times for each claim, in a row: requested, granted, released. The last two are Infinity if
+ * the run ended before the grant.
  */
 export type Grants = Float64Array;
 

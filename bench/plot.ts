@@ -28,7 +28,7 @@ const right = 590;
 const top = 50;
 const bottom = 360;
 
-/** Told apart also by those who see few colours; see the marks, too. */
+/** Colour-blind readers can tell these apart. The marks differ, too. */
 const colours = ['#0072b2', '#d55e00', '#009e73', '#cc79a7', '#e69f00', '#56b4e9', '#000000'];
 const dashes = ['', '6 3', '2 3'];
 

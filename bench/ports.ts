@@ -1,5 +1,5 @@
 /**
- * Ports of loopback that nobody uses.
+ * Free ports on loopback.
  */
 
 import { createConnection } from 'node:net';
@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 export { freePorts } from '../test/harness/free-ports.ts';
 
-/** Whether somebody accepts connections there. */
+/** Whether a server accepts connections on the port. */
 export function accepts(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = createConnection({ host: '127.0.0.1', port });

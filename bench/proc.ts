@@ -35,7 +35,7 @@ export function pssIn(rollup: string): number {
   return 1_024 * Number(/^Pss:\s+(\d+) kB$/m.exec(rollup)?.[1] ?? 0);
 }
 
-/** What has crossed loopback so far, whoever sent it. */
+/** The traffic of all processes on loopback so far. */
 export interface Traffic {
   /** With the headers of TCP and IP, and with acknowledgements. */
   readonly bytes: number;

@@ -28,7 +28,7 @@ export function jainIndex(shares: readonly number[]): number {
   return (sum * sum) / (shares.length * squares);
 }
 
-/** The largest by the smallest; Infinity when somebody has nothing. */
+/** The largest share divided by the smallest; Infinity if a share is 0. */
 export function maxOverMin(shares: readonly number[]): number {
   return Math.max(...shares) / Math.min(...shares);
 }

@@ -3,7 +3,7 @@
  *
  * Contenders run in three client processes, of which the first is also the one that is measured
  * alone. Where a peer votes and locks, the client processes are the voters; where servers do, they
- * are processes of their own. Nobody is bound to a core.
+ * are processes of their own. No process is bound to a core.
  */
 
 import type { Children } from './children.ts';
@@ -22,7 +22,7 @@ export interface System {
   readonly needs: readonly Need[];
   /** Whether it excludes; a floor does not. */
   readonly locks: boolean;
-  /** How many locks one client holds at once to see what they weigh; 0 where nobody looks. */
+  /** How many locks one client holds at once to measure their memory; 0 to skip that. */
   readonly heldMax: number;
   /** How many claims wait for a key to see what it costs, in a queue that the system keeps. */
   readonly waitersMax: number;

@@ -1,6 +1,6 @@
 /**
- * A job of node-cron on three instances, here in one process: each of its fires is run by one of
- * them. Takes the first of three free ports as its argument.
+ * A job of node-cron on three instances, here in one process. Each time the job is due, one
+ * instance runs it. Takes the first of three free ports as its argument.
  */
 
 import { createPeer, type Peer } from 'lockmesh';
@@ -12,7 +12,7 @@ const voters = Object.fromEntries(ids.map((id, at) => [id, `ws://127.0.0.1:${fir
 const peers = await Promise.all(ids.map((id, at) => start(id, firstPort + at)));
 await Promise.all(peers.map((peer) => peer.ready()));
 
-/** Who ran the job, by when it was due. */
+/** The instances that ran the job, by the time it was due. */
 const runs = new Map<string, string[]>();
 const tasks = peers.map((peer) =>
   schedule('* * * * * *', ({ date }) => note(date, peer), {
@@ -27,7 +27,7 @@ console.log(
   `by node-cron, each of ${runs.size} fires is run once: ${[...runs.values()].every(isOne)}`,
 );
 
-// Any other scheduler will do: what it calls is told when it was due.
+// With any other scheduler, call a singleton with the time at which the job was due.
 const done: string[] = [];
 const jobs = peers.map((peer) =>
   peer.singleton('nightly', () => void done.push(peer.id), { per: 'fire' }),

@@ -1,7 +1,7 @@
 /**
- * A deadlock across calls: a holds one account and asks for the other, b the other way round. The
- * younger of the two calls is told, lets go, and begins again. Three peers, here in one process.
- * Takes the first of three free ports as its argument.
+ * A deadlock across calls: a and b each hold one account, and wait for the other. The younger call
+ * fails, so its caller releases its lock and tries again. Three peers, here in one process. Takes
+ * the first of three free ports as its argument.
  */
 
 import { createPeer, DeadlockError, type Peer } from 'lockmesh';

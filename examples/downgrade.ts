@@ -1,7 +1,7 @@
 /**
- * One peer rebuilds an index, alone; then it serves what it built, and all others may, at once and
- * with it. Nobody can rebuild it in between. Three peers, here in one process. Takes the first of
- * three free ports as its argument.
+ * One peer builds an index under an exclusive lock. Then it downgrades the lock, and all peers read
+ * the index. No peer can rebuild it in between. Three peers, here in one process. Takes the first
+ * of three free ports as its argument.
  */
 
 import { createPeer, type Peer } from 'lockmesh';
@@ -33,7 +33,7 @@ await Promise.all([lock, ...readers].map((each) => each?.release()));
 console.log(`the next one builds: ${(await building)?.mode}`);
 await Promise.all(peers.map((peer) => peer.close()));
 
-/** Whether whoever has this token came after the one that built. */
+/** Whether this token is greater than the builder's. */
 function after(token: number | undefined): boolean {
   return token !== undefined && lock !== undefined && token > lock.token;
 }

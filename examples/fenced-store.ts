@@ -1,13 +1,15 @@
 /**
- * What fencing is for: a holder that does not notice that it lost its lock writes late, and the
- * store refuses, since it has seen a greater token. No lock can prevent the late write by itself.
+ * Why fencing is needed: a holder loses its lock, does not notice, and writes late. The store
+ * refuses the write, because it has seen a greater token. A lock alone cannot prevent that write.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createPeer, type Lock } from 'lockmesh';
 
-/** A store that is safe: it keeps the greatest token with the value. In SQL:
- *  `UPDATE stock SET value = $1, token = $2 WHERE token <= $2`, and look at the number of rows. */
+/**
+ * A safe store keeps the greatest token with the value. In SQL, check the row count of
+ * `UPDATE stock SET value = $1, token = $2 WHERE id = $3 AND (token IS NULL OR token <= $2)`.
+ */
 class FencedStore {
   value = 'nothing';
   #token = 0;
@@ -23,7 +25,7 @@ class FencedStore {
 const store = new FencedStore();
 const peer = await createPeer();
 
-// The first holder may hold for 100 ms, and is busy for longer without looking at its lock.
+// The first holder may hold the lock for 100 ms. It works for longer, and does not check the lock.
 const first = await peer.acquire('stock', { maxHold: 100 });
 first.signal.addEventListener('abort', () => console.log(`first is told: ${codeOf(first)}`));
 const lateWrite = sleep(300).then(() => store.write('written late, by the first', first.token));
@@ -39,7 +41,7 @@ console.log(`first still holds: ${first.held}`);
 console.log(`first writes late: ${await lateWrite}`);
 console.log(`the store has: ${store.value}`);
 
-// Whoever does look is stopped in time: before each step, or by passing `signal` along.
+// A careful holder checks its lock before each step, or passes `signal` to its work.
 try {
   first.throwIfLost();
 } catch {

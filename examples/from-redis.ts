@@ -1,12 +1,11 @@
 /**
- * The usual two functions over Redis, with the same signatures over a peer. Over Redis,
- * `get_lock` is `SET name 'locked' EX timeout`, and `release_lock` is `DEL name`. Made right here:
+ * Two common lock functions for Redis, rewritten for a peer. With Redis, `get_lock` is
+ * `SET name 'locked' EX timeout`, and `release_lock` is `DEL name`. This version fixes three bugs:
  *
- * - SET without NX takes a lock that another holds; here `get_lock` is false then.
- * - DEL deletes anybody's lock; here `release_lock` gives back one's own only.
- * - Nothing tells the holder that its lock expired; here `on_lost` is called, before anyone else
- * may
- *   have it. (For what the lock protects, take the token along too: see fenced-store.ts.)
+ * - SET without NX takes a lock that another client holds. Here `get_lock` returns false.
+ * - DEL deletes the lock of any client. Here `release_lock` releases only the client's own lock.
+ * - The holder does not learn that its lock expired. Here `on_lost` is called before the next
+ *   grant. (Also pass the token to the protected store: see fenced-store.ts.)
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -12,7 +12,7 @@ const voters = Object.fromEntries(ids.map((id, at) => [id, `ws://127.0.0.1:${fir
 const peers = await Promise.all(ids.map((id, at) => start(id, firstPort + at)));
 await Promise.all(peers.map((peer) => peer.ready()));
 
-// All are told of the leader's value: here, where to send what only the leader may do.
+// All peers see the leader's value. Here it is the address for requests to the leader.
 const elections = peers.map((peer) => peer.elect('scheduler', { value: `http://${peer.id}` }));
 const runs = Promise.allSettled(elections.map((election) => election.run(schedule)));
 
@@ -34,13 +34,13 @@ function start(id: string, port: number): Promise<Peer> {
   return createPeer({ id, listen: { host: '127.0.0.1', port }, voters, secret });
 }
 
-/** What a leader does: stops when it is told that it leads no more, and fences what it writes. */
+/** The work of a leader. It must stop when `signal` aborts, and fence its writes with `token`. */
 async function schedule(signal: AbortSignal, { token }: Lock): Promise<number> {
   if (!signal.aborted) await once(signal, 'abort');
   return token;
 }
 
-/** The leader that an election shows, once that has such a token or a greater one. */
+/** Waits until the election shows a leader with this token or a greater one. */
 function seen(election: Election, token: number): Promise<Leader> {
   const { current } = election;
   if (current !== null && current.token >= token) return Promise.resolve(current);

@@ -1,7 +1,7 @@
 /**
- * Who holds what, and who waits, in the whole mesh: what a dashboard shows. Also where a voter is
- * down: then it says which. Three peers, here in one process. Takes the first of three free ports
- * as its argument.
+ * Lists the holders and waiters of the whole mesh, as a dashboard would. If a voter is down, the
+ * answer names it. Three peers, here in one process. Takes the first of three free ports as its
+ * argument.
  */
 
 import { createPeer, type Peer } from 'lockmesh';

@@ -1,12 +1,12 @@
 /**
- * Finding a bug in a service of one's own, under simulated crashes, pauses and partitions. Several
- * instances add to an account under a lock. One that stands still between its read and its write
- * goes on when the lock is long another's, and undoes what that has added.
+ * Finds a bug in a service under simulated crashes, pauses and partitions. Several instances add to
+ * an account under a lock. One instance is paused between its read and its write, and loses the
+ * lock. Its late write undoes the deposits of the next holders.
  */
 
 import { runSim, type Sim, SimFailure, type SimProcess, swarm } from 'lockmesh/sim';
 
-/** A row in a database. Mended, it refuses writers that are older than its last reader. */
+/** A row in a database. With fencing, it refuses a token smaller than the greatest it has seen. */
 class Account {
   balance = 0;
   isFenced = false;
@@ -24,7 +24,7 @@ class Account {
   }
 }
 
-/** The service, as in production, but for the peer and the time that it is given. */
+/** The service as in production, except that the simulator provides the peer and the time. */
 async function deposit({ peer, request, sleep }: SimProcess, account: Account): Promise<boolean> {
   await using lock = await peer.acquire('account', { timeout: 2_000 });
   const balance = await request(() => account.read(lock.token));

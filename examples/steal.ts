@@ -1,7 +1,7 @@
 /**
- * A lock is taken from a holder that hangs: the operator's console steals it, the holder is told
- * before anybody else may go on, and what it still writes comes too late. Three peers, here in one
- * process. Takes the first of three free ports as its argument.
+ * An operator's console steals a lock from a holder that hangs. The holder's signal aborts before
+ * the next grant, and its late write is refused. Three peers, here in one process. Takes the first
+ * of three free ports as its argument.
  */
 
 import { createPeer, type Peer } from 'lockmesh';
@@ -19,7 +19,7 @@ const write = (token: number): boolean => {
   return token === fence;
 };
 
-// The work never ends by itself; in the shape of the Web Locks API.
+// This work hangs until it loses the lock. It uses the callback form of the Web Locks API.
 const hanging = worker?.locks.request('import', async (lock) => {
   await new Promise((resolve) => lock.signal.addEventListener('abort', resolve));
   console.log(`the worker is told: ${lock.signal.reason.code}`);

@@ -1,6 +1,6 @@
 /**
- * Three peers that vote, here in one process; in earnest each is part of an instance of a service,
- * on a machine of its own. Takes the first of three free ports as its argument.
+ * Three voters, here in one process. In production, each runs in an instance of a service, on its
+ * own machine. Takes the first of three free ports as its argument.
  */
 
 import { createPeer, type Peer } from 'lockmesh';
@@ -23,7 +23,7 @@ const mostInside = await Promise.all([a, b, c].map(takeTurns)).then((counts) =>
 );
 console.log(`at most ${mostInside} was inside at any moment`);
 
-// A claim of several names is granted as a whole, so that two of them never wait for each other.
+// A claim gets all of its names or none, so two such claims never deadlock.
 {
   await using both = await a.acquire(['account:1', { name: 'account:2', mode: 'shared' }]);
   const busy = await b.tryAcquire('account:1');

@@ -11,11 +11,11 @@ export interface Held {
 export interface LockClient {
   /** Waits for as long as it takes. */
   acquire(key: string): Promise<Held>;
-  /** Has those who poll for a lock stop, and reject. Absent where claims wait in a queue. */
+  /** Rejects all calls that poll for a lock. Absent if claims wait in a queue. */
   giveUp?(): void;
-  /** How many locks it holds; absent where nobody counts. */
+  /** How many locks the client holds; absent if it does not count them. */
   holding?(): number;
-  /** What was sent to others and heard from them so far; absent where nobody counts. */
+  /** The messages sent and received so far; absent if the client does not count them. */
   messages?(): Messages;
   close(): Promise<void>;
 }

@@ -39,7 +39,7 @@ class MessageCount {
   }
 }
 
-/** What nobody else has a say in has no deadline. */
+/** A lock has a deadline only if it needs the votes of other peers. */
 async function assertOthersVote(peer: Peer): Promise<void> {
   const probe = await peer.acquire(`probe of ${peer.id}`, { linger: 0 });
   const { deadline } = probe;

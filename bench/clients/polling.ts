@@ -32,7 +32,7 @@ export class Polling {
     }
   }
 
-  /** Those who wait now ask no more. */
+  /** The current waiters stop polling. */
   giveUp(): void {
     this.#givenUp += 1;
   }

@@ -1,6 +1,6 @@
 /**
  * A lock in one Redis: `SET key id NX PX`, and a script that deletes the key if it is still ours.
- * Whoever finds the key taken asks again after a while.
+ * A client that finds the key taken tries again after a pause.
  */
 
 import { type Held, type LockClient, leaseMs } from './lock-client.ts';

@@ -14,7 +14,7 @@ export interface ContentionFigures {
   readonly handoffP50Ms: number;
   readonly handoffP99Ms: number;
   readonly jain: number;
-  /** Infinity when somebody was never granted. */
+  /** Infinity if a contender never got the lock. */
   readonly maxOverMin: number;
   /** From asking until it is granted, also when that is soon after the end; or until the end. */
   readonly longestWaitMs: number;
@@ -27,7 +27,7 @@ export interface ContentionLoad {
   readonly forMs: number;
   /** What is left out at the beginning, while not all have begun. */
   readonly warmUpMs: number;
-  /** How long those who wait at the end may still do so. */
+  /** How long waiters may still wait after the end. */
   readonly graceMs?: number;
 }
 

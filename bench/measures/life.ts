@@ -1,6 +1,6 @@
 /**
- * What a mesh of three costs while nothing is asked of it, and how long a lock stays with nobody
- * once the peer that holds it leaves, or is killed.
+ * What an idle mesh of three costs, and how long a lock has no holder after its peer leaves or is
+ * killed.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -85,7 +85,7 @@ export function messagesName(shape: Shape): string {
   return `messages${nameOf(shape)}PerVoterAndPair`;
 }
 
-/** Of claims from the voters, each with a vote of its own, which nobody is sent. */
+/** For claims that voters make. A voter's vote for its own claim needs no message. */
 export function ownMessagesName(shape: Shape): string {
   return `messagesAmong${nameOf(shape)}PerVoterAndPair`;
 }

@@ -1,5 +1,5 @@
 /**
- * What many locks that are held, and many claims that wait, cost those who keep them, and others.
+ * What many held locks and many waiting claims cost their own peer, and the other peers.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';

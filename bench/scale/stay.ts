@@ -1,6 +1,6 @@
 /**
- * Locks that stay where they were: taken there again and again, at no message, and wanted by
- * another peer, when nobody holds them.
+ * Cached locks (`linger`): their peer takes them again without a message, or another peer requests
+ * them while they are not held.
  */
 
 import { freshPrefix, spanOf } from '../measures/span.ts';
@@ -43,8 +43,8 @@ async function measureAgain(mesh: Running): Promise<Raw> {
 }
 
 /**
- * One after the other: a name that lingers at the second peer, one that nobody has, one that
- * lingers at the third, one that nobody has. So all are asked of peers that were idle for as long.
+ * In turn: a name that the second peer caches, a free name, a name that the third peer caches, a
+ * free name. So the peers were idle equally long before each request.
  */
 async function measureHandOver(mesh: Running): Promise<Raw> {
   const prefixes = [freshPrefix(), freshPrefix()];

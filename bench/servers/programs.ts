@@ -48,7 +48,7 @@ export function commandOf({ path, args, signal, user }: Program): readonly strin
   return [setpriv, ...asUser, `--pdeathsig=${signal.slice(3)}`, path, ...args];
 }
 
-/** Whether we may become somebody else, and must for what refuses to run as root. */
+/** Whether this process is root. Some servers must then run as another user. */
 export function areRoot(): boolean {
   return process.getuid?.() === 0;
 }

@@ -67,7 +67,7 @@ export async function startEtcd(children: Children, count: number): Promise<read
   return Promise.all(starts);
 }
 
-/** A PostgreSQL that trusts whoever reaches it. */
+/** A PostgreSQL that trusts every client. */
 export async function startPostgres(children: Children): Promise<Service> {
   const [port = 0] = await freePorts(1);
   const folder = join(children.folder, `postgres-${port}`);

@@ -57,7 +57,7 @@ let fail: (error: Error) => void = () => {};
 export const trouble: Promise<never> = new Promise((_, reject) => {
   fail = reject;
 });
-trouble.catch(() => {}); // whoever waits for it hears of it
+trouble.catch(() => {}); // code that awaits `trouble` still gets the error
 
 /** Kills what is still running. SIGKILL ends a stopped process too. */
 export function killAll(): void {
@@ -65,9 +65,8 @@ export function killAll(): void {
 }
 
 /**
- * Ports of this machine that are free, below those that it gives to outgoing connections: one of
- * these, such as that of a peer which dials the others, would else take a port now and then before
- * its listener is there.
+ * Free ports of this machine, below the range for outgoing connections. Within that range, a peer
+ * that dials could take a port before its listener has started.
  */
 export async function freePorts(count: number): Promise<readonly number[]> {
   const ports: number[] = [];

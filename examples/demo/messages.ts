@@ -36,7 +36,7 @@ export interface Waking {
   readonly abortedAt: number;
   /** The code of the signal's reason. */
   readonly reason: string;
-  /** Whether the register took the write that was made without looking. */
+  /** Whether the register accepted the write that ignored the loss of the lock. */
   readonly lateWriteTaken: boolean;
 }
 
@@ -49,7 +49,7 @@ export type RegisterRequest =
   | { readonly type: 'write'; readonly token: number; readonly value: string }
   | { readonly type: 'leave'; readonly token: number; readonly held: boolean };
 
-/** Main → register: who is paused, and may therefore overstay; or: what have you seen? */
+/** Main → register: a worker is paused, and may stay inside too long; or a request to report. */
 export type RegisterOrder =
   | { readonly type: 'paused'; readonly who: string }
   | { readonly type: 'report' };

@@ -1,12 +1,13 @@
 /**
  * What the register keeps and how it judges: a value fenced by tokens, and who is inside.
  *
- * It is the referee of the demo, and trusts nobody's word for exclusion:
+ * The register is the referee of the demo, and checks exclusion itself:
  *
- * - whoever enters must bring a greater token than everyone before: else a token went back;
- * - whoever enters while another is inside overlaps with it, unless that one was paused, which this
- *   register is told by whoever paused it: a process that does not run cannot leave;
- * - a paused one that was passed, wakes, and still takes itself for the holder, overlaps after all.
+ * - A worker that enters must have a greater token than all workers before it.
+ * - A worker that enters while another is inside causes an overlap, unless main has reported the
+ *   other as paused. A paused process cannot leave.
+ * - A paused worker also causes an overlap if it wakes after another has entered, and its lock
+ *   still counts as held.
  */
 
 import type { Visitor } from './messages.ts';

@@ -55,7 +55,7 @@ export class Stage {
     await Promise.all(ids.map((id) => this.start(id)));
   }
 
-  /** Starts a worker, anew if it ran before; until it is ready. */
+  /** Starts or restarts a worker, and waits until it is ready. */
   async start(id: Id): Promise<void> {
     const urls = this.#ports.map((port) => `ws://127.0.0.1:${port}`);
     const setup: WorkerSetup = {
@@ -79,7 +79,7 @@ export class Stage {
     return worker;
   }
 
-  /** Waits until the process of each of `some` has written as often. */
+  /** Waits until the current process of each worker in `some` has written `count` times. */
   async untilWritten(count: number, some: readonly Id[] = ids): Promise<void> {
     const written = (): boolean => some.every((id) => this.#writesOf(id) >= count);
     if (!written()) await this.next('wrote', written);

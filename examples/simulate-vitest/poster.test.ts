@@ -1,6 +1,6 @@
 /**
- * Simulations as tests of vitest: whoever is elected posts prices to a board. With
- * `POSTER=careless` the test finds what is wrong with one that does not look whether it still is.
+ * A simulation as a vitest test: the holder of a lock posts prices to a board. With
+ * `POSTER=careless`, the poster neither checks its lock nor fences, and the test finds that bug.
  */
 
 import { env } from 'node:process';
@@ -8,7 +8,7 @@ import { type SimProcess, swarm } from 'lockmesh/sim';
 import { simTest } from 'lockmesh/sim/vitest';
 import { expect } from 'vitest';
 
-/** A board outside. It refuses posters older than the latest, if they say how old they are. */
+/** An outside service. It refuses a post whose `fence` is smaller than the latest token. */
 class Board {
   readonly tokens: number[] = [];
 

@@ -1,6 +1,6 @@
 /**
- * Nothing but what vitest does by itself: `npx vitest run --root examples/simulate-vitest`. From
- * node_modules it leaves a package to Node; this one stands beside it, and must be named.
+ * Run with `npx vitest run --root examples/simulate-vitest`. Vitest lets Node load the packages in
+ * node_modules. Here lockmesh is outside of node_modules, so this file must name it.
  */
 
 import { defineConfig, type ViteUserConfig } from 'vitest/config';

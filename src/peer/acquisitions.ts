@@ -61,7 +61,7 @@ export class Acquisitions {
     return traceAcquire(this.#describe(unionOf(claims)), () => this.#anyOrNull(claims));
   }
 
-  /** Awaits, though it need not: so the stack of the error leads to whoever asked. */
+  /** The `await` is there so that the stack of the error leads to the caller. */
   async #lockOrError(claim: ClaimRequest): Promise<HeldLock> {
     const outcome = unlessAborted(claim, await this.#ask(claim));
     if (outcome instanceof HeldLock) return outcome;
@@ -115,7 +115,7 @@ export class Acquisitions {
     return this.#setup.claims.askAny(claims.map((claim) => this.#patientOf(claim)));
   }
 
-  /** What whoever watches wants to be waited for, before anything is asked. */
+  /** The pause that a watcher requests before a claim begins. */
   #pause(): Promise<void> | undefined {
     const { isOpen, runtime } = this.#setup;
     return runtime.watcher?.onAsk?.({ isRefused: !isOpen() });

@@ -1,6 +1,6 @@
 /**
- * One timer that rings at a moment of the monotonic clock, or a little early or late: whoever it
- * wakes looks at the clock, and sets it again.
+ * One timer that rings at a moment of the monotonic clock, or a little early or late. Its callback
+ * checks the clock, and sets it again.
  */
 
 import type { Runtime, Timer } from './runtime.ts';

@@ -1,14 +1,14 @@
 /**
  * How long to wait before something is tried again: to dial a peer, to campaign, to do work that
- * failed. Waits grow, so that what is down costs little, and are jittered, so that those who fail
- * together do not return together.
+ * failed. Waits grow, so that a peer that is down costs little. They are jittered, so that peers
+ * that fail together do not retry together.
  */
 
 /**
  * Why the last link or dial ended.
  *
- * - `lost`, `failed`: it broke, or nobody answered; the peer may be back any moment.
- * - `refused`: one side will not have the other; people have to mend that first.
+ * - `lost`, `failed`: the link broke, or a dial got no answer; the peer may be back any moment.
+ * - `refused`: one side refuses the other; an operator must correct that first.
  * - `duplicate`: an earlier process with our id is heard there; it may only seem so for a part of a
  *   lease, after a crash, so this is tried often.
  */

@@ -146,7 +146,7 @@ export class Calls {
     });
   }
 
-  /** The claim, with what its caller holds: none is where it waits for nobody. */
+  /** Adds the locks that the caller holds. A non-blocking claim needs none: it cannot deadlock. */
   #holding(claim: ClaimRequest, locks: readonly HeldByCaller[]): ClaimRequest {
     if (locks.length === 0 || claim.patience === 'try') return claim;
     const holding = locks.flatMap((lock) => {

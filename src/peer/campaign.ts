@@ -141,7 +141,7 @@ export class Campaign {
       if (error !== signal.reason) holder.onLateFailure(lock, error);
       return overBy(lock);
     } finally {
-      // The work is done: nobody is to be told any more.
+      // The work is done, so its signal need not abort any more.
       lock.lead(() => {});
       await lock.release();
     }

@@ -120,8 +120,8 @@ export class Claims implements LockKeeper {
   }
 
   /**
-   * Asks for all of these, which have one signal, and keeps the first that is granted: nobody hears
-   * of the others that they were. Or how each has failed. Rejects as `ask` does.
+   * Makes all these claims, which share one signal. Returns the first grant, or the failure of each
+   * claim. The caller never sees further grants. Rejects as `ask` does.
    */
   askAny(requests: readonly ClaimRequest[]): Promise<HeldLock | readonly Failure[]> {
     const signal = requests[0]?.signal;
@@ -255,7 +255,7 @@ export class Claims implements LockKeeper {
   /** Every lock is taken back from its holder. */
   takeBack(errorFor: (lock: HeldLock) => PeerClosedError): void {
     for (const [claim, lock] of [...this.#held]) {
-      // The holder is told first: it must stop before anybody else may start.
+      // Abort the holder's signal first: the holder must stop before the next one may start.
       lock.end(errorFor(lock));
       // Voters know of what is remembered for a lease more, unless they are told otherwise.
       if (lock.isRemembered) this.#drop(claim);
@@ -335,7 +335,7 @@ export class Claims implements LockKeeper {
     this.#withdraw(claim)?.reject(reason);
   }
 
-  /** Nobody waits for it any more. */
+  /** The caller no longer waits for this claim. */
   #withdraw(claim: ClaimId): Waiting | undefined {
     const call = this.#takeWaiting(claim);
     if (call !== undefined) this.#driver.release(claim);
@@ -343,7 +343,7 @@ export class Claims implements LockKeeper {
     return call;
   }
 
-  /** The same of several, of which one may be granted when another goes: nobody hears of that. */
+  /** Withdraws several claims. If that grants one of them, its caller does not see the grant. */
   #withdrawAll(claims: readonly ClaimId[]): readonly Waiting[] {
     const calls = new Map<ClaimId, Waiting>();
     for (const claim of claims) {

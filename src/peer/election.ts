@@ -1,6 +1,6 @@
 /**
- * The public face of an election: one of the peers that campaign leads, and all that look know
- * which. mesh-election.ts makes them.
+ * The public types of an election: one of the campaigning peers leads, and all observers see which.
+ * mesh-election.ts implements them.
  */
 
 import type { Lock } from './lock.ts';

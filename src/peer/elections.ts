@@ -70,7 +70,7 @@ export class Elections {
     for (const election of [...observed.objects]) election.show(leader);
   }
 
-  /** The core ends: nobody is known to lead. */
+  /** The core ends, so no leader is known. */
   onRestarting(): void {
     for (const [name, { current }] of [...this.#byName]) {
       if (current !== null) this.onLeader(name, null);

@@ -15,7 +15,7 @@ export type OnListenerFault = (name: Name, error: unknown) => void;
 
 export class Emitter {
   readonly #listeners: All;
-  /** What happened before anybody could listen, in order; `null` once somebody can. */
+  /** The events from before the application could listen, in order; `null` once it can. */
   #early: (() => void)[] | null = [];
 
   constructor(onFault: OnListenerFault) {

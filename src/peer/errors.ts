@@ -1,7 +1,7 @@
 /**
- * Everything that a call of this library may reject with, besides the caller's own abort reason and
- * a `TypeError` for an impossible name. Each class has a stable `code`; the fields say what a
- * program may want to know, the message says it to people.
+ * The error classes of this library. A call may also reject with the caller's own abort reason, or
+ * with a `TypeError` for an invalid argument. The stable `code` and the fields are for programs.
+ * The message is for people.
  */
 
 /** The stable codes of {@link LockmeshError}s. */
@@ -37,19 +37,19 @@ export interface VoterAnswer {
   readonly voter: string;
   /**
    * - `yes`: it votes for the claim.
-   * - `behind`: it votes for it as soon as those ahead have ended.
+   * - `behind`: it votes for the claim as soon as the claims ahead have ended.
    * - `queued`: it has recorded the claim, and does not vote yet.
-   * - `busy`: it refused, since the lock is held and the claim does not wait.
-   * - `overloaded`: it refused, since it keeps as many claims as it may.
+   * - `busy`: it refused, because the lock is held and the claim does not wait.
+   * - `overloaded`: it refused, because it has reached a limit of claims.
    * - `silent`: it is linked, and has not answered.
-   * - `unasked`: it is linked, and was not asked: since this peer began no quorum has voted, or an
-   *   older claim of this peer comes first.
+   * - `unasked`: it is linked, and was not asked. No quorum has voted since this peer started, or
+   *   an older claim of this peer comes first.
    * - `unreachable`: there is no link to it.
    */
   readonly answer:
     | ('yes' | 'behind' | 'queued' | 'busy' | 'overloaded')
     | ('silent' | 'unasked' | 'unreachable');
-  /** Why it cannot be reached, or casts no vote though no claim is ahead; absent for others. */
+  /** Why the voter is unreachable, or does not vote although no claim is ahead; else absent. */
   readonly reason?: string;
   /** Since when it cannot be reached, in milliseconds since 1970; absent for a linked voter. */
   readonly since?: number;
@@ -61,9 +61,9 @@ export interface LockTimeoutDetails {
   readonly names: readonly string[];
   /** How long the call waited at most, in milliseconds. */
   readonly timeout: number;
-  /** Who holds what was asked for, and since when. */
+  /** The holders of the requested names. */
   readonly holders: readonly LockHolder[];
-  /** How many claims stood ahead, those of the holders included. */
+  /** How many claims were ahead, including those of the holders. */
   readonly ahead: number;
   /** What each voter had answered. */
   readonly voters: readonly VoterAnswer[];
@@ -80,9 +80,9 @@ export class LockTimeoutError extends LockmeshError implements LockTimeoutDetail
   readonly names: readonly string[];
   /** How long the call waited at most, in milliseconds. */
   readonly timeout: number;
-  /** Who holds what was asked for, and since when. */
+  /** The holders of the requested names. */
   readonly holders: readonly LockHolder[];
-  /** How many claims stood ahead, those of the holders included. */
+  /** How many claims were ahead, including those of the holders. */
   readonly ahead: number;
   /** What each voter had answered. */
   readonly voters: readonly VoterAnswer[];
@@ -142,7 +142,7 @@ export interface LockLostDetails {
   readonly token: number;
   /** Why it was lost. */
   readonly reason: LostReason;
-  /** The error behind it, where there is one. */
+  /** The error that caused the loss, if there is one. */
   readonly cause?: unknown;
 }
 

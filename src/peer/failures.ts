@@ -151,7 +151,7 @@ function deadlockError(
 function noQuorumError(standing: Standing, context: FailureContext): NoQuorumError {
   const { request, quorum } = context;
   const names = namesOf(request.resources);
-  const asked = unheardGroup(standing, quorum) ?? standing.groups[0] ?? nobodyAsked;
+  const asked = unheardGroup(standing, quorum) ?? standing.groups[0] ?? emptyGroup;
   const group: readonly string[] = asked.voters;
   const voters = votersOf(standing, context).filter(({ voter }) => group.includes(voter));
   const why = describeUnheard(asked, standing, context);
@@ -193,7 +193,7 @@ function overloadedError(
 
 const behindOlder = 'behind an older claim of this peer that waits for its first quorum of voters';
 
-const nobodyAsked: GroupAsked = { names: [], voters: [], seen: true };
+const emptyGroup: GroupAsked = { names: [], voters: [], seen: true };
 
 /** What is no answer. */
 const unheard: readonly Standing['voters'][number]['answer'][] = ['silent', 'unasked', 'unlinked'];

@@ -12,7 +12,7 @@ import { FrameWriter } from './frame-writer.ts';
 const writer = new FrameWriter();
 const reader = new FrameReader();
 
-/** The bytes of a frame: the caller's to give away, for nobody else ever writes to them. */
+/** The bytes of a frame. The caller owns them: the encoder never writes to them again. */
 export function encodeFrame(frame: Frame): Uint8Array {
   writeFrame(frame, writer);
   return writer.take();

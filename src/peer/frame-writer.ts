@@ -1,6 +1,6 @@
 /**
  * Writes the values of frames as MessagePack. What one frame was written to is never written to
- * again, so that whoever sends it need not copy it.
+ * again, so that the sender need not copy it.
  */
 
 import type { FieldSink } from '../protocol/field-sink.ts';

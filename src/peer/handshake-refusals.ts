@@ -1,6 +1,6 @@
 /**
- * How a handshake ends in a refusal: what each side tells the other, and what it makes of what it
- * is told. Somebody not yet believed gets a code and no more, and is taken at no more than a code.
+ * How a handshake ends in a refusal: what each side sends, and how it reads what it receives. An
+ * unauthenticated side receives only a code, and only its code is trusted.
  */
 
 import type { Incarnation, PeerId } from '../protocol/ids.ts';
@@ -146,7 +146,7 @@ const saysWrongPeer =
   'It says that it has the id of this peer, or meant another one: check the ids and the urls';
 
 /**
- * Anybody can claim to refuse us: of somebody not believed only the code counts, if it could be so.
+ * Any process can send a refusal. From an unauthenticated side, only a plausible code counts.
  */
 function heeded(told: Objection, believed: boolean): Objection {
   if (believed && told.detail !== '') return told;

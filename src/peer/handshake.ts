@@ -8,9 +8,9 @@
  *        │ ── prove: proof, mesh ────────▶ │   the listener knows the dialler, compares the mesh
  *        │ ◀─ welcome ──────────────────── │   both linked
  *
- * In place of its next message each may `refuse`. Whom a side has not believed yet, it tells no
- * more than a code, and takes no more than a code from: a stranger learns nothing, and can make
- * nobody think that it is a duplicate.
+ * Each side may send `refuse` instead of its next message. Until the other side is authenticated,
+ * only the code of a refusal is sent or trusted. So an unauthenticated client learns nothing, and
+ * cannot make a peer take itself for a duplicate.
  */
 
 import type { Incarnation, PeerId } from '../protocol/ids.ts';

@@ -107,7 +107,7 @@ export class HeldLock implements Lock, HeldByCaller {
     return this.#tenure.state.state === 'held' && this.#keeper.holds(this.#claim);
   }
 
-  /** Whether its holder is done, and it is held only so that nobody else gets it for a while. */
+  /** Whether the work is done, and the lock is held only to keep other claims out for a while. */
   get isRemembered(): boolean {
     return this.#tenure.isRemembered;
   }

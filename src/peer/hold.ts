@@ -10,9 +10,9 @@ import { runHolding } from './reentrancy.ts';
 
 /** Who runs it. */
 export interface Holder {
-  /** Whoever grants the locks, to tell reentrancy by. */
+  /** The peer that grants the locks. Reentrancy is detected for each peer separately. */
   readonly owner: { readonly id: string };
-  /** A callback failed after its lock had ended, when nobody waits for it any more. */
+  /** A callback failed after its lock had ended, when its caller no longer waited for it. */
   onLateFailure(lock: Lock, error: unknown): void;
 }
 

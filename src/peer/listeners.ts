@@ -1,6 +1,6 @@
 /**
- * Those who listen for one event. One that throws, or whose promise rejects, is reported, and
- * disturbs neither the caller nor the others.
+ * The listeners of one event. If a listener throws or rejects, the error is reported, and disturbs
+ * neither the caller nor the other listeners.
  */
 
 import { refuse } from './call-checks.ts';
@@ -42,7 +42,7 @@ export class Listeners<Args extends readonly unknown[]> {
       if (once) this.remove(listener);
       try {
         const result: unknown = runHoldingNothing(() => listener(...args));
-        // Of an async listener; nobody else awaits it.
+        // No other code awaits the promise of an async listener.
         Promise.resolve(result).catch(this.#onFault);
       } catch (error) {
         this.#onFault(error);

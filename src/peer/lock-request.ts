@@ -26,7 +26,7 @@ export interface ClaimRequest {
   readonly isAny?: true;
   /** Whether the call has waited in line at its peer, which finishes it while it drains. */
   readonly isBegun?: true;
-  /** What its holder is known by as a leader; without it, it leads nobody. */
+  /** The value that observers see while the holder leads; absent outside of an election. */
   readonly value?: string;
   /** The claims that the caller holds meanwhile; absent for none. */
   readonly holding?: readonly ClaimId[];

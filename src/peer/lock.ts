@@ -1,6 +1,5 @@
 /**
- * The public face of a lock: how one is asked for, and what a holder has in hand. held-lock.ts
- * makes them.
+ * The public types of a lock and of the calls that request one. held-lock.ts implements the lock.
  */
 
 /** `exclusive`: one holder. `shared`: any number of shared holders, and no exclusive one. */

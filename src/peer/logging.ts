@@ -1,19 +1,18 @@
 /**
- * Where a peer tells people what happens: pino's shape, so that any pino-like logger can be given.
- * The only file that imports pino.
+ * The log of a peer. It accepts any logger with pino's methods. The only file that imports pino.
  */
 
 import pino from 'pino';
 
 /** What a peer needs of a logger. Those of pino, fastify and bunyan are of this shape. */
 export interface Logger {
-  /** Links that come and go, and what else only helps to find a fault. */
+  /** Links that open and close, and other details that help to find a fault. */
   debug(fields: object, message: string): void;
-  /** What happens once in the life of a peer. */
+  /** Changes in the state of the peer, such as `Ready`. */
   info(fields: object, message: string): void;
-  /** What an operator should know of; also told as a `warning` event. */
+  /** What an operator should know. Each `warning` event is logged here. */
   warn(fields: object, message: string): void;
-  /** What should not happen: a listener that throws, a bug. */
+  /** Unexpected errors, such as a listener that throws, or a bug. */
   error(fields: object, message: string): void;
 }
 

@@ -15,7 +15,7 @@ import { isClosedByProgram, unawaited } from './unawaited.ts';
 
 export interface MeshElectionSetup extends CampaignHost {
   readonly claim: ClaimRequest;
-  /** Whoever leads at present. */
+  /** The current leader. */
   readonly current: Leader | null;
   /** It is closed, and no longer to be told who leads. */
   onClosed(election: MeshElection): void;

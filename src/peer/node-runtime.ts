@@ -15,7 +15,7 @@ export interface NodeRuntimeOptions {
   /** Where to keep what must survive a restart; `null` to keep nothing. */
   readonly stateFile: string | null;
   readonly transport: Transport;
-  /** Sees every step of the core; `null` where nobody wants to. */
+  /** Sees every step of the core; `null` if the peer is not watched. */
   readonly watcher: StepWatcher | null;
   /** Whether the peer has no `voters`, and is a mesh of its own. */
   readonly isAlone: boolean;

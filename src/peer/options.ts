@@ -1,6 +1,5 @@
 /**
- * What a peer may be told when it is created, in the form users write it. Checked and completed by
- * resolve-options.ts.
+ * The options of a peer, as users write them. resolve-options.ts checks them, and adds defaults.
  */
 
 import type { Server as HttpServer } from 'node:http';
@@ -77,7 +76,7 @@ export interface PeerLimits {
    */
   readonly electionsMax?: number | undefined;
   /**
-   * Endings of other peers' claims that are remembered.
+   * How many ended claims of other peers this peer remembers.
    *
    * @default 10_000
    */
@@ -89,14 +88,14 @@ export interface PeerLimits {
    */
   readonly entriesMax?: number | undefined;
   /**
-   * In how many buckets this peer, as a voter, keeps the last tokens of free names, by their hash.
+   * The number of hash buckets in which this peer, as a voter, keeps the last tokens of free names.
    *
    * @default 10_000
    */
   readonly idleResourcesMax?: number | undefined;
   /**
-   * A voter votes ahead for claims with at most this many conflicting ones before them. More makes
-   * hand-over faster when many waiters give up, at more messages.
+   * A voter votes in advance for a claim with at most this many conflicting claims ahead. A larger
+   * value makes the hand-over faster if many waiters give up, and costs more messages.
    *
    * @default 8
    */
@@ -115,13 +114,13 @@ export interface PeerLimits {
    */
   readonly strangersMax?: number | undefined;
   /**
-   * Bytes of a `trace` that may wait to be written; while there are more, steps are left out of it.
+   * Bytes of a `trace` that may wait to be written. While more bytes wait, new records are dropped.
    *
    * @default 16_777_216
    */
   readonly traceBacklogBytesMax?: number | undefined;
   /**
-   * How large, in bytes, the file of a `trace` may grow; then it ends.
+   * The largest size of a `trace` file, in bytes. At this size, the trace ends.
    *
    * @default 1_000_000_000
    */
@@ -209,8 +208,8 @@ export interface PeerOptions {
    */
   readonly maxClockAhead?: number | undefined;
   /**
-   * *Mesh.* By which part the clock of one machine may run slower than that of another. 0.01 is 1
-   * %; at most 0.2. With a larger value, holders give up their leases earlier.
+   * *Mesh.* How much slower the clock of one machine may run than that of another, as a fraction:
+   * 0.01 is 1%. At most 0.2. With a larger value, holders give up their leases earlier.
    *
    * @default 0.01
    */

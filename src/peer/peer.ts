@@ -76,7 +76,7 @@ export interface Peer extends AsyncDisposable {
   /**
    * Takes a lock if it is free.
    *
-   * @returns the lock, held; `null` if another claim holds it, or one of several
+   * @returns the lock, held; `null` if another claim holds any of the names
    * @throws what `acquire` throws, except `LockTimeoutError`
    */
   tryAcquire(request: LockRequest, options?: TryAcquireOptions): Promise<Lock | null>;
@@ -182,8 +182,7 @@ export interface Peer extends AsyncDisposable {
   status(): PeerStatus;
 
   /**
-   * Uses other certificates for all connections that begin from now on, e.g. renewed ones. Links
-   * that stand continue.
+   * Uses other certificates, e.g. renewed ones, for all new connections. Open links continue.
    *
    * @throws {ConfigError} if the certificates cannot be used, or the peer was created without
    * `tls`. The former ones stay in use

@@ -24,13 +24,13 @@ export interface QueriesSetup {
   closed(): PeerClosedError | undefined;
 }
 
-/** Somebody who asks. */
+/** A caller that waits for the answer to a query. */
 interface Asker {
   readonly resolve: (looked: Looked) => void;
   readonly reject: (error: unknown) => void;
 }
 
-/** A question that voters have not answered; whoever asks the same meanwhile is told next time. */
+/** A query that the voters have not answered yet. Later callers wait for the next query. */
 interface Open {
   readonly look: LookNumber;
   readonly askers: readonly Asker[];

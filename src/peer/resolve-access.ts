@@ -99,8 +99,8 @@ function secretOf(field: string, value: unknown): string {
 }
 
 /**
- * Whoever can reach a listener may take locks, unless something keeps strangers out: a secret, or
- * certificates on both sides. Without a `ca`, certificates vouch for the listener only.
+ * Any client that reaches a listener may take locks, unless there is a secret, or certificates on
+ * both sides. Without a `ca`, certificates vouch for the listener only.
  */
 export function requireProtection(options: Protected, insecure: boolean): void {
   const { listen, secrets, tls } = options;

@@ -152,7 +152,7 @@ function idOf(raw: RawOptions): PeerId {
   return isPeerId(id) ? id : refuse('id', idWanted, describeValue(id));
 }
 
-/** The voters in the order of their ids, each with its url; '' where nobody needs to dial. */
+/** The voters in the order of their ids, each with its url; '' if no peer dials that voter. */
 function votersOf(raw: RawOptions, id: PeerId): ReadonlyMap<PeerId, string> {
   if (raw.voters === undefined) return new Map([[id, '']]);
   if (!isRecord(raw.voters)) {

@@ -1,7 +1,7 @@
 /**
- * A lock that several may hold at once: each permit is a lock of its own, and whoever acquires the
- * semaphore acquires any of them. (To count permits by majority would be wrong: of three voters,
- * two of which each let two in, three get in.)
+ * A lock with several holders. Each permit is a lock of its own, and a caller acquires any one of
+ * them. (Voters cannot just count permits: if each of three voters votes for two claims, three
+ * claims can have a majority.)
  */
 
 import { nameBytesMax } from '../protocol/claim.ts';
@@ -59,7 +59,7 @@ export interface Semaphore {
   tryAcquire(options?: TryPermitOptions): Promise<Permit | null>;
 }
 
-/** Whoever grants any of several locks. */
+/** The part of a peer that grants one of several locks. */
 interface Granter<Granted extends Lock> {
   acquireAny(
     names: readonly string[],

@@ -124,7 +124,7 @@ class Upgrades {
   }
 
   /**
-   * An upgrade that nobody takes is a plain request, as it is on a server without a peer. Older
+   * An upgrade without a handler is a plain request, as it is on a server without a peer. Older
    * versions of Node do not ask, so the server gets the request again, as if it had just come.
    */
   #handBack(

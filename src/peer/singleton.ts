@@ -1,6 +1,6 @@
 /**
- * Work that one of all instances of an application is to do: a job of cron, which all begin at
- * about the same time, or what is to run always.
+ * Work that only one instance of an application runs: a job of a scheduler, or work that always
+ * runs.
  */
 
 import { nameBytesMax } from '../protocol/claim.ts';
@@ -92,7 +92,7 @@ export interface RunCoordinator {
 }
 
 export interface SingletonsSetup extends StandingHost {
-  /** How long a fire is remembered unless somebody says otherwise. */
+  /** How long a fire is remembered if the call does not set `remember`. */
   readonly rememberMs: number;
   tryToObtain(claim: ClaimRequest): Promise<HeldLock | null>;
 }
@@ -106,7 +106,7 @@ export class Singletons {
     this.#setup = setup;
   }
 
-  /** @throws `TypeError` for an impossible name, function or option */
+  /** @throws `TypeError` for an invalid name, function or option */
   make(
     name: string,
     work: ((lock: Lock) => unknown) | LeaderWork<unknown>,

@@ -1,5 +1,5 @@
 /**
- * Work that runs on one instance at each moment: whoever holds its lock runs it, again and again.
+ * Work that runs on one instance at a time: the holder of its lock runs it, again and again.
  */
 
 import type { Waits } from './backoff.ts';

@@ -36,7 +36,7 @@ export interface VoterStatus {
 
 /** Which names can be locked now. Each name belongs to one group of voters. */
 export interface GroupsStatus {
-  /** How many there are: 1, or with `replicas` all choices of so many voters. */
+  /** The number of groups: 1, or with `replicas` the number of ways to choose that many voters. */
   readonly count: number;
   /** The number of groups in which a quorum votes. */
   readonly quorate: number;

@@ -1,36 +1,35 @@
 /**
- * What a traced peer tells of itself: one record for each step of its core, complete enough for the
- * core to be run again on it (src/sim/trace). As a line of a file, a record is its JSON, in which
- * `Infinity` is `null`.
+ * The records of a trace: one for each step of a peer's protocol core, complete enough to replay it
+ * (src/sim/trace). In a file, each record is one line of JSON, in which `Infinity` is `null`.
  */
 
 import type { Input } from '../protocol/input.ts';
 import type { NodeOptions } from '../protocol/options.ts';
 import type { Output } from '../protocol/output.ts';
 
-/** Who, and when by its own clocks. */
+/** The fields of every record: the peer, and the time by its own clocks. */
 export interface TraceHead {
   /** The id of the peer. */
   readonly peer: string;
-  /** Which of its starts: greater at each. */
+  /** A number that increases at each start of the peer. */
   readonly incarnation: number;
   /** 1, 2, 3, … within the incarnation. A number that is missing was not written. */
   readonly sequence: number;
-  /** What the core takes for its monotonic clock, in whole milliseconds. */
+  /** The monotonic clock of the core, in whole milliseconds. */
   readonly now: number;
   /** The wall clock, in whole milliseconds since 1970. */
   readonly wall: number;
 }
 
-/** A core was made. The first record of each incarnation. */
+/** The core has started. The first record of each incarnation. */
 export interface TraceStart extends TraceHead {
   readonly type: 'start';
   readonly version: number;
-  /** What it was made of. Secrets and addresses are not among it. */
+  /** The options of the core. They contain no secrets and no addresses. */
   readonly options: NodeOptions;
 }
 
-/** The core was given one input, and asked for these outputs. */
+/** The core received one input, and returned these outputs. */
 export interface TraceStep extends TraceHead {
   readonly type: 'step';
   readonly input: Input;
@@ -40,14 +39,14 @@ export interface TraceStep extends TraceHead {
 /** The incarnation is over. */
 export interface TraceEnd extends TraceHead {
   readonly type: 'end';
-  /** The bug that ended it; `null` where it was closed. */
+  /** The bug that ended the incarnation; `null` if it was closed. */
   readonly error: string | null;
-  /** The input in which that bug was met; `null` where it was met elsewhere, or there was none. */
+  /** The input that triggered the bug; `null` if there was no bug, or it was outside a step. */
   readonly input: Input | null;
 }
 
 /** One thing that happened to one peer. */
 export type TraceRecord = TraceStart | TraceStep | TraceEnd;
 
-/** Is called with each record of a peer. */
+/** Receives each record of a peer. */
 export type TraceListener = (record: TraceRecord) => void;

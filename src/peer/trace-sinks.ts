@@ -28,7 +28,7 @@ export async function openSink(
 }
 
 async function openFile(path: string, limits: TraceLimits): Promise<TraceSink> {
-  // It tells names and who holds them: nobody else's business.
+  // The trace shows names and their holders, so only the owner of the file may read it.
   const file = createWriteStream(path, { flags: 'a', mode: 0o600 });
   try {
     await once(file, 'open');
@@ -55,7 +55,7 @@ class FunctionSink implements TraceSink {
   take(record: TraceRecord): void {
     try {
       const result = this.#listener(record);
-      // An async function: nobody else looks at its promise.
+      // No other code awaits the promise of an async listener.
       if (result instanceof Promise) result.catch((error: unknown) => this.onTrouble(error));
     } catch (error) {
       this.onTrouble(error);
@@ -82,7 +82,7 @@ class StreamSink implements TraceSink {
     this.#backlogBytesMax = limits.traceBacklogBytesMax;
     this.#isOwn = bytesLeft !== undefined;
     this.#bytesLeft = bytesLeft ?? Number.POSITIVE_INFINITY;
-    // Also when closed: an error that nobody listens for would end the process.
+    // Stays after the close, because an error without a listener would end the process.
     stream.on('error', (error) => this.#giveUp(error));
   }
 

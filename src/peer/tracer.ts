@@ -11,7 +11,7 @@ export const traceVersion = 1;
 
 /** Where records go. */
 export interface TraceSink {
-  /** Told of what goes wrong with the sink; set by whoever runs the peer. */
+  /** Receives the errors of the sink. The code that runs the peer sets it. */
   onTrouble: (error: unknown) => void;
   /** Never throws, and never waits. */
   take(record: TraceRecord): void;

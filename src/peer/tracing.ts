@@ -1,23 +1,23 @@
 /**
- * Tells `node:diagnostics_channel` of claims: `tracing:lockmesh:acquire:start` and so on, for tools
- * that trace. Costs nothing while nobody subscribes.
+ * Publishes claims on `node:diagnostics_channel`, as `tracing:lockmesh:acquire:start` and so on.
+ * Costs nothing while the channel has no subscriber.
  */
 
 import { tracingChannel } from 'node:diagnostics_channel';
 
-/** What subscribers of `tracing:lockmesh:acquire` are given; the same object at each step. */
+/** The message of `tracing:lockmesh:acquire`; the same object at each step of a call. */
 export interface AcquireTrace {
-  /** The id of the peer that asks. */
+  /** The id of the peer that makes the claim. */
   readonly peer: string;
-  /** The names asked for. */
+  /** The requested names. */
   readonly names: readonly string[];
-  /** The mode; of several names, `exclusive` if any of them is. */
+  /** The mode. For several names: `exclusive` if any of them is. */
   readonly mode: 'exclusive' | 'shared';
 }
 
 const acquiring = tracingChannel<AcquireTrace, AcquireTrace>('lockmesh:acquire');
 
-/** Whether anybody wants traces. */
+/** Whether the channel has a subscriber. */
 export function isTraced(): boolean {
   const { start, end, asyncStart, asyncEnd, error } = acquiring;
   return (

@@ -51,8 +51,8 @@ export interface Connection {
   /** Takes the place of any handlers attached before. */
   attach(handlers: ConnectionHandlers): void;
   /**
-   * Never throws; on a connection that is not open the bytes are lost. They are given away: nobody
-   * may change them any more, neither who sends them nor the connection.
+   * Never throws. If the connection is not open, the bytes are lost. After the call, neither the
+   * sender nor the connection may change them.
    */
   send(bytes: Uint8Array): void;
   /**

@@ -157,7 +157,7 @@ export function urlOf(server: HttpServer | HttpsServer, secure: boolean, path: s
   return `${secure ? 'wss' : 'ws'}://${authority}${path === '/' ? '' : path}`;
 }
 
-/** Nobody can dial the address that stands for all addresses. */
+/** A peer cannot dial the address that stands for all addresses. */
 function dialableHost(address: AddressInfo): string {
   return address.address === '::' || address.address === '0.0.0.0' ? 'localhost' : address.address;
 }

@@ -183,7 +183,7 @@ class WebSocketConnection implements Connection {
   readonly remote: string;
   readonly #socket: WebSocket;
   #handlers: ConnectionHandlers = noHandlers;
-  /** Why it closes, once somebody knows; what is learned first is the cause of what follows. */
+  /** Why the connection closes, once known. The first reason stays: it causes the later ones. */
   #reason: string | undefined;
   /** Whether our side has asked to close: nothing that comes later is of interest. */
   #closing = false;
@@ -258,7 +258,7 @@ class WebSocketConnection implements Connection {
     try {
       handlers.onClose(this.#reason ?? describeClose(code, reason), this.#misused);
     } catch {
-      // The connection is gone already; whoever threw has had its chance to report.
+      // The connection is already gone, and the handler that threw could report its own error.
     }
   }
 
