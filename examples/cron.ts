@@ -34,7 +34,7 @@ const jobs = peers.map((peer) =>
 );
 const due = new Date('2026-03-01T03:00:00Z');
 await Promise.all(jobs.map((job) => job(due)));
-console.log(`by hand, it is run ${done.length} time`);
+console.log(`with singleton(), the job runs ${done.length} time`);
 await Promise.all(peers.map((peer) => peer.close()));
 
 function start(id: string, port: number): Promise<Peer> {

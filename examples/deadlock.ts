@@ -28,7 +28,7 @@ async function transfer(peer: Peer, from: string, to: string): Promise<void> {
       } catch (error) {
         if (!(error instanceof DeadlockError)) throw error;
         for (const { holds, wants } of error.cycle) {
-          console.log(`one holds ${holds.join()} and waits for ${wants.join()}`);
+          console.log(`a caller holds ${holds.join()} and waits for ${wants.join()}`);
         }
         return false;
       }

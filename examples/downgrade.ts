@@ -25,12 +25,12 @@ index = '1';
 await lock?.downgrade();
 const readers = await Promise.all(reading);
 console.log(`${lock?.mode}, and held: ${lock?.held}`);
-console.log(`after the builder: ${readers.every((reader) => after(reader?.token))}`);
-console.log(`nobody builds meanwhile: ${(await b?.tryAcquire('index')) === null}`);
+console.log(`readers have greater tokens: ${readers.every((reader) => after(reader?.token))}`);
+console.log(`no peer can rebuild meanwhile: ${(await b?.tryAcquire('index')) === null}`);
 
 const building = c?.acquire('index');
 await Promise.all([lock, ...readers].map((each) => each?.release()));
-console.log(`the next one builds: ${(await building)?.mode}`);
+console.log(`the next builder holds the lock: ${(await building)?.mode}`);
 await Promise.all(peers.map((peer) => peer.close()));
 
 /** Whether this token is greater than the builder's. */

@@ -27,7 +27,9 @@ const peer = await createPeer();
 
 // The first holder may hold the lock for 100 ms. It works for longer, and does not check the lock.
 const first = await peer.acquire('stock', { maxHold: 100 });
-first.signal.addEventListener('abort', () => console.log(`first is told: ${codeOf(first)}`));
+first.signal.addEventListener('abort', () =>
+  console.log(`the signal of first aborts: ${codeOf(first)}`),
+);
 const lateWrite = sleep(300).then(() => store.write('written late, by the first', first.token));
 
 // The second holder is granted as soon as the first has lost its lock.
@@ -45,7 +47,7 @@ console.log(`the store has: ${store.value}`);
 try {
   first.throwIfLost();
 } catch {
-  console.log('first, asked, throws');
+  console.log('first.throwIfLost() throws');
 }
 await peer.close();
 

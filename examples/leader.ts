@@ -18,16 +18,16 @@ const runs = Promise.allSettled(elections.map((election) => election.run(schedul
 
 const [first] = await Promise.all(elections.map((election) => seen(election, 0)));
 console.log(`all see the same leader: ${elections.every(isSeenAs(first))}`);
-console.log(`one leads: ${elections.filter(({ isLeader }) => isLeader).length}`);
+console.log(`number of leaders: ${elections.filter(({ isLeader }) => isLeader).length}`);
 
 await peers.find(({ id }) => id === first?.peer)?.close();
 const others = elections.filter((_, at) => ids[at] !== first?.peer);
 const [second] = await Promise.all(others.map((each) => seen(each, (first?.token ?? 0) + 1)));
-console.log(`then another one: ${second?.peer !== first?.peer}`);
-console.log(`which both others see: ${others.every(isSeenAs(second))}`);
+console.log(`another peer takes over: ${second?.peer !== first?.peer}`);
+console.log(`both remaining peers see the new leader: ${others.every(isSeenAs(second))}`);
 
 await Promise.all(peers.map((peer) => peer.close()));
-console.log(`and no more: ${(await runs).every(({ status }) => status === 'fulfilled')}`);
+console.log(`all campaigns end: ${(await runs).every(({ status }) => status === 'fulfilled')}`);
 
 function start(id: string, port: number): Promise<Peer> {
   const secret = 'correct horse battery staple';

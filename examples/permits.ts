@@ -26,7 +26,7 @@ console.log(`a and b have different cards: ${first?.name !== second?.name}`);
 console.log(`c gets one: ${(await c?.tryAcquireAny(['gpu:0', 'gpu:1'])) !== null}`);
 await first?.release();
 const third = await c?.acquireAny(['gpu:0', 'gpu:1']);
-console.log(`and when a is done, it gets that of a: ${third?.name === first?.name}`);
+console.log(`c gets the card that a releases: ${third?.name === first?.name}`);
 await Promise.all(peers.map((peer) => peer.close()));
 
 function start(id: string, port: number): Promise<Peer> {

@@ -36,7 +36,7 @@ const options = { seeds: 10, peer: { lease: 1_000 }, faults: swarm({ for: 10_000
 for (const isFenced of [false, true]) {
   const scenario = (sim: Sim) => noDepositIsLost(sim, Object.assign(new Account(), { isFenced }));
   const result = await runSim(options, scenario).catch((error: unknown) => error);
-  console.log(isFenced ? 'mended:' : 'as it was:');
+  console.log(isFenced ? 'with fencing:' : 'without fencing:');
   if (result instanceof SimFailure) {
     console.log(`  seed ${result.seed} fails: ${result.cause}`);
     console.log(`  the fault: ${result.faults.join('; ')}`);

@@ -22,7 +22,7 @@ const write = (token: number): boolean => {
 // This work hangs until it loses the lock. It uses the callback form of the Web Locks API.
 const hanging = worker?.locks.request('import', async (lock) => {
   await new Promise((resolve) => lock.signal.addEventListener('abort', resolve));
-  console.log(`the worker is told: ${lock.signal.reason.code}`);
+  console.log(`the signal of the worker aborts: ${lock.signal.reason.code}`);
   await new Promise((resolve) => setTimeout(resolve, 50));
   console.log(`the worker writes late: ${write(lock.token)}`);
 });
@@ -31,12 +31,12 @@ await new Promise((resolve) => setTimeout(resolve, 50));
 const next = other?.acquire('import');
 
 const stolen = await operator?.acquire('import', { steal: true, timeout: 10_000 });
-console.log(`the console has it: ${stolen?.held}`);
+console.log(`the console holds the lock: ${stolen?.held}`);
 console.log(`the console writes: ${write(stolen?.token ?? 0)}`);
 console.log(`the request of the worker rejected: ${await stopped}`);
 await new Promise((resolve) => setTimeout(resolve, 100));
 await stolen?.release();
-console.log(`whoever waited is next: ${(await next)?.held}`);
+console.log(`the waiter gets the lock next: ${(await next)?.held}`);
 await Promise.all(peers.map((peer) => peer.close()));
 
 function start(id: string, port: number): Promise<Peer> {

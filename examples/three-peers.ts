@@ -21,7 +21,7 @@ let inside = 0;
 const mostInside = await Promise.all([a, b, c].map(takeTurns)).then((counts) =>
   Math.max(...counts),
 );
-console.log(`at most ${mostInside} was inside at any moment`);
+console.log(`at most ${mostInside} peer held the lock at a time`);
 
 // A claim gets all of its names or none, so two such claims never deadlock.
 {

@@ -29,7 +29,7 @@ describe('the examples', () => {
   test('three-peers lets one in at a time, and goes on without one peer', async () => {
     expect(await run('three-peers', String(await threeFreePorts()))).toEqual([
       'a mesh of three, two votes decide',
-      'at most 1 was inside at any moment',
+      'at most 1 peer held the lock at a time',
       'a holds account:1 and account:2',
       'b gets account:1: false; c may read account:2: true',
       'without c, b still gets the lock: true',
@@ -42,7 +42,7 @@ describe('the examples', () => {
       'in slots 0 and 1',
       'a and b have different cards: true',
       'c gets one: false',
-      'and when a is done, it gets that of a: true',
+      'c gets the card that a releases: true',
     ]);
   });
 
@@ -61,12 +61,12 @@ describe('the examples', () => {
 
   test('steal tells the worker, and its late write is refused', async () => {
     expect(await run('steal', String(await threeFreePorts()))).toEqual([
-      'the worker is told: ERR_LOCK_STOLEN',
-      'the console has it: true',
+      'the signal of the worker aborts: ERR_LOCK_STOLEN',
+      'the console holds the lock: true',
       'the console writes: true',
       'the request of the worker rejected: AbortError',
       'the worker writes late: false',
-      'whoever waited is next: true',
+      'the waiter gets the lock next: true',
     ]);
   });
 
@@ -75,46 +75,46 @@ describe('the examples', () => {
       'a reader finds index 1',
       'a reader finds index 1',
       'shared, and held: true',
-      'after the builder: true',
-      'nobody builds meanwhile: true',
-      'the next one builds: exclusive',
+      'readers have greater tokens: true',
+      'no peer can rebuild meanwhile: true',
+      'the next builder holds the lock: exclusive',
     ]);
   });
 
   test('leader is seen by all, and followed by another', async () => {
     expect(await run('leader', String(await threeFreePorts()))).toEqual([
       'all see the same leader: true',
-      'one leads: 1',
-      'then another one: true',
-      'which both others see: true',
-      'and no more: true',
+      'number of leaders: 1',
+      'another peer takes over: true',
+      'both remaining peers see the new leader: true',
+      'all campaigns end: true',
     ]);
   });
 
   test('deadlock names the circle, and both get through', async () => {
     const lines = await run('deadlock', String(await threeFreePorts()));
     expect(lines.toSorted()).toEqual([
+      'a caller holds account:1 and waits for account:2',
+      'a caller holds account:2 and waits for account:1',
       'c holds account:1 and account:2',
-      'one holds account:1 and waits for account:2',
-      'one holds account:2 and waits for account:1',
     ]);
   });
 
   test('cron has each fire run by one', async () => {
     const [fires, byHand] = await run('cron', String(await threeFreePorts()));
     expect(fires).toMatch(/^by node-cron, each of [1-9] fires is run once: true$/);
-    expect(byHand).toBe('by hand, it is run 1 time');
+    expect(byHand).toBe('with singleton(), the job runs 1 time');
   });
 
   test('fenced-store refuses the late write', async () => {
     expect(await run('fenced-store')).toEqual([
-      'first is told: ERR_LOCK_LOST',
+      'the signal of first aborts: ERR_LOCK_LOST',
       'second has the greater token: true',
       'second writes: true',
       'first still holds: false',
       'first writes late: false',
       'the store has: written by the second',
-      'first, asked, throws',
+      'first.throwIfLost() throws',
     ]);
   });
 
@@ -122,7 +122,11 @@ describe('the examples', () => {
     const lines = await run('simulate');
     expect(lines).toHaveLength(6);
     const [was, fails = '', takes = '', repeat = '', mended, passes] = lines;
-    expect([was, mended, passes]).toEqual(['as it was:', 'mended:', '  every seed passes']);
+    expect([was, mended, passes]).toEqual([
+      'without fencing:',
+      'with fencing:',
+      '  every seed passes',
+    ]);
     expect(fails).toMatch(/^ {2}seed \d+ fails: Error: \d+ deposits, \d+ left$/);
     expect(takes).toMatch(/^ {2}the fault: .*[abc] stands still, for \d+ ms$/);
     expect(repeat).toMatch(/^ {2}to repeat it: runSim\({ …, replay: 'sim1-[0-9a-z-]+' }, …\)$/);

@@ -170,14 +170,14 @@ export function unlessAborted<T>(call: Pick<ClaimRequest, 'signal'> | undefined,
 /** What several claims ask for together, of which one is enough. */
 function unionOf(claims: readonly ClaimRequest[]): ClaimRequest {
   const [first] = claims;
-  if (first === undefined) throw new RangeError('One of nothing cannot be asked for');
+  if (first === undefined) throw new RangeError('Cannot acquire: the list of names is empty');
   return { ...first, resources: claims.flatMap(({ resources }) => resources), isAny: true };
 }
 
 /** The one that was the nearest to a grant tells most: why those with the fewest ahead waited. */
 function mostTelling(failures: readonly Failure[]): Failure {
   const [nearest] = failures.toSorted((one, other) => aheadOf(one) - aheadOf(other));
-  if (nearest === undefined) throw new RangeError('Of nothing that was asked for nothing failed');
+  if (nearest === undefined) throw new RangeError('The list of failed claims is empty');
   return nearest;
 }
 

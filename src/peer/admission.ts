@@ -102,15 +102,20 @@ function findOutside(peer: PeerId, { us, mesh, way, hasRoom }: Admission): Objec
   const { members, voters } = mesh;
   if (voters.includes(peer)) return null;
   if (!members) {
-    const detail = `${peer} is not among the voters ${voters.join(' ')}, and members is false`;
+    const detail =
+      `${peer} is not among the voters ${voters.join(' ')}, and members is false. ` +
+      'Check its id, or set members: true on all peers';
     return { code: 'not-a-member', detail, newest: null };
   }
   if (!voters.includes(us)) {
-    const detail = `Neither ${us} nor ${peer} is among the voters ${voters.join(' ')}`;
+    const detail =
+      `Neither ${us} nor ${peer} is among the voters ${voters.join(' ')}. ` +
+      'Members link only with voters. Check the urls in voters';
     return { code: 'not-a-member', detail, newest: null };
   }
   if (way !== undefined || hasRoom) return null;
-  return { code: 'crowded', detail: `${us} has as many members as it may`, newest: null };
+  const detail = `${us} has reached limits.membersMax. Raise this limit, or run fewer members`;
+  return { code: 'crowded', detail, newest: null };
 }
 
 function findDuplicate(

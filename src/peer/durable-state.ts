@@ -151,8 +151,10 @@ async function read(storage: Storage, owner: string): Promise<Content> {
 }
 
 function contentOf(value: unknown, owner: string): Content {
-  if (!isRecord(value) || value.version !== contentVersion) return refuseContent('another content');
-  if (!isCount(value.incarnation) || !isCount(value.mark)) return refuseContent('another content');
+  if (!isRecord(value) || value.version !== contentVersion)
+    return refuseContent('an unknown format');
+  if (!isCount(value.incarnation) || !isCount(value.mark))
+    return refuseContent('an unknown format');
   const content = { incarnation: incarnation(value.incarnation), mark: stamp(value.mark) };
   // The first release wrote neither.
   if (value.owner === undefined && value.checksum === undefined) return content;

@@ -94,7 +94,8 @@ export class Elections {
     if (known !== undefined) return known;
     const { driver, electionsMax } = this.#setup;
     if (this.#byName.size >= electionsMax) {
-      const why = `this peer takes part in as many elections as it may, raise limits.electionsMax`;
+      const why =
+        'this peer has reached limits.electionsMax. Close an election, or raise the limit';
       const message = `Cannot elect ${describeNames([name])}: ${why}`;
       throw new OverloadedError(message, { names: [name], by: 'peer' });
     }

@@ -90,10 +90,12 @@ const lostBecause: Readonly<Record<LostReason, string>> = {
   lease:
     'too few voters answered for one lease. Stop the protected work. Check status(), the ' +
     'network, and pauses of the event loop',
-  'max-hold': 'it was held for as long as its maxHold',
-  stolen: 'another claim has stolen it',
+  'max-hold':
+    'it was held for as long as its maxHold. Stop the protected work. If the work needs more ' +
+    'time, raise maxHold',
+  stolen: 'another claim has stolen it. Stop the protected work',
   restarted: 'this peer restarted within its process. Stop the protected work. The log says why',
-  failed: 'this peer has closed itself, see the cause',
+  failed: 'this peer closed because of a fault. Stop the protected work. See error.cause',
 };
 
 function describeInterruption({ kind, ms }: Interruption): string {

@@ -123,7 +123,7 @@ const meshFields: readonly (readonly [string, (mesh: MeshFingerprint) => string]
 
 const unreadable: Objection = {
   code: 'malformed',
-  detail: 'It refused in a way that cannot be read',
+  detail: 'The refusal of the other side is unreadable. Check that it is a lockmesh peer',
   newest: null,
 };
 
@@ -143,7 +143,9 @@ function describeVersion({ id, versions }: Pick<Greeting, 'id' | 'versions'>): s
 }
 
 const saysWrongPeer =
-  'It says that it has the id of this peer, or meant another one: check the ids and the urls';
+  'The other side has the id of this peer, or expected another peer. Check the ids and the urls';
+const saysSecret = 'The other side reports that the secrets differ. Set the same secret on both';
+const saysVersion = 'The other side reports no common protocol version. Upgrade the older peer';
 
 /**
  * Any process can send a refusal. From an unauthenticated side, only a plausible code counts.
@@ -153,12 +155,16 @@ function heeded(told: Objection, believed: boolean): Objection {
   const { code } = told;
   switch (code) {
     case 'secret':
-      return { code, detail: 'It says that the secrets differ', newest: null };
+      return { code, detail: saysSecret, newest: null };
     case 'version':
-      return { code, detail: 'It says that no protocol version is common', newest: null };
+      return { code, detail: saysVersion, newest: null };
     case 'wrong-peer':
       return { code, detail: saysWrongPeer, newest: null };
     default:
-      return { code: 'malformed', detail: 'It refused without saying why', newest: null };
+      return {
+        code: 'malformed',
+        detail: 'The other side gave no reason. See its log',
+        newest: null,
+      };
   }
 }

@@ -81,7 +81,7 @@ export interface Handshake {
   receive(bytes: Uint8Array): HandshakeStep;
 }
 
-const notOurs = 'Not a message of the lockmesh handshake at this point';
+const notOurs = 'Unexpected message in the handshake. Check that the other side is a lockmesh peer';
 const nothing = new Uint8Array(0);
 const domain = Buffer.from('lockmesh handshake');
 
@@ -125,7 +125,7 @@ export class DiallerHandshake implements Handshake {
   #onAnswer(envelope: Envelope): HandshakeStep {
     const { id, secrets, versions } = this.#options;
     const theirs = parseGreeting(envelope.body);
-    if (theirs === undefined) return this.#refuse('malformed', 'The answer has impossible fields');
+    if (theirs === undefined) return this.#refuse('malformed', 'The answer has invalid fields');
     const version = commonVersion(versions, theirs.versions);
     if (version === undefined) {
       return this.#refuse('version', describeVersions(this.#options, theirs));
@@ -197,14 +197,15 @@ export class ListenerHandshake implements Handshake {
     const { id, secrets, versions } = this.#options;
     const theirs = parseGreeting(envelope.body);
     if (theirs === undefined) {
-      return refuseStranger('malformed', 'The greeting has impossible fields', null);
+      return refuseStranger('malformed', 'The greeting has invalid fields', null);
     }
     const version = commonVersion(versions, theirs.versions);
     if (version === undefined) {
       return refuseStranger('version', describeVersions(this.#options, theirs), theirs.id);
     }
     if (theirs.id === id) {
-      return refuseStranger('wrong-peer', `A peer named ${id}, as this one, dialled it`, theirs.id);
+      const detail = `The dialling peer also has the id ${id}. Check the ids and the urls`;
+      return refuseStranger('wrong-peer', detail, theirs.id);
     }
     const body = encodeGreeting(this.#options);
     const proofs = makeProofs(secrets, transcript('listener', [envelope.body, body]));
@@ -226,7 +227,7 @@ export class ListenerHandshake implements Handshake {
     }
     const showing = parseShowing(envelope.body);
     if (showing === undefined) {
-      return refuseStranger('malformed', 'The proof has impossible fields', peer.id);
+      return refuseStranger('malformed', 'The proof has invalid fields', peer.id);
     }
     const { objection: theirs } = showing;
     const difference = findMeshDifference({ id, mesh }, { id: peer.id, mesh: showing.mesh });

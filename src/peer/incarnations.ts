@@ -228,6 +228,6 @@ function duplicateError(detail: string): ConfigError {
 
 function crashError(cause: unknown): InternalError {
   const why = cause instanceof Error ? cause.message : String(cause);
-  const message = `Closed this peer: it found a fault in itself, please report it: ${why}`;
+  const message = `Closed this peer because of a bug in lockmesh. Please report it: ${why}`;
   return new InternalError(message, { cause });
 }

@@ -110,7 +110,7 @@ export class Links {
     const { connection } = state;
     const most = this.#options.limits.backlogBytesMax;
     if (connection.backlog > most) {
-      connection.destroy(`Too slow: more than ${most} bytes were waiting to leave`);
+      connection.destroy(`Too slow: more than ${most} bytes were unsent (limits.backlogBytesMax)`);
       return;
     }
     connection.send(bytes);

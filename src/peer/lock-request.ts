@@ -55,8 +55,8 @@ export const alternativesMax = 32;
 
 /** What to do with more names than a claim may have. Peers cut the link to one that sends more. */
 const inBatches =
-  'Lock fewer names that each stand for more, or sort the names and acquire up to ' +
-  `${namesMax} in each call, with the locks so far as holding`;
+  'Use fewer names that each protect more, or sort the names and acquire up to ' +
+  `${namesMax} in each call, and pass the earlier locks as holding`;
 
 /** A name that is given as an object. */
 const namedLock: RecordKind = Object.freeze({
@@ -174,11 +174,14 @@ function alternativesOf(
   timeoutMs: number,
 ): readonly ClaimRequest[] {
   if (!Array.isArray(requests)) {
-    return refuse(act, 'any of several must be given as an array', requests);
+    return refuse(act, 'the names to choose from must be an array', requests);
   }
   if (requests.length < 1 || requests.length > alternativesMax) {
-    const most = `any of 1 to ${alternativesMax} names`;
-    return refuse(act, `${most} may be asked for`, requests.length);
+    return refuse(
+      act,
+      `there must be 1 to ${alternativesMax} names to choose from`,
+      requests.length,
+    );
   }
   const all = claimOf(requests, raw, timeoutMs);
   return all.resources.map((resource) => ({ ...all, resources: [resource] }));
@@ -207,7 +210,7 @@ function resourcesOf(request: unknown, mode: Mode): readonly Resource[] {
     const other = byName.get(resource.name);
     if (other !== undefined && other.mode !== resource.mode) {
       const name = describeValue(resource.name);
-      throw new TypeError(`Cannot acquire: ${name} must have one mode, received both`);
+      throw new TypeError(`Cannot acquire: ${name} must be exclusive or shared, received both`);
     }
     byName.set(resource.name, resource);
   }

@@ -62,7 +62,7 @@ export class MeshElection implements Election {
     const signal = signalIn(options, 'run');
     signal?.throwIfAborted();
     if (this.#closedBy !== undefined) throw this.#invalid('is closed');
-    if (this.#campaign !== null) throw this.#invalid('is in a run already');
+    if (this.#campaign !== null) throw this.#invalid('already has an active run() on this peer');
     const held = nameHeldBy(locksAround(holder.owner), claim.resources);
     if (held !== undefined) throw reentrantError(held);
     const campaign = new Campaign(this.#setup, claim);

@@ -67,7 +67,8 @@ function refuseUnsupported(name: string, { ifAvailable, raw, steal }: WebLocksRe
   if (timeout !== 0 && ifAvailable) {
     refuse(`ifAvailable does not wait, and so takes no timeout, received ${timeout}`);
   }
-  if (signal !== undefined && steal) refuse('steal takes no signal');
+  if (signal !== undefined && steal)
+    refuse('steal cannot be combined with signal. Remove one of them');
 }
 
 function refuse(why: string): never {

@@ -239,7 +239,7 @@ export class MeshPeer implements Peer {
   async #untilReady(options: ReadyOptions | undefined): Promise<void> {
     const pause = this.#runtime.watcher?.onAsk?.({ isRefused: this.#life !== 'open' });
     if (pause !== undefined) await pause;
-    if (this.#life !== 'open') throw this.#failure ?? this.#closedError('Cannot wait');
+    if (this.#life !== 'open') throw this.#failure ?? this.#closedError('Cannot wait until ready');
     await this.#readiness.wait(options);
   }
 
@@ -365,7 +365,7 @@ export class MeshPeer implements Peer {
   async #leave(drainMs: number): Promise<void> {
     this.#life = drainMs > 0 ? 'draining' : 'closing';
     this.#permitLines.close();
-    this.#readiness.fail(this.#closedError('Cannot wait'));
+    this.#readiness.fail(this.#closedError('Cannot wait until ready'));
     if (drainMs === 0) this.#claims.giveUp(this.#closedError('Cannot acquire'));
     this.#kinds.close((act) => this.#closedError(act));
     this.#incarnations.retire();
@@ -386,6 +386,7 @@ export class MeshPeer implements Peer {
   #closedError(act: string): PeerClosedError {
     const cause = this.#failure;
     if (cause === undefined) return new PeerClosedError(`${act}: the peer was closed`);
-    return new PeerClosedError(`${act}: the peer has closed itself, see the cause`, { cause });
+    const message = `${act}: the peer closed because of a fault. See error.cause`;
+    return new PeerClosedError(message, { cause });
   }
 }

@@ -52,8 +52,8 @@ function isMissing({ votesInMs, why }: Candidate): boolean {
 
 /** No voter knows all members, so none can know that all of them have lost their locks. */
 const becauseOfMembers =
-  'because unknown members may still hold locks of the run before (members: true). To wait for a ' +
-  'shorter time, set a shorter lease, or members: false if the mesh has no members';
+  'because unknown members may still hold locks from before the start (members: true). To wait ' +
+  'for a shorter time, set a shorter lease, or members: false if the mesh has no members';
 
 /** `900 ms`, `7.5 s`, `12 s`. */
 export function describeMs(ms: number): string {

@@ -64,7 +64,7 @@ function unknownOption(field: string, name: string, known: readonly string[]): C
   const close = nearest(name, known);
   const all = `it should be one of ${known.join(', ')}`;
   const hint = close === undefined ? all : `perhaps ${close} was meant`;
-  const message = `Cannot create peer: ${path} is no option, ${hint}`;
+  const message = `Cannot create peer: ${path} is an unknown option, ${hint}`;
   return new ConfigError(message, { field: path });
 }
 

@@ -97,7 +97,7 @@ export class PermitLines {
 
 function timeoutError(semaphore: string, timeout: number, ahead: number): LockTimeoutError {
   const calls = `${ahead} ${ahead === 1 ? 'call' : 'calls'} of this peer`;
-  const why = `not granted within ${timeout} ms, ${calls} for a permit came before`;
+  const why = `not granted within ${timeout} ms, behind ${calls}`;
   const message = `Cannot acquire a permit of ${JSON.stringify(semaphore)}: ${why}`;
   return new LockTimeoutError(message, {
     names: [semaphore],

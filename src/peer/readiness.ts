@@ -104,7 +104,7 @@ export class Readiness {
    * @throws `TypeError` for impossible options
    */
   wait(options: unknown): Promise<void> {
-    const signal = signalIn(options, 'wait');
+    const signal = signalIn(options, 'wait until ready');
     if (signal?.aborted === true) return Promise.reject(signal.reason);
     if (this.#present) return Promise.resolve();
     return new Promise((resolve, reject) => {

@@ -27,7 +27,7 @@ export function listenOf(value: unknown): ResolvedListen | null {
   const listen = recordOf('listen', value, ['host', 'path', 'port', 'server']);
   if (listen.server !== undefined) return onServer(listen);
   if (listen.path !== undefined) {
-    return refuse('listen.path', 'set together with listen.server only', 'one without it');
+    return refuse('listen.path', 'set together with listen.server only', 'no listen.server');
   }
   const port = numberOf('listen.port', listen.port, { min: 0, max: 65_535, whole: true });
   const { host } = listen;
@@ -44,7 +44,7 @@ function onServer(listen: RawOptions): SharedServer {
   if (!isServer(server)) return refuse('listen.server', 'an HTTP server', describeValue(server));
   const path = listen.path ?? '/';
   if (typeof path === 'string' && isPath(path)) return { server, path };
-  const wanted = 'a path as urls have it, which begins with / and has no space, ? or #';
+  const wanted = 'a URL path, which begins with / and has no space, ? or #';
   return refuse('listen.path', wanted, describeValue(path));
 }
 
@@ -76,7 +76,8 @@ function pemOf(field: string, value: unknown): string | Buffer {
   if (typeof value === 'string' && value.includes('-----BEGIN ')) return value;
   if (Buffer.isBuffer(value) && value.includes('-----BEGIN ')) return value;
   const isText = typeof value === 'string' || Buffer.isBuffer(value);
-  return refuse(field, 'a string or Buffer in PEM', isText ? 'another text' : describeValue(value));
+  const received = isText ? 'text that is not PEM' : describeValue(value);
+  return refuse(field, 'a string or Buffer in PEM', received);
 }
 
 /** Never shows a secret in a message. */
@@ -84,7 +85,7 @@ export function secretsOf(value: unknown): readonly string[] {
   if (value === undefined) return [];
   if (!Array.isArray(value)) return [secretOf('secret', value)];
   if (value.length < 1 || value.length > secretsMax) {
-    return refuse('secret', `a string or 1 to ${secretsMax} of them`, `${value.length}`);
+    return refuse('secret', `a string or a list of 1 to ${secretsMax} strings`, `${value.length}`);
   }
   const secrets = value.map((item, index) => secretOf(`secret[${index}]`, item));
   if (new Set(secrets).size === secrets.length) return secrets;
@@ -95,7 +96,7 @@ function secretOf(field: string, value: unknown): string {
   const wanted = `a string of ${secretLengthMin} to ${secretLengthMax} characters`;
   if (typeof value !== 'string') return refuse(field, wanted, describeValue(value));
   if (value.length >= secretLengthMin && value.length <= secretLengthMax) return value;
-  return refuse(field, wanted, `one of ${value.length}`);
+  return refuse(field, wanted, `a string of length ${value.length}`);
 }
 
 /**

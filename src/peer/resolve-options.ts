@@ -146,7 +146,7 @@ function deadlockProbeOf(raw: RawOptions): number {
 
 function idOf(raw: RawOptions): PeerId {
   if (raw.id === undefined && raw.voters !== undefined) {
-    return refuse('id', `set when voters are: ${idWanted}`, 'none');
+    return refuse('id', `set together with voters (${idWanted})`, 'none');
   }
   const id = raw.id ?? defaults.id;
   return isPeerId(id) ? id : refuse('id', idWanted, describeValue(id));
@@ -187,7 +187,7 @@ function requireDistinct(urls: ReadonlyMap<PeerId, string>): void {
     const key = url === '' ? '' : new URL(url).href;
     const other = seen.get(key);
     if (other !== undefined && key !== '') {
-      refuse(`voters.${voter}`, `another url than that of ${other}`, describeValue(url));
+      refuse(`voters.${voter}`, `different from the url of ${other}`, describeValue(url));
     }
     seen.set(key, voter);
   }
@@ -224,7 +224,8 @@ function loggerOf(raw: RawOptions): Logger | false | null {
   if (logger === undefined) return null;
   if (isRecord(logger) && isWinston(logger)) return fromWinston(logger);
   if (logger === false || isLogger(logger)) return logger;
-  return refuse('logger', 'false or have debug, info, warn and error', describeValue(logger));
+  const wanted = 'false, or an object with the methods debug, info, warn and error';
+  return refuse('logger', wanted, describeValue(logger));
 }
 
 function isLogger(value: unknown): value is Logger {
@@ -277,7 +278,7 @@ function requireRole({ id, listen, mesh }: ResolvedOptions): void {
   }
   const isReached = members || voters.length > 1;
   if (isReached && listen === null) {
-    refuse('listen', 'set, for others to reach this voter', 'none');
+    refuse('listen', 'set, so that other peers can reach this voter', 'none');
   }
 }
 

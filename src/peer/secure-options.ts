@@ -19,7 +19,7 @@ export function checkTls(tls: TlsOptions): void {
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
     throw new ConfigError(
-      `Cannot use tls: cert, key and ca must be PEM and match, received ${why}`,
+      `Cannot use tls: cert, key and ca must be PEM, and key must match cert. Node reports: ${why}`,
       {
         field: 'tls',
         cause: error,

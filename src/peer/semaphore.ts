@@ -166,5 +166,5 @@ function checkOptions(
 /** Shared by all, a permit would be no bound. */
 function refuseMode(options: unknown): void {
   if (!isRecord(options) || options.mode === undefined) return;
-  refuse('acquire', 'a permit must have no mode', options.mode);
+  refuse('acquire', 'a permit is always exclusive, so remove mode', options.mode);
 }

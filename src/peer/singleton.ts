@@ -187,7 +187,7 @@ export class Singletons {
   #always(name: string, work: LeaderWork<unknown>, options: object): RunningSingleton {
     const given = Object.entries(options).filter(([, value]) => value !== undefined);
     const unknown = given.map(([option]) => option).find((option) => option !== 'per');
-    if (unknown !== undefined) refuse(act, "with per: 'always' options must be per alone", unknown);
+    if (unknown !== undefined) refuse(act, "per: 'always' allows no other option", unknown);
     const claim = acquireRequestOf(nameOf(name, { ...lockName, act }), { linger: 0 }, false);
     const standing = new StandingSingleton(this.#setup, claim, work);
     this.#standing.add(standing);
@@ -306,7 +306,7 @@ function isDateLike(value: unknown): value is DateLike {
 
 /** Whether the work is to run always. @throws `TypeError` if that is not said */
 function isStanding(work: unknown, options: unknown): work is LeaderWork<unknown> {
-  if (typeof work !== 'function') refuse(act, 'what it runs must be a function', work);
+  if (typeof work !== 'function') refuse(act, 'the work must be a function', work);
   const per = isRecord(options) ? options.per : options;
   if (per !== 'fire' && per !== 'always') refuse(act, "per must be 'fire' or 'always'", per);
   return per === 'always';

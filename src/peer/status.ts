@@ -135,7 +135,7 @@ function whyNoVote(voter: VoterStatus, { driver, durable, wallMs }: ViewSources)
   if (state === 'voting') return null;
   if (state === 'unreachable') return `unreachable for ${describeMs(wallMs - since)}, ${reason}`;
   if (reason !== null) return reason;
-  if (self && driver.givesWay) return 'gives way to voters with other mesh options';
+  if (self && driver.givesWay) return 'does not vote, because a voter has other mesh options';
   const isSetBack = self && durable.setBackFrom !== undefined;
   return isSetBack
     ? 'its clock was set back, it waits for other voters'

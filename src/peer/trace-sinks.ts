@@ -92,7 +92,9 @@ class StreamSink implements TraceSink {
     // No character of a string takes more than 3 bytes, and most take one.
     this.#bytesLeft -= line.length;
     if (this.#bytesLeft < 0) {
-      this.#giveUp(new RangeError('it has grown to limits.traceFileBytesMax'));
+      this.#giveUp(
+        new RangeError('the file has reached limits.traceFileBytesMax, so tracing ends'),
+      );
       return;
     }
     if (!this.#stream.writable)
@@ -114,8 +116,12 @@ class StreamSink implements TraceSink {
 
   #isFull(): boolean {
     const isBehind = this.#stream.writableLength > this.#backlogBytesMax;
-    if (isBehind && !this.#isBehind)
-      this.onTrouble(new RangeError('it is behind, steps are missing'));
+    if (isBehind && !this.#isBehind) {
+      const why = 'records are dropped, because the file or stream is too slow';
+      this.onTrouble(
+        new RangeError(`${why}. Use a faster one, or raise limits.traceBacklogBytesMax`),
+      );
+    }
     this.#isBehind = isBehind;
     return isBehind;
   }

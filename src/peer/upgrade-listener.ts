@@ -131,7 +131,7 @@ function explainListenError(error: NodeJS.ErrnoException, options: OwnPort): str
   switch (error.code) {
     case 'EADDRINUSE':
       return (
-        `the port is in use, also after ${options.portTimeoutMs / 1_000} s; ` +
+        `the port is still in use after ${options.portTimeoutMs / 1_000} s; ` +
         'stop the other program or choose another port (0 picks a free one)'
       );
     case 'EACCES':

@@ -139,9 +139,9 @@ describe('acquireAny()', () => {
   });
 
   test.each([
-    ['x', 'any of several must be given as an array, received "x"'],
-    [[], 'any of 1 to 32 names may be asked for, received 0'],
-    [Array.from({ length: 33 }, (_, at) => `n${at}`), 'any of 1 to 32 names may be asked for'],
+    ['x', 'the names to choose from must be an array, received "x"'],
+    [[], 'there must be 1 to 32 names to choose from, received 0'],
+    [Array.from({ length: 33 }, (_, at) => `n${at}`), 'there must be 1 to 32 names to choose from'],
     [['x', 5], 'a name must be a string, received 5'],
   ])('refuses %j', async (names, why) => {
     const peer = await openPeer(new World(), voterOptions('a', ['a']));
@@ -210,7 +210,7 @@ describe('a semaphore', () => {
   test('has permits without a mode: shared, they would bound nobody', async () => {
     const peer = await openPeer(new World(), voterOptions('a', ['a']));
     const options = { mode: 'shared' } as object;
-    const why = 'Cannot acquire: a permit must have no mode, received "shared"';
+    const why = 'Cannot acquire: a permit is always exclusive, so remove mode, received "shared"';
     await expect(peer.semaphore('x', 2).acquire(options)).rejects.toThrow(why);
     await expect(peer.semaphore('x', 2).tryAcquire(options)).rejects.toThrow(why);
   });

@@ -71,9 +71,9 @@ testRejected(
 );
 
 testRejected('ready', callOf('ready'), [
-  [[5], 'Cannot wait: options must be an object, received 5'],
-  [[{ timeout: 5 }], 'Cannot wait: options may have signal, received "timeout"'],
-  [[{ signal: {} }], 'Cannot wait: signal must be an AbortSignal, received an object'],
+  [[5], 'Cannot wait until ready: options must be an object, received 5'],
+  [[{ timeout: 5 }], 'Cannot wait until ready: options may have signal, received "timeout"'],
+  [[{ signal: {} }], 'Cannot wait until ready: signal must be an AbortSignal, received an object'],
 ]);
 
 testRejected('close', callOf('close'), [
@@ -118,14 +118,14 @@ testThrown('singleton', callOf('singleton'), [
   [['', noop, fire], 'Cannot make a singleton: a name must have 1 to 992 bytes of UTF-8'],
   [['x'.repeat(993), noop, fire], '1 to 992 bytes of UTF-8, received 993'],
   [['', noop, always], 'Cannot make a singleton: a name must have 1 to 1024 bytes of UTF-8'],
-  [['x', 5, fire], 'what it runs must be a function, received 5'],
+  [['x', 5, fire], 'the work must be a function, received 5'],
   [['x', noop], `per must be 'fire' or 'always', received undefined`],
   [['x', noop, { per: 'Fire' }], `per must be 'fire' or 'always', received "Fire"`],
   [['x', noop, { ...fire, remembr: 5 }], '"remembr": perhaps remember was meant'],
   [['x', noop, { ...fire, remember: -1 }], 'remember must be 0 or more milliseconds, received'],
   [['x', noop, { ...fire, remember: Number.NaN }], 'remember must be 0 or more milliseconds'],
   [['x', noop, { ...fire, remember: null }], 'milliseconds, received null'],
-  [['x', noop, { ...always, remember: 5 }], 'must be per alone, received "remember"'],
+  [['x', noop, { ...always, remember: 5 }], 'allows no other option, received "remember"'],
 ]);
 
 testThrown('on', callOf('on'), [

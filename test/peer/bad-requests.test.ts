@@ -16,13 +16,13 @@ const badRequests: readonly Row[] = [
   [[[]], 'a claim must have 1 to 256 names, received 0'],
   [
     [Array.from({ length: 257 }, (_, at) => `n${at}`)],
-    'a claim must have 1 to 256 names, received 257. Lock fewer names that each stand for more, ' +
-      'or sort the names and acquire up to 256 in each call, with the locks so far as holding',
+    'a claim must have 1 to 256 names, received 257. Use fewer names that each protect more, ' +
+      'or sort the names and acquire up to 256 in each call, and pass the earlier locks as holding',
   ],
   [[['x', ['y']]], 'a name must be a string, received an array of 1'],
   // biome-ignore lint/suspicious/noSparseArray: that it has a hole is what it is for
   [[['x', , 'y']], 'a name must be a string, received undefined'],
-  [[['x', { name: 'x', mode: 'shared' }]], '"x" must have one mode, received both'],
+  [[['x', { name: 'x', mode: 'shared' }]], '"x" must be exclusive or shared, received both'],
   [[{ name: 'x', mode: 'Shared' }], `mode must be 'exclusive' or 'shared', received "Shared"`],
   [[['x', { name: 'y', mode: null }]], `mode must be 'exclusive' or 'shared', received null`],
   [[{ nam: 'x' }], 'a request may have mode, name, received "nam": perhaps name was meant'],
@@ -68,11 +68,11 @@ const badSteals: readonly Row[] = [
 ];
 
 const badAlternatives: readonly Row[] = [
-  [['x'], 'any of several must be given as an array, received "x"'],
-  [[{ name: 'x' }], 'any of several must be given as an array, received an object'],
-  [[new Set(['x'])], 'any of several must be given as an array, received an object'],
-  [[[]], 'any of 1 to 32 names may be asked for, received 0'],
-  [[Array.from({ length: 33 }, (_, at) => `n${at}`)], 'any of 1 to 32 names may be asked for'],
+  [['x'], 'the names to choose from must be an array, received "x"'],
+  [[{ name: 'x' }], 'the names to choose from must be an array, received an object'],
+  [[new Set(['x'])], 'the names to choose from must be an array, received an object'],
+  [[[]], 'there must be 1 to 32 names to choose from, received 0'],
+  [[Array.from({ length: 33 }, (_, at) => `n${at}`)], 'there must be 1 to 32 names to choose from'],
   [[['x', 5]], 'a name must be a string, received 5'],
   [[['x', { name: 'y', maxHold: 5 }]], 'received "maxHold", which belongs in the options'],
   [[['x'], { holding: [] }], 'options may have linger, maxHold, mode, signal, '],
@@ -90,7 +90,10 @@ function ofPermit(rows: readonly Row[]): readonly Row[] {
   return rows.filter((row) => !isMode(row)).map(([[, options], why]) => [[options], why]);
 }
 
-const noMode: Row = [[{ mode: 'shared' }], 'a permit must have no mode, received "shared"'];
+const noMode: Row = [
+  [{ mode: 'shared' }],
+  'a permit is always exclusive, so remove mode, received "shared"',
+];
 
 testRejected('acquire', callOf('acquire'), [
   ...[badRequests, badTryOptions, badTimeouts, badHoldings, badSteals].flat(),

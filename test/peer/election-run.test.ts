@@ -118,7 +118,9 @@ describe('run()', () => {
     void lead(a);
     await world.settle();
     const twice = a.run(() => {});
-    await expect(twice).rejects.toThrow('Cannot run: the election "chief" is in a run already');
+    await expect(twice).rejects.toThrow(
+      'Cannot run: the election "chief" already has an active run() on this peer',
+    );
     await expect(twice).rejects.toMatchObject({ name: 'InvalidStateError' });
     await b.close();
     await expect(b.run(() => {})).rejects.toThrow('Cannot run: the election "chief" is closed');

@@ -180,7 +180,7 @@ describe('elect()', () => {
     const first = peer.elect('x', { value: 'ü'.repeat(512) });
     peer.elect('x');
     expect(() => peer.elect('y')).toThrow(
-      'Cannot elect "y": this peer takes part in as many elections as it may',
+      'Cannot elect "y": this peer has reached limits.electionsMax',
     );
     const ran = first.run(() => first.current?.value);
     await world.settle();

@@ -162,7 +162,7 @@ describe('peers that differ', () => {
     await world.advance(1_000);
     expect(one.refusals.map(({ code }) => code)).toEqual(['wrong-peer', 'wrong-peer']);
     expect(one.refusals.find(({ byUs }) => byUs)?.detail).toBe(
-      'A peer named a, as this one, dialled it',
+      'The dialling peer also has the id a. Check the ids and the urls',
     );
   });
 });

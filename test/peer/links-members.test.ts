@@ -30,7 +30,9 @@ describe('peers that are no voters', () => {
     const world = new LinksWorld(['a', 'b']);
     const [voter, member] = [world.join('a'), world.join('m')];
     await world.advance(1_000);
-    const detail = 'm is not among the voters a b, and members is false';
+    const detail =
+      'm is not among the voters a b, and members is false. ' +
+      'Check its id, or set members: true on all peers';
     expect(voter.refusals).toMatchObject([{ code: 'not-a-member', byUs: true, detail }]);
     expect(member.refusals).toMatchObject([{ code: 'not-a-member', byUs: false, detail }]);
   });

@@ -224,7 +224,7 @@ describe('Links.send()', () => {
     expect(one.events.at(-1)).toBe('down b');
     expect(other.events.at(-1)).toBe('down a');
     expect(statusOf(one, 'b')).toMatchObject({
-      lastError: 'Too slow: more than 1000 bytes were waiting to leave',
+      lastError: 'Too slow: more than 1000 bytes were unsent (limits.backlogBytesMax)',
     });
   });
 });

@@ -100,14 +100,14 @@ describe('refused', () => {
     ['options that are none', 'options', 42, /options must be an object, received 42$/],
     ['an id that is no name', 'id', { id: 'a b' }, /id must be 1 to 64 of .*, received "a b"$/],
     ['an empty id', 'id', { id: '' }, /received ""$/],
-    ['voters without an id', 'id', { voters }, /id must be set when voters are/],
+    ['voters without an id', 'id', { voters }, /id must be set together with voters/],
     ['no voters', 'voters', { ...base, voters: {} }, /1 to 32 urls by id, received 0$/],
     ['a list of voters', 'voters', { ...base, voters: ['a'] }, /an object of urls by id/],
     ['a url that is none', 'voters.b', { ...base, voters: { ...voters, b: 'x' } }, /"x"$/],
     ['a url of http', 'voters.b', { ...base, voters: { ...voters, b: 'http://b' } }, /ws:/],
-    ['one url twice', 'voters.b', { ...base, voters: { ...voters, b: voters.a } }, /that of a/],
+    ['one url twice', 'voters.b', { ...base, voters: { ...voters, b: voters.a } }, /the url of a/],
     ['an outsider', 'id', { ...base, id: 'd' }, /one of the voters \(a, b, c\), or members/],
-    ['a voter that nobody reaches', 'listen', { id: 'a', voters }, /for others to reach this/],
+    ['a voter that nobody reaches', 'listen', { id: 'a', voters }, /other peers can reach/],
     ['half of the voters', 'quorum', { ...base, quorum: 1 }, /with 3 voters, 2 to 3, received 1$/],
     ['more than the voters', 'quorum', { ...base, quorum: 4 }, /received 4$/],
     ['a broken quorum', 'quorum', { ...base, quorum: 2.5 }, /received 2.5$/],
@@ -158,10 +158,10 @@ describe('refused', () => {
     ['a path of a port', 'listen.path', { listen: { port: 1, path: '/' } }, /listen.server only/],
     ...['a', '/a b', '/a?v=1', '/a/../b', '/é'].map((path): [string, string, unknown, RegExp] => {
       const options = { listen: { server: createServer(), path } };
-      return [`the path ${path}`, 'listen.path', options, /a path as urls have it/];
+      return [`the path ${path}`, 'listen.path', options, /a URL path/];
     }),
-    ['a short secret', 'secret', { secret: 'short' }, /8 to 1024 characters, received one of 5$/],
-    ['no secrets', 'secret', { secret: [] }, /1 to 4 of them, received 0$/],
+    ['a short secret', 'secret', { secret: 'short' }, /8 to 1024 characters, .* of length 5$/],
+    ['no secrets', 'secret', { secret: [] }, /1 to 4 strings, received 0$/],
     ['a secret twice', 'secret', { secret: ['12345678', '12345678'] }, /without repeats/],
     ['a bad secret of two', 'secret[1]', { secret: ['12345678', 9] }, /received 9$/],
     ['an empty path', 'stateFile', { stateFile: '' }, /the path of a file/],
@@ -169,7 +169,12 @@ describe('refused', () => {
     ['logging switched on', 'logger', { logger: true }, /received true$/],
     ['a limit of nothing', 'limits.claimsMax', { limits: { claimsMax: 0 } }, /from 1 to/],
     ['tls without a key', 'tls.key', { tls: { cert: pem } }, /in PEM, received undefined$/],
-    ['tls that is no PEM', 'tls.cert', { tls: { cert: 'x', key: pem } }, /received another text$/],
+    [
+      'tls that is no PEM',
+      'tls.cert',
+      { tls: { cert: 'x', key: pem } },
+      /received text that is not PEM$/,
+    ],
     ['no authorities', 'tls.ca', { tls: { ca: [], cert: pem, key: pem } }, /at least one/],
     [
       'a plain url beside tls',
@@ -186,11 +191,11 @@ describe('refused', () => {
   });
 
   test.each([
-    ['leese', /leese is no option, perhaps lease was meant$/],
+    ['leese', /leese is an unknown option, perhaps lease was meant$/],
     ['Voters', /perhaps voters was meant$/],
     ['prepareTimeoutMs', /perhaps prepareTimeout was meant$/],
-    ['ttl', /ttl is no option, it should be one of/],
-    ['peers', /peers is no option, it should be one of/],
+    ['ttl', /ttl is an unknown option, it should be one of/],
+    ['peers', /peers is an unknown option, it should be one of/],
     ['zzzzzzzzzzzz', /it should be one of allowSteal, deadlockProbeAfter, id, /],
   ])('an option by the name of %s, with the name that may be meant', (name, message) => {
     const error = refusalOf({ [name]: 1 });

@@ -216,7 +216,7 @@ describe('a singleton', () => {
 
   test.each([
     [5, () => {}, { per: 'fire' }, 'a name must be a string, received 5'],
-    ['x', 'y', { per: 'fire' }, 'what it runs must be a function, received "y"'],
+    ['x', 'y', { per: 'fire' }, 'the work must be a function, received "y"'],
     ['x', () => {}, { per: 'day' }, `per must be 'fire' or 'always', received "day"`],
     ['x', () => {}, undefined, `per must be 'fire' or 'always', received undefined`],
     ['x', () => {}, { per: 'fire', remember: -1 }, 'remember must be 0 or more milliseconds'],

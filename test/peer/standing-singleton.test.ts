@@ -118,9 +118,9 @@ describe('a singleton that runs always', () => {
   });
 
   test.each([
-    ['x', 5, { per: 'always' }, 'what it runs must be a function, received 5'],
+    ['x', 5, { per: 'always' }, 'the work must be a function, received 5'],
     ['', () => {}, { per: 'always' }, 'a name must have 1 to 1024 bytes'],
-    ['x', () => {}, { per: 'always', remember: 5 }, 'per alone, received "remember"'],
+    ['x', () => {}, { per: 'always', remember: 5 }, 'no other option, received "remember"'],
   ])('is refused at once: %j %s %j', async (name, work, options, why) => {
     const peer = await openPeer(new World(), voterOptions('a', ['a']));
     const make = (): unknown =>

@@ -50,7 +50,7 @@ describe('acquire() with steal', () => {
       reason: 'stolen',
       names: ['x'],
       token: held.token,
-      message: 'Lost "x": another claim has stolen it',
+      message: 'Lost "x": another claim has stolen it. Stop the protected work',
     });
     expect(() => held.throwIfLost()).toThrow(LockStolenError);
   });

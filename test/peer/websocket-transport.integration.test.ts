@@ -40,7 +40,7 @@ describe('WebSocketTransport', () => {
       code: 'ERR_CONFIG',
       field: 'listen.port',
       message:
-        `Cannot listen on 127.0.0.1:${port}: the port is in use, also after 0.2 s; ` +
+        `Cannot listen on 127.0.0.1:${port}: the port is still in use after 0.2 s; ` +
         'stop the other program or choose another port (0 picks a free one)',
     });
   });

@@ -54,7 +54,7 @@ test('a node that gives way names no time after which it votes', async () => {
     const refused = await peer.acquire('x', { timeout: 3_000 }).catch((error: Error) => error);
     expect(refused).toMatchObject({ code: 'ERR_LOCK_TIMEOUT' });
     expect(String(refused)).toContain('0 of 3 voters are available, 2 are needed. Check a (');
-    expect(String(refused)).toContain('c (gives way to voters with other mesh options)');
+    expect(String(refused)).toContain('c (does not vote, because a voter has other mesh options)');
   });
 });
 
