@@ -114,7 +114,7 @@ for (const [typescript, file, compilerOptions] of compilations) {
   writeFileSync(join(place, 'tools', config), JSON.stringify({ compilerOptions, files: [file] }));
   run('tools', process.execPath, `node_modules/${typescript}/bin/tsc`, '-p', config);
 }
-// As docs/operation.md says.
+// As docs/deploy.md says.
 const banner =
   "const require = process.getBuiltinModule('node:module').createRequire(import.meta.url);";
 const asModule = ['--bundle', '--platform=node', '--format=esm', '--outfile=bundle.mjs'];

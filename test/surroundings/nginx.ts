@@ -3,11 +3,12 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createPeer } from '../../src/peer/index.ts';
+import { projectRoot } from '../canaries/build.ts';
 import { freePorts } from '../harness/free-ports.ts';
 
 const ids = ['a', 'b', 'c'];
@@ -52,17 +53,13 @@ export async function behindNginx(): Promise<void> {
 }
 
 function configOf(folder: string, ports: readonly number[]): string {
+  const location = readFileSync(join(projectRoot(), 'examples/deploy/nginx.conf'), 'utf8');
   const servers = ids.map((_, at) => {
     return `server {
       listen 127.0.0.1:${ports[at]};
-      location /locks {
-        proxy_pass http://127.0.0.1:${ports[at + ids.length]}/;
-        proxy_http_version 1.1;
-        proxy_set_header Upgrade $http_upgrade;
-        proxy_set_header Connection upgrade;
-        proxy_read_timeout ${idleSeconds}s;
-        proxy_send_timeout ${idleSeconds}s;
-      }
+      proxy_read_timeout ${idleSeconds}s;
+      proxy_send_timeout ${idleSeconds}s;
+      ${location.replace(':7400', `:${ports[at + ids.length]}`)}
     }`;
   });
   return `daemon off;

@@ -1,55 +1,62 @@
-/** A peer that PM2 reloads: the new process starts before the old one has ended. */
+/** Peers under the real PM2. */
 
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { projectRoot } from '../canaries/build.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { answers, pay, Recipes, until } from './recipes.ts';
 
-const version = '7.0.4';
-const startMsMax = 30_000;
+const pm2 = 'node_modules/.bin/pm2';
 
-export async function underPm2(): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), 'lockmesh-pm2-'));
-  const log = join(folder, 'service.log');
-  const run = (command: string, ...args: readonly string[]): string => {
-    const env = { ...process.env, PM2_HOME: join(folder, 'home') };
-    const ended = spawnSync(command, args, { cwd: folder, env, encoding: 'utf8' });
-    assert.equal(ended.status, 0, `${command} ${args.join(' ')}: ${ended.stdout}${ended.stderr}`);
-    return ended.stdout;
-  };
-  const logged = async (count: number): Promise<void> => {
-    const isThere = (): boolean => readLines(log).filter((line) => line === 'held').length >= count;
-    for (let ms = 0; !isThere(); ms += 100) {
-      assert.ok(ms < startMsMax, `Only these lines after ${ms} ms:\n${readLines(log).join('\n')}`);
-      await sleep(100);
+export function underPm2(): Promise<void> {
+  return Recipes.use(['pm2@7.0.4'], async (recipes) => {
+    try {
+      await reload(recipes);
+      await runEcosystem(recipes);
+    } finally {
+      await recipes.run(pm2, 'kill');
     }
-  };
+  });
+}
+
+/** In a reload, the new process starts before the old one has ended. */
+async function reload(recipes: Recipes): Promise<void> {
+  const log = 'service.log';
+  const lines = () => recipes.read(log).split('\n').filter(Boolean);
   const [port = 0] = await freePorts(1);
-  writeFileSync(join(folder, 'service.mjs'), serviceOf(port));
-  run('npm', 'install', '--no-audit', '--no-fund', `pm2@${version}`);
-  const pm2 = join(folder, 'node_modules/.bin/pm2');
-  try {
-    run(pm2, 'start', 'service.mjs', '-i', '1', '--merge-logs', '--output', log, '--error', log);
-    await logged(1);
-    run(pm2, 'reload', 'service');
-    await logged(2);
-    const [service] = JSON.parse(run(pm2, 'jlist'));
-    assert.deepEqual([service.pm2_env.status, service.pm2_env.unstable_restarts], ['online', 0]);
-    assert.deepEqual(readLines(log), ['held', 'closed', 'held']);
-  } finally {
-    run(pm2, 'kill');
-    rmSync(folder, { recursive: true, force: true });
+  recipes.write('service.mjs', serviceOf(port));
+  recipes.write(log, '');
+  await recipes.run(pm2, 'start', 'service.mjs', '-i', '1', '--merge-logs', '-o', log, '-e', log);
+  await until('the first process logs', () => lines().length >= 1);
+  await recipes.run(pm2, 'reload', 'service');
+  await until('the second process logs', () => lines().length >= 3);
+  const [service] = JSON.parse((await recipes.run(pm2, 'jlist')).stdout);
+  assert.deepEqual([service.pm2_env.status, service.pm2_env.unstable_restarts], ['online', 0]);
+  assert.deepEqual(lines(), ['held', 'closed', 'held']);
+}
+
+async function runEcosystem(recipes: Recipes): Promise<void> {
+  const file = 'ecosystem.config.cjs';
+  const ports = [...(await freePorts(6))];
+  const text = recipes.read(file).replaceAll(/(?<=PORT: )\d+/g, () => `${ports.pop()}`);
+  const origins = [...text.matchAll(/ PORT: (\d+)/g)].map(([, port]) => `http://127.0.0.1:${port}`);
+  assert.equal(origins.length, 3);
+  recipes.write(file, text);
+  for (const command of [
+    ['start', file],
+    ['restart', 'billing-a'],
+  ]) {
+    await recipes.run(pm2, ...command);
+    for (const origin of origins) await answers(`${origin}/readyz`);
+    for (const origin of origins) await pay(origin);
   }
+  assert.match(
+    recipes.read('home/pm2.log'),
+    /billing-a.* exited with code \[0\] via signal \[SIGINT/,
+  );
 }
 
 function serviceOf(port: number): string {
-  const lockmesh = join(projectRoot(), 'dist/package/index.cjs');
   return `
-    import { createPeer } from ${JSON.stringify(lockmesh)};
+    import { createPeer } from 'lockmesh';
     const peer = await createPeer({ listen: { host: '127.0.0.1', port: ${port} } });
     await peer.acquire('x');
     console.log('held');
@@ -59,12 +66,4 @@ function serviceOf(port: number): string {
       process.exit();
     });
   `;
-}
-
-function readLines(file: string): readonly string[] {
-  try {
-    return readFileSync(file, 'utf8').split('\n').filter(Boolean);
-  } catch {
-    return [];
-  }
 }

@@ -1,0 +1,39 @@
+x-environment: &environment
+  VOTERS: a=ws://a:7400,b=ws://b:7400,c=ws://c:7400
+  PEER_PORT: '7400'
+  MESH_SECRET: ${MESH_SECRET:?Set MESH_SECRET}
+  STATE_FILE: /var/lib/billing/state
+
+x-voter: &voter
+  build: .
+  restart: unless-stopped
+  stop_grace_period: 30s
+  healthcheck:
+    test:
+      - CMD
+      - node
+      - --eval
+      - "fetch('http://127.0.0.1:3000/readyz').then(({ ok }) => process.exit(ok ? 0 : 1))"
+    interval: 5s
+
+services:
+  a:
+    <<: *voter
+    environment: { <<: *environment, PEER_ID: a }
+    ports: ['127.0.0.1:3001:3000']
+    volumes: ['state-a:/var/lib/billing']
+  b:
+    <<: *voter
+    environment: { <<: *environment, PEER_ID: b }
+    ports: ['127.0.0.1:3002:3000']
+    volumes: ['state-b:/var/lib/billing']
+  c:
+    <<: *voter
+    environment: { <<: *environment, PEER_ID: c }
+    ports: ['127.0.0.1:3003:3000']
+    volumes: ['state-c:/var/lib/billing']
+
+volumes:
+  state-a:
+  state-b:
+  state-c:

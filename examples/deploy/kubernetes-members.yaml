@@ -1,0 +1,32 @@
+# Members take locks and do not vote. Their number may change at any time.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: billing-members
+spec:
+  replicas: 2
+  selector:
+    matchLabels: { app: billing, role: member }
+  template:
+    metadata:
+      labels: { app: billing, role: member }
+    spec:
+      terminationGracePeriodSeconds: 30
+      containers:
+        - name: billing
+          image: billing:1 # your image
+          envFrom:
+            - configMapRef: { name: billing }
+            - secretRef: { name: billing }
+          env:
+            - name: PEER_ID
+              valueFrom:
+                fieldRef: { fieldPath: metadata.name }
+          livenessProbe:
+            httpGet: { path: /livez, port: 3000 }
+          readinessProbe:
+            httpGet: { path: /readyz, port: 3000 }
+            periodSeconds: 2
+          lifecycle:
+            preStop: # requests still arrive while the pod is removed from the Service
+              exec: { command: [sleep, '5'] }

@@ -1,0 +1,95 @@
+# Three voters. They need the Secret `billing`, with the key MESH_SECRET.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: billing
+data:
+  MEMBERS: 'true' # 'false' if you do not use kubernetes-members.yaml
+  VOTERS: >-
+    billing-0=ws://billing-0.billing-peers:7400,
+    billing-1=ws://billing-1.billing-peers:7400,
+    billing-2=ws://billing-2.billing-peers:7400
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: billing-peers
+spec:
+  clusterIP: None # each voter gets its own DNS name
+  publishNotReadyAddresses: true # the voters find each other before they are ready
+  selector: { app: billing, role: voter }
+  ports:
+    - { name: peers, port: 7400 }
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: billing
+spec:
+  selector: { app: billing }
+  ports:
+    - { name: http, port: 80, targetPort: 3000 }
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: billing
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app: billing, role: voter }
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: billing
+spec:
+  podManagementPolicy: Parallel # all pods start at once; an update still replaces one at a time
+  serviceName: billing-peers
+  replicas: 3
+  selector:
+    matchLabels: { app: billing, role: voter }
+  template:
+    metadata:
+      labels: { app: billing, role: voter }
+    spec:
+      terminationGracePeriodSeconds: 30
+      securityContext:
+        fsGroup: 1000 # the user node may write to the volume
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app: billing, role: voter }
+      containers:
+        - name: billing
+          image: billing:1 # your image
+          envFrom:
+            - configMapRef: { name: billing }
+            - secretRef: { name: billing }
+          env:
+            - name: PEER_ID
+              valueFrom:
+                fieldRef: { fieldPath: metadata.name }
+            - { name: PEER_PORT, value: '7400' }
+            - { name: STATE_FILE, value: /var/lib/billing/state }
+          volumeMounts:
+            - { name: state, mountPath: /var/lib/billing }
+          livenessProbe:
+            httpGet: { path: /livez, port: 3000 }
+          readinessProbe:
+            httpGet: { path: /readyz, port: 3000 }
+            periodSeconds: 2
+          lifecycle:
+            preStop: # requests still arrive while the pod is removed from the Service
+              exec: { command: [sleep, '5'] }
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        name: state
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: { storage: 1Gi }

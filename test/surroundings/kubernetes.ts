@@ -1,0 +1,143 @@
+/** The manifests for Kubernetes fit its schema, and their pods become ready as local processes. */
+
+import assert from 'node:assert/strict';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import ts from 'typescript';
+import { containersOf, type Declared } from './containers.ts';
+import { answers, type Environment, pay, Recipes, secret } from './recipes.ts';
+
+/** The fields that this check reads. Each kind has some of them. */
+interface Manifest {
+  apiVersion: string;
+  kind: string;
+  metadata: { name: string };
+  data: Environment;
+  spec: {
+    clusterIP?: string;
+    podManagementPolicy?: string;
+    publishNotReadyAddresses?: boolean;
+    replicas: number;
+    selector: object;
+    serviceName?: string;
+    template: { metadata: { labels: object }; spec: { containers: [ContainerSpec] } };
+  };
+}
+
+interface ContainerSpec {
+  env: { name: string; value?: string; valueFrom?: { fieldRef: { fieldPath: string } } }[];
+  envFrom: { configMapRef?: { name: string } }[];
+  livenessProbe: { httpGet: { path: string } };
+  readinessProbe: { httpGet: { path: string } };
+  volumeMounts?: { mountPath: string }[];
+}
+
+interface Pod extends Declared {
+  readonly livePath: string;
+  readonly readyPath: string;
+}
+
+/** With members, each start of a voter takes a lease. */
+const shortLease = { LEASE_MS: '2000' };
+
+export function onKubernetes(): Promise<void> {
+  return Recipes.use(['kubernetes-models@5.1.0', 'yaml@2.9.1'], async (recipes) => {
+    const yaml = createRequire(join(recipes.folder, 'package.json'))('yaml');
+    const parse = (text: string): Manifest[] => text.split('---\n').map((one) => yaml.parse(one));
+    const files = ['kubernetes-voters.yaml', 'kubernetes-members.yaml'];
+    const text = files.map((file) => recipes.read(file)).join('---\n');
+    assert.equal(schemaErrors(recipes, parse(text)), '');
+
+    const wrong = text
+      .replace('periodSeconds: 2', 'periodSecs: 2')
+      .replace('Policy: Parallel', 'Policy: Together')
+      .replace("value: '7400'", 'value: 7400');
+    const errors = schemaErrors(recipes, parse(wrong));
+    for (const error of [/periodSecs/, /Together/, /'number' is not/]) assert.match(errors, error);
+
+    await startAndUpdate(recipes, parse(text));
+  });
+}
+
+/**
+ * kubernetes-models has the OpenAPI schema of Kubernetes as types. The compiler checks against
+ * them, because it also refuses unknown fields.
+ */
+function schemaErrors(recipes: Recipes, manifests: readonly Manifest[]): string {
+  const lines = manifests.map((manifest) => {
+    const { apiVersion, kind } = manifest;
+    const type = `import('kubernetes-models/${apiVersion}/${kind}').I${kind}`;
+    return `(${JSON.stringify(manifest)}) satisfies ${type};`;
+  });
+  recipes.write('manifests.mts', lines.join('\n'));
+  const file = join(recipes.folder, 'manifests.mts');
+  const options = {
+    lib: ['lib.es5.d.ts'],
+    module: ts.ModuleKind.NodeNext,
+    strict: true,
+    types: [],
+  };
+  const program = ts.createProgram([file], options);
+  return ts
+    .getPreEmitDiagnostics(program, program.getSourceFile(file))
+    .map(({ messageText }) => ts.flattenDiagnosticMessageText(messageText, ' '))
+    .join('\n');
+}
+
+async function startAndUpdate(recipes: Recipes, manifests: readonly Manifest[]): Promise<void> {
+  const set = find(manifests, 'StatefulSet', 'billing');
+  const { spec: service } = find(manifests, 'Service', set.spec.serviceName);
+  // Only then has a pod a name in the DNS before it is ready.
+  assert.deepEqual(
+    [service.clusterIP, service.publishNotReadyAddresses, service.selector],
+    ['None', true, set.spec.template.metadata.labels],
+  );
+  const workloads = [find(manifests, 'Deployment', 'billing-members'), set];
+  const pods = await containersOf(
+    recipes,
+    workloads.flatMap((one) => podsOf(manifests, one)),
+  );
+  const voters = pods.slice(-set.spec.replicas);
+  for (const pod of pods) {
+    pod.start(shortLease);
+    await answers(pod.origin + pod.livePath);
+    // Members start first, so they have no quorum yet.
+    if (!voters.includes(pod)) await answers(pod.origin + pod.readyPath, 503);
+    else if (set.spec.podManagementPolicy !== 'Parallel') await answers(pod.origin + pod.readyPath);
+  }
+  for (const pod of pods) await answers(pod.origin + pod.readyPath);
+  for (const voter of voters.toReversed()) {
+    await voter.stop();
+    voter.start(shortLease);
+    for (const pod of pods) if (pod !== voter) await pay(pod.origin);
+    await answers(voter.origin + voter.readyPath);
+  }
+  await Promise.all(pods.map((pod) => pod.stop()));
+}
+
+function podsOf(manifests: readonly Manifest[], { metadata, spec }: Manifest): readonly Pod[] {
+  const [container] = spec.template.spec.containers;
+  const shared = container.envFrom.map(({ configMapRef }) => {
+    return configMapRef
+      ? find(manifests, 'ConfigMap', configMapRef.name).data
+      : { MESH_SECRET: secret };
+  });
+  return Array.from({ length: spec.replicas }, (_, at) => {
+    const pod = `${metadata.name}-${at}`;
+    const own = container.env.map(({ name, value, valueFrom }) => {
+      return { [name]: valueFrom?.fieldRef.fieldPath === 'metadata.name' ? pod : value };
+    });
+    return {
+      host: spec.serviceName ? `${pod}.${spec.serviceName}` : pod,
+      env: Object.assign({}, ...shared, ...own),
+      mounts: container.volumeMounts?.map(({ mountPath }) => mountPath) ?? [],
+      livePath: container.livenessProbe.httpGet.path,
+      readyPath: container.readinessProbe.httpGet.path,
+    };
+  });
+}
+
+function find(manifests: readonly Manifest[], kind: string, name?: string): Manifest {
+  const found = manifests.find((one) => one.kind === kind && one.metadata.name === name);
+  return found ?? assert.fail(`The manifests have no ${kind} ${name}`);
+}

@@ -1,0 +1,79 @@
+/**
+ * The programs of README.md and docs/deploy.md run as the pages say, and the quotes of
+ * examples/deploy are true. `npm run surroundings` gives those files to the real tools.
+ */
+
+import { expect, test } from 'vitest';
+import { freePorts } from '../harness/free-ports.ts';
+import { answers, pay, Recipes, terminate, until } from '../surroundings/recipes.ts';
+import { snippetsOf } from './snippets.ts';
+import { filesIn, textOf } from './sources.ts';
+
+const readme = snippetsOf('README.md', textOf('README.md'));
+const deploy = snippetsOf('docs/deploy.md', textOf('docs/deploy.md'));
+const [serve = '', bundle = '', ...otherCommands] = deploy
+  .filter(({ language }) => language === 'sh')
+  .map(({ code }) => code);
+
+test('deploy.md quotes whole files, or lines of a manifest', () => {
+  const files = filesIn('examples/deploy', '').map(textOf);
+  const quotes = deploy.filter(({ language }) => language !== 'ts' && language !== 'sh');
+  expect(quotes[0]?.code).toBe(textOf('examples/deploy/server.mjs'));
+  const untrue = quotes.filter(({ code, language }) => {
+    return !files.some((file) => (language === 'yaml' ? file.includes(code) : file === code));
+  });
+  expect(untrue).toEqual([]);
+  expect(otherCommands).toEqual([]);
+});
+
+test('deploy.md shows the banner with which `npm run check:package` bundles', () => {
+  const [, banner = 'no banner in deploy.md'] = /--banner:js="(.+)"/.exec(bundle) ?? [];
+  expect(textOf('test/install/main.ts')).toContain(banner);
+});
+
+test('the pages name the file that `npm pack` writes', () => {
+  const { name, version } = JSON.parse(textOf('package.json'));
+  for (const page of ['README.md', 'docs/deploy.md']) {
+    expect(textOf(page)).toContain(`${name}-${version}.tgz`);
+  }
+});
+
+test('the server of deploy.md takes a lock, and ends on SIGTERM', async () => {
+  const [port] = await freePorts(1);
+  const [variables = '', file = ''] = serve.trim().split(' node ');
+  const env = Object.fromEntries(variables.split(' ').map((one) => one.split(/=(.*)/)));
+  await Recipes.use([], async (recipes) => {
+    const child = recipes.start([file], { ...env, PORT: `${port}` });
+    const origin = `http://127.0.0.1:${port}`;
+    await answers(`${origin}/readyz`);
+    expect(await pay(origin)).toBeLessThan(await pay(origin));
+    await terminate(child);
+  });
+});
+
+test('the three processes of README.md take turns, and end on SIGTERM', async () => {
+  const ports = [...(await freePorts(3))];
+  const program = readme.find(({ language }) => language === 'js')?.code ?? '';
+  const ids = textOf('README.md').match(/(?<=^node mesh\.mjs )\w+/gm) ?? [];
+  expect(ids).toHaveLength(3);
+  await Recipes.use([], async (recipes) => {
+    recipes.write(
+      'mesh.mjs',
+      program.replaceAll(/:740\d/g, () => `:${ports.pop()}`),
+    );
+    let output = '';
+    const peers = ids.map((id) => ({ id, child: recipes.start(['mesh.mjs', id]) }));
+    for (const { child } of peers)
+      child.stdout?.on('data', (text) => {
+        output += text;
+      });
+    const printed = (text: string) => until(text, () => output.includes(text));
+    for (const stopping of [1, 2]) {
+      output = '';
+      for (const { id } of peers) await printed(`${id} holds invoice:42`);
+      const stopped = peers.splice(0, stopping);
+      await Promise.all(stopped.map(({ child }) => terminate(child)));
+      for (const { id } of stopped) await printed(`${id} has stopped`);
+    }
+  });
+});
