@@ -2,15 +2,23 @@
  * `npm run surroundings`: peers behind nginx, under PM2, and beside a name server that does not
  * answer. Needs nginx, and the npm registry for PM2. Network namespaces keep the look-ups on this
  * machine, so it runs as root, or where users may make namespaces.
+ *
+ * The recipes of examples/deploy also need docker-compose (2 or newer) and systemd-analyze.
  */
 
+import { withCompose } from './compose.ts';
+import { onKubernetes } from './kubernetes.ts';
 import { withNameServer } from './name-server.ts';
 import { behindNginx } from './nginx.ts';
 import { underPm2 } from './pm2.ts';
+import { underSystemd } from './systemd.ts';
 
 const checks = {
   'a proxy that cuts idle connections never cuts a link': behindNginx,
-  'PM2 reloads a peer that listens on a fixed port': underPm2,
+  'PM2 reloads a peer on a fixed port, and runs the three voters of its recipe': underPm2,
+  'the manifests fit the schema of Kubernetes, and their pods start and update': onKubernetes,
+  'Compose reads its file, and its voters survive a new secret and a lost disk': withCompose,
+  'systemd accepts its unit': underSystemd,
   'dead names hold up no look-up, and a slow address is reached': withNameServer,
 } as const;
 
