@@ -48,7 +48,10 @@ server.listen({ host: env.HOST, port: Number(env.PORT ?? 3000) });
 
 function stop() {
   // The server closes first, because its requests still need locks.
-  server.close(() => peer.close({ drain: 10_000 }));
+  server.close(async () => {
+    await peer.close({ drain: 10_000 });
+    process.exit(); // under PM2, a process does not end by itself
+  });
   setTimeout(() => server.closeAllConnections(), 10_000).unref();
 }
 process.once('SIGTERM', stop).once('SIGINT', stop);
