@@ -86,7 +86,7 @@ export function watchCircles(setup: CirclesSetup, books: Books): void {
       const bound = { misses: 1, claims: claims.length, slowest: slowestMs(world) };
       if (world.nowMs - sinceMs <= circleMs(mesh, bound)) continue;
       const who = claims.map(({ claim }) => describeClaim(claim)).join('; ');
-      const message = `At ${world.nowMs} ms: since ${sinceMs} ms these wait in a circle: ${who}`;
+      const message = `At ${world.nowMs} ms: since ${sinceMs} ms there is a deadlock: ${who}`;
       onViolation(new Violation('circles', message, world.nowMs));
       return;
     }

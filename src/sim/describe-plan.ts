@@ -17,7 +17,7 @@ export function describeMesh(mesh: PlanMesh): string {
   const parts = [
     replicas === undefined
       ? `${voters} voters, ${quorum} decide`
-      : `${voters} voters, of a name's ${replicas} ${quorum} decide`,
+      : `${voters} voters, ${replicas} per name, ${quorum} decide`,
     ...(members > 0 ? [`${members} members`] : []),
     `lease ${leaseMs} ms`,
     ...(deadlockProbeMs === undefined ? [] : [`deadlocks looked for after ${deadlockProbeMs} ms`]),
@@ -83,7 +83,7 @@ function describeOperation(operation: Operation, name: Name): string {
     ...(maxHoldMs > 0 ? [`at most ${maxHoldMs} ms`] : []),
     ...(patience === 'polite' ? ['unless others want it'] : []),
     ...(patience === 'share' ? ['and shares it after half of that'] : []),
-    ...(patience === 'nest unsaid' ? ['without a word of what it holds'] : []),
+    ...(patience === 'nest unsaid' ? ['without declaring its locks'] : []),
     ...(patience === 'nest and share' ? ['and shares each after that'] : []),
     ...(patience === 'nest and let go' ? ['and lets go of each after that'] : []),
     ...(lingerMs > 0 ? [`and lingers for ${lingerMs} ms`] : []),
@@ -123,9 +123,9 @@ function describeHurt(fault: Fault, name: Name): string {
     case 'stop':
       return `${name(fault.host)} stops, draining for up to ${fault.drainMs} ms`;
     case 'pause':
-      return `${name(fault.host)} stands still`;
+      return `${name(fault.host)} is paused`;
     case 'suspend':
-      return `${name(fault.host)} is suspended, clock and all`;
+      return `${name(fault.host)} is suspended with its monotonic clock`;
     case 'slow':
       return `${name(fault.host)} takes ${fault.turnUs} µs a turn`;
     case 'jump':
@@ -145,7 +145,7 @@ function describeHurt(fault: Fault, name: Name): string {
     case 'join':
       return `a member joins, to ${fault.leaves}`;
     case 'misfit':
-      return 'a peer of another mesh knocks';
+      return 'a peer of another mesh tries to connect';
     default:
       return describeCut(fault, name);
   }
@@ -169,7 +169,7 @@ function describeCut(fault: Cut, name: Name): string {
       return `${name(fault.a)} and ${name(fault.b)} lose their connection, told after ${told} ms`;
     }
     case 'half-open': {
-      const told = { a: name(fault.a), b: name(fault.b), none: 'nobody' }[fault.told];
+      const told = { a: name(fault.a), b: name(fault.b), none: 'neither end' }[fault.told];
       return `${name(fault.a)} and ${name(fault.b)} lose their connection, and ${told} notices`;
     }
     case 'refuse':

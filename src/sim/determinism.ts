@@ -62,7 +62,7 @@ async function firstDifference(block: number, rerun: Rerun): Promise<Difference>
       return { event: block * checkpointTasks + at + 1, first: one, second: other };
     }
   }
-  const same = 'the same, this time: the difference does not come back';
+  const same = 'unknown (a rerun did not show the difference)';
   return { event: block * checkpointTasks, first: same, second: same };
 }
 

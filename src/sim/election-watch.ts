@@ -59,7 +59,7 @@ class ElectionWatch {
     const who = `${host.name} sees ${peer} ("${value}") lead ${election.name} with token ${token}`;
     const granted = this.#granted.get(`${election.name} ${token}`);
     if (granted?.peer !== peer || granted.value !== value) {
-      const truth = granted === undefined ? 'nobody' : `${granted.peer} ("${granted.value}")`;
+      const truth = granted === undefined ? 'no peer' : `${granted.peer} ("${granted.value}")`;
       this.#violate(`${who}, with which ${truth} was elected`);
     }
     const last = this.#last.get(view) ?? 0;

@@ -91,7 +91,7 @@ function chance(): readonly GuardedName[] {
 }
 
 function network(): readonly GuardedName[] {
-  const instead = 'use a stand-in, since a run has no real network';
+  const instead = 'use a mock, or connect() or request() of the program';
   const queries = (module: object) => functionsOf(module, /^(lookup|resolve|reverse)/);
   return [
     ...named(globalThis, { prefix: '', instead }, ['fetch']),

@@ -47,7 +47,7 @@ export interface HostWorld {
 /** How a process is killed. */
 export interface Kill {
   readonly network: Death;
-  /** What becomes of a write to the disk that is under way, or of all that is on it. */
+  /** Whether a write in progress is kept or lost, or the whole disk is erased. */
   readonly disk: 'last write kept' | 'last write lost' | 'wiped';
 }
 

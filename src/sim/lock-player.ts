@@ -8,7 +8,7 @@ import { type Attempt, type AttemptOutcome, LockModel } from './lock-model.ts';
 import type { Sim } from './sim.ts';
 import type { SimNode } from './sim-node.ts';
 
-/** One command; nodes are told by their places among `sim.nodes`. */
+/** One command; nodes are given by their index in `sim.nodes`. */
 export type LockCommand =
   | {
       readonly do: 'acquire';
@@ -39,20 +39,20 @@ export interface One<Held> {
 export interface LockSubject<Held> {
   /** Whether it is held, as its holder sees it. */
   isHeld(held: Held): boolean;
-  /** Gives it back. */
+  /** Releases the lock. */
   release(held: Held): Promise<unknown>;
-  /** Takes a lock without waiting for its holder; `null` when it is taken. */
+  /** Takes a lock without waiting for its holder; `null` if the lock is busy. */
   tryAcquire(node: SimNode, name: string, mode: LockMode): Promise<Held | null>;
   /**
-   * Takes a lock on one of these names, and says on which; `null` when all are taken. Without it, a
-   * command to do so does nothing.
+   * Takes a lock on one of these names, or returns `null` if all are busy. If this method is
+   * absent, its commands do nothing.
    */
   tryAcquireAny?(
     node: SimNode,
     names: readonly string[],
     mode: LockMode,
   ): Promise<One<Held> | null>;
-  /** Shares what is held exclusively. Without it, a command to do so does nothing. */
+  /** Changes an exclusive lock to a shared lock. If absent, downgrade commands do nothing. */
   downgrade?(held: Held): Promise<unknown>;
   /**
    * Steals a lock from its holder, exclusively. Returns `null` after `timeoutMs`. If this method is
@@ -246,7 +246,7 @@ export class Player<Held> {
       if (isHeld ? expected === 'no' : expected === 'yes') {
         const seen = isHeld ? 'holds' : 'does not hold';
         throw new Error(
-          `${line}: node ${node} ${seen} ${JSON.stringify(name)}: ${expected}, says the model`,
+          `${line}: node ${node} ${seen} ${JSON.stringify(name)}, contrary to the model`,
         );
       }
       if (isHeld) this.#model.confirm(node, name, now);

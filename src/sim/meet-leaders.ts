@@ -52,7 +52,7 @@ async function meet(setup: MeetingSetup, name: string): Promise<void> {
   const leading = clients.perform(host, campaignFor(name, 2 * setup.boundMs), ends.signal);
   await until(setup, () => {
     const term = [...elections.terms].find((each) => each.name === name);
-    return term === undefined ? [`nobody leads ${name}`] : wrongViews(setup, name, term);
+    return term === undefined ? [`no peer leads ${name}`] : wrongViews(setup, name, term);
   });
   ends.abort(gaveUp);
   await leading;
@@ -78,7 +78,7 @@ function wrongViews(setup: MeetingSetup, name: string, term: Term | null): reado
   return viewsOf(setup, name).flatMap(({ host, election: { current } }) => {
     const mayMiss = !setup.isFenced && current === null;
     if ((current?.token ?? null) === (term?.lock.token ?? null) || mayMiss) return [];
-    const [seen, leader] = [current?.peer ?? 'nobody', term?.claim.host.name ?? 'nobody'];
+    const [seen, leader] = [current?.peer ?? 'no peer', term?.claim.host.name ?? 'no peer'];
     return [`${host.name} sees ${seen} lead ${name}, and ${leader} does`];
   });
 }

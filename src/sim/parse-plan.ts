@@ -216,7 +216,7 @@ class Fields {
     for (const name of this.#values.keys()) {
       if (names.includes(name)) continue;
       throw new TypeError(
-        `Cannot read plan: ${this.#path} has ${names.join(', ')}, received ${name} too`,
+        `Cannot read plan: ${this.#path} may have only ${names.join(', ')}, received ${name}`,
       );
     }
   }

@@ -29,7 +29,7 @@ export function packPlan(plan: Plan): Uint8Array {
   return pack.bytes();
 }
 
-/** @throws `RangeError` when these are no bytes of a plan */
+/** @throws `RangeError` when the bytes do not encode a plan */
 export function unpackPlan(bytes: Uint8Array): unknown {
   const unpack = new Unpack(bytes);
   const version = unpack.whole();
@@ -258,5 +258,5 @@ class Unpack {
 }
 
 function refuse(): never {
-  throw new RangeError('Cannot read plan: these are no bytes of a plan');
+  throw new RangeError('Cannot read plan: the bytes do not encode a plan');
 }

@@ -137,7 +137,7 @@ const noLimits = { endingsMax: 1, idleResourcesMax: 1, lookAhead: 1, waitersMax:
 function nodesOf({ nodes = 3, peer = {} }: SimOptions): readonly ResolvedNode[] {
   const all = typeof nodes === 'number' ? countedNodes(nodes) : listedNodes(nodes);
   const voters = all.filter(({ votes = true }) => votes).map(({ id }) => id);
-  if (voters.length === 0) refuse(act, 'one node at least must vote', all.length);
+  if (voters.length === 0) refuse(act, 'at least one node must vote', all.length);
   const shared = {
     insecure: true,
     members: voters.length < all.length,
@@ -157,10 +157,10 @@ function nodesOf({ nodes = 3, peer = {} }: SimOptions): readonly ResolvedNode[] 
 
 /** @throws `TypeError` for an option that the simulation sets by itself */
 export function peerOptionsOf(act: string, own: SimPeerOptions = {}): SimPeerOptions {
-  if (typeof own !== 'object' || own === null) refuse(act, 'peer must be options', own);
+  if (typeof own !== 'object' || own === null) refuse(act, 'peer must be an object', own);
   const set = ['id', 'insecure', 'listen', 'members', 'stateFile', 'tls', 'trace', 'voters'];
   const taken = Object.keys(own).find((name) => set.includes(name));
-  const why = 'peer may have no option that the simulation sets by itself';
+  const why = 'peer must omit the options that the simulation sets';
   if (taken !== undefined) refuse(act, why, taken);
   return own;
 }
@@ -188,7 +188,7 @@ function listedNodes(nodes: readonly (string | SimNodeOptions)[]): readonly SimN
       const wanted = 'a node id must be 1 to 32 of a-z, 0-9 and -, beginning with a letter';
       refuse(act, wanted, node.id);
     }
-    if (node.id === outside) refuse(act, 'a node id must be free', node.id);
+    if (node.id === outside) refuse(act, 'a node id must not be a reserved name', node.id);
     if (known.has(node.id)) refuse(act, 'node ids must differ', node.id);
     flagOf('votes', node.votes, true);
     flagOf('disk', node.disk, false);
@@ -238,7 +238,7 @@ function faultsOf(faults: unknown, nodes: readonly ResolvedNode[]): Swarm | Plan
     const haveDisks = nodes.every(({ votes, hasDisk }) => !votes || hasDisk);
     if (haveDisks || !needsDisks(faults)) return faults;
     const wanted =
-      'faults of only these kinds need a disk at each node that votes, as in ' +
+      'the chosen kinds of faults need a disk on every voter, as in ' +
       "nodes: [{ id: 'a', disk: true }]";
     return refuse(act, wanted, faults.kinds.join(' and '));
   }
@@ -256,7 +256,7 @@ function seedsOf(seeds: unknown): readonly number[] {
     return Array.from({ length: seeds }, (_, index) => index + 1);
   }
   if (!Array.isArray(seeds) || seeds.length === 0) {
-    return refuse(act, 'seeds must be a number or a list of some', seeds);
+    return refuse(act, 'seeds must be a number or a non-empty list', seeds);
   }
   const most = Number.MAX_SAFE_INTEGER;
   return seeds.map((seed: unknown) => {

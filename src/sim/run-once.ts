@@ -66,8 +66,8 @@ export async function runOnce(setup: RunSetup, scenario: Scenario): Promise<OneR
   kernel.onTask = onTask ?? null;
   stage.world.asks.onCircle = (name, count, site) => {
     const why =
-      `${name} is asked more than ${count} times while no time passes, last at ${site}: ` +
-      'a program must sleep before it asks again';
+      `Node ${name} received more than ${count} calls while no time passed, last at ${site}. ` +
+      'Sleep before each retry.';
     stage.fail('hang', hangError(stage, why));
   };
   const play = (): Promise<Halt | null> => {
@@ -104,8 +104,10 @@ async function live(stage: Stage, scenario: Scenario): Promise<void> {
 
 function whyHalted(stage: Stage, halt: Halt): string {
   const whys: Readonly<Record<Halt, string>> = {
-    'nothing-left': 'Nothing is left to happen, and the scenario has not ended',
-    standstill: `More than ${tasksAtOnceMax} events at one instant: somebody goes on without end`,
+    'nothing-left':
+      'Nothing is left to happen, and the scenario has not ended. ' +
+      'Check for a promise that never settles.',
+    standstill: `More than ${tasksAtOnceMax} events at one instant: check for an endless loop`,
     'task-limit': `The scenario did not end within ${tasksMax} events`,
     'time-limit': `The scenario did not end within ${formatMs(stage.options.timeoutMs)}`,
   };
@@ -115,7 +117,7 @@ function whyHalted(stage: Stage, halt: Halt): string {
 function hangError(stage: Stage, why: string): SimHangError {
   const nodes = stage.hosts.map(({ name, peer, machine }) => {
     const state = peer === null ? 'down' : peer.status().state;
-    return `${name} is ${state}${machine.isPaused ? ', and stands still' : ''}`;
+    return `${name} is ${state}${machine.isPaused ? ', and paused' : ''}`;
   });
   return new SimHangError(why, { nodes, waits: stage.waits.describe() });
 }

@@ -96,8 +96,9 @@ export async function runSeeds(
 function nameOf(token: string, { fingerprint }: ResolvedSim): SimRunName {
   const name = parseToken(token);
   if (name.fingerprint === fingerprint) return name;
-  const wanted = `the token must be one of these options, with ${fingerprint} in it`;
-  return refuse('replay', `${wanted}: nodes, peer, network, faults or cold have changed`, token);
+  const wanted = `Restore them, or use a token that contains ${fingerprint}`;
+  const why = 'the token is from a run with other options (nodes, peer, network, faults or cold)';
+  return refuse('replay', `${why}. ${wanted}`, token);
 }
 
 /** The runs of one simulation. */
@@ -200,7 +201,9 @@ class Seeds {
     });
     if (difference === null) return;
     const { event, first, second } = difference;
-    const message = `Two runs of one seed differ at event ${event}: ${first}; then ${second}`;
+    const message =
+      `Two runs of one seed differ at event ${event}: ${first}; then ${second}. ` +
+      'Check for state that the scenario keeps between runs.';
     const error = new SimDifferenceError(message);
     const failure = { source: 'twice', error, atMs: run.simulatedMs };
     throw this.#failureOf({ ...run, failure }, [], []);

@@ -111,7 +111,7 @@ export class SimChannel implements AsyncIterable<unknown> {
     if (this.isClosed) return;
     const message: unknown = parsed(bytes);
     if (message === ended) {
-      this.#connection.destroy('A message that is no JSON');
+      this.#connection.destroy('Received a message that is not valid JSON');
       return;
     }
     const receiver = this.#receivers.shift();

@@ -25,7 +25,7 @@ export class SimHangError extends Error {
     why: string,
     { waits, nodes }: { readonly waits: readonly string[]; readonly nodes: readonly string[] },
   ) {
-    const waiting = waits.length > 0 ? waits : ['nobody waits for anything that is simulated'];
+    const waiting = waits.length > 0 ? waits : ['no simulated call is pending'];
     super([why, 'Waiting:', ...indented(waiting), 'Nodes:', ...indented(nodes)].join('\n'));
     this.waits = waits;
   }
@@ -49,7 +49,8 @@ export class SimGoalsError extends Error {
   /** @internal */
   constructor(goals: readonly string[], seeds: number) {
     const names = goals.map((goal) => JSON.stringify(goal)).join(', ');
-    super(`Never reached in ${seeds === 1 ? 'one seed' : `${seeds} seeds`}: ${names}`);
+    const runs = seeds === 1 ? 'one seed' : `${seeds} seeds`;
+    super(`Goals not reached in ${runs}: ${names}. Run more seeds, or change the scenario.`);
     this.goals = goals;
   }
 }

@@ -179,5 +179,5 @@ function typesOf(types: Readonly<Record<SimMessageType, true>>): readonly SimMes
 
 /** @internal Refuses a link from a node to itself. */
 export function requireTwo(from: string, to: string): void {
-  if (from === to) refuse('find the link', 'its ends must be two nodes', from);
+  if (from === to) refuse('find the link', 'its ends must be two different nodes', from);
 }

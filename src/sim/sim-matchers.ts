@@ -40,7 +40,7 @@ export const simMatchers = {
 
   toHaveWitnessed(received: unknown, goal: string): SimVerdict {
     if (!hasWitnessed(received)) {
-      return refuse('expect', 'toHaveWitnessed takes a Sim, or the report of one', received);
+      return refuse('expect', 'toHaveWitnessed takes a Sim or a SimReport', received);
     }
     const { witnessed } = received;
     const known = witnessed.map((each) => JSON.stringify(each)).join(', ') || 'nothing';

@@ -119,7 +119,7 @@ export class SimNode {
   get sizes(): NodeSizes {
     const { core } = this.#host;
     if (core !== null) return core.sizes;
-    throw new Error(`Cannot look into ${this.id}: the node is down, await restart() first`);
+    throw new Error(`Cannot read the sizes of ${this.id}: the node is down, await restart() first`);
   }
 
   /**

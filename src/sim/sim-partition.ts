@@ -71,7 +71,7 @@ export function beginPartition(
   const periodMs = Math.round(msOf('partition', every, 'every'));
   const faults: Fault[] = [];
   if (groups !== null) {
-    if (periodMs > 0) refuse('partition', 'groups must have no `every`', every);
+    if (periodMs > 0) refuse('partition', '`every` needs a shape, not groups', every);
     faults.push(...faultsBetween(groups, breaks));
   } else if (shape !== null) {
     requireShape(shape, forMs);
@@ -92,7 +92,7 @@ function requireShape(shape: Shape, forMs: number): void {
     of: names.filter((name): name is Shape => name in shapes),
   });
   if (shape === 'swizzle' && forMs === 0) {
-    refuse('partition', 'swizzle must have a time in `for`', undefined);
+    refuse('partition', 'the shape swizzle needs the option `for`', undefined);
   }
 }
 

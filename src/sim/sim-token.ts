@@ -30,7 +30,7 @@ export function parseToken(token: unknown): SimRunName {
   const act = 'replay';
   const text = typeof token === 'string' ? token.trim() : '';
   const match = /^sim(\d+)-([0-9a-f]{8})-([0-9a-z]{1,11})(?:-([0-9a-z]{1,200}))?$/.exec(text);
-  const shape = 'the token must be what a failure has printed: sim1-0f3c9a21-7';
+  const shape = 'the token must come from a failure report and look like sim1-0f3c9a21-7';
   if (match === null) return refuse(act, shape, token);
   const [, version, fingerprint = '', seed = '', bits] = match;
   if (Number(version) !== tokenVersion) {

@@ -112,7 +112,9 @@ async function bounded<Result>(
 ): Promise<Result> {
   const wait = stage.waits.begin(null, what, framesMax);
   const { result, giveUp } = begin();
-  const error = new SimTimeoutError(`For ${formatMs(timeout ?? 0)} in vain: the scenario ${what}`);
+  const error = new SimTimeoutError(
+    `Timed out after ${formatMs(timeout ?? 0)}: the scenario ${what}`,
+  );
   const timer = timeout === null ? null : stage.later(timeout, () => giveUp(error));
   try {
     return await result;

@@ -108,7 +108,7 @@ export class Sim {
       return which === outside ? outside : this.#find(act, which).id;
     });
     if (start === undefined || end === undefined || start === end) {
-      return refuse(act, 'its ends must be two nodes', start);
+      return refuse(act, 'its ends must be two different nodes', start);
     }
     const name = `${start}→${end}`;
     const link =
@@ -253,7 +253,7 @@ export class Sim {
     const known = new Set<number>();
     for (const which of order) {
       const { index } = this.#find('partition', which);
-      if (known.has(index)) refuse('partition', 'a node must be in the order once', which);
+      if (known.has(index)) refuse('partition', 'order must list each node only once', which);
       known.add(index);
     }
     return [...known];
@@ -266,7 +266,7 @@ export class Sim {
       if (!Array.isArray(group)) refuse('partition', 'a group must be a list of nodes', group);
       return group.map((which) => {
         const { index } = this.#find('partition', which);
-        if (known.has(index)) refuse('partition', 'a node must be in one group', which);
+        if (known.has(index)) refuse('partition', 'a node must be in only one group', which);
         known.add(index);
         return index;
       });

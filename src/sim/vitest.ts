@@ -70,7 +70,7 @@ function declaring(declare: Declare): DeclareSimTest {
       const replay = options.replay || env[replayVariable];
       const isOther = replay && parseToken(replay).fingerprint !== resolveSim(options).fingerprint;
       if (isOther && !options.replay)
-        context.skip(`${replayVariable} names a run of other options`);
+        context.skip(`${replayVariable} names a run with different options`);
       const describeRepeat = (token: string): string => lineFor(token, context);
       await runSeeds({ ...options, replay }, scenario, describeRepeat);
     });

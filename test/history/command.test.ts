@@ -62,7 +62,7 @@ describe('npm run history', () => {
     ]).flat();
     const { code, out } = run(open, '--budget', '50');
     expect(code).toBe(3);
-    expect(out).toContain('Unknown as exclusive: its budget of configurations was used up');
+    expect(out).toContain('Unknown as exclusive: the search used up its budget');
   });
 
   test('writes for other checkers', () => {
@@ -107,11 +107,12 @@ describe('npm run history', () => {
     expect({ code, err }).toEqual({
       code: 2,
       err:
-        'Cannot judge history as fenced: operation 1 takes 2 permits, of which only the model ' +
-        'semaphore:N knows\n',
+        'Cannot judge history as fenced: operation 1 takes 2 permits, which needs the model ' +
+        'semaphore:N\n',
     });
     expect(run([{ ...grant, permits: 3 }], '--model', 'semaphore:2').err).toBe(
-      'Cannot judge history as semaphore:2: operation 1 takes 3 permits, more than there are\n',
+      'Cannot judge history as semaphore:2: operation 1 takes 3 permits, ' +
+        'more than the semaphore has\n',
     );
   });
 

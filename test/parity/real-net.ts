@@ -93,7 +93,7 @@ export class RealNet implements Net {
 
   link(from: SimNodeName, to: SimNodeName): RealLink {
     const [one, other] = [this.#find('find the link', from), this.#find('find the link', to)];
-    if (one === other) return refuse('find the link', 'its ends must be two nodes', from);
+    if (one === other) return refuse('find the link', 'its ends must be two different nodes', from);
     const name = `${one.id}→${other.id}`;
     const direction = this.#links.direction(one.id, other.id);
     const link =
@@ -143,7 +143,7 @@ export class RealNet implements Net {
     while (!condition()) {
       this.#throwFailure();
       if (this.now > giveUpAt) {
-        throw new SimTimeoutError(`For ${timeout} ms in vain: waited until ${what}`);
+        throw new SimTimeoutError(`Timed out after ${timeout} ms: waited until ${what}`);
       }
       await this.sleep(lookMs);
     }
@@ -170,7 +170,7 @@ export class RealNet implements Net {
       if (options.timeout === undefined) return;
       this.#later(options.timeout, () => {
         this.#links.forget(awaited);
-        reject(new SimTimeoutError(`For ${options.timeout} ms in vain: waited at "${point}"`));
+        reject(new SimTimeoutError(`Timed out after ${options.timeout} ms: waited at "${point}"`));
       });
     });
   }

@@ -36,7 +36,7 @@ export function beginRealPartition(
   const { breaks = false } = options;
   const forMs = msOf(act, options.for ?? 0, 'for');
   const periodMs = msOf(act, options.every ?? 0, 'every');
-  if (groups !== null && periodMs > 0) refuse(act, 'groups must have no `every`', periodMs);
+  if (groups !== null && periodMs > 0) refuse(act, '`every` needs a shape, not groups', periodMs);
   const heal =
     shape === 'swizzle'
       ? swizzle(mesh, { order, breaks, forMs })
@@ -82,7 +82,7 @@ function swizzle(
   mesh: Divided,
   { order, breaks, forMs }: { order: readonly number[]; breaks: boolean; forMs: number },
 ): () => void {
-  if (forMs === 0) refuse('partition', 'swizzle must have a time in `for`', undefined);
+  if (forMs === 0) refuse('partition', 'the shape swizzle needs the option `for`', undefined);
   const stages = stagesOf(order);
   const stepMs = Math.max(1, Math.floor(forMs / (2 * stages.length)));
   const releases: (() => void)[] = [];

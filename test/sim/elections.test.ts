@@ -181,7 +181,7 @@ describe('watchElections()', () => {
     expect(seen({ peer: 'b', value: 'here', token: 5 })[0]).toMatch(/with which a \("here"\) was/);
     expect(seen({ peer: 'a', value: 'there', token: 5 })[0]).toMatch(/with which a \("here"\) was/);
     expect(seen({ peer: 'a', value: 'here', token: 6 })[0]).toMatch(
-      /with which nobody was elected/,
+      /with which no peer was elected/,
     );
     const back = found((it, elections) => {
       it.release('a', 1).ask('a', 2, { value: 'again' }).grant('a', 2, { token: 7 });

@@ -41,11 +41,11 @@ describe('parsePlan()', () => {
     ['mesh.latency.leastUs', '1', 'mesh.latency.leastUs must be a whole number'],
     ['mesh.limits.lookAhead', 0, 'mesh.limits.lookAhead must be a whole number from 1'],
     ['mesh.deadlockProbeMs', 0, 'mesh.deadlockProbeMs must be a whole number from 1'],
-    ['mesh.peers', 3, 'mesh has voters, members, quorum, leaseMs'],
+    ['mesh.peers', 3, 'mesh may have only voters, members, quorum, leaseMs'],
     ['healAtMs', -5, 'healAtMs must be a whole number from 0 to 86400000, received -5'],
     ['steps', 'none', 'steps must be a list, received "none"'],
     ['steps.0.when', { atMs: -1 }, 'steps[0].when.atMs must be a whole number from 0'],
-    ['steps.0.when', { atMs: 1, nth: 1 }, 'steps[0].when has atMs, received nth too'],
+    ['steps.0.when', { atMs: 1, nth: 1 }, 'steps[0].when may have only atMs, received nth'],
     ['steps.1.when.point', 'noon', 'steps[1].when.point must be one of abort sent'],
     ['steps.1.when.host', 3, 'steps[1].when.host must be a whole number from 0 to 2, received 3'],
     ['steps.1.when.nth', 0, 'steps[1].when.nth must be a whole number from 1'],
@@ -53,7 +53,7 @@ describe('parsePlan()', () => {
     ['steps.0.act.host', 7, 'steps[0].act.host must be the index of a host, 0 to 2, received 7'],
     ['steps.0.act.names', ['x', 'x'], 'steps[0].act.names must be a list of distinct names'],
     ['steps.0.act.mode', 'mine', "steps[0].act.mode must be 'exclusive' or 'shared'"],
-    ['steps.0.act.colour', 'red', 'steps[0].act has do, host, names'],
+    ['steps.0.act.colour', 'red', 'steps[0].act may have only do, host, names'],
     ['steps.1.act.forMs', -20, 'steps[1].act.forMs must be a whole number from 0 to 86400000'],
     ['steps.1.act.forMs', undefined, 'steps[1].act.forMs must be a whole number from 0'],
   ])('refuses a wrong %s: %j', (path, value, message) => {
@@ -76,8 +76,8 @@ describe('unpackPlan()', () => {
   test('refuses bytes that are no plan, and never hangs', () => {
     const bytes = packPlan(plan);
     for (let at = 0; at < bytes.length; at += 1) {
-      expect(() => unpackPlan(bytes.subarray(0, at))).toThrow('no bytes of a plan');
+      expect(() => unpackPlan(bytes.subarray(0, at))).toThrow('do not encode a plan');
     }
-    expect(() => unpackPlan(Uint8Array.of(...bytes, 0))).toThrow('no bytes of a plan');
+    expect(() => unpackPlan(Uint8Array.of(...bytes, 0))).toThrow('do not encode a plan');
   });
 });

@@ -197,7 +197,7 @@ describe('goals', () => {
       sim.sometimes('two', sim.seed === 2);
       sim.sometimes('nine', sim.seed === 9);
     });
-    await expect(run).rejects.toThrow('Never reached in 3 seeds: "nine"');
+    await expect(run).rejects.toThrow('Goals not reached in 3 seeds: "nine"');
   });
 
   test('are told when they are reached', async () => {

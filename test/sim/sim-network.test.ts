@@ -102,10 +102,10 @@ describe('sim.partition()', () => {
 
   test.each([
     [[['a', 'z']], 'a node must be one of a, b, c, or 0 to 2, received "z"'],
-    [[['a'], ['a']], 'a node must be in one group, received "a"'],
+    [[['a'], ['a']], 'a node must be in only one group, received "a"'],
     ['thirds', 'the shape must be one of bridge, halves, '],
     [7, 'give a shape, or groups of nodes, received 7'],
-    ['swizzle', 'swizzle must have a time in `for`'],
+    ['swizzle', 'the shape swizzle needs the option `for`'],
   ])('refuses %j', async (how, message) => {
     await runSim({}, (sim) => {
       expect(() => Reflect.apply(sim.partition, sim, [how])).toThrow(message);

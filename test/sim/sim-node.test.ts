@@ -64,7 +64,7 @@ describe('crash()', () => {
       await lock.release();
       expect(node.sizes).toMatchObject({ rounds: 0, entries: 0, sessions: 3 });
       node.crash();
-      expect(() => node.sizes).toThrow('Cannot look into a: the node is down');
+      expect(() => node.sizes).toThrow('Cannot read the sizes of a: the node is down');
     });
   });
 

@@ -24,7 +24,11 @@ describe('runSim() refuses', () => {
     ['half a node', { nodes: 1.5 }, 'nodes must be a whole number from 1 to 256, received 1.5'],
     ['a bad id', { nodes: ['A 1'] }, 'beginning with a letter, received "A 1"'],
     ['an id twice', { nodes: ['a', 'a'] }, 'node ids must differ, received "a"'],
-    ['an id that is taken', { nodes: ['outside'] }, 'a node id must be free, received "outside"'],
+    [
+      'an id that is taken',
+      { nodes: ['outside'] },
+      'a node id must not be a reserved name, received "outside"',
+    ],
     ['an unknown node option', { nodes: [{ id: 'a', disc: true }] }, 'received "disc"'],
     ['options that are none', undefined, 'options must be an object, received undefined'],
     ['a list as options', [3], 'options must be an object, received an array of 1'],
@@ -38,7 +42,7 @@ describe('runSim() refuses', () => {
     [
       'nodes that do not vote',
       { nodes: [{ id: 'a', votes: false }] },
-      'one node at least must vote',
+      'at least one node must vote',
     ],
     [
       'an impossible rate',
@@ -48,7 +52,11 @@ describe('runSim() refuses', () => {
     ['a negative time', { timeout: -1 }, 'timeout must be a number of milliseconds from 0 to'],
     ['an unknown network', { network: 'moon' }, 'network must be loopback, local, region, world'],
     ['a bad distribution', { network: { kind: 'constant', us: -1 } }, 'received an object'],
-    ['no seeds', { seeds: [] }, 'seeds must be a number or a list of some, received an array of 0'],
+    [
+      'no seeds',
+      { seeds: [] },
+      'seeds must be a number or a non-empty list, received an array of 0',
+    ],
     ['a negative seed', { seeds: [-1] }, 'a seed must be a whole number from 0 to'],
     ['a word as a flag', { cold: 'yes' }, 'cold must be true or false, received "yes"'],
     [
@@ -57,17 +65,21 @@ describe('runSim() refuses', () => {
       'checks must be true, false or \'promises\', received "yes"',
     ],
     ['goals that are no list', { goals: 'x' }, 'goals must be a list of strings, received "x"'],
-    ['an option of its own', { peer: { listen: { port: 1 } } }, 'by itself, received "listen"'],
+    [
+      'an option of its own',
+      { peer: { listen: { port: 1 } } },
+      'the simulation sets, received "listen"',
+    ],
     ['a plan of another version', { faults: { ...plan, version: 99 } }, 'version must be 2'],
     ['a plan for more nodes', { faults: plan, nodes: 2 }, 'a plan for at most 2 nodes, received 3'],
     [
       'faults that only disks can have, without any',
       { faults: swarm({ kinds: ['disk', 'strobe'] }) },
-      'faults of only these kinds need a disk at each node that votes, as in ' +
+      'the chosen kinds of faults need a disk on every voter, as in ' +
         'nodes: [{ id: \'a\', disk: true }], received "disk and strobe"',
     ],
     ['faults that are none', { faults: 'many' }, 'plan must be an object, received "many"'],
-    ['a token that is none', { replay: 'seed 7' }, 'the token must be what a failure has printed'],
+    ['a token that is none', { replay: 'seed 7' }, 'the token must come from a failure report'],
     ['a token of another version', { replay: 'sim2-00000000-1' }, 'must be of version 1'],
     ['a token of other options', { replay: 'sim1-00000000-1' }, 'nodes, peer, network, faults'],
   ])('%s', async (_, options, message) => {
@@ -132,7 +144,7 @@ describe('a scenario is refused', () => {
     [
       'a node twice in an order',
       (sim) => sim.partition('halves', { order: ['a', 'b', 0] }),
-      'Cannot partition: a node must be in the order once, received 0',
+      'Cannot partition: order must list each node only once, received 0',
     ],
     [
       'a goal without a name',

@@ -71,7 +71,7 @@ describe('sim.at()', () => {
     await runSim({}, async (sim) => {
       const error = await sim.at('claim lost', { timeout: 50 }).catch((reason) => reason);
       expect(error).toMatchObject({ code: 'ERR_SIM_TIMEOUT' });
-      expect(error.message).toBe('For 50 ms in vain: the scenario waits at "claim lost"');
+      expect(error.message).toBe('Timed out after 50 ms: the scenario waits at "claim lost"');
     });
   });
 
@@ -114,7 +114,7 @@ describe('sim.until()', () => {
     await runSim({}, async (sim) => {
       const waiting = sim.until(() => sim.now < 0, { timeout: 1_000 });
       await expect(waiting).rejects.toThrow(
-        'For 1,000 ms in vain: the scenario waits until sim.now < 0',
+        'Timed out after 1,000 ms: the scenario waits until sim.now < 0',
       );
     });
   });
@@ -166,7 +166,7 @@ describe('a scenario that hangs', () => {
       await new Promise(() => {});
     });
     expect(failure.message).toContain('Nothing is left to happen, and the scenario has not ended');
-    expect(failure.message).toContain('nobody waits for anything that is simulated');
+    expect(failure.message).toContain('no simulated call is pending');
   });
 
   test.each([
@@ -185,8 +185,10 @@ describe('a scenario that hangs', () => {
       await sim.sleep(1_000);
     });
     expect(failure).toMatchObject({ source: 'hang', cause: { code: 'ERR_SIM_HANG' } });
-    expect(failure.message).toContain('a is asked more than 20000 times while no time passes');
-    expect(failure.message).toMatch(/last at test\/sim\/sim-waiting\.test\.ts:\d+:\d+: a program/);
+    expect(failure.message).toContain('a received more than 20000 calls while no time passed');
+    expect(failure.message).toMatch(
+      /last at test\/sim\/sim-waiting\.test\.ts:\d+:\d+\. Sleep before/,
+    );
   });
 
   test('ends before it begins when peers refuse each other', async () => {

@@ -93,7 +93,7 @@ export class AtRest extends BookChecker {
     } else if (link.recovers) {
       this.violate(`${who} believes ${describeCore(other)} to be in recovery`);
     } else if (!other.links.has(core.core.peer)) {
-      this.violate(`${who} believes to be linked with ${describeCore(other)}, which is not`);
+      this.violate(`${who} has a link to ${describeCore(other)}, which has no link back`);
     }
     return true;
   }

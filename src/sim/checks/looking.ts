@@ -150,7 +150,7 @@ export class Looking extends BookChecker {
       if (told.has(id)) this.violate(`${who} is told of ${id} twice`);
       const isKnown = open.heard.has(id) || open.own.has(id);
       if (!isKnown && sight.peer !== core.core.peer) {
-        this.violate(`${who} is told of ${id}, which nobody has said`);
+        this.violate(`${who} is told of ${id}, which no voter reported`);
       }
       told.set(id, sight.heldForMs);
     }

@@ -147,7 +147,7 @@ export class Observing extends BookChecker {
   #onLeader(core: CoreView, { name, leader }: Output & { type: 'leader' }): void {
     const observed = this.#observed.get(core)?.get(name);
     if (observed === undefined) {
-      return this.violate(`${describeCore(core)} tells who leads ${name}, which nobody asked`);
+      return this.violate(`${describeCore(core)} tells who leads ${name}, with no observer`);
     }
     const { last } = observed;
     observed.shown = leader?.token ?? 0;

@@ -43,7 +43,7 @@ export class RecoveryWait extends BookChecker {
     if (unsettled.length === 0 && !members && !isAlone) return;
     let missing = `no SETTLED of ${unsettled.join(' ')}`;
     if (members) missing = 'members may count its votes';
-    if (isAlone) missing = 'its vote alone decides, and nobody else knows its tokens';
+    if (isAlone) missing = 'its vote alone decides, and no other peer knows its tokens';
     const when = `${passedMs} ms after its start, of ${leaseMs}`;
     this.violate(`${describeCore(core)} leaves recovery ${when}: ${missing}`);
   }

@@ -66,11 +66,11 @@ export class Rounds extends BookChecker {
     this.#decide(core, message.round, 'granted');
     if (this.#latest.get(core)?.get(message.round) === 'released') {
       const round = `round ${message.round} of ${describeCore(core)}`;
-      this.violate(`${round} was released as soon as granted, and COMMIT is said for it`);
+      this.violate(`${round} was released as soon as granted, and COMMIT is sent for it`);
     }
     const claim = core.byNumber.get(message.round);
     if (claim?.state !== 'waiting') return;
-    this.violate(`${describeClaim(claim)}, has not been granted, and COMMIT is said for it`);
+    this.violate(`${describeClaim(claim)}, has not been granted, and COMMIT is sent for it`);
   }
 
   #decide(core: CoreView, number: RoundNumber, fate: Fate): void {

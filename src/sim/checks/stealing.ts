@@ -79,7 +79,7 @@ export class Stealing extends BookChecker {
       if (thieves === undefined) return false;
       return thieves.open.size > 0 || thieves.hasFailed || thieves.overAt >= grantedAt;
     });
-    if (!isStolen) this.violate(`${describeClaim(claim)}, is lost as stolen, and nobody steals`);
+    if (!isStolen) this.violate(`${describeClaim(claim)}, is lost as stolen, but no claim steals`);
   }
 
   #onHeard(core: CoreView, message: Message): void {
@@ -94,7 +94,7 @@ export class Stealing extends BookChecker {
 
   #onStepped(core: CoreView): void {
     for (const claim of this.#revoked) {
-      if (core.held.has(claim)) this.violate(`${describeClaim(claim)}, is stolen, and held on`);
+      if (core.held.has(claim)) this.violate(`${describeClaim(claim)}, is stolen, but still held`);
     }
     this.#revoked.clear();
   }

@@ -24,7 +24,7 @@ export class VoterOrder extends BookChecker {
     if (before.generation === entry.generation) {
       for (const id of entry.after) {
         if (before.after.includes(id)) continue;
-        const after = before.after.join(' ') || 'nobody';
+        const after = before.after.join(' ') || 'no round';
         const vote = describeVote(core, entry);
         this.violate(`${vote} also after ${id}, where the same place was after ${after}`);
       }

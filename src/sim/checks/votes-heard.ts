@@ -182,7 +182,7 @@ export class VotesHeard {
     const said = [...(this.#rounds.get(number)?.votes ?? [])].map(([voter, vote]) => {
       const { generation, token, after, floor, tenure } = vote;
       const countsMs = tenure.limitMs - leaseMs;
-      const waits = after.length === 0 ? 'nobody' : after.join(' ');
+      const waits = after.length === 0 ? 'no round' : after.join(' ');
       return (
         `${voter} #${generation} with token ${token}, floor ${floor}, after ${waits}, ` +
         `counting for ${countsMs} ms`

@@ -95,7 +95,7 @@ function unknownAt(at: Move, { history, rules }: Judging): HistoryUnknown {
     model: rules.name,
     operations: history.length,
     reason:
-      'its budget of configurations was used up at the return of operation ' +
-      `${at.index + 1}: too much was under way at once, or never returned`,
+      'the search used up its budget at the return of operation ' +
+      `${at.index + 1}: too many operations overlap or never returned. Increase the budget.`,
   };
 }

@@ -43,19 +43,21 @@ function reasonFor(
   const who = grants.map((grant) => describeHolder(history, grant)).join(', ');
   switch (why) {
     case 'taken':
-      return `${who}, which still is held`;
+      return `${who}, and that lock is still held`;
     case 'held already':
-      return `${who}, by itself, and has not ended`;
+      return `${who}, which is the same hold and has not ended`;
     case 'token':
       return `its token must be greater than that of ${who}`;
     case 'still held':
-      return `${who}, and nothing has ended that`;
+      return `${who}, and no operation has ended that lock`;
     case 'free':
-      return who === '' ? 'nobody holds any of it' : `only ${who}, which leaves it room`;
+      return who === ''
+        ? 'no client holds any of its names'
+        : `only ${who}, which does not block it`;
     default:
       return move.kind === 'end'
-        ? 'there is nothing that it could end: it was not granted, or is over'
-        : 'it was not granted, or is over';
+        ? 'the lock that it ends was never granted, or has already ended'
+        : 'the lock was never granted, or has already ended';
   }
 }
 

@@ -144,14 +144,14 @@ function requirePlain(history: readonly HistoryOperation[]): void {
     const [first, second] = namesOf(operation);
     const odd =
       second !== undefined
-        ? 'is of several names'
+        ? 'has several names'
         : first?.mode === 'shared' || operation.op === 'downgrade'
           ? 'is shared'
           : (operation.permits ?? 1) > 1
             ? 'takes several permits'
             : null;
     if (odd === null) continue;
-    const what = `operation ${index + 1} ${odd}, which no model of Jepsen knows`;
+    const what = `operation ${index + 1} ${odd}, which the Jepsen models do not support`;
     throw new HistoryError(`Cannot export history: ${what}`);
   }
 }

@@ -15,7 +15,7 @@ export type HistoryModelName =
   | `semaphore:${number}`
   | 'tokens';
 
-/** How to judge. */
+/** The model that a history is checked against. */
 export interface HistoryModel {
   /**
    * - `exclusive`: a name has one holder.
@@ -27,9 +27,8 @@ export interface HistoryModel {
    */
   readonly model: HistoryModelName;
   /**
-   * Whether `busy` and `timeout` are lies unless another was in the way at some moment of the call.
-   * A mesh of peers that fail may refuse for less: the lease of a dead holder, a claim that was
-   * given up.
+   * Whether `busy` and `timeout` are legal only if a conflicting lock was held during the call.
+   * Under faults, a mesh may also refuse because of a crashed holder's lease or an aborted claim.
    *
    * @default false
    */

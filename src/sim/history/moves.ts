@@ -119,7 +119,7 @@ function weigh({ operation, index, rules, names }: Wanting): readonly Want[] {
   const isSemaphore = rules.name.startsWith('semaphore');
   const fits = isSemaphore ? permits <= rules.capacity : permits === 1;
   if (!fits) {
-    const why = isSemaphore ? 'more than there are' : 'of which only the model semaphore:N knows';
+    const why = isSemaphore ? 'more than the semaphore has' : 'which needs the model semaphore:N';
     throw misfit(index, rules, `takes ${permits} permits, ${why}`);
   }
   if (operation.op === 'downgrade' && !rules.shares) throw misfit(index, rules, 'is shared');

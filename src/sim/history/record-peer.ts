@@ -29,8 +29,8 @@ import type { HistoryRecorder } from './recorder.ts';
 /** How to record a peer. */
 export interface RecordPeerOptions {
   /**
-   * Who the operations are of. A peer that has been started again is another client: its locks are
-   * not those of the one before.
+   * The client id in the history. Use a new id after a restart, because the new peer does not
+   * hold the locks of the old peer.
    *
    * @default the id of the peer
    */
@@ -38,9 +38,8 @@ export interface RecordPeerOptions {
 }
 
 /**
- * A peer that passes all on to `peer`, and notes in `recorder` each call, each grant, each look at
- * `held`, and each end of a lock. When a lock is granted, the other recorded ones of its names are
- * looked at, too.
+ * Wraps `peer`, and records each call, grant, read of `held` and end of a lock in `recorder`.
+ * At each grant, it also checks whether the other recorded locks on those names are still held.
  */
 export function recordPeer(
   peer: Peer,

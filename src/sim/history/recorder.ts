@@ -7,8 +7,8 @@ import type { HistoryOperation, HistoryResult } from './operation.ts';
 export interface HistoryRecorderOptions {
   /**
    * Returns the current time, in any unit. All operations must use the same clock, and it must
-   * never go back. A finer clock orders more operations. For a real run, use for example `() =>
-   * Number(process.hrtime.bigint())`.
+   * never go back. A finer clock orders more operations. For a real run, use for example
+   * `() => Number(process.hrtime.bigint())`.
    */
   now(): number;
   /**
@@ -29,7 +29,7 @@ export type HistoryAsk = Omit<HistoryOperation, 'call' | 'return' | 'result' | '
 export interface HistoryCall {
   /** Records the result. Only the first call has an effect. */
   answer(result: HistoryResult, token?: number): void;
-  /** Removes the operation from the history, for example because its arguments were invalid. */
+  /** Removes an unanswered operation, for example because its arguments were invalid. */
   cancel(): void;
 }
 
@@ -52,7 +52,7 @@ export class HistoryRecorder {
   constructor(options: HistoryRecorderOptions) {
     const { error = 0 } = options;
     if (!Number.isFinite(error) || error < 0) {
-      const what = 'error must be a number from 0';
+      const what = 'error must be a number of at least 0';
       throw new HistoryError(`Cannot record history: ${what}, received ${String(error)}`);
     }
     this.#options = options;

@@ -78,10 +78,12 @@ function faultOfResult(
     return wanted('result', `one of ${lawful.join(', ')} for ${op}`, result);
   }
   if (returned === null && result !== 'unknown') {
-    return wanted('result', 'unknown without a return', result);
+    return wanted('result', 'unknown if return is null', result);
   }
   const isGrant = result === 'ok' && (op === 'acquire' || op === 'try');
-  return token === undefined || isGrant ? null : wanted('token', 'of a grant only', token);
+  return token === undefined || isGrant
+    ? null
+    : wanted('token', 'absent unless the lock was granted', token);
 }
 
 function wanted(field: string, what: string, received: unknown): string {

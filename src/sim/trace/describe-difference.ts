@@ -15,7 +15,7 @@ export function describeDifference(
   const at = recorded.findIndex((line, index) => line !== again[index]);
   const index = at < 0 ? recorded.length : at;
   const [was, is] = [recorded[index] ?? 'nothing more', again[index] ?? 'nothing more'];
-  return `${process} was recorded to answer ${describeInput(input)} with ${was}; again, with ${is}`;
+  return `${process} answered ${describeInput(input)} with ${was}, but in the replay with ${is}`;
 }
 
 /** A line for each output, and for each message of a frame. */

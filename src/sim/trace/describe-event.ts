@@ -81,7 +81,7 @@ export function titleOf(event: TraceEvent): string {
     case 'start':
       return `${event.process} starts`;
     case 'end':
-      if (event.error !== null) return `${event.process} finds a fault in itself`;
+      if (event.error !== null) return `${event.process} has an internal error`;
       return event.killed === true ? `${event.process} is killed` : `${event.process} closes`;
     case 'step': {
       const outcomes = event.outputs.flatMap(outcomeOf);
@@ -181,7 +181,7 @@ function outcomeOf(output: Output): readonly string[] {
     case 'looked':
       return [`sees ${output.sights.length} claims`];
     case 'leader':
-      return [`${output.leader?.peer ?? 'nobody'} leads in ${output.name}`];
+      return [`${output.leader?.peer ?? 'no peer'} leads in ${output.name}`];
     case 'unlink':
       return [`gives up its link with ${output.peer}: ${output.reason}`];
     case 'quorum':

@@ -231,7 +231,7 @@ function sightOf(value: unknown): Sight {
 
 function leaderValueOf({ value }: Raw): string | null {
   if (value === null) return null;
-  return isValue(value) ? value : unfit('value', 'what a leader is known by', value);
+  return isValue(value) ? value : unfit('value', 'a valid election value', value);
 }
 
 function leaderOf(value: unknown): LeaderView | null {

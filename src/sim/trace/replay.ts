@@ -162,7 +162,7 @@ export class Replay {
       const others = running.core.step(input, outputs);
       if (running.isSame) this.#compare(event, running, others);
     } catch (error) {
-      this.#find('replay', `${event.process} fails where it went on: ${textOf(error)}`);
+      this.#find('replay', `${event.process} fails only in the replay: ${textOf(error)}`);
       this.#giveUp(event, running);
       running.isWhole = false;
     }
@@ -191,7 +191,7 @@ export class Replay {
   #end(event: PeerEvent & { type: 'end' }, running: Running): void {
     if (event.error !== null) {
       const again = running.isWhole && event.input !== null ? failsAgain(event, running) : '';
-      this.#find('crash', `${event.process} found a fault in itself${again}: ${event.error}`);
+      this.#find('crash', `${event.process} had an internal error${again}: ${event.error}`);
     }
     running.host.process.die();
     for (const checker of this.#checkers) checker.onDeath?.(running.host);
@@ -223,9 +223,9 @@ function failsAgain({ input }: PeerEvent & { type: 'end' }, { core }: Running): 
   if (input === null) return '';
   try {
     core.step(input, []);
-    return ', which does not come again';
+    return ', which the replay does not reproduce';
   } catch {
-    return ', and does so again';
+    return ', which the replay reproduces';
   }
 }
 

@@ -62,7 +62,7 @@ const policy = "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsaf
 
 function headerOf({ events, lanes, resources }: Story, title: string): string {
   const isBroken = events.some(({ kind }) => kind === 'violation');
-  const verdict = isBroken ? ['broken', 'A promise was broken'] : ['sound', 'No violation'];
+  const verdict = isBroken ? ['broken', 'A check failed'] : ['sound', 'No violation'];
   const names = resources.map(
     (name, index) => `<option value="${index}">${escaped(name)}</option>`,
   );
@@ -93,7 +93,7 @@ const legend: readonly (readonly [string, string, string])[] = [
   ['link', '', 'a link comes or goes'],
   ['life', 'box', 'a process starts or ends'],
   ['fault', 'box', 'something is wrong'],
-  ['violation', 'box', 'a promise was broken'],
+  ['violation', 'box', 'a check failed'],
 ];
 
 const keys = `<span class="keys"><kbd>←</kbd> <kbd>→</kbd> step,

@@ -1,5 +1,5 @@
 /**
- * Nothing is left over at rest, and no peer finds a fault in itself.
+ * Nothing is left over at rest, and no peer has an internal error.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -106,7 +106,7 @@ describe('AtRest', () => {
 
   test('finds a link of which one end knows nothing', async () => {
     const found = await foundAfter(async ([host]) => host?.machine.pause());
-    expect(found).toContainEqual(expect.stringMatching(/a believes to be linked with c, which is/));
+    expect(found).toContainEqual(expect.stringMatching(/a has a link to c, which has no link/));
   });
 });
 

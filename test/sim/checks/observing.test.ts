@@ -104,7 +104,7 @@ describe('Observing', () => {
 
   test('finds that it is told of what it does not observe', () => {
     expect(observed().step('a', { type: 'wake' }, shows(5, 'y')).found).toEqual([
-      'At 0 ms: a tells who leads y, which nobody asked',
+      'At 0 ms: a tells who leads y, with no observer',
     ]);
   });
 });

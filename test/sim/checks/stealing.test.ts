@@ -21,10 +21,10 @@ describe('Stealing', () => {
     expect(held().ask('b', 1, { patience: 'steal' }).lose('a', 1, 'stolen').found).toEqual([]);
   });
 
-  test('finds what is lost as stolen where nobody steals', () => {
-    expect(held().ask('b', 1).lose('a', 1, 'stolen').found[0]).toMatch(/nobody steals/);
+  test('finds what is lost as stolen where no claim steals', () => {
+    expect(held().ask('b', 1).lose('a', 1, 'stolen').found[0]).toMatch(/no claim steals/);
     const elsewhere = held().ask('b', 1, { names: ['y'], patience: 'steal' });
-    expect(elsewhere.lose('a', 1, 'stolen').found[0]).toMatch(/nobody steals/);
+    expect(elsewhere.lose('a', 1, 'stolen').found[0]).toMatch(/no claim steals/);
   });
 
   test('finds what is stolen by one that was over before it was granted', () => {
@@ -32,11 +32,11 @@ describe('Stealing', () => {
     it.tellVoting('a').ask('a', 1).ask('b', 1, { patience: 'steal' });
     it.grant('b', 1, { token: 99, number: 1 }).release('b', 1);
     it.grant('a', 1, { token: 100, number: 1 });
-    expect(it.lose('a', 1, 'stolen').found[0]).toMatch(/nobody steals/);
+    expect(it.lose('a', 1, 'stolen').found[0]).toMatch(/no claim steals/);
   });
 
   test('finds what is held on, though its owner has heard that it is stolen', () => {
-    expect(held().hear('a', 'b', [revoke]).found[0]).toMatch(/is stolen, and held on/);
+    expect(held().hear('a', 'b', [revoke]).found[0]).toMatch(/is stolen, but still held/);
     expect(held().hear('a', 'b', [{ ...revoke, token: stamp(100) }]).found).toEqual([]);
   });
 });

@@ -100,7 +100,7 @@ describe('VoterOrder', () => {
   test('finds another round put ahead of a place', () => {
     const it = voted();
     it.say('a', 'b', vote(1, { of: 1, after: [it.round('c', 2)] }));
-    expect(it.found[0]).toMatch(/also after c\/3\/2, where the same place was after nobody/);
+    expect(it.found[0]).toMatch(/also after c\/3\/2, where the same place was after no round/);
   });
 
   test('lets a newer place come after others', () => {

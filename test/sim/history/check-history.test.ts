@@ -176,7 +176,7 @@ describe('a refusal', () => {
   });
 
   test('is told with those who held what, and left it room', () => {
-    const reason = 'nobody holds any of it';
+    const reason = 'no client holds any of its names';
     const { because, unplaced } = illegal(
       checkHistory([grant('a', 0), release('a', 2), busy], { strict: true }),
     );
@@ -216,7 +216,7 @@ describe('the verdict', () => {
     expect(found.message).toBe(`\
 Illegal as fenced: operation 103 cannot be placed
   103: b acquire "x" (1004 to 1005): ok, token 1001
-  since a holds "x" with token 1000 by operation 101, which still is held
+  since a holds "x" with token 1000 by operation 101, and that lock is still held
 No order of these 2 is possible:
   101: a acquire "x" (1000 to 1001): ok, token 1000
   103: b acquire "x" (1004 to 1005): ok, token 1001`);
@@ -241,7 +241,7 @@ No order of these 2 is possible:
     const verdict = checkHistory(open, { budget: 200 });
     expect(verdict).toMatchObject({ verdict: 'unknown' });
     expect(verdict.verdict === 'unknown' && verdict.reason).toMatch(
-      /^its budget of configurations/,
+      /^the search used up its budget/,
     );
   });
 

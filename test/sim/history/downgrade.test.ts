@@ -102,7 +102,7 @@ describe('a lock that is downgraded', () => {
       verdict: 'illegal',
       unplaced: 2,
       because: [0, 1, 2],
-      reason: 'a shares "x" by operation 1, which still is held',
+      reason: 'a shares "x" by operation 1, and that lock is still held',
     });
   });
 

@@ -45,9 +45,9 @@ describe('parseHistory()', () => {
     [{ call: '1' }, 'call must be a number, received "1"'],
     [{ return: 0 }, 'return must be at least 1, the call, received 0'],
     [{ return: 'soon' }, 'return must be a number, or null, received "soon"'],
-    [{ return: null }, 'result must be unknown without a return, received "ok"'],
+    [{ return: null }, 'result must be unknown if return is null, received "ok"'],
     [{ result: 'held' }, 'result must be one of ok, busy, timeout, failed, unknown for try'],
-    [{ op: 'release', token: 3 }, 'token must be of a grant only, received 3'],
+    [{ op: 'release', token: 3 }, 'token must be absent unless the lock was granted, received 3'],
     [{ token: 'x' }, 'token must be a whole number, at most 2^53 - 1, received "x"'],
     [{ token: 1.5 }, 'token must be a whole number, at most 2^53 - 1, received 1.5'],
     [
@@ -124,11 +124,11 @@ describe('toJepsen()', () => {
     const [first] = history;
     for (const [odd, what] of [
       [{ mode: 'shared' }, 'is shared'],
-      [{ names: ['x', 'y'] }, 'is of several names'],
+      [{ names: ['x', 'y'] }, 'has several names'],
       [{ permits: 2 }, 'takes several permits'],
     ] as const) {
       expect(() => toJepsen([{ ...first, ...odd } as HistoryOperation])).toThrow(
-        `Cannot export history: operation 1 ${what}, which no model of Jepsen knows`,
+        `Cannot export history: operation 1 ${what}, which the Jepsen models do not support`,
       );
     }
   });

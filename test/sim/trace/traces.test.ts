@@ -182,7 +182,7 @@ describe('a trace that was changed', () => {
     );
     const { findings } = checkTrace(changed);
     expect(findings[0]).toMatchObject({ check: 'replay', event: granted.id });
-    expect(findings[0]?.message).toMatch(/again, with granted claim=\d+ token=/);
+    expect(findings[0]?.message).toMatch(/in the replay with granted claim=\d+ token=/);
   });
 
   test('has no incarnation twice', () => {
