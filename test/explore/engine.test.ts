@@ -4,9 +4,9 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { explore } from '../../src/sim/explore/engine.ts';
-import type { Limits, Model } from '../../src/sim/explore/model.ts';
-import { permutationsOf } from '../../src/sim/explore/permutations.ts';
+import { explore } from './engine.ts';
+import type { Limits, Model } from './model.ts';
+import { permutationsOf } from './permutations.ts';
 
 const noLimits: Limits = { bytesMax: Number.POSITIVE_INFINITY, hasTime: () => true };
 

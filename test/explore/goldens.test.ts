@@ -3,10 +3,10 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { explore } from '../../src/sim/explore/engine.ts';
-import type { Limits } from '../../src/sim/explore/model.ts';
-import { permutationsOf, toLeast } from '../../src/sim/explore/permutations.ts';
-import { twoPhase } from '../../src/sim/explore/two-phase.ts';
+import { explore } from './engine.ts';
+import type { Limits } from './model.ts';
+import { permutationsOf, toLeast } from './permutations.ts';
+import { twoPhase } from './two-phase.ts';
 
 const noLimits: Limits = { bytesMax: Number.POSITIVE_INFINITY, hasTime: () => true };
 

@@ -4,16 +4,11 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { Cores } from '../../src/sim/explore/cores.ts';
-import { explore } from '../../src/sim/explore/engine.ts';
-import { meshModel } from '../../src/sim/explore/mesh-model.ts';
-import type { Exploration, Limits } from '../../src/sim/explore/model.ts';
-import {
-  coreScopeOf,
-  type MeshScope,
-  noFaults,
-  type ScopeClaim,
-} from '../../src/sim/explore/scope.ts';
+import { Cores } from './cores.ts';
+import { explore } from './engine.ts';
+import { meshModel } from './mesh-model.ts';
+import type { Exploration, Limits } from './model.ts';
+import { coreScopeOf, type MeshScope, noFaults, type ScopeClaim } from './scope.ts';
 
 const noLimits: Limits = { bytesMax: Number.POSITIVE_INFINITY, hasTime: () => true };
 

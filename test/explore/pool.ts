@@ -3,8 +3,8 @@
  */
 
 import { Worker } from 'node:worker_threads';
-import { coreScopeOf } from '../../src/sim/explore/scope.ts';
 import type { ScopeReport, Task } from './run-scope.ts';
+import { coreScopeOf } from './scope.ts';
 import { scopes } from './scopes.ts';
 
 /** Hands the tasks to threads. @returns what came of them, in their order; told as they come */

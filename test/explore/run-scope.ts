@@ -2,14 +2,13 @@
  * Searches one scope, or one golden, and tells what came of it.
  */
 
-import { CoreShelf } from '../../src/sim/explore/core-shelf.ts';
-import { explore } from '../../src/sim/explore/engine.ts';
-import { type MeshModel, meshModel } from '../../src/sim/explore/mesh-model.ts';
-import { movesOf, type ToldMove } from '../../src/sim/explore/mesh-moves.ts';
-import type { Breach, Exploration, Limits } from '../../src/sim/explore/model.ts';
-import type { MeshScope } from '../../src/sim/explore/scope.ts';
-import { twoPhase } from '../../src/sim/explore/two-phase.ts';
+import { CoreShelf } from './core-shelf.ts';
+import { explore } from './engine.ts';
+import { type MeshModel, meshModel } from './mesh-model.ts';
+import type { Breach, Exploration, Limits } from './model.ts';
+import type { MeshScope } from './scope.ts';
 import { scopes } from './scopes.ts';
+import { twoPhase } from './two-phase.ts';
 
 export interface Bounds {
   readonly memoryMb: number;
@@ -30,8 +29,6 @@ export interface ScopeReport {
   readonly stopped: Exploration['stopped'];
   readonly seconds: number;
   readonly violations: readonly Breach[];
-  /** The way to what is broken, for the simulator. */
-  readonly moves: readonly ToldMove[];
   readonly reductions: readonly string[];
   /** Distinct states of cores known in the end, and how often the real core was asked. */
   readonly cores: number;
@@ -70,8 +67,7 @@ export function runScope(scope: MeshScope, bounds: Bounds): ScopeReport {
     steps: cores.stepCount - stepCount,
   };
   const best = shortest({ model, found }, bounds);
-  const moves = best.found.violations.flatMap(({ actions }) => movesOf(best.model, actions));
-  const report = { ...reportOf(scope.name, best.found, aside), moves };
+  const report = reportOf(scope.name, best.found, aside);
   const unseen = scope.goals.filter((goal) => !found.witnessed.includes(goal));
   if (!found.complete || unseen.length === 0) return report;
   const message = `never seen: ${unseen.join(', ')}`;
@@ -114,7 +110,7 @@ function reportOf(name: string, found: Exploration, aside: Aside): ScopeReport {
   const { cores, reductions, steps } = aside;
   const seconds = Math.round((performance.now() - aside.started) / 10) / 100;
   const extent = { name, states, generated, depth, complete, stopped, seconds };
-  return { ...extent, violations, moves: [], reductions, cores, steps };
+  return { ...extent, violations, reductions, cores, steps };
 }
 
 /** What makes a scope smaller, in words; explorer.md says why each may be done. */

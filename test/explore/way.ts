@@ -10,7 +10,7 @@
  *     beat · beat 3 · still a (in which a stands still) · sleep a (in which it is suspended)
  */
 
-import type { ActionKind, PreludeStep } from '../../src/sim/explore/action.ts';
+import type { ActionKind, PreludeStep } from './action.ts';
 
 /** What an arrow between two peers stands for. */
 const arrows: Readonly<Record<string, ActionKind>> = { '>': 'deliver', '!': 'notice', '?': 'lose' };

@@ -3,14 +3,8 @@
  */
 
 import type { Patience, Resource } from '../../src/protocol/index.ts';
-import type { PreludeStep } from '../../src/sim/explore/action.ts';
-import {
-  type Budgets,
-  type MeshScope,
-  noFaults,
-  type Pace,
-  type ScopeClaim,
-} from '../../src/sim/explore/scope.ts';
+import type { PreludeStep } from './action.ts';
+import { type Budgets, type MeshScope, noFaults, type Pace, type ScopeClaim } from './scope.ts';
 
 /** `hunt`: for planted bugs; as deep as there is time. */
 export type Tier = 'release' | 'nightly' | 'hunt';

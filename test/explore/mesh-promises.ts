@@ -3,8 +3,8 @@
  * true time, tokens that rise, loss that is told first and is final, and answers that fit.
  */
 
-import { conflicts, sharedOnly } from '../../protocol/claim.ts';
-import type { Resource } from '../../protocol/message.ts';
+import { conflicts, sharedOnly } from '../../src/protocol/claim.ts';
+import type { Resource } from '../../src/protocol/message.ts';
 import type { Ended } from './core-state.ts';
 import type { Cores } from './cores.ts';
 import type { MeshLayout } from './mesh-layout.ts';

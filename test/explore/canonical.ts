@@ -12,7 +12,7 @@ import {
   type PeerId,
   type SessionNumber,
   sessionNumber,
-} from '../../protocol/index.ts';
+} from '../../src/protocol/index.ts';
 
 const unnumbered = { sequenceSent: 0, sequenceHeard: 0 };
 

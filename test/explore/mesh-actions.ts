@@ -2,7 +2,7 @@
  * What may happen in a state of the mesh, as numbers and in words.
  */
 
-import { describeMessage } from '../../protocol/describe.ts';
+import { describeMessage } from '../../src/protocol/describe.ts';
 import { actionOf, codeOf, numberOf } from './action.ts';
 import type { MeshWorld } from './mesh-world.ts';
 import { emptyQueue } from './queues.ts';

@@ -23,7 +23,7 @@ import {
   type Time,
   timeMs,
   wallMs,
-} from '../../protocol/index.ts';
+} from '../../src/protocol/index.ts';
 import {
   canonicalFrame,
   canonicalSnapshot,

@@ -2,7 +2,7 @@
  * What can happen to one core, each with a number that tells it from all others.
  */
 
-import { type Time, timeMs, wallMs } from '../../protocol/index.ts';
+import { type Time, timeMs, wallMs } from '../../src/protocol/index.ts';
 
 export type What =
   | { readonly type: 'frame'; readonly from: number; readonly frame: number }

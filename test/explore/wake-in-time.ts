@@ -2,7 +2,7 @@
  * Timers ring when they are due, however long the steps are in which a search lets time pass.
  */
 
-import { type TimeMs, timeMs } from '../../protocol/ids.ts';
+import { type TimeMs, timeMs } from '../../src/protocol/ids.ts';
 
 /**
  * Calls `wake` for each moment between two at which a core wants to be woken, the first included.

@@ -2,8 +2,8 @@
  * What is known of a state of a core, and of each step that it was seen to take.
  */
 
-import type { NodeSnapshot } from '../../protocol/index.ts';
-import type { Failed, Lost } from '../../protocol/output.ts';
+import type { NodeSnapshot } from '../../src/protocol/index.ts';
+import type { Failed, Lost } from '../../src/protocol/output.ts';
 
 /** How a core says that a claim is over. */
 export type Ended = 'failed' | 'lost' | 'stolen';

@@ -2,7 +2,7 @@
  * What a search of the lock mesh covers: how many voters, which claims, and how many of each fault.
  */
 
-import type { Patience, Resource } from '../../protocol/index.ts';
+import type { Patience, Resource } from '../../src/protocol/index.ts';
 import type { PreludeStep } from './action.ts';
 
 /** One claim of a client: asked for once, at any time, and released at any time. */
