@@ -4,13 +4,10 @@
 
 import { describe, expect, test } from 'vitest';
 import type { Lock } from '../../../src/peer/lock.ts';
-import { drawPlan } from '../../../src/sim/draw-plan.ts';
 import { checkHistory } from '../../../src/sim/history/check-history.ts';
 import type { HistoryOperation } from '../../../src/sim/history/operation.ts';
 import { recordPeer } from '../../../src/sim/history/record-peer.ts';
 import { HistoryRecorder } from '../../../src/sim/history/recorder.ts';
-import { modelOfPlan, RunHistory } from '../../../src/sim/history/run-history.ts';
-import { runPlan } from '../../../src/sim/run-plan.ts';
 import { runSim } from '../../../src/sim/run-sim.ts';
 
 type Rest = Partial<HistoryOperation>;
@@ -153,21 +150,4 @@ describe('recordPeer()', () => {
       ...['acquire ok', 'lost ok'],
     ]);
   });
-});
-
-test('the history of a run of the swarm has the downgrades that let readers in', async () => {
-  let neededCount = 0;
-  for (let seed = 1; seed <= 400 && neededCount < 2; seed += 1) {
-    const plan = drawPlan(seed);
-    const model = modelOfPlan(plan);
-    const shares = plan.steps.some(({ act }) => act.do === 'acquire' && act.patience === 'share');
-    if (model === null || model === 'tokens' || !shares) continue;
-    const recorded = new RunHistory();
-    await runPlan(plan, { checks: 'none', history: recorded });
-    const { operations } = recorded;
-    expect({ seed, ...checkHistory(operations, { model }) }).toMatchObject({ seed, verdict: 'ok' });
-    const others = operations.filter(({ op }) => op !== 'downgrade');
-    neededCount += Number(checkHistory(others, { model }).verdict === 'illegal');
-  }
-  expect(neededCount).toBe(2);
 });

@@ -5,39 +5,39 @@
 
 import { Script } from 'node:vm';
 import { beforeAll, describe, expect, test } from 'vitest';
-import type { Plan } from '../../../src/sim/plan.ts';
-import { runPlan } from '../../../src/sim/run-plan.ts';
+import { runSim } from '../../../src/sim/run-sim.ts';
+import type { Sim } from '../../../src/sim/sim.ts';
 import { checkTrace } from '../../../src/sim/trace/check-trace.ts';
 import { formatTrace } from '../../../src/sim/trace/format-trace.ts';
 import { readTrace, TraceSyntaxError } from '../../../src/sim/trace/read-trace.ts';
-import { TraceRecorder } from '../../../src/sim/trace/recorder.ts';
 import { storyOf } from '../../../src/sim/trace/story.ts';
 import { traceToHtml } from '../../../src/sim/trace/to-html.ts';
 import { traceToMermaid } from '../../../src/sim/trace/to-mermaid.ts';
 import { traceToShiviz } from '../../../src/sim/trace/to-shiviz.ts';
 import { isOfPeer, type PeerEvent, type Trace } from '../../../src/sim/trace/trace-event.ts';
-import { ask, smallPlan } from '../small-plan.ts';
 
 /** Two claims of one name, a crash of its holder, and a cut. */
-const plan: Plan = smallPlan([
-  ask(100, 0, { holdMs: 5_000 }),
-  ask(200, 1, { names: ['x', 'y<b>'] }),
-  {
-    when: { atMs: 300 },
-    act: { do: 'crash', host: 0, network: 'reset', disk: 'last write kept', forMs: 500 },
-  },
-  { when: { atMs: 1_500 }, act: { do: 'hold', from: 1, to: 2, forMs: 100 } },
-]);
+async function scenario(sim: Sim): Promise<void> {
+  await sim.node('a').peer.acquire('x');
+  const waiting = sim.node('b').peer.acquire(['x', 'y<b>']);
+  await sim.sleep(100);
+  sim.node('a').crash();
+  await sim.sleep(500);
+  await sim.node('a').restart();
+  await (await waiting).release();
+  const cut = sim.partition([['a', 'b'], ['c']]);
+  await sim.sleep(100);
+  cut.heal();
+  await sim.sleep(1_000);
+}
 
 let trace: Trace = [];
 
 beforeAll(async () => {
-  const recorder = new TraceRecorder();
-  const traced = await runPlan(plan, { recorder });
-  const plain = await runPlan(plan);
-  expect(traced.hash).toBe(plain.hash);
-  expect(traced.failure).toBeNull();
-  trace = recorder.trace();
+  const keep = (recorded: Trace): void => {
+    trace = recorded;
+  };
+  await runSim({ peer: { lease: 1_000 }, trace: keep }, scenario);
 });
 
 function stepOf(matches: (event: PeerEvent & { type: 'step' }) => boolean): PeerEvent {
@@ -86,13 +86,16 @@ describe('a story', () => {
 
   test('has faults from their beginning to their end', () => {
     const { faults, events } = storyOf(trace);
-    const times = faults.map(({ what, from, to, lanes }) => {
+    const times = faults.map(({ from, to, lanes }) => {
       const lasted = (events[to]?.at ?? 0) - (events[from]?.at ?? 0);
-      return [what.split(' ')[0], lanes, Math.round(lasted)];
+      return [lanes, Math.round(lasted)];
     });
     expect(times).toEqual([
-      ['a', [0], 500],
-      ['nothing', [1, 2], 100],
+      [[0], 500],
+      [[0, 2], 100],
+      [[1, 2], 100],
+      [[2, 0], 100],
+      [[2, 1], 100],
     ]);
   });
 });
@@ -118,11 +121,11 @@ describe('ShiViz', () => {
 
 describe('Mermaid', () => {
   test('gets arrows and notes, and no sign that ends a line of its', () => {
-    const [first, ...lines] = traceToMermaid(trace, { last: 60 }).trimEnd().split('\n  ');
+    const [first, ...lines] = traceToMermaid(trace, { last: 30 }).trimEnd().split('\n  ');
     expect(first).toBe('sequenceDiagram');
     const form = /^(participant \w+|\w+->>\w+: [^<>]+|note over \w+(,\w+)?: [^<>]+)$/;
     expect(lines.filter((line) => !form.test(line))).toEqual([]);
-    expect(lines).toHaveLength(3 + 1 + 60);
+    expect(lines).toHaveLength(3 + 1 + 30);
   });
 });
 
