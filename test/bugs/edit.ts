@@ -1,0 +1,58 @@
+/**
+ * Replaces one place in a source. The place is found by its tokens, so white space, comments and
+ * commas do not matter. If no place fits exactly, one identifier may have another name.
+ */
+
+export interface Edit {
+  /** From the root of the project. */
+  readonly file: string;
+  readonly find: string;
+  readonly replace: string;
+}
+
+/** A comment, a string, a word, or any other character. */
+const token = /\/\/.*|\/\*[\s\S]*?\*\/|'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"|#?[\w$]+|\S/g;
+const ignored = /^(\/\/|\/\*|,)/;
+const identifier = /^(?!(break|continue|false|if|null|return|this|true|undefined|while)$)[#a-z_$]/i;
+
+/** @throws unless exactly one place fits */
+export function applyEdit(source: string, { file, find, replace }: Edit): string {
+  const tokens = tokensOf(source);
+  const wanted = tokensOf(find);
+  const places = tokens.flatMap((first, at) => {
+    const last = tokens[at + wanted.length - 1];
+    const renames = renamesBetween(wanted, tokens.slice(at, at + wanted.length));
+    if (last === undefined || renames === null) return [];
+    return [{ start: first.index, end: last.index + last[0].length, renames }];
+  });
+  const exact = places.filter(({ renames }) => renames.size === 0);
+  const best = exact.length > 0 ? exact : places;
+  const [place] = best;
+  if (place === undefined || best.length > 1) {
+    const how = exact.length > 0 ? 'exactly' : 'with a rename';
+    throw new Error(`${best.length} places in ${file} fit ${how}, and one must: ${find}`);
+  }
+  const renamed = replace.replace(token, (word) => place.renames.get(word) ?? word);
+  const rest = source.slice(place.end);
+  const after = find.endsWith(',') ? rest.replace(/^\s*,/, '') : rest;
+  return source.slice(0, place.start) + renamed + after;
+}
+
+function tokensOf(code: string): RegExpExecArray[] {
+  return [...code.matchAll(token)].filter(([word]) => !ignored.test(word));
+}
+
+/** The new name by the old name, if one differs. `null` if the tokens differ in more than that. */
+function renamesBetween(
+  wanted: readonly RegExpExecArray[],
+  found: readonly RegExpExecArray[],
+): Map<string, string> | null {
+  const renames = new Map<string, string>();
+  for (const [at, [before]] of wanted.entries()) {
+    const now = found[at]?.[0] ?? '';
+    if (now === before || now === renames.get(before)) continue;
+    if (renames.size > 0 || !identifier.test(before) || !identifier.test(now)) return null;
+    renames.set(before, now);
+  }
+  return renames;
+}

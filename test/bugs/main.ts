@@ -1,0 +1,101 @@
+/**
+ * `npm run bugs -- [--search] [--seeds N] [--workers N] [names...]`: shows that the campaign finds
+ * each planted bug. See docs/internals/simulator.md.
+ */
+
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { projectRoot } from '../project-root.ts';
+import { type Bug, bugNamed, bugs } from './bugs.ts';
+import { plant } from './plant.ts';
+import { type Finding, type Run, search } from './search.ts';
+import { Thread } from './thread.ts';
+
+const { values: flags, positionals: names } = parseArgs({
+  allowPositionals: true,
+  options: {
+    search: { type: 'boolean', default: false },
+    seeds: { type: 'string', default: '1000' },
+    workers: { type: 'string', default: '2' },
+  },
+});
+const seedsFile = join(projectRoot(), 'test/bugs/seeds.json');
+const searched = flags.search ? Array.from({ length: countOf('seeds') }, (_, at) => at + 1) : [];
+const chosen = names.length > 0 ? names.map(bugNamed) : bugs;
+const queue = chosen.values();
+const found: Bug[] = [];
+/** Many bugs share a seed, which runs without a bug only once. */
+const soundRuns = new Map<number, ReturnType<Run>>();
+
+await Promise.all(Array.from({ length: countOf('workers') }, work));
+printTable();
+process.exitCode = found.length === chosen.length ? 0 : 1;
+
+async function work(): Promise<void> {
+  const thread = new Thread();
+  const withoutBug: Run = (seed) => {
+    const run = soundRuns.get(seed) ?? campaignIn(thread)(seed);
+    soundRuns.set(seed, run);
+    return run;
+  };
+  for (const bug of queue) {
+    const result = await tryBug(bug, withoutBug).catch((error) => `BROKEN: ${error.message}`);
+    console.log(`${bug.name.padEnd(34)} ${bug.check.padEnd(14)} ${result}`);
+  }
+  await thread.close();
+}
+
+async function tryBug(bug: Bug, withoutBug: Run): Promise<string> {
+  const thread = new Thread(plant(bug));
+  const recorded = readSeeds()[bug.name];
+  const seeds = new Set(recorded === undefined ? searched : [recorded, ...searched]);
+  if (seeds.size === 0) return 'NO SEED: run with --search';
+  const finding = await search(bug.check, seeds, { withBug: campaignIn(thread), withoutBug });
+  await thread.close();
+  if (finding.seed !== null) {
+    found.push(bug);
+    if (flags.search) record(bug, finding.seed);
+  }
+  return describe(finding);
+}
+
+function campaignIn(thread: Thread): Run {
+  return (seed) => thread.call('test/campaign/failure-of.ts', 'failureOf', [seed]);
+}
+
+function readSeeds(): Record<string, number> {
+  return JSON.parse(readFileSync(seedsFile, 'utf8'));
+}
+
+function record(bug: Bug, seed: number): void {
+  const known = bugs.map(({ name }) => name).sort();
+  writeFileSync(seedsFile, `${JSON.stringify({ ...readSeeds(), [bug.name]: seed }, known, 2)}\n`);
+}
+
+function describe({ seed, others }: Finding): string {
+  const lines = [seed === null ? 'NOT FOUND' : `seed ${seed}`];
+  for (const other of others) {
+    const alike = others.filter(({ check }) => check === other.check);
+    if (other !== alike[0]) continue;
+    const [headline] = other.message.split('\n');
+    lines.push(`    ${other.check} × ${alike.length}, first at seed ${other.seed}: ${headline}`);
+  }
+  return lines.join('\n');
+}
+
+function printTable(): void {
+  console.log('\n| check | bugs | names |\n| --- | --- | --- |');
+  for (const check of new Set(found.map((bug) => bug.check).sort())) {
+    const own = found.filter((bug) => bug.check === check).map(({ name }) => name);
+    console.log(`| ${check} | ${own.length} | ${own.sort().join(', ')} |`);
+  }
+  console.log(`\nFound ${found.length} of ${chosen.length} planted bugs.`);
+  const missed = chosen.filter((bug) => !found.includes(bug)).map(({ name }) => name);
+  if (missed.length > 0) console.log(`Not found: ${missed.join(' ')}`);
+}
+
+function countOf(flag: 'seeds' | 'workers'): number {
+  if (/^[1-9]\d*$/.test(flags[flag])) return Number(flags[flag]);
+  throw new Error(`--${flag} must be a whole number from 1, received ${flags[flag]}`);
+}

@@ -1,0 +1,47 @@
+/**
+ * Looks for a seed that fails the declared check with a bug, and passes without the bug.
+ */
+
+export interface Failure {
+  readonly check: string;
+  readonly message: string;
+}
+
+export type Run = (seed: number) => Promise<Failure | null>;
+
+export interface Finding {
+  /** The seed that finds the bug, if one does. */
+  readonly seed: number | null;
+  /** The failures on the way that do not count. */
+  readonly others: readonly (Failure & { readonly seed: number })[];
+}
+
+const othersMax = 20;
+
+/** The errors of code that no longer fits its surroundings. A wrapped error has lost its name. */
+const stale = /TypeError|ReferenceError|is not (a function|defined|iterable)|Cannot \w+ properties/;
+
+export async function search(
+  check: string,
+  seeds: Iterable<number>,
+  runs: { readonly withBug: Run; readonly withoutBug: Run },
+): Promise<Finding> {
+  const others = [];
+  for (const seed of seeds) {
+    const failure = await runs.withBug(seed).catch(noVerdict);
+    if (failure === null) continue;
+    if (stale.test(failure.message)) others.push({ ...failure, seed, check: 'stale code' });
+    else if (failure.check !== check) others.push({ ...failure, seed });
+    else {
+      const anyway = await runs.withoutBug(seed).catch(noVerdict);
+      if (anyway === null) return { seed, others };
+      others.push({ ...anyway, seed, check: `${anyway.check} without the bug` });
+    }
+    if (others.length === othersMax) break;
+  }
+  return { seed: null, others };
+}
+
+function noVerdict(error: unknown): Failure {
+  return { check: 'no verdict', message: String(error) };
+}
