@@ -8,8 +8,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createPeer } from '../../src/peer/index.ts';
-import { projectRoot } from '../canaries/build.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { projectRoot } from '../project-root.ts';
 
 const ids = ['a', 'b', 'c'];
 /** nginx closes connections that are idle for longer: by default after 60 s. */

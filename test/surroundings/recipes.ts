@@ -15,7 +15,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { projectRoot } from '../canaries/build.ts';
+import { projectRoot } from '../project-root.ts';
 
 export type Environment = Readonly<Record<string, string>>;
 

@@ -9,11 +9,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
-import { projectRoot } from '../canaries/build.ts';
 import { Crowd } from '../crowd/crowd.ts';
 import type { Tallies } from '../crowd/messages.ts';
 import { printTable } from '../crowd/table.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { projectRoot } from '../project-root.ts';
 import { requirePrograms } from './programs.ts';
 import { buildReleased, releasedCommit } from './released.ts';
 

@@ -6,7 +6,7 @@
 
 import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { projectRoot } from '../canaries/build.ts';
+import { projectRoot } from '../project-root.ts';
 import { compilerFile, run } from './released.ts';
 
 /** The modules of the package, with the lists of what the released version exports. */

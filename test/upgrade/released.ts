@@ -8,7 +8,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { projectRoot } from '../canaries/build.ts';
+import { projectRoot } from '../project-root.ts';
 
 export const releasedCommit = '7da2199';
 
