@@ -1,15 +1,10 @@
 /**
- * The rules of the project that no compiler knows: who imports whom, what the pure parts may not
- * touch, how long things may get, and that documentation and code say the same.
- *
- * Each check is a function from sources to findings in test/tidy. Here it is run on the project,
- * where it must find nothing; tidy/checks.test.ts runs the less plain ones on samples that break
- * the rule.
+ * The house rules that neither the compiler nor biome.json can check: how long things may get, and
+ * that documentation and code say the same.
  */
 
 import { posix } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { forbiddenImports, importCycles, worldlyImports } from './tidy/imports.ts';
 import {
   describeModule,
   programOf,
@@ -35,19 +30,7 @@ import {
   rulesOf,
 } from './tidy/rules.ts';
 import { exists, filesIn, type Source, sourceOf, sourcesIn, textOf } from './tidy/sources.ts';
-import {
-  casts,
-  longFunctions,
-  longOnes,
-  longParameterLists,
-  matches,
-  silencers,
-  suspensions,
-  timelyNames,
-  unusedForms,
-  wideLines,
-  worldlyNames,
-} from './tidy/syntax.ts';
+import { importsOf, longFunctions, longOnes, matches, suspensions } from './tidy/syntax.ts';
 
 const protocolSources = sourcesIn('src/protocol');
 const peerSources = sourcesIn('src/peer');
@@ -65,81 +48,36 @@ const longFiles: ReadonlyMap<string, string> = new Map([
   ['test/harness/walk.ts', 'one walk: every action works on the same small world'],
 ]);
 
-/** The files of src/peer that are made of Node's own clocks, timers and randomness. */
-const runtimeFiles = [
-  'src/peer/lone-peers.ts',
-  'src/peer/node-runtime.ts',
-  'src/peer/node-timers.ts',
-  'src/peer/shared-server.ts',
-  'src/peer/upgrade-listener.ts',
-  'src/peer/state-file.ts',
-  'src/peer/websocket-transport.ts',
-];
-
-/**
- * The files of src/sim that must touch what the others may not: one lets the real event loop run
- * the microtasks of a turn, two name what no simulated run may call, and refuse it, and one asks
- * the environment of a test which run to repeat.
- */
-const realWorldFiles = [
-  'src/sim/drain.ts',
-  'src/sim/guarded-names.ts',
-  'src/sim/guards.ts',
-  'src/sim/vitest.ts',
-];
-
 const none: readonly string[] = [];
 
-describe('imports', () => {
-  test('follow the dependency rule', () => {
-    expect(forbiddenImports(everything)).toEqual(none);
+describe('src', () => {
+  test.each([
+    ['fast-check', ['src/sim/lock-commands.ts', 'src/sim/plan-arbitrary.ts']],
+    ['msgpackr', ['src/peer/codec.ts']],
+    ['pino', ['src/peer/logging.ts']],
+    ['vitest', ['src/sim/vitest.ts']],
+    ['ws', ['src/peer/websocket-transport.ts']],
+  ])('imports %s only in %j', (name, owners) => {
+    const others = src.filter(({ path }) => !owners.includes(path));
+    expect(importsOf(others, name)).toEqual(none);
   });
 
-  test('run in no circle', () => {
-    expect(importCycles(src)).toEqual(none);
-  });
-});
-
-describe('the pure parts', () => {
-  const simulated = simSources.filter(({ path }) => !realWorldFiles.includes(path));
-  const pure = [...protocolSources, ...simulated];
-
-  test('touch no clock, timer, chance or process', () => {
-    expect(worldlyNames(pure)).toEqual(none);
+  test('imports types by declarations, which the linter checks', () => {
+    expect(matches(src, /\bimport\('[^']+'\)\.[A-Z]/)).toEqual(none);
   });
 
-  test('import nothing that does', () => {
-    expect(worldlyImports(pure)).toEqual(none);
-  });
-
-  test('src/protocol never suspends', () => {
+  test('never suspends in src/protocol', () => {
     expect(suspensions(protocolSources)).toEqual(none);
   });
 
-  test('src/peer has its time and chance from the runtime', () => {
-    const given = peerSources.filter(({ path }) => !runtimeFiles.includes(path));
-    expect(timelyNames(given)).toEqual(none);
-  });
-});
-
-describe('types', () => {
-  test('are asserted in ids.ts only, within src/protocol', () => {
-    const rest = protocolSources.filter(({ path }) => path !== 'src/protocol/ids.ts');
-    expect(casts(rest)).toEqual(none);
-  });
-
-  test('are never silenced in src', () => {
-    expect(silencers(src)).toEqual(none);
-  });
-
-  test('need no enum, namespace or default export', () => {
-    expect(unusedForms(src)).toEqual(none);
+  test('silences neither the compiler nor the linter', () => {
+    expect(matches(src, /@ts-(ignore|expect-error|nocheck)|biome-ignore|\w!:/)).toEqual(none);
   });
 });
 
 describe('budgets', () => {
   test('a line has at most 100 characters', () => {
-    expect(wideLines(everything, 100)).toEqual(none);
+    expect(matches(everything, /(?<=^.{100}).+/)).toEqual(none);
   });
 
   test('a file has at most 500 lines, unless it says here why', () => {
@@ -149,19 +87,9 @@ describe('budgets', () => {
   test('a function has at most 70 lines', () => {
     expect(longFunctions(everything, 70)).toEqual(none);
   });
-
-  test('a function takes at most three parameters', () => {
-    expect(longParameterLists(src, 3)).toEqual(none);
-  });
 });
 
 describe('files', () => {
-  test('have kebab-case names', () => {
-    const shape = /^[a-z0-9]+(-[a-z0-9]+)*(\.integration|\.long)?(\.config|\.test)?\.ts$/;
-    const odd = everything.filter(({ path }) => !shape.test(path.slice(path.lastIndexOf('/') + 1)));
-    expect(odd.map(({ path }) => path)).toEqual(none);
-  });
-
   test('stand in no drawer', () => {
     const drawer = /\/(utils?|helpers?|common|types|lib)(\/|\.ts$)/;
     const inDrawers = everything.filter(({ path }) => drawer.test(`/${path}`));
@@ -299,25 +227,14 @@ describe('the pages for look-up', () => {
     );
   });
 
-  test('have a row for every option, in the same order', () => {
-    const options = sourceOf('src/peer/options.ts', textOf('src/peer/options.ts'));
-    const names = membersOfInterface(options, 'PeerOptions');
+  test.each([
+    ['PeerOptions', 'src/peer/options.ts', 'docs/options.md', 'Options'],
+    ['PeerLimits', 'src/peer/options.ts', 'docs/options.md', 'Limits'],
+    ['PeerEvents', 'src/peer/events.ts', 'docs/errors-and-events.md', 'Events'],
+  ])('have a row for every member of %s, in the same order', (type, file, page, title) => {
+    const names = membersOfInterface(sourceOf(file, textOf(file)), type);
     expect(names).not.toEqual(none);
-    expect(tableKeys(section(textOf('docs/options.md'), 'Options'))).toEqual(names);
-  });
-
-  test('have a row for every limit, in the same order', () => {
-    const options = sourceOf('src/peer/options.ts', textOf('src/peer/options.ts'));
-    const names = membersOfInterface(options, 'PeerLimits');
-    expect(names).not.toEqual(none);
-    expect(tableKeys(section(textOf('docs/options.md'), 'Limits'))).toEqual(names);
-  });
-
-  test('have a row for every event', () => {
-    const events = sourceOf('src/peer/events.ts', textOf('src/peer/events.ts'));
-    const names = membersOfInterface(events, 'PeerEvents');
-    expect(names).not.toEqual(none);
-    expect(tableKeys(section(textOf('docs/errors-and-events.md'), 'Events'))).toEqual(names);
+    expect(tableKeys(section(textOf(page), title))).toEqual(names);
   });
 
   test('have a row for every warning', () => {
