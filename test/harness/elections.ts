@@ -2,7 +2,8 @@
 
 import type { Election } from '../../src/peer/election.ts';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
-import { openThree, urlOf, World } from './world.ts';
+import { urlOf } from './manual-network.ts';
+import { openThree, World } from './world.ts';
 
 /** Leads until it is told that it no longer does, which it takes as long to see as `after`. */
 export function lead(
@@ -36,11 +37,6 @@ export async function three(): Promise<{
   });
   await world.settle();
   return { world, peers, elections: [a, b, c], told };
-}
-
-/** a from the others. */
-export function part({ network }: World, how: 'cut' | 'mend'): void {
-  for (const other of ['b', 'c']) network[how](urlOf('a'), urlOf(other));
 }
 
 export function valuesOf(elections: readonly Election[]): (string | undefined)[] {

@@ -1,5 +1,5 @@
 /**
- * Several link managers on one network in memory, with one clock that moves when the test says so.
+ * Several link managers on one simulated network, with one clock that moves when the test says so.
  * Each peer is driven as the driver of a real one drives it: woken when it asks to be.
  */
 
@@ -8,8 +8,9 @@ import { defaultLinkLimits, type Refusal } from '../../src/peer/link-types.ts';
 import { Links } from '../../src/peer/links.ts';
 import type { Runtime } from '../../src/peer/runtime.ts';
 import { incarnation, type PeerId, peerId } from '../../src/protocol/ids.ts';
-import { NetworkInMemory } from './memory-transport.ts';
-import { Random } from './random.ts';
+import { microtasks } from '../../src/sim/drain.ts';
+import { Stream } from '../../src/sim/random.ts';
+import { ManualNetwork, urlOf } from './manual-network.ts';
 
 export interface PeerOfWorld {
   readonly id: PeerId;
@@ -24,7 +25,7 @@ export interface PeerOfWorld {
   /** What the events told, in order: `up b 1`, `down b`, `message b 1,2`, `refused secret`, … */
   readonly events: string[];
   readonly refusals: Refusal[];
-  readonly url: string;
+  readonly machine: string;
   /** Its process is gone, and the machine with it: nothing is closed, nothing answers. */
   isDead: boolean;
 }
@@ -32,31 +33,26 @@ export interface PeerOfWorld {
 export interface JoinOptions extends Partial<Omit<LinksOptions, 'id' | 'incarnation' | 'mesh'>> {
   readonly incarnation?: number;
   readonly mesh?: Partial<MeshFingerprint>;
-  /** Where it runs, when not at its address. */
-  readonly url?: string;
-}
-
-export function urlOf(id: string): string {
-  return `ws://${id}:1`;
+  /** Where it runs. By default, the machine is named as the peer. */
+  readonly machine?: string;
 }
 
 export class LinksWorld {
-  readonly network: NetworkInMemory;
+  readonly network: ManualNetwork;
   readonly voters: readonly PeerId[];
   readonly #peers: PeerOfWorld[] = [];
-  readonly #random: Random;
-  #nonces = 0;
+  readonly #random: Stream;
   nowMs: number = 1_000;
 
   constructor(voters: readonly string[], seed = 1) {
     this.voters = voters.map(peerId);
-    this.#random = new Random(seed);
-    this.network = new NetworkInMemory({ choose: (below) => this.#random.below(below) });
+    this.#random = new Stream(seed);
+    this.network = new ManualNetwork(seed);
   }
 
   /** Starts a peer, without letting anything happen yet. */
   join(id: string, options: JoinOptions = {}): PeerOfWorld {
-    const { incarnation: started = 1, mesh, url = urlOf(id), ...rest } = options;
+    const { incarnation: started = 1, mesh, machine = id, ...rest } = options;
     const events: string[] = [];
     const misordered: string[] = [];
     const heardAtMs = new Map<PeerId, number>();
@@ -74,7 +70,7 @@ export class LinksWorld {
         precedence: () => 'voting',
         ...rest,
       },
-      this.#runtime(url),
+      this.#runtime(machine),
       {
         onUp: (peer, of) => {
           events.push(`up ${peer} ${of}`);
@@ -115,7 +111,7 @@ export class LinksWorld {
       misordered,
       heardAtMs,
       refusals,
-      url,
+      machine,
       isDead: false,
     };
     this.#peers.push(peer);
@@ -127,28 +123,21 @@ export class LinksWorld {
   kill(peer: PeerOfWorld): void {
     peer.isDead = true;
     for (const other of this.#peers) {
-      if (other !== peer) this.network.silence(peer.url, other.url);
+      if (other !== peer) this.network.silence(peer.machine, other.machine);
     }
   }
 
   /** Its process is gone; its connections break at once. */
   crash(peer: PeerOfWorld): void {
     peer.isDead = true;
-    for (const other of this.#peers) {
-      if (other === peer) continue;
-      this.network.cut(peer.url, other.url);
-      this.network.mend(peer.url, other.url);
-    }
-    this.network.shut(peer.url);
+    this.network.crash(peer.machine);
   }
 
   /** Lets everything happen that needs no time. */
   async settle(): Promise<void> {
     // Listening is asynchronous; the peers' own timers are not involved.
-    for (let turn = 0; turn < 5; turn++) await Promise.resolve();
-    this.network.deliverAll();
-    for (let turn = 0; turn < 5; turn++) await Promise.resolve();
-    this.network.deliverAll();
+    await microtasks();
+    await this.network.deliver();
   }
 
   /** Lets time pass, waking each peer when it has asked for it. */
@@ -163,6 +152,17 @@ export class LinksWorld {
       await this.settle();
     }
     this.nowMs = until;
+  }
+
+  /** Lets time pass while these peers send each other heartbeats. */
+  async talk(peers: readonly PeerOfWorld[], ms: number): Promise<void> {
+    const intervalMs = this.#mesh().leaseMs / 5;
+    for (let passed = 0; passed < ms; passed += intervalMs) {
+      for (const { links } of peers) {
+        for (const { peer } of links.status()) links.send(peer, new Uint8Array([0]));
+      }
+      await this.advance(intervalMs);
+    }
   }
 
   #nextWakeMs(): number {
@@ -185,8 +185,8 @@ export class LinksWorld {
     };
   }
 
-  #runtime(url: string): Runtime {
-    const transport = this.network.transport(url);
+  #runtime(machine: string): Runtime {
+    const transport = this.network.join(machine);
     return {
       // The path of an address only makes it differ from others: all lead to one machine.
       transport: { ...transport, dial: (address) => transport.dial(new URL(address).origin) },
@@ -197,11 +197,7 @@ export class LinksWorld {
       monotonic: () => this.nowMs,
       wall: () => this.nowMs,
       random: () => this.#random.below(1_000_000) / 1_000_000,
-      randomBytes: (size) => {
-        const bytes = Buffer.alloc(size);
-        bytes.writeUInt32BE(++this.#nonces);
-        return bytes;
-      },
+      randomBytes: (size) => this.#random.bytes(size),
       setTimer: () => {
         throw new Error('Links hold no timer');
       },

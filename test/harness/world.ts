@@ -1,5 +1,5 @@
 /**
- * A small world for peers: one clock, one network in memory, and nothing that happens by itself.
+ * A small world for peers: one clock, one simulated network, and nothing that happens by itself.
  * The test says when time passes.
  */
 
@@ -7,8 +7,8 @@ import { MeshPeer } from '../../src/peer/mesh-peer.ts';
 import type { PeerOptions } from '../../src/peer/options.ts';
 import { resolveOptions } from '../../src/peer/resolve-options.ts';
 import type { Collector, Runtime, StepWatcher, Storage, Timer } from '../../src/peer/runtime.ts';
-import { NetworkInMemory } from './memory-transport.ts';
-import { Random } from './random.ts';
+import { Stream } from '../../src/sim/random.ts';
+import { ManualNetwork, urlOf } from './manual-network.ts';
 
 interface PendingTimer {
   readonly at: number;
@@ -27,8 +27,8 @@ export interface Place {
 }
 
 export class World {
-  readonly network: NetworkInMemory = new NetworkInMemory();
-  readonly random: Random = new Random(1);
+  readonly network: ManualNetwork = new ManualNetwork();
+  readonly random: Stream = new Stream(1);
   /** What the monotonic clock shows. */
   now = 1_000.25;
   /** What the wall clock shows when the monotonic one shows 0. */
@@ -38,10 +38,10 @@ export class World {
   /** Whether even turns end only when the test says so. */
   #isStepping = false;
 
-  runtime(url: string, place: Place = {}): Runtime {
+  runtime(machine: string, place: Place = {}): Runtime {
     const { collector = null, storage = null, wallOffsetMs = 0, watcher = null } = place;
     return {
-      transport: this.network.transport(url),
+      transport: this.network.join(machine),
       storage,
       watcher,
       collector,
@@ -49,7 +49,7 @@ export class World {
       monotonic: () => this.now,
       wall: () => this.wallAtZero + this.now + wallOffsetMs,
       random: () => this.random.next() / 0x1_0000_0000,
-      randomBytes: (size) => Uint8Array.from({ length: size }, () => this.random.below(256)),
+      randomBytes: (size) => this.random.bytes(size),
       setTimer: (ms, callback) => this.#setTimer(ms, callback),
       endOfTurn: (callback) => this.#atEndOfTurn(callback),
     };
@@ -60,8 +60,7 @@ export class World {
     this.#isStepping = false;
     for (let quiet = 0; quiet < 2; quiet++) {
       await new Promise((resolve) => setImmediate(resolve));
-      if (this.network.deliver()) quiet = -1;
-      this.network.deliverAll();
+      if (await this.network.deliver()) quiet = -1;
       if (this.#endTurns()) quiet = -1;
     }
   }
@@ -70,7 +69,7 @@ export class World {
   async step(): Promise<boolean> {
     this.#isStepping = true;
     const end = this.#turnEnds.shift();
-    const isMore = end !== undefined || this.network.deliver();
+    const isMore = end !== undefined || (await this.network.deliver(1));
     end?.();
     await new Promise((resolve) => setImmediate(resolve));
     return isMore;
@@ -120,20 +119,14 @@ export class World {
   }
 }
 
-/** Where the peer of this id listens. */
-export function urlOf(id: string): string {
-  return `ws://${id}:7400`;
-}
-
 /** A peer in `world` that is silent in the log. */
 export async function openPeer(
   world: World,
   options: PeerOptions = {},
   place: Place = {},
 ): Promise<MeshPeer> {
-  const url = urlOf(options.id ?? 'local');
   const resolved = resolveOptions({ logger: false, ...options });
-  return await MeshPeer.open(resolved, world.runtime(url, place));
+  return await MeshPeer.open(resolved, world.runtime(options.id ?? 'local', place));
 }
 
 /** The options of one voter of a mesh. */

@@ -5,7 +5,7 @@
 import { describe, expect, test } from 'vitest';
 import { parseFrame } from '../../src/peer/frame-codec.ts';
 import type { Lock } from '../../src/peer/lock.ts';
-import { isSettled, openPeer, openThree, urlOf, voterOptions, World } from '../harness/world.ts';
+import { isSettled, openPeer, openThree, voterOptions, World } from '../harness/world.ts';
 
 async function three(): Promise<{ world: World; peers: Awaited<ReturnType<typeof openThree>> }> {
   const world = new World();
@@ -40,11 +40,10 @@ describe('acquireAny()', () => {
     const { world, peers } = await three();
     const committed = new Set<number>();
     world.network.onSend = ({ from, bytes }) => {
-      const parsed = from === urlOf('a') ? parseFrame(bytes) : null;
+      const parsed = from === 'a' ? parseFrame(bytes) : null;
       for (const message of parsed?.ok ? parsed.frame.messages : []) {
         if (message.type === 'commit') committed.add(message.round);
       }
-      return bytes;
     };
     const granted = peers[0].acquireAny(['x', 'y', 'z']);
     await world.settle();
@@ -218,9 +217,8 @@ describe('a semaphore', () => {
   test('is asked for in one frame to each voter', async () => {
     const { world, peers } = await three();
     let frames = 0;
-    world.network.onSend = ({ from, bytes }) => {
-      if (from === urlOf('a')) frames += 1;
-      return bytes;
+    world.network.onSend = ({ from }) => {
+      if (from === 'a') frames += 1;
     };
     const granted = peers[0].semaphore('exports', 8).acquire();
     await world.settle();

@@ -3,8 +3,9 @@
  */
 
 import { expect, test } from 'vitest';
+import { urlOf } from '../harness/manual-network.ts';
 import { errorOf, held } from '../harness/waiting.ts';
-import { isSettled, openPeer, urlOf, voterOptions, World } from '../harness/world.ts';
+import { isSettled, openPeer, voterOptions, World } from '../harness/world.ts';
 
 test('a circle is found where each knows another voter besides one that knows all', async () => {
   const world = new World();
@@ -14,8 +15,8 @@ test('a circle is found where each knows another voter besides one that knows al
   const m = await openPeer(world, { id: 'm', voters, members: true });
   const n = await openPeer(world, { id: 'n', voters, members: true });
   await world.advance(10_001);
-  world.network.cut(urlOf('m'), urlOf('c'));
-  world.network.cut(urlOf('n'), urlOf('a'));
+  world.network.cut('m', 'c');
+  world.network.cut('n', 'a');
   await world.settle();
   const [x, y] = [await held(world, m, 'x'), await held(world, n, 'y')];
   void m.acquire('y', { holding: [x] });

@@ -6,8 +6,9 @@ import { describe, expect, test } from 'vitest';
 import { DeadlockError, type DeadlockedClaim, ReentrantError } from '../../src/peer/errors.ts';
 import type { Lock } from '../../src/peer/lock.ts';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
+import { urlOf } from '../harness/manual-network.ts';
 import { errorAfter, errorOf, held } from '../harness/waiting.ts';
-import { isSettled, openPeer, openThree, urlOf, voterOptions, World } from '../harness/world.ts';
+import { isSettled, openPeer, openThree, voterOptions, World } from '../harness/world.ts';
 
 describe('acquire() with holding', () => {
   test('fails for the youngest of two that wait for each other', async () => {
@@ -205,7 +206,7 @@ describe('acquire() with holding', () => {
     const world = new World();
     const [a, b] = await openThree(world);
     const [x, y] = [await held(world, a, 'x'), await held(world, b, 'y')];
-    world.network.cut(urlOf('a'), urlOf('b'));
+    world.network.cut('a', 'b');
     await world.settle();
     void a.acquire('y', { holding: [x] });
     await world.advance(5);

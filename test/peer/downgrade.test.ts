@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { LockLostError } from '../../src/peer/errors.ts';
 import type { AcquireOptions, Lock, LockRequest } from '../../src/peer/lock.ts';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
-import { isSettled, openPeer, openThree, urlOf, World } from '../harness/world.ts';
+import { isSettled, openPeer, openThree, World } from '../harness/world.ts';
 
 const reader = { name: 'x', mode: 'shared' } as const;
 
@@ -102,14 +102,14 @@ describe('downgrade()', () => {
 
   test('is told again on a link that has broken', async () => {
     const world = new World();
-    const [a, b, c] = await openThree(world, { lease: 1_000 });
+    const [a, b] = await openThree(world, { lease: 1_000 });
     const lock = await take(world, a, 'x');
     const waiting = b.acquire(reader);
     await world.settle();
-    for (const other of [b, c]) world.network.cut(urlOf('a'), urlOf(other.id));
+    world.network.cut('a', 'b', 'c');
     await lock.downgrade();
     expect(await isSettled(world, waiting)).toBe(false);
-    for (const other of [b, c]) world.network.mend(urlOf('a'), urlOf(other.id));
+    world.network.mend('a', 'b', 'c');
     await world.advance(700);
     expect(await isSettled(world, waiting)).toBe(true);
     expect(lock.held).toBe(true);

@@ -14,15 +14,7 @@ import type { PeerWarning } from '../../src/peer/events.ts';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
 import { InvariantError } from '../../src/protocol/assert.ts';
 import { Node } from '../../src/protocol/node.ts';
-import {
-  Disk,
-  isSettled,
-  openPeer,
-  openThree,
-  urlOf,
-  voterOptions,
-  World,
-} from '../harness/world.ts';
+import { Disk, isSettled, openPeer, openThree, voterOptions, World } from '../harness/world.ts';
 
 const ids = ['a', 'b', 'c'];
 
@@ -41,15 +33,14 @@ describe('one turn', () => {
     const world = new World();
     const [a] = await openThree(world);
     const sent: string[] = [];
-    world.network.onSend = ({ from, to, bytes }) => {
-      if (from === urlOf('a')) sent.push(to);
-      return bytes;
+    world.network.onSend = ({ from, to }) => {
+      if (from === 'a') sent.push(to);
     };
     const locks = Promise.all(['x', 'y', 'z'].map((name) => a.acquire(name)));
     await world.settle();
     await locks;
     // Asked in one frame; the answers came in one, and nothing more had to be said.
-    expect(sent.filter((to) => to === urlOf('b')).length).toBeLessThanOrEqual(2);
+    expect(sent.filter((to) => to === 'b').length).toBeLessThanOrEqual(2);
   });
 
   test('sets at most one timer for each peer', async () => {
@@ -65,9 +56,8 @@ describe('one turn', () => {
     const world = new World();
     await openThree(world);
     let count = 0;
-    world.network.onSend = ({ bytes }) => {
+    world.network.onSend = () => {
       count++;
-      return bytes;
     };
     await world.advance(10_000);
     // Three links. On each, in a sixth of a lease, one frame, its echo, and the echo of that.
@@ -121,7 +111,7 @@ describe('a frame that is none', () => {
     const lock = await holding;
     let isSpoilt = false;
     world.network.onSend = ({ from, to, bytes }) => {
-      if (isSpoilt || from !== urlOf('c') || to !== urlOf('b')) return bytes;
+      if (isSpoilt || from !== 'c' || to !== 'b') return bytes;
       isSpoilt = true;
       return encode(['nonsense']);
     };

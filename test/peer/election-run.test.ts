@@ -3,9 +3,10 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { lead, part, three } from '../harness/elections.ts';
+import { lead, three } from '../harness/elections.ts';
+import { urlOf } from '../harness/manual-network.ts';
 import { gate } from '../harness/pages.ts';
-import { isSettled, openPeer, urlOf, World } from '../harness/world.ts';
+import { isSettled, openPeer, World } from '../harness/world.ts';
 
 describe('run()', () => {
   test('resolves with what the work returns, and leads no more', async () => {
@@ -45,11 +46,11 @@ describe('run()', () => {
     });
     await world.settle();
     const before = a.current?.token ?? 0;
-    part(world, 'cut');
+    world.network.cut('a', 'b', 'c');
     await world.advance(20_000);
     expect(log).toEqual(['begins, false', 'ERR_LOCK_LOST']);
     expect(a.isLeader).toBe(false);
-    part(world, 'mend');
+    world.network.mend('a', 'b', 'c');
     await world.advance(5_000);
     expect(log).toHaveLength(2);
     open();
@@ -61,12 +62,12 @@ describe('run()', () => {
 
   test('goes on while no quorum votes', async () => {
     const { world, elections } = await three();
-    part(world, 'cut');
+    world.network.cut('a', 'b', 'c');
     await world.advance(1);
     const ran = elections[0].run(() => 'led');
     await world.advance(30_000);
     expect(await isSettled(world, ran)).toBe(false);
-    part(world, 'mend');
+    world.network.mend('a', 'b', 'c');
     await world.advance(5_000);
     expect(await ran).toBe('led');
   });

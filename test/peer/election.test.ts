@@ -5,8 +5,9 @@
 import { describe, expect, test } from 'vitest';
 import type { Leader } from '../../src/peer/election.ts';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
-import { lead, part, three, valuesOf } from '../harness/elections.ts';
-import { openPeer, urlOf, voterOptions, World } from '../harness/world.ts';
+import { lead, three, valuesOf } from '../harness/elections.ts';
+import { urlOf } from '../harness/manual-network.ts';
+import { openPeer, voterOptions, World } from '../harness/world.ts';
 
 describe('an election', () => {
   test('is won by one, and seen by all', async () => {
@@ -44,7 +45,7 @@ describe('an election', () => {
     await world.settle();
     void lead(elections[1]);
     await world.settle();
-    part(world, 'cut');
+    world.network.cut('a', 'b', 'c');
     await world.advance(15_000);
     expect(elections[2].current?.peer).toBe('b');
     expect(told[2]?.at(-1)).toBe(urlOf('b'));

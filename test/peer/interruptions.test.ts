@@ -4,7 +4,7 @@
 
 import { expect, test } from 'vitest';
 import type { Lock } from '../../src/peer/lock.ts';
-import { openThree, urlOf, World } from '../harness/world.ts';
+import { openThree, World } from '../harness/world.ts';
 
 async function hold(world: World, maxHold?: number): Promise<Lock> {
   const [a] = await openThree(world);
@@ -78,7 +78,7 @@ test.each([
     world.stall(6_000);
     await world.advance(ms);
     expect(lock.held).toBe(true);
-    for (const id of ['b', 'c']) world.network.cut(urlOf('a'), urlOf(id));
+    world.network.cut('a', 'b', 'c');
     await world.advance(10_000);
     expect(lock.signal.reason).toMatchObject({
       message: expect.stringMatching(/^Lost "x": too few voters answered for one lease\./),

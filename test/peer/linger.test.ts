@@ -3,7 +3,7 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { openPeer, openThree, urlOf, voterOptions, World } from '../harness/world.ts';
+import { openPeer, openThree, voterOptions, World } from '../harness/world.ts';
 
 /** Three peers, and how many frames have left a since they met. */
 async function met(): Promise<{
@@ -14,9 +14,8 @@ async function met(): Promise<{
   const world = new World();
   const peers = await openThree(world);
   let count = 0;
-  world.network.onSend = ({ from, bytes }) => {
-    if (from === urlOf('a')) count += 1;
-    return bytes;
+  world.network.onSend = ({ from }) => {
+    if (from === 'a') count += 1;
   };
   return { world, peers, sent: () => count };
 }

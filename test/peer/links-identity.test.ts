@@ -8,33 +8,18 @@ import { intervalMs } from '../../src/peer/refusal-reports.ts';
 import type { Connection } from '../../src/peer/transport.ts';
 import { peerId } from '../../src/protocol/ids.ts';
 import { protocolVersions } from '../../src/protocol/version.ts';
-import { LinksWorld, linkedTo, type PeerOfWorld, statusOf } from '../harness/links-world.ts';
+import { LinksWorld, linkedTo, statusOf } from '../harness/links-world.ts';
 import { Recorder } from '../harness/transport-suite.ts';
 
 const leaseMs = 10_000;
-
-/** Lets time pass while these peers send each other heartbeats. */
-async function advanceTalking(
-  world: LinksWorld,
-  peers: readonly PeerOfWorld[],
-  ms: number,
-): Promise<void> {
-  for (let passed = 0; passed < ms; passed += leaseMs / 5) {
-    for (const { links, isDead } of peers) {
-      if (isDead) continue;
-      for (const { peer } of links.status()) links.send(peer, new Uint8Array([0]));
-    }
-    await world.advance(leaseMs / 5);
-  }
-}
 
 describe('two live processes with one id', () => {
   test('the second is refused, with both addresses named, and told that it is one', async () => {
     const world = new LinksWorld(['a', 'b', 'c']);
     const peers = ['a', 'b', 'c'].map((id) => world.join(id, { incarnation: 5 }));
-    await advanceTalking(world, peers, 4_000);
-    const second = world.join('a', { incarnation: 6, url: 'ws://elsewhere:1' });
-    await advanceTalking(world, peers, leaseMs);
+    await world.talk(peers, 4_000);
+    const second = world.join('a', { incarnation: 6, machine: 'elsewhere' });
+    await world.talk(peers, leaseMs);
 
     const [first, one, other] = peers;
     expect(linkedTo(second)).toEqual([]);
@@ -54,9 +39,9 @@ describe('two live processes with one id', () => {
   test('the second is not told so before half a lease has passed', async () => {
     const world = new LinksWorld(['a', 'b']);
     const peers = ['a', 'b'].map((id) => world.join(id));
-    await advanceTalking(world, peers, 4_000);
-    const second = world.join('a', { incarnation: 6, url: 'ws://elsewhere:1' });
-    await advanceTalking(world, peers, leaseMs / 2 - leaseMs / 5);
+    await world.talk(peers, 4_000);
+    const second = world.join('a', { incarnation: 6, machine: 'elsewhere' });
+    await world.talk(peers, leaseMs / 2 - leaseMs / 5);
     expect(second.events).toEqual(['refused by b duplicate']);
   });
 });
@@ -77,11 +62,11 @@ describe('a peer that starts again', () => {
     for (const seed of [1, 2, 3, 4, 5]) {
       const world = new LinksWorld(['a', 'b', 'c'], seed);
       const peers = ['a', 'b', 'c'].map((id) => world.join(id));
-      await advanceTalking(world, peers, 4_000);
+      await world.talk(peers, 4_000);
       const [first, ...others] = peers;
       if (first !== undefined) world.kill(first);
-      const again = world.join('a', { incarnation: 2, url: 'ws://elsewhere:1' });
-      await advanceTalking(world, others, leaseMs / 2);
+      const again = world.join('a', { incarnation: 2, machine: 'elsewhere' });
+      await world.talk(others, leaseMs / 2);
       expect(linkedTo(again)).toEqual(['b', 'c']);
       expect(again.events).not.toContain('duplicate');
       for (const other of others) {
@@ -157,7 +142,7 @@ describe('peers that differ', () => {
 
   test('from what the url promised are refused', async () => {
     const world = new LinksWorld(['a', 'b']);
-    const wrong = new Map([[peerId('b'), 'ws://a:1']]);
+    const wrong = new Map([[peerId('b'), 'ws://a:7400']]);
     const one = world.join('a', { addresses: wrong });
     await world.advance(1_000);
     expect(one.refusals.map(({ code }) => code)).toEqual(['wrong-peer', 'wrong-peer']);
@@ -174,7 +159,7 @@ describe('a stranger', () => {
     const peers = [world.join('a'), world.join('b')] as const;
     await world.advance(1_000);
     const dial = async (): Promise<{ connection: Connection; events: Recorder }> => {
-      const connection = world.network.transport('ws://stranger:1').dial('ws://b:1');
+      const connection = world.network.join('stranger').dial('ws://b:7400');
       const events = new Recorder();
       connection.attach(events);
       await world.settle();
@@ -221,8 +206,7 @@ describe('a stranger', () => {
     const world = new LinksWorld(['a', 'b']);
     const seen: Uint8Array[] = [];
     world.network.onSend = ({ from, bytes }) => {
-      if (from === 'ws://a:1') seen.push(Uint8Array.from(bytes));
-      return bytes;
+      if (from === 'a') seen.push(Uint8Array.from(bytes));
     };
     const one = world.join('a');
     await world.settle();
@@ -233,7 +217,7 @@ describe('a stranger', () => {
     world.crash(one);
     await world.settle();
 
-    const connection = world.network.transport('ws://stranger:1').dial('ws://b:1');
+    const connection = world.network.join('stranger').dial('ws://b:7400');
     const events = new Recorder();
     connection.attach(events);
     await world.settle();
@@ -264,10 +248,10 @@ describe('a stranger', () => {
     const victim = world.join('b', { addresses: new Map() });
     await world.settle();
     for (let count = 0; count < 500; count++) {
-      world.network.transport('ws://stranger:1').dial('ws://b:1');
+      world.network.join('stranger').dial('ws://b:7400');
     }
     await world.settle();
-    expect(world.network.connectionCount('ws://stranger:1', 'ws://b:1')).toBe(64);
+    expect(world.network.openCount).toBe(64);
     world.join('a');
     await world.advance(1_000);
     expect(linkedTo(victim)).toEqual(['a']);
@@ -276,12 +260,11 @@ describe('a stranger', () => {
 
   test('counts until its connection is gone, though it was refused', async () => {
     const { world, dial } = await besieged();
-    world.network.onSend = ({ bytes }) => bytes;
     for (let count = 0; count < 200; count++) {
       const { connection } = await dial();
       connection.send(Buffer.from('garbage'));
     }
-    expect(world.network.connectionCount('ws://stranger:1', 'ws://b:1')).toBeLessThan(65);
+    expect(world.network.openCount).toBeLessThan(65);
   });
 });
 

@@ -5,13 +5,13 @@
  */
 
 import { expect, test } from 'vitest';
+import { Stream } from '../../src/sim/random.ts';
 import {
   type JoinOptions,
   LinksWorld,
   linkedTo,
   type PeerOfWorld,
 } from '../harness/links-world.ts';
-import { Random } from '../harness/random.ts';
 
 const leaseMs = 3_000;
 const walkCount = 100;
@@ -29,7 +29,7 @@ test(`${walkCount} walks end with every pair linked once`, async () => {
 });
 
 async function walk(seed: number, tally: Tally): Promise<void> {
-  const random = new Random(seed);
+  const random = new Stream(seed);
   const world = new LinksWorld(['a', 'b', 'c'], seed);
   const options: JoinOptions = { mesh: { leaseMs } };
   let runs = 1;
@@ -40,9 +40,9 @@ async function walk(seed: number, tally: Tally): Promise<void> {
     const [id, peer] = random.pick([...peers]);
     const [otherId, other] = random.pick([...peers].filter(([name]) => name !== id));
     const roll = random.below(10);
-    if (roll === 0) world.network.cut(peer.url, other.url);
-    else if (roll === 1) world.network.silence(peer.url, other.url);
-    else if (roll <= 5) world.network.mend(peer.url, other.url);
+    if (roll === 0) world.network.cut(peer.machine, other.machine);
+    else if (roll === 1) world.network.silence(peer.machine, other.machine);
+    else if (roll <= 5) world.network.mend(peer.machine, other.machine);
     else if (roll === 6) peer.drop(other.id, 'Walked into');
     else if (roll === 7 && random.chance(0.3)) {
       tally.restarts++;
@@ -55,15 +55,15 @@ async function walk(seed: number, tally: Tally): Promise<void> {
   }
 
   for (const one of peers.values()) {
-    for (const other of peers.values()) world.network.mend(one.url, other.url);
+    for (const other of peers.values()) world.network.mend(one.machine, other.machine);
   }
   // The longest: a dial into the dark, its wait, and a double's half lease.
   await advanceHeard(world, peers, 12_000);
+  expect(world.network.openCount, `seed ${seed}`).toBe(3);
   for (const [id, peer] of peers) {
     expect(linkedTo(peer), `seed ${seed}: links of ${id}`).toHaveLength(2);
     for (const [, other] of peers) {
       if (other === peer) continue;
-      expect(world.network.connectionCount(peer.url, other.url), `seed ${seed}`).toBe(1);
       const status = peer.links.status().find((link) => link.peer === other.id);
       expect(status, `seed ${seed}`).toMatchObject({ incarnation: other.incarnation });
     }

@@ -5,7 +5,8 @@
 import { describe, expect, test } from 'vitest';
 import { defaultLinkLimits } from '../../src/peer/link-types.ts';
 import { peerId } from '../../src/protocol/ids.ts';
-import { LinksWorld, linkedTo, statusOf, urlOf } from '../harness/links-world.ts';
+import { LinksWorld, linkedTo, statusOf } from '../harness/links-world.ts';
+import { urlOf } from '../harness/manual-network.ts';
 
 const [a, b] = [peerId('a'), peerId('b')];
 
@@ -29,11 +30,8 @@ describe('Links', () => {
       for (const peer of peers) {
         expect(linkedTo(peer)).toHaveLength(3);
         expect(peer.refusals).toEqual([]);
-        for (const other of peers) {
-          if (other === peer) continue;
-          expect(world.network.connectionCount(peer.url, other.url)).toBe(1);
-        }
       }
+      expect(world.network.openCount).toBe(6);
     }
   });
 
@@ -59,20 +57,20 @@ describe('Links', () => {
         const late = world.join(second);
         await Promise.resolve();
         await Promise.resolve();
-        for (let count = 0; count < delivered; count++) world.network.deliver();
+        await world.network.deliver(delivered);
         early.links.wake();
         await world.settle();
         await world.advance(200);
         expect([early.events, late.events]).toEqual([[`up ${second} 1`], [`up ${first} 1`]]);
-        expect(world.network.connectionCount(early.url, late.url)).toBe(1);
+        expect(world.network.openCount).toBe(1);
       }
     }
   });
 
   test('takes the dial of a peer that its own does not reach', async () => {
     const world = new LinksWorld(['a', 'b']);
-    const one = world.join('a', { addresses: new Map([[b, 'ws://dark:1']]) });
-    world.network.silence(one.url, 'ws://dark:1');
+    const one = world.join('a', { addresses: new Map([[b, 'ws://dark:7400']]) });
+    world.network.silence(one.machine, 'dark');
     await world.settle();
     const other = world.join('b');
     await world.advance(1);
@@ -91,8 +89,8 @@ describe('Links', () => {
   test('links again after a cut, at once', async () => {
     const { world, one, other } = await linkedPair();
     await world.advance(1_000);
-    world.network.cut(one.url, other.url);
-    world.network.mend(one.url, other.url);
+    world.network.cut(one.machine, other.machine);
+    world.network.mend(one.machine, other.machine);
     await world.advance(1);
     expect(one.events).toEqual(['down b', 'up b 1']);
     expect(other.events).toEqual(['down a', 'up a 1']);
@@ -100,31 +98,31 @@ describe('Links', () => {
 
   test('goes on dialling while there is no way, and says why it fails', async () => {
     const { world, one, other } = await linkedPair();
-    world.network.cut(one.url, other.url);
+    world.network.cut(one.machine, other.machine);
     await world.advance(60_000);
     expect(one.events).toEqual(['down b']);
     expect(statusOf(one, 'b')).toMatchObject({
       state: 'down',
-      address: 'ws://b:1',
-      lastError: 'connect ECONNREFUSED ws://b:1',
+      address: 'ws://b:7400',
+      lastError: 'connect ECONNREFUSED ws://b:7400',
     });
-    world.network.mend(one.url, other.url);
+    world.network.mend(one.machine, other.machine);
     await world.advance(1_000);
     expect(linkedTo(one)).toEqual(['b']);
   });
 
   test('gives up a dial that nobody answers, and tries again', async () => {
     const { world, one, other } = await linkedPair();
-    world.network.silence(one.url, other.url);
+    world.network.silence(one.machine, other.machine);
     one.links.drop(b, 'Silent');
     other.links.drop(a, 'Silent');
     await world.advance(20_000);
     expect(statusOf(one, 'b')).toMatchObject({
       attempts: 3,
-      lastError: 'ws://b:1 did not answer within 5000 ms',
+      lastError: 'ws://b:7400 did not answer within 5000 ms',
     });
     expect(one.events).toEqual([]);
-    world.network.mend(one.url, other.url);
+    world.network.mend(one.machine, other.machine);
     await world.advance(7_000);
     expect(linkedTo(one)).toEqual(['b']);
   });
@@ -145,15 +143,11 @@ describe('Links', () => {
 
   test('replaces a link that only the other side knows to be gone', async () => {
     const { world, one, other } = await linkedPair();
-    // What b has sent to close its end is lost: to a, the old link still stands.
-    world.network.silence(one.url, other.url);
-    other.links.drop(a, 'Heard nothing');
-    await world.settle();
-    world.network.mend(one.url, other.url);
-    one.events.length = 0;
+    world.network.halfOpen('a', 'b', 'b');
     await world.advance(6_000);
     expect([linkedTo(one), linkedTo(other)]).toEqual([['b'], ['a']]);
-    expect(other.events).toEqual(['up a 1']);
+    expect(one.events).toEqual(['down b', 'up b 1']);
+    expect(other.events).toEqual(['down a', 'up a 1']);
   });
 });
 
@@ -252,7 +246,7 @@ describe('Links.close()', () => {
     await world.advance(10_000);
     expect(statusOf(other, 'a')).toMatchObject({
       state: 'down',
-      lastError: 'connect ECONNREFUSED ws://a:1',
+      lastError: 'connect ECONNREFUSED ws://a:7400',
     });
   });
 
@@ -261,8 +255,7 @@ describe('Links.close()', () => {
     const one = world.join('a');
     world.join('b');
     for (let turn = 0; turn < 5; turn++) await Promise.resolve();
-    world.network.deliver();
-    world.network.deliver();
+    await world.network.deliver(4);
     const closed = one.links.close();
     await world.settle();
     await closed;

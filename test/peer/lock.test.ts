@@ -7,7 +7,7 @@ import { LockLostError } from '../../src/peer/errors.ts';
 import { parseFrame } from '../../src/peer/frame-codec.ts';
 import type { Lock } from '../../src/peer/lock.ts';
 import type { Peer } from '../../src/peer/peer.ts';
-import { isSettled, openPeer, openThree, urlOf, World } from '../harness/world.ts';
+import { isSettled, openPeer, openThree, World } from '../harness/world.ts';
 
 /** A voter of three that holds x, and cannot hear the others any more. */
 async function cutOffHolder() {
@@ -18,8 +18,7 @@ async function cutOffHolder() {
   const lock = await holding;
   const waiting = b.acquire('x');
   await world.settle();
-  world.network.silence(urlOf('a'), urlOf('b'));
-  world.network.silence(urlOf('a'), urlOf('c'));
+  world.network.silence('a', 'b', 'c');
   return { world, lock, waiting };
 }
 
@@ -59,9 +58,8 @@ describe('release()', () => {
     await world.settle();
     const locks = await asked;
     let frames = 0;
-    world.network.onSend = ({ from, bytes }) => {
-      if (from === urlOf('a')) frames += 1;
-      return bytes;
+    world.network.onSend = ({ from }) => {
+      if (from === 'a') frames += 1;
     };
     const framesAtRelease = Promise.all(locks.map((lock) => lock.release().then(() => frames)));
     expect(locks.map(({ held }) => held)).toEqual([false, false, false]);
@@ -78,9 +76,8 @@ describe('release()', () => {
     let releases = 0;
     world.network.onSend = ({ from, to, bytes }) => {
       const parsed = parseFrame(bytes);
-      if (from !== urlOf('a') || to !== urlOf('b') || !parsed.ok) return bytes;
+      if (from !== 'a' || to !== 'b' || !parsed.ok) return;
       releases += parsed.frame.messages.filter(({ type }) => type === 'release').length;
-      return bytes;
     };
     const [first] = locks.map((lock) => lock.release().then(() => releases));
     await world.settle();
@@ -164,8 +161,7 @@ describe('a lock whose lease runs out', () => {
   test('stays lost when the others are heard again', async () => {
     const { world, lock } = await cutOffHolder();
     world.stall(60_000);
-    world.network.mend(urlOf('a'), urlOf('b'));
-    world.network.mend(urlOf('a'), urlOf('c'));
+    world.network.mend('a', 'b', 'c');
     await world.advance(5_000);
     expect(lock.held).toBe(false);
     await lock.release();

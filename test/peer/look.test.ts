@@ -6,7 +6,8 @@ import { describe, expect, test } from 'vitest';
 import { PeerClosedError } from '../../src/peer/errors.ts';
 import { parseFrame } from '../../src/peer/frame-codec.ts';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
-import { isSettled, openPeer, openThree, urlOf, voterOptions, World } from '../harness/world.ts';
+import { urlOf } from '../harness/manual-network.ts';
+import { isSettled, openPeer, openThree, voterOptions, World } from '../harness/world.ts';
 
 const anyTime = expect.any(Number);
 
@@ -82,7 +83,7 @@ describe('names the voters that do not answer', () => {
     const world = new World();
     const [a, b] = await openThree(world);
     const token = await held(world, b, 'x');
-    world.network.cut(urlOf('a'), urlOf('c'));
+    world.network.cut('a', 'c');
     await world.settle();
     const asked = a.query({ scope: 'mesh' });
     await world.settle();
@@ -93,7 +94,7 @@ describe('names the voters that do not answer', () => {
     const world = new World();
     const [a] = await openThree(world);
     const asked = a.query({ scope: 'mesh' });
-    world.network.cut(urlOf('a'), urlOf('b'));
+    world.network.cut('a', 'b');
     await world.settle();
     expect((await asked).unanswered).toEqual(['b']);
   });
@@ -101,7 +102,7 @@ describe('names the voters that do not answer', () => {
   test('after prepareTimeout those that are silent', async () => {
     const world = new World();
     const [a] = await openThree(world);
-    world.network.silence(urlOf('a'), urlOf('b'));
+    world.network.silence('a', 'b');
     const asked = a.query({ scope: 'mesh' });
     await world.advance(1_990);
     expect(await isSettled(world, asked)).toBe(false);
@@ -116,11 +117,10 @@ describe('asks about a name once at a time, for all who ask meanwhile', () => {
     const [a, b] = await openThree(world);
     let looks = 0;
     world.network.onSend = ({ from, bytes }) => {
-      const parsed = from === urlOf('b') ? parseFrame(bytes) : null;
+      const parsed = from === 'b' ? parseFrame(bytes) : null;
       for (const { type } of parsed?.ok ? parsed.frame.messages : []) {
         if (type === 'look') looks += 1;
       }
-      return bytes;
     };
     const first = b.query({ scope: 'mesh', name: 'x' });
     const token = held(world, a, 'x');
@@ -166,7 +166,7 @@ test('with replicas asks of a name those that decide on it, and of all everybody
   const granted = b.acquire(names);
   await world.settle();
   const { token } = await granted;
-  for (const other of ['b', 'c', 'd', 'e']) world.network.cut(urlOf('a'), urlOf(other));
+  world.network.cut('a', 'b', 'c', 'd', 'e');
   await world.settle();
   const asked = c.query({ scope: 'mesh' });
   await world.settle();

@@ -6,7 +6,8 @@ import { describe, expect, test } from 'vitest';
 import type { PeerWarning } from '../../src/peer/events.ts';
 import type { Logger } from '../../src/peer/logging.ts';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
-import { openPeer, openThree, urlOf, voterOptions, World } from '../harness/world.ts';
+import { urlOf } from '../harness/manual-network.ts';
+import { openPeer, openThree, voterOptions, World } from '../harness/world.ts';
 
 const ids = ['a', 'b', 'c'];
 
@@ -25,14 +26,6 @@ class LogLines implements Logger {
 
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
-
-function cutOff(world: World): void {
-  for (const id of ['b', 'c']) world.network.cut(urlOf('a'), urlOf(id));
-}
-
-function mend(world: World): void {
-  for (const id of ['b', 'c']) world.network.mend(urlOf('a'), urlOf(id));
-}
 
 function warningsOf(peer: MeshPeer): PeerWarning[] {
   const warnings: PeerWarning[] = [];
@@ -181,9 +174,9 @@ describe('without a quorum', () => {
     const world = new World();
     const log = new LogLines();
     await openThree(world, { logger: log });
-    cutOff(world);
+    world.network.cut('a', 'b', 'c');
     await world.advance(1_000);
-    mend(world);
+    world.network.mend('a', 'b', 'c');
     await world.advance(hourMs);
     expect(log.lines).toEqual([]);
   });
@@ -193,9 +186,9 @@ describe('without a quorum', () => {
     const log = new LogLines();
     await openThree(world, { logger: log });
     for (let time = 0; time < 30; time++) {
-      cutOff(world);
+      world.network.cut('a', 'b', 'c');
       await world.advance(5_000);
-      mend(world);
+      world.network.mend('a', 'b', 'c');
       await world.advance(5_000);
     }
     expect(log.lines.length).toBeGreaterThan(2);

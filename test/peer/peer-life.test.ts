@@ -6,7 +6,8 @@ import { describe, expect, test, vi } from 'vitest';
 import { PeerClosedError } from '../../src/peer/errors.ts';
 import type { PeerWarning } from '../../src/peer/events.ts';
 import type { Peer } from '../../src/peer/peer.ts';
-import { isSettled, openPeer, openThree, urlOf, voterOptions, World } from '../harness/world.ts';
+import { urlOf } from '../harness/manual-network.ts';
+import { isSettled, openPeer, openThree, voterOptions, World } from '../harness/world.ts';
 
 const ids = ['a', 'b', 'c'];
 
@@ -173,11 +174,11 @@ describe('events', () => {
     const onVoter = vi.fn();
     const onUnready = vi.fn();
     a.on('voter', onVoter).on('unready', onUnready);
-    world.network.cut(urlOf('a'), urlOf('b'));
+    world.network.cut('a', 'b');
     await world.settle();
     expect(onVoter.mock.calls).toEqual([['b', 'unreachable']]);
     expect(onUnready).not.toHaveBeenCalled();
-    world.network.cut(urlOf('a'), urlOf('c'));
+    world.network.cut('a', 'c');
     await world.settle();
     expect(onUnready).toHaveBeenCalledTimes(1);
     expect(a.status().state).toBe('unready');
@@ -208,7 +209,7 @@ describe('status()', () => {
   test('tells why a voter cannot be reached', async () => {
     const world = new World();
     const [a] = await openThree(world);
-    world.network.cut(urlOf('a'), urlOf('b'));
+    world.network.cut('a', 'b');
     await world.advance(1_000);
     const [self, other] = a.status().voters;
     expect(self).toMatchObject({ id: 'a', self: true, state: 'voting', url: null, reason: null });

@@ -4,7 +4,7 @@
 
 import { describe, expect, test } from 'vitest';
 import { LockTimeoutError, NoQuorumError, ReentrantError } from '../../src/peer/errors.ts';
-import { isSettled, openPeer, openThree, urlOf, voterOptions, World } from '../harness/world.ts';
+import { isSettled, openPeer, openThree, voterOptions, World } from '../harness/world.ts';
 
 const ids = ['a', 'b', 'c'] as const;
 
@@ -119,8 +119,7 @@ describe('acquire()', () => {
   test('rejects when fewer voters than the quorum answer, and says why', async () => {
     const world = new World();
     const [a] = await openThree(world);
-    world.network.cut(urlOf('a'), urlOf('b'));
-    world.network.cut(urlOf('a'), urlOf('c'));
+    world.network.cut('a', 'b', 'c');
     await world.advance(100);
     const failing = a.acquire('x').catch((error: unknown) => error);
     await world.advance(2_500);

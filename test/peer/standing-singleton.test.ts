@@ -89,10 +89,10 @@ describe('a singleton that runs always', () => {
       if (id === 'a') await new Promise<void>((resolve) => (finish = resolve));
       inside -= id === 'a' ? 1 : 0;
     });
-    for (const other of ['b', 'c']) world.network.cut('ws://a:7400', `ws://${other}:7400`);
+    world.network.cut('a', 'b', 'c');
     await world.advance(20_000);
     expect(runs).toEqual(['a', 'b']);
-    for (const other of ['b', 'c']) world.network.mend('ws://a:7400', `ws://${other}:7400`);
+    world.network.mend('a', 'b', 'c');
     await world.advance(20_000);
     expect(runs).toEqual(['a', 'b']);
     finish();

@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { LockLostError, LockStolenError } from '../../src/peer/errors.ts';
 import type { AcquireOptions, Lock, LockRequest } from '../../src/peer/lock.ts';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
-import { isSettled, openPeer, openThree, urlOf, voterOptions, World } from '../harness/world.ts';
+import { isSettled, openPeer, openThree, voterOptions, World } from '../harness/world.ts';
 
 const ids = ['a', 'b', 'c'];
 
@@ -136,8 +136,7 @@ describe('acquire() with steal', () => {
   test('waits for a holder that cannot be told until its lease has run out', async () => {
     const [world, a, b] = await openMesh();
     const held = await take(world, a, 'x');
-    world.network.cut(urlOf('a'), urlOf('b'));
-    world.network.cut(urlOf('a'), urlOf('c'));
+    world.network.cut('a', 'b', 'c');
     const stealing = b?.acquire('x', { steal: true }) ?? Promise.resolve();
     await world.advance(500);
     expect(held.held).toBe(true);
@@ -150,8 +149,7 @@ describe('acquire() with steal', () => {
   test('gives up after its timeout, when the holder may be told and have lost it', async () => {
     const [world, a, b] = await openMesh();
     await take(world, a, 'x');
-    world.network.cut(urlOf('a'), urlOf('b'));
-    world.network.cut(urlOf('a'), urlOf('c'));
+    world.network.cut('a', 'b', 'c');
     const stealing = b?.acquire('x', { steal: true, timeout: 100 });
     const failing = expect(stealing).rejects.toMatchObject({ code: 'ERR_LOCK_TIMEOUT' });
     await world.advance(200);

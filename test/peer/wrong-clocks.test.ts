@@ -7,7 +7,7 @@ import { describe, expect, test } from 'vitest';
 import type { PeerWarning } from '../../src/peer/events.ts';
 import { MeshPeer } from '../../src/peer/mesh-peer.ts';
 import { resolveOptions } from '../../src/peer/resolve-options.ts';
-import { Disk, urlOf, voterOptions, World } from '../harness/world.ts';
+import { Disk, voterOptions, World } from '../harness/world.ts';
 
 const hourMs = 3_600_000;
 const leaseMs = 10_000;
@@ -28,7 +28,7 @@ class Machine {
   }
 
   async start(): Promise<MeshPeer> {
-    const runtime = this.#world.runtime(urlOf(this.#id), { storage: this.disk });
+    const runtime = this.#world.runtime(this.#id, { storage: this.disk });
     const wall = (): number => runtime.wall() + this.aheadMs;
     const options = { ...voterOptions(this.#id, this.#ids), lease: leaseMs, logger: false };
     const peer = await MeshPeer.open(resolveOptions(options), { ...runtime, wall });

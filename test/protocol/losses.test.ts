@@ -17,7 +17,7 @@ import {
 } from '../../src/protocol/ids.ts';
 import { Losses } from '../../src/protocol/losses.ts';
 import type { Ballot, Round } from '../../src/protocol/round.ts';
-import { Random } from '../harness/random.ts';
+import { Stream } from '../../src/sim/random.ts';
 
 const seats = [0, 1, 2];
 
@@ -38,7 +38,7 @@ const electorates = [
 }));
 
 class Lives {
-  readonly #random: Random;
+  readonly #random: Stream;
   readonly #rounds: Round[] = [];
   /** Until when the votes of each session count; the last of each seat is the present one. */
   readonly #limits: number[][] = seats.map(() => [20]);
@@ -50,7 +50,7 @@ class Lives {
   spared = 0;
 
   constructor(seed: number) {
-    this.#random = new Random(seed);
+    this.#random = new Stream(seed);
     this.#losses = new Losses({
       roundsAfter: (number) => this.#rounds.filter((each) => each.number > number).reverse(),
       validUntil: (round) => this.validUntil(round),
