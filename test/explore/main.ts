@@ -1,105 +1,84 @@
 /**
- * `npm run explore`: searches small meshes of the real core whole, and the classic two-phase commit
- * to check the search itself.
+ * Searches the named scopes, or all release scopes. Exits with 1 if a search fails.
+ *
+ *     node dist/test/explore/main.js [SCOPE...] [--workers 2] [--states 30000000]
  */
 
-import { BadFlag, type Order, parseFlags, usage } from './flags.ts';
-import { runAll } from './pool.ts';
-import type { ScopeReport, Task } from './run-scope.ts';
-import { goldens, scopes } from './scopes.ts';
+import { parseArgs } from 'node:util';
+import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
+import { Cores } from './cores.ts';
+import { optionsOf, type Scope } from './scope.ts';
+import { largeScopes, releaseScopes } from './scopes.ts';
+import { search } from './search.ts';
 
-process.exitCode = await main(process.argv.slice(2));
-
-async function main(args: readonly string[]): Promise<number> {
-  const order = orderOf(args);
-  if (order === null) return 2;
-  const chosen = scopes.filter(({ name, tier }) => name === order.scope || tier === order.scope);
-  const withGoldens = ['goldens', 'nightly', 'release'].includes(order.scope);
-  if (chosen.length === 0 && !withGoldens) return refuse(`--scope: there is no ${order.scope}`);
-  const tasks: Task[] = [
-    ...chosen.map(({ name }): Task => ({ task: 'scope', name, bounds: order.bounds })),
-    ...(withGoldens ? goldenTasks() : []),
-  ];
-  const reports = await runAll(tasks, order.workers, (report) => print(describe(report)));
-  const complaints = complaintsOf(reports);
-  for (const complaint of complaints) print(complaint);
-  if (order.json) print(JSON.stringify(summaryOf(reports)));
-  return complaints.length > 0 ? 1 : 0;
+interface Job {
+  readonly scopes: readonly Scope[];
+  readonly statesMax: number;
+  /** One word that all threads share: the index of the next scope. */
+  readonly next: Int32Array;
 }
 
-function orderOf(args: readonly string[]): Order | null {
-  try {
-    return parseFlags(args);
-  } catch (error) {
-    if (!(error instanceof BadFlag)) throw error;
-    refuse(error.message);
-    return null;
-  }
-}
+if (isMainThread) main();
+else work(workerData);
 
-function goldenTasks(): Task[] {
-  const tasks = goldens.flatMap(([count]): Task[] => [
-    { task: 'golden', count, isSymmetric: false },
-    { task: 'golden', count, isSymmetric: true },
-  ]);
-  return tasks.reverse();
-}
-
-function isGolden({ name }: ScopeReport): boolean {
-  return name.startsWith('two-phase-');
-}
-
-function describe(report: ScopeReport): string {
-  const { complete, cores, depth, name, seconds, states, steps, stopped, violations } = report;
-  const rate = Math.round(states / Math.max(seconds, 0.01));
-  const extent = `${states} states, ${depth} deep, ${seconds} s, ${rate} states/s`;
-  const how = complete ? 'complete' : `incomplete: ${stopped}`;
-  const core = cores === 0 ? '' : `; ${cores} states of cores, ${steps} steps of the real core`;
-  const lines = [`${name.padEnd(24)} ${extent}, ${how}${core}`];
-  for (const { property, message, steps: way } of violations) {
-    lines.push(`  ${property}: ${message}`, ...way.map((step, at) => `  ${at + 1}. ${step}`));
-  }
-  return lines.join('\n');
-}
-
-/** Why the whole did not pass. */
-function complaintsOf(reports: readonly ScopeReport[]): readonly string[] {
-  return reports.flatMap((report) => {
-    const { complete, depth, name, states, stopped, violations } = report;
-    if (violations.length > 0) return [`${name}: ${violations[0]?.message}`];
-    const due = isGolden(report) ? goldenOf(name) : states;
-    if (states !== due) return [`${name}: ${states} states, must be ${due}`];
-    const listed = scopes.find((scope) => scope.name === name);
-    if (complete || listed?.tier !== 'release' || listed.excuse !== null) return [];
-    return [`${name}: stopped for ${stopped} at depth ${depth}, and is not listed as one that may`];
+function main(): void {
+  const { positionals, values } = parseArgs({
+    allowPositionals: true,
+    options: {
+      states: { type: 'string', default: '30000000' },
+      workers: { type: 'string', default: '2' },
+    },
   });
-}
-
-function goldenOf(name: string): number | undefined {
-  const found = goldens.find(([count]) => name.startsWith(`two-phase-${count}`));
-  return name.endsWith('-symmetric') ? found?.[2] : found?.[1];
-}
-
-function summaryOf(reports: readonly ScopeReport[]): object {
-  const counted = reports.filter(isGolden).map(({ name, states }) => [name, states] as const);
-  return {
-    goldens: Object.fromEntries(counted),
-    scopes: reports
-      .filter((report) => !isGolden(report))
-      .map((report) => {
-        const { name, states, depth, complete, stopped, seconds, violations, reductions } = report;
-        const excuse = scopes.find((scope) => scope.name === name)?.excuse ?? null;
-        const extent = { name, states, depth, complete, stopped, seconds };
-        return { ...extent, violations, reductions, excuse };
-      }),
+  for (const [flag, value] of Object.entries(values)) {
+    if (!/^[1-9]\d*$/.test(value)) refuse(`--${flag} must be a positive integer, not ${value}`);
+  }
+  const chosen = positionals.length > 0 ? positionals.map(findScope) : releaseScopes;
+  const families = [...new Set(chosen.map(familyOf))];
+  const job: Job = {
+    scopes: families.flatMap((family) => chosen.filter((scope) => familyOf(scope) === family)),
+    statesMax: Number(values.states),
+    next: new Int32Array(new SharedArrayBuffer(4)),
   };
+  const resourceLimits = { maxOldGenerationSizeMb: 8_192 };
+  for (let count = 0; count < Number(values.workers); count += 1) {
+    new Worker(new URL(import.meta.url), { workerData: job, resourceLimits })
+      .on('message', (text) => console.log(text))
+      .on('exit', (code) => {
+        if (code !== 0) process.exitCode = 1;
+      });
+  }
 }
 
-function refuse(message: string): number {
-  process.stderr.write(`${message}\n${usage}\n`);
-  return 2;
+function work({ scopes, statesMax, next }: Job): void {
+  let family = '';
+  let cores = new Cores();
+  for (;;) {
+    const scope = scopes[Atomics.add(next, 0, 1)];
+    if (scope === undefined) return;
+    if (familyOf(scope) !== family) cores = new Cores();
+    family = familyOf(scope);
+    const startedAt = performance.now();
+    const { states, failure, path } = search(scope, { cores, statesMax });
+    const seconds = ((performance.now() - startedAt) / 1_000).toFixed(1);
+    const verdict = failure === null ? 'complete' : `FAILED: ${failure}`;
+    const summary = `${scope.name.padEnd(28)} ${states} states, ${seconds} s, ${verdict}`;
+    parentPort?.postMessage([summary, ...path].join('\n  '));
+    if (failure !== null) process.exitCode = 1;
+  }
 }
 
-function print(text: string): void {
-  process.stdout.write(`${text}\n`);
+/** The scopes of a family differ only in their faults, so they share many states of cores. */
+function familyOf(scope: Scope): string {
+  return JSON.stringify([optionsOf(scope, 0), scope.claims]);
+}
+
+function findScope(name: string): Scope {
+  const scopes = [...releaseScopes, ...largeScopes];
+  const names = scopes.map((scope) => scope.name);
+  return scopes[names.indexOf(name)] ?? refuse(`Unknown scope ${name}. Use: ${names.join(', ')}`);
+}
+
+function refuse(message: string): never {
+  console.error(message);
+  process.exit(2);
 }

@@ -1,41 +1,21 @@
 /**
- * What `npm run explore` searches, by name.
+ * The scopes that the explorer searches. scope.ts has the defaults.
  */
 
-import { huntScopes } from './hunt-scopes.ts';
-import {
-  claim,
-  downgrading,
-  hung,
-  type ListedScope,
-  rival,
-  scope,
-  staying,
-  usual,
-  type Wish,
-} from './wish.ts';
+import { claim, rival, type Scope, scope, usual } from './scope.ts';
 
-export type { ListedScope, Tier } from './wish.ts';
-
-/** The numbers of resource managers of the classic two-phase commit, and of their states. */
-export const goldens: readonly (readonly [count: number, states: number, symmetric: number])[] = [
-  [3, 288, 80],
-  [5, 8_832, 314],
-  [6, 50_816, 553],
-  [7, 296_448, 920],
-  [8, 1_745_408, 1_461],
-];
-
-/** The same for a majority and for all. */
-function bothWays(name: string, wish: Wish): readonly ListedScope[] {
-  const isQuick = wish.goals ?? rival;
-  // Whoever needs all votes holds none that a dead voter could give.
-  const unanimousGoals = isQuick.filter((goal) => goal !== 'granted after a death');
+/** The same scope with a quorum of two voters, and of all three. */
+function bothWays(name: string, changes: Partial<Scope>): readonly Scope[] {
   return [
-    scope(`${name}-majority`, wish),
-    scope(`${name}-unanimous`, { ...wish, quorum: wish.voters ?? 3, goals: unanimousGoals }),
+    scope(`${name}-majority`, changes),
+    scope(`${name}-unanimous`, { ...changes, quorum: 3 }),
   ];
 }
+
+const lingers = { lingers: true };
+const downgrades = { downgrades: true };
+const steals = { patience: 'steal' } as const;
+const tries = { patience: 'try' } as const;
 
 const restart = {
   budgets: { restarts: 1 },
@@ -43,121 +23,133 @@ const restart = {
   goals: [...rival, 'holds while another recovers', 'recovered'],
 } as const;
 
-/** What expiry leads to: a rival is granted what a dead peer held. */
-const expiry = { seesDown: false, goals: [...usual, 'granted after a death'] } as const;
+/** A rival is granted the lock of a crashed peer. */
+const expiry = { seesDown: false, goals: [...usual, 'granted after a crash'] } as const;
 
-const threeOwners = [claim(0, 'x'), claim(1, 'x'), claim(2, 'x')];
+const threeOwners = [claim('a', 'x'), claim('b', 'x'), claim('c', 'x')];
 
 const downgraded = { goals: [...usual, 'downgraded'] } as const;
 
 const downgrade = {
-  claims: [downgrading(0, 'x'), claim(1, 'X')],
+  claims: [claim('a', 'x', downgrades), claim('b', 'X')],
   goals: [...downgraded.goals, 'held together'],
 } as const;
 
 const groups = { voters: 4, replicas: 3 } as const;
 
-const nightly = { tier: 'nightly', goals: usual } as const;
-
-export const scopes: readonly ListedScope[] = [
+/** CI searches each of these completely. */
+export const releaseScopes: readonly Scope[] = [
   scope('pair', { voters: 2, quorum: 2 }),
   ...bothWays('plain', {}),
   ...bothWays('crash', { budgets: { crashes: 1 } }),
   ...bothWays('break', { budgets: { breaks: 1 } }),
   ...bothWays('jump', { budgets: { jumps: 1 } }),
-  // One scope for each peer that may restart: together they are the whole.
-  scope('restart-owner-majority', { ...restart, victims: [0] }),
-  scope('restart-rival-majority', { ...restart, victims: [1] }),
-  scope('restart-voter-majority', { ...restart, victims: [2] }),
+  // One scope for each peer that may restart, because one scope for all three is too large.
+  scope('restart-owner-majority', { ...restart, victims: 'a' }),
+  scope('restart-rival-majority', { ...restart, victims: 'b' }),
+  scope('restart-voter-majority', { ...restart, victims: 'c' }),
   scope('restart-unanimous', { ...restart, quorum: 3 }),
-  scope('three-claims-majority', { claims: [claim(0, 'x'), claim(1, 'x'), claim(1, 'x')] }),
+  scope('three-claims-majority', { claims: [claim('a', 'x'), claim('b', 'x'), claim('b', 'x')] }),
   scope('three-claims-unanimous', { quorum: 3, claims: threeOwners }),
-  scope('shared-exclusive', { claims: [claim(0, 'X'), claim(1, 'x')] }),
+  scope('shared-exclusive', { claims: [claim('a', 'X'), claim('b', 'x')] }),
   scope('shared-together', {
-    claims: [claim(0, 'X'), claim(1, 'X')],
+    claims: [claim('a', 'X'), claim('b', 'X')],
     goals: ['granted', 'held together', 'all over'],
   }),
-  scope('two-resources', { claims: [claim(0, 'xy'), claim(1, 'xy')] }),
-  scope('one-of-two-resources', { claims: [claim(0, 'xy'), claim(1, 'x')], goals: usual }),
-  scope('same-peer', { claims: [claim(0, 'x'), claim(0, 'x')], goals: usual }),
+  scope('two-resources', { claims: [claim('a', 'xy'), claim('b', 'xy')] }),
+  scope('one-of-two-resources', { claims: [claim('a', 'xy'), claim('b', 'x')], goals: usual }),
+  scope('same-peer', { claims: [claim('a', 'x'), claim('a', 'x')], goals: usual }),
   scope('try', {
-    claims: [claim(0, 'x', 'try'), claim(1, 'x', 'try')],
+    claims: [claim('a', 'x', tries), claim('b', 'x', tries)],
     goals: ['granted', 'all over'],
   }),
   scope('give-up', { budgets: { giveUps: 1 } }),
   ...bothWays('time', { budgets: { beats: 4 } }),
-  scope('crash-expiry', { ...expiry, budgets: { crashes: 1, beats: 3 }, victims: [0] }),
+  scope('crash-expiry', { ...expiry, budgets: { crashes: 1, beats: 3 }, victims: 'a' }),
 
   ...bothWays('lingering', {
-    claims: [staying(0, 'x'), staying(0, 'x'), claim(1, 'x')],
+    claims: [claim('a', 'x', lingers), claim('a', 'x', lingers), claim('b', 'x')],
     goals: [...usual, 'granted again'],
   }),
-  scope('lingering-rivals', { claims: [staying(0, 'x'), staying(1, 'x')] }),
-  scope('lingering-try', { claims: [staying(0, 'x'), claim(1, 'x', 'try')], goals: usual }),
+  scope('lingering-rivals', { claims: [claim('a', 'x', lingers), claim('b', 'x', lingers)] }),
+  scope('lingering-try', {
+    claims: [claim('a', 'x', lingers), claim('b', 'x', tries)],
+    goals: usual,
+  }),
   scope('lingering-time', {
-    claims: [staying(0, 'x'), staying(0, 'x')],
+    claims: [claim('a', 'x', lingers), claim('a', 'x', lingers)],
     budgets: { beats: 3 },
     goals: ['granted', 'granted again', 'all over'],
   }),
   scope('lingering-restart', {
     ...restart,
-    claims: [staying(0, 'x'), claim(1, 'x')],
-    victims: [2],
+    claims: [claim('a', 'x', lingers), claim('b', 'x')],
+    victims: 'c',
   }),
   scope('lingering-break', {
-    claims: [staying(0, 'x'), claim(1, 'x')],
+    claims: [claim('a', 'x', lingers), claim('b', 'x')],
     budgets: { breaks: 1 },
   }),
   scope('following-give-up', {
-    claims: [staying(0, 'x'), staying(0, 'x'), claim(1, 'x')],
+    claims: [claim('a', 'x', lingers), claim('a', 'x', lingers), claim('b', 'x')],
     budgets: { giveUps: 1 },
     goals: [...usual, 'granted again'],
   }),
   scope('following-restart', {
     budgets: { restarts: 1 },
     seesDown: false,
-    claims: [staying(0, 'x'), staying(0, 'x')],
-    victims: [2],
+    claims: [claim('a', 'x', lingers), claim('a', 'x', lingers)],
+    victims: 'c',
     goals: ['granted', 'granted again', 'recovered', 'all over'],
   }),
 
-  scope('steal', { claims: [claim(0, 'x'), claim(1, 'x', 'steal')], goals: usual }),
-  scope('steal-rivals', { claims: [claim(0, 'x', 'steal'), claim(1, 'x', 'steal')], goals: usual }),
+  scope('steal', { claims: [claim('a', 'x'), claim('b', 'x', steals)], goals: usual }),
+  scope('steal-rivals', {
+    claims: [claim('a', 'x', steals), claim('b', 'x', steals)],
+    goals: usual,
+  }),
   scope('steal-break', {
-    claims: [claim(0, 'x'), claim(1, 'x', 'steal')],
+    claims: [claim('a', 'x'), claim('b', 'x', steals)],
     budgets: { breaks: 1 },
     goals: usual,
   }),
   scope('steal-passes', {
-    claims: [claim(0, 'x'), claim(0, 'x'), claim(1, 'x', 'steal')],
+    claims: [claim('a', 'x'), claim('a', 'x'), claim('b', 'x', steals)],
     goals: [...usual, 'vote given back'],
   }),
-
-  // Whoever holds it releases nothing before all others are answered.
   scope('steal-hung', {
-    claims: [hung(claim(0, 'x')), claim(1, 'x', 'steal')],
+    claims: [claim('a', 'x', { hangs: true }), claim('b', 'x', steals)],
     budgets: { breaks: 1 },
     goals: ['granted', 'waits for a holder', 'handed over'],
   }),
 
   ...bothWays('downgrade', downgrade),
-  scope('downgrade-later', { ...downgrade, claims: [claim(0, 'X'), downgrading(1, 'x')] }),
-  scope('downgrade-same-peer', { ...downgrade, claims: [downgrading(0, 'x'), claim(0, 'X')] }),
+  scope('downgrade-later', {
+    ...downgrade,
+    claims: [claim('a', 'X'), claim('b', 'x', downgrades)],
+  }),
+  scope('downgrade-same-peer', {
+    ...downgrade,
+    claims: [claim('a', 'x', downgrades), claim('a', 'X')],
+  }),
   scope('downgrade-hung', {
-    claims: [hung(downgrading(0, 'x')), claim(1, 'X')],
+    claims: [claim('a', 'x', { downgrades: true, hangs: true }), claim('b', 'X')],
     goals: ['granted', 'waits for a holder', 'downgraded', 'held together'],
   }),
-  scope('downgrade-writer', { ...downgraded, claims: [downgrading(0, 'x'), claim(1, 'x')] }),
+  scope('downgrade-writer', {
+    ...downgraded,
+    claims: [claim('a', 'x', downgrades), claim('b', 'x')],
+  }),
   scope('downgrade-steal', {
     ...downgraded,
-    claims: [downgrading(0, 'x'), claim(1, 'x', 'steal')],
+    claims: [claim('a', 'x', downgrades), claim('b', 'x', steals)],
   }),
   scope('downgrade-break', { ...downgrade, budgets: { breaks: 1 } }),
   scope('downgrade-time', { ...downgrade, budgets: { beats: 3 } }),
   scope('downgrade-restart', {
     ...downgrade,
     budgets: { restarts: 1 },
-    victims: [2],
+    victims: 'c',
     seesDown: false,
     goals: [...downgrade.goals, 'recovered'],
   }),
@@ -165,50 +157,108 @@ export const scopes: readonly ListedScope[] = [
     ...downgrade,
     ...expiry,
     budgets: { crashes: 1, beats: 3 },
-    victims: [0],
+    victims: 'a',
     goals: [...expiry.goals, 'downgraded', 'held together'],
   }),
 
-  // Of a to d, a, b and d decide on x, and a, b and c on y.
-  scope('groups', { ...groups, claims: [claim(2, 'xy'), claim(3, 'x')] }),
-  scope('groups-apart', { ...groups, claims: [claim(2, 'xy'), claim(3, 'y')] }),
+  // The voters of x are a, b and d. The voters of y are a, b and c.
+  scope('groups', { ...groups, claims: [claim('c', 'xy'), claim('d', 'x')] }),
+  scope('groups-apart', { ...groups, claims: [claim('c', 'xy'), claim('d', 'y')] }),
   scope('groups-downgrade', {
     ...groups,
     ...downgrade,
-    claims: [downgrading(2, 'xy'), claim(3, 'X')],
+    claims: [claim('c', 'xy', downgrades), claim('d', 'X')],
   }),
-  scope('groups-crossed', { ...groups, claims: [claim(2, 'xy'), claim(3, 'xy')] }),
+  scope('groups-crossed', { ...groups, claims: [claim('c', 'xy'), claim('d', 'xy')] }),
 
-  scope('three-owners-majority', { ...nightly, claims: threeOwners }),
+  scope('pair-cold', { voters: 2, isCold: true }),
+  scope('pair-pause', { voters: 2, budgets: { beats: 2, pauses: 1 } }),
+  scope('one-voter-late-file', {
+    voters: 1,
+    hasFiles: true,
+    claims: [claim('a', 'x'), claim('a', 'x')],
+    budgets: { restarts: 1, jumps: 1 },
+    goals: usual,
+  }),
+
+  // c votes for b, and then asks for the vote back. The link breaks before b receives that.
+  scope('asked-back-in-vain', {
+    quorum: 3,
+    prelude: ['acquire 1', 'acquire 2', 'b>c', 'a>c', 'cut bc'],
+    budgets: { breaks: 1 },
+  }),
+  // b gives the vote of c back, and then c restarts.
+  scope('forgotten-while-given-back', {
+    ...restart,
+    quorum: 3,
+    claims: [claim('a', 'x'), claim('b', 'x'), claim('c', 'y')],
+    prelude: [
+      'acquire 3',
+      'acquire 2',
+      'b>c',
+      'acquire 1',
+      'a>c',
+      'c>b',
+      'c>b',
+      'c>b',
+      'restart c',
+    ],
+    goals: [...rival, 'recovered'],
+  }),
+  // a holds x, and is paused just past its deadline. A frame that would renew x waits for it.
+  scope('held-and-paused', {
+    claims: [claim('a', 'x'), claim('a', 'y')],
+    prelude: [
+      ...['acquire 1', 'a>b', 'a>c', 'b>a', 'c>a', 'a>b', 'a>c', 'beat', 'acquire 2', 'a>c'],
+      ...['pause a', 'pause a', 'pause a', 'pause a', 'pause a'],
+    ],
+    beatMs: [160],
+    slowMax: 6,
+    budgets: { beats: 6, pauses: 5 },
+    goals: ['granted', 'all over'],
+  }),
+  // a is the only voter of x. It votes once its first lease is over.
+  scope('steal-one-voter', {
+    voters: 2,
+    replicas: 1,
+    claims: [claim('b', 'x', { hangs: true }), claim('a', 'x', steals)],
+    prelude: ['beat', 'beat', 'beat'],
+    budgets: { beats: 3, breaks: 1 },
+    goals: ['granted', 'handed over'],
+  }),
+];
+
+/** Too large for CI. Search them by name, as far as time and memory allow. */
+export const largeScopes: readonly Scope[] = [
+  scope('three-owners-majority', { goals: usual, claims: threeOwners }),
   scope('restart-expiry', {
-    ...nightly,
-    claims: [claim(0, 'x')],
+    claims: [claim('a', 'x')],
     budgets: { restarts: 1, beats: 2 },
     slowMax: 1,
     seesDown: false,
     goals: ['granted', 'recovered', 'all over'],
   }),
-  scope('restart-full-majority', { ...nightly, budgets: { restarts: 1 } }),
+  scope('restart-full-majority', { goals: usual, budgets: { restarts: 1 } }),
   scope('restart-expiry-of-five', {
-    ...nightly,
+    goals: usual,
     voters: 5,
     budgets: { restarts: 1, beats: 3 },
     seesDown: false,
   }),
-  scope('four', { ...nightly, voters: 4 }),
-  scope('readers-writer', { ...nightly, claims: [claim(0, 'X'), claim(1, 'X'), claim(2, 'x')] }),
+  scope('four', { goals: usual, voters: 4 }),
+  scope('readers-writer', {
+    goals: usual,
+    claims: [claim('a', 'X'), claim('b', 'X'), claim('c', 'x')],
+  }),
   scope('downgrade-reader-writer', {
-    ...nightly,
-    claims: [downgrading(0, 'x'), claim(1, 'X'), claim(2, 'x')],
+    claims: [claim('a', 'x', downgrades), claim('b', 'X'), claim('c', 'x')],
     goals: downgraded.goals,
   }),
-  scope('crossed', { ...nightly, claims: [claim(0, 'xy'), claim(1, 'x'), claim(2, 'y')] }),
+  scope('crossed', { goals: usual, claims: [claim('a', 'xy'), claim('b', 'x'), claim('c', 'y')] }),
   scope('two-resources-crash-restart', {
-    ...nightly,
-    claims: [claim(0, 'xy'), claim(1, 'yx')],
+    goals: usual,
+    claims: [claim('a', 'xy'), claim('b', 'yx')],
     budgets: { crashes: 1, restarts: 1 },
     seesDown: false,
   }),
-
-  ...huntScopes,
 ];

@@ -1,132 +1,91 @@
 /**
- * The states that a search has seen: each a fixed number of 32-bit integers, stored whole, so that
- * no two are ever taken for one. With each stands the state from which it was first reached, and
- * by which action.
+ * The states that a search has seen, in the order in which it saw them. Each is stored whole, so a
+ * collision of hashes cannot hide a state. A `Set` would end at 16 million entries.
  */
 
-/** How many states share a piece of storage. */
-const chunkStates = 1 << 14;
-
-/** What an initial state has for a parent. */
-export const noParent = -1;
-
 export class StateTable {
+  size = 0;
   readonly #width: number;
-  readonly #chunks: Int32Array[] = [];
-  /** Open addressing: the index of a state plus one, 0 where there is none. */
-  #slots = new Int32Array(1 << 12);
-  /** Looked at before the words of a state, which are far away. */
-  #hashes = new Int32Array(1 << 12);
-  #parents = new Int32Array(1 << 12);
-  #actions = new Int32Array(1 << 12);
-  #size = 0;
+  /** The words of all states, one state after another. */
+  #words: Int32Array;
+  /** Two words for each state: the index of the state before it, and the action taken there. */
+  #origins: Int32Array = new Int32Array(2);
+  /** Open addressing, two words a slot: the index of a state plus one (0 if free), and its hash. */
+  #slots = new Int32Array(4);
 
   constructor(width: number) {
     this.#width = width;
+    this.#words = new Int32Array(width);
   }
 
-  get size(): number {
-    return this.#size;
-  }
-
-  /** What the table takes in memory, without what it would need to grow. */
-  get bytes(): number {
-    const perChunk = chunkStates * this.#width;
-    const links = 3 * this.#parents.length;
-    return 4 * (this.#chunks.length * perChunk + this.#slots.length + links);
-  }
-
-  /** Adds a state unless it is known. @returns its index if it is new, else −1 */
-  add(state: Int32Array, parent: number, action: number): number {
-    const hash = hashOf(state, this.#width);
-    let slot = this.#slotOf(state, hash);
-    if (this.#slots[slot] !== 0) return -1;
-    if (2 * (this.#size + 1) > this.#slots.length) {
-      this.#grow();
-      slot = this.#slotOf(state, hash);
-    }
-    const index = this.#size;
-    const offset = index % chunkStates;
-    if (offset === 0) this.#chunks.push(new Int32Array(chunkStates * this.#width));
-    this.#chunks[this.#chunks.length - 1]?.set(state, offset * this.#width);
-    if (index === this.#parents.length) {
-      this.#parents = doubled(this.#parents);
-      this.#actions = doubled(this.#actions);
-      this.#hashes = doubled(this.#hashes);
-    }
-    this.#hashes[index] = hash;
-    this.#parents[index] = parent;
-    this.#actions[index] = action;
-    this.#slots[slot] = index + 1;
-    this.#size += 1;
-    return index;
-  }
-
-  /** The index of a known state, or −1. */
-  find(state: Int32Array): number {
-    return (this.#slots[this.#slotOf(state, hashOf(state, this.#width))] ?? 0) - 1;
-  }
-
-  /** Copies a state out. */
-  read(index: number, into: Int32Array): void {
-    const chunk = this.#chunks[Math.floor(index / chunkStates)];
-    const base = (index % chunkStates) * this.#width;
-    for (let word = 0; word < this.#width; word += 1) into[word] = chunk?.[base + word] ?? 0;
-  }
-
-  parentOf(index: number): number {
-    return this.#parents[index] ?? noParent;
-  }
-
-  actionOf(index: number): number {
-    return this.#actions[index] ?? 0;
-  }
-
-  /** Where a state stands, or would stand. */
-  #slotOf(state: Int32Array, hash: number): number {
-    const mask = this.#slots.length - 1;
+  /** Adds a copy of the state, unless it is known. */
+  add(state: Int32Array, parent: number, action: number): void {
+    if (2 * this.size === this.#origins.length) this.#grow();
+    const slots = this.#slots;
+    const mask = slots.length - 2;
+    const hash = hashOf(state);
     let slot = hash & mask;
-    for (;;) {
-      const index = (this.#slots[slot] ?? 0) - 1;
-      if (index < 0) return slot;
-      if (this.#hashes[index] === hash && this.#isAt(index, state)) return slot;
-      slot = (slot + 1) & mask;
+    for (; slots[slot] !== 0; slot = (slot + 2) & mask) {
+      if (slots[slot + 1] === hash && this.#isAt((slots[slot] ?? 0) - 1, state)) return;
     }
+    this.#words.set(state, this.size * this.#width);
+    this.#origins[2 * this.size] = parent;
+    this.#origins[2 * this.size + 1] = action;
+    this.size += 1;
+    slots[slot] = this.size;
+    slots[slot + 1] = hash;
+  }
+
+  read(index: number, into: Int32Array): void {
+    const start = index * this.#width;
+    for (let word = 0; word < this.#width; word += 1) into[word] = this.#words[start + word] ?? 0;
+  }
+
+  /** The actions that lead from the first state to this one. */
+  actionsTo(index: number): number[] {
+    const actions: number[] = [];
+    for (let at = index; at > 0; at = this.#origins[2 * at] ?? 0) {
+      actions.unshift(this.#origins[2 * at + 1] ?? 0);
+    }
+    return actions;
   }
 
   #isAt(index: number, state: Int32Array): boolean {
-    const chunk = this.#chunks[Math.floor(index / chunkStates)];
-    const base = (index % chunkStates) * this.#width;
+    const start = index * this.#width;
     for (let word = 0; word < this.#width; word += 1) {
-      if (chunk?.[base + word] !== state[word]) return false;
+      if (this.#words[start + word] !== state[word]) return false;
     }
     return true;
   }
 
   #grow(): void {
-    this.#slots = new Int32Array(2 * this.#slots.length);
-    const mask = this.#slots.length - 1;
-    for (let index = 0; index < this.#size; index += 1) {
-      let slot = (this.#hashes[index] ?? 0) & mask;
-      while (this.#slots[slot] !== 0) slot = (slot + 1) & mask;
-      this.#slots[slot] = index + 1;
+    this.#words = doubled(this.#words);
+    this.#origins = doubled(this.#origins);
+    const old = this.#slots;
+    this.#slots = new Int32Array(2 * old.length);
+    const mask = this.#slots.length - 2;
+    for (let from = 0; from < old.length; from += 2) {
+      if (old[from] === 0) continue;
+      const hash = old[from + 1] ?? 0;
+      let slot = hash & mask;
+      while (this.#slots[slot] !== 0) slot = (slot + 2) & mask;
+      this.#slots[slot] = old[from] ?? 0;
+      this.#slots[slot + 1] = hash;
     }
   }
 }
 
-function doubled(array: Int32Array): Int32Array<ArrayBuffer> {
+function doubled(array: Int32Array): Int32Array {
   const larger = new Int32Array(2 * array.length);
   larger.set(array);
   return larger;
 }
 
-/** Only spreads states over slots: whether two are the same is seen from all their words. */
-function hashOf(state: Int32Array, width: number): number {
-  let hash = 0x811c9dc5;
-  for (let word = 0; word < width; word += 1) {
+function hashOf(state: Int32Array): number {
+  let hash = 1;
+  for (let word = 0; word < state.length; word += 1) {
     hash = Math.imul(hash ^ (state[word] ?? 0), 0x9e3779b1);
     hash ^= hash >>> 15;
   }
-  hash = Math.imul(hash ^ (hash >>> 13), 0x85ebca6b);
-  return hash ^ (hash >>> 16);
+  return hash;
 }

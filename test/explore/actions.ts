@@ -1,0 +1,196 @@
+/**
+ * Everything that can happen in a mesh. A new kind of fault is one more entry here.
+ */
+
+import { describeMessage } from '../../src/protocol/describe.ts';
+import { nameOf, type Status } from './callers.ts';
+import type { Mesh, Pause } from './mesh.ts';
+import { type Budget, type Claim, idOf } from './scope.ts';
+
+export interface Action {
+  /** What a prelude and a printed path call the action. */
+  readonly name: string;
+  /** The peer that acts. An action that spends no budget must change no other peer's core. */
+  readonly peer: number | null;
+  /** The action takes one from each of these budgets. */
+  readonly spends: readonly Budget[];
+  /** Whether the action must happen in the end. A mesh without such an action is at rest. */
+  readonly isDue: boolean;
+  readonly isPossible: () => boolean;
+  readonly take: () => void;
+  /** The action in words, in the state before it. */
+  readonly describe: () => string;
+}
+
+/** The actions of the mesh's scope. Each one checks and spends its budgets. */
+export function actionsOf(mesh: Mesh): readonly Action[] {
+  const { budgets, claims } = mesh.scope;
+  return [
+    ...mesh.directions.flatMap(({ from, to }) => networkActions(mesh, from, to)),
+    ...mesh.peers.flatMap((peer) => processActions(mesh, peer)),
+    ...claims.flatMap((claim, index) => callerActions(mesh, claim, index)),
+    beat(mesh, 'beat'),
+  ]
+    .filter(({ spends }) => spends.every((budget) => budgets[budget]))
+    .map((action) => (action.spends.length > 0 ? withBudgets(mesh, action) : action));
+}
+
+function withBudgets(mesh: Mesh, action: Action): Action {
+  return {
+    ...action,
+    isPossible: () => action.spends.every((budget) => mesh.left(budget) > 0) && action.isPossible(),
+    take: () => {
+      for (const budget of action.spends) mesh.spend(budget);
+      action.take();
+    },
+  };
+}
+
+function networkActions(mesh: Mesh, from: number, to: number): Action[] {
+  const { network } = mesh;
+  const [sender, receiver] = [idOf(from), idOf(to)];
+  return [
+    {
+      name: `${sender}>${receiver}`,
+      peer: to,
+      spends: [],
+      isDue: true,
+      isPossible: () => network.isBusy(from, to),
+      take: () => mesh.deliver(from, to),
+      describe: () => {
+        const input = network.peek(from, to);
+        if (input?.type !== 'frame') return `${receiver} sees ${input?.type} for ${sender}`;
+        const messages = input.frame.messages.map(describeMessage).join('; ');
+        return `${receiver} receives from ${sender}: ${messages || 'keep-alive'}`;
+      },
+    },
+    {
+      name: `${sender}!${receiver}`,
+      peer: to,
+      spends: [],
+      isDue: false,
+      isPossible: () => network.linkEventAt(from, to) > 0,
+      take: () => {
+        while (network.linkEventAt(from, to) > 0) network.shift(from, to);
+        mesh.deliver(from, to);
+      },
+      describe: () => `${receiver} sees its link to ${sender} end, and loses the unread frames`,
+    },
+    {
+      name: `cut ${sender}${receiver}`,
+      peer: null,
+      spends: ['breaks'],
+      isDue: false,
+      isPossible: () => from < to && mesh.isConnected(from, to) && mesh.isConnected(to, from),
+      take: () => mesh.cut(from, to),
+      describe: () => `the connection of ${sender} and ${receiver} breaks`,
+    },
+  ];
+}
+
+function processActions(mesh: Mesh, peer: number): Action[] {
+  const id = idOf(peer);
+  const mayCrash = (): boolean => mesh.scope.victims.includes(id) && mesh.isRunning(peer);
+  const jump = (ms: number): Action => ({
+    name: `jump ${id} ${ms}`,
+    peer,
+    spends: ['jumps'],
+    isDue: false,
+    isPossible: () => mesh.isRunning(peer),
+    take: () => mesh.setWallClock(peer, ms),
+    describe: () => `the wall clock of ${id} jumps by ${ms} ms`,
+  });
+  return [
+    {
+      name: `crash ${id}`,
+      peer,
+      spends: ['crashes'],
+      isDue: false,
+      isPossible: mayCrash,
+      take: () => mesh.crash(peer),
+      describe: () => `${id} crashes for good`,
+    },
+    {
+      name: `restart ${id}`,
+      peer,
+      spends: ['restarts'],
+      isDue: false,
+      isPossible: mayCrash,
+      take: () => mesh.restart(peer),
+      describe: () => `${id} crashes and restarts`,
+    },
+    {
+      name: `write ${id}`,
+      peer,
+      spends: [],
+      isDue: true,
+      isPossible: () => mesh.isWriting(peer),
+      take: () => mesh.finishWrite(peer),
+      describe: () => `${id} has written its state file`,
+    },
+    jump(1_500),
+    jump(-1_500),
+    beat(mesh, `pause ${id}`, { peer, isSuspended: false }),
+    beat(mesh, `suspend ${id}`, { peer, isSuspended: true }),
+  ];
+}
+
+function beat(mesh: Mesh, name: string, pause?: Pause): Action {
+  const { beatMs, slowMax } = mesh.scope;
+  const passes = `${beatMs.reduce((sum, ms) => sum + ms)} ms pass`;
+  return {
+    name,
+    peer: null,
+    spends: pause ? ['beats', 'pauses'] : ['beats'],
+    isDue: !pause,
+    isPossible: () => mesh.network.busyCount <= slowMax && (!pause || mesh.isRunning(pause.peer)),
+    take: () => {
+      for (const ms of beatMs) mesh.pass(ms, pause);
+    },
+    describe: () => (pause ? `${passes}, in which ${idOf(pause.peer)} does not run` : passes),
+  };
+}
+
+function callerActions(mesh: Mesh, claim: Claim, index: number): Action[] {
+  const { peer, resources, patience = 'wait', downgrades = false, hangs = false } = claim;
+  const is = (status: Status): boolean => mesh.callers.statusOf(index) === status;
+  const locks = resources.map(({ name, mode }) => `${name} ${mode}`).join(', ');
+  return [
+    {
+      name: `acquire ${index + 1}`,
+      peer,
+      spends: [],
+      isDue: true,
+      isPossible: () => is('unasked') && mesh.isRunning(peer),
+      take: () => mesh.call(index, 'acquire'),
+      describe: () => `${idOf(peer)} makes ${nameOf(index)}: ${locks} (${patience})`,
+    },
+    {
+      name: `release ${index + 1}`,
+      peer,
+      spends: [],
+      isDue: true,
+      isPossible: () => (is('held') && !hangs) || is('lapsed'),
+      take: () => mesh.call(index, 'release'),
+      describe: () => `${idOf(peer)} releases ${nameOf(index)}`,
+    },
+    {
+      name: `downgrade ${index + 1}`,
+      peer,
+      spends: [],
+      isDue: false,
+      isPossible: () => downgrades && is('held') && !mesh.callers.isDowngraded(index),
+      take: () => mesh.call(index, 'downgrade'),
+      describe: () => `${idOf(peer)} downgrades ${nameOf(index)}`,
+    },
+    {
+      name: `give up ${index + 1}`,
+      peer,
+      spends: ['giveUps'],
+      isDue: false,
+      isPossible: () => is('waiting'),
+      take: () => mesh.call(index, 'release'),
+      describe: () => `${idOf(peer)} gives up ${nameOf(index)}`,
+    },
+  ];
+}

@@ -1,0 +1,54 @@
+/**
+ * The situations that a scope can demand to reach. A search that misses them has shown little.
+ */
+
+import { unreachable } from '../../src/protocol/assert.ts';
+import type { Status } from './callers.ts';
+import type { Round } from './canonical.ts';
+import type { Core } from './cores.ts';
+import type { Mesh } from './mesh.ts';
+import type { Goal } from './scope.ts';
+
+export function isReached(mesh: Mesh, goal: Goal): boolean {
+  const { callers, peers } = mesh;
+  switch (goal) {
+    case 'granted':
+      return some(mesh, 'held');
+    case 'waits for a holder':
+      return some(mesh, 'held') && some(mesh, 'waiting');
+    case 'handed over':
+      return some(mesh, 'held') && some(mesh, 'over') && !some(mesh, 'unasked');
+    case 'granted after a crash':
+      return (
+        some(mesh, 'held') && some(mesh, 'over') && peers.some((peer) => !mesh.isRunning(peer))
+      );
+    case 'held together':
+      return callers.claims.every((claim) => callers.statusOf(claim) === 'held');
+    case 'all over':
+      return callers.claims.every((claim) => callers.statusOf(claim) === 'over');
+    case 'downgraded':
+      return callers.claims.some((claim) => callers.isDowngraded(claim));
+    case 'holds while another recovers':
+      return some(mesh, 'held') && someCore(mesh, ({ snapshot }) => snapshot.recovery !== null);
+    case 'recovered':
+      return someCore(mesh, (core) => core.options.incarnation > 1 && !core.snapshot.recovery);
+    case 'vote given back':
+      return someRound(mesh, ({ ballots }) => ballots.some(([, { yielded }]) => yielded > 0));
+    case 'granted again':
+      return someRound(mesh, ({ given }) => given > 1);
+    default:
+      return unreachable(goal);
+  }
+}
+
+function some({ callers }: Mesh, status: Status): boolean {
+  return callers.claims.some((claim) => callers.statusOf(claim) === status);
+}
+
+function someCore(mesh: Mesh, matches: (core: Core) => boolean): boolean {
+  return mesh.peers.some((peer) => mesh.isRunning(peer) && matches(mesh.coreOf(peer)));
+}
+
+function someRound(mesh: Mesh, matches: (round: Round) => boolean): boolean {
+  return someCore(mesh, ({ snapshot }) => snapshot.coordinator.table.rounds.some(matches));
+}

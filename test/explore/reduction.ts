@@ -1,0 +1,52 @@
+/**
+ * Partial-order reduction: if steps of different peers commute, one order stands for all.
+ *
+ * Once all budgets are spent, every action is a step of one peer. The step takes from the head of a
+ * queue to that peer, and adds to the tails of queues from it. Take a group of peers whose queues
+ * from all other peers are busy. Nothing that the other peers do can change the group's next steps.
+ * So these steps may go first, if no check depends on their order (a persistent set). No step is
+ * put off for ever, because each step uses up something that does not come back.
+ *
+ * Only a core that closes a link reaches further. It does so while time passes, or in its first
+ * step after a pause. So a scope with pauses is not reduced.
+ */
+
+import type { Action } from './actions.ts';
+import type { Mesh } from './mesh.ts';
+
+interface Group {
+  readonly members: readonly number[];
+  /** The directions from the other peers to the members. */
+  readonly inbound: Mesh['directions'];
+}
+
+export class Reduction {
+  readonly #mesh: Mesh;
+  /** Every proper subset of the peers, the smallest first. */
+  readonly #groups: Group[] = [];
+
+  constructor(mesh: Mesh) {
+    this.#mesh = mesh;
+    for (let bits = 1; bits < 2 ** mesh.peers.length - 1; bits += 1) {
+      const isMember = (peer: number): boolean => (bits & (1 << peer)) !== 0;
+      const inbound = mesh.directions.filter(({ from, to }) => !isMember(from) && isMember(to));
+      this.#groups.push({ members: mesh.peers.filter(isMember), inbound });
+    }
+    this.#groups.sort((a, b) => a.members.length - b.members.length);
+  }
+
+  /** The actions that stand for all possible ones. `isVisible` must leave the mesh as it was. */
+  choose(possible: readonly Action[], isVisible: (action: Action) => boolean): readonly Action[] {
+    const mesh = this.#mesh;
+    if (mesh.hasBudgetLeft || mesh.scope.budgets.pauses) return possible;
+    for (const { members, inbound } of this.#groups) {
+      const isOpen = inbound.some(
+        ({ from, to }) => mesh.isRunning(from) && !mesh.network.isBusy(from, to),
+      );
+      if (isOpen) continue;
+      const own = possible.filter(({ peer }) => peer !== null && members.includes(peer));
+      if (own.length > 0 && !own.some(isVisible)) return own;
+    }
+    return possible;
+  }
+}
