@@ -1,0 +1,218 @@
+/** The application around one peer. Each public method is an order that the parent can give. */
+
+import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { PeerStatus } from '../../src/peer/status.ts';
+import { Call, names } from './call.ts';
+import { type Context, Holder } from './holder.ts';
+import { kinds, permits } from './kinds.ts';
+
+/** The errors with which a call may fail in a correct mesh. */
+const expectedErrors = [
+  'ERR_DEADLOCK',
+  'ERR_LOCK_LOST',
+  'ERR_LOCK_STOLEN',
+  'ERR_LOCK_TIMEOUT',
+  'ERR_NO_QUORUM',
+  'InvalidStateError', // this peer campaigns already
+  'TimeoutError', // the reason of the call's signal
+];
+
+export class Application {
+  readonly #context: Context;
+  readonly #expectedErrors = new Set(expectedErrors);
+  readonly #taken: Holder[] = [];
+  readonly #callers: Promise<unknown>[] = [];
+  #isWorking = false;
+  #isClosing = false;
+
+  constructor(context: Context) {
+    this.#context = context;
+    const { parent, peer } = context;
+    peer.on('close', (error) => assert.ifError(error));
+    peer.on('warning', ({ type, message }) => {
+      // A mesh with members has no quorum for one lease after its start.
+      if (type !== 'no-quorum') parent.report({ type: 'incident', what: message });
+    });
+    peer.on('voter', (voter, state) => {
+      if (state === 'unreachable' && !this.#isClosing) parent.report({ type: state, voter });
+    });
+  }
+
+  ready(): Promise<void> {
+    return this.#context.peer.ready();
+  }
+
+  status(): PeerStatus {
+    return this.#context.peer.status();
+  }
+
+  heap(): number {
+    globalThis.gc?.();
+    return process.memoryUsage().heapUsed;
+  }
+
+  block(ms: number): void {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+  }
+
+  /** Starts callers that mix all kinds of call, and one caller for each home lock. */
+  work(callers: number): void {
+    const { peer, setup } = this.#context;
+    this.#isWorking = true;
+    for (let caller = 0; caller < callers; caller++) this.#repeat(() => this.#call());
+    this.#repeat(() => this.#holdHome());
+    for (const id of setup.ids.filter((id) => id !== peer.id)) {
+      const home = [{ name: `home of ${id}` }];
+      this.#repeat(() => new Call(this.#context).acquire(home, { timeout: 2_000 }));
+    }
+  }
+
+  /** Makes calls of all kinds in one turn of the event loop. */
+  burst(count: number, { mayOverload }: { mayOverload?: boolean } = {}): void {
+    if (mayOverload) this.#expectedErrors.add('ERR_OVERLOADED');
+    for (let call = 0; call < count; call++) this.#callers.push(this.#call());
+  }
+
+  /** Stops the callers, and waits until their calls have ended. */
+  async rest(): Promise<void> {
+    this.#isWorking = false;
+    await Promise.all(this.#callers.splice(0));
+  }
+
+  /** Takes all that the callers use, and releases it. It never ends if a lock has leaked. */
+  async takeEverything(): Promise<void> {
+    const { peer } = this.#context;
+    const locks: AsyncDisposable[] = [];
+    locks.push(await this.#retry(() => peer.acquire([...names, 'leader'])));
+    for (let permit = 0; permit < permits; permit++) {
+      locks.push(await this.#retry(() => peer.semaphore('workers', permits).acquire()));
+    }
+    for (const lock of locks) await lock[Symbol.asyncDispose]();
+  }
+
+  /** Takes a lock and keeps it. Waits also while there is no quorum. */
+  async take(name: string): Promise<void> {
+    this.#taken.push(await this.#retry(() => this.#acquire(name)));
+  }
+
+  /** Makes one attempt, and releases at once. @returns `granted`, or the code of the error */
+  attempt(name: string): Promise<string> {
+    const call = new Call(this.#context);
+    const attempted = call.acquire([{ name }]).then(() => call.outcome);
+    return attempted.catch((error) => this.#codeOf(error));
+  }
+
+  /** Queues `count` callers for one name. Each caller releases the lock at once. */
+  async queue(name: string, count: number): Promise<void> {
+    const visit = async (): Promise<void> => (await this.#acquire(name)).release();
+    await Promise.all(Array.from({ length: count }, () => this.#retry(visit)));
+  }
+
+  /** Locks `count` names, 100 at a time. Only locks that are kept go to the history. */
+  async takeMany(prefix: string, count: number, then: 'keep' | 'release'): Promise<void> {
+    let next = 0;
+    const caller = async (): Promise<void> => {
+      while (next < count) {
+        const name = `${prefix}/${next++}`;
+        if (then === 'keep') await this.take(name);
+        else await (await this.#retry(() => this.#context.peer.acquire(name))).release();
+      }
+    };
+    await Promise.all(Array.from({ length: 100 }, caller));
+  }
+
+  /** Counts the taken locks that are held, and those whose signal has aborted. */
+  look(): { held: number; aborted: number } {
+    const held = this.#taken.filter((holder) => holder.record('look')).length;
+    return { held, aborted: this.#taken.filter(({ lock }) => lock.signal.aborted).length };
+  }
+
+  /** Writes with the token of each taken lock. @returns which writes the fenced table accepted */
+  write(): Promise<boolean[]> {
+    return Promise.all(this.#taken.map((holder) => holder.write()));
+  }
+
+  async release(): Promise<void> {
+    await Promise.all(this.#taken.splice(0).map((holder) => holder.release()));
+  }
+
+  /** Gives node-cron two jobs for each second: one by `runCoordinator`, one by `singleton`. */
+  async cron(): Promise<void> {
+    const { parent, peer } = this.#context;
+    const { schedule } = await import('node-cron');
+    const run = (job: string, date: Date): void => {
+      parent.report({ type: 'fire', key: `${job} ${date.getTime() / 1_000}` });
+    };
+    const options = { name: 'job', distributed: true, runCoordinator: peer.runCoordinator() };
+    schedule('* * * * * *', ({ date }) => run('coordinated', date), options);
+    schedule('* * * * * *', ({ date }) => {
+      return peer.singleton('single', () => run('single', date), { per: 'fire' })(date);
+    });
+  }
+
+  /** Closes the peer while its callers wait and hold. */
+  async close(): Promise<void> {
+    this.#isClosing = true;
+    this.#expectedErrors.add('ERR_PEER_CLOSED');
+    await Promise.all([this.rest(), this.#context.peer.close()]);
+  }
+
+  async #call(): Promise<void> {
+    const [kind, run] = this.#context.random.pick(Object.entries(kinds));
+    const call = new Call(this.#context);
+    try {
+      await run(call, this.#context);
+    } catch (error) {
+      call.outcome = this.#codeOf(error);
+    }
+    const { outcome, waitedMs } = call;
+    this.#context.parent.report({ type: 'call', kind, outcome, waitedMs });
+  }
+
+  /**
+   * Holds this peer's home lock as long as it can. All other peers wait for that lock, so every
+   * fault hits a holder that has rivals. After a loss, the holder writes once more, too late.
+   */
+  async #holdHome(): Promise<void> {
+    const { parent, peer } = this.#context;
+    const holder = await this.#acquire(`home of ${peer.id}`);
+    while (this.#isWorking && holder.record('look')) await sleep(10);
+    if (!this.#isWorking) return await holder.release();
+    parent.report({ type: 'incident', what: `lost its home lock: ${holder.lock.signal.reason}` });
+    await sleep(300);
+    await holder.write();
+  }
+
+  async #acquire(name: string): Promise<Holder> {
+    return new Holder(this.#context, await this.#context.peer.acquire(name), [{ name }]);
+  }
+
+  #repeat(step: () => Promise<void>): void {
+    const caller = async (): Promise<void> => {
+      while (this.#isWorking) {
+        await step().catch((error) => this.#codeOf(error));
+        await sleep(this.#context.random.below(200));
+      }
+    };
+    this.#callers.push(caller());
+  }
+
+  async #retry<T>(attempt: () => Promise<T>): Promise<T> {
+    for (; ; await sleep(20)) {
+      try {
+        return await attempt();
+      } catch (error) {
+        if (this.#codeOf(error) !== 'ERR_NO_QUORUM') throw error;
+      }
+    }
+  }
+
+  /** @throws the error itself, if a correct mesh never fails with it */
+  #codeOf(error: unknown): string {
+    const { code, name } = error as Error & { code?: unknown };
+    const label = typeof code === 'string' ? code : name;
+    if (!this.#expectedErrors.has(label)) throw error;
+    return label;
+  }
+}

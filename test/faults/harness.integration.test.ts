@@ -1,0 +1,36 @@
+/** The harness fails when it should. */
+
+import { spawnSync } from 'node:child_process';
+import { expect, test } from 'vitest';
+import { RunRecord } from './run-record.ts';
+
+test.each([
+  ['--seconds 0', '--seconds must be a whole number from 1'],
+  ['--seed x', '--seed must be a whole number'],
+  ['--suite all', '--suite must be one of'],
+  ['--only nothing', 'matches no row'],
+  ['--fast', "Unknown option '--fast'"],
+  ['60', '"60" is not a Node program'],
+])('npm run faults refuses %s', (flags, message) => {
+  const args = ['dist/test/faults/main.js', ...flags.split(' ')];
+  const result = spawnSync(process.execPath, args, { encoding: 'utf8' });
+  expect(result).toMatchObject({ status: 2, stderr: expect.stringContaining(message) });
+});
+
+test('a lock that is never released counts until its last look, and unknown is no pass', () => {
+  const record = new RunRecord();
+  const of = (hold: string, at: number) => ({
+    client: hold,
+    hold,
+    names: ['x'],
+    call: at,
+    return: at,
+  });
+  record.operations.push({ ...of('a', 1), op: 'acquire', result: 'ok', token: 1 });
+  record.operations.push({ ...of('b', 2), op: 'acquire', result: 'ok', token: 2 });
+  expect(record.judge()).toBe('2 grants in 4 operations');
+  record.operations.push({ ...of('b', 2), op: 'downgrade', result: 'ok' }); // needs a search
+  expect(() => record.judge(0)).toThrow('is unknown');
+  record.operations.push({ ...of('a', 3), op: 'look', result: 'held' });
+  expect(() => record.judge()).toThrow('is illegal');
+});

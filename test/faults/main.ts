@@ -1,0 +1,98 @@
+/** `npm run faults`: real processes under faults. See docs/internals/faults.md. */
+
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { randomInt } from 'node:crypto';
+import { parseArgs } from 'node:util';
+import { Mesh, type Row } from './mesh.ts';
+import { randomFaults } from './random-faults.ts';
+import { realScale } from './scale-real.ts';
+import { type Run, simulatedScale, sizes } from './scale-simulated.ts';
+import { crowd, scenarios } from './scenarios.ts';
+
+const usage = `\
+Usage: npm run faults -- [FLAG…] [NODE…]
+
+  --suite NAME    random: all kinds of lock under random faults (the default)
+                  kinds: all kinds of lock, without faults
+                  scenarios: single faults with a known outcome
+                  scale: large meshes, simulated and real
+  --seconds N     how long the callers work (random: 60, kinds: 4)
+  --seed N        draws the faults and the calls (by chance)
+  --only TEXT     runs the rows whose name contains the text
+  --little        runs scale in sizes that take seconds
+  --trace FOLDER  where each real peer records its steps, for npm run trace
+  NODE            up to five Node programs, which the processes take in turn`;
+
+const options = {
+  help: { type: 'boolean' },
+  little: { type: 'boolean' },
+  only: { type: 'string', default: '' },
+  seconds: { type: 'string' },
+  seed: { type: 'string', default: String(randomInt(1e6)) },
+  suite: { type: 'string', default: 'random' },
+  trace: { type: 'string' },
+} as const;
+
+try {
+  const { runs, seed, suite } = readFlags();
+  console.log(`Suite ${suite}, seed ${seed}`);
+  // Scenarios mostly wait for leases, so several run at a time.
+  const lanes = Array.from({ length: suite === 'scenarios' ? 4 : 1 }, async () => {
+    for (let run = runs.shift(); run !== undefined; run = runs.shift()) await perform(run);
+  });
+  await Promise.all(lanes);
+} catch (error) {
+  console.error(`${(error as Error).message}\n\n${usage}`);
+  process.exitCode = 2;
+}
+process.exit(); // a failed run leaves timers
+
+function readFlags(): { runs: Run[]; seed: number; suite: string } {
+  const { positionals: nodes, values } = parseArgs({ allowPositionals: true, options });
+  const { help, little, only, suite, trace } = values;
+  if (help) {
+    console.log(usage);
+    process.exit();
+  }
+  const seed = wholeNumber('--seed', values.seed, [0, 2 ** 32 - 1]);
+  const secondsText = values.seconds ?? (suite === 'kinds' ? '4' : '60');
+  const seconds = wholeNumber('--seconds', secondsText, [1, 600]);
+  assert(nodes.length <= 5, `Give at most five Node programs, received ${nodes.length}`);
+  for (const node of nodes) {
+    const { stdout } = spawnSync(node, ['--version'], { encoding: 'utf8' });
+    assert(/^v\d/.test(stdout), `"${node}" is not a Node program`);
+  }
+  const real = (row: Row): Run => {
+    return { name: row.name, run: () => Mesh.run({ ...row, nodes, seed, trace }, row.run) };
+  };
+  const size = little ? sizes.little : sizes.full;
+  const suites = new Map([
+    ['random', [real(randomFaults(seconds, seed))]],
+    ['kinds', [real(crowd(seconds, Math.max(3, nodes.length)))]],
+    ['scenarios', scenarios.map(real)],
+    ['scale', [...simulatedScale(size), ...realScale(size).map(real)]],
+  ]);
+  const runs = suites.get(suite)?.filter(({ name }) => name.includes(only));
+  assert(runs, `--suite must be one of ${[...suites.keys()].join(', ')}, received "${suite}"`);
+  assert(runs.length > 0, `--only "${only}" matches no row of the suite ${suite}`);
+  return { runs, seed, suite };
+}
+
+function wholeNumber(flag: string, text: string, [min, max]: [number, number]): number {
+  const isValid = /^\d+$/.test(text) && Number(text) >= min && Number(text) <= max;
+  assert(isValid, `${flag} must be a whole number from ${min} to ${max}, received "${text}"`);
+  return Number(text);
+}
+
+async function perform({ name, run }: Run): Promise<void> {
+  const startedAt = performance.now();
+  try {
+    const summary = await run();
+    const seconds = Math.round((performance.now() - startedAt) / 1_000);
+    console.log(`ok      ${name} (${summary}, ${seconds} s)`);
+  } catch (error) {
+    console.error(`FAILED  ${name}\n${error instanceof Error ? error.stack : error}`);
+    process.exitCode = 1;
+  }
+}

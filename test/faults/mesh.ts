@@ -1,0 +1,276 @@
+/** A mesh of real processes, seen from their parent. */
+
+import assert from 'node:assert/strict';
+import { type ChildProcess, fork } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { constants, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { PeerOptions } from '../../src/peer/options.ts';
+import { freePorts } from '../harness/free-ports.ts';
+import { Random } from '../harness/random.ts';
+import type { Application } from './application.ts';
+import type { Setup, ToParent, ToProcess } from './messages.ts';
+import { Network } from './network.ts';
+import { RunRecord } from './run-record.ts';
+
+export interface Plan {
+  /** The names of the processes whose peers vote. @default a, b and c */
+  readonly voters?: readonly string[];
+  readonly members?: readonly string[];
+  /** How many peers a process has, if it has more than one. */
+  readonly peers?: Readonly<Record<string, number>>;
+  readonly options: PeerOptions & { readonly lease: number };
+  readonly hasStateFiles?: boolean;
+  /** Leaves out the proxies. Behind them, peers may warn that their lists of addresses differ. */
+  readonly isDirect?: boolean;
+  /** How long a call or an order may take. @default 60_000 */
+  readonly patienceMs?: number;
+  /** What each process starts with, unless `start` is told otherwise. */
+  readonly start?: (name: string) => Start;
+  /** The Node programs, which the processes take in turn. */
+  readonly nodes?: readonly string[];
+  readonly seed?: number;
+  /** A folder for the traces of the peers. */
+  readonly trace?: string | undefined;
+}
+
+/** A mesh, and what happens to it. */
+export interface Row extends Plan {
+  readonly name: string;
+  run(mesh: Mesh): Promise<void>;
+}
+
+type Start = Partial<Pick<Setup, 'clockOffsetMs' | 'lockmesh'>>;
+type Order = keyof Application;
+type Answer<O extends Order> = Awaited<ReturnType<Application[O]>>;
+
+// A signal would end this process without the event 'exit', on which a mesh kills its processes.
+for (const signal of ['SIGHUP', 'SIGINT', 'SIGTERM'] as const) {
+  process.on(signal, () => process.exit(128 + constants.signals[signal]));
+}
+
+export class Mesh {
+  readonly network: Network = new Network();
+  readonly record: RunRecord = new RunRecord();
+  readonly voters: readonly string[];
+  /** The names of all processes. */
+  readonly names: readonly string[];
+  readonly lease: number;
+  readonly #plan: Plan;
+  readonly #patienceMs: number;
+  readonly #seeds: Random;
+  readonly #folder = mkdtempSync(join(tmpdir(), 'lockmesh-faults-'));
+  readonly #options = new Map<string, PeerOptions[]>();
+  readonly #processes = new Map<string, ChildProcess>();
+  /** The processes that were told to end, and are not ready again. */
+  readonly #away = new Set<string>();
+  readonly #orders = new Map<number, (answers: unknown[]) => void>();
+  #lastOrder = 0;
+  #isOver = false;
+  #fail: (error: unknown) => void = () => {};
+
+  /** Starts a mesh, runs the scenario, kills the processes, and judges the history. */
+  static async run(plan: Plan, scenario: (mesh: Mesh) => Promise<void>): Promise<string> {
+    const mesh = new Mesh(plan);
+    const end = (): void => mesh.#end();
+    process.on('exit', end);
+    try {
+      await new Promise((resolve, reject) => {
+        mesh.#fail = reject;
+        const done = mesh.#begin().then(() => scenario(mesh));
+        done.then(resolve, reject);
+      });
+    } finally {
+      process.off('exit', end);
+      end();
+    }
+    return mesh.record.judge();
+  }
+
+  private constructor(plan: Plan) {
+    this.#plan = plan;
+    this.#patienceMs = plan.patienceMs ?? 60_000;
+    this.#seeds = new Random(plan.seed ?? 0);
+    this.voters = plan.voters ?? ['a', 'b', 'c'];
+    this.names = [...this.voters, ...(plan.members ?? [])];
+    this.lease = plan.options.lease;
+  }
+
+  /** Starts a process, which takes orders at once. Resolves when its peers are ready. */
+  async start(name: string, start: Start = {}): Promise<void> {
+    assert(!this.#isOver, 'The run is over');
+    const { nodes = [], trace } = this.#plan;
+    const traced = (options: PeerOptions): PeerOptions => {
+      return trace
+        ? { ...options, trace: join(trace, `${options.id}-${Date.now()}.ndjson`) }
+        : options;
+    };
+    const setup: Setup = {
+      peers: this.#options.get(name)?.map(traced) ?? [],
+      lockmesh: new URL('../../src/peer/index.js', import.meta.url).href,
+      clockOffsetMs: 0,
+      seed: this.#seeds.next(),
+      ids: this.names.flatMap((each) => this.#idsOf(each)),
+      patienceMs: this.#patienceMs,
+      ...this.#plan.start?.(name),
+      ...start,
+    };
+    const child = fork(new URL('./instance.js', import.meta.url), [JSON.stringify(setup)], {
+      execArgv: ['--expose-gc'],
+      execPath: nodes[this.names.indexOf(name) % nodes.length] ?? process.execPath,
+    });
+    this.#processes.set(name, child);
+    child.on('message', (messages: ToParent[]) => {
+      for (const message of messages) this.#receive(name, child, message);
+    });
+    child.on('error', this.#fail);
+    child.on('exit', (code, signal) => {
+      if (this.#away.has(name) && (code === 0 || signal === 'SIGKILL')) return;
+      this.#fail(new Error(`Process ${name} ended with ${signal ?? `code ${code}`}`));
+    });
+    await this.tell(name, 'ready');
+    this.#away.delete(name);
+  }
+
+  async kill(name: string): Promise<void> {
+    this.#away.add(name);
+    this.#process(name).kill('SIGKILL');
+    await once(this.#process(name), 'exit');
+  }
+
+  /** Closes the peers of a process. The process must then end by itself. */
+  async close(name: string): Promise<void> {
+    this.#away.add(name);
+    await this.tell(name, 'close');
+    await this.until(`${name} ends by itself`, () => this.#process(name).exitCode !== null);
+  }
+
+  /** Stops a process by SIGSTOP. @returns a function that lets it continue */
+  stop(name: string): () => void {
+    this.#process(name).kill('SIGSTOP');
+    return () => this.#process(name).kill('SIGCONT');
+  }
+
+  /** Gives an order to all peers of a process. @returns the answer of the first peer */
+  tell<O extends Order>(
+    name: string,
+    order: O,
+    ...args: Parameters<Application[O]>
+  ): Promise<Answer<O>> {
+    const id = ++this.#lastOrder;
+    const late = new Error(`Process ${name} has not done "${order}" after ${this.#patienceMs} ms`);
+    const watchdog = setTimeout(this.#fail, this.#patienceMs, late).unref();
+    send(this.#process(name), { type: 'order', id, order, args });
+    return new Promise((resolve) => {
+      this.#orders.set(id, ([answer]) => {
+        clearTimeout(watchdog);
+        this.#orders.delete(id);
+        resolve(answer as Answer<O>);
+      });
+    });
+  }
+
+  tellAll<O extends Order>(order: O, ...args: Parameters<Application[O]>): Promise<Answer<O>[]> {
+    return Promise.all(this.names.map((name) => this.tell(name, order, ...args)));
+  }
+
+  async until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
+    const deadline = performance.now() + this.#patienceMs;
+    while (!(await condition())) {
+      assert(performance.now() < deadline, `Waited ${this.#patienceMs} ms in vain until ${what}`);
+      await sleep(20);
+    }
+  }
+
+  /** Waits until each process sees all voters vote. */
+  converge(): Promise<void> {
+    return this.until('all voters vote', async () => {
+      const views = (await this.tellAll('status')).flatMap(({ voters }) => voters);
+      return views.every(({ state }) => state === 'voting');
+    });
+  }
+
+  /** Ends the work. Every kind must have been granted, every call must end, no lock may stay. */
+  async finishWork(): Promise<void> {
+    const missing = (): string[] => this.record.neverGranted();
+    await this.until('all kinds are granted', () => missing().length === 0).catch(() => {
+      assert.fail(`These kinds of call were never granted: ${missing().join('; ')}`);
+    });
+    await this.tellAll('rest');
+    for (const name of this.names) await this.tell(name, 'takeEverything');
+  }
+
+  async #begin(): Promise<void> {
+    const hosted = this.voters.flatMap((host) => this.#idsOf(host).map((id) => ({ host, id })));
+    const ports = await freePorts(hosted.length);
+    const listeners = hosted.map((voter, at) => ({ ...voter, port: ports[at] ?? 0 }));
+    for (const name of this.names) {
+      const voters: Record<string, string> = {};
+      for (const { host, id, port } of listeners) {
+        voters[id] = this.#plan.isDirect
+          ? `ws://127.0.0.1:${port}`
+          : await this.network.proxy(name, host, port);
+      }
+      const options = this.#idsOf(name).map((id) => {
+        return { ...this.#optionsOf(id, listeners.find((each) => each.id === id)?.port), voters };
+      });
+      this.#options.set(name, options);
+    }
+    await Promise.all(this.names.map((name) => this.start(name)));
+    await this.converge();
+  }
+
+  #optionsOf(id: string, port: number | undefined): PeerOptions {
+    return {
+      id,
+      allowSteal: true,
+      deadlockProbeAfter: 10,
+      listen: port ? { host: '127.0.0.1', port } : undefined,
+      logger: false,
+      members: this.names.length > this.voters.length,
+      prepareTimeout: 0.4 * this.lease,
+      secret: `the secret of ${this.#folder}`,
+      stateFile: port && this.#plan.hasStateFiles ? join(this.#folder, id) : undefined,
+      ...this.#plan.options,
+    };
+  }
+
+  #end(): void {
+    this.#isOver = true;
+    // SIGKILL ends a stopped process, too.
+    for (const child of this.#processes.values()) child.kill('SIGKILL');
+    this.network.close();
+    rmSync(this.#folder, { recursive: true, force: true, maxRetries: 3 });
+  }
+
+  #idsOf(name: string): string[] {
+    const length = this.#plan.peers?.[name];
+    return length === undefined ? [name] : Array.from({ length }, (_, at) => `${name}${at}`);
+  }
+
+  #process(name: string): ChildProcess {
+    return this.#processes.get(name) ?? assert.fail(`The mesh has no process ${name}`);
+  }
+
+  #receive(name: string, child: ChildProcess, message: ToParent): void {
+    const { record } = this;
+    if (message.type === 'done') this.#orders.get(message.id)?.(message.answers);
+    if (message.type === 'operation') record.operations.push(message.operation);
+    if (message.type === 'call') record.count(message.kind, message.outcome, message.waitedMs);
+    if (message.type === 'fire') record.fires.push(message.key);
+    if (message.type === 'incident') record.incidents.push(`${name}: ${message.what}`);
+    if (message.type === 'unreachable' && !this.#away.has(message.voter)) {
+      record.incidents.push(`${name}: lost its link to ${message.voter}`);
+    }
+    if (message.type === 'write') {
+      const isAccepted = record.write(message.name, message.token);
+      send(child, { type: 'written', id: message.id, isAccepted });
+    }
+  }
+}
+
+function send(child: ChildProcess, message: ToProcess): void {
+  child.send(message, () => {}); // the process may have been killed just now
+}

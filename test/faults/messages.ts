@@ -1,0 +1,47 @@
+/** What a process and its parent send each other. */
+
+import type { PeerOptions } from '../../src/peer/options.ts';
+import type { HistoryOperation } from '../../src/sim/history/index.ts';
+
+/** The argument of a process. */
+export interface Setup {
+  readonly peers: readonly PeerOptions[];
+  /** The URL of the module that exports `createPeer`. */
+  readonly lockmesh: string;
+  readonly clockOffsetMs: number;
+  readonly seed: number;
+  /** The ids of all peers of the mesh. */
+  readonly ids: readonly string[];
+  /** A call that takes longer counts as a call that never ends. */
+  readonly patienceMs: number;
+}
+
+/** What a process reports without being asked. */
+export type News =
+  | { type: 'operation'; operation: HistoryOperation }
+  | { type: 'call'; kind: string; outcome: string; waitedMs: number }
+  | { type: 'fire'; key: string }
+  | { type: 'unreachable'; voter: string }
+  /** An event that is correct only after a fault. */
+  | { type: 'incident'; what: string };
+
+export type ToParent =
+  | News
+  | { type: 'write'; id: number; name: string; token: number }
+  | { type: 'done'; id: number; answers: unknown[] };
+
+export type ToProcess =
+  | { type: 'order'; id: number; order: string; args: unknown[] }
+  | { type: 'written'; id: number; isAccepted: boolean };
+
+/** The parent, as the code in a process sees it. */
+export interface Parent {
+  report(news: News): void;
+  /** Writes to the fenced table. @returns whether the table accepted the token */
+  write(name: string, token: number): Promise<boolean>;
+}
+
+/** Milliseconds on the monotonic clock, which all processes of a machine share. */
+export function now(): number {
+  return Number(process.hrtime.bigint()) / 1e6;
+}

@@ -1,0 +1,82 @@
+/** Meshes of real processes that are large in one way, with faults on the way. */
+
+import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Mesh, Row } from './mesh.ts';
+import { around } from './network.ts';
+import type { Sizes } from './scale-simulated.ts';
+import { heapGrowthMax } from './scenarios.ts';
+
+export function realScale({ voters, members, held, waiters, names, lease }: Sizes): Row[] {
+  const rows: Omit<Row, 'options'>[] = [
+    {
+      name: `${voters} voters`,
+      voters: ['a', 'b', 'c', 'd'],
+      peers: { a: voters / 4, b: voters / 4, c: voters / 4, d: voters / 4 },
+      run: (mesh) => takeTurns(mesh, 'd'),
+    },
+    {
+      name: `${members} members`,
+      members: ['m', 'n'],
+      peers: { m: members / 2, n: members / 2 },
+      run: (mesh) => takeTurns(mesh, 'n'),
+    },
+    { name: `${held} held locks`, members: ['m'], run: (mesh) => holdMany(mesh, held / 2) },
+    { name: `${waiters} waiters`, run: (mesh) => waitForKilledHolder(mesh, waiters / 2) },
+    { name: `${names} names`, run: (mesh) => lockNamesOnce(mesh, names) },
+    {
+      name: `${2 * waiters} calls in one turn`,
+      run: async (mesh) => {
+        await mesh.tell('a', 'burst', 2 * waiters, { mayOverload: true });
+        await mesh.tell('a', 'rest');
+        await mesh.tell('b', 'takeEverything');
+      },
+    },
+  ];
+  const options = { lease, limits: { waitersMax: waiters + 1 } };
+  return rows.map((row) => ({ ...row, name: `${row.name}, real`, options, patienceMs: 600_000 }));
+}
+
+/** Every peer that can gets its turns: during a crash, during a partition, and afterwards. */
+async function takeTurns(mesh: Mesh, cutOff: string): Promise<void> {
+  const turnsWithout = (absent: string): Promise<unknown> => {
+    const present = mesh.names.filter((name) => name !== absent);
+    return Promise.all(present.map((name) => mesh.tell(name, 'queue', 'x', 3)));
+  };
+  await Promise.all([turnsWithout('a'), mesh.kill('a')]);
+  await mesh.start('a');
+  const heal = mesh.network.silence(around(cutOff));
+  await Promise.all([turnsWithout(cutOff), sleep(1.2 * mesh.lease)]);
+  heal();
+  await mesh.tellAll('queue', 'x', 3);
+}
+
+async function holdMany(mesh: Mesh, each: number): Promise<void> {
+  for (const name of ['a', 'm']) await mesh.tell(name, 'takeMany', name, each, 'keep');
+  await mesh.kill('c');
+  await mesh.start('c');
+  assert.deepEqual(await mesh.tell('m', 'look'), { held: each, aborted: 0 });
+  mesh.network.silence(around('m'));
+  await mesh.tell('b', 'takeMany', 'm', each, 'keep');
+  assert.deepEqual(await mesh.tell('m', 'look'), { held: 0, aborted: each });
+  assert.deepEqual(await mesh.tell('a', 'look'), { held: each, aborted: 0 });
+}
+
+async function waitForKilledHolder(mesh: Mesh, each: number): Promise<void> {
+  await mesh.tell('c', 'take', 'x');
+  const served = ['a', 'b'].map((name) => mesh.tell(name, 'queue', 'x', each));
+  await mesh.kill('c');
+  await Promise.all(served);
+}
+
+async function lockNamesOnce(mesh: Mesh, count: number): Promise<void> {
+  await mesh.tell('a', 'takeMany', 'early', 0.1 * count, 'release');
+  const heap = await mesh.tell('a', 'heap');
+  const locked = ['a', 'b'].map((name) =>
+    mesh.tell(name, 'takeMany', name, 0.45 * count, 'release'),
+  );
+  await mesh.kill('c');
+  await Promise.all([mesh.start('c'), ...locked]);
+  const growth = (await mesh.tell('a', 'heap')) - heap;
+  assert(growth < heapGrowthMax / 2, `The heap grew by ${growth} bytes`);
+}

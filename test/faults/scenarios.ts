@@ -1,0 +1,165 @@
+/** Scenarios with one known outcome. They check what random faults cannot: that a lock is kept. */
+
+import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Mesh, Row } from './mesh.ts';
+import { around, between } from './network.ts';
+
+/** The lease is longer than the pauses of a busy machine. */
+const options = { lease: 3_000 };
+
+export const heapGrowthMax = 20_000_000;
+
+export const scenarios: readonly Row[] = [
+  keeps('a rolling restart of the other voters', ['m', 'n'], async (mesh) => {
+    for (const voter of mesh.voters) {
+      await mesh.close(voter);
+      await mesh.start(voter);
+    }
+  }),
+  keeps('the crash and restart of a voter', ['a', 'b'], async (mesh) => {
+    await mesh.kill('c');
+    await mesh.start('c');
+  }),
+  keeps('a stopped voter, a reset and a short pause', ['a', 'b'], async (mesh) => {
+    mesh.stop('c');
+    mesh.network.reset(around('a'));
+    await mesh.tell('a', 'block', 200);
+  }),
+  keeps('a silent connection to the waiter', ['a', 'b'], async (mesh) => {
+    mesh.network.silence(between('a', 'b'));
+    const lostLink = 'a: lost its link to b';
+    await mesh.until(lostLink, () => mesh.record.incidents.includes(lostLink));
+  }),
+  loses('is stopped', (mesh) => mesh.stop('a')),
+  loses('is cut off', (mesh) => mesh.network.silence(around('a'))),
+  loses('cannot send', (mesh) => mesh.network.silence((from) => from === 'a')),
+  {
+    name: 'a holder that closes hands over without a wait for its lease, and its process ends',
+    options: { lease: 600_000 },
+    run: async (mesh) => {
+      await mesh.tell('a', 'take', 'x');
+      await Promise.all([mesh.tell('b', 'take', 'x'), mesh.close('a')]);
+    },
+  },
+  {
+    name: 'tokens rise after all voters crash, and two return with their clocks set back',
+    options,
+    hasStateFiles: true,
+    run: async (mesh) => {
+      await mesh.tell('a', 'take', 'x');
+      await Promise.all(mesh.names.map((name) => mesh.kill(name)));
+      await Promise.all(['a', 'b'].map((name) => mesh.start(name, { clockOffsetMs: -600_000 })));
+      await mesh.tell('b', 'take', 'x');
+    },
+  },
+  {
+    name: 'a unanimous mesh keeps its locks while a voter is down, and grants no new lock',
+    options: { ...options, quorum: 'unanimous' },
+    run: async (mesh) => {
+      await mesh.tell('a', 'take', 'x');
+      await mesh.kill('c');
+      assert.equal(await mesh.tell('b', 'attempt', 'y'), 'ERR_NO_QUORUM');
+      await sleep(mesh.lease);
+      await mesh.start('c');
+      await mesh.tell('b', 'take', 'y');
+      assert.deepEqual(await mesh.tell('a', 'look'), { held: 1, aborted: 0 });
+    },
+  },
+  {
+    name: 'with replicas, a name is granted while two of its three voters run',
+    voters: ['a', 'b', 'c', 'd', 'e'],
+    options: { ...options, replicas: 3 },
+    run: async (mesh) => {
+      // The voters of x are a, b and d. The voters of y are a, c and e.
+      await Promise.all([mesh.kill('b'), mesh.kill('d')]);
+      assert.equal(await mesh.tell('e', 'attempt', 'x'), 'ERR_NO_QUORUM');
+      await mesh.tell('e', 'take', 'y');
+      const { groups, state } = await mesh.tell('e', 'status');
+      const without = ['abd', 'bcd', 'bde'].map((group) => [...group]);
+      assert.deepEqual(groups, { count: 10, quorate: 7, without });
+      assert.equal(state, 'unready');
+    },
+  },
+  {
+    name: 'node-cron runs each fire once, on clocks that are two seconds apart',
+    options: { lease: 10_000 },
+    start: (name) => ({ clockOffsetMs: { a: -1_100, b: 900 }[name] ?? 0 }),
+    run: async (mesh) => {
+      await mesh.tellAll('cron');
+      const first = Math.ceil(Date.now() / 1_000) + 1;
+      const due = [0, 1, 2, 3].flatMap((n) => [`coordinated ${first + n}`, `single ${first + n}`]);
+      await mesh.until('all fires ran', () => due.every((key) => mesh.record.fires.includes(key)));
+      requireSingleFires(mesh);
+    },
+  },
+];
+
+/** All kinds of call at once, in a mesh without faults: no lock, link or memory may be lost. */
+export function crowd(seconds: number, processes: number): Row {
+  return {
+    name: `every kind of lock, between ${processes} processes with 45 callers each`,
+    voters: [...'abcde'].slice(0, processes),
+    isDirect: true,
+    options: { lease: 10_000 },
+    run: async (mesh) => {
+      const workHalf = async (): Promise<number> => {
+        await mesh.tellAll('work', 45);
+        for (let second = 0; second < seconds; second += 4) {
+          await sleep(2_000);
+          await mesh.tellAll('burst', 200);
+        }
+        await mesh.finishWork();
+        return Math.max(...(await mesh.tellAll('heap')));
+      };
+      const heap = await workHalf();
+      const growth = (await workHalf()) - heap;
+      mesh.record.printCalls();
+      assert(growth < heapGrowthMax, `The heap grew by ${growth} bytes`);
+      assert.deepEqual(mesh.record.incidents, []);
+      requireSingleFires(mesh);
+    },
+  };
+}
+
+function keeps(what: string, [holder, waiter]: [string, string], fault: Row['run']): Row {
+  return {
+    name: `a holder keeps its lock through ${what}`,
+    members: holder === 'm' ? [holder, waiter] : [],
+    options,
+    run: async (mesh) => {
+      await mesh.tell(holder, 'take', 'x');
+      const waiting = mesh.tell(waiter, 'take', 'x');
+      await fault(mesh);
+      await sleep(1.2 * mesh.lease);
+      assert.deepEqual(await mesh.tell(holder, 'look'), { held: 1, aborted: 0 });
+      await mesh.tell(holder, 'release');
+      await waiting;
+    },
+  };
+}
+
+/** @param fault hits the holder `a`, and returns a function that ends the fault */
+function loses(what: string, fault: (mesh: Mesh) => () => void): Row {
+  return {
+    name: `a holder that ${what} loses its lock, and the table refuses its late write`,
+    options,
+    run: async (mesh) => {
+      await mesh.tell('a', 'take', 'x');
+      const heal = fault(mesh);
+      await mesh.tell('b', 'take', 'x');
+      assert.deepEqual(await mesh.tell('b', 'write'), [true]);
+      const look = mesh.tell('a', 'look');
+      heal();
+      assert.equal((await look).held, 0, 'The lock has two holders');
+      assert.deepEqual(await mesh.tell('a', 'write'), [false]);
+      await mesh.converge();
+      assert.deepEqual(await mesh.tell('a', 'look'), { held: 0, aborted: 1 });
+    },
+  };
+}
+
+function requireSingleFires({ record: { fires } }: Mesh): void {
+  const repeated = fires.filter((key, at) => fires.indexOf(key) !== at);
+  assert(repeated.length === 0, `These fires ran twice: ${repeated.join(', ')}`);
+}
