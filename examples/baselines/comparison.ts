@@ -1,108 +1,103 @@
-/**
- * Runs the same work, with the same seeds and the same troubles, on every way to lock.
- */
+/** Runs three workers on two locks, and counts in true time what goes wrong. */
 
-import { runSim, type SimProcess } from 'lockmesh/sim';
-import { type Figures, Ledger, noFigures } from './ledger.ts';
-import {
-  type LockClient,
-  type LockService,
-  server,
-  type Traffic,
-  workers,
-} from './lock-service.ts';
-import { mesh } from './mesh.ts';
-import { carefulQueueServer, queueServer } from './queue-server.ts';
-import { sharedMemory } from './shared-memory.ts';
-import { drawTroubles, type Kind, runTroubles } from './troubles.ts';
+import { runSim, type Sim, type SimOptions, type SimProcess } from 'lockmesh/sim';
+import { createClient, type Words } from './client.ts';
+import { type Fault, repeat } from './faults.ts';
+import { type Held, leaseMs, type Way } from './ways.ts';
 
-/** The ways to lock, in the order in which they are shown. */
-export const services: readonly LockService[] = Object.freeze([
-  sharedMemory,
-  queueServer,
-  carefulQueueServer,
-  mesh,
-]);
+const runMs = 5_000;
+const sampleMs = 5;
+const workers = ['a', 'b', 'c'];
+const nodes = [...workers, { id: 'server', votes: false }];
+const meshWorld: SimOptions = { nodes, peer: { lease: leaseMs } };
+// Every simulated node has a peer. The older ways do not use it, and a long lease keeps it quiet.
+const serverWorld: SimOptions = { nodes, peer: { lease: 600_000 }, cold: true, checks: false };
 
-/** What came of one way under one kind of trouble. */
-export interface Row extends Figures {
-  readonly service: string;
-  readonly kind: Kind;
-  /** That arrived, but for keep-alives. */
-  readonly messages: number;
-  /** Frames that carried nothing, and only renewed leases. */
-  readonly keepAlives: number;
-  readonly simulatedMs: number;
+/** The totals of several runs. main.ts explains them. */
+export class Figures {
+  grants = 0;
+  doubleGrants = 0;
+  tokensBack = 0;
+  idleMs = 0;
+  longestIdleMs = 0;
+  observedMs = 0;
+  messages = 0;
 }
 
-/** How long the work goes on. */
-export const runMs: number = 5_000;
-const names: readonly string[] = ['x', 'y'];
-/** What a worker does while it holds: some steps, each looking first whether it still may. */
-const steps = { most: 4, stepMs: 60 };
-const thinkMs = { least: 50, most: 150 };
-
-/** Runs one way to lock with each seed. */
-export async function measure(
-  service: LockService,
-  kind: Kind,
-  seeds: number | readonly number[],
-): Promise<Row> {
-  const figures = noFigures();
-  const traffic: Traffic = { messages: 0 };
-  const { serve, world } = service;
-  const report = await runSim({ ...world, seeds }, async (sim) => {
-    const ledger = new Ledger(sim, figures);
-    const troubles = drawTroubles({ sim, ledger }, kind, runMs);
-    if (serve !== undefined) sim.node(server).run((process) => serve(process, traffic));
-    for (const id of workers) {
-      sim.node(id).run((process) => work(process, service.connect(process, traffic), ledger));
-    }
-    await Promise.all([sim.sleep(runMs), runTroubles(sim, troubles)]);
-    ledger.close();
+export async function measure(way: Way, fault: Fault, seeds: number): Promise<Figures> {
+  const figures = new Figures();
+  const { serve } = way;
+  const report = await runSim({ ...(serve ? serverWorld : meshWorld), seeds }, async (sim) => {
+    const [x, y] = [new Ledger('x', figures), new Ledger('y', figures)];
+    const work = async (process: SimProcess): Promise<never> => {
+      const { id, random, sleep } = process;
+      const client = createClient(process, () => figures.messages++);
+      for (;;) {
+        await sleep(50 + 100 * random());
+        const ledger = random() < 0.5 ? x : y;
+        ledger.users.set(id, null);
+        let held = await way.attempt(ledger.name, process, client);
+        for (let delayMs = 10; held === null; delayMs = Math.min(2 * delayMs, 160)) {
+          await sleep(delayMs * (0.5 + random()));
+          held = await way.attempt(ledger.name, process, client);
+        }
+        ledger.grant(sim, id, held);
+        // The worker checks its lock before each step.
+        for (let steps = 4 * random(); steps > 0 && held.isHeld(); steps -= 1) await sleep(60);
+        ledger.users.delete(id);
+        await held.release();
+      }
+    };
+    sim.node('server').run((process) => {
+      const answer = serve?.(process);
+      process.listen('locks', async (channel) => {
+        for await (const command of channel) {
+          figures.messages += 1;
+          channel.send(answer?.(command as Words));
+        }
+      });
+    });
+    for (const id of workers) sim.node(id).run(work);
+    await Promise.race([repeat(sim, fault), Promise.all([x.watch(sim), y.watch(sim)])]);
   });
-  const isMesh = service === mesh;
-  return {
-    ...{ service: service.title, kind, ...figures },
-    messages: isMesh ? report.messages : traffic.messages,
-    keepAlives: isMesh ? report.keepAlives : 0,
-    simulatedMs: report.simulatedMs,
-  };
+  if (!serve) figures.messages = report.messages;
+  return figures;
 }
 
-/** Rows of one way to lock, in one. */
-export function sumOf(rows: readonly Row[]): Omit<Row, 'kind'> {
-  const sum = (of: (row: Row) => number): number => {
-    return rows.reduce((total, row) => total + of(row), 0);
-  };
-  return {
-    service: rows[0]?.service ?? '',
-    grants: sum(({ grants }) => grants),
-    doubleGrants: sum(({ doubleGrants }) => doubleGrants),
-    tokensBack: sum(({ tokensBack }) => tokensBack),
-    idleMs: sum(({ idleMs }) => idleMs),
-    longestIdleMs: Math.max(...rows.map(({ longestIdleMs }) => longestIdleMs)),
-    observedMs: sum(({ observedMs }) => observedMs),
-    messages: sum(({ messages }) => messages),
-    keepAlives: sum(({ keepAlives }) => keepAlives),
-    simulatedMs: sum(({ simulatedMs }) => simulatedMs),
-  };
-}
+/** The true state of one lock, which no worker can see. */
+class Ledger {
+  readonly name: string;
+  /** The lock of each holder, and `null` for each waiter. */
+  readonly users: Map<string, Held | null> = new Map();
+  readonly #figures: Figures;
+  #greatestToken = 0;
 
-async function work(
-  { id, random, sleep }: SimProcess,
-  client: LockClient,
-  ledger: Ledger,
-): Promise<void> {
-  for (;;) {
-    await sleep(thinkMs.least + random() * (thinkMs.most - thinkMs.least));
-    const name = names[Math.floor(random() * names.length)] ?? 'x';
-    ledger.waits(id, name);
-    const held = await client.acquire(name);
-    ledger.granted(id, name, held);
-    const count = Math.ceil(random() * steps.most);
-    for (let step = 0; step < count && held.isHeld(); step += 1) await sleep(steps.stepMs);
-    ledger.ended(id, name);
-    await held.release();
+  constructor(name: string, figures: Figures) {
+    this.name = name;
+    this.#figures = figures;
+  }
+
+  grant(sim: Sim, worker: string, held: Held): void {
+    const isTaken = [...this.users].some(([id, other]) => sim.node(id).isUp && other?.isHeld());
+    this.#figures.grants += 1;
+    if (isTaken) this.#figures.doubleGrants += 1;
+    if (held.token <= this.#greatestToken) this.#figures.tokensBack += 1;
+    this.#greatestToken = Math.max(this.#greatestToken, held.token);
+    this.users.set(worker, held);
+  }
+
+  /** Samples whether the lock is idle, until the run ends. */
+  async watch(sim: Sim): Promise<void> {
+    let idleForMs = 0;
+    for (let ms = 0; ms < runMs; ms += sampleMs) {
+      await sim.sleep(sampleMs);
+      for (const id of workers) if (!sim.node(id).isUp) this.users.delete(id);
+      const active = [...this.users].flatMap(([id, held]) => (sim.node(id).isPaused ? [] : held));
+      const isIdle = active.includes(null) && !active.some((held) => held?.isHeld());
+      idleForMs = isIdle ? idleForMs + sampleMs : 0;
+      if (isIdle) this.#figures.idleMs += sampleMs;
+      this.#figures.longestIdleMs = Math.max(this.#figures.longestIdleMs, idleForMs);
+    }
+    this.#figures.observedMs += runMs;
   }
 }

@@ -1,93 +1,62 @@
-/**
- * `npm run compare`: ways to lock, side by side, doing the same work in the same simulated worlds
- * while the same things go wrong. `--seeds N` says how many worlds there are of each kind of
- * trouble; `--json` prints the rows once more, as JSON, on the last line. The same seeds give the
- * same rows.
- */
+/** `npm run compare`: runs each way to lock with the same work and the same faults. */
 
 import { parseArgs } from 'node:util';
-import { measure, type Row, runMs, services, sumOf } from './comparison.ts';
-import { leaseMs } from './lock-service.ts';
-import { kinds } from './troubles.ts';
+import { type Figures, measure } from './comparison.ts';
+import { faults } from './faults.ts';
+import { ways } from './ways.ts';
 
-const usage = 'Usage: npm run compare -- [--seeds N] [--json]';
-const seedsMax = 100_000;
+/** The figures of one way to lock under one kind of fault. */
+export type Row = Figures & { readonly service: string; readonly kind: string };
 
-const flags = readFlags();
-if (flags === null) process.exitCode = 2;
-else {
-  const rows = await compare(flags.seeds);
-  if (flags.json) console.log(JSON.stringify({ seeds: flags.seeds, rows }));
-}
-
-async function compare(seeds: number): Promise<readonly Row[]> {
-  const rows: Row[] = [];
-  console.log(`Three workers share two locks for ${runMs / 1_000} s, in ${seeds} worlds each time`);
-  for (const kind of kinds) {
-    const block: Row[] = [];
-    for (const service of services) block.push(await measure(service, kind, seeds));
-    showBlock(kind === 'nothing' ? 'Nothing goes wrong' : `There are ${kind}`, block);
-    rows.push(...block);
+const { seeds, json } = readFlags();
+console.log(`Three workers share two locks for 5 s, in ${seeds} runs for each kind of fault`);
+const rows: Row[] = [];
+for (const [kind, fault] of Object.entries(faults)) {
+  for (const [service, way] of Object.entries(ways)) {
+    rows.push({ service, kind, ...(await measure(way, fault, seeds)) });
   }
-  const sums = services.map(({ title }) => {
-    return sumOf(rows.filter(({ service, kind }) => service === title && kind !== 'nothing'));
-  });
-  showBlock('All that goes wrong', sums);
-  showNotes(rows);
-  return rows;
+  show(kind === 'nothing' ? 'Without faults' : `With ${kind}`, (row) => row.kind === kind);
 }
+show('All runs with faults', (row) => row.kind !== 'nothing');
+console.log(`
+double      grants while another holder still found its own lock valid
+token back  grants whose token was not greater than all earlier tokens
+idle        time with a waiter and no holder; crashed and paused workers do not count
+longest     the longest such time
+messages    received messages for each grant; lockmesh also sends keep-alives
 
-function showBlock(title: string, rows: readonly Omit<Row, 'kind'>[]): void {
-  const head = ['grants', 'double', 'token back', 'nobody granted', 'longest', 'messages/grant'];
-  console.log(`\n${title.padEnd(25)}${head.map((each) => `  ${each}`).join('')}`);
-  for (const row of rows) {
-    const cells = [
-      `${row.grants}`,
-      `${row.doubleGrants}`,
-      `${row.tokensBack}`,
-      `${((100 * row.idleMs) / row.observedMs).toFixed(1)} %`,
-      `${(row.longestIdleMs / 1_000).toFixed(2)} s`,
-      (row.messages / row.grants).toFixed(1),
-    ];
-    const line = cells.map((cell, column) => `  ${cell.padStart(head[column]?.length ?? 0)}`);
-    console.log(`  ${row.service.padEnd(23)}${line.join('')}`);
+About a quarter of the faults hit the server of the older ways. lockmesh does not use that node.`);
+if (json) console.log(JSON.stringify({ seeds, rows }));
+
+function show(title: string, isShown: (row: Row) => boolean): void {
+  console.log();
+  printLine(title, ['grants', 'double', 'token back', 'idle', 'longest', 'messages']);
+  for (const way of Object.keys(ways)) {
+    const own = rows.filter((row) => row.service === way && isShown(row));
+    const sum = (figure: keyof Figures): number => own.reduce((all, row) => all + row[figure], 0);
+    printLine(`  ${way}`, [
+      sum('grants'),
+      sum('doubleGrants'),
+      sum('tokensBack'),
+      `${((100 * sum('idleMs')) / sum('observedMs')).toFixed(1)} %`,
+      `${(Math.max(...own.map((row) => row.longestIdleMs)) / 1_000).toFixed(2)} s`,
+      (sum('messages') / sum('grants')).toFixed(1),
+    ]);
   }
 }
 
-function showNotes(rows: readonly Row[]): void {
-  const { keepAlives, simulatedMs } = sumOf(rows.filter((row) => row.keepAlives > 0));
-  const perSecond = Math.round((1_000 * keepAlives) / simulatedMs);
-  console.log(`
-What goes wrong is the same for all, and begins at the same moments. About a quarter of it befalls
-the server's node, where shared memory and the queue server keep their state, and lockmesh nothing.
-Leases and keys last for ${leaseMs} ms. Who waits for the older two asks again after some 10 ms, and
-then less and less often, down to every 160 ms; lockmesh has a queue.
-
-double          granted while another believed that it held: what its own code would have found at
-                that moment of true time, had it looked
-token back      granted with a token not greater than all before. Lockmesh has its own. The others
-                have none; counted is what people add: INCR beside SET, a number beside the owner
-nobody granted  the time for which somebody waits for a lock while nobody holds it, nodes that are
-                down or stand still left out; the share of all time, and the longest at a stretch
-messages        that arrived, of the work and of restarts. Lockmesh sends keep-alives besides, to
-                renew leases whether or not anybody asks: here ${perSecond} a second in all`);
+function printLine(label: string, cells: readonly (string | number)[]): void {
+  console.log(label.padEnd(25) + cells.map((cell) => `${cell}`.padStart(12)).join(''));
 }
 
-/** `null`, and why on stderr, when they cannot be obeyed. */
-function readFlags(): { readonly seeds: number; readonly json: boolean } | null {
+function readFlags(): { readonly seeds: number; readonly json: boolean } {
   try {
-    const { values } = parseArgs({
-      options: {
-        json: { type: 'boolean', default: false },
-        seeds: { type: 'string', default: '20' },
-      },
-    });
-    const seeds = /^\d+$/.test(values.seeds) ? Number(values.seeds) : 0;
-    if (seeds >= 1 && seeds <= seedsMax) return { seeds, json: values.json };
-    const wanted = `--seeds must be a whole number from 1 to ${seedsMax}`;
-    throw new TypeError(`${wanted}, received ${values.seeds}`);
+    const options = { json: { type: 'boolean' }, seeds: { type: 'string' } } as const;
+    const { seeds = '20', json = false } = parseArgs({ options }).values;
+    if (/^[1-9]\d*$/.test(seeds) && Number(seeds) <= 100_000) return { seeds: Number(seeds), json };
+    throw new TypeError(`--seeds must be a whole number from 1 to 100000, received ${seeds}`);
   } catch (error) {
-    console.error(`${error instanceof Error ? error.message : String(error)}\n${usage}`);
-    return null;
+    console.error(`${(error as Error).message}\nUsage: npm run compare -- [--seeds N] [--json]`);
+    return process.exit(2);
   }
 }

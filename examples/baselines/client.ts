@@ -1,0 +1,31 @@
+/** A client like that of Redis: it keeps one connection, and replaces it after a late answer. */
+
+import type { SimChannel, SimProcess } from 'lockmesh/sim';
+
+export type Words = readonly string[];
+
+export interface Client {
+  /** Returns `null` if no answer arrives in 300 ms. The server may still run the command. */
+  ask(...command: Words): Promise<Words | null>;
+  /** Repeats the command until the server answers. */
+  insist(...command: Words): Promise<void>;
+}
+
+export function createClient({ connect, sleep }: SimProcess, onAnswer: () => void): Client {
+  let channel: SimChannel | undefined;
+  const ask: Client['ask'] = async (...command) => {
+    if (channel?.isClosed !== false) channel = connect('server', 'locks');
+    channel.send(command);
+    const answer = await Promise.race([channel.receive(), sleep(300)]).catch(() => null);
+    if (!Array.isArray(answer)) {
+      channel.close('no answer');
+      return null;
+    }
+    onAnswer();
+    return answer;
+  };
+  const insist: Client['insist'] = async (...command) => {
+    while ((await ask(...command)) === null) await sleep(10);
+  };
+  return { ask, insist };
+}
