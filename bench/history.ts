@@ -1,6 +1,6 @@
 /**
- * How fast histories are judged: `npm run bench:history`. 100,000 operations of 10 clients on one
- * key are to take a second at most.
+ * How fast histories are judged: `node dist/bench/history.js`, after a build. 100,000 operations of
+ * 10 clients on one key should take at most a second.
  */
 
 import { type CheckHistoryOptions, checkHistory } from '../src/sim/history/check-history.ts';

@@ -41,6 +41,7 @@ export type { SimRandom } from './sim-random.ts';
 export type { SimSteps } from './sim-steps.ts';
 export { type SimFaultKind, type Swarm, type SwarmOptions, swarm } from './sim-swarm.ts';
 export type { SimPassing, SimUntilOptions } from './sim-waiting.ts';
+export type { TraceFinding, TraceReport } from './trace/check-trace.ts';
 export { type CheckTraceOptions, checkTrace } from './trace/check-trace.ts';
 export { formatTrace } from './trace/format-trace.ts';
 export { readTrace, TraceSyntaxError } from './trace/read-trace.ts';
@@ -58,4 +59,3 @@ export type {
   TraceViolation,
   WorldEvent,
 } from './trace/trace-event.ts';
-export type { TraceFinding, TraceReport } from './trace/trace-report.ts';

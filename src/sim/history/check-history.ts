@@ -1,19 +1,13 @@
-/**
- * Judges a history: whether its operations could have happened one at a time, each between its call
- * and its return, on locks that do what the model says.
- */
+/** Judges whether the operations of a history could have happened one at a time. */
 
-import { explain } from './explain.ts';
-import { fittingModel, type HistoryModel, type LockRules, rulesOf } from './lock-rules.ts';
-import { minimize } from './minimize.ts';
-import { type Move, movesOf } from './moves.ts';
+import { fittingModel, type HistoryModel, rulesOf } from './lock-rules.ts';
+import { Minimizer } from './minimize.ts';
+import { partsOf } from './moves.ts';
+import { requireOperations } from './ndjson.ts';
 import type { HistoryOperation } from './operation.ts';
-import { partsOf } from './partition.ts';
-import { requireOperations } from './require-operations.ts';
-import { type Budget, type SearchResult, search } from './search.ts';
+import { Search } from './search.ts';
 import { sweep } from './sweep.ts';
-import { orderByTokens } from './token-order.ts';
-import type { HistoryUnknown, HistoryVerdict } from './verdict.ts';
+import { explain, type HistoryVerdict } from './verdict.ts';
 
 /** Options of {@link checkHistory}. */
 export interface CheckHistoryOptions extends Partial<HistoryModel> {
@@ -32,9 +26,6 @@ export interface CheckHistoryOptions extends Partial<HistoryModel> {
   readonly searchesAll?: boolean | undefined;
 }
 
-/** Of the default budget. */
-const budgetDefault = 2_000_000;
-
 /**
  * Checks whether `history` is linearizable. Its operations may be listed in any order.
  *
@@ -46,56 +37,29 @@ export function checkHistory(
   options: CheckHistoryOptions = {},
 ): HistoryVerdict {
   requireOperations(history);
-  const { strict = false, budget = budgetDefault, searchesAll = false } = options;
-  const rules = rulesOf({ model: options.model ?? fittingModel(history), strict });
-  const judging: Judging = { history, rules, budget: { left: budget }, searchesAll };
-  let unknown: HistoryUnknown | null = null;
-  for (const part of partsOf(movesOf(history, rules))) {
-    const verdict = judge(part, judging);
-    if (verdict?.verdict === 'illegal') return verdict;
-    unknown ??= verdict;
+  const { strict = false, budget: left = 2_000_000, searchesAll = false } = options;
+  const rules = rulesOf(options.model ?? fittingModel(history), strict);
+  const budget = { left };
+  const summary = { model: rules.name, operations: history.length };
+  let reason: string | undefined;
+  for (const part of partsOf(history, rules)) {
+    let moves = searchesAll ? part : sweep(part, rules);
+    if (moves.length === 0) continue;
+    // Only a search declares a history illegal. If it clears a clash, it checks the whole part.
+    let result = new Search(rules, budget).run(moves);
+    if (result.found === 'order' && moves !== part) {
+      moves = part;
+      result = new Search(rules, budget).run(moves);
+    }
+    if (result.found === 'none') {
+      return explain(history, new Minimizer(moves, result, rules).run(), rules.name);
+    }
+    if (result.found === 'budget') {
+      reason ??=
+        `the search used up its budget at the return of operation ${result.move.index + 1}: ` +
+        'too many operations overlap or never returned. Increase the budget.';
+    }
   }
-  return unknown ?? { verdict: 'ok', model: rules.name, operations: history.length };
-}
-
-interface Judging {
-  readonly history: readonly HistoryOperation[];
-  readonly rules: LockRules;
-  readonly budget: Budget;
-  readonly searchesAll: boolean;
-}
-
-/** `null` where there is an order. */
-function judge(
-  part: readonly Move[],
-  judging: Judging,
-): Exclude<HistoryVerdict, { verdict: 'ok' }> | null {
-  const { history, rules, budget, searchesAll } = judging;
-  const quick = searchesAll ? ({ found: 'nothing' } as const) : quickly(part, rules);
-  if (quick.found === 'order') return null;
-  // Nothing is illegal but by a search, which finds the same in the few that clash.
-  let moves = quick.found === 'clash' ? quick.moves : part;
-  let result: SearchResult = search(moves, { rules, budget });
-  if (quick.found === 'clash' && result.found === 'order') {
-    moves = part;
-    result = search(part, { rules, budget });
-  }
-  if (result.found === 'order') return null;
-  if (result.found === 'budget') return unknownAt(result.at, judging);
-  return explain(history, minimize(moves, { stuck: result.stuck, rules }), rules);
-}
-
-function quickly(part: readonly Move[], rules: LockRules): ReturnType<typeof sweep> {
-  return rules.excludes ? sweep(part, rules) : orderByTokens(part);
-}
-
-function unknownAt(at: Move, { history, rules }: Judging): HistoryUnknown {
-  return {
-    verdict: 'unknown',
-    model: rules.name,
-    operations: history.length,
-    reason:
-      'the search used up its budget at the return of operation ' +
-      `${at.index + 1}: too many operations overlap or never returned. Increase the budget.`,
-  };
+  if (reason !== undefined) return { verdict: 'unknown', ...summary, reason };
+  return { verdict: 'ok', ...summary };
 }

@@ -1,6 +1,4 @@
-/**
- * Why a history cannot be read, judged or exported.
- */
+/** The error for a history that cannot be read, judged or exported. */
 
 /** A history is invalid. The message says where, and what was expected. */
 export class HistoryError extends Error {

@@ -1,10 +1,7 @@
-/**
- * What a history is judged by: who may have a lock at the same time as whom, and what else its
- * answers must be. One object, on which each method is one sequential step, told as four facts.
- */
+/** The models that a history can be checked against, and the rules of each. */
 
 import { HistoryError } from './history-error.ts';
-import { type HistoryOperation, namesOf } from './operation.ts';
+import { type HistoryOperation, isGranted, isShared } from './operation.ts';
 
 /** The models by name; a semaphore by how many permits it has, as `semaphore:3`. */
 export type HistoryModelName =
@@ -35,66 +32,39 @@ export interface HistoryModel {
   readonly strict?: boolean | undefined;
 }
 
-/** What a model comes down to. */
 export interface LockRules {
   readonly name: HistoryModelName;
   /** How much may be held of a name at once. */
   readonly capacity: number;
   readonly shares: boolean;
   readonly isFenced: boolean;
-  /** Whether it counts who holds at all. */
+  /** Whether holders exclude each other. If not, only tokens count. */
   readonly excludes: boolean;
   readonly isStrict: boolean;
 }
 
-/** More than there are shared holders, ever. */
-const everything = 2 ** 40;
+/** The capacity of a name that can be shared. An exclusive holder takes all of it. */
+const sharersMax = 2 ** 40;
 
-/** @throws {HistoryError} when there is no such model */
-export function rulesOf({ model, strict = false }: HistoryModel): LockRules {
-  const isFenced = model === 'fenced' || model === 'shared-fenced' || model === 'tokens';
-  const shares = model === 'shared' || model === 'shared-fenced' || model === 'tokens';
-  const capacity = shares ? everything : capacityOf(model);
-  return {
-    name: model,
-    capacity,
-    shares,
-    isFenced,
-    excludes: model !== 'tokens',
-    isStrict: strict,
-  };
+/** @throws {HistoryError} for an unknown model */
+export function rulesOf(name: HistoryModelName, isStrict: boolean): LockRules {
+  const isFenced = name === 'fenced' || name === 'shared-fenced' || name === 'tokens';
+  const shares = name === 'shared' || name === 'shared-fenced' || name === 'tokens';
+  const permits = /^semaphore:([1-9]\d{0,8})$/.exec(name)?.[1];
+  if (name !== 'exclusive' && !isFenced && !shares && permits === undefined) {
+    throw new HistoryError(
+      'Cannot judge history: model must be exclusive, fenced, shared, shared-fenced, tokens or ' +
+        `semaphore:N, received ${JSON.stringify(name)}`,
+    );
+  }
+  const capacity = shares ? sharersMax : Number(permits ?? 1);
+  return { name, capacity, shares, isFenced, excludes: name !== 'tokens', isStrict };
 }
 
-/**
- * The model that fits what is in a history: with tokens if all that was granted has one, and shared
- * if anything is, or comes to be. Of permits it asks nothing but one.
- */
+/** The default model: fenced if every grant has a token, and shared if any lock is shared. */
 export function fittingModel(history: readonly HistoryOperation[]): HistoryModelName {
   const granted = history.filter(isGranted);
   const isFenced = granted.length > 0 && granted.every(({ token }) => token !== undefined);
-  const shares = history.some((each) => {
-    return each.op === 'downgrade' || namesOf(each).some(({ mode }) => mode === 'shared');
-  });
-  if (shares) return isFenced ? 'shared-fenced' : 'shared';
+  if (history.some(isShared)) return isFenced ? 'shared-fenced' : 'shared';
   return isFenced ? 'fenced' : 'exclusive';
-}
-
-export function isGranted({ op, result }: HistoryOperation): boolean {
-  return (op === 'acquire' || op === 'try') && result === 'ok';
-}
-
-/** Whether a text names a model. */
-export function isModelName(text: string): text is HistoryModelName {
-  if (/^semaphore:[1-9]\d{0,8}$/.test(text)) return true;
-  return ['exclusive', 'fenced', 'shared', 'shared-fenced', 'tokens'].includes(text);
-}
-
-function capacityOf(model: string): number {
-  if (!isModelName(model)) {
-    throw new HistoryError(
-      'Cannot judge history: model must be exclusive, fenced, shared, shared-fenced, tokens or ' +
-        `semaphore:N, received ${JSON.stringify(model)}`,
-    );
-  }
-  return model.startsWith('semaphore:') ? Number(model.slice('semaphore:'.length)) : 1;
 }

@@ -1,11 +1,16 @@
-/**
- * Histories as the checker sees them: each operation that asks anything of an order becomes a move
- * on a lock table, on numbered names and holds.
- */
+/** Turns the operations of a history into moves on a lock table, with numbered names and holds. */
 
 import { HistoryError } from './history-error.ts';
-import { isGranted, type LockRules } from './lock-rules.ts';
-import { type HistoryOperation, holdOf, namesOf } from './operation.ts';
+import type { LockRules } from './lock-rules.ts';
+import { getOrCreate, groupBy, numberOf } from './maps.ts';
+import {
+  type HistoryOperation,
+  holdOf,
+  isGranted,
+  isShared,
+  namesOf,
+  returnOf,
+} from './operation.ts';
 
 /**
  * - `grant`: the hold begins; what it takes must be free.
@@ -16,71 +21,97 @@ import { type HistoryOperation, holdOf, namesOf } from './operation.ts';
  */
 export type MoveKind = 'grant' | 'end' | 'share' | 'held' | 'gone' | 'refuse';
 
-/** So much of a name. */
+/** The share of one name that a move takes. */
 export interface Want {
   readonly name: number;
   readonly weight: number;
-  /** Whether tokens of shared grants count for it, too. */
   readonly isExclusive: boolean;
 }
 
-/** What an operation asks of an order. */
 export interface Move {
-  /** Of its operation in the history. */
+  /** The index of the operation in the history. */
   readonly index: number;
   readonly kind: MoveKind;
-  /** Which hold, by number. */
   hold: number;
   wants: readonly Want[];
   readonly call: number;
-  /** Until when it has happened; infinite if its result is unknown. */
+  /** The time of the return. `Infinity` if the result is unknown. */
   readonly until: number;
-  /** `null` where there is none, or it does not matter. */
+  /** `null` if the move has no token, or the model ignores tokens. */
   readonly token: number | null;
-  /** Of a grant that is held: it shares by now what it took. */
+  /** Marks a held grant after its downgrade. */
   readonly isShared?: true;
 }
 
-/** All of a history. */
-export interface Moves {
-  readonly moves: readonly Move[];
-  readonly holdCount: number;
-  readonly nameCount: number;
-}
-
-/** Whether it must be placed. One that never returned may be left out. */
+/** Whether the move must be placed. A move that never returned may be left out. */
 export function isCertain(move: Move): boolean {
-  return move.until !== Number.POSITIVE_INFINITY;
+  return move.until !== Infinity;
 }
 
-/** @throws {HistoryError} when an operation does not fit the model */
-export function movesOf(history: readonly HistoryOperation[], rules: LockRules): Moves {
+/**
+ * Returns the moves of a history, in parts that have no name in common. Each part can be judged
+ * alone, because linearizability is local (Herlihy and Wing, 1990).
+ *
+ * @throws {HistoryError} if an operation does not fit the model
+ */
+export function partsOf(history: readonly HistoryOperation[], rules: LockRules): Move[][] {
+  const moves = withoutIdleGuesses(movesOf(history, rules), rules);
+  const holdCount = splitHolds(moves, rules);
+  takeModesOfGrants(moves);
+  // A union-find of the holds. Each hold joins the first hold of each of its names.
+  const parents = Array.from({ length: holdCount }, (_, hold) => hold);
+  const rootOf = (hold: number): number => {
+    let root = hold;
+    for (let up = parents[root] ?? root; up !== root; up = parents[root] ?? root) {
+      parents[root] = parents[up] ?? up;
+      root = up;
+    }
+    return root;
+  };
+  const firstHolds: number[] = [];
+  for (const { hold, wants } of moves) {
+    for (const { name } of wants) {
+      firstHolds[name] ??= hold;
+      parents[rootOf(hold)] = rootOf(firstHolds[name]);
+    }
+  }
+  return groupBy(moves, ({ hold }) => rootOf(hold));
+}
+
+function movesOf(history: readonly HistoryOperation[], rules: LockRules): readonly Move[] {
   const names = new Map<string, number>();
   const holds = new Map<string, number>();
-  const known = new Map<string, readonly Want[]>();
+  const plainWants = new Map<string, readonly Want[]>();
   const moves: Move[] = [];
   for (const [index, operation] of history.entries()) {
     const kind = kindOf(operation, rules);
     if (kind === null) continue;
-    moves.push({
-      index,
-      kind,
-      // If the model has no exclusion, each grant is independent.
-      hold: numberOf(holds, rules.excludes ? holdOf(operation) : String(index)),
-      wants: wantsOf({ operation, index, rules, names, known }),
-      call: operation.call,
-      until: untilOf(operation),
-      token: tokenOf(operation, index, rules),
-    });
+    const misfit = misfitOf(operation, rules);
+    if (misfit !== null) {
+      const what = `operation ${index + 1} ${misfit}`;
+      throw new HistoryError(`Cannot judge history as ${rules.name}: ${what}`);
+    }
+    const weigh = (): readonly Want[] =>
+      namesOf(operation).map(({ name, mode }) => {
+        const isExclusive = mode !== 'shared';
+        const weight = rules.shares && isExclusive ? rules.capacity : (operation.permits ?? 1);
+        return { name: numberOf(names, name), weight, isExclusive };
+      });
+    const plain = plainNameOf(operation);
+    const wants = plain === null ? weigh() : getOrCreate(plainWants, plain, weigh);
+    // If the model has no exclusion, each grant is independent.
+    const hold = rules.excludes ? numberOf(holds, holdOf(operation)) : moves.length;
+    const token = rules.isFenced ? (operation.token ?? null) : null;
+    const { call } = operation;
+    moves.push({ index, kind, hold, wants, call, until: returnOf(operation), token });
   }
-  const kept = withoutIdleGuesses(moves, rules);
-  const holdCount = splitHolds(kept, holds.size, rules);
-  takeModesOfGrants(kept);
-  return { moves: kept, holdCount, nameCount: names.size };
+  return moves;
 }
 
-function untilOf({ result, return: returned }: HistoryOperation): number {
-  return result === 'unknown' ? Number.POSITIVE_INFINITY : (returned ?? Number.POSITIVE_INFINITY);
+/** The name of an exclusive lock on one name. Most locks are such, and they reuse their wants. */
+function plainNameOf({ names, mode, permits }: HistoryOperation): string | null {
+  const isPlain = names.length === 1 && mode !== 'shared' && permits === undefined;
+  return isPlain && typeof names[0] === 'string' ? names[0] : null;
 }
 
 function kindOf({ op, result }: HistoryOperation, rules: LockRules): MoveKind | null {
@@ -95,55 +126,20 @@ function kindOf({ op, result }: HistoryOperation, rules: LockRules): MoveKind | 
   return op === 'downgrade' ? 'share' : 'end';
 }
 
-interface Wanting {
-  readonly operation: HistoryOperation;
-  readonly index: number;
-  readonly rules: LockRules;
-  readonly names: Map<string, number>;
-  /** Of those that want one name and all of it, as most do. */
-  readonly known: Map<string, readonly Want[]>;
-}
-
-function wantsOf(wanting: Wanting): readonly Want[] {
-  const { mode, names, op, permits } = wanting.operation;
-  const [first] = names;
-  const isPlain = names.length === 1 && typeof first === 'string' && op !== 'downgrade';
-  if (!isPlain || mode === 'shared' || permits !== undefined) return weigh(wanting);
-  const wants = wanting.known.get(first) ?? weigh(wanting);
-  wanting.known.set(first, wants);
-  return wants;
-}
-
-function weigh({ operation, index, rules, names }: Wanting): readonly Want[] {
-  const { permits = 1 } = operation;
-  const isSemaphore = rules.name.startsWith('semaphore');
-  const fits = isSemaphore ? permits <= rules.capacity : permits === 1;
-  if (!fits) {
-    const why = isSemaphore ? 'more than the semaphore has' : 'which needs the model semaphore:N';
-    throw misfit(index, rules, `takes ${permits} permits, ${why}`);
+function misfitOf(operation: HistoryOperation, rules: LockRules): string | null {
+  const { permits = 1, token } = operation;
+  if (permits > 1 && !rules.name.startsWith('semaphore')) {
+    return `takes ${permits} permits, which needs the model semaphore:N`;
   }
-  if (operation.op === 'downgrade' && !rules.shares) throw misfit(index, rules, 'is shared');
-  return namesOf(operation).map(({ name, mode }) => {
-    const isShared = mode === 'shared';
-    if (isShared && !rules.shares) throw misfit(index, rules, 'is shared');
-    const weight = isSemaphore ? permits : isShared ? 1 : rules.capacity;
-    return { name: numberOf(names, name), weight, isExclusive: !isShared };
-  });
-}
-
-function tokenOf(operation: HistoryOperation, index: number, rules: LockRules): number | null {
-  if (!rules.isFenced || !isGranted(operation)) return null;
-  if (operation.token === undefined) throw misfit(index, rules, 'was granted without a token');
-  return operation.token;
-}
-
-function misfit(index: number, { name }: LockRules, what: string): HistoryError {
-  return new HistoryError(`Cannot judge history as ${name}: operation ${index + 1} ${what}`);
+  if (permits > rules.capacity) return `takes ${permits} permits, more than the semaphore has`;
+  if (!rules.shares && isShared(operation)) return 'is shared';
+  const lacksToken = rules.isFenced && isGranted(operation) && token === undefined;
+  return lacksToken ? 'was granted without a token' : null;
 }
 
 /**
- * Drops grants with an unknown result, where nothing else is known of their holds: to leave them
- * out is always possible, and never worse, unless a client could have been refused for them.
+ * Drops each grant with an unknown result, if nothing else is known of its hold. Such a grant is
+ * only useful as the reason for a refusal.
  */
 function withoutIdleGuesses(moves: readonly Move[], { isStrict }: LockRules): readonly Move[] {
   if (isStrict || moves.every(isCertain)) return moves;
@@ -153,42 +149,36 @@ function withoutIdleGuesses(moves: readonly Move[], { isStrict }: LockRules): re
 }
 
 /**
- * Numbers holds anew, where one is used again: a grant begins another, where there was one grant
- * and one end before it, and both have returned. Nothing is lost then by keeping them apart. The
- * end may return in the moment in which the grant is called: it has to come first, unless it is of
- * use to a refusal that both are held.
- *
- * @returns how many there are now
+ * Renumbers the holds and returns their count. A client may reuse a hold: a grant begins a new hold
+ * if one grant and one end have returned before it. The end may return at the moment of the new
+ * call, except if a refusal could need both holds as its reason.
  */
-function splitHolds(moves: readonly Move[], count: number, { isStrict }: LockRules): number {
-  const ofHold: Move[][] = Array.from({ length: count }, () => []);
-  for (const move of moves) ofHold[move.hold]?.push(move);
-  let next = count;
-  for (const own of ofHold) {
+function splitHolds(moves: readonly Move[], { isStrict }: LockRules): number {
+  let count = 0;
+  for (const own of groupBy(moves, ({ hold }) => hold)) {
     own.sort((one, other) => one.call - other.call);
-    let hold = own[0]?.hold ?? 0;
     let [grants, ends] = [0, 0];
-    let [until, endUntil] = [Number.NEGATIVE_INFINITY, Number.NEGATIVE_INFINITY];
+    let [until, endUntil] = [-Infinity, -Infinity];
     for (const move of own) {
       const isPast = until < move.call && endUntil <= move.call;
       if (move.kind === 'grant' && grants === 1 && ends === 1 && isPast) {
-        hold = next;
-        next += 1;
+        count += 1;
         [grants, ends] = [0, 0];
       }
       if (move.kind === 'grant') grants += 1;
       if (move.kind === 'end') ends += 1;
       if (move.kind === 'end' && !isStrict) endUntil = Math.max(endUntil, move.until);
       else until = Math.max(until, move.until);
-      move.hold = hold;
+      move.hold = count;
     }
+    count += 1;
   }
-  return next;
+  return count;
 }
 
 /**
- * An end frees what its grant took, whatever mode it was written with: where several grants might
- * be meant, all of every name.
+ * An end frees what its grant took, whatever mode the end names. If the hold has several grants,
+ * the end counts as exclusive.
  */
 function takeModesOfGrants(moves: readonly Move[]): void {
   const grants = new Map<number, Move | null>();
@@ -201,11 +191,4 @@ function takeModesOfGrants(moves: readonly Move[]): void {
     move.wants =
       grant === null ? move.wants.map((want) => ({ ...want, isExclusive: true })) : grant.wants;
   }
-}
-
-function numberOf(numbers: Map<string, number>, key: string): number {
-  const known = numbers.get(key);
-  if (known !== undefined) return known;
-  numbers.set(key, numbers.size);
-  return numbers.size - 1;
 }

@@ -1,10 +1,20 @@
-/**
- * Histories as text: one operation to a line, as JSON.
- */
+/** The text format of histories: one operation to a line, as JSON, with its validation. */
 
+import { isRecord } from '../../peer/option-checks.ts';
 import { HistoryError } from './history-error.ts';
-import type { HistoryOperation } from './operation.ts';
-import { faultOf } from './require-operations.ts';
+import type { HistoryAct, HistoryOperation, HistoryResult } from './operation.ts';
+
+/** Which results an operation may have. */
+const resultsOf: Readonly<Record<HistoryAct, readonly HistoryResult[]>> = {
+  acquire: ['ok', 'busy', 'timeout', 'failed', 'unknown'],
+  try: ['ok', 'busy', 'timeout', 'failed', 'unknown'],
+  downgrade: ['ok', 'gone', 'unknown'],
+  release: ['ok', 'gone', 'unknown'],
+  lost: ['ok', 'unknown'],
+  look: ['held', 'gone'],
+};
+
+const acts: readonly string[] = Object.keys(resultsOf);
 
 /**
  * Parses a history. Each line is a JSON object with the fields of {@link HistoryOperation}. Empty
@@ -14,16 +24,17 @@ import { faultOf } from './require-operations.ts';
  */
 export function parseHistory(text: string): HistoryOperation[] {
   const history: HistoryOperation[] = [];
-  for (const [index, line] of text
-    .replace(/^\uFEFF/, '')
-    .split('\n')
-    .entries()) {
+  const lines = text.replace(/^\uFEFF/, '').split('\n');
+  for (const [index, line] of lines.entries()) {
     if (line.trim() === '') continue;
-    const value = parseLine(line, index + 1);
-    if (!isOperation(value)) {
-      throw new HistoryError(`Cannot read history: line ${index + 1}: ${faultOf(value)}`);
+    const where = `Cannot read history: line ${index + 1}`;
+    try {
+      history.push(JSON.parse(line));
+    } catch {
+      throw new HistoryError(`${where} must be a JSON object, received ${shorten(line)}`);
     }
-    history.push(value);
+    const fault = faultOf(history.at(-1));
+    if (fault !== null) throw new HistoryError(`${where}: ${fault}`);
   }
   return history;
 }
@@ -33,17 +44,97 @@ export function formatHistory(history: readonly HistoryOperation[]): string {
   return history.map((operation) => `${JSON.stringify(operation)}\n`).join('');
 }
 
-function parseLine(line: string, number: number): unknown {
-  try {
-    return JSON.parse(line);
-  } catch {
-    const start = line.length <= 60 ? line : `${line.slice(0, 60)}…`;
-    throw new HistoryError(
-      `Cannot read history: line ${number} must be a JSON object, received ${start}`,
-    );
+/** @throws {HistoryError} for the first malformed operation */
+export function requireOperations(
+  history: readonly HistoryOperation[],
+  act: 'judge' | 'export' = 'judge',
+): void {
+  for (const [index, operation] of history.entries()) {
+    const fault = faultOf(operation);
+    if (fault === null) continue;
+    throw new HistoryError(`Cannot ${act} history: operation ${index + 1}: ${fault}`);
   }
 }
 
-function isOperation(value: unknown): value is HistoryOperation {
-  return faultOf(value) === null;
+/** Says why `value` is not a valid operation. Returns `null` if it is valid. */
+function faultOf(value: unknown): string | null {
+  if (!isRecord(value)) return `must be an object, received ${show(value)}`;
+  const { client, hold, op, permits, token } = value;
+  if (typeof client !== 'string') return wanted('client', 'text', client);
+  if (!isAct(op)) return wanted('op', `one of ${acts.join(', ')}`, op);
+  if (hold !== undefined && typeof hold !== 'string') return wanted('hold', 'text', hold);
+  if (permits !== undefined && !(Number.isSafeInteger(permits) && Number(permits) >= 1)) {
+    return wanted('permits', 'a whole number from 1', permits);
+  }
+  // JSON.parse rounds greater numbers, so two different tokens could become equal.
+  if (token !== undefined && !Number.isSafeInteger(token)) {
+    return wanted('token', 'a whole number, at most 2^53 - 1', token);
+  }
+  return faultOfNames(value) ?? faultOfTimes(value) ?? faultOfResult(value, op);
+}
+
+function faultOfNames({ names, mode }: Record<string, unknown>): string | null {
+  if (!isMode(mode)) return wanted('mode', 'exclusive or shared', mode);
+  const what = 'a list of one name or more, each a text or an object with name and mode';
+  if (!Array.isArray(names) || names.length === 0) return wanted('names', what, names);
+  if (names.length === 1 && typeof names[0] === 'string') return null;
+  const seen = new Set<string>();
+  for (const each of names) {
+    const name: unknown = isRecord(each) ? each.name : each;
+    if (typeof name !== 'string') return wanted('names', what, names);
+    if (isRecord(each) && !isMode(each.mode)) {
+      return wanted('mode', 'exclusive or shared', each.mode);
+    }
+    if (seen.has(name)) return wanted('names', 'different from each other', names);
+    seen.add(name);
+  }
+  return null;
+}
+
+function faultOfTimes({ call, return: returned }: Record<string, unknown>): string | null {
+  if (!isTime(call)) return wanted('call', 'a number', call);
+  if (returned === null) return null;
+  if (!isTime(returned)) return wanted('return', 'a number, or null', returned);
+  return returned < call ? wanted('return', `at least ${call}, the call`, returned) : null;
+}
+
+function faultOfResult(
+  { result, return: returned, token }: Record<string, unknown>,
+  op: HistoryAct,
+): string | null {
+  const lawful: readonly unknown[] = resultsOf[op];
+  if (!lawful.includes(result)) {
+    return wanted('result', `one of ${lawful.join(', ')} for ${op}`, result);
+  }
+  if (returned === null && result !== 'unknown') {
+    return wanted('result', 'unknown if return is null', result);
+  }
+  const isGrant = result === 'ok' && (op === 'acquire' || op === 'try');
+  return token === undefined || isGrant
+    ? null
+    : wanted('token', 'absent unless the lock was granted', token);
+}
+
+function wanted(field: string, what: string, received: unknown): string {
+  return `${field} must be ${what}, received ${show(received)}`;
+}
+
+function show(value: unknown): string {
+  return shorten(typeof value === 'number' ? String(value) : (JSON.stringify(value) ?? 'nothing'));
+}
+
+function shorten(text: string): string {
+  return text.length <= 60 ? text : `${text.slice(0, 60)}…`;
+}
+
+function isAct(value: unknown): value is HistoryAct {
+  return typeof value === 'string' && acts.includes(value);
+}
+
+function isMode(value: unknown): boolean {
+  return value === undefined || value === 'exclusive' || value === 'shared';
+}
+
+function isTime(value: unknown): value is number {
+  return typeof value === 'number' && Number.isFinite(value);
 }

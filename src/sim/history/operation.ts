@@ -1,7 +1,4 @@
-/**
- * What a history is made of: the operations of clients on locks, each with when it was called, when
- * it returned, and what came of it.
- */
+/** The operations that a history consists of. */
 
 import type { LockMode } from '../../peer/lock.ts';
 
@@ -67,24 +64,33 @@ export interface HistoryOperation {
   readonly token?: number;
 }
 
-/** Names, each with its mode. */
-export function namesOf({
-  names,
-  mode = 'exclusive',
-}: HistoryOperation): readonly { readonly name: string; readonly mode: LockMode }[] {
+/** The names of an operation, each with its mode. */
+export function namesOf({ names, mode = 'exclusive' }: HistoryOperation): Required<HistoryName>[] {
   return names.map((each) =>
     typeof each === 'string' ? { name: each, mode } : { name: each.name, mode: each.mode ?? mode },
   );
 }
 
-/** Which lock an operation is about. */
+/** A key that all operations on one held lock share. */
 export function holdOf({ client, hold, names }: HistoryOperation): string {
   if (hold !== undefined) return `hold ${hold}`;
   const [first] = names;
   if (names.length === 1 && typeof first === 'string') return `of ${client} ${first}`;
-  return `of ${client} ${JSON.stringify(names.map(nameIn))}`;
+  const plain = names.map((each) => (typeof each === 'string' ? each : each.name));
+  return `of ${client} ${JSON.stringify(plain)}`;
 }
 
-function nameIn(each: string | HistoryName): string {
-  return typeof each === 'string' ? each : each.name;
+export function isGranted({ op, result }: HistoryOperation): boolean {
+  return (op === 'acquire' || op === 'try') && result === 'ok';
+}
+
+/** The time of the return. `Infinity` if the result is unknown. */
+export function returnOf(operation: HistoryOperation): number {
+  return operation.result === 'unknown' ? Infinity : (operation.return ?? Infinity);
+}
+
+/** Whether the operation shares any of its names. */
+export function isShared({ op, names, mode }: HistoryOperation): boolean {
+  if (op === 'downgrade') return true;
+  return names.some((each) => (typeof each === 'string' ? mode : (each.mode ?? mode)) === 'shared');
 }

@@ -1,7 +1,4 @@
-/**
- * Records the history of a real peer, or of a simulated one: a peer that does what it does, and
- * notes each call.
- */
+/** A wrapper for a real or simulated peer that records each call in a history. */
 
 import type { Election, ElectOptions } from '../../peer/election.ts';
 import type { PeerEvents, PeerListener } from '../../peer/events.ts';
@@ -13,16 +10,18 @@ import type {
   LockRequest,
   TryAcquireOptions,
 } from '../../peer/lock.ts';
+import { isRecord } from '../../peer/option-checks.ts';
 import type { TlsOptions } from '../../peer/options.ts';
 import type { CloseOptions, Peer, ReadyOptions } from '../../peer/peer.ts';
 import { MeshSemaphore, type Semaphore } from '../../peer/semaphore.ts';
 import type { RunCoordinator } from '../../peer/singleton.ts';
 import type { PeerStatus } from '../../peer/status.ts';
-import type { Locks, LocksSnapshot, QueryOptions } from '../../peer/web-locks.ts';
-import type { HistoryName } from './operation.ts';
-import { RecordedAny } from './record-any.ts';
-import { type Asking, ask, resultOf } from './record-ask.ts';
-import { RecordedLocks } from './record-locks.ts';
+import type {
+  LockRequestOptions,
+  Locks,
+  LocksSnapshot,
+  QueryOptions,
+} from '../../peer/web-locks.ts';
 import { type HeldOf, RecordedLock } from './recorded-lock.ts';
 import type { HistoryRecorder } from './recorder.ts';
 
@@ -40,24 +39,32 @@ export interface RecordPeerOptions {
 /**
  * Wraps `peer`, and records each call, grant, read of `held` and end of a lock in `recorder`.
  * At each grant, it also checks whether the other recorded locks on those names are still held.
+ * Elections, singletons and run coordinators are not recorded.
  */
 export function recordPeer(
   peer: Peer,
   recorder: HistoryRecorder,
   { client = peer.id }: RecordPeerOptions = {},
 ): Peer {
-  return new RecordedPeer(peer, { recorder, client });
+  return new RecordedPeer(peer, recorder, client);
 }
+
+type Names = HeldOf['names'];
 
 class RecordedPeer implements Peer {
   readonly locks: Locks;
   readonly #peer: Peer;
-  readonly #asking: Asking;
+  readonly #recorder: HistoryRecorder;
+  readonly #client: string;
 
-  constructor(peer: Peer, asking: Asking) {
+  constructor(peer: Peer, recorder: HistoryRecorder, client: string) {
     this.#peer = peer;
-    this.#asking = asking;
-    this.locks = new RecordedLocks(peer.locks, asking);
+    this.#recorder = recorder;
+    this.#client = client;
+    this.locks = {
+      request: this.#request.bind(this),
+      query: (options) => peer.locks.query(options),
+    };
   }
 
   get id(): string {
@@ -68,63 +75,40 @@ class RecordedPeer implements Peer {
     return this.#peer.url;
   }
 
-  async acquire(request: LockRequest, options?: AcquireOptions): Promise<Lock> {
-    const op = options?.timeout === 0 ? 'try' : 'acquire';
-    const { asked, called } = ask(this.#asking, { op, names: namesIn(request, options) });
-    try {
-      const lock = await this.#peer.acquire(request, withOwnLocks(options));
-      called.answer('ok', lock.token);
-      return this.#hold(lock, asked);
-    } catch (error) {
-      if (error instanceof TypeError) called.cancel();
-      else called.answer(resultOf(error));
-      throw error;
-    }
+  acquire(request: LockRequest, options?: AcquireOptions): Promise<Lock> {
+    const { granted, failed } = this.#begin(options?.timeout === 0, [namesIn(request, options)]);
+    return this.#peer.acquire(request, withOwnLocks(options)).then(granted, failed);
   }
 
-  async tryAcquire(request: LockRequest, options?: TryAcquireOptions): Promise<Lock | null> {
-    const { asked, called } = ask(this.#asking, { op: 'try', names: namesIn(request, options) });
-    try {
-      const lock = await this.#peer.tryAcquire(request, options);
-      if (lock === null) {
-        called.answer('busy');
-        return null;
-      }
-      called.answer('ok', lock.token);
-      return this.#hold(lock, asked);
-    } catch (error) {
-      if (error instanceof TypeError) called.cancel();
-      else called.answer(resultOf(error));
-      throw error;
-    }
+  tryAcquire(request: LockRequest, options?: TryAcquireOptions): Promise<Lock | null> {
+    const { granted, failed } = this.#begin(true, [namesIn(request, options)]);
+    return this.#peer.tryAcquire(request, options).then(granted, failed);
   }
 
   acquireAny(requests: Alternatives, options?: AcquireAnyOptions): Promise<Lock> {
-    const op = options?.timeout === 0 ? 'try' : 'acquire';
-    const any = new RecordedAny(this.#asking, op, namesIn(requests, options));
-    return any.await(this.#peer.acquireAny(requests, options));
+    const alternatives = namesIn(requests, options).map((name) => [name]);
+    const { granted, failed } = this.#begin(options?.timeout === 0, alternatives);
+    return this.#peer.acquireAny(requests, options).then(granted, failed);
   }
 
   tryAcquireAny(requests: Alternatives, options?: TryAcquireOptions): Promise<Lock | null> {
-    const any = new RecordedAny(this.#asking, 'try', namesIn(requests, options));
-    return any.await(this.#peer.tryAcquireAny(requests, options));
+    const alternatives = namesIn(requests, options).map((name) => [name]);
+    const { granted, failed } = this.#begin(true, alternatives);
+    return this.#peer.tryAcquireAny(requests, options).then(granted, failed);
   }
 
   semaphore(name: string, permits: number): Semaphore {
     return new MeshSemaphore<Lock>(this, { name, permits, lines: null, hold: holdUntilLost });
   }
 
-  /** Who leads is not noted. */
   elect(name: string, options?: ElectOptions): Election {
     return this.#peer.elect(name, options);
   }
 
-  /** Its fires, and when it runs, are not noted. */
   get singleton(): Peer['singleton'] {
     return this.#peer.singleton.bind(this.#peer) as Peer['singleton'];
   }
 
-  /** What it decides is not noted. */
   runCoordinator(): RunCoordinator {
     return this.#peer.runCoordinator();
   }
@@ -168,8 +152,58 @@ class RecordedPeer implements Peer {
     await this.close();
   }
 
-  #hold(lock: Lock, asked: HeldOf): Lock {
-    return new RecordedLock(lock, asked, this.#asking.recorder);
+  async #request<T>(name: string, first: unknown, second?: unknown): Promise<Awaited<T>> {
+    const { locks } = this.#peer;
+    const options = (second === undefined ? {} : first) as LockRequestOptions;
+    const callback = (second === undefined ? first : second) as (lock: Lock | null) => T;
+    // The peer rejects this call.
+    if (typeof callback !== 'function') return await locks.request(name, options, callback);
+    const isTry = options.ifAvailable || options.timeout === 0;
+    const { granted, failed } = this.#begin(isTry, [[named(name, options.mode)]]);
+    const run = async (lock: Lock | null): Promise<Awaited<T>> => {
+      await using recorded = granted(lock);
+      return await callback(recorded);
+    };
+    // An error of the callback is not recorded, because the call has its answer by then.
+    return await locks.request(name, options, run).catch(failed);
+  }
+
+  /**
+   * Records one call for each alternative, and returns the functions that record the result. If one
+   * alternative is granted, the other calls are removed from the history.
+   */
+  #begin(isTry: boolean, alternatives: readonly Names[]) {
+    const client = this.#client;
+    const calls = alternatives.map((names) => {
+      const asked = { client, names, hold: this.#recorder.nextHold(client) };
+      const name = typeof names[0] === 'string' ? names[0] : names[0]?.name;
+      return {
+        asked,
+        name,
+        call: this.#recorder.call({ ...asked, op: isTry ? 'try' : 'acquire' }),
+      };
+    });
+    const granted = <Result extends Lock | null>(lock: Result): Result | Lock => {
+      let recorded: Result | Lock = lock;
+      for (const { asked, name, call } of calls) {
+        if (lock === null) call.answer('busy');
+        else if (calls.length > 1 && name !== lock.name) call.cancel();
+        else {
+          call.answer('ok', lock.token);
+          recorded = new RecordedLock(lock, asked, this.#recorder);
+        }
+      }
+      return recorded;
+    };
+    const failed = (error: unknown): never => {
+      const isTimeout = isRecord(error) && error.code === 'ERR_LOCK_TIMEOUT';
+      for (const { call } of calls) {
+        if (error instanceof TypeError) call.cancel();
+        else call.answer(isTimeout ? 'timeout' : 'failed');
+      }
+      throw error;
+    };
+    return { granted, failed };
   }
 }
 
@@ -185,7 +219,7 @@ async function holdUntilLost<T>(lock: Lock, callback: () => T): Promise<Awaited<
   return await Promise.race([run(), lost]);
 }
 
-/** The peer knows its own locks only. */
+/** Unwraps the locks in `holding`, because the peer knows only its own locks. */
 function withOwnLocks(options: AcquireOptions | undefined): AcquireOptions | undefined {
   if (!Array.isArray(options?.holding)) return options;
   const holding = options.holding.map((lock: unknown) => {
@@ -194,18 +228,15 @@ function withOwnLocks(options: AcquireOptions | undefined): AcquireOptions | und
   return { ...options, holding };
 }
 
-/** What a call asks for; nothing, where it is malformed, which the peer will say. */
-function namesIn(request: LockRequest, options?: TryAcquireOptions): readonly HistoryName[] {
-  const all = Array.isArray(request) ? request : [request];
-  return all.flatMap((each: unknown): readonly HistoryName[] => {
-    if (typeof each === 'string') return [named(each, options?.mode)];
-    if (typeof each !== 'object' || each === null || !('name' in each)) return [];
-    const mode = 'mode' in each && each.mode === 'shared' ? 'shared' : undefined;
-    const isSaid = 'mode' in each && each.mode !== undefined;
-    return [named(String(each.name), isSaid ? mode : options?.mode)];
+/** The names of a request. Skips malformed names, because the peer rejects them. */
+function namesIn(request: LockRequest, options?: TryAcquireOptions): Names {
+  return [request].flat().flatMap((each: unknown) => {
+    if (typeof each === 'string') return named(each, options?.mode);
+    if (!isRecord(each) || typeof each.name !== 'string') return [];
+    return named(each.name, each.mode ?? options?.mode);
   });
 }
 
-function named(name: string, mode: string | undefined): HistoryName {
-  return mode === 'shared' ? { name, mode } : { name };
+function named(name: string, mode: unknown): Names[number] {
+  return mode === 'shared' ? { name, mode } : name;
 }

@@ -1,12 +1,10 @@
-/**
- * A lock of a recorded peer: notes when it is looked at, given back or lost.
- */
+/** A wrapper for a lock that records its looks, its downgrade and its end. */
 
 import type { Lock, LockMode } from '../../peer/lock.ts';
 import type { HistoryName } from './operation.ts';
 import type { HistoryRecorder, RecordedHold } from './recorder.ts';
 
-/** Which hold it is, and whose. */
+/** The fields that all operations on one lock share. */
 export interface HeldOf {
   readonly client: string;
   readonly names: readonly (string | HistoryName)[];
@@ -28,7 +26,7 @@ export class RecordedLock implements Lock, RecordedHold {
     this.#of = of;
     this.#recorder = recorder;
     this.#heldAt = recorder.now();
-    // Also of one that is lost by the time that its holder hears of it.
+    // The lock may be lost before its holder receives it.
     if (lock.signal.aborted) this.#end();
     else {
       recorder.begin(this);
@@ -99,12 +97,9 @@ export class RecordedLock implements Lock, RecordedHold {
   }
 
   async release(): Promise<void> {
+    // The lease may have expired before the signal aborts.
+    if (!this.#isOver && !this.#lock.held) this.#end();
     if (this.#isOver) return await this.#lock.release();
-    if (!this.#lock.held) {
-      // Time has ended it, and its holder has not been told yet.
-      this.#end();
-      return await this.#lock.release();
-    }
     this.#over();
     const called = this.#recorder.call({ ...this.#of, op: 'release' });
     const released = this.#lock.release();
@@ -120,22 +115,20 @@ export class RecordedLock implements Lock, RecordedHold {
     await this.release();
   }
 
-  /** Whether it is held, for the sake of another that was granted. @internal */
+  /** Records whether the lock is still held. */
   look(): void {
     void this.held;
   }
 
-  /** Its process has ended. @internal */
+  /** Records that the process of the holder has ended. */
   die(): void {
-    if (this.#isOver) return;
-    this.#over();
-    this.#recorder.lost(this.#of, this.#heldAt, false);
+    this.#end(false);
   }
 
-  #end(): void {
+  #end(isKnown = true): void {
     if (this.#isOver) return;
     this.#over();
-    this.#recorder.lost(this.#of, this.#heldAt);
+    this.#recorder.lost(this.#of, this.#heldAt, isKnown);
   }
 
   #over(): void {

@@ -1,28 +1,19 @@
 /**
- * Judges lock histories without a search, where that is exact: where each hold has one grant, has
- * its end called only after that has returned, is not shared in between, and no refusal asks for a
- * reason.
+ * Judges a history in one pass, if that is exact: each hold has one grant, no downgrade, and an end
+ * that is called after the grant has returned, and refusals need no reason.
  *
- * Then a hold must last at least from the return of its grant to the first moment at which it may
- * end, and need not last longer: in whatever order there is, each hold covers that stretch. If the
- * stretches of a name fit together, they are an order themselves. If they do not, there is none.
- * Of two that exclude each other, the earlier stretch is the earlier grant in every order, so that
- * their tokens are decided, too. (Gibbons and Korach, "Testing shared memories" (1997), show why
- * histories are so much easier to judge where values tell who saw whom, as holds do here.)
+ * Such a hold must last from the return of its grant to the first moment at which it may end. Every
+ * legal order covers this stretch. If the stretches of each name fit together, they are a legal
+ * order. Otherwise there is none. Conflicting stretches also fix the order of their tokens. See
+ * Gibbons and Korach, "Testing shared memories" (1997), on why such histories are easy to judge.
  */
 
 import type { LockRules } from './lock-rules.ts';
+import { Highest } from './lock-table.ts';
+import { groupBy } from './maps.ts';
 import { isCertain, type Move } from './moves.ts';
 
-/** How a sweep ended. */
-export type SweepResult =
-  | { readonly found: 'order' }
-  /** All moves of holds that have no order among themselves. */
-  | { readonly found: 'clash'; readonly moves: readonly Move[] }
-  /** Somewhere a search is needed. */
-  | { readonly found: 'nothing' };
-
-/** The stretch of time that a hold must last. */
+/** The time that a hold must cover. */
 interface Stretch {
   readonly grant: Move;
   readonly moves: readonly Move[];
@@ -30,152 +21,104 @@ interface Stretch {
   readonly to: number;
 }
 
-/** Sweeps over `moves` in the order of time. */
-export function sweep(moves: readonly Move[], rules: LockRules): SweepResult {
-  if (rules.isStrict) return { found: 'nothing' };
-  const ofHold = new Map<number, Move[]>();
-  for (const move of moves) {
-    const own = ofHold.get(move.hold);
-    if (own === undefined) ofHold.set(move.hold, [move]);
-    else own.push(move);
-  }
+/**
+ * Returns the moves that need a search: none if there is a legal order, a few if they clash, and
+ * `moves` itself if a sweep cannot decide.
+ */
+export function sweep(moves: readonly Move[], rules: LockRules): readonly Move[] {
+  if (!rules.excludes) return sweepTokens(moves);
+  if (rules.isStrict) return moves;
   const stretches: Stretch[] = [];
-  for (const own of ofHold.values()) {
+  for (const own of groupBy(moves, ({ hold }) => hold)) {
     const stretch = stretchOf(own);
-    if (stretch === 'unclear') return { found: 'nothing' };
-    if (stretch === 'impossible') return { found: 'clash', moves: own };
+    if (stretch === 'unclear') return moves;
+    if (stretch === 'impossible') return own;
     stretches.push(stretch);
   }
-  return new Sweep(rules).run(stretches);
+  return findClash(stretches, rules).flatMap((stretch) => stretch.moves);
 }
 
-function stretchOf(own: readonly Move[]): Stretch | 'unclear' | 'impossible' {
-  let grant: Move | null = null;
-  let end: Move | null = null;
-  for (const move of own) {
-    if (move.kind === 'grant') {
-      if (grant !== null) return 'unclear';
-      grant = move;
-    } else if (move.kind === 'end') {
-      if (end !== null) return 'unclear';
-      end = move;
-    } else if (move.kind === 'share') {
-      return 'unclear';
-    }
-  }
-  if (grant === null || !isCertain(grant)) return 'unclear';
+function stretchOf(moves: readonly Move[]): Stretch | 'unclear' | 'impossible' {
+  const grant = moves.find(({ kind }) => kind === 'grant');
+  const end = moves.find(({ kind }) => kind === 'end');
+  if (grant === undefined || !isCertain(grant)) return 'unclear';
   const from = grant.until;
-  if (end !== null && end.call < from) return 'unclear';
-  const seen = seenOf(own, from);
-  if (seen === 'unclear') return 'unclear';
-  const least = Math.max(seen.least, end?.call ?? from);
-  const most = Math.min(seen.most, end?.until ?? Number.POSITIVE_INFINITY);
-  const mustEnd = seen.most !== Number.POSITIVE_INFINITY;
-  if (least > most || (mustEnd && end === null)) return 'impossible';
-  return { grant, moves: own, from, to: end === null ? Number.POSITIVE_INFINITY : least };
+  // The hold ends between these two moments. Looks narrow them down.
+  let earliest = end?.call ?? Infinity;
+  let latest = end?.until ?? Infinity;
+  if (earliest < from) return 'unclear';
+  for (const move of moves) {
+    const { kind, call, until } = move;
+    if (move === grant || move === end) continue;
+    if (kind === 'held' && until >= from) earliest = Math.max(earliest, call);
+    else if (kind !== 'gone') return 'unclear';
+    else if (call > from) latest = Math.min(latest, until);
+  }
+  return earliest > latest ? 'impossible' : { grant, moves, from, to: earliest };
 }
 
-/** Between which moments it may end, by what was seen of it. */
-function seenOf(
-  own: readonly Move[],
-  from: number,
-): { readonly least: number; readonly most: number } | 'unclear' {
-  let least = from;
-  let most = Number.POSITIVE_INFINITY;
-  for (const { kind, call, until } of own) {
-    if (kind === 'held') {
-      if (until < from) return 'unclear';
-      least = Math.max(least, call);
-    } else if (kind === 'gone' && call > from) {
-      most = Math.min(most, until);
-    }
-  }
-  return { least, most };
-}
-
-interface OnName {
-  readonly held: Set<Stretch>;
-  weight: number;
-  any: Stretch | null;
-  exclusive: Stretch | null;
-}
-
-class Sweep {
-  readonly #rules: LockRules;
-  readonly #names: OnName[] = [];
-
-  constructor(rules: LockRules) {
-    this.#rules = rules;
-  }
-
-  run(stretches: readonly Stretch[]): SweepResult {
-    const begins = stretches.toSorted(compareBegins);
-    const ends = stretches.filter(({ from, to }) => from < to && Number.isFinite(to));
-    ends.sort((one, other) => one.to - other.to);
-    let ended = 0;
-    for (const stretch of begins) {
-      // What ends in the moment in which another begins is out of its way.
-      for (let end = ends[ended]; end !== undefined; end = ends[ended]) {
-        if (end.to > stretch.from) break;
-        this.#end(end);
-        ended += 1;
-      }
-      const clash = this.#begin(stretch);
-      if (clash !== null) return { found: 'clash', moves: clash.flatMap(({ moves }) => moves) };
-      if (stretch.from === stretch.to) this.#end(stretch);
-    }
-    return { found: 'order' };
-  }
-
-  /** @returns those that cannot be, where there are such */
-  #begin(stretch: Stretch): readonly Stretch[] | null {
-    const { wants, token } = stretch.grant;
-    for (const { name, weight, isExclusive } of wants) {
-      const on = this.#on(name);
-      if (on.weight + weight > this.#rules.capacity) return [...on.held, stretch];
-      if (token !== null) {
-        const top = isExclusive ? on.any : on.exclusive;
-        if (top !== null && token <= tokenOf(top)) return [top, stretch];
-        if (on.any === null || token > tokenOf(on.any)) on.any = stretch;
-        const greatest = on.exclusive;
-        if (isExclusive && (greatest === null || token > tokenOf(greatest))) {
-          on.exclusive = stretch;
-        }
-      }
-      on.weight += weight;
-      on.held.add(stretch);
-    }
-    return null;
-  }
-
-  #end(stretch: Stretch): void {
+/** Returns the first stretches that exceed a name's capacity, or whose tokens do not increase. */
+function findClash(stretches: readonly Stretch[], { capacity }: LockRules): readonly Stretch[] {
+  const names: { readonly held: Set<Stretch>; weight: number }[] = [];
+  const tokens = new Highest<Stretch>();
+  const release = (stretch: Stretch): void => {
     for (const { name, weight } of stretch.grant.wants) {
-      const on = this.#on(name);
-      if (on.held.delete(stretch)) on.weight -= weight;
+      const use = names[name];
+      if (use?.held.delete(stretch)) use.weight -= weight;
     }
-  }
-
-  #on(name: number): OnName {
-    let on = this.#names[name];
-    if (on === undefined) {
-      on = { held: new Set(), weight: 0, any: null, exclusive: null };
-      this.#names[name] = on;
+  };
+  const ends = stretches.filter(({ from, to }) => from < to && Number.isFinite(to));
+  ends.sort((one, other) => one.to - other.to);
+  let ended = 0;
+  for (const stretch of stretches.toSorted(compareBegins)) {
+    for (let end = ends[ended]; end !== undefined && end.to <= stretch.from; end = ends[++ended]) {
+      release(end);
     }
-    return on;
+    const { wants, token } = stretch.grant;
+    for (const want of wants) {
+      const use = names[want.name] ?? { held: new Set(), weight: 0 };
+      names[want.name] = use;
+      use.held.add(stretch);
+      use.weight += want.weight;
+      if (use.weight > capacity) return [...use.held];
+      if (token === null) continue;
+      const rival = tokens.rivalOf(want);
+      if (rival !== undefined && rival.rank >= token) return [rival.item, stretch];
+      tokens.add(want, { item: stretch, rank: token });
+    }
+    if (stretch.from === stretch.to) release(stretch);
   }
+  return [];
 }
 
-function tokenOf({ grant }: Stretch): number {
-  return grant.token ?? Number.NEGATIVE_INFINITY;
-}
-
-/**
- * By time. In one moment, those that also end in it go first, the smaller token before the greater:
- * nothing else decides their order.
- */
+/** Sorts by time. Within one moment, stretches without length come first, then smaller tokens. */
 function compareBegins(one: Stretch, other: Stretch): number {
   if (one.from !== other.from) return one.from - other.from;
   const isBrief = one.from === one.to;
   if (isBrief !== (other.from === other.to)) return isBrief ? -1 : 1;
   return (one.grant.token ?? 0) - (other.grant.token ?? 0);
+}
+
+/**
+ * Judges the model `tokens`. Places the grants in the order of their tokens, each as early as
+ * possible. Returns two grants that clash, or none.
+ */
+function sweepTokens(grants: readonly Move[]): readonly Move[] {
+  const byToken = grants.toSorted((one, other) => (one.token ?? 0) - (other.token ?? 0));
+  const previous = new Highest<Move>();
+  const delays = new Highest<Move>();
+  for (const [position, grant] of byToken.entries()) {
+    // The latest call that this grant must wait for. It also delays the grants that follow.
+    let delay = { item: grant, rank: grant.call };
+    for (const want of grant.wants) {
+      const before = previous.rivalOf(want)?.item;
+      if (before?.token === grant.token) return [before, grant];
+      previous.add(want, { item: grant, rank: position });
+      const rival = delays.rivalOf(want);
+      if (rival !== undefined && rival.rank > delay.rank) delay = rival;
+    }
+    if (delay.rank > grant.until) return [delay.item, grant];
+    for (const want of grant.wants) delays.add(want, delay);
+  }
+  return [];
 }

@@ -1,6 +1,10 @@
 /** The result of checking a history. */
 
 import type { HistoryModelName } from './lock-rules.ts';
+import type { Minimizer } from './minimize.ts';
+import type { Move } from './moves.ts';
+import { type HistoryOperation, namesOf } from './operation.ts';
+import type { Stuck } from './search.ts';
 
 /** A lock that was held at the time of the illegal operation. */
 export interface HistoryHolder {
@@ -46,3 +50,81 @@ export interface HistoryUnknown {
 
 /** What comes of judging a history. */
 export type HistoryVerdict = HistoryOk | HistoryIllegal | HistoryUnknown;
+
+/** How many operations a message lists. */
+const shownMax = 20;
+
+/** Turns the smallest illegal set of moves into a verdict. */
+export function explain(
+  history: readonly HistoryOperation[],
+  { moves, stuck }: Minimizer,
+  model: HistoryModelName,
+): HistoryIllegal {
+  const { move, held } = stuck;
+  const because = moves.toSorted((one, other) => one.call - other.call).map(({ index }) => index);
+  const reason = reasonFor(history, stuck);
+  const shown = because.slice(0, shownMax);
+  const message = [
+    `Illegal as ${model}: operation ${move.index + 1} cannot be placed`,
+    `  ${describeOperation(history, move.index)}`,
+    `  since ${reason}`,
+    `No order of these ${because.length} is possible:`,
+    ...shown.map((index) => `  ${describeOperation(history, index)}`),
+    ...(because.length > shown.length ? [`  and ${because.length - shown.length} more`] : []),
+  ].join('\n');
+  const holders = held.map((grant) => holderOf(history, grant));
+  const details = { message, unplaced: move.index, reason, because, holders };
+  return { verdict: 'illegal', model, operations: history.length, ...details };
+}
+
+function reasonFor(history: readonly HistoryOperation[], { move, obstacle }: Stuck): string {
+  const who = obstacle.grants.map((grant) => describeHolder(history, grant)).join(', ');
+  switch (obstacle.reason) {
+    case 'taken':
+      return `${who}, and that lock is still held`;
+    case 'held already':
+      return `${who}, which is the same hold and has not ended`;
+    case 'token':
+      return `its token must be greater than that of ${who}`;
+    case 'still held':
+      return `${who}, and no operation has ended that lock`;
+    case 'free':
+      return who === ''
+        ? 'no client holds any of its names'
+        : `only ${who}, which does not block it`;
+    case 'not held':
+      return move.kind === 'end'
+        ? 'the lock that it ends was never granted, or has already ended'
+        : 'the lock was never granted, or has already ended';
+  }
+}
+
+function describeHolder(history: readonly HistoryOperation[], grant: Move): string {
+  const holds = grant.isShared ? 'shares' : 'holds';
+  const { client, names } = holderOf(history, grant);
+  const token = history[grant.index]?.token;
+  const what = names.map((name) => JSON.stringify(name)).join(', ');
+  const tokenText = token === undefined ? '' : ` with token ${token}`;
+  return `${client} ${holds} ${what}${tokenText} by operation ${grant.index + 1}`;
+}
+
+function holderOf(history: readonly HistoryOperation[], { index }: Move): HistoryHolder {
+  const operation = history[index];
+  const names = operation === undefined ? [] : namesOf(operation).map(({ name }) => name);
+  return { client: operation?.client ?? '', names, operation: index };
+}
+
+/** In one line: `4: b acquire "x" (12 to 17): ok, token 9`. */
+function describeOperation(history: readonly HistoryOperation[], index: number): string {
+  const operation = history[index];
+  if (operation === undefined) return `${index + 1}`;
+  const { client, op, call, result, token, hold, permits } = operation;
+  const what = namesOf(operation).map(({ name, mode }) => {
+    return mode === 'shared' ? `${JSON.stringify(name)} (shared)` : JSON.stringify(name);
+  });
+  const many = permits === undefined ? '' : ` × ${permits}`;
+  const which = hold === undefined ? '' : ` as ${hold}`;
+  const when = `${call} to ${operation.return ?? 'no return'}`;
+  const came = token === undefined ? result : `${result}, token ${token}`;
+  return `${index + 1}: ${client} ${op} ${what.join(', ')}${many}${which} (${when}): ${came}`;
+}

@@ -1,12 +1,40 @@
-/**
- * Judges a trace: runs the core again on what was recorded of each peer and compares what it asks
- * for, and has the recorded steps looked at by the checkers of the simulator.
- */
+/** Judges a trace: replays each core on its recorded inputs, under the simulator's checkers. */
 
-import { Replay } from './replay.ts';
-import { isTimed } from './times.ts';
-import type { Trace } from './trace-event.ts';
-import type { TraceReport } from './trace-report.ts';
+import { isRecord } from '../../peer/option-checks.ts';
+import { timeMs, wallMs } from '../../protocol/ids.ts';
+import type { Checker, CheckerSetup } from '../checker.ts';
+import { Books } from '../checks/books.ts';
+import { createStepCheckers } from '../checks/step-checkers.ts';
+import type { Host } from '../host.ts';
+import { latencies } from '../latency.ts';
+import { wallAtZeroMs } from '../machine-clock.ts';
+import { World } from '../world.ts';
+import { describeDifference } from './describe-event.ts';
+import { timesOf } from './merge.ts';
+import { peerOptionsOf } from './read-event.ts';
+import { type ReplayClock, ReplayedCore, type TimedEvent } from './replayed-core.ts';
+import { isOfPeer, isTimed, type PeerEvent, type Trace } from './trace-event.ts';
+
+/** A problem that `checkTrace` found. */
+export interface TraceFinding {
+  /** The check that found the problem. `replay` means that the replay differs from the record. */
+  readonly check: string;
+  /** The id of the event. */
+  readonly event: string;
+  readonly message: string;
+}
+
+/** The result of `checkTrace`. */
+export interface TraceReport {
+  /** The problems, in order. Empty if the checked steps follow the protocol. */
+  readonly findings: readonly TraceFinding[];
+  /** How many steps were replayed and compared. */
+  readonly compared: number;
+  /** How many grants were checked. */
+  readonly grants: number;
+  /** The parts that could not be checked, and why. */
+  readonly unjudged: readonly string[];
+}
 
 /** Options of {@link checkTrace}. */
 export interface CheckTraceOptions {
@@ -27,9 +55,6 @@ export interface CheckTraceOptions {
   readonly without?: readonly ('exclusion' | 'tokens')[] | undefined;
 }
 
-/** Of the clocks of machines that keep their time by the network. */
-const clockSkewMs = 100;
-
 /**
  * Checks a trace. Replays the recorded inputs of each peer, compares the outputs with the recorded
  * outputs, and runs the simulator's checks on each step.
@@ -37,11 +62,158 @@ const clockSkewMs = 100;
  * @throws `TypeError` for invalid options
  */
 export function checkTrace(trace: Trace, options: CheckTraceOptions = {}): TraceReport {
-  const skewMs = options.clockSkew ?? (isTimed(trace) ? 0 : clockSkewMs);
+  const skewMs = options.clockSkew ?? (isTimed(trace) ? 0 : 100);
   if (!(skewMs >= 0)) {
     const wanted = 'clockSkew must be 0 or more ms';
     throw new TypeError(`Cannot check trace: ${wanted}, received ${options.clockSkew}`);
   }
-  const replay = new Replay(trace, { skewMs, without: options.without ?? [] });
-  return replay.run();
+  return new Replay(trace, skewMs, options.without ?? []).run();
+}
+
+/** A process that is being replayed. */
+interface Running {
+  readonly host: Host;
+  readonly core: ReplayedCore;
+  /** After its outputs differ, only the checkers go on. After a gap or an error, nothing does. */
+  state: 'same' | 'different' | 'stopped';
+  sequence: number;
+}
+
+const findingsMax = 100;
+
+class Replay {
+  readonly #events: readonly TimedEvent[];
+  readonly #clock: ReplayClock;
+  readonly #world = new World({ seed: 0, latency: latencies.loopback });
+  readonly #checkers: readonly Checker[];
+  /** `null` for a process whose start is missing. */
+  readonly #processes = new Map<string, Running | null>();
+  readonly #incarnations = new Set<string>();
+  readonly #findings: TraceFinding[] = [];
+  readonly #unjudged: string[] = [];
+  readonly #counts = { compared: 0, grants: 0 };
+  #eventId = '';
+
+  constructor(trace: Trace, skewMs: number, without: readonly string[]) {
+    const times = timesOf(trace);
+    this.#events = trace.flatMap((event, index) => {
+      return isOfPeer(event) ? { ...event, at: times[index] ?? 0 } : [];
+    });
+    this.#clock = { at: 0, skewMs };
+    const setup: CheckerSetup = {
+      world: this.#world,
+      isExclusive: !without.includes('exclusion'),
+      isFenced: !without.includes('tokens'),
+      onViolation: ({ check, message }) => this.#find(check, message),
+    };
+    const books = new Books(this.#world);
+    books.granted.push(() => {
+      this.#counts.grants += 1;
+    });
+    // Counting messages needs the traces of all peers, which only a simulation guarantees.
+    const checkers = createStepCheckers(setup, books);
+    this.#checkers = checkers.filter(({ name }) => isTimed(trace) || name !== 'messages');
+    for (const checker of this.#checkers) this.#world.watch(checker);
+  }
+
+  run(): TraceReport {
+    for (const event of this.#events) {
+      this.#clock.at = event.at;
+      this.#world.kernel.nowUs = Math.round(event.at * 1_000);
+      this.#eventId = event.id;
+      const running = this.#processes.get(event.process);
+      if (running === undefined) this.#processes.set(event.process, this.#begin(event));
+      else if (running !== null) this.#play(event, running);
+    }
+    return { findings: this.#findings, ...this.#counts, unjudged: this.#unjudged };
+  }
+
+  #begin(event: PeerEvent): Running | null {
+    if (event.type !== 'start') {
+      this.#unjudged.push(`${event.process}: its trace begins with ${event.id}, not its start`);
+      return null;
+    }
+    const { options, now, wall, process, sequence } = event;
+    const name = `${event.peer} ${event.incarnation}`;
+    if (this.#incarnations.has(name)) {
+      this.#find('replay', `${process} has the incarnation of another`);
+    }
+    this.#incarnations.add(name);
+    const { nowUs } = this.#world.kernel;
+    const host = this.#world.add({
+      ...{ name: process, peer: peerOptionsOf(options), hasDisk: false },
+      clock: { offsetMs: wall - wallAtZeroMs - nowUs / 1_000, driftPpm: 0 },
+      startUs: now * 1_000 - nowUs,
+    });
+    // The load of the machine is unknown. This turns off the checks that need a prompt machine.
+    host.machine.turnCostUs = 1;
+    const own = this.#events.filter((each) => each.process === process);
+    return { host, core: new ReplayedCore(options, own, this.#clock), sequence, state: 'same' };
+  }
+
+  #play(event: PeerEvent, running: Running): void {
+    if (event.sequence !== running.sequence + 1 && running.state !== 'stopped') {
+      running.state = 'stopped';
+      const gap = `${running.sequence + 1} to ${event.sequence - 1}`;
+      this.#unjudged.push(`${event.process} from ${event.id} on: ${gap} are missing`);
+    }
+    running.sequence = event.sequence;
+    if (event.type === 'end') this.#end(event, running);
+    if (event.type === 'step' && running.state !== 'stopped') this.#step(event, running);
+  }
+
+  #step(event: PeerEvent & { type: 'step' }, running: Running): void {
+    const { id, process, input, outputs } = event;
+    const diverge = (state: Running['state'], message: string): void => {
+      running.state = state;
+      this.#find('replay', message);
+      this.#unjudged.push(`whether ${process} does the same again after ${id}`);
+    };
+    try {
+      const again = running.core.step(input);
+      if (running.state === 'same') {
+        this.#counts.compared += 1;
+        if (!isSameData(again, outputs)) diverge('different', describeDifference(event, again));
+      }
+    } catch (error) {
+      diverge('stopped', `${process} fails only in the replay: ${(error as Error).message}`);
+    }
+    const time = { now: timeMs(event.now), wall: wallMs(event.wall) };
+    this.#world.onStep(running.host, running.core, { input, outputs, time });
+  }
+
+  #end(event: PeerEvent & { type: 'end' }, running: Running): void {
+    if (event.error !== null) {
+      const again = running.state === 'stopped' ? '' : failsAgain(event, running);
+      this.#find('crash', `${event.process} had an internal error${again}: ${event.error}`);
+    }
+    running.host.process.die();
+    for (const checker of this.#checkers) checker.onDeath?.(running.host);
+  }
+
+  #find(check: string, message: string): void {
+    if (this.#findings.length >= findingsMax) return;
+    this.#findings.push({ check, event: this.#eventId, message });
+  }
+}
+
+function failsAgain({ input }: PeerEvent & { type: 'end' }, { core }: Running): string {
+  if (input === null) return '';
+  try {
+    core.step(input);
+    return ', which the replay does not reproduce';
+  } catch {
+    return ', which the replay reproduces';
+  }
+}
+
+/** Deep equality that ignores prototypes and the order of fields. */
+function isSameData(one: unknown, other: unknown): boolean {
+  if (Array.isArray(one) && Array.isArray(other)) {
+    return one.length === other.length && one.every((item, at) => isSameData(item, other[at]));
+  }
+  if (!isRecord(one) || !isRecord(other)) return Object.is(one, other);
+  const keys = Object.keys(one);
+  if (keys.length !== Object.keys(other).length) return false;
+  return keys.every((key) => key in other && isSameData(one[key], other[key]));
 }

@@ -1,17 +1,15 @@
-/**
- * What happened in one event, in a few words and in full.
- */
+/** Describes events for diagrams and findings. */
 
 import {
   describeInput,
   describeMessage,
+  describeOutput,
   describeResources,
   describeStamp,
 } from '../../protocol/describe.ts';
 import type { Input } from '../../protocol/input.ts';
 import type { Frame } from '../../protocol/message.ts';
 import type { Output } from '../../protocol/output.ts';
-import { linesOf } from './describe-difference.ts';
 import { isOfPeer, type PeerEvent, type TraceEvent } from './trace-event.ts';
 
 /** The kind of an event, for diagrams. */
@@ -29,7 +27,7 @@ export type EventKind =
   | 'fault'
   | 'violation';
 
-/** By the most telling thing that came of it. */
+/** The most important output of a step decides its kind. Otherwise the input decides. */
 export function kindOf(event: TraceEvent): EventKind {
   if (!isOfPeer(event)) return event.type;
   if (event.type !== 'step') return 'life';
@@ -59,7 +57,7 @@ const kinds: Readonly<Record<Input['type'], EventKind>> = Object.freeze({
   persisted: 'other',
 });
 
-/** Whether nothing came of it but that a lease was renewed. */
+/** Whether a step at most renews leases. */
 function isQuiet({ input, outputs }: PeerEvent & { readonly type: 'step' }): boolean {
   if (outputs.some((output) => output.type !== 'frame' || !isKeepAlive(output.frame))) return false;
   if (input.type === 'frame') return isKeepAlive(input.frame);
@@ -71,7 +69,7 @@ export function isKeepAlive({ messages }: Frame): boolean {
   return messages.length === 0;
 }
 
-/** On one line, short. */
+/** A summary on one line. */
 export function titleOf(event: TraceEvent): string {
   switch (event.type) {
     case 'fault':
@@ -86,14 +84,12 @@ export function titleOf(event: TraceEvent): string {
     case 'step': {
       const outcomes = event.outputs.flatMap(outcomeOf);
       const act = actOf(event);
-      return [...(act === '' && outcomes.length > 0 ? [] : [act || 'wakes']), ...outcomes].join(
-        '; ',
-      );
+      return (act === '' ? outcomes : [act, ...outcomes]).join('; ') || 'wakes';
     }
   }
 }
 
-/** All that is known of it, a line each. */
+/** The details, one to a line. */
 export function linesOfEvent(event: TraceEvent): readonly string[] {
   if (!isOfPeer(event)) return [event.type === 'fault' ? event.what : event.message];
   if (event.type === 'start') {
@@ -114,7 +110,7 @@ export function linesOfEvent(event: TraceEvent): readonly string[] {
   return [describeInput(input), ...heard.map((line) => `  ${line}`), ...asked];
 }
 
-/** The messages of a frame in words, short. */
+/** The message types of a frame, with their counts. */
 export function labelOf({ messages }: Frame): string {
   const counts = new Map<string, number>();
   for (const { type } of messages) counts.set(type, (counts.get(type) ?? 0) + 1);
@@ -191,4 +187,26 @@ function outcomeOf(output: Output): readonly string[] {
     default:
       return [];
   }
+}
+
+/** Names the first output that differs between the record and the replay. */
+export function describeDifference(
+  { process, input, outputs }: PeerEvent & { readonly type: 'step' },
+  others: readonly Output[],
+): string {
+  const recorded = linesOf(outputs);
+  const again = linesOf(others);
+  const at = recorded.findIndex((line, index) => line !== again[index]);
+  const index = at < 0 ? recorded.length : at;
+  const [was, is] = [recorded[index] ?? 'nothing more', again[index] ?? 'nothing more'];
+  return `${process} answered ${describeInput(input)} with ${was}, but in the replay with ${is}`;
+}
+
+/** A line for each output, and for each message of a frame. */
+function linesOf(outputs: readonly Output[]): readonly string[] {
+  return outputs.flatMap((output) => {
+    if (output.type !== 'frame') return [describeOutput(output)];
+    const lines = output.frame.messages.map((each) => `→ ${output.to} ${describeMessage(each)}`);
+    return [describeOutput(output), ...lines];
+  });
 }

@@ -1,6 +1,4 @@
-/**
- * A trace as lines of JSON, one for each event.
- */
+/** Writes a trace as text. */
 
 import type { Trace } from './trace-event.ts';
 

@@ -1,111 +1,207 @@
 /**
- * Puts what several peers recorded into one order in which it may have happened, and works out what
- * led to what. Nothing on the wire is needed for that: a frame is known by its sender, its
- * receiver, and the sequence, stamp and clock in its head.
- *
- * In true time where that was recorded. Else causes come before what they led to, each peer's own
- * order is kept, and wall clocks decide the rest.
+ * Merges recorded events into one order, and finds the cause of each event. A simulation is already
+ * in order. In the files of real peers, each frame is sent before it arrives, each process keeps
+ * its own order, and wall clocks decide the rest.
  */
 
-import { Causes } from './causes.ts';
-import { pairFrames } from './frame-pairs.ts';
-import { type CoreLog, type RecordedStep, splitByCore } from './split.ts';
-import type { RecordedEvent, Trace, TraceEvent } from './trace-event.ts';
+import type { Frame } from '../../protocol/message.ts';
+import { getOrCreate } from '../history/maps.ts';
+import type { RecordedEvent, RecordedStep, Trace, TraceEvent } from './trace-event.ts';
+import { claimsEndedBy, isOfPeer, isTimed } from './trace-event.ts';
 
-/** @param sources what was recorded: a run of the simulator, or a file of each peer */
+/** The events of one process, by sequence. */
+type Log = [RecordedStep, ...RecordedStep[]];
+
+type Clock = Record<string, number>;
+
+/** @param sources the events of one simulation, or of one file for each peer */
 export function mergeTraces(sources: readonly (readonly RecordedEvent[])[]): Trace {
   const all = sources.flat();
-  const isTimed = sources.length === 1 && all.every(({ at }) => at !== undefined);
-  return place(isTimed ? all : inCausalOrder(all), new Causes());
-}
-
-function place(events: readonly RecordedEvent[], causes: Causes): Trace {
-  const { cores, coreOf } = splitByCore(events);
-  const senders = pairFrames(cores);
-  const clocks = new Map<string, Readonly<Record<string, number>>>();
+  const isOrdered = sources.length === 1 && all.every(({ at }) => at !== undefined);
+  const events = isOrdered ? all : inCausalOrder(logsOf(all));
+  const logs = logsOf(events);
+  const senders = pairFrames(logs);
+  const processes = new Map<RecordedStep, string>();
+  for (const [process, log] of logs) for (const event of log) processes.set(event, process);
+  const idOf = (event: RecordedStep): string => `${processes.get(event)}:${event.sequence}`;
+  const causes = new Causes();
+  // The clock of each event by its id, and the latest clock of each process by its name.
+  const clocks = new Map<string, Clock>();
   return events.map((event, index): TraceEvent => {
     if (event.type === 'fault' || event.type === 'violation') {
       const id = `world:${index + 1}`;
       return { ...event, id, cause: causes.ofWorld(event, id) };
     }
-    const core = coreOf.get(event);
-    if (core === undefined) throw new RangeError(`Cannot place an event of ${event.peer}: no core`);
-    const { lane, process } = core;
-    const id = idOf(process, event);
+    const process = processes.get(event) ?? '';
+    const id = idOf(event);
+    const clock = { ...clocks.get(process) };
+    let cause = causes.ofPeer(event, id, process);
     const sender = senders.get(event);
-    const sent = sender === undefined ? null : idOf(sender.core.process, sender.event);
-    // What is said to be heard before it was sent is not believed.
-    const heard = sent === null ? undefined : clocks.get(sent);
-    const other = causes.ofPeer(event, { id, process });
-    const clock = merged(clocks.get(process), heard);
+    // The sender has no clock yet if a damaged trace shows the arrival first.
+    const sent = sender && clocks.get(idOf(sender));
+    if (sender !== undefined && sent !== undefined) {
+      cause = idOf(sender);
+      for (const [other, count] of Object.entries(sent)) {
+        clock[other] = Math.max(clock[other] ?? 0, count);
+      }
+    }
     clock[process] = (clock[process] ?? 0) + 1;
-    clocks.set(process, clock);
-    if (event.type === 'step' && sends(event)) clocks.set(id, clock);
-    return { ...event, id, lane, process, clock, cause: heard === undefined ? other : sent };
+    clocks.set(process, clock).set(id, clock);
+    return { ...event, id, lane: laneOf(event), process, clock, cause };
   });
 }
 
-function idOf(process: string, { sequence }: RecordedStep): string {
-  return `${process}:${sequence}`;
+function laneOf({ host, peer }: RecordedStep): string {
+  return host ?? peer;
 }
 
-function sends({ outputs }: RecordedStep & { type: 'step' }): boolean {
-  return outputs.some(({ type }) => type === 'frame');
-}
-
-function merged(
-  own: Readonly<Record<string, number>> = {},
-  other: Readonly<Record<string, number>> = {},
-): Record<string, number> {
-  const clock: Record<string, number> = { ...own };
-  for (const [process, count] of Object.entries(other)) {
-    if (count > (clock[process] ?? 0)) clock[process] = count;
+/** Splits events by process. The processes of lane a are named `a`, `a#2`, and so on. */
+function logsOf(events: readonly RecordedEvent[]): ReadonlyMap<string, Log> {
+  const logs: Log[] = [];
+  const latest = new Map<string, Log>();
+  for (const event of events) {
+    if (event.type === 'fault' || event.type === 'violation') continue;
+    const key = `${event.host ?? ''} ${event.peer} ${event.incarnation}`;
+    let log = latest.get(key);
+    // A second start of one incarnation is a bug. It gets its own log, so that the check sees it.
+    if (log === undefined || event.type === 'start') {
+      log = [event];
+      logs.push(log);
+      latest.set(key, log);
+    } else log.push(event);
   }
-  return clock;
-}
-
-function inCausalOrder(events: readonly RecordedEvent[]): readonly RecordedEvent[] {
-  const { cores } = splitByCore(events);
-  const senders = pairFrames(cores);
-  const heads = cores.map((core) => ({ core, next: 0 }));
-  const done = new Set<RecordedEvent>();
-  const ordered: RecordedEvent[] = [];
-  const total = cores.reduce((sum, { events: own }) => sum + own.length, 0);
-  while (ordered.length < total) {
-    const best = earliest(heads, (event) => {
-      const sender = senders.get(event);
-      return sender === undefined || done.has(sender.event);
-    });
-    // A cause that comes after what it led to: the clocks of a machine, or the file, went wrong.
-    const head = best ?? earliest(heads, () => true);
-    const event = head?.core.events[head.next];
-    if (head === undefined || event === undefined) break;
-    head.next += 1;
-    done.add(event);
-    ordered.push(event);
+  logs.sort(([one], [other]) => one.incarnation - other.incarnation);
+  logs.sort(([one], [other]) => (laneOf(one) < laneOf(other) ? -1 : 1));
+  const named = new Map<string, Log>();
+  for (const log of logs) {
+    const lane = laneOf(log[0]);
+    let name = lane;
+    for (let count = 2; named.has(name); count += 1) name = `${lane}#${count}`;
+    log.sort((one, other) => one.sequence - other.sequence);
+    named.set(name, log);
   }
-  return ordered;
+  return named;
 }
 
-interface Head {
-  readonly core: CoreLog;
-  next: number;
-}
-
-/** The core whose next event is ready and, by wall clocks, the first. */
-function earliest(
-  heads: readonly Head[],
-  isReady: (event: RecordedStep) => boolean,
-): Head | undefined {
-  let best: Head | undefined;
-  let bestAt = Number.POSITIVE_INFINITY;
-  for (const head of heads) {
-    const event = head.core.events[head.next];
-    if (event === undefined) continue;
-    const at = head.core.wallOf(event);
-    if (at >= bestAt || !isReady(event)) continue;
-    best = head;
-    bestAt = at;
+/** Maps each event that receives a frame to the event that sent it, if that was recorded. */
+function pairFrames(logs: ReadonlyMap<string, Log>): ReadonlyMap<RecordedStep, RecordedStep> {
+  const sent = new Map<string, RecordedStep[]>();
+  const received = new Map<RecordedStep, string>();
+  for (const log of logs.values()) {
+    const own = `${log[0].peer}/${log[0].incarnation}`;
+    const linked = new Map<string, number>();
+    const other = (peer: string): string => `${peer}/${linked.get(peer)}`;
+    for (const event of log) {
+      if (event.type !== 'step') continue;
+      const { input, outputs } = event;
+      if (input.type === 'link-up') linked.set(input.peer, input.incarnation);
+      if (input.type === 'frame') received.set(event, keyOf(other(input.peer), own, input.frame));
+      for (const output of outputs) {
+        if (output.type !== 'frame') continue;
+        getOrCreate(sent, keyOf(own, other(output.to), output.frame), () => []).push(event);
+      }
+    }
   }
-  return best;
+  const pairs = new Map<RecordedStep, RecordedStep>();
+  for (const [event, key] of received) {
+    // Two links within one millisecond can carry frames with equal keys. They pair up in order.
+    const senders = sent.get(key) ?? [];
+    const sender = senders.length > 1 ? senders.shift() : senders[0];
+    if (sender !== undefined) pairs.set(event, sender);
+  }
+  return pairs;
+}
+
+function keyOf(from: string, to: string, frame: Frame): string {
+  const { sequence, stamp, echo, clock, messages } = frame;
+  return `${from} ${to} ${sequence} ${stamp} ${echo} ${clock} ${messages.length}`;
+}
+
+function inCausalOrder(logs: ReadonlyMap<string, Log>): readonly RecordedEvent[] {
+  const senders = pairFrames(logs);
+  const ordered = new Set<RecordedStep>();
+  const cursors = [...logs.values()].map((log) => ({ log, next: 0 }));
+  const isReady = (event: RecordedStep): boolean => {
+    const sender = senders.get(event);
+    return sender === undefined || ordered.has(sender);
+  };
+  const takeEarliest = (accepts: typeof isReady): RecordedStep | undefined => {
+    let best: (typeof cursors)[number] | undefined;
+    let bestAt = Infinity;
+    for (const cursor of cursors) {
+      const event = cursor.log[cursor.next];
+      if (event === undefined) continue;
+      const at = steadyWallOf(event, cursor.log[0]);
+      if (at < bestAt && accepts(event)) [best, bestAt] = [cursor, at];
+    }
+    return best?.log[best.next++];
+  };
+  for (;;) {
+    // In a damaged trace, every process may wait for a sender. Then the wall clocks decide.
+    const event = takeEarliest(isReady) ?? takeEarliest(() => true);
+    if (event === undefined) return [...ordered];
+    ordered.add(event);
+  }
+}
+
+/** The time of each event in milliseconds from the first. No event precedes its cause. */
+export function timesOf(trace: Trace): readonly number[] {
+  const hasTrueTime = isTimed(trace);
+  const starts = new Map<string, RecordedStep>();
+  const known = new Map<string | null, number>();
+  const times = trace.map((event) => {
+    if (hasTrueTime || !isOfPeer(event)) return event.at ?? 0;
+    const start = getOrCreate(starts, event.process, () => event);
+    const at = Math.max(steadyWallOf(event, start), known.get(event.cause) ?? -Infinity);
+    known.set(event.id, at);
+    return at;
+  });
+  const first = times.reduce((least, time) => Math.min(least, time), Infinity);
+  return times.map((time) => time - first);
+}
+
+/** The wall clock at the start of a process plus the time since then. This ignores clock jumps. */
+function steadyWallOf(event: RecordedStep, start: RecordedStep): number {
+  return start.wall + event.now - start.now;
+}
+
+/** Finds the causes that are not frames. It must see all events in order. */
+class Causes {
+  /** For each process: its latest event, its latest `persist`, and each claim's call or grant. */
+  readonly #processes = new Map<string, Map<'event' | 'persist' | number, string>>();
+  readonly #faults = new Map<number, string>();
+  readonly #faultOfHost = new Map<string | undefined, { id: string; at: number }>();
+  #lastId: string | null = null;
+
+  ofWorld(event: Exclude<RecordedEvent, RecordedStep>, id: string): string | null {
+    // A check fails during the step that breaks it.
+    if (event.type === 'violation') return this.#lastId;
+    for (const host of event.hosts) this.#faultOfHost.set(host, { id, at: event.at });
+    const begun = this.#faults.get(event.fault) ?? null;
+    this.#faults.set(event.fault, id);
+    return event.phase === 'ends' ? begun : null;
+  }
+
+  ofPeer(event: RecordedStep, id: string, process: string): string | null {
+    const latest = getOrCreate(this.#processes, process, () => new Map());
+    const previous = latest.get('event');
+    latest.set('event', id);
+    this.#lastId = id;
+    if (event.type !== 'step') {
+      // A fault causes the start or end of a process at the same moment.
+      const fault = this.#faultOfHost.get(event.host);
+      return fault !== undefined && fault.at === event.at ? fault.id : null;
+    }
+    const { input, outputs } = event;
+    let cause = input.type === 'flush' ? previous : undefined;
+    if (input.type === 'persisted') cause = latest.get('persist');
+    if (input.type === 'release') cause = latest.get(input.claim);
+    if (input.type === 'acquire') latest.set(input.claim, id);
+    for (const output of outputs) {
+      if (output.type === 'granted') latest.set(output.claim, id);
+      if (output.type === 'persist') latest.set('persist', id);
+    }
+    for (const claim of claimsEndedBy(event)) latest.delete(claim);
+    return cause ?? null;
+  }
 }

@@ -1,7 +1,4 @@
-/**
- * Records a simulated run: the steps of all cores with true time, the faults, and what was found
- * broken. It only keeps what it is given: all that can be worked out later is worked out later.
- */
+/** Records a simulated run: the steps of all cores, the faults and the violations, in true time. */
 
 import type { CoreEnd, CoreStart, WatchedCore } from '../../peer/runtime.ts';
 import { traceVersion } from '../../peer/tracer.ts';
@@ -10,21 +7,16 @@ import type { Observer, SeenFault, SeenStep, World } from '../world.ts';
 import { mergeTraces } from './merge.ts';
 import type { RecordedEvent, Trace, TraceFault } from './trace-event.ts';
 
-/** The latest core of a host. */
-interface Running {
-  readonly core: WatchedCore;
-  sequence: number;
-}
-
 export class TraceRecorder implements Observer {
   readonly #events: RecordedEvent[] = [];
-  readonly #cores = new Map<WatchedCore, Running>();
-  readonly #latest = new Map<Host, Running>();
+  /** How many events each running core has had. */
+  readonly #sequences = new Map<WatchedCore, number>();
+  readonly #latest = new Map<Host, WatchedCore>();
   readonly #open = new Set<TraceFault>();
   #world: World | null = null;
   #faults = 0;
 
-  /** Sees all that happens in a world from now on. */
+  /** Starts recording. */
   attach(world: World): void {
     this.#world = world;
     world.watch(this);
@@ -36,43 +28,31 @@ export class TraceRecorder implements Observer {
   }
 
   onStart(host: Host, core: WatchedCore, { options, time }: CoreStart): void {
-    const running: Running = { core, sequence: 1 };
-    this.#cores.set(core, running);
-    this.#latest.set(host, running);
-    const { peer, incarnation } = core;
-    const who = { peer, incarnation, sequence: 1, ...time };
-    const { name } = host;
-    const what = { type: 'start', version: traceVersion, options } as const;
-    this.#events.push({ ...what, ...who, at: this.#atMs, host: name });
+    this.#latest.set(host, core);
+    const head = this.#nextHead(host, core, time);
+    this.#events.push({ type: 'start', version: traceVersion, options, ...head });
   }
 
-  onStep({ host, core, step }: SeenStep): void {
-    const running = this.#cores.get(core);
-    if (running === undefined) return;
-    running.sequence += 1;
-    const { sequence } = running;
-    const { peer, incarnation } = core;
-    const { time, input, outputs } = step;
-    const { now, wall } = time;
-    const at = this.#atMs;
-    const head = { peer, incarnation, sequence, now, wall, at, host: host.name };
-    this.#events.push({ ...head, type: 'step', input, outputs });
+  onStep({ host, core, step: { time, input, outputs } }: SeenStep): void {
+    if (!this.#sequences.has(core)) return;
+    this.#events.push({ ...this.#nextHead(host, core, time), type: 'step', input, outputs });
   }
 
   onEnd(host: Host, core: WatchedCore, { time, error, input }: CoreEnd): void {
-    const running = this.#cores.get(core);
-    if (running === undefined) return;
+    if (!this.#sequences.has(core)) return;
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    this.#end(host, running, { ...time, input, error: error === null ? null : text });
+    const head = this.#nextHead(host, core, time);
+    this.#events.push({ type: 'end', ...head, input, error: error === null ? null : text });
+    this.#sequences.delete(core);
   }
 
   onKilled(host: Host): void {
-    const running = this.#latest.get(host);
-    if (running === undefined || !this.#cores.has(running.core)) return;
-    const { machine } = host;
-    const now = Math.floor(machine.monotonicMs()) + 1;
-    const wall = Math.floor(machine.wallMs());
-    this.#end(host, running, { now, wall, input: null, error: null, killed: true });
+    const core = this.#latest.get(host);
+    if (core === undefined || !this.#sequences.has(core)) return;
+    const now = Math.floor(host.machine.monotonicMs()) + 1;
+    const head = this.#nextHead(host, core, { now, wall: Math.floor(host.machine.wallMs()) });
+    this.#events.push({ type: 'end', ...head, input: null, error: null, killed: true });
+    this.#sequences.delete(core);
   }
 
   onFault({ what, hosts, lasts }: SeenFault): () => void {
@@ -86,7 +66,7 @@ export class TraceRecorder implements Observer {
     return () => this.#undo(fault);
   }
 
-  /** Nothing is wrong any more with these hosts, and with what lies between them. */
+  /** Ends every fault that affects only these hosts. */
   onHealed(hosts: readonly Host[]): void {
     const names = new Set(hosts.map(({ name }) => name));
     for (const fault of this.#open) {
@@ -94,7 +74,6 @@ export class TraceRecorder implements Observer {
     }
   }
 
-  /** A promise was broken; the run is over. */
   onViolation(check: string, message: string): void {
     this.#events.push({ type: 'violation', at: this.#atMs, check, message });
   }
@@ -109,16 +88,10 @@ export class TraceRecorder implements Observer {
     }
   }
 
-  #end(
-    host: Host,
-    running: Running,
-    how: Pick<RecordedEvent & { type: 'end' }, 'now' | 'wall' | 'input' | 'error' | 'killed'>,
-  ): void {
-    const { core } = running;
+  #nextHead(host: Host, core: WatchedCore, { now, wall }: { now: number; wall: number }) {
+    const sequence = (this.#sequences.get(core) ?? 0) + 1;
+    this.#sequences.set(core, sequence);
     const { peer, incarnation } = core;
-    this.#cores.delete(core);
-    const sequence = running.sequence + 1;
-    const head = { peer, incarnation, sequence, at: this.#atMs, host: host.name };
-    this.#events.push({ type: 'end', ...head, ...how });
+    return { peer, incarnation, sequence, now, wall, at: this.#atMs, host: host.name };
   }
 }

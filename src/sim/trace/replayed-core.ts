@@ -1,7 +1,4 @@
-/**
- * A core that is made anew of what was recorded, and is given the recorded inputs: its outputs are
- * compared with the recorded ones, and checkers may ask it what it holds.
- */
+/** A new core that receives the recorded inputs of one process. Checkers ask it what it holds. */
 
 import type { WatchedCore } from '../../peer/runtime.ts';
 import { type ClaimId, type Incarnation, type PeerId, timeMs, wallMs } from '../../protocol/ids.ts';
@@ -9,21 +6,14 @@ import type { Input, Time } from '../../protocol/input.ts';
 import { Node, type NodeSizes } from '../../protocol/node.ts';
 import type { NodeOptions } from '../../protocol/options.ts';
 import type { Output } from '../../protocol/output.ts';
-import { isSameValue } from './same-value.ts';
+import { claimsEndedBy, type PeerEvent } from './trace-event.ts';
 
-/** The clocks of a machine at a moment of the trace. */
-export interface Reading {
-  /** In milliseconds from the first event of the trace. */
-  readonly at: number;
-  readonly now: number;
-  readonly wall: number;
-}
+/** An event, with its time in milliseconds from the first event of the trace. */
+export type TimedEvent = PeerEvent & { readonly at: number };
 
-/** Where the trace has come to. */
-export interface Moment {
-  /** In milliseconds from the first event of the trace. */
-  readonly at: number;
-  /** By how much the wall clocks of two machines may differ, in milliseconds. */
+/** The current time of a replay, and how far the clocks of two machines may differ. */
+export interface ReplayClock {
+  at: number;
   readonly skewMs: number;
 }
 
@@ -32,24 +22,21 @@ export class ReplayedCore implements WatchedCore {
   readonly incarnation: Incarnation;
   readonly startedMs: number;
   readonly #node: Node;
-  readonly #moment: () => Moment;
-  /** The clocks at each of its events. */
-  readonly #readings: readonly Reading[];
-  /** When claims were over, as was recorded, in milliseconds from the first event. */
-  readonly #ends: ReadonlyMap<number, number>;
-  #next = 0;
+  readonly #clock: ReplayClock;
+  readonly #events: readonly TimedEvent[];
+  /** When each claim ends. */
+  readonly #ends = new Map<number, number>();
+  #position = 0;
 
-  constructor(
-    options: NodeOptions,
-    readings: readonly Reading[],
-    { ends, moment }: { readonly ends: ReadonlyMap<number, number>; moment(): Moment },
-  ) {
+  constructor(options: NodeOptions, events: readonly TimedEvent[], clock: ReplayClock) {
     this.peer = options.id;
     this.incarnation = options.incarnation;
-    this.#readings = readings;
-    this.#ends = ends;
-    this.#moment = moment;
-    const time = this.#take();
+    this.#events = events;
+    this.#clock = clock;
+    for (const event of events) {
+      for (const claim of claimsEndedBy(event)) this.#ends.set(claim, event.at);
+    }
+    const time = this.#timeAt(clock.at);
     this.startedMs = time.now - 1;
     this.#node = new Node(options, time);
   }
@@ -58,47 +45,33 @@ export class ReplayedCore implements WatchedCore {
     return this.#node.sizes;
   }
 
-  /**
-   * Takes the next input.
-   *
-   * @returns what the core asks for where that is not what was recorded, else `null`
-   * @throws what the core throws
-   */
-  step(input: Input, recorded: readonly Output[]): readonly Output[] | null {
-    const outputs = this.#node.step(input, this.#take());
-    return isSameValue(outputs, recorded) ? null : outputs;
+  /** Runs the input of the next event. */
+  step(input: Input): readonly Output[] {
+    this.#position += 1;
+    return this.#node.step(input, this.#timeAt(this.#clock.at));
   }
 
-  /**
-   * Whether it holds a claim at the present moment of the trace, as far as that is certain: not
-   * when, with clocks as wrong as they may be, it may have ended.
-   */
+  /** Whether the claim is certainly held now, even if the clocks differ by the full skew. */
   holds(claim: ClaimId): boolean {
-    const { at, skewMs } = this.#moment();
-    if ((this.#ends.get(claim) ?? Number.POSITIVE_INFINITY) < at + skewMs) return false;
-    return this.#node.holds(claim, this.#timeAt(at + skewMs));
+    const at = this.#clock.at + this.#clock.skewMs;
+    if ((this.#ends.get(claim) ?? Infinity) < at) return false;
+    return this.#node.holds(claim, this.#timeAt(at));
   }
 
   validForMs(claim: ClaimId): number {
-    return this.#node.validForMs(claim, this.#timeAt(this.#moment().at));
+    return this.#node.validForMs(claim, this.#timeAt(this.#clock.at));
   }
 
-  #take(): Time {
-    const { now, wall } = this.#readings[this.#next] ?? { now: 1, wall: 0 };
-    this.#next += 1;
-    return { now: timeMs(now), wall: wallMs(wall) };
-  }
-
-  /** Its clocks between its latest event and the next: as if they ran evenly. */
+  /** Interpolates the clocks of the process between its latest event and its next event. */
   #timeAt(at: number): Time {
-    const last = this.#readings[this.#next - 1] ?? { at: 0, now: 1, wall: 0 };
-    const next = this.#readings[this.#next];
+    const last = this.#events[this.#position] ?? { at: 0, now: 1, wall: 0 };
+    const next = this.#events[this.#position + 1];
     const passed = Math.max(0, at - last.at);
-    const span = next === undefined ? 0 : next.at - last.at;
-    const share = span > 0 ? Math.min(1, passed / span) : 0;
-    const isLast = next === undefined;
-    const now = isLast ? last.now + passed : last.now + share * (next.now - last.now);
-    const wall = isLast ? last.wall + passed : last.wall + share * (next.wall - last.wall);
-    return { now: timeMs(Math.floor(now)), wall: wallMs(Math.floor(wall)) };
+    const read = (clock: 'now' | 'wall'): number => {
+      if (next === undefined) return Math.floor(last[clock] + passed);
+      const share = next.at > last.at ? Math.min(1, passed / (next.at - last.at)) : 0;
+      return Math.floor(last[clock] + share * (next[clock] - last[clock]));
+    };
+    return { now: timeMs(read('now')), wall: wallMs(read('wall')) };
   }
 }

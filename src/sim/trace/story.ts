@@ -1,31 +1,21 @@
-/**
- * A trace as what can be drawn of it: events on lanes, messages between them, who held what from
- * when to when, what was wrong meanwhile, and what was broken. All refer to events by index.
- */
+/** What diagrams show of a trace: events, messages, holds and faults. References are indices. */
 
-import {
-  type EventKind,
-  isKeepAlive,
-  kindOf,
-  labelOf,
-  linesOfEvent,
-  titleOf,
-} from './describe-event.ts';
-import { NamesOf } from './names-of.ts';
-import { timesOf } from './times.ts';
-import { isOfPeer, type Trace, type TraceEvent } from './trace-event.ts';
+import type { FrameArrived } from '../../protocol/input.ts';
+import type { Resource } from '../../protocol/message.ts';
+import type { SendFrame } from '../../protocol/output.ts';
+import { type EventKind, isKeepAlive, kindOf, labelOf, titleOf } from './describe-event.ts';
+import { timesOf } from './merge.ts';
+import { isOfPeer, type PeerEvent, type Trace, type TraceEvent } from './trace-event.ts';
 
-/** An event, as it is drawn and told. */
 export interface StoryEvent {
   readonly event: TraceEvent;
   /** In milliseconds from the first event. */
   readonly at: number;
-  /** By index; -1 for what belongs to no lane. */
+  /** -1 for a fault or a violation. */
   readonly lane: number;
   readonly kind: EventKind;
   readonly title: string;
-  readonly lines: readonly string[];
-  /** By index; -1 where none is known. */
+  /** -1 if unknown. */
   readonly cause: number;
   readonly resources: readonly string[];
 }
@@ -46,12 +36,11 @@ export interface StoryHold {
   readonly mode: 'exclusive' | 'shared';
   readonly token: number;
   readonly from: number;
-  /** The last event of the trace where no end is known. */
+  /** The last event of the trace if the end is unknown. */
   to: number;
   end: 'released' | 'lost' | 'process ended' | 'not known';
 }
 
-/** Something that was wrong for a time. */
 export interface StoryFault {
   readonly lanes: readonly number[];
   readonly what: string;
@@ -70,20 +59,22 @@ export interface Story {
 
 export function storyOf(trace: Trace): Story {
   const lanes = [...new Set(trace.filter(isOfPeer).map(({ lane }) => lane))].sort();
-  const names = new NamesOf(trace);
+  const names = new Resources(trace);
   const times = timesOf(trace);
   const indices = new Map(trace.map(({ id }, index) => [id, index]));
   const messages: StoryMessage[] = [];
   const events = trace.map((event, index): StoryEvent => {
     const cause = event.cause === null ? -1 : (indices.get(event.cause) ?? -1);
-    const message = messageOf(event, { from: cause, to: index, names });
-    if (message !== null) messages.push(message);
-    return {
-      ...{ event, at: times[index] ?? 0, cause, kind: kindOf(event), title: titleOf(event) },
-      lane: isOfPeer(event) ? lanes.indexOf(event.lane) : -1,
-      lines: linesOfEvent(event),
-      resources: isOfPeer(event) ? names.ofEvent(event) : [],
-    };
+    if (event.type === 'step' && event.input.type === 'frame' && cause >= 0) {
+      const { frame } = event.input;
+      const resources = namesOf(names.ofFrame(event, event.input));
+      const label = labelOf(frame);
+      messages.push({ from: cause, to: index, label, isKeepAlive: isKeepAlive(frame), resources });
+    }
+    const at = times[index] ?? 0;
+    const lane = isOfPeer(event) ? lanes.indexOf(event.lane) : -1;
+    const resources = namesOf(names.ofEvent(event));
+    return { event, at, lane, cause, kind: kindOf(event), title: titleOf(event), resources };
   });
   const holds = holdsOf(trace, lanes, names);
   const resources = new Set(events.flatMap((event) => event.resources));
@@ -91,21 +82,7 @@ export function storyOf(trace: Trace): Story {
   return { lanes, events, messages, holds, faults, resources: [...resources].sort() };
 }
 
-function messageOf(
-  event: TraceEvent,
-  { from, to, names }: { readonly from: number; readonly to: number; readonly names: NamesOf },
-): StoryMessage | null {
-  if (!isOfPeer(event) || event.type !== 'step') return null;
-  const { input } = event;
-  if (input.type !== 'frame' || from < 0) return null;
-  const { peer, frame } = input;
-  return {
-    ...{ from, to, label: labelOf(frame), isKeepAlive: isKeepAlive(frame) },
-    resources: [...new Set(names.ofFrame(event, { peer, frame, isHeard: true }))],
-  };
-}
-
-function holdsOf(trace: Trace, lanes: readonly string[], names: NamesOf): readonly StoryHold[] {
+function holdsOf(trace: Trace, lanes: readonly string[], names: Resources): readonly StoryHold[] {
   const all: StoryHold[] = [];
   const open = new Map<string, readonly StoryHold[]>();
   const end = (key: string, to: number, how: StoryHold['end']): void => {
@@ -153,4 +130,60 @@ function faultsOf(trace: Trace, lanes: readonly string[]): readonly StoryFault[]
     }
   }
   return [...faults.values()];
+}
+
+function namesOf(resources: readonly Resource[]): readonly string[] {
+  return [...new Set(resources.map(({ name }) => name))];
+}
+
+/** These messages name a round of their receiver. All others name a round of their sender. */
+const replies: ReadonlySet<string> = new Set(['vote', 'queued', 'refuse', 'inquire', 'chase']);
+
+/** Finds the resources behind the claim numbers and round numbers that events contain. */
+class Resources {
+  readonly #claims = new Map<string, readonly Resource[]>();
+  readonly #rounds = new Map<string, readonly Resource[]>();
+  /** The incarnation at the other end of each link. */
+  readonly #linked = new Map<string, number>();
+
+  constructor(trace: Trace) {
+    for (const event of trace) {
+      if (event.type !== 'step') continue;
+      const { input, outputs, peer, incarnation, process } = event;
+      if (input.type === 'acquire') this.#claims.set(`${process} ${input.claim}`, input.resources);
+      const sent = outputs.flatMap((each) => (each.type === 'frame' ? each.frame.messages : []));
+      for (const { round, resources } of sent.filter((each) => each.type === 'prepare')) {
+        this.#rounds.set(`${peer} ${incarnation} ${round}`, resources);
+      }
+    }
+  }
+
+  ofClaim({ process }: PeerEvent, claim: number): readonly Resource[] {
+    return this.#claims.get(`${process} ${claim}`) ?? [];
+  }
+
+  /** Must see all events in order, because it follows the links. */
+  ofEvent(event: TraceEvent): readonly Resource[] {
+    if (event.type !== 'step') return [];
+    const { input, outputs, process } = event;
+    if (input.type === 'link-up') this.#linked.set(`${process} ${input.peer}`, input.incarnation);
+    return [input, ...outputs].flatMap((each) => {
+      if (each.type === 'heed' || each.type === 'downgrade') return [];
+      if (each.type === 'frame') return this.ofFrame(event, each);
+      return 'claim' in each ? this.ofClaim(event, each.claim) : [];
+    });
+  }
+
+  ofFrame(event: PeerEvent, passing: FrameArrived | SendFrame): readonly Resource[] {
+    const isReceived = 'peer' in passing;
+    const peer = isReceived ? passing.peer : passing.to;
+    const own = `${event.peer} ${event.incarnation}`;
+    const other = `${peer} ${this.#linked.get(`${event.process} ${peer}`)}`;
+    return passing.frame.messages.flatMap((message) => {
+      if (message.type === 'prepare') return message.resources;
+      if (!('round' in message)) return [];
+      const coordinator = isReceived === replies.has(message.type) ? own : other;
+      return this.#rounds.get(`${coordinator} ${message.round}`) ?? [];
+    });
+  }
 }

@@ -1,9 +1,8 @@
-/**
- * A trace as one page of HTML that needs nothing else: no network, no other file.
- */
+/** Draws a trace as one HTML page that needs no network and no other file. */
 
 import { describeStamp } from '../../protocol/describe.ts';
 import { stamp } from '../../protocol/ids.ts';
+import { linesOfEvent } from './describe-event.ts';
 import { control } from './page/control.ts';
 import { draw } from './page/draw.ts';
 import { drawEvents } from './page/draw-events.ts';
@@ -30,7 +29,7 @@ export interface HtmlOptions {
 export function traceToHtml(trace: Trace, options: HtmlOptions = {}): string {
   const story = storyOf(trace);
   const title = escaped(options.title ?? 'Trace');
-  // Nothing in it can end the element that it stands in.
+  // Without "<", the data cannot close its script element.
   const json = JSON.stringify(dataOf(story)).replace(/</g, '\\u003c');
   return `<!doctype html>
 <html lang="en" data-theme="light">
@@ -106,7 +105,7 @@ const shapes = legend.map(([colour, shape, text]) => {
 
 const footer = `<footer>${shapes.join('')}${keys}</footer>`;
 
-/** What the script draws; numbers in place of names that come again and again. */
+/** The data for the script of the page. Indices replace repeated names. */
 function dataOf(story: Story): unknown {
   const { lanes, resources, messages, holds, faults } = story;
   const kinds = [...new Set(story.events.map(({ kind }) => kind))];
@@ -115,7 +114,8 @@ function dataOf(story: Story): unknown {
     return names.map((name) => indices.get(name) ?? -1);
   };
   const events = story.events.map((each) => {
-    const { at, lane, kind, title, lines, cause } = each;
+    const { at, lane, kind, title, cause } = each;
+    const lines = linesOfEvent(each.event);
     const about = { resources: numbered(each.resources), facts: factsOf(each) };
     const { id } = each.event;
     return { id, at: rounded(at), lane, kind: kinds.indexOf(kind), title, lines, cause, ...about };
@@ -130,7 +130,7 @@ function dataOf(story: Story): unknown {
   };
 }
 
-/** What is told of an event besides what happened. */
+/** The rows of the details panel. */
 function factsOf({ event, resources }: StoryEvent): readonly (readonly [string, string])[] {
   if (!isOfPeer(event)) return event.type === 'fault' ? [['hosts', event.hosts.join(' ')]] : [];
   const clock = Object.entries(event.clock).map(([process, count]) => `${process} ${count}`);

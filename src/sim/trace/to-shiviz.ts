@@ -1,61 +1,37 @@
-/**
- * A trace for ShiViz (https://bestchai.bitbucket.io/shiviz): the first line says how to read the
- * rest, the second that there is one execution. ShiViz wants the clock of each host to count its
- * events by one: so clocks are counted anew, without the events that are left out.
- */
+/** Writes a trace for ShiViz (https://bestchai.bitbucket.io/shiviz). */
 
 import { kindOf, titleOf } from './describe-event.ts';
-import { isOfPeer, type PeerEvent, type Trace } from './trace-event.ts';
+import { isOfPeer, type Trace } from './trace-event.ts';
 
 const header = '(?<host>\\S*) (?<clock>{.*})\\n(?<event>.*)';
 
 /**
  * Writes a trace for ShiViz.
  *
+ * @deprecated Use `traceToHtml`.
  * @returns the text of a file that it reads; renewals of leases are left out
  */
 export function traceToShiviz(trace: Trace): string {
-  const shown = trace.filter(isOfPeer).filter((event) => kindOf(event) !== 'quiet');
-  const lines = countAnew(shown).flatMap(({ event, clock }) => {
+  const lines = [header, ''];
+  // ShiViz allows no gaps in a clock. For each process, this maps a count of all events to the
+  // count of the events that are shown.
+  const shown = new Map<string, number[]>();
+  for (const event of trace.filter(isOfPeer)) {
+    if (kindOf(event) === 'quiet') continue;
+    const own = shown.get(event.process) ?? [0];
+    const before = own.at(-1) ?? 0;
+    while (own.length < (event.clock[event.process] ?? 0)) own.push(before);
+    own.push(before + 1);
+    shown.set(event.process, own);
+    const clock: Record<string, number> = {};
+    for (const [process, seen] of Object.entries(event.clock)) {
+      const counts = shown.get(process);
+      const count = counts?.[seen] ?? counts?.at(-1) ?? 0;
+      if (count > 0) clock[process] = count;
+    }
     const at = event.at === undefined ? `${event.wall} wall` : `${event.at} ms`;
-    return [`${event.process} ${JSON.stringify(clock)}`, `${at}: ${oneLine(titleOf(event))}`];
-  });
-  return `${[header, '', ...lines].join('\n')}\n`;
-}
-
-interface Counted {
-  readonly event: PeerEvent;
-  readonly clock: Readonly<Record<string, number>>;
-}
-
-/** Of each process, how many of the events that are shown led to an event. */
-function countAnew(shown: readonly PeerEvent[]): readonly Counted[] {
-  // The vector clock of an event tells how many events of a process led to it, shown or not.
-  const counts = new Map<string, number[]>();
-  return shown.map((event) => {
-    const own = counts.get(event.process) ?? [];
-    own.push(event.clock[event.process] ?? 0);
-    counts.set(event.process, own);
-    const clock = Object.entries(event.clock).flatMap(([process, seen]): [string, number][] => {
-      const count = countUpTo(counts.get(process) ?? [], seen);
-      return count === 0 ? [] : [[process, count]];
-    });
-    return { event, clock: Object.fromEntries(clock) };
-  });
-}
-
-/** How many numbers of an ascending list are at most `most`. */
-function countUpTo(numbers: readonly number[], most: number): number {
-  let low = 0;
-  let high = numbers.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if ((numbers[middle] ?? 0) <= most) low = middle + 1;
-    else high = middle;
+    lines.push(`${event.process} ${JSON.stringify(clock)}`);
+    lines.push(`${at}: ${titleOf(event).replace(/\s+/g, ' ')}`);
   }
-  return low;
-}
-
-function oneLine(text: string): string {
-  return text.replace(/\s+/g, ' ');
+  return `${lines.join('\n')}\n`;
 }

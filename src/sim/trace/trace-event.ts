@@ -1,7 +1,4 @@
-/**
- * What a trace is made of: what the peers recorded of themselves, and what only the simulator
- * knows. First as it was recorded, peer by peer; then put in order, with clocks and causes.
- */
+/** The events of a trace: as they are recorded, and with their place after merging. */
 
 import type { TraceRecord } from '../../peer/trace-record.ts';
 
@@ -39,8 +36,11 @@ export interface TraceViolation {
   readonly message: string;
 }
 
-/** As it was recorded. */
-export type RecordedEvent = (TraceRecord & FromSimulator) | TraceFault | TraceViolation;
+/** An event of a peer before merging. */
+export type RecordedStep = TraceRecord & FromSimulator;
+
+/** Any event before merging. */
+export type RecordedEvent = RecordedStep | TraceFault | TraceViolation;
 
 /** The position of an event in a trace. */
 export interface TracePlace {
@@ -79,4 +79,19 @@ export type Trace = readonly TraceEvent[];
 
 export function isOfPeer(event: TraceEvent): event is PeerEvent {
   return event.type === 'start' || event.type === 'step' || event.type === 'end';
+}
+
+/** Whether the true time of every event is known, as in a simulation. */
+export function isTimed(trace: Trace): boolean {
+  return trace.every(({ at }) => at !== undefined);
+}
+
+/** The claims that are released, lost or failed in an event. */
+export function claimsEndedBy(event: RecordedStep): readonly number[] {
+  if (event.type !== 'step') return [];
+  const { input, outputs } = event;
+  const ended = outputs.flatMap((output) => {
+    return output.type === 'lost' || output.type === 'failed' ? [output.claim] : [];
+  });
+  return input.type === 'release' ? [...ended, input.claim] : ended;
 }

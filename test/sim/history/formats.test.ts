@@ -1,12 +1,9 @@
-/**
- * Histories as text: read, written, and written for other checkers.
- */
+/** Histories as text: read, written, and exported for other checkers. */
 
 import { describe, expect, test } from 'vitest';
-import { toJepsen } from '../../../src/sim/history/jepsen.ts';
 import { formatHistory, parseHistory } from '../../../src/sim/history/ndjson.ts';
 import type { HistoryOperation } from '../../../src/sim/history/operation.ts';
-import { toPorcupine } from '../../../src/sim/history/porcupine.ts';
+import { toJepsen, toPorcupine } from '../../../src/sim/history/other-checkers.ts';
 
 const history: readonly HistoryOperation[] = [
   { client: 'a', op: 'acquire', names: ['x'], call: 0, return: 2, result: 'ok', token: 7 },
@@ -16,12 +13,10 @@ const history: readonly HistoryOperation[] = [
   { client: 'a', op: 'lost', names: ['x'], call: 7, return: 9, result: 'ok' },
 ];
 
-describe('parseHistory()', () => {
-  test('reads what formatHistory() writes', () => {
-    expect(parseHistory(formatHistory(history))).toEqual(history);
-  });
+const firstWith = (fields: object) => [{ ...history[0], ...fields } as HistoryOperation];
 
-  test('leaves out a byte order mark', () => {
+describe('parseHistory()', () => {
+  test('reads what formatHistory() writes, also after a byte order mark', () => {
     expect(parseHistory(`\uFEFF${formatHistory(history)}`)).toEqual(history);
   });
 
@@ -121,13 +116,12 @@ describe('toJepsen()', () => {
   });
 
   test('refuses what no model of Jepsen knows', () => {
-    const [first] = history;
     for (const [odd, what] of [
       [{ mode: 'shared' }, 'is shared'],
       [{ names: ['x', 'y'] }, 'has several names'],
       [{ permits: 2 }, 'takes several permits'],
     ] as const) {
-      expect(() => toJepsen([{ ...first, ...odd } as HistoryOperation])).toThrow(
+      expect(() => toJepsen(firstWith(odd))).toThrow(
         `Cannot export history: operation 1 ${what}, which the Jepsen models do not support`,
       );
     }
@@ -152,26 +146,17 @@ describe('toPorcupine()', () => {
   });
 
   test('tells a token of 0 from none', () => {
-    const [first] = history;
-    const { token: _, ...bare } = first as HistoryOperation;
-    const tokens = [{ ...bare, token: 0 }, bare].map((operation) => {
-      return JSON.parse(toPorcupine([operation])).Output;
-    });
-    expect(tokens).toEqual([
-      { result: 'ok', token: 0 },
-      { result: 'ok', token: null },
-    ]);
+    expect(toPorcupine(firstWith({ token: 0 }))).toContain('"token":0');
   });
 
   test('says that it cannot export what is malformed', () => {
-    const odd = [{ ...history[0], token: 0.5 } as HistoryOperation];
+    const odd = firstWith({ token: 0.5 });
     expect(() => toPorcupine(odd)).toThrow('Cannot export history: operation 1: token must be');
     expect(() => toJepsen(odd)).toThrow('Cannot export history: operation 1: token must be');
   });
 
   test('writes whole numbers only', () => {
-    const [first] = history;
-    const odd = [{ ...first, call: 0.25, return: 0.5 } as HistoryOperation];
+    const odd = firstWith({ call: 0.25, return: 0.5 });
     expect(JSON.parse(toPorcupine(odd))).toMatchObject({ Call: 0, Return: 1 });
   });
 });

@@ -25,7 +25,7 @@ const models: readonly HistoryModelName[] = [
 const moments = 12;
 
 export function drawSample(chance: Stream): Sample {
-  const model = pick(chance, models);
+  const model = chance.pick(models);
   const drawing: Drawing = { chance, model, length: 2 + chance.below(6) };
   const history = chance.below(2) === 0 ? drawOrderly(drawing) : drawAnything(drawing);
   return { history, model: { model, strict: chance.below(3) === 0 } };
@@ -87,7 +87,7 @@ function drawOperation(drawing: Drawing, place: Place): HistoryOperation {
   const { chance } = drawing;
   const base = baseOf(drawing, place);
   const acts = ['acquire', 'acquire', 'try', 'release', 'lost', 'look'] as const;
-  const op = pick(chance, shares(drawing) ? [...acts, 'downgrade' as const] : acts);
+  const op = chance.pick(shares(drawing) ? [...acts, 'downgrade' as const] : acts);
   const results = {
     acquire: ['ok', 'ok', 'ok', 'timeout', 'failed', 'unknown'],
     try: ['ok', 'ok', 'busy', 'busy', 'unknown'],
@@ -96,7 +96,7 @@ function drawOperation(drawing: Drawing, place: Place): HistoryOperation {
     look: ['held', 'gone'],
     downgrade: ['ok', 'ok', 'gone', 'unknown'],
   } as const satisfies Record<string, readonly HistoryResult[]>;
-  const result: HistoryResult = pick<HistoryResult>(chance, results[op]);
+  const result: HistoryResult = chance.pick<HistoryResult>(results[op]);
   const isGrant = result === 'ok' && (op === 'acquire' || op === 'try');
   const token = isGrant ? tokenFor(drawing, place.last) : {};
   const isOpen = result === 'unknown' && chance.below(2) === 0;
@@ -126,10 +126,4 @@ function baseOf(
 function tokenFor({ chance, model }: Drawing, at: number): { readonly token?: number } {
   if (!/fenced|tokens/.test(model)) return {};
   return { token: at + chance.below(4) };
-}
-
-function pick<Value>(chance: Stream, values: readonly Value[]): Value {
-  const value = values[chance.below(values.length)];
-  if (value === undefined) throw new RangeError('Cannot pick: nothing to pick from');
-  return value;
 }

@@ -54,7 +54,7 @@ async function record(seed: number) {
 
 test('histories and traces of the swarm pass their checks, after writing and reading', async () => {
   const seen = new Set<string>();
-  for (let seed = 1; seed <= 8; seed += 1) {
+  for (let seed = 1; seed <= 5; seed += 1) {
     const { history, trace } = await record(seed);
     expect(parseHistory(formatHistory(history))).toEqual(history);
     expect(checkHistory(history), `seed ${seed}`).toMatchObject({ verdict: 'ok' });

@@ -1,9 +1,7 @@
-/**
- * What peers on real sockets have recorded, each for itself, is put together and judged.
- */
+/** The traces of peers on real sockets are merged and judged. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { beforeAll, expect, test } from 'vitest';
 import { createPeer } from '../../../src/peer/create-peer.ts';
 import type { TraceRecord } from '../../../src/peer/trace-record.ts';
 import { checkTrace } from '../../../src/sim/trace/check-trace.ts';
@@ -13,11 +11,6 @@ import { RealMesh } from '../../harness/real-mesh.ts';
 
 const files = new Map<string, string[]>();
 let trace: Trace = [];
-
-/** As a file has them. */
-function textOf(id: string): string {
-  return (files.get(id) ?? []).join('');
-}
 
 beforeAll(async () => {
   const mesh = await RealMesh.create(['a', 'b', 'c'], { lease: 1_000 });
@@ -37,18 +30,14 @@ beforeAll(async () => {
     }
   });
   await Promise.all(turns);
-  // Once more, with the third anew.
+  // The third peer crashes and restarts.
   const [first, , third] = peers;
   if (first === undefined || third === undefined) throw new Error('no peers');
   await mesh.crash(third);
   await (await first.acquire('x')).release();
   await (await open('c')).ready();
   await mesh.close();
-  trace = readTrace(textOf('a'), textOf('b'), textOf('c'));
-});
-
-afterAll(() => {
-  files.clear();
+  trace = readTrace(...[...files.values()].map((lines) => lines.join('')));
 });
 
 function steps(): readonly PeerEvent[] {

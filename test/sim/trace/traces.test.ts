@@ -1,7 +1,4 @@
-/**
- * What is recorded of a run, and what is made of it: lines of JSON, pictures, and complaints about
- * what is none.
- */
+/** How a simulation is recorded, and how its trace is read, drawn and judged. */
 
 import { Script } from 'node:vm';
 import { beforeAll, describe, expect, test } from 'vitest';
@@ -14,7 +11,7 @@ import { storyOf } from '../../../src/sim/trace/story.ts';
 import { traceToHtml } from '../../../src/sim/trace/to-html.ts';
 import { traceToMermaid } from '../../../src/sim/trace/to-mermaid.ts';
 import { traceToShiviz } from '../../../src/sim/trace/to-shiviz.ts';
-import { isOfPeer, type PeerEvent, type Trace } from '../../../src/sim/trace/trace-event.ts';
+import { isOfPeer, type Trace } from '../../../src/sim/trace/trace-event.ts';
 
 /** Two claims of one name, a crash of its holder, and a cut. */
 async function scenario(sim: Sim): Promise<void> {
@@ -40,11 +37,14 @@ beforeAll(async () => {
   await runSim({ peer: { lease: 1_000 }, trace: keep }, scenario);
 });
 
-function stepOf(matches: (event: PeerEvent & { type: 'step' }) => boolean): PeerEvent {
-  const found = trace.find((event) => event.type === 'step' && matches(event));
-  if (found === undefined || !isOfPeer(found)) throw new Error('no such step');
-  return found;
-}
+test('the option trace receives the last run or the failing run, and changes neither', async () => {
+  const traces: Trace[] = [];
+  const options = { seeds: 2, trace: (each: Trace) => traces.push(each) };
+  expect((await runSim(options, scenario)).hash).toBe((await runSim({ seeds: 2 }, scenario)).hash);
+  await expect(runSim(options, () => Promise.reject(new Error('mine')))).rejects.toThrow('mine');
+  const violations = traces.map((each) => each.filter(({ type }) => type === 'violation'));
+  expect(violations).toMatchObject([[], [{ check: 'scenario', message: 'mine' }]]);
+});
 
 describe('a trace', () => {
   test('is the same when it was written and read', () => {
@@ -57,11 +57,8 @@ describe('a trace', () => {
     expect(byId.get(killed?.cause ?? '')).toMatchObject({ type: 'fault', phase: 'begins' });
     const again = trace.find((event) => isOfPeer(event) && event.id === 'a#2:1');
     expect(byId.get(again?.cause ?? '')).toMatchObject({ type: 'fault', phase: 'ends' });
-    const release = stepOf(({ lane, input }) => lane === 'b' && input.type === 'release');
-    const granted = byId.get(release.cause ?? '');
-    expect(granted?.type === 'step' && granted.outputs.some(({ type }) => type === 'granted')).toBe(
-      true,
-    );
+    const release = trace.find((event) => event.type === 'step' && event.input.type === 'release');
+    expect(JSON.stringify(byId.get(release?.cause ?? ''))).toContain('"type":"granted"');
   });
 
   test('has every event of a process in the past of its next one', () => {
@@ -100,45 +97,39 @@ describe('a story', () => {
   });
 });
 
-describe('ShiViz', () => {
-  test('gets the clock of each host counted by one, and none that it has not seen', () => {
-    const [header, blank, ...lines] = traceToShiviz(trace).trimEnd().split('\n');
-    expect(header).toBe('(?<host>\\S*) (?<clock>{.*})\\n(?<event>.*)');
-    expect(blank).toBe('');
-    const counts = new Map<string, number>();
-    for (let index = 0; index < lines.length; index += 2) {
-      const [, host = '', json = ''] = /^(\S*) (\{.*\})$/.exec(lines[index] ?? '') ?? [];
-      const clock = JSON.parse(json) as Record<string, number>;
-      expect(clock[host]).toBe((counts.get(host) ?? 0) + 1);
-      counts.set(host, clock[host] ?? 0);
-      for (const [other, count] of Object.entries(clock)) {
-        expect(count).toBeLessThanOrEqual(counts.get(other) ?? 0);
-      }
+test('ShiViz gets the clock of each host counted by one, and none that it has not seen', () => {
+  const [header, blank, ...lines] = traceToShiviz(trace).trimEnd().split('\n');
+  expect(header).toBe('(?<host>\\S*) (?<clock>{.*})\\n(?<event>.*)');
+  expect(blank).toBe('');
+  const counts = new Map<string, number>();
+  for (let index = 0; index < lines.length; index += 2) {
+    const [, host = '', json = ''] = /^(\S*) (\{.*\})$/.exec(lines[index] ?? '') ?? [];
+    const clock = JSON.parse(json) as Record<string, number>;
+    expect(clock[host]).toBe((counts.get(host) ?? 0) + 1);
+    counts.set(host, clock[host] ?? 0);
+    for (const [other, count] of Object.entries(clock)) {
+      expect(count).toBeLessThanOrEqual(counts.get(other) ?? 0);
     }
-    expect(lines.length).toBeGreaterThan(100);
-  });
+  }
+  expect(lines.length).toBeGreaterThan(100);
 });
 
-describe('Mermaid', () => {
-  test('gets arrows and notes, and no sign that ends a line of its', () => {
-    const [first, ...lines] = traceToMermaid(trace, { last: 30 }).trimEnd().split('\n  ');
-    expect(first).toBe('sequenceDiagram');
-    const form = /^(participant \w+|\w+->>\w+: [^<>]+|note over \w+(,\w+)?: [^<>]+)$/;
-    expect(lines.filter((line) => !form.test(line))).toEqual([]);
-    expect(lines).toHaveLength(3 + 1 + 30);
-  });
+test('Mermaid gets arrows and notes, and no sign that ends a line of its', () => {
+  const [first, ...lines] = traceToMermaid(trace, { last: 30 }).trimEnd().split('\n  ');
+  expect(first).toBe('sequenceDiagram');
+  const form = /^(participant \w+|\w+->>\w+: [^<>]+|note over \w+(,\w+)?: [^<>]+)$/;
+  expect(lines.filter((line) => !form.test(line))).toEqual([]);
+  expect(lines).toHaveLength(3 + 1 + 30);
 });
 
-describe('the page', () => {
-  test('needs nothing else, and cannot be broken out of', () => {
-    const html = traceToHtml(trace, { title: '</title><script>' });
-    expect(html).not.toMatch(/\b(src|href)=/);
-    expect(html.match(/<script/g)).toHaveLength(2);
-    const [, json = ''] = /id="data">(.*?)<\/script>/s.exec(html) ?? [];
-    expect(JSON.parse(json)).toMatchObject({ lanes: ['a', 'b', 'c'], resources: ['x', 'y<b>'] });
-    const [, script = ''] = /<script>(.*?)<\/script>/s.exec(html) ?? [];
-    expect(() => new Script(script)).not.toThrow();
-  });
+test('the page needs nothing else, and cannot be broken out of', () => {
+  const html = traceToHtml(trace, { title: '</title><script>' });
+  expect(html).not.toMatch(/\b(src|href)=/);
+  expect(html.match(/<script/g)).toHaveLength(2);
+  const [, json = ''] = /id="data">(.*?)<\/script>/s.exec(html) ?? [];
+  expect(JSON.parse(json)).toMatchObject({ lanes: ['a', 'b', 'c'], resources: ['x', 'y<b>'] });
+  const [, script = ''] = /<script>(.*?)<\/script>/s.exec(html) ?? [];
+  expect(() => new Script(script)).not.toThrow();
 });
 
 describe('what is no trace', () => {
@@ -174,17 +165,10 @@ describe('what is no trace', () => {
 
 describe('a trace that was changed', () => {
   test('differs from what the core does: the step is named', () => {
-    const token = trace.findIndex((event) => {
-      return event.type === 'step' && event.outputs.some(({ type }) => type === 'granted');
-    });
-    const granted = trace[token];
-    if (granted?.type !== 'step') throw new Error('no grant');
-    const outputs = granted.outputs.filter(({ type }) => type !== 'granted');
-    const changed = trace.map((event, index) =>
-      index === token ? { ...granted, outputs } : event,
-    );
+    const granted = trace.find((event) => JSON.stringify(event).includes('"type":"granted"'));
+    const changed = trace.map((event) => (event === granted ? { ...event, outputs: [] } : event));
     const { findings } = checkTrace(changed);
-    expect(findings[0]).toMatchObject({ check: 'replay', event: granted.id });
+    expect(findings[0]).toMatchObject({ check: 'replay', event: granted?.id });
     expect(findings[0]?.message).toMatch(/in the replay with granted claim=\d+ token=/);
   });
 

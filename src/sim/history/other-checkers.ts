@@ -1,0 +1,203 @@
+/** Writes histories for other checkers: Knossos (of Jepsen) and Porcupine. */
+
+import { HistoryError } from './history-error.ts';
+import { numberOf } from './maps.ts';
+import { requireOperations } from './ndjson.ts';
+import {
+  type HistoryOperation,
+  holdOf,
+  isGranted,
+  isShared,
+  namesOf,
+  returnOf,
+} from './operation.ts';
+
+/**
+ * - `mutex`: `:acquire` and `:release`, for `knossos.model/mutex`. Their value, which that model
+ *   ignores, is `{:client k}` for hold k, with the fencing token as its `:fence`, for models that
+ *   know owners and fences. A lost lock is a `:release` with `:lost true`; looks are left out.
+ * - `cas-register`: `:cas [nil k]` for a grant of hold k, `:cas [k nil]` for its end, `:read k` for
+ *   a look that found it held, for `knossos.model/cas-register`, which begins with nil.
+ */
+export type JepsenModel = 'mutex' | 'cas-register';
+
+/**
+ * Writes a history in Jepsen's format. If the history has several lock names, each value is a tuple
+ * of name and value, as in `jepsen.independent`.
+ *
+ * @deprecated Use `checkHistory`, or convert the lines of `formatHistory`.
+ * @throws {HistoryError} if an operation is malformed, or Jepsen's models do not support it: it is
+ * shared, has several names, or takes several permits
+ */
+export function toJepsen(
+  history: readonly HistoryOperation[],
+  { model = 'mutex' }: { readonly model?: JepsenModel } = {},
+): string {
+  requireOperations(history, 'export');
+  history.forEach(requirePlain);
+  const lanes = lanesOf(history);
+  const holds = new Map<string, number>();
+  const nameOf = (operation: HistoryOperation) => JSON.stringify(namesOf(operation)[0]?.name);
+  const isKeyed = new Set(history.map(nameOf)).size > 1;
+  const lines: string[] = [];
+  for (const event of eventsOf(history)) {
+    const { operation, index, time, type } = event;
+    const call = callOf(event, numberOf(holds, holdOf(operation)) + 1, model);
+    if (call === null) continue;
+    const value = isKeyed ? `[${nameOf(operation)} ${call.value}]` : call.value;
+    const lost = operation.op === 'lost' ? ', :lost true' : '';
+    lines.push(
+      `{:process ${lanes[index]}, :type :${type}, :f :${call.f}, :value ${value}, ` +
+        `:time ${time}, :index ${lines.length}${lost}}\n`,
+    );
+  }
+  return lines.join('');
+}
+
+/** The call or the return of an operation. */
+interface JepsenEvent {
+  readonly operation: HistoryOperation;
+  readonly index: number;
+  readonly time: number;
+  readonly type: 'invoke' | 'ok' | 'fail' | 'info';
+}
+
+/** Sorted by time. Within one moment, calls come first. Open operations return at the end. */
+function eventsOf(history: readonly HistoryOperation[]): readonly JepsenEvent[] {
+  const last = history.reduce((most, each) => Math.max(most, each.return ?? each.call), 0);
+  const calls: JepsenEvent[] = [];
+  const returns: JepsenEvent[] = [];
+  for (const [index, operation] of history.entries()) {
+    const { result } = operation;
+    const failure = result === 'unknown' ? 'info' : 'fail';
+    const type = result === 'ok' || result === 'held' ? 'ok' : failure;
+    calls.push({ operation, index, time: operation.call, type: 'invoke' });
+    returns.push({ operation, index, time: operation.return ?? last, type });
+  }
+  return [...calls, ...returns].sort((one, other) => one.time - other.time);
+}
+
+/** The function and the value of an event, as EDN. `null` if the model cannot express it. */
+function callOf({ operation, type }: JepsenEvent, hold: number, model: JepsenModel) {
+  const { op, result, token } = operation;
+  if (op === 'look') {
+    if (model === 'mutex' || result !== 'held') return null;
+    return { f: 'read', value: type === 'invoke' ? 'nil' : `${hold}` };
+  }
+  const isGrant = op === 'acquire' || op === 'try';
+  if (model !== 'mutex') return { f: 'cas', value: isGrant ? `[nil ${hold}]` : `[${hold} nil]` };
+  const fence = type === 'invoke' || token === undefined ? '' : `, :fence ${token}`;
+  return { f: isGrant ? 'acquire' : 'release', value: `{:client ${hold}${fence}}` };
+}
+
+function requirePlain(operation: HistoryOperation, index: number): void {
+  const refuse = (why: string): never => {
+    const what = `operation ${index + 1} ${why}, which the Jepsen models do not support`;
+    throw new HistoryError(`Cannot export history: ${what}`);
+  };
+  if (operation.names.length > 1) refuse('has several names');
+  if (isShared(operation)) refuse('is shared');
+  if ((operation.permits ?? 1) > 1) refuse('takes several permits');
+}
+
+/**
+ * Writes a history, a line for each operation:
+ *
+ * ```json
+ * {"ClientId":0,"Input":{"op":"acquire","names":[{"name":"x","mode":"exclusive"}],"hold":1,
+ * "permits":1,"client":"a"},"Call":12,"Output":{"result":"ok","token":7},"Return":15}
+ * ```
+ *
+ * `hold` numbers the locks that are held; `token` is `null` where there is none, since 0 may be
+ * one. Porcupine knows no operation without a return: those with the result `unknown` return after
+ * all others, and a model must let them have happened or not. Times that are no whole numbers are
+ * replaced by their ranks.
+ *
+ * @deprecated Use `checkHistory`, or convert the lines of `formatHistory`.
+ * @throws {HistoryError} when an operation is malformed
+ */
+export function toPorcupine(history: readonly HistoryOperation[]): string {
+  requireOperations(history, 'export');
+  const lanes = lanesOf(history);
+  const timeOf = timesOf(history);
+  const holds = new Map<string, number>();
+  return history
+    .map((operation, index) => {
+      const { client, op, permits = 1, result, token = null } = operation;
+      const hold = numberOf(holds, holdOf(operation)) + 1;
+      const line = {
+        ClientId: lanes[index] ?? 0,
+        Input: { op, names: namesOf(operation), hold, permits, client },
+        Call: timeOf(operation.call),
+        Output: { result, token },
+        Return: timeOf(result === 'unknown' ? null : operation.return),
+      };
+      return `${JSON.stringify(line)}\n`;
+    })
+    .join('');
+}
+
+/** Maps times to whole numbers in the same order. `null` comes after all times. */
+function timesOf(history: readonly HistoryOperation[]): (time: number | null) => number {
+  const known = new Set<number>();
+  for (const { call, return: returned } of history) known.add(call).add(returned ?? call);
+  const times = [...known].sort((one, other) => one - other);
+  const isWhole = times.every((time) => Number.isSafeInteger(time + 1));
+  if (isWhole) {
+    const end = (times.at(-1) ?? 0) + 1;
+    return (time) => time ?? end;
+  }
+  const ranks = new Map(times.map((time, rank) => [time, rank]));
+  return (time) => (time === null ? times.length : (ranks.get(time) ?? 0));
+}
+
+/** A process, as the other checkers see it. */
+interface Lane {
+  readonly number: number;
+  /** When its hold ends. */
+  freeAt: number;
+  /** When its latest operation returns. */
+  idleAt: number;
+}
+
+/**
+ * Assigns each operation to a process. A process does one thing at a time, releases the lock that
+ * it acquired, and stops after an operation without an answer.
+ */
+function lanesOf(history: readonly HistoryOperation[]): readonly number[] {
+  const ends = endsOf(history);
+  const lanes: Lane[] = [];
+  const ofHold = new Map<string, Lane>();
+  const numbers = history.map(() => 0);
+  const byCall = [...history.entries()].sort(([, one], [, other]) => one.call - other.call);
+  for (const [index, operation] of byCall) {
+    const hold = holdOf(operation);
+    const own = ofHold.get(hold);
+    let lane = own;
+    if (lane === undefined || lane.idleAt >= operation.call) {
+      lane = lanes.find(({ freeAt, idleAt }) => Math.max(freeAt, idleAt) < operation.call);
+      lane ??= { number: lanes.length, freeAt: 0, idleAt: 0 };
+      lanes[lane.number] = lane;
+      lane.freeAt = ends.get(hold) ?? Infinity;
+    }
+    if (own === undefined) ofHold.set(hold, lane);
+    lane.idleAt = returnOf(operation);
+    numbers[index] = lane.number;
+  }
+  return numbers;
+}
+
+/** When the last operation of each hold returns. `Infinity` if the hold does not end. */
+function endsOf(history: readonly HistoryOperation[]): ReadonlyMap<string, number> {
+  const ends = new Map<string, number>();
+  const held = new Map<string, number>();
+  for (const operation of history) {
+    const hold = holdOf(operation);
+    const { op, result } = operation;
+    ends.set(hold, Math.max(ends.get(hold) ?? Number.NEGATIVE_INFINITY, returnOf(operation)));
+    const isEnd = (op === 'release' || op === 'lost') && result === 'ok';
+    held.set(hold, (held.get(hold) ?? 0) + Number(isGranted(operation)) - Number(isEnd));
+  }
+  for (const [hold, count] of held) if (count > 0) ends.set(hold, Number.POSITIVE_INFINITY);
+  return ends;
+}

@@ -1,0 +1,276 @@
+/** The schema of one line of a trace. It is strict, because a replay feeds the result to a core. */
+
+import { encode } from '../../peer/codec.ts';
+import { parseFrame } from '../../peer/frame-codec.ts';
+import type { PeerOptions } from '../../peer/options.ts';
+import { resolveOptions } from '../../peer/resolve-options.ts';
+import { traceVersion } from '../../peer/tracer.ts';
+import { isName, isValue } from '../../protocol/claim.ts';
+import {
+  type ClaimId,
+  type Incarnation,
+  isPeerId,
+  type PeerId,
+  type Stamp,
+} from '../../protocol/ids.ts';
+import type { Input } from '../../protocol/input.ts';
+import type { Frame, Resource, Sight } from '../../protocol/message.ts';
+import { defaultLimits, type Limits, type NodeOptions } from '../../protocol/options.ts';
+import type { Failure, LeaderView, Output, Standing } from '../../protocol/output.ts';
+import { precedences } from '../../protocol/precedence.ts';
+import type { Hop } from '../../protocol/pursuit.ts';
+import { writeFrame } from '../../protocol/wire.ts';
+import * as read from './readers.ts';
+import type { RecordedEvent, RecordedStep, TraceFault, TraceViolation } from './trace-event.ts';
+
+const { checked, flag, list, nullable, object, oneOf, optional, text, union, whole } = read;
+
+const isMs = (value: unknown): boolean => Number.isFinite(value) && Number(value) >= 0;
+const at = checked<number>('a number of milliseconds', isMs);
+const msOrNull = nullable(checked<number>('a number of milliseconds or null', isMs));
+const ms: read.Reader<number> = (value, field) => msOrNull(value, field) ?? Infinity;
+const claim = whole<ClaimId>();
+const stamp = whole<Stamp>();
+const incarnation = whole<Incarnation>(1);
+const peer = checked<PeerId>('the id of a peer', isPeerId);
+const name = checked<string>('the name of a resource', isName);
+const electionValue = nullable(checked<string>('a valid election value', isValue));
+const resources = list(
+  object<Resource>({ name, mode: oneOf('exclusive', 'shared') }, 'a resource'),
+);
+
+const input = union<Input, 'type'>('input', 'type', {
+  acquire: {
+    claim,
+    resources,
+    patience: oneOf('wait', 'try', 'steal'),
+    timeoutMs: ms,
+    maxHoldMs: ms,
+    lingerMs: ms,
+    value: electionValue,
+    holding: optional(list(claim)),
+    isGuess: (value) => value === true || undefined,
+    alternatives: optional(list(claim)),
+  },
+  release: { claim },
+  heed: { claim },
+  downgrade: { claim },
+  look: { look: whole(1), name: nullable(name) },
+  observe: { name, floor: stamp },
+  unobserve: { name },
+  'link-up': { peer, incarnation },
+  'link-down': { peer },
+  'options-differ': {
+    peer,
+    incarnation,
+    leaseMs: whole(1),
+    precedence: nullable(oneOf(...precedences)),
+    againInMs: whole(),
+  },
+  frame: { peer, frame: readFrame },
+  flush: { full: optional(list(peer)) },
+  retire: {},
+  wake: {},
+  persisted: { mark: stamp },
+});
+
+const answer = oneOf(
+  'yes',
+  'behind',
+  'queued',
+  'busy',
+  'overloaded',
+  'silent',
+  'unasked',
+  'unlinked',
+);
+
+const standing = object<Standing>({
+  voters: list(object({ voter: peer, answer })),
+  groups: list(object({ names: list(text), voters: list(peer), seen: flag })),
+  holders: list(object({ peer, heldForMs: nullable(whole()) })),
+  ahead: whole(),
+});
+
+const hop = object<Hop>({
+  peer,
+  incarnation,
+  round: whole(1),
+  via: whole(1),
+  voter: peer,
+  holds: list(text),
+  wants: list(text),
+});
+
+const failure = union<Failure, 'reason'>('failure', 'reason', {
+  timeout: { standing },
+  busy: { standing },
+  'no-quorum': { standing },
+  overloaded: { standing },
+  'claims-max': {},
+  deadlock: { cycle: list(hop) },
+});
+
+const sight = object<Sight>(
+  {
+    peer,
+    incarnation,
+    round: whole(1),
+    isStealing: flag,
+    resources,
+    heldForMs: nullable(whole()),
+    ticket: stamp,
+    token: stamp,
+  },
+  'a sight',
+);
+
+const leader = object<LeaderView>({
+  peer,
+  token: stamp,
+  value: (value, field) => electionValue(value, field) ?? '',
+});
+
+const output = union<Output, 'type'>('output', 'type', {
+  granted: { claim, round: whole(), token: stamp },
+  failed: { claim, failure },
+  lost: { claim, reason: oneOf('lease', 'max-hold', 'stolen') },
+  wanted: { claim },
+  looked: { look: whole(1), sights: list(sight), unanswered: list(peer), isCut: flag },
+  leader: { name, leader: nullable(leader) },
+  frame: { to: peer, frame: readFrame },
+  unlink: {
+    peer,
+    reason: oneOf('silent', 'sequence', 'clock-ahead', 'hello', 'echo', 'slow', 'stamp'),
+  },
+  'clock-ahead': { peer, aheadMs: whole() },
+  voter: { voter: peer, state: oneOf('voting', 'recovering', 'unlinked') },
+  quorum: { present: flag },
+  persist: { mark: stamp },
+});
+
+const nodeOptions = object<NodeOptions & { name?: string }>({
+  id: peer,
+  incarnation,
+  name: optional(text),
+  leaseMs: whole(),
+  maxClockDrift: ms,
+  allowSteal: flag,
+  members: flag,
+  quorum: whole(1),
+  voters: list(peer),
+  replicas: whole(1),
+  prepareTimeoutMs: whole(),
+  maxClockAheadMs: whole(),
+  deadlockProbeMs: ms,
+  durableMark: nullable(stamp),
+  setBackFrom: optional(stamp),
+  limits: readLimits,
+});
+
+const peerHead = object<Omit<RecordedStep, 'type'>>({
+  peer,
+  incarnation,
+  sequence: whole(1),
+  now: whole(),
+  wall: whole(),
+  at: optional(at),
+  host: optional(text),
+  killed: (value, field) => optional(flag)(value, field) || undefined,
+});
+
+const phase = oneOf('begins', 'ends', 'once');
+const worldEvent = union<TraceFault | TraceViolation, 'type'>('an event', 'type', {
+  fault: { at, fault: whole(1), what: text, phase, hosts: list(text) },
+  violation: { at, check: text, message: text },
+});
+
+const eventType = oneOf('start', 'step', 'end', 'fault', 'violation');
+
+/** @throws {read.InvalidValue} */
+export function readEvent(value: unknown): RecordedEvent {
+  const raw = read.record(value, 'an event');
+  const field = <Value>(key: string, reader: read.Reader<Value>): Value => reader(raw[key], key);
+  const type = field('type', eventType);
+  if (type === 'fault' || type === 'violation') return worldEvent(raw, type);
+  const head = peerHead(raw, type);
+  if (type === 'step') {
+    return { ...head, type, input: field('input', input), outputs: field('outputs', list(output)) };
+  }
+  if (type === 'end') {
+    const error = field('error', nullable(text));
+    return { ...head, type, error, input: field('input', nullable(input)) };
+  }
+  const version = field('version', whole());
+  if (version !== traceVersion) return read.reject('version', String(traceVersion), version);
+  const options = field('options', readOptions);
+  if (options.id === head.peer && options.incarnation === head.incarnation) {
+    return { ...head, type, version, options };
+  }
+  return read.reject('options', 'those of the peer and incarnation of the line', options);
+}
+
+function readOptions(value: unknown): NodeOptions {
+  const raw = read.record(value, 'options');
+  const { length } = list(peer)(raw.voters, 'voters');
+  const defaults = { allowSteal: false, deadlockProbeMs: null, replicas: length || 1 };
+  const options = nodeOptions({ ...defaults, ...raw }, 'options');
+  try {
+    resolveOptions(peerOptionsOf(options));
+  } catch (error) {
+    throw new read.InvalidValue(`options must be those of a peer: ${(error as Error).message}`);
+  }
+  return options;
+}
+
+function readLimits(value: unknown): Limits {
+  const raw = read.record(value, 'limits');
+  const given = Object.keys(defaultLimits).map((key) => [key, whole(1)(raw[key], key)]);
+  return Object.fromEntries(given);
+}
+
+/** Encodes a frame and parses it again, so that the parser of the wire validates each field. */
+function readFrame(value: unknown): Frame {
+  try {
+    const raw = read.record(value, 'frame');
+    const messages = list((each): unknown => {
+      const message = read.record(each, 'a message');
+      return message.maxHoldMs === null ? { ...message, maxHoldMs: Infinity } : message;
+    })(raw.messages, 'messages');
+    const parsed = parseFrame(encode(toArrays({ ...raw, messages } as unknown as Frame)));
+    if (!parsed.ok) throw new Error(parsed.error);
+    return parsed.frame;
+  } catch (error) {
+    return read.reject('frame', `one (${(error as Error).message})`, value);
+  }
+}
+
+/** The nested arrays of a frame on the wire. Unlike `encodeFrame`, it keeps invalid values. */
+function toArrays(frame: Frame): unknown {
+  const fields: (() => unknown)[] = [];
+  let taken = 0;
+  const next = (): unknown => fields[taken++]?.();
+  writeFrame(frame, {
+    integer: (value) => fields.push(() => value),
+    text: (value) => fields.push(() => value),
+    array: (length) => fields.push(() => Array.from({ length }, next)),
+  });
+  return next();
+}
+
+/** The peer options that lead to these core options. The addresses are placeholders. */
+export function peerOptionsOf(options: NodeOptions): PeerOptions {
+  const { id, allowSteal, voters, leaseMs, maxClockDrift, members, quorum, limits } = options;
+  // The option `replicas` must be odd, so it cannot stand for an even number of all voters.
+  const replicas = options.replicas < voters.length ? { replicas: options.replicas } : {};
+  const urls = voters.map((voter): [string, string] => [voter, `ws://${voter}.invalid:7400`]);
+  return {
+    ...{ id, allowSteal, limits, maxClockDrift, members, quorum, ...replicas },
+    lease: leaseMs,
+    listen: { host: '127.0.0.1', port: 7400 },
+    maxClockAhead: options.maxClockAheadMs,
+    deadlockProbeAfter: options.deadlockProbeMs,
+    prepareTimeout: options.prepareTimeoutMs,
+    voters: Object.fromEntries(urls),
+  };
+}

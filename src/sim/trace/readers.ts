@@ -1,0 +1,84 @@
+/** Building blocks that validate parsed JSON and give it a type. */
+
+import { isRecord } from '../../peer/option-checks.ts';
+
+/** Returns the value with its type, or throws {@link InvalidValue}. `name` is for the message. */
+export type Reader<Value> = (value: unknown, name: string) => Value;
+
+/** A reader for each field, so that a new field without a reader does not compile. */
+type Fields<Value> = { readonly [Name in keyof Value]-?: Reader<Value[Name]> };
+
+export class InvalidValue extends Error {}
+
+export function reject(name: string, wanted: string, value: unknown): never {
+  const json = JSON.stringify(value) ?? 'nothing';
+  const shown = json.length > 60 ? `${json.slice(0, 60)}…` : json;
+  throw new InvalidValue(`${name} must be ${wanted}, received ${shown}`);
+}
+
+export function checked<Value>(
+  wanted: string,
+  isValid: (value: unknown) => boolean,
+): Reader<Value> {
+  return (value, name) => (isValid(value) ? (value as Value) : reject(name, wanted, value));
+}
+
+export const text: Reader<string> = checked('a text', (value) => typeof value === 'string');
+export const flag: Reader<boolean> = checked('true or false', (each) => typeof each === 'boolean');
+export const record: Reader<Record<string, unknown>> = checked('an object', isRecord);
+
+export function whole<Value extends number>(least = 0): Reader<Value> {
+  const wanted = `a whole number from ${least}`;
+  return checked(wanted, (value) => Number.isSafeInteger(value) && Number(value) >= least);
+}
+
+export function oneOf<const Word extends string>(...words: readonly Word[]): Reader<Word> {
+  return checked(`one of ${words.join(', ')}`, (value) => words.includes(value as Word));
+}
+
+export function nullable<Value>(read: Reader<Value>): Reader<Value | null> {
+  return (value, name) => (value === null ? null : read(value, name));
+}
+
+export function optional<Value>(read: Reader<Value>): Reader<Value | undefined> {
+  return (value, name) => (value === undefined ? undefined : read(value, name));
+}
+
+export function list<Item>(read: Reader<Item>): Reader<readonly Item[]> {
+  return (value, name) => {
+    if (!Array.isArray(value)) return reject(name, 'a list', value);
+    return value.map((item) => read(item, `an item of ${name}`));
+  };
+}
+
+/** Reads the given fields, and drops all others. `label` replaces the name in messages. */
+export function object<Value>(fields: NoInfer<Fields<Value>>, label?: string): Reader<Value> {
+  const readers = Object.entries<Reader<unknown>>(fields);
+  return (value, name) => {
+    const raw = record(value, label ?? name);
+    const result: Record<string, unknown> = {};
+    for (const [field, read] of readers) {
+      const member = read(raw[field], field);
+      if (member !== undefined) result[field] = member;
+    }
+    return result as Value;
+  };
+}
+
+/** Reads a discriminated union. The field `tag` selects the fields to read. */
+export function union<Value extends Record<Tag, string>, Tag extends string>(
+  label: string,
+  tag: Tag,
+  members: { readonly [Member in Value as Member[Tag]]: Fields<Omit<Member, Tag>> },
+): Reader<Value> {
+  const readers = new Map<unknown, Reader<object>>();
+  for (const [word, fields] of Object.entries<object>(members)) {
+    readers.set(word, object<object>({ [tag]: text, ...fields }));
+  }
+  const wanted = `one of ${Object.keys(members).join(', ')}`;
+  return (value) => {
+    const word = record(value, label)[tag];
+    const read = readers.get(word) ?? reject(tag, wanted, word);
+    return read(value, label) as Value;
+  };
+}
