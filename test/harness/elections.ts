@@ -3,7 +3,7 @@
 import type { Election } from '../../src/peer/election.ts';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
 import { urlOf } from './manual-network.ts';
-import { openThree, World } from './world.ts';
+import { meshOfThree, type World } from './world.ts';
 
 /** Leads until it is told that it no longer does, which it takes as long to see as `after`. */
 export function lead(
@@ -26,8 +26,7 @@ export async function three(): Promise<{
   elections: readonly [Election, Election, Election];
   told: (string | null)[][];
 }> {
-  const world = new World();
-  const peers = await openThree(world);
+  const { world, peers } = await meshOfThree();
   const [a, b, c] = peers.map((peer) => peer.elect('chief', { value: urlOf(peer.id) }));
   if (!a || !b || !c) throw new Error('There are three');
   const told = [a, b, c].map((election) => {

@@ -1,30 +1,29 @@
-/**
- * What calls that wait in a world come to.
- */
+/** What tests wait for, and what they collect meanwhile. */
 
-import { expect } from 'vitest';
-import type { Lock } from '../../src/peer/lock.ts';
-import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
-import { isSettled, type World } from './world.ts';
+import type { PeerWarning } from '../../src/peer/events.ts';
+import type { Peer } from '../../src/peer/peer.ts';
 
-export async function held(world: World, peer: MeshPeer, name: string): Promise<Lock> {
-  const granted = peer.acquire(name);
-  await world.settle();
-  return await granted;
-}
-
-/** What it comes to: what it resolves to, or rejects with. */
+/** Resolves to the error of a promise that rejects, and else to its value. */
 export function errorOf(promise: Promise<unknown>): Promise<unknown> {
   return promise.catch((error: unknown) => error);
 }
 
-export async function errorAfter(
-  world: World,
-  promise: Promise<unknown>,
-  ms: number,
-): Promise<unknown> {
-  const outcome = errorOf(promise);
-  await world.advance(ms);
-  expect(await isSettled(world, outcome)).toBe(true);
-  return await outcome;
+/** A promise that a callback waits for until the test lets it go on. */
+export function gate(): { readonly opened: Promise<void>; open(): void } {
+  let open = (): void => {};
+  const opened = new Promise<void>((resolve) => {
+    open = resolve;
+  });
+  return { opened, open };
+}
+
+export function untilAborted(signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => signal.addEventListener('abort', () => resolve()));
+}
+
+/** The warnings of a peer from now on. The list grows. */
+export function warningsOf(peer: Peer): PeerWarning[] {
+  const warnings: PeerWarning[] = [];
+  peer.on('warning', (warning) => warnings.push(warning));
+  return warnings;
 }

@@ -3,10 +3,12 @@
  * The test says when time passes.
  */
 
+import { parseFrame } from '../../src/peer/frame-codec.ts';
 import { MeshPeer } from '../../src/peer/mesh-peer.ts';
 import type { PeerOptions } from '../../src/peer/options.ts';
 import { resolveOptions } from '../../src/peer/resolve-options.ts';
 import type { Collector, Runtime, StepWatcher, Storage, Timer } from '../../src/peer/runtime.ts';
+import type { Frame } from '../../src/protocol/index.ts';
 import { Stream } from '../../src/sim/random.ts';
 import { ManualNetwork, urlOf } from './manual-network.ts';
 
@@ -88,6 +90,14 @@ export class World {
     this.now = end;
   }
 
+  /** The result of a call, which must have settled once `ms` have passed. */
+  async run<T>(call: T, ms = 0): Promise<Awaited<T>> {
+    const outcome = Promise.allSettled([call]);
+    if (ms > 0) await this.advance(ms);
+    if (!(await isSettled(this, outcome))) throw new Error(`The call still waits after ${ms} ms`);
+    return await call;
+  }
+
   /** Lets everything rest for a while: no timer rings, as when the event loop is blocked. */
   stall(ms: number): void {
     this.now += ms;
@@ -138,18 +148,59 @@ export function voterOptions(id: string, ids: readonly string[]): PeerOptions {
   };
 }
 
-/** Three voters, linked and voting. */
-export async function openThree(
-  world: World,
+/** A new world with one peer. Without options, that peer is the whole mesh. */
+export async function onePeer(
   options: PeerOptions = {},
-): Promise<readonly [MeshPeer, MeshPeer, MeshPeer]> {
+  place: Place = {},
+): Promise<{ world: World; peer: MeshPeer }> {
+  const world = new World();
+  return { world, peer: await openPeer(world, options, place) };
+}
+
+/** A world and its peers, both by id and as a list. */
+export type Mesh<Ids extends readonly string[]> = Record<Ids[number], MeshPeer> & {
+  readonly world: World;
+  readonly peers: { readonly [Index in keyof Ids]: MeshPeer };
+};
+
+/** A new world with peers that are linked and ready. `m` and `n` are members, the others vote. */
+export async function meshOf<const Ids extends readonly string[]>(
+  ids: Ids,
+  options: PeerOptions = {},
+  place: Place = {},
+): Promise<Mesh<Ids>> {
+  const world = new World();
+  const voters = ids.filter((id) => id !== 'm' && id !== 'n');
+  const { members = voters.length < ids.length, lease = 10_000 } = options;
   const open = (id: string): Promise<MeshPeer> => {
-    return openPeer(world, { ...voterOptions(id, ['a', 'b', 'c']), ...options });
+    const own = { ...voterOptions(id, voters), members, ...options };
+    return openPeer(world, voters.includes(id) ? own : { ...own, listen: undefined }, place);
   };
-  const peers = await Promise.all([open('a'), open('b'), open('c')]);
-  await world.settle();
-  await Promise.all(peers.map((peer) => peer.ready()));
-  return peers;
+  const peers = await Promise.all(ids.map(open));
+  // With members, or in groups of one, voters begin to vote only after a lease.
+  if (members || options.replicas === 1) await world.advance(lease + 1);
+  await world.run(Promise.all(peers.map((peer) => peer.ready())));
+  const byId = Object.fromEntries(peers.map((peer) => [peer.id, peer]));
+  return { world, peers, ...byId } as Mesh<Ids>;
+}
+
+export function meshOfThree(
+  options: PeerOptions = {},
+  place: Place = {},
+): Promise<Mesh<readonly ['a', 'b', 'c']>> {
+  return meshOf(['a', 'b', 'c'], options, place);
+}
+
+/** The frames that a linked peer sends from now on. The list grows. */
+export function framesFrom(world: World, id: string): (Frame & { to: string })[] {
+  const frames: (Frame & { to: string })[] = [];
+  world.network.onSend = ({ from, to, bytes }) => {
+    if (from !== id) return;
+    const parsed = parseFrame(bytes);
+    if (!parsed.ok) throw new Error(parsed.error);
+    frames.push({ ...parsed.frame, to });
+  };
+  return frames;
 }
 
 /** Whether a promise has settled by now. */

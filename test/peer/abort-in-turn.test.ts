@@ -5,7 +5,7 @@
 
 import { describe, expect, test } from 'vitest';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
-import { openPeer, openThree, World } from '../harness/world.ts';
+import { meshOfThree, onePeer, type World } from '../harness/world.ts';
 
 type Call = (peer: MeshPeer, signal: AbortSignal) => Promise<unknown>;
 
@@ -24,23 +24,21 @@ const calls: Readonly<Record<string, Call>> = {
 };
 
 /** A peer that grants `x` and `y` at the call itself. */
-const places: Readonly<Record<string, (world: World) => Promise<MeshPeer>>> = {
-  alone: (world) => openPeer(world),
-  'of three, with the locks cached': async (world) => {
-    const [peer] = await openThree(world, { linger: 60_000 });
+const places: Readonly<Record<string, () => Promise<{ world: World; peer: MeshPeer }>>> = {
+  alone: onePeer,
+  'of three, with the locks cached': async () => {
+    const { world, a: peer } = await meshOfThree({ linger: 60_000 });
     for (const name of ['x', 'y']) {
-      const asked = peer.acquire(name);
-      await world.settle();
-      await (await asked).release();
+      const lock = await world.run(peer.acquire(name));
+      await lock.release();
     }
-    return peer;
+    return { world, peer };
   },
 };
 
 describe.each(Object.entries(places))('at a peer %s', (_, open) => {
   test.each(Object.entries(calls))('%s rejects', async (_name, call) => {
-    const world = new World();
-    const peer = await open(world);
+    const { world, peer } = await open();
     const controller = new AbortController();
     const called = call(peer, controller.signal);
     controller.abort('at once');
@@ -54,8 +52,7 @@ test.each([
   ['acquire()', calls['acquire()']],
   ['locks.request()', calls['locks.request()']],
 ])('%s rejects if its signal aborts in the turn of the grant', async (_, call) => {
-  const world = new World();
-  const peer = await openPeer(world);
+  const { world, peer } = await onePeer();
   const lock = await peer.acquire('x');
   const controller = new AbortController();
   const waiting = call?.(peer, controller.signal);

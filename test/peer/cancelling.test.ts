@@ -7,14 +7,7 @@ import { describe, expect, test } from 'vitest';
 import type { Lock } from '../../src/peer/lock.ts';
 import type { Peer } from '../../src/peer/peer.ts';
 import type { WatchedCore } from '../../src/peer/runtime.ts';
-import { openPeer, voterOptions, World } from '../harness/world.ts';
-
-interface Mesh {
-  readonly world: World;
-  readonly a: Peer;
-  readonly b: Peer;
-  readonly cores: readonly WatchedCore[];
-}
+import { meshOfThree } from '../harness/world.ts';
 
 /** Asks, and gives up by the signal; resolves with what there is to release, if anything. */
 type Call = (peer: Peer, signal: AbortSignal) => Promise<Pick<Lock, 'release'> | null>;
@@ -42,21 +35,11 @@ const calls: Readonly<Record<string, Call>> = {
 
 const names = ['x', 'y', 'z', 'pool#0', 'pool#1'];
 
-async function openMesh(): Promise<Mesh> {
-  const world = new World();
-  const cores: WatchedCore[] = [];
-  const watcher = { onStep() {}, onStart: (core: WatchedCore) => void cores.push(core) };
-  const open = (id: string): Promise<Peer> =>
-    openPeer(world, voterOptions(id, ['a', 'b', 'c']), { watcher });
-  const [a, b, c] = await Promise.all([open('a'), open('b'), open('c')]);
-  await world.settle();
-  await Promise.all([a.ready(), b.ready(), c.ready()]);
-  return { world, a, b, cores };
-}
-
 /** How the call came out, given up after so many things have happened. */
 async function giveUpAfter(count: number, call: Call, isBusy: boolean): Promise<string> {
-  const { world, a, b, cores } = await openMesh();
+  const cores: WatchedCore[] = [];
+  const watcher = { onStep() {}, onStart: (core: WatchedCore) => void cores.push(core) };
+  const { world, a, b } = await meshOfThree({}, { watcher });
   const other = isBusy ? b.acquire(names) : null;
   await world.settle();
   const abort = new AbortController();
@@ -81,18 +64,11 @@ async function giveUpAfter(count: number, call: Call, isBusy: boolean): Promise<
   await world.settle();
   await (await answered)?.release();
   // Whoever asks now gets all of it at once.
-  const next = b.acquire(names, { linger: 0 });
-  await world.settle();
-  await (await next).release();
+  const next = await world.run(b.acquire(names, { linger: 0 }));
+  await next.release();
   await world.settle();
   for (const { peer, sizes } of cores) {
-    const { entries, rounds, awaiting } = sizes;
-    expect({ peer, entries, rounds, awaiting }).toEqual({
-      peer,
-      entries: 0,
-      rounds: 0,
-      awaiting: 0,
-    });
+    expect(sizes, peer).toMatchObject({ entries: 0, rounds: 0, awaiting: 0 });
   }
   expect(a.status()).toMatchObject({ held: 0, pending: 0 });
   return isInTime ? outcome : `${outcome} before`;

@@ -86,24 +86,6 @@ test('when all is given up, nothing is granted', async () => {
   expect(core.claims).toMatchObject({ heldCount: 0, waitingCount: 0 });
 });
 
-test('one signal has one listener, however many names there are', async () => {
-  const core = new Core();
-  const abort = new AbortController();
-  let listeners = 0;
-  const { addEventListener } = abort.signal;
-  abort.signal.addEventListener = (...args: Parameters<typeof addEventListener>): void => {
-    listeners += 1;
-    addEventListener.apply(abort.signal, args);
-  };
-  const asked = core.ask(
-    Array.from({ length: 32 }, (_, at) => `x${at}`),
-    abort.signal,
-  );
-  expect(listeners).toBe(1);
-  abort.abort(new Error('It was given up'));
-  await expect(asked).rejects.toThrow('It was given up');
-});
-
 test('a grant for which no call waits is released', () => {
   const core = new Core();
   const unknown = claimId(99);

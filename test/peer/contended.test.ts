@@ -3,14 +3,11 @@
  */
 
 import { expect, test } from 'vitest';
-import { openThree, World } from '../harness/world.ts';
+import { meshOfThree } from '../harness/world.ts';
 
 test('lock.contended aborts when another peer waits, and the lock is held on', async () => {
-  const world = new World();
-  const [a, b] = await openThree(world);
-  const granted = a.acquire('x');
-  await world.settle();
-  const lock = await granted;
+  const { world, a, b } = await meshOfThree();
+  const lock = await world.run(a.acquire('x'));
   const { contended } = lock;
   await world.settle();
   expect(contended.aborted).toBe(false);
@@ -19,36 +16,27 @@ test('lock.contended aborts when another peer waits, and the lock is held on', a
   expect(contended.aborted).toBe(true);
   expect([lock.held, lock.signal.aborted]).toEqual([true, false]);
   await lock.release();
-  await world.settle();
-  expect((await waiting).held).toBe(true);
+  expect((await world.run(waiting)).held).toBe(true);
 });
 
 test('lock.contended is aborted where somebody waits already when it is first read', async () => {
-  const world = new World();
-  const [a, b, c] = await openThree(world);
-  const granted = a.acquire('x');
-  await world.settle();
-  const lock = await granted;
+  const { world, a, b, c } = await meshOfThree();
+  const lock = await world.run(a.acquire('x'));
   void b.acquire('x');
   await world.settle();
   const { contended } = lock;
   await world.settle();
   expect(contended.aborted).toBe(true);
   expect(lock.contended).toBe(contended);
-  const other = c.acquire('y');
-  await world.settle();
-  const free = (await other).contended;
+  const free = (await world.run(c.acquire('y'))).contended;
   await world.settle();
   expect(free.aborted).toBe(false);
 });
 
 test('lock.contended aborts for a claim of the same peer, also a lingering one', async () => {
-  const world = new World();
-  const [a] = await openThree(world);
+  const { world, a } = await meshOfThree();
   for (const linger of [0, 1_000]) {
-    const granted = a.acquire('x', { linger });
-    await world.settle();
-    const lock = await granted;
+    const lock = await world.run(a.acquire('x', { linger }));
     const { contended } = lock;
     await world.settle();
     const waiting = a.acquire('x', { linger });
@@ -61,11 +49,8 @@ test('lock.contended aborts for a claim of the same peer, also a lingering one',
 });
 
 test('lock.contended of a lock that has ended is read without harm', async () => {
-  const world = new World();
-  const [a, b] = await openThree(world);
-  const granted = a.acquire('x');
-  await world.settle();
-  const lock = await granted;
+  const { world, a, b } = await meshOfThree();
+  const lock = await world.run(a.acquire('x'));
   await lock.release();
   void b.acquire('x');
   await world.settle();

@@ -3,25 +3,29 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { DeadlockError, type DeadlockedClaim, ReentrantError } from '../../src/peer/errors.ts';
+import { DeadlockError, type DeadlockedClaim } from '../../src/peer/errors.ts';
 import type { Lock } from '../../src/peer/lock.ts';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
-import { urlOf } from '../harness/manual-network.ts';
-import { errorAfter, errorOf, held } from '../harness/waiting.ts';
-import { isSettled, openPeer, openThree, voterOptions, World } from '../harness/world.ts';
+import type { PeerOptions } from '../../src/peer/options.ts';
+import { errorOf, gate } from '../harness/waiting.ts';
+import { isSettled, meshOf, meshOfThree } from '../harness/world.ts';
+
+/** Three peers, of which a holds x and b holds y. */
+async function twoHolders(options: PeerOptions = {}) {
+  const { world, a, b, c } = await meshOfThree(options);
+  const [x, y] = [await world.run(a.acquire('x')), await world.run(b.acquire('y'))];
+  return { world, a, b, c, x, y };
+}
 
 describe('acquire() with holding', () => {
   test('fails for the youngest of two that wait for each other', async () => {
-    const world = new World();
-    const [a, b] = await openThree(world);
-    const [x, y] = [await held(world, a, 'x'), await held(world, b, 'y')];
+    const { world, a, b, x, y } = await twoHolders();
     const older = a.acquire('y', { holding: [x] });
     await world.advance(10);
     const younger = errorOf(b.acquire('x', { holding: [y] }));
     await world.advance(900);
     expect(await isSettled(world, younger)).toBe(false);
-    await world.advance(200);
-    const error = await younger;
+    const error = await world.run(younger, 200);
     expect(error).toBeInstanceOf(DeadlockError);
     expect(error).toMatchObject({
       code: 'ERR_DEADLOCK',
@@ -37,18 +41,16 @@ describe('acquire() with holding', () => {
     await world.advance(10_000);
     expect(await isSettled(world, older)).toBe(false);
     await y.release();
-    await world.settle();
-    expect((await older).held).toBe(true);
+    expect((await world.run(older)).held).toBe(true);
   });
 
   test('fails for the youngest of three, wherever in the circle it stands', async () => {
     for (const first of [0, 1, 2]) {
-      const world = new World();
-      const peers = await openThree(world);
+      const { world, peers } = await meshOfThree();
       const names = ['x', 'y', 'z'];
       const locks: Lock[] = [];
       for (const [at, peer] of peers.entries()) {
-        locks.push(await held(world, peer, names[at] ?? ''));
+        locks.push(await world.run(peer.acquire(names[at] ?? '')));
       }
       const outcomes: Promise<unknown>[] = [];
       for (const step of [0, 1, 2]) {
@@ -67,23 +69,17 @@ describe('acquire() with holding', () => {
   });
 
   test('finds circles of one peer, and of members through voters', async () => {
-    const world = new World();
-    const voters = { a: urlOf('a') };
-    const a = await openPeer(world, { ...voterOptions('a', ['a']), members: true });
-    const m = await openPeer(world, { id: 'm', voters, members: true });
-    const n = await openPeer(world, { id: 'n', voters, members: true });
-    await world.advance(10_001);
+    const { world, a, m, n } = await meshOf(['a', 'm', 'n']);
     for (const [one, other] of [
       [a, a],
       [m, n],
       [m, a],
       [n, n],
     ] as const) {
-      const [x, y] = [await held(world, one, 'x'), await held(world, other, 'y')];
+      const [x, y] = [await world.run(one.acquire('x')), await world.run(other.acquire('y'))];
       const older = one.acquire('y', { holding: [x] });
-      const younger = errorOf(other.acquire('x', { holding: [y] }));
-      await world.advance(1_100);
-      expect(await younger).toMatchObject({ code: 'ERR_DEADLOCK' });
+      const younger = await world.run(errorOf(other.acquire('x', { holding: [y] })), 1_100);
+      expect(younger).toMatchObject({ code: 'ERR_DEADLOCK' });
       await y.release();
       await world.settle();
       await (await older).release();
@@ -93,23 +89,17 @@ describe('acquire() with holding', () => {
   });
 
   test('finds a circle through one who waits in another group', async () => {
-    const world = new World();
-    const ids = ['a', 'b', 'c', 'd', 'e'];
-    const open = (id: string) => openPeer(world, { ...voterOptions(id, ids), replicas: 1 });
-    const peers = await Promise.all(ids.map(open));
-    await world.advance(10_001);
-    const [a, b, c, d] = peers;
-    if (!a || !b || !c || !d) throw new Error('There are five');
+    const { world, a, b, c, d } = await meshOf(['a', 'b', 'c', 'd', 'e'], { replicas: 1 });
     const ways: string[] = [];
     for (const far of ['l', 'm', 'n', 'o', 'p', 'q', 'r']) {
       const reading = d.acquire('k', { mode: 'shared' });
-      const [z, f] = [await held(world, a, 'z'), await held(world, b, far)];
+      const [z, f] = [await world.run(a.acquire('z')), await world.run(b.acquire(far))];
       // c holds nothing, and keeps a from reading k, since it waits for what b holds.
       const between = c.acquire(['k', far]);
       await world.advance(5);
       const older = a.acquire('k', { mode: 'shared', holding: [z] });
       await world.advance(5);
-      const younger = await errorAfter(world, b.acquire('z', { holding: [f] }), 1_100);
+      const younger = await world.run(errorOf(b.acquire('z', { holding: [f] })), 1_100);
       expect(younger).toMatchObject({ code: 'ERR_DEADLOCK' });
       if (younger instanceof DeadlockError) ways.push(younger.cycle.map(inWords).join(', '));
       for (const lock of [f, await reading, z]) await lock.release();
@@ -129,12 +119,9 @@ describe('acquire() with holding', () => {
   });
 
   test('finds one in which a reader waits behind a writer', async () => {
-    const world = new World();
-    const [a, b, c] = await openThree(world);
-    const x = await held(world, a, 'x');
-    const reading = b.acquire('y', { mode: 'shared' });
-    await world.settle();
-    const y = await reading;
+    const { world, a, b, c } = await meshOfThree();
+    const x = await world.run(a.acquire('x'));
+    const y = await world.run(b.acquire('y', { mode: 'shared' }));
     // a could read y, but for the writer that waits.
     const writer = c.acquire('y');
     await world.advance(5);
@@ -153,21 +140,15 @@ describe('acquire() with holding', () => {
     await x.release();
     await world.settle();
     await y.release();
-    await world.settle();
-    expect((await writer).held).toBe(true);
+    expect((await world.run(writer)).held).toBe(true);
   });
 
   test('takes no circle for one of which a lock was released, or lost', async () => {
-    const world = new World();
-    const [a, b] = await openThree(world);
-    const [x, y] = [await held(world, a, 'x'), await held(world, b, 'y')];
-    const short = b.acquire('z', { maxHold: 50 });
-    await world.settle();
-    const z = await short;
+    const { world, a, b, x, y } = await twoHolders();
+    const z = await world.run(b.acquire('z', { maxHold: 50 }));
     const forZ = a.acquire('z', { holding: [x], timeout: 5_000 });
     const forX = b.acquire('x', { holding: [y, z], timeout: 5_000 });
-    await world.advance(500);
-    expect((await forZ).held).toBe(true);
+    expect((await world.run(forZ, 500)).held).toBe(true);
     await world.advance(2_000);
     expect(await isSettled(world, forX)).toBe(false);
     const forY = a.acquire('y', { holding: [x], timeout: 20_000 });
@@ -179,68 +160,37 @@ describe('acquire() with holding', () => {
   });
 
   test('leaves out what it waits for no more, after its timeout or signal', async () => {
-    const world = new World();
-    const [a, b] = await openThree(world);
-    const [x, y] = [await held(world, a, 'x'), await held(world, b, 'y')];
+    const { world, a, b, x, y } = await twoHolders();
     const older = errorOf(a.acquire('y', { holding: [x], timeout: 900 }));
     const younger = b.acquire('x', { holding: [y], timeout: 60_000 });
-    await world.advance(5_000);
-    expect(await older).toMatchObject({ code: 'ERR_LOCK_TIMEOUT' });
+    expect(await world.run(older, 5_000)).toMatchObject({ code: 'ERR_LOCK_TIMEOUT' });
     expect(await isSettled(world, younger)).toBe(false);
     await x.release();
-    await world.settle();
-    expect((await younger).held).toBe(true);
+    expect((await world.run(younger)).held).toBe(true);
   });
 
   test('never looks where deadlockProbeAfter is Infinity', async () => {
-    const world = new World();
     const options = { deadlockProbeAfter: Number.POSITIVE_INFINITY };
-    const [a, b] = await openThree(world, options);
-    const [x, y] = [await held(world, a, 'x'), await held(world, b, 'y')];
+    const { world, a, b, x, y } = await twoHolders(options);
     const all = [a.acquire('y', { holding: [x] }), b.acquire('x', { holding: [y] })];
     await world.advance(60_000);
     expect(await isSettled(world, Promise.race(all))).toBe(false);
   });
 
   test('finds it once the voters that know of it can be reached', async () => {
-    const world = new World();
-    const [a, b] = await openThree(world);
-    const [x, y] = [await held(world, a, 'x'), await held(world, b, 'y')];
+    const { world, a, b, x, y } = await twoHolders();
     world.network.cut('a', 'b');
     await world.settle();
     void a.acquire('y', { holding: [x] });
     await world.advance(5);
-    const younger = errorOf(b.acquire('x', { holding: [y] }));
-    await world.advance(3_000);
-    expect(await younger).toMatchObject({ code: 'ERR_DEADLOCK' });
-  });
-
-  test.each([
-    ['no array', 'x', 'holding must be an array of locks, received "x"'],
-    ['no locks', ['x'], 'holding must be locks of this peer, received "x"'],
-  ])('refuses %s', async (_, holding, why) => {
-    const peer = await openPeer(new World());
-    await expect(peer.acquire('y', { holding } as never)).rejects.toThrow(TypeError);
-    await expect(peer.locks.request('y', { holding } as never, () => {})).rejects.toThrow(why);
-  });
-
-  test('refuses locks of another peer, and of itself what a lock in it has', async () => {
-    const [one, other] = [await openPeer(new World()), await openPeer(new World())];
-    const lock = await one.acquire('x');
-    const foreign = other.acquire('y', { holding: [lock] });
-    await expect(foreign).rejects.toThrow('received a lock of another');
-    await expect(one.acquire('x', { holding: [lock] })).rejects.toBeInstanceOf(ReentrantError);
-    const any = { holding: [lock] } as object;
-    await expect(one.acquireAny(['x', 'y'], any)).rejects.toThrow('received "holding"');
-    await lock.release();
-    expect(await one.acquire('x', { holding: [lock] })).toMatchObject({ held: true });
+    const younger = await world.run(errorOf(b.acquire('x', { holding: [y] })), 3_000);
+    expect(younger).toMatchObject({ code: 'ERR_DEADLOCK' });
   });
 });
 
 describe('locks.request()', () => {
   test('fails with a DeadlockError within callbacks that wait for each other', async () => {
-    const world = new World();
-    const [a, b] = await openThree(world);
+    const { world, a, b } = await meshOfThree();
     const nested = (peer: MeshPeer, outer: string, inner: string): Promise<unknown> => {
       return errorOf(
         peer.locks.request(outer, async () => {
@@ -250,25 +200,21 @@ describe('locks.request()', () => {
       );
     };
     const outcomes = [nested(a, 'x', 'y'), nested(b, 'y', 'x')];
-    await world.advance(12_500);
-    const [one, other] = await Promise.all(outcomes);
+    const [one, other] = await world.run(Promise.all(outcomes), 12_500);
     expect([one, other]).toContain('both');
     expect([one, other]).toContainEqual(expect.any(DeadlockError));
   });
 
   test('waits for its own callback as in browsers, and with holding: [] for others', async () => {
-    const world = new World();
-    const [a, b] = await openThree(world);
-    const y = await held(world, b, 'y');
+    const { world, a, b } = await meshOfThree();
+    const y = await world.run(b.acquire('y'));
     let again: Promise<unknown> = Promise.resolve();
     let other: Promise<unknown> = Promise.resolve();
-    let finish = (): void => {};
+    const { opened, open: finish } = gate();
     const callback = a.locks.request('x', async () => {
       again = errorOf(a.locks.request('x', () => 'again'));
       other = errorOf(a.locks.request('y', { holding: [] }, () => 'other'));
-      await new Promise<void>((resolve) => {
-        finish = resolve;
-      });
+      await opened;
     });
     await world.settle();
     const forX = errorOf(b.acquire('x', { holding: [y] }));
@@ -276,12 +222,82 @@ describe('locks.request()', () => {
     expect(await isSettled(world, Promise.race([again, other, forX]))).toBe(false);
     finish();
     await callback;
-    await world.settle();
-    expect(await again).toBe('again');
-    await world.settle();
-    expect(await forX).toMatchObject({ name: 'x' });
+    expect(await world.run(again)).toBe('again');
+    expect(await world.run(forX)).toMatchObject({ name: 'x' });
     await y.release();
-    await world.settle();
-    expect(await other).toBe('other');
+    expect(await world.run(other)).toBe('other');
   });
+});
+
+describe('a cycle with other kinds of lock', () => {
+  test('counts what is downgraded as held, for whoever wants it exclusively', async () => {
+    const { world, a, b, c, x, y } = await twoHolders();
+    await x.downgrade();
+    expect((await world.run(c.acquire('x', { mode: 'shared' }))).held).toBe(true);
+    const older = errorOf(a.acquire('y', { holding: [x] }));
+    await world.advance(5);
+    const younger = await world.run(errorOf(b.acquire('x', { holding: [y] })), 1_100);
+    expect(younger).toMatchObject({
+      code: 'ERR_DEADLOCK',
+      cycle: [
+        { peer: 'b', holds: ['y'], wants: ['x'] },
+        { peer: 'a', holds: ['x'], wants: ['y'] },
+      ],
+    });
+    expect(await isSettled(world, older)).toBe(false);
+  });
+
+  test('ends with what is downgraded for whoever wants to share it', async () => {
+    const { world, a, b, x, y } = await twoHolders();
+    const older = a.acquire('y', { holding: [x] });
+    await world.advance(5);
+    const younger = b.acquire('x', { mode: 'shared', holding: [y] });
+    await world.advance(500);
+    await x.downgrade();
+    expect((await world.run(younger, 5_000)).held).toBe(true);
+    await y.release();
+    expect((await world.run(older)).held).toBe(true);
+  });
+
+  test('is no matter for one that steals: the other loses what closes the circle', async () => {
+    const { world, a, b, x, y } = await twoHolders({ allowSteal: true });
+    const older = a.acquire('y', { holding: [x] });
+    await world.advance(5);
+    const thief = b.acquire('x', { holding: [y], steal: true });
+    await world.advance(5_000);
+    expect([(await thief).held, x.held]).toEqual([true, false]);
+    expect(await isSettled(world, older)).toBe(false);
+    await y.release();
+    expect((await world.run(older)).held).toBe(true);
+  });
+});
+
+test('finds the one circle among many claims of a caller, some of them at a time', async () => {
+  const { world, a, b, c } = await meshOfThree();
+  const [x, z] = [await world.run(a.acquire('x')), await world.run(b.acquire('z'))];
+  for (let at = 0; at < 40; at++) {
+    await world.run(c.acquire(`y${at}`));
+    a.acquire(`y${at}`, { holding: [x] }).catch(() => {});
+  }
+  a.acquire('z', { holding: [x] }).catch(() => {});
+  await world.advance(10);
+  const younger = errorOf(b.acquire('x', { holding: [z] }));
+  expect(await world.run(younger, 4_000)).toMatchObject({
+    cycle: [
+      { peer: 'b', holds: ['z'], wants: ['x'] },
+      { peer: 'a', holds: ['x'], wants: ['z'] },
+    ],
+  });
+});
+
+test('a circle is found where each knows another voter besides one that knows all', async () => {
+  const { world, m, n } = await meshOf(['a', 'b', 'c', 'm', 'n']);
+  world.network.cut('m', 'c');
+  world.network.cut('n', 'a');
+  await world.settle();
+  const [x, y] = [await world.run(m.acquire('x')), await world.run(n.acquire('y'))];
+  void m.acquire('y', { holding: [x] });
+  await world.advance(5);
+  const younger = errorOf(n.acquire('x', { holding: [y] }));
+  expect(await world.run(younger, 3_000)).toMatchObject({ code: 'ERR_DEADLOCK' });
 });

@@ -5,6 +5,7 @@
 
 import { describe, expect, test } from 'vitest';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
+import { errorOf } from '../harness/waiting.ts';
 import { Disk, isSettled, openPeer, voterOptions, World } from '../harness/world.ts';
 
 const ids = ['a', 'b', 'c'];
@@ -18,9 +19,8 @@ async function openWithDisks(world: World) {
   const [a, b, c] = await Promise.all([open('a', 0), open('b', 1), open('c', 2)]);
   if (a === undefined || b === undefined || c === undefined) expect.unreachable('three peers');
   await world.settle();
-  const granted = a.acquire('x');
-  await world.settle();
-  await (await granted).release();
+  const lock = await world.run(a.acquire('x'));
+  await lock.release();
   // The marks that are durable cover no later token.
   await world.advance(10_000);
   const fill = (count: number): void => {
@@ -54,8 +54,7 @@ describe('with the disks of all voters full', () => {
     const reason = expect.stringContaining('the disk is full');
     expect(a.status().voters[0]).toMatchObject({ id: 'a', state: 'recovering', reason });
     free();
-    await world.advance(2_000);
-    expect((await waiting).held).toBe(true);
+    expect((await world.run(waiting, 2_000)).held).toBe(true);
     expect(events).toEqual(['a recovering', 'unready', 'a voting', 'ready']);
     expect(a.status()).toMatchObject({ state: 'ready', groups: { quorate: 1 } });
     expect(a.status().voters[0]).toMatchObject({ state: 'voting', reason: null });
@@ -65,7 +64,7 @@ describe('with the disks of all voters full', () => {
     const world = new World();
     const { a, fill } = await openWithDisks(world);
     fill(3);
-    const late = a.acquire('x', { timeout: 500 }).catch((error: unknown) => error);
+    const late = errorOf(a.acquire('x', { timeout: 500 }));
     await world.advance(600);
     const others = 'it recovers from a restart or cannot write its state file';
     expect(await late).toMatchObject({
@@ -80,9 +79,7 @@ describe('with the disks of all voters full', () => {
     const world = new World();
     const { a, fill } = await openWithDisks(world);
     fill(3);
-    const failed = a.tryAcquire('x').catch((error: unknown) => error);
-    await world.advance(10_000);
-    expect(await failed).toMatchObject({
+    expect(await world.run(errorOf(a.tryAcquire('x')), 10_000)).toMatchObject({
       code: 'ERR_NO_QUORUM',
       message: expect.stringContaining('2 are needed. Check a (the disk is full), b ('),
     });
@@ -93,8 +90,6 @@ test('with one disk full, locks are granted, and its peer alone is not ready', a
   const world = new World();
   const { a, b, fill } = await openWithDisks(world);
   fill(1);
-  const granted = a.acquire('x');
-  await world.advance(100);
-  expect((await granted).held).toBe(true);
+  expect((await world.run(a.acquire('x'), 100)).held).toBe(true);
   expect([a.status().state, b.status().state]).toEqual(['unready', 'ready']);
 });

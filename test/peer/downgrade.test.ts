@@ -4,33 +4,18 @@
 
 import { describe, expect, test } from 'vitest';
 import { LockLostError } from '../../src/peer/errors.ts';
-import type { AcquireOptions, Lock, LockRequest } from '../../src/peer/lock.ts';
-import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
-import { isSettled, openPeer, openThree, World } from '../harness/world.ts';
+import { isSettled, meshOfThree, onePeer } from '../harness/world.ts';
 
 const reader = { name: 'x', mode: 'shared' } as const;
 
-async function take(
-  world: World,
-  peer: MeshPeer,
-  request: LockRequest,
-  options?: AcquireOptions,
-): Promise<Lock> {
-  const granted = peer.acquire(request, options);
-  await world.settle();
-  return await granted;
-}
-
 describe('downgrade()', () => {
   test('lets readers in, of all peers, with greater tokens, and is held on', async () => {
-    const world = new World();
-    const peers = await openThree(world);
-    const lock = await take(world, peers[0], 'x');
+    const { world, peers } = await meshOfThree();
+    const lock = await world.run(peers[0].acquire('x'));
     const waiting = peers.map((peer) => peer.acquire(reader));
     await world.settle();
     await lock.downgrade();
-    await world.settle();
-    const readers = await Promise.all(waiting);
+    const readers = await world.run(Promise.all(waiting));
     expect([lock.mode, lock.held, lock.signal.aborted]).toEqual(['shared', true, false]);
     for (const { held, token } of readers) {
       expect(held).toBe(true);
@@ -39,9 +24,8 @@ describe('downgrade()', () => {
   });
 
   test('lets readers of its own peer in at once', async () => {
-    const world = new World();
-    const [a] = await openThree(world);
-    const lock = await take(world, a, 'x');
+    const { world, a } = await meshOfThree();
+    const lock = await world.run(a.acquire('x'));
     let isIn = false;
     void a.acquire(reader).then(() => {
       isIn = true;
@@ -53,9 +37,8 @@ describe('downgrade()', () => {
   });
 
   test('keeps writers waiting until all who share it are done', async () => {
-    const world = new World();
-    const [a, b, c] = await openThree(world);
-    const lock = await take(world, a, 'x');
+    const { world, a, b, c } = await meshOfThree();
+    const lock = await world.run(a.acquire('x'));
     const writing = c.acquire('x');
     await world.settle();
     await lock.downgrade();
@@ -64,46 +47,38 @@ describe('downgrade()', () => {
     const late = b.acquire(reader);
     expect(await isSettled(world, late)).toBe(false);
     await lock.release();
-    await world.settle();
-    const written = await writing;
+    const written = await world.run(writing);
     expect(written.token).toBeGreaterThan(lock.token);
     await written.release();
-    await world.settle();
-    expect((await late).token).toBeGreaterThan(written.token);
+    expect((await world.run(late)).token).toBeGreaterThan(written.token);
   });
 
   test('shares all the names of the lock', async () => {
-    const world = new World();
-    const [a, b] = await openThree(world);
-    const lock = await take(world, a, ['x', 'y', { name: 'z', mode: 'shared' }]);
+    const { world, a, b } = await meshOfThree();
+    const lock = await world.run(a.acquire(['x', 'y', { name: 'z', mode: 'shared' }]));
     expect(lock.mode).toBe('exclusive');
     await lock.downgrade();
     await world.settle();
     const all = ['x', 'y', 'z'].map((name) => ({ name, mode: 'shared' }) as const);
-    expect((await take(world, b, all)).token).toBeGreaterThan(lock.token);
+    expect((await world.run(b.acquire(all))).token).toBeGreaterThan(lock.token);
     const { held } = await a.locks.query();
     expect(held.map(({ mode }) => mode)).toEqual(['shared', 'shared', 'shared']);
   });
 
   test('of a lock that would linger lets it go when it is released', async () => {
-    const world = new World();
-    const [a, b] = await openThree(world);
-    const lock = await take(world, a, 'x', { linger: 60_000 });
+    const { world, a, b } = await meshOfThree();
+    const lock = await world.run(a.acquire('x', { linger: 60_000 }));
     const next = a.acquire('x', { linger: 60_000 });
     await lock.downgrade();
     expect(await isSettled(world, next)).toBe(false);
-    const trying = b.tryAcquire(reader);
-    await world.settle();
-    expect(await trying).toBe(null);
+    expect(await world.run(b.tryAcquire(reader))).toBe(null);
     await lock.release();
-    await world.settle();
-    expect((await next).token).toBeGreaterThan(lock.token);
+    expect((await world.run(next)).token).toBeGreaterThan(lock.token);
   });
 
   test('is told again on a link that has broken', async () => {
-    const world = new World();
-    const [a, b] = await openThree(world, { lease: 1_000 });
-    const lock = await take(world, a, 'x');
+    const { world, a, b } = await meshOfThree({ lease: 1_000 });
+    const lock = await world.run(a.acquire('x'));
     const waiting = b.acquire(reader);
     await world.settle();
     world.network.cut('a', 'b', 'c');
@@ -116,13 +91,12 @@ describe('downgrade()', () => {
   });
 
   test('has the holder told only of those that cannot share it', async () => {
-    const world = new World();
-    const [a, b, c] = await openThree(world);
-    const lock = await take(world, a, 'x');
+    const { world, a, b, c } = await meshOfThree();
+    const lock = await world.run(a.acquire('x'));
     await lock.downgrade();
     const { contended } = lock;
     await world.settle();
-    await take(world, b, reader);
+    await world.run(b.acquire(reader));
     expect(contended.aborted).toBe(false);
     void c.acquire('x');
     await world.settle();
@@ -130,8 +104,7 @@ describe('downgrade()', () => {
   });
 
   test('does nothing to a lock that is shared, or was released', async () => {
-    const world = new World();
-    const peer = await openPeer(world);
+    const { peer } = await onePeer();
     const shared = await peer.acquire(reader);
     await shared.downgrade();
     await shared.downgrade();
@@ -144,8 +117,7 @@ describe('downgrade()', () => {
   });
 
   test('rejects with the loss of a lock that is lost', async () => {
-    const world = new World();
-    const peer = await openPeer(world);
+    const { world, peer } = await onePeer();
     const lock = await peer.acquire('x', { maxHold: 100 });
     world.stall(200);
     await expect(lock.downgrade()).rejects.toThrow(LockLostError);

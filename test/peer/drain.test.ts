@@ -4,15 +4,13 @@
 
 import { expect, test } from 'vitest';
 import { PeerClosedError } from '../../src/peer/errors.ts';
-import type { Lock } from '../../src/peer/lock.ts';
-import { gate } from '../harness/pages.ts';
-import { isSettled, openThree, World } from '../harness/world.ts';
+import { gate, untilAborted } from '../harness/waiting.ts';
+import { isSettled, meshOfThree } from '../harness/world.ts';
 
 const drain = 10_000;
 
 test('a waiting claim is granted, and the peer closes once the last lock is released', async () => {
-  const world = new World();
-  const [a, b] = await openThree(world);
+  const { world, a, b } = await meshOfThree();
   const theirs = b.acquire('x');
   await world.settle();
   const waiting = a.acquire('x');
@@ -22,19 +20,16 @@ test('a waiting claim is granted, and the peer closes once the last lock is rele
   await world.advance(1_000);
   expect([await isSettled(world, waiting), a.status().pending]).toEqual([false, 1]);
   await (await theirs).release();
-  await world.settle();
-  const lock = await waiting;
+  const lock = await world.run(waiting);
   expect([lock.held, await isSettled(world, closed)]).toEqual([true, false]);
   await lock.release();
-  await world.settle();
-  await closed;
+  await world.run(closed);
   expect(lock.signal.aborted).toBe(false);
   expect(a.status()).toMatchObject({ held: 0, pending: 0, state: 'closed' });
 });
 
 test('claims of the closing peer that wait for each other all finish', async () => {
-  const world = new World();
-  const [a, b] = await openThree(world, { linger: 5_000 });
+  const { world, a, b } = await meshOfThree({ linger: 5_000 });
   const order: string[] = [];
   const calls = ['a1', 'a2', 'b1', 'a3'].map((call) => {
     return (call.startsWith('a') ? a : b).locks.request('x', async () => {
@@ -44,15 +39,13 @@ test('claims of the closing peer that wait for each other all finish', async () 
   });
   await world.settle();
   const closed = a.close({ drain });
-  await world.advance(1_000);
-  await Promise.all(calls);
+  await world.run(Promise.all(calls), 1_000);
   await closed;
   expect(order.toSorted()).toEqual(['a1', 'a2', 'a3', 'b1']);
 });
 
 test('calls that wait in line for a permit finish, and new ones are refused', async () => {
-  const world = new World();
-  const [a] = await openThree(world);
+  const { world, a } = await meshOfThree();
   const semaphore = a.semaphore('cards', 1);
   let done = 0;
   const calls = Array.from({ length: 12 }, async () => {
@@ -62,24 +55,14 @@ test('calls that wait in line for a permit finish, and new ones are refused', as
   });
   const closed = a.close({ drain });
   await expect(semaphore.acquire()).rejects.toBeInstanceOf(PeerClosedError);
-  await world.settle();
-  await Promise.all(calls);
+  await world.run(Promise.all(calls));
   await closed;
   expect(done).toBe(12);
 });
 
 test('what still waits at the end rejects, and what is held is released', async () => {
-  const world = new World();
-  const [a, b] = await openThree(world);
-  const locks: Lock[] = [];
-  for (const [peer, name] of [
-    [a, 'own'],
-    [b, 'theirs'],
-  ] as const) {
-    const call = peer.acquire(name);
-    await world.settle();
-    locks.push(await call);
-  }
+  const { world, a, b } = await meshOfThree();
+  const locks = [await world.run(a.acquire('own')), await world.run(b.acquire('theirs'))];
   const calls = [a.acquire('theirs'), a.semaphore('cards', 1).acquire()];
   for (let more = 0; more < 8; more++) calls.push(a.semaphore('cards', 1).acquire());
   const results = Promise.allSettled(calls);
@@ -87,9 +70,9 @@ test('what still waits at the end rejects, and what is held is released', async 
   const closed = a.close({ drain });
   await world.advance(drain - 1);
   expect(locks.map(({ held }) => held)).toEqual([true, true]);
-  await world.advance(1_000);
-  await closed;
+  await world.run(closed, 1_000);
   expect(locks.map(({ held }) => held)).toEqual([false, true]);
+  expect(locks[0]?.signal.reason).toBeInstanceOf(PeerClosedError);
   const codes = (await results).map((result) => {
     return result.status === 'rejected' ? result.reason.code : 'granted';
   });
@@ -97,10 +80,8 @@ test('what still waits at the end rejects, and what is held is released', async 
 });
 
 test('a claim that gives up is not waited for', async () => {
-  const world = new World();
-  const [a, b] = await openThree(world);
-  void b.acquire('x');
-  await world.settle();
+  const { world, a, b } = await meshOfThree();
+  await world.run(b.acquire('x'));
   const stop = new AbortController();
   const calls = [a.acquire('x', { timeout: 1_000 }), a.acquire('x', { signal: stop.signal })];
   const results = Promise.allSettled(calls);
@@ -113,14 +94,13 @@ test('a claim that gives up is not waited for', async () => {
 });
 
 test('a leader is told to end at once and waited for, and no campaign begins to lead', async () => {
-  const world = new World();
-  const [a, b] = await openThree(world);
+  const { world, a, b } = await meshOfThree();
   const log: string[] = [];
   const { opened, open } = gate();
   const work = (name: string) => async (signal: AbortSignal) => {
     log.push(`${name} begins`);
     if (!signal.aborted) {
-      await new Promise((resolve) => signal.addEventListener('abort', resolve));
+      await untilAborted(signal);
     }
     log.push(`${name} is told`);
     await opened;
@@ -136,10 +116,8 @@ test('a leader is told to end at once and waited for, and no campaign begins to 
   expect(log).toEqual(['a begins', 'a is told']);
   expect(await isSettled(world, Promise.race([closed, leads]))).toBe(false);
   open();
-  await world.advance(1_000);
-  await Promise.all([closed, leads, waits]);
+  await world.run(Promise.all([closed, leads, waits]), 1_000);
   expect(log).toEqual(['a begins', 'a is told', 'a ends', 'b begins']);
   void b.close();
-  await world.advance(1_000);
-  await next;
+  await world.run(next, 1_000);
 });

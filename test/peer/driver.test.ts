@@ -10,19 +10,21 @@ import {
   LockLostError,
   PeerClosedError,
 } from '../../src/peer/errors.ts';
-import type { PeerWarning } from '../../src/peer/events.ts';
-import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
 import { InvariantError } from '../../src/protocol/assert.ts';
 import { Node } from '../../src/protocol/node.ts';
-import { Disk, isSettled, openPeer, openThree, voterOptions, World } from '../harness/world.ts';
+import { errorOf, warningsOf } from '../harness/waiting.ts';
+import {
+  Disk,
+  framesFrom,
+  isSettled,
+  meshOfThree,
+  onePeer,
+  openPeer,
+  voterOptions,
+  World,
+} from '../harness/world.ts';
 
 const ids = ['a', 'b', 'c'];
-
-function warningsOf(peer: MeshPeer): PeerWarning[] {
-  const warnings: PeerWarning[] = [];
-  peer.on('warning', (warning) => warnings.push(warning));
-  return warnings;
-}
 
 afterEach(() => {
   vi.restoreAllMocks();
@@ -30,22 +32,15 @@ afterEach(() => {
 
 describe('one turn', () => {
   test('is one frame to each peer, however much was asked in it', async () => {
-    const world = new World();
-    const [a] = await openThree(world);
-    const sent: string[] = [];
-    world.network.onSend = ({ from, to }) => {
-      if (from === 'a') sent.push(to);
-    };
-    const locks = Promise.all(['x', 'y', 'z'].map((name) => a.acquire(name)));
-    await world.settle();
-    await locks;
+    const { world, a } = await meshOfThree();
+    const frames = framesFrom(world, 'a');
+    await world.run(Promise.all(['x', 'y', 'z'].map((name) => a.acquire(name))));
     // Asked in one frame; the answers came in one, and nothing more had to be said.
-    expect(sent.filter((to) => to === 'b').length).toBeLessThanOrEqual(2);
+    expect(frames.filter(({ to }) => to === 'b').length).toBeLessThanOrEqual(2);
   });
 
   test('sets at most one timer for each peer', async () => {
-    const world = new World();
-    const [a, b] = await openThree(world);
+    const { world, a, b } = await meshOfThree();
     void a.acquire('x', { timeout: 60_000 });
     void b.acquire('x', { timeout: 60_000 });
     await world.advance(20_000);
@@ -53,8 +48,7 @@ describe('one turn', () => {
   });
 
   test('of a peer with nothing to do is an empty frame now and then', async () => {
-    const world = new World();
-    await openThree(world);
+    const { world } = await meshOfThree();
     let count = 0;
     world.network.onSend = () => {
       count++;
@@ -71,15 +65,12 @@ describe('more than a link takes at once', () => {
 
   /** Holds far more than may wait on a link, and sees each of its voters restart. */
   async function restartVoters() {
-    const world = new World();
-    const [a, ...others] = await openThree(world, { limits });
+    const { world, a, b, c } = await meshOfThree({ limits });
     const names = Array.from({ length: 2_000 }, (_, index) => `${index}`.padEnd(500, 'x'));
-    const asked = Promise.all(names.map((name) => a.acquire(name)));
-    await world.settle();
-    const locks = await asked;
+    const locks = await world.run(Promise.all(names.map((name) => a.acquire(name))));
     const states: string[] = [];
     a.on('voter', (voter, state) => states.push(`${voter} ${state}`));
-    for (const old of others) {
+    for (const old of [b, c]) {
       void old.close();
       await world.advance(1_500);
       await openPeer(world, { ...voterOptions(old.id, ids), limits });
@@ -103,12 +94,9 @@ describe('more than a link takes at once', () => {
 
 describe('a frame that is none', () => {
   test('costs its sender the link, is told once, and disturbs nobody', async () => {
-    const world = new World();
-    const [a, b] = await openThree(world);
+    const { world, a, b } = await meshOfThree();
     const warnings = warningsOf(b);
-    const holding = a.acquire('x');
-    await world.settle();
-    const lock = await holding;
+    const lock = await world.run(a.acquire('x'));
     let isSpoilt = false;
     world.network.onSend = ({ from, to, bytes }) => {
       if (isSpoilt || from !== 'c' || to !== 'b') return bytes;
@@ -133,17 +121,16 @@ describe('a fault in the core', () => {
   }
 
   test('ends that peer: what it holds is lost, what waits rejects, the host lives', async () => {
-    const world = new World();
-    const peer = await openPeer(world);
+    const { world, peer } = await onePeer();
     const onClose = vi.fn();
     peer.on('close', onClose);
     await world.settle();
     const lock = await peer.acquire('x');
-    const waiting = peer.acquire('x').catch((error: unknown) => error);
+    const waiting = errorOf(peer.acquire('x'));
     await world.settle();
     const { signal } = lock;
     breakCore();
-    const last = peer.acquire('y').catch((error: unknown) => error);
+    const last = errorOf(peer.acquire('y'));
     expect(await last).toBeInstanceOf(InternalError);
     expect(await waiting).toBe(await last);
     expect(lock.held).toBe(false);
@@ -161,14 +148,11 @@ describe('a fault in the core', () => {
   });
 
   test('is one of that peer alone: the others go on', async () => {
-    const world = new World();
-    const [a, b] = await openThree(world);
+    const { world, a, b } = await meshOfThree();
     breakCore();
     await expect(a.acquire('x')).rejects.toBeInstanceOf(InternalError);
     vi.restoreAllMocks();
-    const granted = b.acquire('x');
-    await world.settle();
-    expect((await granted).held).toBe(true);
+    expect((await world.run(b.acquire('x'))).held).toBe(true);
   });
 });
 
@@ -194,8 +178,7 @@ describe('listeners', () => {
   });
 
   test('hear once, and not after off', async () => {
-    const world = new World();
-    const peer = await openPeer(world);
+    const { world, peer } = await onePeer();
     const once = vi.fn();
     const off = vi.fn();
     peer.once('lost', once).on('lost', off).off('lost', off);
@@ -205,12 +188,6 @@ describe('listeners', () => {
     expect(once).toHaveBeenCalledTimes(1);
     expect(off).not.toHaveBeenCalled();
   });
-
-  test('for what is no event, or that are none, are refused', async () => {
-    const peer = await openPeer(new World());
-    expect(() => Reflect.apply(peer.on, peer, ['error', () => {}])).toThrow(TypeError);
-    expect(() => Reflect.apply(peer.on, peer, ['ready', 'x'])).toThrow(TypeError);
-  });
 });
 
 describe('with a state file', () => {
@@ -219,17 +196,13 @@ describe('with a state file', () => {
     const disk = new Disk();
     const peer = await openPeer(world, {}, { storage: disk });
     expect(disk.saves).toBeGreaterThanOrEqual(1);
-    const granted = peer.acquire('x');
-    await world.settle();
-    const { token } = await granted;
+    const { token } = await world.run(peer.acquire('x'));
     expect(disk.saves).toBeGreaterThanOrEqual(2);
     await peer.close();
 
     // A year back, and still greater: the file knows.
     const again = await openPeer(world, {}, { storage: disk, wallOffsetMs: -31_536_000_000 });
-    const next = again.acquire('x');
-    await world.settle();
-    expect((await next).token).toBeGreaterThan(token);
+    expect((await world.run(again.acquire('x'))).token).toBeGreaterThan(token);
     expect(again.status().incarnation).toBeGreaterThan(peer.status().incarnation);
   });
 
@@ -245,8 +218,7 @@ describe('with a state file', () => {
     expect(warnings.map(({ type }) => type)).toEqual(['state-file']);
     expect(warnings[0]?.message).toContain('the disk is full');
     disk.fault = undefined;
-    await world.advance(1_100);
-    expect((await waiting).held).toBe(true);
+    expect((await world.run(waiting, 1_100)).held).toBe(true);
   });
 
   test('that cannot be read, or is not ours, a peer does not start', async () => {
@@ -274,11 +246,8 @@ describe('with a state file', () => {
 
 describe('a peer whose clock was set back across a restart', () => {
   test('starts anew above what the others know', async () => {
-    const world = new World();
-    const [old] = await openThree(world);
-    const closed = old.close();
-    await world.settle();
-    await closed;
+    const { world, a: old } = await meshOfThree();
+    await world.run(old.close());
     const place = { wallOffsetMs: -60_000 };
     const a = await openPeer(world, voterOptions('a', ids), place);
     const warnings = warningsOf(a);
@@ -293,13 +262,11 @@ describe('a peer whose clock was set back across a restart', () => {
 
 describe('a second process with the id of a living one', () => {
   test('is told so, and closes; the first goes on', async () => {
-    const world = new World();
-    const [a] = await openThree(world);
+    const { world, a } = await meshOfThree();
     const second = await openPeer(world, voterOptions('a', ids));
-    const ready = second.ready().catch((error: unknown) => error);
-    const waiting = second.acquire('x').catch((error: unknown) => error);
-    await world.advance(12_000);
-    const error = await ready;
+    const ready = errorOf(second.ready());
+    const waiting = errorOf(second.acquire('x'));
+    const error = await world.run(ready, 12_000);
     expect(error).toBeInstanceOf(ConfigError);
     expect(error).toMatchObject({ field: 'id', message: expect.stringContaining('a:4') });
     expect(await waiting).toBe(error);

@@ -1,19 +1,16 @@
-/**
- * Elections, as those see them who lead.
- */
+/** Elections as the leader sees them: its work, and the lock that the work gets. */
 
 import { describe, expect, test } from 'vitest';
 import { lead, three } from '../harness/elections.ts';
 import { urlOf } from '../harness/manual-network.ts';
-import { gate } from '../harness/pages.ts';
-import { isSettled, openPeer, World } from '../harness/world.ts';
+import { errorOf, gate, untilAborted, warningsOf } from '../harness/waiting.ts';
+import { isSettled, onePeer, voterOptions } from '../harness/world.ts';
 
 describe('run()', () => {
   test('resolves with what the work returns, and leads no more', async () => {
     const { world, elections } = await three();
     const ran = elections[0].run((signal, lock) => [signal.aborted, lock.held, lock.name]);
-    await world.settle();
-    expect(await ran).toEqual([false, true, 'chief']);
+    expect(await world.run(ran)).toEqual([false, true, 'chief']);
     await world.settle();
     expect(elections.map(({ current }) => current)).toEqual([null, null, null]);
     expect(elections[0].isLeader).toBe(false);
@@ -24,9 +21,7 @@ describe('run()', () => {
     const failed = elections[0].run(() => {
       throw new Error('no disk');
     });
-    const why = failed.catch((error: unknown) => error);
-    await world.settle();
-    expect(await why).toMatchObject({ message: 'no disk' });
+    expect(await world.run(errorOf(failed))).toMatchObject({ message: 'no disk' });
     expect(peers[0]?.status().held).toBe(0);
   });
 
@@ -38,7 +33,7 @@ describe('run()', () => {
     const ran = a.run(async (signal, { token }) => {
       log.push(`begins, ${signal.aborted}`);
       if (log.length > 1) return token;
-      await new Promise((resolve) => signal.addEventListener('abort', resolve));
+      await untilAborted(signal);
       log.push(signal.reason.code);
       await opened;
       log.push('ends');
@@ -68,8 +63,7 @@ describe('run()', () => {
     await world.advance(30_000);
     expect(await isSettled(world, ran)).toBe(false);
     world.network.mend('a', 'b', 'c');
-    await world.advance(5_000);
-    expect(await ran).toBe('led');
+    expect(await world.run(ran, 5_000)).toBe('led');
   });
 
   test('ends with the reason of its signal, before and while it leads', async () => {
@@ -80,7 +74,7 @@ describe('run()', () => {
     void lead(a, opened);
     await world.settle();
     const reasons = [new Error('one'), new Error('two')];
-    const waits = b.run(() => {}, { signal: stop.signal }).catch((error: unknown) => error);
+    const waits = errorOf(b.run(() => {}, { signal: stop.signal }));
     await world.settle();
     stop.abort(reasons[0]);
     expect(await waits).toBe(reasons[0]);
@@ -92,8 +86,8 @@ describe('run()', () => {
     const again = new AbortController();
     const { opened: done, open: finish } = gate();
     let seen: unknown;
-    const leads = b
-      .run(
+    const leads = errorOf(
+      b.run(
         async (signal) => {
           signal.addEventListener('abort', () => {
             seen = signal.reason;
@@ -101,8 +95,8 @@ describe('run()', () => {
           await done;
         },
         { signal: again.signal },
-      )
-      .catch((error: unknown) => error);
+      ),
+    );
     await world.settle();
     expect(b.isLeader).toBe(true);
     again.abort(reasons[1]);
@@ -125,26 +119,11 @@ describe('run()', () => {
     await expect(twice).rejects.toMatchObject({ name: 'InvalidStateError' });
     await b.close();
     await expect(b.run(() => {})).rejects.toThrow('Cannot run: the election "chief" is closed');
-    const closing = a.close();
-    await world.settle();
-    await closing;
+    await world.run(a.close());
     const other = peers[2]?.elect('chief');
     const within = peers[2]?.locks.request('chief', () => other?.run(() => {}));
-    const why = within?.catch((error: unknown) => error);
-    await world.settle();
-    expect(await why).toMatchObject({ code: 'ERR_REENTRANT' });
-  });
-
-  test.each([
-    [undefined, undefined, 'Cannot run: the work must be a function, received undefined'],
-    [() => {}, 5, 'Cannot run: options must be an object, received 5'],
-    [() => {}, { timeout: 5 }, 'Cannot run: options may have signal, received "timeout"'],
-    [() => {}, { signal: {} }, 'Cannot run: signal must be an AbortSignal, received an object'],
-  ])('refuses %o with %o', async (work, options, why) => {
-    const peer = await openPeer(new World());
-    const ran = peer.elect('x').run(work as () => void, options as object);
-    await expect(ran).rejects.toThrow(TypeError);
-    await expect(ran).rejects.toThrow(why);
+    const why = await world.run(within?.catch((error: unknown) => error));
+    expect(why).toMatchObject({ code: 'ERR_REENTRANT' });
   });
 });
 
@@ -162,16 +141,11 @@ describe('resign()', () => {
     expect(await isSettled(world, resigned)).toBe(false);
     expect(c.current?.peer).toBe('a');
     open();
-    await world.settle();
-    await resigned;
+    await world.run(resigned);
     expect(c.current?.peer).toBe('b');
-    const gaveUp = b.resign();
-    await world.settle();
-    await gaveUp;
+    await world.run(b.resign());
     expect(c.current?.peer).toBe('a');
-    const closed = a.close();
-    await world.settle();
-    await closed;
+    await world.run(a.close());
     expect(await over).toMatchObject({ name: 'AbortError' });
   });
 
@@ -190,8 +164,7 @@ describe('resign()', () => {
     await world.settle();
     expect(b.isLeader).toBe(true);
     await b.close();
-    await world.settle();
-    expect(await ran).toBe('the second time');
+    expect(await world.run(ran)).toBe('the second time');
   });
 });
 
@@ -202,8 +175,7 @@ describe('close()', () => {
     const over = lead(a);
     await world.settle();
     const closed = [a.close(), c.close(), c[Symbol.asyncDispose]()];
-    await world.settle();
-    await Promise.all(closed);
+    await world.run(Promise.all(closed));
     expect(await over).toMatchObject({ name: 'AbortError' });
     void lead(b);
     await world.settle();
@@ -214,9 +186,7 @@ describe('close()', () => {
   test('within the work does not wait for it', async () => {
     const { world, elections } = await three();
     const [a] = elections;
-    const why = a.run(() => a.close()).catch((error: unknown) => error);
-    await world.settle();
-    expect(await why).toMatchObject({ name: 'AbortError' });
+    expect(await world.run(errorOf(a.run(() => a.close())))).toMatchObject({ name: 'AbortError' });
   });
 
   test('leaves nothing behind', async () => {
@@ -224,8 +194,121 @@ describe('close()', () => {
     for (const election of elections) void lead(election);
     await world.settle();
     const closed = elections.map((election) => election.close());
-    await world.settle();
-    await Promise.all(closed);
+    await world.run(Promise.all(closed));
     for (const peer of peers) expect(peer.status()).toMatchObject({ held: 0, pending: 0 });
+  });
+});
+
+describe('release() of the lock of a leader', () => {
+  test('resigns: the work is told, and all see the next one lead', async () => {
+    const { world, elections } = await three();
+    const [a, b, c] = elections;
+    const { opened, open } = gate();
+    const log: unknown[] = [];
+    const ran = a.run(async (signal, lock) => {
+      if (log.length > 0) return 'the second time';
+      log.push(signal.aborted, a.isLeader);
+      await lock.release();
+      log.push(signal.aborted, signal.reason, a.isLeader);
+      await opened;
+      return 'the first time';
+    });
+    void lead(b);
+    await world.settle();
+    const resigned = { name: 'AbortError', message: 'Resigned from "chief"' };
+    expect(log).toEqual([false, true, true, expect.objectContaining(resigned), false]);
+    expect(elections.map(({ current }) => current?.peer)).toEqual(['b', 'b', 'b']);
+    void b.close();
+    await world.settle();
+    // Never two works of an election in one process.
+    expect([await isSettled(world, ran), c.current]).toEqual([false, null]);
+    open();
+    expect(await world.run(ran)).toBe('the second time');
+  });
+
+  test('after resign() lets go before the work has settled', async () => {
+    const { world, elections } = await three();
+    const [a, b] = elections;
+    const { opened, open } = gate();
+    void a.run(async (signal, lock) => {
+      signal.addEventListener('abort', () => void lock.release());
+      await opened;
+    });
+    await world.settle();
+    void lead(b);
+    await world.settle();
+    const resigned = a.resign();
+    await world.settle();
+    expect([a.isLeader, b.isLeader]).toEqual([false, true]);
+    open();
+    await resigned;
+    expect(b.isLeader).toBe(true);
+  });
+
+  test('is nothing new once the work has returned', async () => {
+    const { world, elections } = await three();
+    let seen: AbortSignal | undefined;
+    const ran = elections[0].run((signal, lock) => {
+      seen = signal;
+      return lock;
+    });
+    await (await world.run(ran)).release();
+    expect(seen?.aborted).toBe(false);
+  });
+
+  test('of a singleton that runs always has it run again after a pause', async () => {
+    const { world, peer } = await onePeer(voterOptions('a', ['a']));
+    const warnings = warningsOf(peer);
+    const starts: number[] = [];
+    const running = peer.singleton(
+      'poller',
+      async (_signal, lock) => {
+        starts.push(world.now);
+        await lock.release();
+      },
+      { per: 'always' },
+    );
+    await world.advance(1_000);
+    expect(starts.length).toBeGreaterThan(1);
+    expect((starts[1] ?? 0) - (starts[0] ?? 0)).toBeGreaterThanOrEqual(50);
+    expect(starts.length).toBeLessThan(10);
+    expect(warnings).toEqual([]);
+    await running.stop();
+    expect(peer.status()).toMatchObject({ held: 0, pending: 0 });
+  });
+});
+
+describe('downgrade() of the lock of a leader', () => {
+  test('is refused, and it leads on', async () => {
+    const { world, elections, peers } = await three();
+    const [a] = elections;
+    const { opened, open } = gate();
+    let why: unknown;
+    const ran = a.run(async (signal, lock) => {
+      why = await errorOf(lock.downgrade());
+      await opened;
+      return [signal.aborted, lock.mode, lock.held];
+    });
+    await world.settle();
+    const message = 'Cannot downgrade "chief": the lock of a leader is always exclusive';
+    expect(why).toMatchObject({ name: 'InvalidStateError', message });
+    const reading = peers[1]?.acquire({ name: 'chief', mode: 'shared' });
+    expect(await isSettled(world, reading ?? Promise.resolve())).toBe(false);
+    open();
+    expect(await world.run(ran)).toEqual([false, 'exclusive', true]);
+    expect((await reading)?.held).toBe(true);
+  });
+
+  test('does nothing once it has resigned', async () => {
+    const { world, elections } = await three();
+    let runs = 0;
+    const ran = elections[0].run(async (_signal, lock) => {
+      runs += 1;
+      if (runs === 2) return 'again';
+      await lock.release();
+      await lock.downgrade();
+      return lock.mode;
+    });
+    expect(await world.run(ran)).toBe('again');
   });
 });

@@ -1,13 +1,13 @@
-/**
- * Elections, as those see them who look.
- */
+/** Elections as observers see them, and how soon the news arrives (rule 8.7). */
 
 import { describe, expect, test } from 'vitest';
 import type { Leader } from '../../src/peer/election.ts';
-import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
+import type { StepWatcher } from '../../src/peer/runtime.ts';
 import { lead, three, valuesOf } from '../harness/elections.ts';
 import { urlOf } from '../harness/manual-network.ts';
-import { openPeer, voterOptions, World } from '../harness/world.ts';
+import { meshOf, meshOfThree, onePeer, openPeer, voterOptions } from '../harness/world.ts';
+
+const ids = ['a', 'b', 'c'];
 
 describe('an election', () => {
   test('is won by one, and seen by all', async () => {
@@ -30,9 +30,7 @@ describe('an election', () => {
     void lead(elections[1]);
     await world.settle();
     const before = elections[2].current?.token ?? 0;
-    const closed = peers[0]?.close();
-    await world.advance(1_000);
-    await closed;
+    await world.run(peers[0]?.close(), 1_000);
     expect(await over).toBeUndefined();
     expect(elections[2].current?.peer).toBe('b');
     expect(elections[2].current?.token).toBeGreaterThan(before);
@@ -52,14 +50,12 @@ describe('an election', () => {
   });
 
   test('is seen at once by those that come later, and by members', async () => {
-    const world = new World();
     const options = { members: true };
-    const [a] = await openThreeMembers(world);
+    const { world, a } = await meshOfThree(options);
     void lead(a.elect('chief', { value: 'here' }));
     await world.settle();
     const late = a.elect('chief');
     expect(late.current).toMatchObject({ peer: 'a', value: 'here' });
-    const ids = ['a', 'b', 'c'];
     const { listen: _, ...member } = { ...voterOptions('m', ids), ...options };
     const m = await openPeer(world, member);
     const seen = m.elect('chief');
@@ -83,22 +79,14 @@ describe('an election', () => {
     await elections[0].close();
     expect(other.current?.value).toBe('other');
     void lead(elections[1]);
-    const closed = other.close();
-    await world.settle();
-    await closed;
+    await world.run(other.close());
     expect(valuesOf([other, elections[2]])).toEqual([undefined, urlOf('b')]);
   });
 
   test('is looked at again by a peer that has to start anew', async () => {
-    const world = new World();
-    const ids = ['a', 'b', 'c'];
-    const open = (id: string): Promise<MeshPeer> => openPeer(world, voterOptions(id, ids));
-    const [old, b] = await Promise.all(ids.map(open));
-    await world.settle();
-    const closed = old?.close();
-    await world.settle();
-    await closed;
-    if (b !== undefined) void lead(b.elect('chief', { value: 'here' }));
+    const { world, a: old, b } = await meshOfThree();
+    await world.run(old.close());
+    void lead(b.elect('chief', { value: 'here' }));
     await world.settle();
     // Its incarnation is not newer than the last: it has to take another.
     const a = await openPeer(world, voterOptions('a', ids), { wallOffsetMs: -60_000 });
@@ -133,9 +121,7 @@ describe('listeners of an election', () => {
       throw new Error('disturbs nobody');
     });
     for (let round = 0; round < 2; round += 1) {
-      const ran = a.run(() => {});
-      await world.settle();
-      await ran;
+      await world.run(a.run(() => {}));
       b.off('change', always);
     }
     expect(seen).toEqual([
@@ -144,62 +130,101 @@ describe('listeners of an election', () => {
       ['on', undefined],
     ]);
   });
-
-  test('are refused where there is no such event, or no function', async () => {
-    const peer = await openPeer(new World());
-    const election = peer.elect('x');
-    expect(() => election.on('changed' as 'change', () => {})).toThrow(
-      `Cannot listen: the event must be 'change', received "changed"`,
-    );
-    expect(() => election.once('change', 5 as unknown as () => void)).toThrow(
-      'Cannot listen for change: the listener must be a function',
-    );
-  });
 });
 
 describe('elect()', () => {
-  test.each([
-    [5, undefined, 'a name must be a string, received 5'],
-    ['', undefined, 'a name must have 1 to 1024 bytes of UTF-8, received 0'],
-    ['x', 5, 'Cannot elect: options must be an object, received 5'],
-    ['x', { values: 'y' }, 'Cannot elect: options may have value, received "values"'],
-    ['x', { value: 5 }, 'Cannot elect: value must be a string, received 5'],
-    ['x', { value: null }, 'Cannot elect: value must be a string, received null'],
-    ['x', { value: '\ud800' }, 'Cannot elect: value must have no lone surrogate'],
-    ['x', { value: '\uFEFFx' }, 'Cannot elect: value must not begin with a byte order mark'],
-    ['x', { value: 'ü'.repeat(513) }, 'value must have at most 1024 bytes of UTF-8, received 1026'],
-  ])('refuses %j with %j', async (name, options, why) => {
-    const peer = await openPeer(new World());
-    const elect = (): unknown => peer.elect(name as string, options as object);
-    expect(elect).toThrow(TypeError);
-    expect(elect).toThrow(why);
-  });
-
   test('is refused beyond the limit, and on a closed peer', async () => {
-    const world = new World();
-    const peer = await openPeer(world, { limits: { electionsMax: 1 } });
+    const { world, peer } = await onePeer({ limits: { electionsMax: 1 } });
     const first = peer.elect('x', { value: 'ü'.repeat(512) });
     peer.elect('x');
     expect(() => peer.elect('y')).toThrow(
       'Cannot elect "y": this peer has reached limits.electionsMax',
     );
-    const ran = first.run(() => first.current?.value);
-    await world.settle();
-    expect(await ran).toBe('ü'.repeat(512));
-    const closed = peer.close();
-    await world.settle();
-    await closed;
+    expect(await world.run(first.run(() => first.current?.value))).toBe('ü'.repeat(512));
+    await world.run(peer.close());
     expect(() => peer.elect('x')).toThrow('Cannot elect "x": the peer was closed');
   });
 });
 
-/** Voters of a mesh that takes members, which vote after a lease. */
-async function openThreeMembers(world: World): Promise<readonly [MeshPeer, MeshPeer, MeshPeer]> {
-  const ids = ['a', 'b', 'c'];
-  const open = (id: string): Promise<MeshPeer> => {
-    return openPeer(world, { ...voterOptions(id, ids), members: true });
-  };
-  const peers = await Promise.all([open('a'), open('b'), open('c')]);
-  await world.advance(10_100);
-  return peers;
+/**
+ * Counts how many messages one after the other have carried the news of a grant to each core: 0 to
+ * the one that is granted.
+ */
+class Trips {
+  /** By peer: as many as it took until it showed who leads. */
+  readonly seen = new Map<string, number>();
+  /** Frames with words of who leads, in all. */
+  words = 0;
+  readonly #known = new Map<string, number>();
+  /** By sender, receiver and sequence. */
+  readonly #frames = new Map<string, number>();
+
+  get watcher(): StepWatcher {
+    return {
+      onStep: ({ peer }, { input, outputs }) => {
+        if (input.type === 'frame') {
+          const trips = this.#frames.get(`${input.peer} ${peer} ${input.frame.sequence}`);
+          if (trips !== undefined && !this.#known.has(peer)) this.#known.set(peer, trips);
+        }
+        if (outputs.some(({ type }) => type === 'granted')) this.#known.set(peer, 0);
+        const known = this.#known.get(peer);
+        if (known === undefined) return;
+        for (const output of outputs) {
+          if (output.type === 'leader' && output.leader !== null) this.seen.set(peer, known);
+          if (output.type !== 'frame') continue;
+          const { frame, to } = output;
+          this.#frames.set(`${peer} ${to} ${frame.sequence}`, known + 1);
+          if (frame.messages.some(({ type }) => type === 'leader')) this.words += 1;
+        }
+      },
+    };
+  }
 }
+
+const voters = ['a', 'b', 'c'] as const;
+
+/** Three voters and two members that all observe one election, which `id` wins. */
+async function ledBy(id: 'a' | 'b' | 'c' | 'm' | 'n', replicas = 3) {
+  const trips = new Trips();
+  const mesh = await meshOf([...voters, 'm', 'n'], { replicas }, { watcher: trips.watcher });
+  const { world, peers } = mesh;
+  const elections = peers.map((peer) => peer.elect('chief'));
+  await world.settle();
+  const winner = mesh[id].elect('chief');
+  void lead(winner);
+  await world.settle();
+  return { world, trips, elections, winner };
+}
+
+describe('the news of a leader', () => {
+  test.each(voters)('is one message away from all where %s leads, which votes', async (id) => {
+    const { trips } = await ledBy(id);
+    const others = ['a', 'b', 'c', 'm', 'n'].filter((other) => other !== id);
+    expect(trips.seen.get(id)).toBe(0);
+    expect(others.map((other) => trips.seen.get(other))).toEqual([1, 1, 1, 1]);
+    // Each voter says it once to each of the others.
+    expect(trips.words).toBe(12);
+  });
+
+  test('is one message away from voters, and two from members, where a member leads', async () => {
+    const { trips } = await ledBy('m');
+    expect(['m', ...voters, 'n'].map((id) => trips.seen.get(id))).toEqual([0, 1, 1, 1, 2]);
+    expect(trips.words).toBe(12);
+  });
+
+  test('is at most two messages away where one voter decides', async () => {
+    const { trips } = await ledBy('n', 1);
+    const decides: string[] = voters.filter((id) => trips.seen.get(id) === 1);
+    expect(decides).toHaveLength(1);
+    const others = [...voters, 'm'].filter((id) => !decides.includes(id));
+    expect(others.map((id) => trips.seen.get(id))).toEqual([2, 2, 2]);
+    expect([trips.seen.get('n'), trips.words]).toEqual([0, 4]);
+  });
+
+  test('reaches all peers when the leader stops', async () => {
+    const { world, elections, winner } = await ledBy('a');
+    expect(elections.map(({ current }) => current?.peer)).toEqual(Array(5).fill('a'));
+    await world.run(winner.close());
+    expect(elections.map(({ current }) => current)).toEqual(Array(5).fill(null));
+  });
+});

@@ -8,8 +8,8 @@ import { describe, expect, test } from 'vitest';
 import { DeadlockError, ReentrantError } from '../../src/peer/errors.ts';
 import type { Lock } from '../../src/peer/lock.ts';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
-import { errorOf, held } from '../harness/waiting.ts';
-import { isSettled, openPeer, openThree, World } from '../harness/world.ts';
+import { errorOf, gate, warningsOf } from '../harness/waiting.ts';
+import { isSettled, meshOfThree, onePeer, type World } from '../harness/world.ts';
 
 /** The default. */
 const leaseMs = 10_000;
@@ -21,12 +21,10 @@ async function within(
   call: (lock: Lock) => Promise<unknown>,
 ): Promise<{ readonly outcome: Promise<unknown>; readonly end: () => void }> {
   let outcome: Promise<unknown> = Promise.resolve();
-  let end = (): void => {};
+  const { opened, open: end } = gate();
   const callback = peer.locks.request(name, async (lock) => {
     outcome = errorOf(call(lock));
-    await new Promise<void>((resolve) => {
-      end = resolve;
-    });
+    await opened;
   });
   callback.catch(() => {});
   await world.settle();
@@ -34,58 +32,47 @@ async function within(
 }
 
 describe('a call within a callback that holds the name', () => {
-  test.each([
-    ['acquire', (peer: MeshPeer) => peer.acquire('x')],
-    ['acquireAny', (peer: MeshPeer) => peer.acquireAny(['x'])],
-    ['locks.request', (peer: MeshPeer) => peer.locks.request('x', (lock) => lock)],
-  ])('is granted once the callback has ended, by %s', async (_, call) => {
-    const world = new World();
-    const peer = await openPeer(world);
+  const waits: [string, (peer: MeshPeer) => Promise<unknown>][] = [
+    ['acquire', (peer) => peer.acquire('x')],
+    ['acquireAny', (peer) => peer.acquireAny(['x'])],
+    ['locks.request', (peer) => peer.locks.request('x', (lock) => lock)],
+  ];
+
+  test.each(waits)('is granted once the callback has ended, by %s', async (_, call) => {
+    const { world, peer } = await onePeer();
     const { outcome, end } = await within(world, { peer, name: 'x' }, () => call(peer));
     await world.advance(leaseMs - 100);
     expect(await isSettled(world, outcome)).toBe(false);
     end();
-    await world.settle();
-    expect(await outcome).toMatchObject({ name: 'x' });
+    expect(await world.run(outcome)).toMatchObject({ name: 'x' });
   });
 
-  test.each([
-    ['acquire', (peer: MeshPeer) => peer.acquire('x')],
-    ['acquireAny', (peer: MeshPeer) => peer.acquireAny(['x'])],
-    ['locks.request', (peer: MeshPeer) => peer.locks.request('x', () => {})],
-  ])('fails after a lease if the callback waits for it, by %s', async (_, call) => {
-    const world = new World();
-    const [peer] = await openThree(world);
-    const warnings: string[] = [];
-    peer.on('warning', ({ type }) => warnings.push(type));
+  test.each(waits)('fails after a lease if the callback waits for it, by %s', async (_, call) => {
+    const { world, a: peer } = await meshOfThree();
+    const warnings = warningsOf(peer);
     const callback = errorOf(peer.locks.request('x', () => call(peer)));
     await world.advance(leaseMs - 100);
     expect(await isSettled(world, callback)).toBe(false);
-    await world.advance(200);
-    const error = await callback;
+    const error = await world.run(callback, 200);
     expect(error).toBeInstanceOf(ReentrantError);
     expect(error).toMatchObject({ held: 'x', message: expect.stringContaining('holding: []') });
-    expect(warnings).toEqual(['reentrant']);
+    expect(warnings).toMatchObject([{ type: 'reentrant' }]);
   });
 
   test('waits for as long as the callback takes if it says holding: []', async () => {
-    const world = new World();
-    const peer = await openPeer(world);
-    const warnings: string[] = [];
-    peer.on('warning', ({ type }) => warnings.push(type));
+    const { world, peer } = await onePeer();
+    const warnings = warningsOf(peer);
     const call = (): Promise<Lock> => peer.acquire('x', { holding: [] });
     const { outcome, end } = await within(world, { peer, name: 'x' }, call);
     await world.advance(5 * leaseMs);
     expect(await isSettled(world, outcome)).toBe(false);
     end();
-    await world.settle();
-    expect(await outcome).toMatchObject({ name: 'x', held: true });
+    expect(await world.run(outcome)).toMatchObject({ name: 'x', held: true });
     expect(warnings).toEqual([]);
   });
 
   test('fails at once if it says that it holds the lock', async () => {
-    const world = new World();
-    const peer = await openPeer(world);
+    const { world, peer } = await onePeer();
     const calls: ((lock: Lock) => Promise<unknown>)[] = [
       (lock) => peer.acquire('x', { holding: [lock] }),
       (lock) => peer.locks.request('x', { holding: [lock] }, () => {}),
@@ -99,7 +86,7 @@ describe('a call within a callback that holds the name', () => {
   });
 
   test('gets null if it does not wait', async () => {
-    const peer = await openPeer(new World());
+    const { peer } = await onePeer();
     await peer.locks.request('x', async () => {
       expect(await peer.tryAcquire('x')).toBe(null);
       expect(await peer.tryAcquireAny(['x'])).toBe(null);
@@ -110,12 +97,8 @@ describe('a call within a callback that holds the name', () => {
 
 describe('calls within callbacks that wait for each other', () => {
   test('fail for one of them once both have waited for a lease', async () => {
-    const world = new World();
-    const [a, b] = await openThree(world);
-    let go = (): void => {};
-    const bothHold = new Promise<void>((resolve) => {
-      go = resolve;
-    });
+    const { world, a, b } = await meshOfThree();
+    const { opened: bothHold, open: go } = gate();
     const one = await within(world, { peer: a, name: 'x' }, () =>
       bothHold.then(() => a.acquire('y')),
     );
@@ -126,22 +109,19 @@ describe('calls within callbacks that wait for each other', () => {
     await world.advance(leaseMs - 100);
     const either = Promise.race([one.outcome, other.outcome]);
     expect(await isSettled(world, either)).toBe(false);
-    await world.advance(200);
-    const error = await either;
+    const error = await world.run(either, 200);
     expect(error).toBeInstanceOf(DeadlockError);
     expect(error).toMatchObject({ message: expect.stringContaining('set holding: []') });
     await world.advance(leaseMs);
     expect(await isSettled(world, Promise.all([one.outcome, other.outcome]))).toBe(false);
     one.end();
     other.end();
-    await world.settle();
-    expect(await Promise.all([one.outcome, other.outcome])).toContainEqual(error);
+    expect(await world.run(Promise.all([one.outcome, other.outcome]))).toContainEqual(error);
   });
 
   test('do not fail a call that says what it holds before that time', async () => {
-    const world = new World();
-    const [a, b] = await openThree(world);
-    const y = await held(world, b, 'y');
+    const { world, a, b } = await meshOfThree();
+    const y = await world.run(b.acquire('y'));
     // The callback on a does not wait for this call.
     const guessed = await within(world, { peer: a, name: 'x' }, () => a.acquire('y'));
     await world.advance(leaseMs);
@@ -149,18 +129,14 @@ describe('calls within callbacks that wait for each other', () => {
     await world.advance(leaseMs - 100);
     expect(await isSettled(world, stated)).toBe(false);
     guessed.end();
-    await world.settle();
-    expect(await stated).toMatchObject({ name: 'x', held: true });
+    expect(await world.run(stated)).toMatchObject({ name: 'x', held: true });
   });
 
   test('fail in the end if the youngest says what it holds', async () => {
-    const world = new World();
-    const [a, b] = await openThree(world);
-    const y = await held(world, b, 'y');
+    const { world, a, b } = await meshOfThree();
+    const y = await world.run(b.acquire('y'));
     await within(world, { peer: a, name: 'x' }, () => a.acquire('y'));
     const stated = errorOf(b.acquire('x', { holding: [y] }));
-    await world.advance(leaseMs + 1_000);
-    expect(await isSettled(world, stated)).toBe(true);
-    expect(await stated).toBeInstanceOf(DeadlockError);
+    expect(await world.run(stated, leaseMs + 1_000)).toBeInstanceOf(DeadlockError);
   });
 });

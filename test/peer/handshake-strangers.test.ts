@@ -32,7 +32,7 @@ describe('a replayed handshake', () => {
   test('does not let the proof of one role serve for the other', () => {
     const near = new DiallerHandshake(options('a'), b);
     const far = new ListenerHandshake(options('b'));
-    const answer = envelopeOf(far.receive(near.greeting).send);
+    const answer = arrayIn(far.receive(near.greeting).send);
     // A stranger that has the listener's proof sends it as if it were the dialler's.
     const showing = encode([[], null]);
     const forged = encode(['lockmesh', 'prove', showing, answer[3]]);
@@ -45,13 +45,13 @@ describe('a replayed handshake', () => {
       const far = new ListenerHandshake(options('b'));
       const answer = far.receive(near.greeting).send;
       if (index === 0) {
-        const [word, kind, body, proofs] = envelopeOf(answer);
+        const [word, kind, body, proofs] = arrayIn(answer);
         const greeting = arrayIn(body);
         const changed = encode([word, kind, encode([1, 1, 'b', 9_999, greeting[4]]), proofs]);
         expect(near.receive(changed)).toMatchObject({ objection: { code: 'secret' } });
       } else {
         const proof = near.receive(answer ?? new Uint8Array(0)).send;
-        const [word, kind, body, proofs] = envelopeOf(proof);
+        const [word, kind, body, proofs] = arrayIn(proof);
         const [fields] = arrayIn(body);
         const changed = encode([word, kind, encode([fields, ['duplicate', 'x', null]]), proofs]);
         expect(far.receive(changed)).toMatchObject({ objection: { code: 'secret' } });
@@ -119,6 +119,13 @@ describe('a stranger', () => {
     });
   });
 
+  test('that answers without a common version is refused by the dialler', () => {
+    const later = { versions: { min: 2, max: 3 } };
+    const near = new DiallerHandshake(options('a'), b);
+    const step = replay(near, meet(later, later).fromListener);
+    expect(step).toMatchObject({ state: 'refused', byUs: true, objection: { code: 'version' } });
+  });
+
   test('learns nothing of the mesh from what it is told', () => {
     const near = new DiallerHandshake(options('a', { secrets: ['wrong secret'] }), b);
     const far = new ListenerHandshake(
@@ -158,10 +165,6 @@ describe('a stranger', () => {
     expect(opened).toBeGreaterThan(0);
   });
 });
-
-function envelopeOf(bytes: Uint8Array | null): readonly unknown[] {
-  return arrayIn(bytes);
-}
 
 function arrayIn(bytes: unknown): readonly unknown[] {
   const decoded = decode(bytes instanceof Uint8Array ? bytes : new Uint8Array(0));

@@ -4,16 +4,14 @@
 
 import { expect, test } from 'vitest';
 import type { Lock } from '../../src/peer/lock.ts';
-import { openThree, World } from '../harness/world.ts';
+import { meshOfThree } from '../harness/world.ts';
 
-async function hold(world: World, maxHold?: number): Promise<Lock> {
-  const [a] = await openThree(world);
-  const asked = a.acquire('x', { maxHold });
-  await world.settle();
-  return await asked;
+async function hold(maxHold?: number) {
+  const { world, a } = await meshOfThree();
+  return { world, lock: await world.run(a.acquire('x', { maxHold })) };
 }
 
-function errorOf(lock: Lock): unknown {
+function lossOf(lock: Lock): unknown {
   try {
     lock.throwIfLost();
   } catch (error) {
@@ -23,11 +21,10 @@ function errorOf(lock: Lock): unknown {
 }
 
 test('a pause of the process that outlasts the lease is named, with its length', async () => {
-  const world = new World();
-  const lock = await hold(world);
+  const { world, lock } = await hold();
   await world.advance(20_000);
   world.stall(60_000);
-  expect(errorOf(lock)).toMatchObject({
+  expect(lossOf(lock)).toMatchObject({
     reason: 'lease',
     message: expect.stringMatching(
       // The process should have run again shortly after the pause began.
@@ -37,8 +34,7 @@ test('a pause of the process that outlasts the lease is named, with its length',
 });
 
 test('so is one that begins in the turn of the grant', async () => {
-  const world = new World();
-  const [a] = await openThree(world);
+  const { world, a } = await meshOfThree();
   await world.advance(20_000);
   let lock: Lock | undefined;
   void a.acquire('x').then((granted) => {
@@ -56,11 +52,10 @@ test.each([
   ['lease', undefined],
   ['max-hold', 30_000],
 ])('a wall clock that is set forward is named where it ends a lock by its %s', async (_, most) => {
-  const world = new World();
-  const lock = await hold(world, most);
+  const { world, lock } = await hold(most);
   await world.advance(1_000);
   world.wallAtZero += 3_600_000;
-  expect(errorOf(lock)).toMatchObject({
+  expect(lossOf(lock)).toMatchObject({
     message: expect.stringMatching(
       /^Lost "x": the wall clock of this machine jumped ahead by 3600 s/,
     ),
@@ -73,8 +68,7 @@ test.each([
 ])(
   'a pause that the lock survived is not blamed for a network that fails %s after',
   async (_, ms) => {
-    const world = new World();
-    const lock = await hold(world);
+    const { world, lock } = await hold();
     world.stall(6_000);
     await world.advance(ms);
     expect(lock.held).toBe(true);

@@ -7,12 +7,13 @@ import { getEventListeners } from 'node:events';
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
-import { openPeer, voterOptions, World } from '../harness/world.ts';
+import { onePeer, openPeer, voterOptions, World } from '../harness/world.ts';
 
 type Call = (peer: MeshPeer, signal: AbortSignal, at: number) => Promise<unknown>;
 
 const calls: readonly (readonly [string, Call])[] = [
   ['acquire()', (peer, signal) => peer.acquire('x', { signal })],
+  ['acquireAny()', (peer, signal) => peer.acquireAny(['x', 'y', 'z'], { signal })],
   ['locks.request()', (peer, signal) => peer.locks.request('x', { signal }, () => {})],
   ['elect().run()', (peer, signal, at) => peer.elect(`${at}`).run(() => {}, { signal })],
   ['ready()', (peer, signal) => peer.ready({ signal })],
@@ -37,7 +38,7 @@ test('the signals of a lock may have any number of listeners', async () => {
   const warnings: Error[] = [];
   const onWarning = (warning: Error): void => void warnings.push(warning);
   process.on('warning', onWarning);
-  const peer = await openPeer(new World());
+  const { peer } = await onePeer();
   const { contended, signal } = await peer.acquire('x');
   const ofLeader = await peer.elect('leader').run((end) => end);
   for (const each of [contended, signal, ofLeader]) {

@@ -7,15 +7,12 @@ import { LockLostError } from '../../src/peer/errors.ts';
 import { parseFrame } from '../../src/peer/frame-codec.ts';
 import type { Lock } from '../../src/peer/lock.ts';
 import type { Peer } from '../../src/peer/peer.ts';
-import { isSettled, openPeer, openThree, World } from '../harness/world.ts';
+import { framesFrom, isSettled, meshOfThree, onePeer } from '../harness/world.ts';
 
 /** A voter of three that holds x, and cannot hear the others any more. */
 async function cutOffHolder() {
-  const world = new World();
-  const [a, b] = await openThree(world);
-  const holding = a.acquire('x');
-  await world.settle();
-  const lock = await holding;
+  const { world, a, b } = await meshOfThree();
+  const lock = await world.run(a.acquire('x'));
   const waiting = b.acquire('x');
   await world.settle();
   world.network.silence('a', 'b', 'c');
@@ -23,8 +20,7 @@ async function cutOffHolder() {
 }
 
 test('more names than a call takes are locked in sorted batches, by several peers', async () => {
-  const world = new World();
-  const peers = await openThree(world);
+  const { world, peers } = await meshOfThree();
   const names = Array.from({ length: 500 }, (_, at) => `article:${at}`).sort();
   const order = async (peer: Peer): Promise<number> => {
     const holding: Lock[] = [];
@@ -35,14 +31,13 @@ test('more names than a call takes are locked in sorted batches, by several peer
     await Promise.all(holding.map((lock) => lock.release()));
     return count;
   };
-  const orders = Promise.all([...peers, ...peers].map(order));
-  await world.advance(5_000);
-  expect(await orders).toEqual([500, 500, 500, 500, 500, 500]);
+  const orders = await world.run(Promise.all([...peers, ...peers].map(order)), 5_000);
+  expect(orders).toEqual([500, 500, 500, 500, 500, 500]);
 });
 
 describe('release()', () => {
   test('gives the lock back once, however often it is called', async () => {
-    const peer = await openPeer(new World());
+    const { peer } = await onePeer();
     const lock = await peer.acquire('x');
     await lock.release();
     const next = await peer.acquire('x');
@@ -52,27 +47,20 @@ describe('release()', () => {
   });
 
   test('resolves once the release has been sent, many in one frame for each peer', async () => {
-    const world = new World();
-    const [a] = await openThree(world);
-    const asked = Promise.all(['x', 'y', 'z'].map((name) => a.acquire(name)));
-    await world.settle();
-    const locks = await asked;
-    let frames = 0;
-    world.network.onSend = ({ from }) => {
-      if (from === 'a') frames += 1;
-    };
-    const framesAtRelease = Promise.all(locks.map((lock) => lock.release().then(() => frames)));
+    const { world, a } = await meshOfThree();
+    const locks = await world.run(Promise.all(['x', 'y', 'z'].map((name) => a.acquire(name))));
+    const frames = framesFrom(world, 'a');
+    const framesAtRelease = Promise.all(
+      locks.map((lock) => lock.release().then(() => frames.length)),
+    );
     expect(locks.map(({ held }) => held)).toEqual([false, false, false]);
-    await world.settle();
-    expect(await framesAtRelease).toEqual([2, 2, 2]);
+    expect(await world.run(framesAtRelease)).toEqual([2, 2, 2]);
   });
 
   test('resolves once all releases of a turn have been sent, in several frames', async () => {
-    const world = new World();
-    const [a] = await openThree(world);
+    const { world, a } = await meshOfThree();
     const asked = Promise.all(Array.from({ length: 9_000 }, (_, at) => a.acquire(`${at}`)));
-    await world.settle();
-    const locks = await asked;
+    const locks = await world.run(asked);
     let releases = 0;
     world.network.onSend = ({ from, to, bytes }) => {
       const parsed = parseFrame(bytes);
@@ -80,8 +68,7 @@ describe('release()', () => {
       releases += parsed.frame.messages.filter(({ type }) => type === 'release').length;
     };
     const [first] = locks.map((lock) => lock.release().then(() => releases));
-    await world.settle();
-    expect(await first).toBe(locks.length);
+    expect(await world.run(first)).toBe(locks.length);
   });
 
   test('resolves when no other peer is linked', async () => {
@@ -92,17 +79,14 @@ describe('release()', () => {
   });
 
   test('resolves when the peer closes in the same turn', async () => {
-    const world = new World();
-    const [a] = await openThree(world);
-    const asked = a.acquire('x');
-    await world.settle();
-    const released = (await asked).release();
+    const { world, a } = await meshOfThree();
+    const released = (await world.run(a.acquire('x'))).release();
     void a.close();
     expect(await isSettled(world, released)).toBe(true);
   });
 
   test('does not abort the signal: the holder knows', async () => {
-    const peer = await openPeer(new World());
+    const { peer } = await onePeer();
     const lock = await peer.acquire('x');
     const { signal } = lock;
     await lock.release();
@@ -111,7 +95,7 @@ describe('release()', () => {
   });
 
   test('is what await using calls', async () => {
-    const peer = await openPeer(new World());
+    const { peer } = await onePeer();
     {
       await using lock = await peer.acquire('x');
       expect(lock.held).toBe(true);
@@ -185,8 +169,7 @@ describe('a lock whose lease runs out', () => {
 
 describe('a lock with a maxHold', () => {
   test('is lost when that has passed, also in a mesh of one', async () => {
-    const world = new World();
-    const peer = await openPeer(world);
+    const { world, peer } = await onePeer();
     const lock = await peer.acquire('x', { maxHold: 1_000 });
     expect(lock.deadline).toBeLessThanOrEqual(lock.acquiredAt + 1_000);
     const next = peer.acquire('x');
@@ -199,8 +182,7 @@ describe('a lock with a maxHold', () => {
 });
 
 test('a listener of the signal may close the peer', async () => {
-  const world = new World();
-  const peer = await openPeer(world);
+  const { world, peer } = await onePeer();
   const lock = await peer.acquire('x', { maxHold: 100 });
   const onClose = vi.fn();
   peer.on('close', onClose);

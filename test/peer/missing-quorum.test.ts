@@ -3,11 +3,10 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import type { PeerWarning } from '../../src/peer/events.ts';
 import type { Logger } from '../../src/peer/logging.ts';
-import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
 import { urlOf } from '../harness/manual-network.ts';
-import { openPeer, openThree, voterOptions, World } from '../harness/world.ts';
+import { errorOf, warningsOf } from '../harness/waiting.ts';
+import { meshOfThree, onePeer, openPeer, voterOptions, World } from '../harness/world.ts';
 
 const ids = ['a', 'b', 'c'];
 
@@ -27,17 +26,15 @@ class LogLines implements Logger {
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
 
-function warningsOf(peer: MeshPeer): PeerWarning[] {
-  const warnings: PeerWarning[] = [];
-  peer.on('warning', (warning) => warnings.push(warning));
-  return warnings;
+async function firstOfThree(options: { members?: boolean } = {}) {
+  const log = new LogLines();
+  const { world, peer } = await onePeer({ ...voterOptions('a', ids), ...options, logger: log });
+  return { world, log, a: peer };
 }
 
 describe('the first of three peers', () => {
   test('says within 3 s which voters are missing, why, and how to start them', async () => {
-    const world = new World();
-    const log = new LogLines();
-    const a = await openPeer(world, { ...voterOptions('a', ids), logger: log });
+    const { world, log, a } = await firstOfThree();
     const warnings = warningsOf(a);
     await world.advance(3_000);
     expect(log.lines).toHaveLength(1);
@@ -51,11 +48,10 @@ describe('the first of three peers', () => {
   });
 
   test('says the same, without the advice on starts, to who gives up waiting', async () => {
-    const world = new World();
-    const a = await openPeer(world, voterOptions('a', ids));
+    const { world, a } = await firstOfThree();
     const controller = new AbortController();
-    const ready = a.ready({ signal: controller.signal }).catch((error: unknown) => error);
-    const acquired = a.acquire('x', { timeout: 1_000 }).catch((error: unknown) => error);
+    const ready = errorOf(a.ready({ signal: controller.signal }));
+    const acquired = errorOf(a.acquire('x', { timeout: 1_000 }));
     await world.advance(1_000);
     controller.abort();
     const error = await ready;
@@ -67,9 +63,7 @@ describe('the first of three peers', () => {
 });
 
 test('with two of three peers, the log says when they vote, and then that they do', async () => {
-  const world = new World();
-  const log = new LogLines();
-  await openPeer(world, { ...voterOptions('a', ids), logger: log });
+  const { world, log } = await firstOfThree();
   await openPeer(world, voterOptions('b', ids));
   await world.advance(20_000);
   expect(log.lines).toEqual([
@@ -89,9 +83,9 @@ describe('with members: true, a voter that starts', () => {
     const member = await openPeer(world, { id: 'm', voters, members: true });
     const why = /a votes in \d\S* s, because unknown members may still .* set a shorter lease, or/;
     const controller = new AbortController();
-    const ready = a.ready({ signal: controller.signal }).catch((error: unknown) => error);
+    const ready = errorOf(a.ready({ signal: controller.signal }));
     const calls = [a, member].map((peer) => {
-      return peer.acquire('x', { timeout: 3_000 }).catch((error: unknown) => error);
+      return errorOf(peer.acquire('x', { timeout: 3_000 }));
     });
     await world.advance(3_000);
     controller.abort();
@@ -103,9 +97,7 @@ describe('with members: true, a voter that starts', () => {
   });
 
   test('names a voter that is missing, too', async () => {
-    const world = new World();
-    const log = new LogLines();
-    await openPeer(world, { ...voterOptions('a', ids), members: true, logger: log });
+    const { world, log } = await firstOfThree({ members: true });
     await openPeer(world, { ...voterOptions('b', ids), members: true });
     await world.advance(3_000);
     expect(log.lines).toEqual([
@@ -152,12 +144,9 @@ test('a reason that the caller has made is left as it is', async () => {
 
 describe('without a quorum', () => {
   test('for hours, few lines are logged, though calls fail all the time', async () => {
-    const world = new World();
     const log = new LogLines();
-    const [a, b, c] = await openThree(world, { logger: log });
-    const closed = Promise.all([b.close(), c.close()]);
-    await world.settle();
-    await closed;
+    const { world, a, b, c } = await meshOfThree({ logger: log });
+    await world.run(Promise.all([b.close(), c.close()]));
     let failed = 0;
     for (let hour = 0; hour < 5; hour++) {
       const calls = Array.from({ length: 50 }, () => a.acquire('x', { timeout: minuteMs }));
@@ -171,9 +160,8 @@ describe('without a quorum', () => {
   });
 
   test('for a moment, nothing is logged', async () => {
-    const world = new World();
     const log = new LogLines();
-    await openThree(world, { logger: log });
+    const { world } = await meshOfThree({ logger: log });
     world.network.cut('a', 'b', 'c');
     await world.advance(1_000);
     world.network.mend('a', 'b', 'c');
@@ -182,9 +170,8 @@ describe('without a quorum', () => {
   });
 
   test('again and again, a line a minute is logged at most, and its end', async () => {
-    const world = new World();
     const log = new LogLines();
-    await openThree(world, { logger: log });
+    const { world } = await meshOfThree({ logger: log });
     for (let time = 0; time < 30; time++) {
       world.network.cut('a', 'b', 'c');
       await world.advance(5_000);
@@ -196,12 +183,8 @@ describe('without a quorum', () => {
   });
 
   test('a peer that closes has no more to say', async () => {
-    const world = new World();
-    const log = new LogLines();
-    const a = await openPeer(world, { ...voterOptions('a', ids), logger: log });
-    const closed = a.close();
-    await world.advance(hourMs);
-    await closed;
+    const { world, log, a } = await firstOfThree();
+    await world.run(a.close(), hourMs);
     expect(log.lines).toEqual([]);
     expect(world.timers.size).toBe(0);
   });

@@ -77,11 +77,6 @@ describe('defaults', () => {
   test('fix where a relative stateFile is, whatever folder the program changes to', () => {
     expect(resolveOptions({ stateFile: 'some/state' }).stateFile).toBe(resolve('some/state'));
   });
-
-  test('take undefined for an option that is absent', () => {
-    const absent = { id: undefined, lease: undefined, limits: { claimsMax: undefined } };
-    expect(resolveOptions(absent).id).toBe('local');
-  });
 });
 
 describe('quorum', () => {
@@ -144,6 +139,8 @@ describe('refused', () => {
     ['probing in words', 'deadlockProbeAfter', { deadlockProbeAfter: '1s' }, /received "1s"$/],
     ['probing at no time', 'deadlockProbeAfter', { deadlockProbeAfter: Number.NaN }, /NaN$/],
     ['stealing that is no boolean', 'allowSteal', { allowSteal: 1 }, /true or false, received 1$/],
+    ['a linger that is NaN', 'linger', { linger: Number.NaN }, /received NaN$/],
+    ['a linger in words', 'linger', { linger: '5' }, /received "5"$/],
     ['no linger', 'linger', { linger: -1 }, /from 0 to ∞, received -1$/],
     ['no election', 'limits.electionsMax', { limits: { electionsMax: 0 } }, /from 1 to/],
     ['half an election', 'limits.electionsMax', { limits: { electionsMax: 1.5 } }, /whole number/],

@@ -8,14 +8,10 @@ import { InternalError, PeerClosedError } from '../../src/peer/errors.ts';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
 import { Node } from '../../src/protocol/node.ts';
 import { lead, three } from '../harness/elections.ts';
-import { openPeer, openThree, voterOptions, World } from '../harness/world.ts';
+import { untilAborted } from '../harness/waiting.ts';
+import { meshOfThree, onePeer, voterOptions, type World } from '../harness/world.ts';
 
 afterEach(() => void vi.restoreAllMocks());
-
-/** Resolves when the work is to end. */
-function untilAborted(signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => signal.addEventListener('abort', () => resolve()));
-}
 
 /** What rejects without a handler while `act` runs. */
 async function unhandledDuring(act: () => Promise<void>): Promise<readonly unknown[]> {
@@ -35,9 +31,7 @@ async function unhandledDuring(act: () => Promise<void>): Promise<readonly unkno
 }
 
 async function closeAll(world: World, peers: readonly MeshPeer[]): Promise<void> {
-  const closed = Promise.all(peers.map((peer) => peer.close()));
-  await world.advance(1_000);
-  await closed;
+  await world.run(Promise.all(peers.map((peer) => peer.close())), 1_000);
 }
 
 const started: Readonly<Record<string, (peer: MeshPeer) => unknown>> = {
@@ -59,8 +53,7 @@ const started: Readonly<Record<string, (peer: MeshPeer) => unknown>> = {
 test.each(Object.entries(started))(
   '%s needs no handler, whether it has its lock or waits',
   async (_, start) => {
-    const world = new World();
-    const peers = await openThree(world);
+    const { world, peers } = await meshOfThree();
     const unhandled = await unhandledDuring(async () => {
       for (const peer of peers) void start(peer);
       await world.settle();
@@ -72,8 +65,7 @@ test.each(Object.entries(started))(
 );
 
 test('ready() needs no handler, nor does what is called after close()', async () => {
-  const world = new World();
-  const peer = await openPeer(world, voterOptions('a', ['a', 'b', 'c']));
+  const { world, peer } = await onePeer(voterOptions('a', ['a', 'b', 'c']));
   const job = peer.singleton('nightly', () => {}, { per: 'fire' });
   const unhandled = await unhandledDuring(async () => {
     void peer.ready();
@@ -86,8 +78,7 @@ test('ready() needs no handler, nor does what is called after close()', async ()
 });
 
 test('callers that await learn that they did not get the lock', async () => {
-  const world = new World();
-  const [a, b] = await openThree(world);
+  const { world, a, b } = await meshOfThree();
   const calls = [a, b].map((peer) => peer.locks.request('x', () => new Promise(() => {})));
   const results = Promise.allSettled(calls);
   await world.settle();
@@ -115,8 +106,7 @@ test('run() resolves with undefined once its work has settled', async () => {
 });
 
 test('run() rejects, and needs a handler, if a fault closed the peer', async () => {
-  const world = new World();
-  const peer = await openPeer(world);
+  const { world, peer } = await onePeer();
   const unhandled = await unhandledDuring(async () => {
     void peer.elect('chief').run(untilAborted);
     await world.settle();
@@ -137,8 +127,7 @@ test('a run that election.close() ends rejects, and needs no handler', async () 
     const ends = lead(b);
     await world.settle();
     const closed = [a.close(), b.close()];
-    await world.settle();
-    await Promise.all(closed);
+    await world.run(Promise.all(closed));
     expect(await ends).toMatchObject({ name: 'AbortError' });
   });
   expect(unhandled).toEqual([]);

@@ -4,11 +4,11 @@
 
 import { expect, test } from 'vitest';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
-import { openThree, World } from '../harness/world.ts';
+import { errorOf } from '../harness/waiting.ts';
+import { meshOfThree, type World } from '../harness/world.ts';
 
 test('peers that fill one name at once are granted about as many locks as may wait', async () => {
-  const world = new World();
-  const peers = await openThree(world, { limits: { waitersMax: 100 } });
+  const { world, peers } = await meshOfThree({ limits: { waitersMax: 100 } });
   const outcomes = new Map<string, number>();
   const note = (outcome: string): void => {
     outcomes.set(outcome, (outcomes.get(outcome) ?? 0) + 1);
@@ -24,8 +24,7 @@ test('peers that fill one name at once are granted about as many locks as may wa
       }
     }),
   );
-  await world.settle();
-  await Promise.all(calls);
+  await world.run(Promise.all(calls));
   expect([...outcomes.keys()].toSorted()).toEqual(['ERR_OVERLOADED', 'granted']);
   expect(outcomes.get('granted')).toBeGreaterThanOrEqual(90);
 });
@@ -34,8 +33,7 @@ test('peers that fill one name at once are granted about as many locks as may wa
 async function fullQueue(
   mode: 'exclusive' | 'shared',
 ): Promise<{ world: World; peers: readonly [MeshPeer, MeshPeer, MeshPeer] }> {
-  const world = new World();
-  const peers = await openThree(world, { limits: { waitersMax: 3 } });
+  const { world, peers } = await meshOfThree({ limits: { waitersMax: 3 } });
   for (const peer of peers) {
     void peer.acquire('x', { mode });
     await world.settle();
@@ -52,22 +50,18 @@ test.each<[string, (peer: MeshPeer) => Promise<unknown>]>([
 ])('%s finds a lock taken, however many wait for it', async (_, call) => {
   const { world, peers } = await fullQueue('exclusive');
   for (const peer of peers) {
-    const tried = call(peer);
-    await world.settle();
-    expect(await tried).toBe(null);
+    expect(await world.run(call(peer))).toBe(null);
   }
 });
 
 test('acquire() that does not wait names the holder, however many wait', async () => {
   const { world, peers } = await fullQueue('exclusive');
-  const tried = peers[2].acquire('x', { timeout: 0 }).catch((error: unknown) => error);
-  await world.settle();
-  expect(await tried).toMatchObject({ code: 'ERR_LOCK_TIMEOUT', holders: [{ peer: 'a' }] });
+  const tried = await world.run(errorOf(peers[2].acquire('x', { timeout: 0 })));
+  expect(tried).toMatchObject({ code: 'ERR_LOCK_TIMEOUT', holders: [{ peer: 'a' }] });
 });
 
 test('tryAcquire() is refused if a lock could be shared, but for the limit', async () => {
   const { world, peers } = await fullQueue('shared');
-  const tried = peers[0].tryAcquire('x', { mode: 'shared' }).catch((error: unknown) => error);
-  await world.settle();
-  expect(await tried).toMatchObject({ code: 'ERR_OVERLOADED' });
+  const tried = await world.run(errorOf(peers[0].tryAcquire('x', { mode: 'shared' })));
+  expect(tried).toMatchObject({ code: 'ERR_OVERLOADED' });
 });

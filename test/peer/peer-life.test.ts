@@ -4,26 +4,31 @@
 
 import { describe, expect, test, vi } from 'vitest';
 import { PeerClosedError } from '../../src/peer/errors.ts';
-import type { PeerWarning } from '../../src/peer/events.ts';
 import type { Peer } from '../../src/peer/peer.ts';
 import { urlOf } from '../harness/manual-network.ts';
-import { isSettled, openPeer, openThree, voterOptions, World } from '../harness/world.ts';
+import { errorOf, warningsOf } from '../harness/waiting.ts';
+import {
+  isSettled,
+  meshOf,
+  meshOfThree,
+  onePeer,
+  openPeer,
+  voterOptions,
+  World,
+} from '../harness/world.ts';
 
 const ids = ['a', 'b', 'c'];
 
 describe('ready()', () => {
   test('waits for a quorum, which is told as an event too', async () => {
-    const world = new World();
-    const a = await openPeer(world, voterOptions('a', ['a', 'b']));
+    const { world, peer: a } = await onePeer(voterOptions('a', ['a', 'b']));
     const onReady = vi.fn();
     a.on('ready', onReady);
     const ready = a.ready();
-    await world.settle();
     expect(await isSettled(world, ready)).toBe(false);
     expect(a.status().state).toBe('starting');
     await openPeer(world, voterOptions('b', ['a', 'b']));
-    await world.advance(2_000);
-    await ready;
+    await world.run(ready, 2_000);
     expect(onReady).toHaveBeenCalledTimes(1);
   });
 
@@ -35,9 +40,7 @@ describe('ready()', () => {
     const [old, b] = [await open('a'), await open('b'), await open('c')];
     await world.advance(4_000);
     await old.ready();
-    const closed = old.close();
-    await world.settle();
-    await closed;
+    await world.run(old.close());
     const a = await open('a');
     const onReady = vi.fn();
     a.on('ready', onReady);
@@ -48,19 +51,15 @@ describe('ready()', () => {
     expect(a.status().state).toBe('starting');
     expect(b.status().state).toBe('ready');
     // The others vote for what it asks.
-    const lock = a.acquire('x');
-    await world.settle();
-    expect((await lock).held).toBe(true);
+    expect((await world.run(a.acquire('x'))).held).toBe(true);
     expect(onReady).not.toHaveBeenCalled();
-    await world.advance(1_000);
-    await ready;
+    await world.run(ready, 1_000);
     expect(onReady).toHaveBeenCalledTimes(1);
     expect(a.status().state).toBe('ready');
   });
 
   test('gives up with its signal', async () => {
-    const world = new World();
-    const a = await openPeer(world, voterOptions('a', ids));
+    const { peer: a } = await onePeer(voterOptions('a', ids));
     const controller = new AbortController();
     const ready = a.ready({ signal: controller.signal });
     controller.abort('enough');
@@ -68,8 +67,7 @@ describe('ready()', () => {
   });
 
   test('rejects when the peer closes', async () => {
-    const world = new World();
-    const a = await openPeer(world, voterOptions('a', ids));
+    const { peer: a } = await onePeer(voterOptions('a', ids));
     const ready = a.ready();
     void a.close();
     await expect(ready).rejects.toBeInstanceOf(PeerClosedError);
@@ -78,12 +76,9 @@ describe('ready()', () => {
 
 describe('close()', () => {
   test('refuses new claims, gives up waiting ones, releases held ones', async () => {
-    const world = new World();
-    const [a, b] = await openThree(world);
-    const holding = a.acquire('x');
-    await world.settle();
-    const held = await holding;
-    const waiting = a.acquire('x').catch((error: unknown) => error);
+    const { world, a, b } = await meshOfThree();
+    const held = await world.run(a.acquire('x'));
+    const waiting = errorOf(a.acquire('x'));
     const next = b.acquire('x');
     await world.settle();
     const { signal } = held;
@@ -92,25 +87,20 @@ describe('close()', () => {
     expect(held.held).toBe(false);
     expect(await waiting).toBeInstanceOf(PeerClosedError);
     await expect(a.acquire('y')).rejects.toBeInstanceOf(PeerClosedError);
-    await world.settle();
-    await closed;
+    await world.run(closed);
     // No time has passed: the release went ahead of the closing.
     expect((await next).held).toBe(true);
     expect(a.status().state).toBe('closed');
   });
 
   test('leaves no timer behind', async () => {
-    const world = new World();
-    const [a, b, c] = await openThree(world);
-    const closed = Promise.all([a.close(), b.close(), c.close()]);
-    await world.settle();
-    await closed;
+    const { world, a, b, c } = await meshOfThree();
+    await world.run(Promise.all([a.close(), b.close(), c.close()]));
     expect(world.timers.size).toBe(0);
   });
 
   test('waits for the holders while it drains', async () => {
-    const world = new World();
-    const peer = await openPeer(world);
+    const { world, peer } = await onePeer();
     const lock = await peer.acquire('x');
     const closed = peer.close({ drain: 1_000 });
     await world.advance(500);
@@ -118,38 +108,20 @@ describe('close()', () => {
     expect(peer.status().state).toBe('closing');
     await expect(peer.acquire('y')).rejects.toBeInstanceOf(PeerClosedError);
     await lock.release();
-    await world.settle();
-    await closed;
+    await world.run(closed);
     expect(lock.signal.aborted).toBe(false);
     expect(world.timers.size).toBe(0);
   });
 
-  test('waits no longer than told', async () => {
-    const world = new World();
-    const peer = await openPeer(world);
-    const lock = await peer.acquire('x');
-    const closed = peer.close({ drain: 1_000 });
-    await world.advance(1_001);
-    await closed;
-    expect(lock.signal.reason).toBeInstanceOf(PeerClosedError);
-  });
-
   test('is the same promise when called again, and what await using calls', async () => {
-    const peer = await openPeer(new World());
+    const { peer } = await onePeer();
     expect(peer.close()).toBe(peer.close({ drain: 5 }));
     await peer[Symbol.asyncDispose]();
     expect(peer.status().state).toBe('closed');
   });
 
-  test('refuses a drain that is no length of time', async () => {
-    const peer = await openPeer(new World());
-    await expect(peer.close({ drain: Number.NaN })).rejects.toBeInstanceOf(TypeError);
-    expect(peer.status().state).toBe('ready');
-  });
-
   test('tells that it closed', async () => {
-    const world = new World();
-    const peer = await openPeer(world);
+    const { world, peer } = await onePeer();
     const onClose = vi.fn();
     peer.on('close', onClose);
     await world.settle();
@@ -160,8 +132,7 @@ describe('close()', () => {
 
 describe('events', () => {
   test('of the start reach those who listen right after it', async () => {
-    const world = new World();
-    const peer = await openPeer(world);
+    const { world, peer } = await onePeer();
     const onReady = vi.fn();
     peer.on('ready', onReady);
     await world.settle();
@@ -169,8 +140,7 @@ describe('events', () => {
   });
 
   test('tell of voters that come and go', async () => {
-    const world = new World();
-    const [a] = await openThree(world);
+    const { world, a } = await meshOfThree();
     const onVoter = vi.fn();
     const onUnready = vi.fn();
     a.on('voter', onVoter).on('unready', onUnready);
@@ -185,17 +155,14 @@ describe('events', () => {
   });
 
   test('warn of two voters', async () => {
-    const world = new World();
-    const a = await openPeer(world, voterOptions('a', ['a', 'b']));
-    const warnings: PeerWarning[] = [];
-    a.on('warning', (warning) => warnings.push(warning));
+    const { world, peer: a } = await onePeer(voterOptions('a', ['a', 'b']));
+    const warnings = warningsOf(a);
     await world.settle();
     expect(warnings.map(({ type }) => type)).toEqual(['two-voters']);
   });
 
   test('tell of a lost lock after its signal', async () => {
-    const world = new World();
-    const peer = await openPeer(world);
+    const { world, peer } = await onePeer();
     const lock = await peer.acquire('x', { maxHold: 100 });
     const order: string[] = [];
     lock.signal.addEventListener('abort', () => order.push('signal'));
@@ -207,8 +174,7 @@ describe('events', () => {
 
 describe('status()', () => {
   test('tells why a voter cannot be reached', async () => {
-    const world = new World();
-    const [a] = await openThree(world);
+    const { world, a } = await meshOfThree();
     world.network.cut('a', 'b');
     await world.advance(1_000);
     const [self, other] = a.status().voters;
@@ -218,11 +184,7 @@ describe('status()', () => {
   });
 
   test('names the members that are linked', async () => {
-    const world = new World();
-    const voters = { a: urlOf('a') };
-    const a = await openPeer(world, { ...voterOptions('a', ['a']), members: true });
-    const m = await openPeer(world, { id: 'm', voters, members: true });
-    await world.advance(10_001);
+    const { a, m } = await meshOf(['a', 'm']);
     expect(a.status().members).toEqual(['m']);
     expect(m.status().state).toBe('ready');
   });

@@ -4,13 +4,14 @@
 
 import { describe, expect, test } from 'vitest';
 import { LockTimeoutError, NoQuorumError, ReentrantError } from '../../src/peer/errors.ts';
-import { isSettled, openPeer, openThree, voterOptions, World } from '../harness/world.ts';
+import { errorOf } from '../harness/waiting.ts';
+import { isSettled, meshOfThree, onePeer, voterOptions } from '../harness/world.ts';
 
 const ids = ['a', 'b', 'c'] as const;
 
 describe('a mesh of one', () => {
   test('grants at once, with nothing else started', async () => {
-    const peer = await openPeer(new World());
+    const { peer } = await onePeer();
     const lock = await peer.acquire('x');
     expect(lock.held).toBe(true);
     expect(peer.url).toBeNull();
@@ -18,8 +19,7 @@ describe('a mesh of one', () => {
   });
 
   test('keeps no timer while nothing is waited for', async () => {
-    const world = new World();
-    const peer = await openPeer(world);
+    const { world, peer } = await onePeer();
     await peer.acquire('x');
     // The core forgets a moment that no longer matters only when it comes.
     await world.advance(2_001);
@@ -29,41 +29,29 @@ describe('a mesh of one', () => {
 
 describe('acquire()', () => {
   test('waits for the holder to release', async () => {
-    const world = new World();
-    const [a, b] = await openThree(world);
+    const { world, a, b } = await meshOfThree();
     const first = a.acquire('x');
     await world.settle();
     const second = b.acquire('x');
-    await world.settle();
     expect(await isSettled(world, second)).toBe(false);
     await (await first).release();
-    await world.settle();
-    expect((await second).token).toBeGreaterThan((await first).token);
+    expect((await world.run(second)).token).toBeGreaterThan((await first).token);
   });
 
   test('takes several names at once, or none', async () => {
-    const world = new World();
-    const [a, b] = await openThree(world);
-    const both = a.acquire(['x', { name: 'y', mode: 'shared' }]);
-    await world.settle();
-    const { names, name, mode } = await both;
+    const { world, a, b } = await meshOfThree();
+    const { names, name, mode } = await world.run(a.acquire(['x', { name: 'y', mode: 'shared' }]));
     expect({ names, name, mode }).toEqual({ names: ['x', 'y'], name: 'x', mode: 'exclusive' });
     const reader = b.acquire('y', { mode: 'shared' });
     const writer = b.acquire(['z', 'x']);
-    await world.settle();
     expect(await isSettled(world, reader)).toBe(true);
     expect(await isSettled(world, writer)).toBe(false);
   });
 
   test('rejects after its timeout, and says who holds', async () => {
-    const world = new World();
-    const [a, b] = await openThree(world);
-    const held = a.acquire('x');
-    await world.settle();
-    const acquiredAt = (await held).acquiredAt;
-    const waiting = b.acquire('x', { timeout: 500 }).catch((error: unknown) => error);
-    await world.advance(510);
-    const error = await waiting;
+    const { world, a, b } = await meshOfThree();
+    const acquiredAt = (await world.run(a.acquire('x'))).acquiredAt;
+    const error = await world.run(errorOf(b.acquire('x', { timeout: 500 })), 510);
     expect(error).toBeInstanceOf(LockTimeoutError);
     expect(error).toMatchObject({ code: 'ERR_LOCK_TIMEOUT', names: ['x'], timeout: 500, ahead: 1 });
     const { holders } = error instanceof LockTimeoutError ? error : { holders: [] };
@@ -74,41 +62,36 @@ describe('acquire()', () => {
   });
 
   test('does not wait with a timeout of 0', async () => {
-    const world = new World();
-    const [a, b] = await openThree(world);
-    void a.acquire('x');
-    await world.settle();
-    const failing = b.acquire('x', { timeout: 0 }).catch((error: unknown) => error);
-    await world.settle();
-    expect(await failing).toMatchObject({ code: 'ERR_LOCK_TIMEOUT', timeout: 0 });
+    const { world, a, b } = await meshOfThree();
+    await world.run(a.acquire('x'));
+    const error = await world.run(errorOf(b.acquire('x', { timeout: 0 })));
+    expect(error).toMatchObject({ code: 'ERR_LOCK_TIMEOUT', timeout: 0 });
   });
 
   test('rejects with the reason of a signal that is already aborted', async () => {
-    const peer = await openPeer(new World());
+    const { peer } = await onePeer();
     const signal = AbortSignal.abort('enough');
     await expect(peer.acquire('x', { signal })).rejects.toBe('enough');
     expect(peer.status().pending).toBe(0);
   });
 
   test('gives up when its signal aborts, and lets those behind it pass', async () => {
-    const world = new World();
-    const [a, b, c] = await openThree(world);
+    const { world, a, b, c } = await meshOfThree();
     const held = a.acquire('x');
     await world.settle();
     const controller = new AbortController();
-    const given = b.acquire('x', { signal: controller.signal }).catch((error: unknown) => error);
+    const given = errorOf(b.acquire('x', { signal: controller.signal }));
     await world.settle();
     const behind = c.acquire('x');
     await world.settle();
     controller.abort('enough');
     expect(await given).toBe('enough');
     await (await held).release();
-    await world.settle();
     expect(await isSettled(world, behind)).toBe(true);
   });
 
   test('does not heed its signal once granted', async () => {
-    const peer = await openPeer(new World());
+    const { peer } = await onePeer();
     const controller = new AbortController();
     const lock = await peer.acquire('x', { signal: controller.signal });
     controller.abort();
@@ -117,13 +100,10 @@ describe('acquire()', () => {
   });
 
   test('rejects when fewer voters than the quorum answer, and says why', async () => {
-    const world = new World();
-    const [a] = await openThree(world);
+    const { world, a } = await meshOfThree();
     world.network.cut('a', 'b', 'c');
     await world.advance(100);
-    const failing = a.acquire('x').catch((error: unknown) => error);
-    await world.advance(2_500);
-    const error = await failing;
+    const error = await world.run(errorOf(a.acquire('x')), 2_500);
     expect(error).toBeInstanceOf(NoQuorumError);
     expect(error).toMatchObject({
       quorum: 2,
@@ -139,70 +119,39 @@ describe('acquire()', () => {
   });
 
   test('before the first quorum, waits within its timeout', async () => {
-    const world = new World();
-    const a = await openPeer(world, voterOptions('a', ids));
-    const waiting = a.acquire('x', { timeout: 8_000 }).catch((error: unknown) => error);
+    const { world, peer: a } = await onePeer(voterOptions('a', ids));
+    const waiting = errorOf(a.acquire('x', { timeout: 8_000 }));
     await world.advance(7_000);
     expect(await isSettled(world, waiting)).toBe(false);
-    await world.advance(1_100);
-    expect(await waiting).toMatchObject({ code: 'ERR_LOCK_TIMEOUT' });
+    expect(await world.run(waiting, 1_100)).toMatchObject({ code: 'ERR_LOCK_TIMEOUT' });
     expect(String(await waiting)).toContain('Check b (unreachable for 8 s');
   });
 
-  test.each([
-    ['a number', 42],
-    ['nothing', ''],
-    ['a lone surrogate', '\uD800'],
-    ['too long', 'é'.repeat(513)],
-    ['no names', []],
-    ['two modes of one name', ['x', { name: 'x', mode: 'shared' as const }]],
-    ['too many names', Array.from({ length: 257 }, (_, index) => `n${index}`)],
-  ])('rejects %s with a TypeError', async (_, request) => {
-    const peer = await openPeer(new World());
-    await expect(peer.acquire(request as string)).rejects.toBeInstanceOf(TypeError);
-    expect(peer.status().pending).toBe(0);
-  });
-
-  test('rejects a misspelled option', async () => {
-    const peer = await openPeer(new World());
-    await expect(peer.acquire('x', { timout: 5 } as object)).rejects.toThrow(/timeout/);
-  });
-
   test('rejects if the caller says that it holds the name', async () => {
-    const peer = await openPeer(new World());
-    const nested = peer.locks.request('x', (lock) => peer.acquire('x', { holding: [lock] }));
-    await expect(nested).rejects.toBeInstanceOf(ReentrantError);
-    await expect(peer.acquire('x')).resolves.toMatchObject({ name: 'x' });
+    const { peer } = await onePeer();
+    const holding = [await peer.acquire('x')];
+    await expect(peer.acquire('x', { holding })).rejects.toBeInstanceOf(ReentrantError);
+    expect(peer.status()).toMatchObject({ held: 1, pending: 0 });
   });
 });
 
 describe('tryAcquire()', () => {
   test('is null when another holds', async () => {
-    const world = new World();
-    const [a, b] = await openThree(world);
-    const first = a.tryAcquire('x');
-    await world.settle();
-    expect(await first).not.toBeNull();
-    const second = b.tryAcquire('x');
-    await world.settle();
-    expect(await second).toBeNull();
+    const { world, a, b } = await meshOfThree();
+    expect(await world.run(a.tryAcquire('x'))).not.toBeNull();
+    expect(await world.run(b.tryAcquire('x'))).toBeNull();
   });
 
   test('of several at once, exactly one gets it', async () => {
-    const world = new World();
-    const peers = await openThree(world);
+    const { world, peers } = await meshOfThree();
     const tries = peers.map((peer) => peer.tryAcquire('x'));
     // The voters know within a trip or two, and no time passes.
-    await world.settle();
-    const locks = await Promise.all(tries);
+    const locks = await world.run(Promise.all(tries));
     expect(locks.filter((lock) => lock !== null)).toHaveLength(1);
   });
 
   test('rejects soon when no quorum can be asked, ready before or not', async () => {
-    const world = new World();
-    const a = await openPeer(world, voterOptions('a', ids));
-    const failing = a.tryAcquire('x').catch((error: unknown) => error);
-    await world.advance(2_100);
-    expect(await failing).toBeInstanceOf(NoQuorumError);
+    const { world, peer: a } = await onePeer(voterOptions('a', ids));
+    expect(await world.run(errorOf(a.tryAcquire('x')), 2_100)).toBeInstanceOf(NoQuorumError);
   });
 });

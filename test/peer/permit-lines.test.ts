@@ -5,7 +5,7 @@
 import { expect, test } from 'vitest';
 import type { AcquireAnyOptions } from '../../src/peer/lock.ts';
 import { PermitLines } from '../../src/peer/permit-lines.ts';
-import { openThree, World } from '../harness/world.ts';
+import { meshOfThree } from '../harness/world.ts';
 
 /** A line whose calls are answered by hand, by a clock that is set by hand. */
 class Setting {
@@ -86,8 +86,7 @@ test('a call that does not wait does not stand in line', () => {
 });
 
 test('300 calls on three peers all get one of 32 permits', async () => {
-  const world = new World();
-  const peers = await openThree(world);
+  const { world, peers } = await meshOfThree();
   let done = 0;
   for (let call = 0; call < 300; call += 1) {
     const permit = peers[call % 3]?.semaphore('uploads', 32).acquire({ timeout: 10_000 });

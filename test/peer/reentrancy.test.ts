@@ -7,8 +7,8 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
 import { isWithin, locksAround, runHolding } from '../../src/peer/reentrancy.ts';
-import { gate } from '../harness/pages.ts';
-import { openPeer, World } from '../harness/world.ts';
+import { gate } from '../harness/waiting.ts';
+import { onePeer } from '../harness/world.ts';
 
 const owner = {};
 
@@ -84,7 +84,7 @@ test('jobs that overlap are within those alone that are not over', async () => {
 test('the locks of jobs that are over are let go, though each has begun the next', async () => {
   setFlagsFromString('--expose-gc');
   const collect: () => void = runInNewContext('gc');
-  const peer = await openPeer(new World());
+  const { peer } = await onePeer();
   const locks: WeakRef<object>[] = [];
   const { opened, open } = gate();
   await new Promise<void>((resolve) => {

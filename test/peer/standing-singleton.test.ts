@@ -3,18 +3,17 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import type { PeerWarning } from '../../src/peer/events.ts';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
 import type { RunningSingleton } from '../../src/peer/standing-singleton.ts';
-import { openPeer, openThree, voterOptions, World } from '../harness/world.ts';
+import { untilAborted, warningsOf } from '../harness/waiting.ts';
+import { meshOfThree, onePeer, voterOptions, type World } from '../harness/world.ts';
 
 describe('a singleton that runs always', () => {
   /** What it does, on which peer, in order. */
   async function standing(
     work: (signal: AbortSignal, name: string) => unknown,
   ): Promise<{ world: World; peers: readonly MeshPeer[]; running: readonly RunningSingleton[] }> {
-    const world = new World();
-    const peers = await openThree(world);
+    const { world, peers } = await meshOfThree();
     const running: RunningSingleton[] = [];
     for (const peer of peers) {
       const run = (signal: AbortSignal): unknown => work(signal, peer.id);
@@ -24,25 +23,17 @@ describe('a singleton that runs always', () => {
     return { world, peers, running };
   }
 
-  function until(signal: AbortSignal): Promise<unknown> {
-    return new Promise((resolve) => signal.addEventListener('abort', () => resolve(signal.reason)));
-  }
-
   test('runs on one, and on another once that stops or closes', async () => {
     const log: string[] = [];
     const { world, peers, running } = await standing(async (signal, id) => {
       log.push(`${id} begins`);
-      const reason = await until(signal);
-      log.push(`${id} ends: ${reason instanceof Error ? reason.name : ''}`);
+      await untilAborted(signal);
+      log.push(`${id} ends: ${signal.reason.name}`);
     });
     expect(log).toEqual(['a begins']);
-    const stopped = running[0]?.stop();
-    await world.settle();
-    await stopped;
+    await world.run(running[0]?.stop());
     expect(log).toEqual(['a begins', 'a ends: AbortError', 'b begins']);
-    const closed = peers[1]?.close();
-    await world.advance(1_000);
-    await closed;
+    await world.run(peers[1]?.close(), 1_000);
     expect(log.slice(3)).toEqual(['b ends: PeerClosedError', 'c begins']);
     await running[0]?.[Symbol.asyncDispose]();
     await running[1]?.stop();
@@ -52,10 +43,8 @@ describe('a singleton that runs always', () => {
 
   test('is run again, by whoever is first, after a pause that grows', async () => {
     const starts: number[] = [];
-    const world = new World();
-    const peer = await openPeer(world, voterOptions('a', ['a']));
-    const warnings: PeerWarning[] = [];
-    peer.on('warning', (warning) => warnings.push(warning));
+    const { world, peer } = await onePeer(voterOptions('a', ['a']));
+    const warnings = warningsOf(peer);
     const work = (): void => {
       starts.push(world.now);
       if (starts.length % 2 === 0) throw new Error('no disk');
@@ -85,7 +74,7 @@ describe('a singleton that runs always', () => {
       runs.push(id);
       inside += id === 'a' ? 1 : 0;
       expect(inside).toBeLessThanOrEqual(1);
-      await until(signal);
+      await untilAborted(signal);
       if (id === 'a') await new Promise<void>((resolve) => (finish = resolve));
       inside -= id === 'a' ? 1 : 0;
     });
@@ -101,8 +90,7 @@ describe('a singleton that runs always', () => {
   });
 
   test('may stop itself', async () => {
-    const world = new World();
-    const peer = await openPeer(world, voterOptions('a', ['a']));
+    const { world, peer } = await onePeer(voterOptions('a', ['a']));
     let runs = 0;
     const running = peer.singleton(
       'poller',
@@ -115,18 +103,5 @@ describe('a singleton that runs always', () => {
     );
     await world.advance(30_000);
     expect([runs, peer.status().held]).toEqual([1, 0]);
-  });
-
-  test.each([
-    ['x', 5, { per: 'always' }, 'the work must be a function, received 5'],
-    ['', () => {}, { per: 'always' }, 'a name must have 1 to 1024 bytes'],
-    ['x', () => {}, { per: 'always', remember: 5 }, 'no other option, received "remember"'],
-  ])('is refused at once: %j %s %j', async (name, work, options, why) => {
-    const peer = await openPeer(new World(), voterOptions('a', ['a']));
-    const make = (): unknown =>
-      peer.singleton(name, work as () => void, options as { per: 'always' });
-    expect(make).toThrow(TypeError);
-    expect(make).toThrow(why);
-    expect(peer.status().pending).toBe(0);
   });
 });

@@ -34,9 +34,11 @@ async function replaceSync(sync: (inode: number, isFolder: boolean) => void): Pr
 
 describe('StateFile', () => {
   let folder: string;
+  let path: string;
 
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'lockmesh-state-'));
+    path = join(folder, 'state');
   });
 
   afterEach(() => {
@@ -46,11 +48,10 @@ describe('StateFile', () => {
   });
 
   test('has nothing before the first save', async () => {
-    expect(await new StateFile(join(folder, 'state')).load()).toBeUndefined();
+    expect(await new StateFile(path).load()).toBeUndefined();
   });
 
   test('gives back what was saved last, in another run too', async () => {
-    const path = join(folder, 'state');
     const file = new StateFile(path);
     await file.save(new Uint8Array([1, 2, 3]));
     await file.save(new Uint8Array([4]));
@@ -60,9 +61,9 @@ describe('StateFile', () => {
   });
 
   test('leaves no other file behind, and keeps others out', async () => {
-    await new StateFile(join(folder, 'state')).save(new Uint8Array([1]));
+    await new StateFile(path).save(new Uint8Array([1]));
     expect(readdirSync(folder)).toEqual(['state']);
-    expect(statSync(join(folder, 'state')).mode & 0o077).toBe(0);
+    expect(statSync(path).mode & 0o077).toBe(0);
   });
 
   test('makes the folders on the way', async () => {
@@ -95,20 +96,20 @@ describe('StateFile', () => {
     await replaceSync((_, isFolder) => {
       if (!isFolder) throw Object.assign(new Error('EIO: fsync'), { code: 'EIO' });
     });
-    const saved = new StateFile(join(folder, 'state')).save(new Uint8Array([1]));
+    const saved = new StateFile(path).save(new Uint8Array([1]));
     await expect(saved).rejects.toThrow('EIO: fsync');
     expect(readdirSync(folder)).not.toContain('state');
   });
 
   test('runs saves one after another; the last asked for stays', async () => {
-    const file = new StateFile(join(folder, 'state'));
+    const file = new StateFile(path);
     const saves = Array.from({ length: 20 }, (_, index) => file.save(new Uint8Array([index])));
     await Promise.all(saves);
     expect([...((await file.load()) ?? [])]).toEqual([19]);
   });
 
   test('has taken the bytes once save returns', async () => {
-    const file = new StateFile(join(folder, 'state'));
+    const file = new StateFile(path);
     const bytes = new Uint8Array([1]);
     const [first, second] = [file.save(bytes), file.save(bytes)];
     bytes.fill(9);
@@ -117,7 +118,6 @@ describe('StateFile', () => {
   });
 
   test('ignores and removes what a crash left half written', async () => {
-    const path = join(folder, 'state');
     writeFileSync(path, 'old');
     const left = ['state.new', 'state.0b6a0d9c-6f0e-4d6b-9d55-1f2d3c4b5a69.new'];
     const others = ['state.other.new', 'other.new'];
@@ -130,7 +130,6 @@ describe('StateFile', () => {
   });
 
   test('is used by one peer of a process at a time, whatever links lead to it', async () => {
-    const path = join(folder, 'state');
     symlinkSync('state', join(folder, 'link'));
     const first = new StateFile(path);
     await first.load();
@@ -147,7 +146,6 @@ describe('StateFile', () => {
   });
 
   test('has the last state of a closed peer, and none that comes later', async () => {
-    const path = join(folder, 'state');
     const first = new StateFile(path);
     await first.load();
     const saved = first.save(new Uint8Array([1]));
@@ -160,7 +158,6 @@ describe('StateFile', () => {
   });
 
   test('is whole if the process before still writes it', async () => {
-    const path = join(folder, 'state');
     const files = Array.from({ length: 8 }, () => new StateFile(path));
     const saves = files.map((file, index) => file.save(new Uint8Array(50_000).fill(index)));
     await Promise.all(saves);
@@ -198,7 +195,7 @@ describe('StateFile', () => {
   });
 
   test('refuses links that lead nowhere', async () => {
-    symlinkSync('state', join(folder, 'state'));
+    symlinkSync('state', path);
     symlinkSync('missing/../odd', join(folder, 'odd'));
     for (const name of ['state', 'odd']) {
       const saved = new StateFile(join(folder, name)).save(Buffer.from('new'));
@@ -223,7 +220,6 @@ describe('StateFile', () => {
     const busy = Object.assign(new Error('EBUSY: rename'), { code: 'EBUSY' });
     vi.spyOn(fs, 'rename').mockRejectedValue(busy);
     syncBuiltinESMExports();
-    const path = join(folder, 'state');
     await expect(new StateFile(path).save(new Uint8Array([1]))).rejects.toThrow(
       `Cannot write state file ${path}: it cannot be replaced. ` +
         'If it is mounted by itself, mount its folder instead',
@@ -232,7 +228,6 @@ describe('StateFile', () => {
   });
 
   test('names the path when it cannot be read', async () => {
-    const path = join(folder, 'state');
     mkdirSync(path);
     await expect(new StateFile(path).load()).rejects.toThrow(
       `Cannot read state file ${path}: it is a folder, and should be a file`,

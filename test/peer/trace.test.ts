@@ -13,6 +13,7 @@ import { createPeer } from '../../src/peer/create-peer.ts';
 import type { PeerWarning } from '../../src/peer/events.ts';
 import type { TraceRecord } from '../../src/peer/trace-record.ts';
 import { Node } from '../../src/protocol/node.ts';
+import { warningsOf } from '../harness/waiting.ts';
 
 let folder = '';
 
@@ -97,8 +98,7 @@ describe('a file', () => {
     const peer = await createPeer({
       ...{ trace: path, logger: false, limits: { traceFileBytesMax: 65_536 } },
     });
-    const warnings: PeerWarning[] = [];
-    peer.on('warning', (warning) => warnings.push(warning));
+    const warnings = warningsOf(peer);
     for (let count = 0; count < 400; count++) await (await peer.acquire('x')).release();
     await peer.close();
     expect(readFileSync(path).length).toBeLessThanOrEqual(65_536);
@@ -112,8 +112,7 @@ describe('a stream', () => {
     const stuck = new Writable({ write: () => {} });
     const limits = { traceBacklogBytesMax: 65_536 };
     const peer = await createPeer({ trace: stuck, logger: false, limits });
-    const warnings: PeerWarning[] = [];
-    peer.on('warning', (warning) => warnings.push(warning));
+    const warnings = warningsOf(peer);
     for (let count = 0; count < 400; count++) await (await peer.acquire('x')).release();
     await peer.close();
     await nextTurn();

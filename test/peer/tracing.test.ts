@@ -4,7 +4,8 @@
 
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { afterEach, expect, test } from 'vitest';
-import { openPeer, World } from '../harness/world.ts';
+import { errorOf } from '../harness/waiting.ts';
+import { onePeer } from '../harness/world.ts';
 
 const seen: unknown[] = [];
 const names = ['start', 'end', 'asyncEnd', 'error'].map(
@@ -19,7 +20,7 @@ afterEach(() => {
 });
 
 test('a claim is traced from the call to its outcome', async () => {
-  const peer = await openPeer(new World());
+  const { peer } = await onePeer();
   for (const name of names) subscribe(name, onMessage);
   const what = { peer: 'local', names: ['x'], mode: 'exclusive' };
   const lock = await peer.acquire('x');
@@ -28,7 +29,7 @@ test('a claim is traced from the call to its outcome', async () => {
     ['end', what],
     ['asyncEnd', { ...what, result: lock }],
   ]);
-  const error = await peer.acquire('x', { timeout: 0 }).catch((reason: unknown) => reason);
+  const error = await errorOf(peer.acquire('x', { timeout: 0 }));
   expect(seen.splice(0)).toEqual([
     ['start', what],
     ['end', what],

@@ -19,7 +19,7 @@ import { resolveOptions } from '../../src/peer/resolve-options.ts';
 import type { PermitOptions, TryPermitOptions } from '../../src/peer/semaphore.ts';
 import type { SingletonOptions, StandingSingletonOptions } from '../../src/peer/singleton.ts';
 import type { LockRequestOptions, QueryOptions } from '../../src/peer/web-locks.ts';
-import { openPeer, World } from '../harness/world.ts';
+import { onePeer } from '../harness/world.ts';
 
 /** All options of a call, each of them `undefined`. */
 type Absent<Options> = { readonly [Name in keyof Options]-?: undefined };
@@ -101,7 +101,7 @@ test('a peer listens and has certificates as if nothing more were said', () => {
 });
 
 test('a lock is granted exclusively, and held until its release', async () => {
-  const peer = await openPeer(new World());
+  const { peer } = await onePeer();
   const named = { name: 'x', mode: undefined };
   const locks = [
     await peer.acquire(named, acquires),
@@ -121,7 +121,7 @@ test('a lock is granted exclusively, and held until its release', async () => {
 });
 
 test('a semaphore, an election and a singleton do what they do without options', async () => {
-  const peer = await openPeer(new World());
+  const { peer } = await onePeer();
   const { mode: _, ...permitOptions } = waits;
   const permits: Absent<PermitOptions> = permitOptions;
   const { mode: __, ...tryPermitOptions } = tries;
@@ -143,7 +143,7 @@ test('a semaphore, an election and a singleton do what they do without options',
 });
 
 test('a peer is ready, answers and closes as it does without options', async () => {
-  const peer = await openPeer(new World());
+  const { peer } = await onePeer();
   const ready: Absent<ReadyOptions> = { signal: undefined };
   await peer.ready(ready);
   const query: Absent<QueryOptions> = { name: undefined, scope: undefined };

@@ -3,11 +3,10 @@
  */
 
 import { expect, test } from 'vitest';
-import type { PeerWarning } from '../../src/peer/events.ts';
 import type { Lock } from '../../src/peer/lock.ts';
-import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
 import type { Collector, Timer } from '../../src/peer/runtime.ts';
-import { isSettled, openPeer, World } from '../harness/world.ts';
+import { warningsOf } from '../harness/waiting.ts';
+import { isSettled, onePeer } from '../harness/world.ts';
 
 /** Collects what the test says. */
 class CollectorByHand implements Collector {
@@ -34,21 +33,11 @@ class CollectorByHand implements Collector {
   }
 }
 
-interface Setting {
-  readonly world: World;
-  readonly peer: MeshPeer;
-  readonly collector: CollectorByHand;
-  readonly warnings: PeerWarning[];
-}
-
-async function open(): Promise<Setting> {
-  const world = new World();
+async function open() {
   const collector = new CollectorByHand();
-  const peer = await openPeer(world, {}, { collector });
-  const warnings: PeerWarning[] = [];
-  peer.on('warning', (warning) => warnings.push(warning));
+  const { world, peer } = await onePeer({}, { collector });
   await world.settle();
-  return { world, peer, collector, warnings };
+  return { world, peer, collector, warnings: warningsOf(peer) };
 }
 
 test('a collected lock is told by name, and stays held: its work may still run', async () => {

@@ -14,14 +14,20 @@ import { WebSocketTransport } from '../../src/peer/websocket-transport.ts';
 import { Cleanups, failureOf, loopback, until, upgraded } from '../harness/sockets.ts';
 import { Recorder } from '../harness/transport-suite.ts';
 
-describe('WebSocketTransport', () => {
-  const cleanups = new Cleanups();
-  afterEach(() => cleanups.run());
+const cleanups = new Cleanups();
+afterEach(() => cleanups.run());
 
+function listen(options: ConstructorParameters<typeof WebSocketTransport>[0] = {}) {
+  return cleanups.listen(new WebSocketTransport({ listen: loopback, ...options }));
+}
+
+function socketTo(listener: { readonly url: string }): Socket {
+  return connect(Number(new URL(listener.url).port), loopback.host);
+}
+
+describe('WebSocketTransport', () => {
   test('refuses text, and names the culprit', async () => {
-    const { listener, accepted } = await cleanups.listen(
-      new WebSocketTransport({ listen: loopback }),
-    );
+    const { listener, accepted } = await listen();
     const socket = new WebSocket(listener.url);
     await once(socket, 'open');
     socket.send('hello');
@@ -40,9 +46,7 @@ describe('WebSocketTransport', () => {
     ['a length beyond the limit, with nothing behind it', [0x82, 0xff, 0, 0, 0, 9, 0, 0, 0, 0]],
     ['a compressed frame', [0xc2, 0x81, 0, 0, 0, 0, 1]],
   ])('refuses %s', async (_, bytes) => {
-    const { listener, accepted } = await cleanups.listen(
-      new WebSocketTransport({ listen: loopback }),
-    );
+    const { listener, accepted } = await listen();
     const socket = await upgraded(listener.url);
     socket.write(Buffer.from(bytes));
     await until(() => accepted.length > 0);
@@ -52,9 +56,7 @@ describe('WebSocketTransport', () => {
   });
 
   test('refuses a message in very many fragments', async () => {
-    const { listener, accepted } = await cleanups.listen(
-      new WebSocketTransport({ listen: loopback }),
-    );
+    const { listener, accepted } = await listen();
     const socket = await upgraded(listener.url);
     socket.write(Buffer.from([0x02, 0x80, 0, 0, 0, 0]));
     for (let count = 0; count < 200; count++) socket.write(Buffer.from([0x00, 0x80, 0, 0, 0, 0]));
@@ -65,9 +67,7 @@ describe('WebSocketTransport', () => {
   });
 
   test('survives a connection that is cut in the middle of a frame', async () => {
-    const { listener, accepted } = await cleanups.listen(
-      new WebSocketTransport({ listen: loopback }),
-    );
+    const { listener, accepted } = await listen();
     const socket = await upgraded(listener.url);
     socket.write(Buffer.from([0x82, 0x8a, 0, 0, 0, 0, 1, 2]));
     await until(() => accepted.length > 0);
@@ -77,7 +77,7 @@ describe('WebSocketTransport', () => {
   });
 
   test('survives handlers that throw', async () => {
-    const { listener } = await cleanups.listen(new WebSocketTransport({ listen: loopback }));
+    const { listener } = await listen();
     const connection = new WebSocketTransport({}).dial(listener.url);
     const reason = await new Promise((resolve) => {
       connection.attach({
@@ -95,29 +95,24 @@ describe('WebSocketTransport', () => {
   });
 
   test('answers plain requests and garbage without taking harm', async () => {
-    const { listener, accepted } = await cleanups.listen(
-      new WebSocketTransport({ listen: loopback }),
-    );
-    const url = new URL(listener.url);
-    expect((await fetch(`http://${url.host}/`)).status).toBe(426);
-    const socket = connect(Number(url.port), url.hostname);
+    const { listener, accepted } = await listen();
+    expect((await fetch(listener.url.replace('ws:', 'http:'))).status).toBe(426);
+    const socket = socketTo(listener);
     socket.write('garbage\r\n\r\n');
     await once(socket.resume(), 'close');
     expect(accepted).toEqual([]);
   });
 
   test('cuts the oldest of too many sockets that say nothing', async () => {
-    const transport = new WebSocketTransport({ listen: loopback, limits: { strangersMax: 3 } });
-    const { listener } = await cleanups.listen(transport);
-    const url = new URL(listener.url);
+    const { listener } = await listen({ limits: { strangersMax: 3 } });
     const sockets: Socket[] = [];
     for (let count = 0; count < 3; count++) {
-      const socket = connect(Number(url.port), url.hostname);
+      const socket = socketTo(listener);
       sockets.push(socket);
       await once(socket, 'connect');
     }
-    const first = once(sockets[0]?.resume() ?? listenerMissing(), 'close');
-    sockets.push(connect(Number(url.port), url.hostname));
+    const first = once(sockets[0]?.resume() ?? expect.unreachable(), 'close');
+    sockets.push(socketTo(listener));
     await first;
     const connection = new WebSocketTransport({}).dial(listener.url);
     const events = new Recorder();
@@ -129,17 +124,13 @@ describe('WebSocketTransport', () => {
 
   test('cuts sockets that say nothing for too long', async () => {
     const limits = { handshakeTimeoutMs: 100 };
-    const { listener } = await cleanups.listen(
-      new WebSocketTransport({ listen: loopback, limits }),
-    );
-    const url = new URL(listener.url);
-    await once(connect(Number(url.port), url.hostname).resume(), 'close');
+    const { listener } = await listen({ limits });
+    await once(socketTo(listener).resume(), 'close');
   });
 
   test('cuts sockets that have not asked for an upgrade when it stops listening', async () => {
-    const { listener } = await cleanups.listen(new WebSocketTransport({ listen: loopback }));
-    const url = new URL(listener.url);
-    const socket = connect(Number(url.port), url.hostname);
+    const { listener } = await listen();
+    const socket = socketTo(listener);
     await once(socket, 'connect');
     const closed = once(socket.resume(), 'close');
     // The server may not have seen it yet: then it is refused when it does.
@@ -150,15 +141,11 @@ describe('WebSocketTransport', () => {
 });
 
 describe('WebSocketTransport with TLS', () => {
-  const cleanups = new Cleanups();
-  afterEach(() => cleanups.run());
   const tls = readCertificate();
   const forServers = readCertificate('server-');
 
   test('links peers that show certificates of the same authority', async () => {
-    const { listener, accepted } = await cleanups.listen(
-      new WebSocketTransport({ listen: loopback, tls }),
-    );
+    const { listener, accepted } = await listen({ tls });
     expect(listener.url).toMatch(/^wss:\/\/127\.0\.0\.1:/);
     const events = new Recorder();
     const connection = new WebSocketTransport({ tls }).dial(listener.url);
@@ -171,9 +158,7 @@ describe('WebSocketTransport with TLS', () => {
   });
 
   test('refuses who shows none, and who is shown a stranger', async () => {
-    const { listener, accepted } = await cleanups.listen(
-      new WebSocketTransport({ listen: loopback, tls }),
-    );
+    const { listener, accepted } = await listen({ tls });
     const bare = new Recorder();
     new WebSocketTransport({}).dial(listener.url).attach(bare);
     await bare.until('close');
@@ -212,12 +197,11 @@ describe('WebSocketTransport with TLS', () => {
   });
 
   test('survives a socket that says nothing, and garbage', async () => {
-    const { listener } = await cleanups.listen(new WebSocketTransport({ listen: loopback, tls }));
-    const url = new URL(listener.url);
-    const garbage = connect(Number(url.port), url.hostname);
+    const { listener } = await listen({ tls });
+    const garbage = socketTo(listener);
     garbage.write('garbage\r\n\r\n');
     await once(garbage.resume(), 'close');
-    const mute = connect(Number(url.port), url.hostname);
+    const mute = socketTo(listener);
     await once(mute, 'connect');
     const closed = once(mute.resume(), 'close');
     await setImmediate();
@@ -227,16 +211,10 @@ describe('WebSocketTransport with TLS', () => {
 
   test('says that a certificate is none', async () => {
     const bad = { cert: 'nonsense', key: 'nonsense' };
-    const error = await failureOf(
-      new WebSocketTransport({ listen: loopback, tls: bad }).listen(() => {}),
-    );
+    const error = await failureOf(listen({ tls: bad }));
     expect(error).toMatchObject({ code: 'ERR_CONFIG', field: 'tls' });
   });
 });
-
-function listenerMissing(): never {
-  throw new Error('There is no socket');
-}
 
 /** A certificate that signs itself, for 127.0.0.1; of no use but in tests. */
 function readCertificate(kind = ''): { ca: Buffer; cert: Buffer; key: Buffer } {

@@ -44,8 +44,7 @@ function machines(world: World, ids: readonly string[]): Machine[] {
 async function lockOnce(world: World, peer: MeshPeer): Promise<number> {
   const asked = peer.acquire('x', { timeout: 5_000 });
   asked.catch(() => {});
-  await world.advance(6_000);
-  const lock = await asked;
+  const lock = await world.run(asked, 6_000);
   await lock.release();
   return lock.token;
 }

@@ -4,8 +4,8 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Begun } from '../../src/protocol/begun.ts';
 import { conflicts } from '../../src/protocol/claim.ts';
-import type { Mode, Resource } from '../../src/protocol/message.ts';
-import type { Round } from '../../src/protocol/round.ts';
+import type { Mode } from '../../src/protocol/message.ts';
+import { roundOf } from '../harness/samples.ts';
 
 const resources = fc
   .array(
@@ -17,18 +17,14 @@ const resources = fc
   )
   .filter(([one, other]) => one?.name !== other?.name);
 
-function roundOf(order: number, of: readonly Resource[]): Round {
-  return { order, resources: of } as Round;
-}
-
 test('a round is passed by a younger one that conflicts, whatever else has begun', () => {
   let passed = 0;
   const others = fc.array(fc.tuple(fc.nat(20), resources), { maxLength: 5 });
   const property = fc.property(others, fc.nat(20), resources, (all, order, own) => {
     const begun = new Begun();
-    for (const [other, of] of all) begun.add(roundOf(other, of));
+    for (const [other, of] of all) begun.add(roundOf(other, { resources: of }));
     const isPassed = all.some(([other, of]) => other > order && conflicts(of, own));
-    expect(begun.hasPassed(roundOf(order, own))).toBe(isPassed);
+    expect(begun.hasPassed(roundOf(order, { resources: own }))).toBe(isPassed);
     if (isPassed) passed += 1;
   });
   fc.assert(property, { numRuns: 500 });

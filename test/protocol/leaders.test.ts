@@ -5,11 +5,9 @@
 import { describe, expect, test } from 'vitest';
 import { Entry } from '../../src/protocol/entry.ts';
 import {
-  incarnation,
   type Leader,
   type Observe,
   type PeerId,
-  type Prepare,
   peerId,
   roundNumber,
   stamp,
@@ -17,7 +15,9 @@ import {
 } from '../../src/protocol/index.ts';
 import { Leaders } from '../../src/protocol/leaders.ts';
 import { Observers } from '../../src/protocol/observers.ts';
-import type { Sender } from '../../src/protocol/sessions.ts';
+import { nodeOptions } from '../harness/node-options.ts';
+import { prepareOf } from '../harness/samples.ts';
+import { senderOf } from '../harness/voter-rig.ts';
 
 const leaseMs = 1_000;
 
@@ -32,16 +32,7 @@ class Room {
   }
 
   #create(): Leaders {
-    const voters = ['a', 'b', 'c'].map((id) => peerId(id));
-    const mesh = {
-      allowSteal: false,
-      leaseMs,
-      maxClockDrift: 0.01,
-      members: true,
-      quorum: 2,
-      replicas: 3,
-      voters,
-    };
+    const mesh = nodeOptions({ leaseMs, members: true });
     return new Leaders(mesh, (to, message) => this.said.push({ to, ...message }));
   }
 
@@ -144,17 +135,10 @@ describe('an observer', () => {
 });
 
 describe('a voter', () => {
-  const [m, n] = ['m', 'n'].map(
-    (id): Sender => ({ peer: peerId(id), incarnation: incarnation(1) }),
-  );
+  const [m, n] = [senderOf('m'), senderOf('n')];
 
   function entryOf(token: number, value: string | null): Entry {
-    const terms: Prepare = {
-      ...{ type: 'prepare', round: roundNumber(token), ticket: stamp(token), committed: false },
-      ...{ resources: [{ name: 'x', mode: 'exclusive' }], patience: 'wait', lingers: false },
-      ...{ token: stamp(token), maxHoldMs: Number.POSITIVE_INFINITY, value },
-    };
-    const entry = new Entry({ peer: peerId('p'), incarnation: incarnation(1) }, terms);
+    const entry = new Entry(senderOf('p'), prepareOf(token, { value }));
     entry.committedAt = timeMs(1);
     return entry;
   }
@@ -169,7 +153,6 @@ describe('a voter', () => {
 
   test('tells of the greatest token, and not of those before it again', () => {
     const { observers, said } = observersOf();
-    if (m === undefined || n === undefined) throw new Error('There are two');
     const entries = [entryOf(5, 'p'), entryOf(7, 'q'), entryOf(6, 'r'), entryOf(9, null)] as const;
     observers.observe(m, 'x');
     for (const entry of entries) observers.rise(entry);
@@ -182,7 +165,6 @@ describe('a voter', () => {
 
   test('tells of so many names and no more, until the link is gone', () => {
     const { observers, said } = observersOf(2);
-    if (m === undefined) throw new Error('There are two');
     for (const name of ['x', 'y', 'z', 'x']) observers.observe(m, name);
     expect(said).toEqual(['m x 0 -', 'm y 0 -', 'm x 0 -']);
     observers.unobserve(m, 'y');
@@ -195,7 +177,6 @@ describe('a voter', () => {
 
   test('goes on as it was from a snapshot', () => {
     const { observers } = observersOf();
-    if (m === undefined) throw new Error('There are two');
     const entries = new Map([entryOf(5, 'p'), entryOf(7, 'q')].map((each) => [each.round, each]));
     observers.observe(m, 'x');
     for (const entry of entries.values()) observers.rise(entry);

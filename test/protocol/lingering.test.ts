@@ -1,37 +1,13 @@
 /** Rounds that linger, and when they have done so for long enough. */
 
 import { describe, expect, test } from 'vitest';
-import { claimId, roundNumber, type TimeMs, timeMs } from '../../src/protocol/ids.ts';
+import { type TimeMs, timeMs } from '../../src/protocol/ids.ts';
 import { Lingering } from '../../src/protocol/lingering.ts';
 import type { Round } from '../../src/protocol/round.ts';
+import { roundOf } from '../harness/samples.ts';
 
 function lingering(number: number, until: number): Round {
-  const forever = timeMs(Number.POSITIVE_INFINITY);
-  return {
-    ...{ number: roundNumber(number), claim: claimId(number), resources: [], ballots: [] },
-    ...{
-      patience: 'wait',
-      maxHoldMs: forever,
-      waitUntil: forever,
-      contended: false,
-      holding: [],
-      isGuess: false,
-      probes: 0,
-      alternatives: [],
-      probeAt: timeMs(Number.POSITIVE_INFINITY),
-      heed: 'unasked',
-    },
-    ...{
-      electorate: { groups: [], seats: [] },
-      watchers: [],
-      isRecorded: false,
-      order: 1,
-      begun: true,
-    },
-    ...{ span: 8, given: 1, lingerMs: 100, value: null },
-    ...{ ticket: 1 as Round['ticket'], token: 8 as Round['token'] },
-    phase: { state: 'lingering', until: timeMs(until) },
-  };
+  return roundOf(number, { phase: { state: 'lingering', until: timeMs(until) } });
 }
 
 /** All that is over by then, by their numbers. */

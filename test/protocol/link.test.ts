@@ -13,16 +13,14 @@ import {
   timeMs,
 } from '../../src/protocol/index.ts';
 import { Link } from '../../src/protocol/link.ts';
+import { prepareOf } from '../harness/samples.ts';
 
 const round = roundNumber(1);
 const token = stamp(5);
 const commit: Message = { type: 'commit', round, token };
 const release: Message = { type: 'release', round, token };
-const resources = [{ name: 'x', mode: 'exclusive' as const }];
-const prepare: Message = {
-  ...{ type: 'prepare', round, resources, ticket: token, token, committed: true },
-  ...{ patience: 'wait', maxHoldMs: 100, lingers: true, value: null },
-};
+
+const prepare = prepareOf(1, { ticket: token, committed: true, maxHoldMs: 100, lingers: true });
 
 function vote(of: number, after: Extract<Message, { type: 'vote' }>['after']): Message {
   return { type: 'vote', round, generation: generation(of), token, after, floor: stamp(1) };

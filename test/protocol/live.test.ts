@@ -1,34 +1,22 @@
 /** LIVE: which rounds a coordinator still has, in several messages when there are many. */
 
 import { afterEach, expect, test, vi } from 'vitest';
-import {
-  incarnation,
-  type Message,
-  peerId,
-  roundNumber,
-  stamp,
-  timeMs,
-} from '../../src/protocol/index.ts';
+import { type Message, roundNumber } from '../../src/protocol/index.ts';
 import { liveOf } from '../../src/protocol/live.ts';
 import { Table } from '../../src/protocol/table.ts';
-import { Voter } from '../../src/protocol/voter.ts';
-import { nodeOptions } from '../harness/node-options.ts';
-import { asPrepare } from '../harness/prepare.ts';
+import type { Voter } from '../../src/protocol/voter.ts';
+import { exclusively } from '../harness/samples.ts';
+import { now, senderOf, VoterRig } from '../harness/voter-rig.ts';
 
-const from = { peer: peerId('b'), incarnation: incarnation(1) };
-const now = timeMs(1);
+const from = senderOf('b');
 
 /** A voter that keeps these rounds, each on a name of its own. */
 function voterWith(rounds: readonly number[]): Voter {
-  const voter = new Voter(nodeOptions({}), () => {});
-  voter.openSession(from, timeMs(1_000));
-  for (const number of rounds) {
-    const resources = [{ name: `${number}`, mode: 'exclusive' as const }];
-    const stamps = { ticket: stamp(number), token: stamp(number) };
-    const round = roundNumber(number);
-    voter.onPrepare(from, asPrepare({ round, resources, ...stamps, committed: true }), now);
+  const rig = new VoterRig();
+  for (const round of rounds) {
+    rig.ask(round, { resources: exclusively(`${round}`), committed: true });
   }
-  return voter;
+  return rig.voter;
 }
 
 function keptBy(voter: Voter): readonly number[] {

@@ -5,19 +5,17 @@
 
 import { describe, expect, test } from 'vitest';
 import {
-  claimId,
   generation,
   incarnation,
   type LeaseTimeMs,
   leaseTimeMs,
-  roundNumber,
   sessionNumber,
   stamp,
-  timeMs,
 } from '../../src/protocol/ids.ts';
 import { Losses } from '../../src/protocol/losses.ts';
 import type { Ballot, Round } from '../../src/protocol/round.ts';
 import { Stream } from '../../src/sim/random.ts';
+import { roundOf } from '../harness/samples.ts';
 
 const seats = [0, 1, 2];
 
@@ -86,42 +84,9 @@ class Lives {
     return among[this.#random.below(Math.max(1, among.length))];
   }
 
-  #electorate(): Round['electorate'] {
-    const drawn = electorates[this.#random.below(electorates.length)];
-    if (drawn === undefined) throw new Error('there is one of each number');
-    return drawn;
-  }
-
   #ask(): void {
     this.#last += 1;
-    this.#rounds.push({
-      number: roundNumber(this.#last),
-      claim: claimId(this.#last),
-      resources: [],
-      electorate: this.#electorate(),
-      watchers: [],
-      isRecorded: false,
-      order: 1,
-      begun: true,
-      ticket: stamp(1),
-      patience: 'wait',
-      maxHoldMs: Number.POSITIVE_INFINITY,
-      waitUntil: timeMs(Number.POSITIVE_INFINITY),
-      token: stamp(1),
-      span: 1,
-      given: 0,
-      lingerMs: 0,
-      value: null,
-      contended: false,
-      holding: [],
-      isGuess: false,
-      probes: 0,
-      alternatives: [],
-      probeAt: timeMs(Number.POSITIVE_INFINITY),
-      heed: 'unasked',
-      ballots: [],
-      phase: { state: 'undecided', unansweredSince: null },
-    });
+    this.#rounds.push(roundOf(this.#last, { electorate: this.#random.pick(electorates) }));
   }
 
   /** By two votes of the present sessions, if these count. */

@@ -1,9 +1,9 @@
 /** The contract of a node's loop: what a driver may rely on. */
 
-import { describe, expect, it } from 'vitest';
-import { stampAt } from '../../src/protocol/clock.ts';
+import assert from 'node:assert/strict';
+import { describe, expect, test } from 'vitest';
+import { stampAt, ticketSlots } from '../../src/protocol/clock.ts';
 import {
-  type Acquire,
   claimId,
   defaultLimits,
   generation,
@@ -13,66 +13,31 @@ import {
   leaseTimeMs,
   type Message,
   Node,
-  type NodeOptions,
   type Output,
   type Prepare,
   peerId,
-  type Resource,
   roundId,
   roundNumber,
   sessionNumber,
   stamp,
-  type Time,
-  timeMs,
   type Vote,
-  wallMs,
 } from '../../src/protocol/index.ts';
+import { nodeOptions } from '../harness/node-options.ts';
+import { acquire, at, prepareOf } from '../harness/samples.ts';
 
-const options: NodeOptions = {
-  durableMark: null,
-  id: peerId('a'),
-  incarnation: incarnation(1),
-  leaseMs: 1_000,
-  allowSteal: false,
-  limits: defaultLimits,
-  deadlockProbeMs: 1_000,
-  maxClockAheadMs: 3_600_000,
-  maxClockDrift: 0.01,
-  members: false,
-  prepareTimeoutMs: 300,
-  quorum: 1,
-  replicas: 1,
-  voters: [peerId('a')],
-};
-
-const at = (ms: number): Time => ({ now: timeMs(ms), wall: wallMs(1_750_000_000_000 + ms) });
-
-function acquire(claim: number, names: string, timeoutMs = Number.POSITIVE_INFINITY): Acquire {
-  const resources = [...names].map((name): Resource => ({ name, mode: 'exclusive' }));
-  const maxHoldMs = Number.POSITIVE_INFINITY;
-  return {
-    type: 'acquire',
-    claim: claimId(claim),
-    resources,
-    patience: 'wait',
-    timeoutMs,
-    maxHoldMs,
-    lingerMs: 0,
-    value: null,
-  };
-}
+const options = nodeOptions({ prepareTimeoutMs: 300, quorum: 1, voters: [peerId('a')] });
 
 const types = (outputs: readonly Output[]): string[] => outputs.map(({ type }) => type);
 
 describe('Node', () => {
-  it('grants at once in a mesh of one', () => {
+  test('grants at once in a mesh of one', () => {
     const node = new Node(options, at(1));
     expect(types(node.step(acquire(1, 'x'), at(1)))).toContain('granted');
     expect(node.holds(claimId(1), at(1_000_000))).toBe(true);
     expect(node.nextWake()).toBeUndefined();
   });
 
-  it('names a released claim in no output, though time grants it in that very step', () => {
+  test('names a released claim in no output, though time grants it in that very step', () => {
     const node = new Node(options, at(1));
     node.step({ ...acquire(1, 'x'), maxHoldMs: 100 }, at(1));
     node.step(acquire(2, 'x'), at(2));
@@ -81,32 +46,32 @@ describe('Node', () => {
     expect(node.claims()).toEqual([]);
   });
 
-  it('ignores frames, breaks and releases of what it does not know', () => {
+  test('ignores frames, breaks and releases of what it does not know', () => {
     const node = new Node(options, at(1));
     node.step({ type: 'wake' }, at(1));
     expect(node.step({ type: 'release', claim: claimId(9) }, at(2))).toEqual([]);
     expect(node.step({ type: 'link-down', peer: peerId('b') }, at(3))).toEqual([]);
   });
 
-  it('may be woken early, late and twice', () => {
+  test('may be woken early, late and twice', () => {
     const node = new Node(options, at(1));
     node.step(acquire(1, 'x'), at(1));
-    node.step(acquire(2, 'x', 100), at(2));
+    node.step({ ...acquire(2, 'x'), timeoutMs: 100 }, at(2));
     expect(node.nextWake()).toBe(102);
     expect(node.step({ type: 'wake' }, at(50))).toEqual([]);
     expect(types(node.step({ type: 'wake' }, at(5_000)))).toEqual(['failed']);
     expect(node.step({ type: 'wake' }, at(5_000))).toEqual([]);
   });
 
-  it('wants no wake-up for the timeout of a claim that was granted or is gone', () => {
+  test('wants no wake-up for the timeout of a claim that was granted or is gone', () => {
     const node = new Node(options, at(1));
-    node.step(acquire(1, 'x', 1_000), at(1));
-    node.step(acquire(2, 'x', 1_000), at(2));
+    node.step({ ...acquire(1, 'x'), timeoutMs: 1_000 }, at(1));
+    node.step({ ...acquire(2, 'x'), timeoutMs: 1_000 }, at(2));
     node.step({ type: 'release', claim: claimId(2) }, at(3));
     expect(node.nextWake()).toBeUndefined();
   });
 
-  it('says nothing of an older link in the step that brings the newer one', () => {
+  test('says nothing of an older link in the step that brings the newer one', () => {
     for (const later of [400, 600]) {
       const { node } = meshOfThree();
       node.step({ type: 'flush' }, at(4));
@@ -118,7 +83,7 @@ describe('Node', () => {
     }
   });
 
-  it('keeps what waits for a full link, and sends it once the link has drained', () => {
+  test('keeps what waits for a full link, and sends it once the link has drained', () => {
     const { node } = meshOfThree();
     node.step({ type: 'flush' }, at(4));
     node.step(acquire(1, 'x'), at(10));
@@ -134,7 +99,7 @@ describe('Node', () => {
     expect(node.unsent).toBe(false);
   });
 
-  it('judges silence also while messages wait for full links', () => {
+  test('judges silence also while messages wait for full links', () => {
     const { node } = meshOfThree();
     node.step({ type: 'flush' }, at(4));
     node.step(acquire(1, 'x'), at(10));
@@ -147,7 +112,7 @@ describe('Node', () => {
     expect(outputs).toContainEqual({ type: 'failed', claim: 1, failure });
   });
 
-  it('calls no voter silent that still answers what it was asked before', () => {
+  test('calls no voter silent that still answers what it was asked before', () => {
     const { node, hear } = meshOfThree();
     for (const claim of [1, 2, 3]) node.step(acquire(claim, `${claim}`), at(10));
     node.step({ type: 'flush' }, at(10));
@@ -166,7 +131,7 @@ describe('Node', () => {
     ]);
   });
 
-  it('closes a link for which more waits than a new one is told', () => {
+  test('closes a link for which more waits than a new one is told', () => {
     const { node } = meshOfThree({ ...defaultLimits, claimsMax: 10, entriesMax: 10 });
     const full = [peerId('b')];
     const outputs: Output[] = [];
@@ -180,7 +145,7 @@ describe('Node', () => {
     expect(node.unsent).toBe(false);
   });
 
-  it('asks a voter that dropped its entry for another one when the claim is granted', () => {
+  test('asks a voter that dropped its entry for another one when the claim is granted', () => {
     const { node, hear } = meshOfThree();
     node.step(acquire(1, 'x'), at(10));
     hear('b', [{ type: 'refuse', round: roundNumber(1), reason: 'overloaded', holders: [] }]);
@@ -190,7 +155,7 @@ describe('Node', () => {
     expect(lastSentTo(sent, 'c')).toMatchObject({ type: 'commit', round: 1 });
   });
 
-  it('asks a voter again that had no room for a claim', () => {
+  test('asks a voter again that had no room for a claim', () => {
     const { node, hear } = meshOfThree();
     node.step(acquire(1, 'x'), at(10));
     const round = roundNumber(1);
@@ -203,7 +168,7 @@ describe('Node', () => {
     expect(lastSentTo(sent, 'c')).toBeUndefined();
   });
 
-  it('keeps a claim whose vote is said again, though its ending was forgotten', () => {
+  test('keeps a claim whose vote is said again, though its ending was forgotten', () => {
     const { node, hear } = meshOfThree({ ...defaultLimits, endingsMax: 1 });
     const [one, two] = [roundNumber(1), roundNumber(2)];
     const after = [roundId(peerId('b'), incarnation(1), one)];
@@ -217,7 +182,7 @@ describe('Node', () => {
     expect(node.holds(claimId(1), at(20))).toBe(true);
   });
 
-  it('lets nothing that follows on the same link take a refusal back', () => {
+  test('lets nothing that follows on the same link take a refusal back', () => {
     const { node, hear } = meshOfThree();
     node.step({ ...acquire(1, 'x'), patience: 'try' }, at(10));
     const round = roundNumber(1);
@@ -230,7 +195,7 @@ describe('Node', () => {
     );
   });
 
-  it('ends a claim with an error when all that can be reached are full', () => {
+  test('ends a claim with an error when all that can be reached are full', () => {
     const { node, hear } = meshOfThree();
     node.step({ type: 'link-down', peer: peerId('c') }, at(9));
     node.step(acquire(1, 'x'), at(10));
@@ -242,7 +207,7 @@ describe('Node', () => {
     );
   });
 
-  it('refuses thousands of tries at once without running out of stack', () => {
+  test('refuses thousands of tries at once without running out of stack', () => {
     const voters = [peerId('a'), peerId('b')];
     const node = new Node({ ...options, quorum: 2, replicas: voters.length, voters }, at(1));
     const peer = peerId('b');
@@ -258,7 +223,7 @@ describe('Node', () => {
     expect(node.sizes.entries).toBe(1);
   });
 
-  it('gives up a link that speaks of stamps from the future', () => {
+  test('gives up a link that speaks of stamps from the future', () => {
     const node = new Node(
       { ...options, quorum: 2, replicas: 2, voters: [peerId('a'), peerId('b')] },
       at(1),
@@ -274,11 +239,8 @@ describe('Node', () => {
     expect(outputs).toEqual([{ type: 'unlink', peer, reason: 'stamp' }]);
   });
 
-  it('does not take its own standstill for the silence of others', () => {
-    const voters = [peerId('a'), peerId('b'), peerId('c')];
-    const node = new Node({ ...options, quorum: 2, replicas: voters.length, voters }, at(1));
-    meet(node, 'b');
-    meet(node, 'c');
+  test('does not take its own standstill for the silence of others', () => {
+    const { node } = meshOfThree();
     node.step(acquire(1, 'x'), at(10));
     node.step({ type: 'flush' }, at(10));
     // Paused until then, since a wake was due long before.
@@ -287,12 +249,51 @@ describe('Node', () => {
     expect(types(wakeUntil(node, 5_300))).toContain('failed');
   });
 
-  it('judges nobody silent before all that had arrived was handed over', () => {
+  test('judges nobody silent before all that had arrived was handed over', () => {
     const { node, hear } = meshOfThree();
-    node.step(acquire(1, 'x', 100), at(10));
+    node.step({ ...acquire(1, 'x'), timeoutMs: 100 }, at(10));
     node.step({ type: 'flush' }, at(10));
     expect(types(node.step(acquire(2, 'y'), at(400)))).not.toContain('failed');
     expect(types(hear('b', [voteFor(node)], 400))).toContain('granted');
+  });
+});
+
+describe('tickets', () => {
+  const peer = peerId('b');
+  const voters = [peerId('a'), peer];
+
+  test('a peer that takes very many tickets at once is not refused for its clock', () => {
+    const options = nodeOptions({ leaseMs: 10_000, maxClockAheadMs: 1_000, voters });
+    const node = new Node(options, at(1));
+    for (let claim = 1; claim <= 150_000; claim += 1) {
+      node.step(acquire(claim, 'x'), at(1));
+      node.step({ type: 'release', claim: claimId(claim) }, at(1));
+    }
+    node.step({ type: 'link-up', peer, incarnation: incarnation(1) }, at(2));
+    const [sent] = node.step({ type: 'flush' }, at(2));
+    assert(sent?.type === 'frame');
+    const other = new Node({ ...options, id: peer }, at(1));
+    other.step({ type: 'link-up', peer: peerId('a'), incarnation: incarnation(1) }, at(2));
+    const heard = other.step({ type: 'frame', peer: peerId('a'), frame: sent.frame }, at(2));
+    expect(heard.map(({ type }) => type)).not.toContain('unlink');
+  });
+
+  test('what had to wait for a quorum begins with tickets and tokens in one order', () => {
+    const node = new Node(nodeOptions({ voters }), at(1));
+    node.step(acquire(1, 'x'), at(1));
+    node.step(acquire(2, 'x'), at(1));
+    meet(node, 'b');
+    const messages = node.step({ type: 'flush' }, at(4)).flatMap((output) => {
+      return output.type === 'frame' ? output.frame.messages : [];
+    });
+    const prepares = messages.filter((message) => message.type === 'prepare');
+    expect(prepares.map(({ round }) => round)).toEqual([1, 2]);
+    for (const { ticket, token } of prepares) {
+      expect(ticket).toBe(token);
+      expect(ticket).toBeGreaterThan(stampAt(at(2).wall));
+    }
+    const [first = stamp(0), second = stamp(0)] = prepares.map(({ ticket }) => ticket);
+    expect(second - first).toBe(ticketSlots);
   });
 });
 
@@ -320,18 +321,7 @@ function meet(node: Node, id: string): void {
 
 /** A held round 1 on x, and tries behind it. */
 function prepare(round: number): Prepare {
-  return {
-    type: 'prepare',
-    round: roundNumber(round),
-    resources: [{ name: 'x', mode: 'exclusive' }],
-    ticket: stamp(round),
-    token: stamp(round),
-    committed: round === 1,
-    patience: round === 1 ? 'wait' : 'try',
-    maxHoldMs: Number.POSITIVE_INFINITY,
-    lingers: false,
-    value: null,
-  };
+  return prepareOf(round, round === 1 ? { committed: true } : { patience: 'try' });
 }
 
 /** Node a of a, b and c, which have met and vote; and a way to have it hear what b and c say. */

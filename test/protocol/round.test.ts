@@ -3,7 +3,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Group } from '../../src/protocol/groups.ts';
 import {
-  claimId,
   generation,
   incarnation,
   peerId,
@@ -11,7 +10,6 @@ import {
   roundNumber,
   sessionNumber,
   stamp,
-  timeMs,
 } from '../../src/protocol/ids.ts';
 import {
   type Ballot,
@@ -24,22 +22,10 @@ import {
   tally,
   withoutPending,
 } from '../../src/protocol/round.ts';
+import { roundOf } from '../harness/samples.ts';
 
 const token = stamp(100);
 const other = roundId(peerId('c'), incarnation(1), roundNumber(1));
-
-/** All that matters of one voter's vote. */
-type Case = 'none' | 'waits' | 'other token' | 'lapsed' | 'floor too high' | 'floor equal' | 'good';
-
-const cases: readonly Case[] = [
-  'none',
-  'waits',
-  'other token',
-  'lapsed',
-  'floor too high',
-  'floor equal',
-  'good',
-];
 
 function vote(changes: Partial<CastVote> = {}): CastVote {
   return {
@@ -53,24 +39,20 @@ function vote(changes: Partial<CastVote> = {}): CastVote {
   };
 }
 
-function voteIn(state: Case): CastVote | null {
-  switch (state) {
-    case 'none':
-      return null;
-    case 'waits':
-      return vote({ pending: [other] });
-    case 'other token':
-      return vote({ token: stamp(101) });
-    case 'lapsed':
-      return vote({ session: sessionNumber(2) });
-    case 'floor too high':
-      return vote({ floor: stamp(101) });
-    case 'floor equal':
-      return vote({ floor: token });
-    case 'good':
-      return vote();
-  }
-}
+/** All that matters of one voter's vote. */
+const votes = {
+  none: null,
+  waits: vote({ pending: [other] }),
+  'other token': vote({ token: stamp(101) }),
+  lapsed: vote({ session: sessionNumber(2) }),
+  'floor too high': vote({ floor: stamp(101) }),
+  'floor equal': vote({ floor: token }),
+  good: vote(),
+};
+
+type Case = keyof typeof votes;
+
+const cases = Object.keys(votes) as Case[];
 
 function ballot(changes: Partial<Ballot> = {}): Ballot {
   return {
@@ -87,34 +69,8 @@ function ballot(changes: Partial<Ballot> = {}): Ballot {
 const all: readonly Group[] = [{ mask: 0b111, seats: [0, 1, 2] }];
 
 function roundWith(ballots: readonly Ballot[], groups: readonly Group[] = all): Round {
-  return {
-    number: roundNumber(1),
-    claim: claimId(1),
-    resources: [{ name: 'x', mode: 'exclusive' }],
-    electorate: { groups, seats: [...ballots.keys()] },
-    watchers: [],
-    isRecorded: false,
-    order: 1,
-    begun: true,
-    ticket: token,
-    patience: 'wait',
-    maxHoldMs: Number.POSITIVE_INFINITY,
-    span: 1,
-    given: 0,
-    lingerMs: 0,
-    value: null,
-    contended: false,
-    holding: [],
-    isGuess: false,
-    probes: 0,
-    alternatives: [],
-    probeAt: timeMs(Number.POSITIVE_INFINITY),
-    heed: 'unasked',
-    waitUntil: timeMs(Number.POSITIVE_INFINITY),
-    token,
-    ballots: [...ballots],
-    phase: { state: 'undecided', unansweredSince: null },
-  };
+  const electorate = { groups, seats: [...ballots.keys()] };
+  return roundOf(1, { electorate, token, ballots: [...ballots] });
 }
 
 const counts = (_: number, { session }: CastVote): boolean => session === 1;
@@ -132,7 +88,7 @@ describe('tally()', () => {
       for (const b of cases) {
         for (const c of cases) {
           const states = [a, b, c];
-          const ballots = states.map((state) => ballot({ vote: voteIn(state) }));
+          const ballots = states.map((state) => ballot({ vote: votes[state] }));
           const result = tally(roundWith(ballots), quorum, counts);
           expect(result, states.join(', ')).toBe(expected(states, quorum));
         }

@@ -6,40 +6,16 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { excludes, isExclusive } from '../../src/protocol/claim.ts';
-import { claimId, leaseTimeMs, roundNumber, stamp, timeMs } from '../../src/protocol/ids.ts';
+import { leaseTimeMs, timeMs } from '../../src/protocol/ids.ts';
 import type { Mode, Patience, Resource } from '../../src/protocol/message.ts';
 import { isCommitted, type Phase, type Round } from '../../src/protocol/round.ts';
 import { RoundsByName } from '../../src/protocol/rounds-by-name.ts';
+import { exclusively, roundOf } from '../harness/samples.ts';
 
-const phases: Readonly<Record<'undecided' | 'held' | 'lingering', Phase>> = {
-  undecided: { state: 'undecided', unansweredSince: null },
+const phases: Readonly<Record<'held' | 'lingering', Phase>> = {
   held: { state: 'held', maxHoldUntil: leaseTimeMs(Number.POSITIVE_INFINITY) },
   lingering: { state: 'lingering', until: timeMs(Number.POSITIVE_INFINITY) },
 };
-
-function roundOf(number: number, resources: readonly Resource[], patience: Patience): Round {
-  return {
-    ...{ number: roundNumber(number), claim: claimId(number), resources, patience },
-    ...{ electorate: { groups: [], seats: [] }, watchers: [], begun: true },
-    ...{ ticket: stamp(number), token: stamp(number), span: 1, given: 0 },
-    ...{
-      maxHoldMs: Number.POSITIVE_INFINITY,
-      lingerMs: 0,
-      value: null,
-      contended: false,
-      holding: [],
-      isGuess: false,
-      probes: 0,
-      alternatives: [],
-      probeAt: timeMs(Number.POSITIVE_INFINITY),
-      heed: 'unasked',
-      ballots: [],
-      isRecorded: false,
-      order: number,
-    },
-    ...{ waitUntil: timeMs(Number.POSITIVE_INFINITY), phase: phases.undecided },
-  };
-}
 
 function conflict(one: Round, resources: readonly Resource[]): boolean {
   return one.resources.some((own) => {
@@ -107,16 +83,15 @@ function pick(rounds: readonly Round[], at: number, state?: Phase['state']): Rou
 
 test('what is stolen on one name makes nobody look at all that wait on another', () => {
   const byName = new RoundsByName();
-  const x: readonly Resource[] = [{ name: 'x', mode: 'exclusive' }];
-  const thief = roundOf(1, [{ name: 'y', mode: 'exclusive' }], 'steal');
+  const thief = roundOf(1, { resources: exclusively('y'), patience: 'steal' });
   byName.add(thief);
-  for (let number = 2; number < 20; number += 1) byName.add(roundOf(number, x, 'wait'));
-  expect(byName.nextAfter(roundOf(1, x, 'wait'))).toHaveLength(1);
-  const other = roundOf(20, x, 'steal');
+  for (let number = 2; number < 20; number += 1) byName.add(roundOf(number));
+  expect(byName.nextAfter(roundOf(1))).toHaveLength(1);
+  const other = roundOf(20, { patience: 'steal' });
   byName.add(other);
-  expect(byName.nextAfter(roundOf(1, x, 'wait'))).toHaveLength(19);
+  expect(byName.nextAfter(roundOf(1))).toHaveLength(19);
   byName.remove(other);
-  expect(byName.nextAfter(roundOf(1, x, 'wait'))).toHaveLength(1);
+  expect(byName.nextAfter(roundOf(1))).toHaveLength(1);
 });
 
 test('they stand as in the naive way, whatever comes and goes', () => {
@@ -130,7 +105,7 @@ test('they stand as in the naive way, whatever comes and goes', () => {
       if (each.do === 'ask') {
         const against = byName.committedAgainst(each.resources);
         expect(new Set(against)).toEqual(new Set(naive.committedAgainst(each.resources)));
-        const round = roundOf(index + 1, each.resources, each.patience);
+        const round = roundOf(index + 1, { resources: each.resources, patience: each.patience });
         naive.rounds.push(round);
         byName.add(round);
       } else if (each.do === 'end most') {

@@ -1,90 +1,19 @@
 /** Tries that a voter keeps: none waits for what is held, and to see to that costs little. */
 
-import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Entry } from '../../src/protocol/entry.ts';
 import { waitsForHeld } from '../../src/protocol/held-ahead.ts';
-import {
-  incarnation,
-  type Message,
-  peerId,
-  type Resource,
-  type RoundNumber,
-  roundNumber,
-  stamp,
-  timeMs,
-} from '../../src/protocol/index.ts';
-import { Voter } from '../../src/protocol/voter.ts';
-import { watchLooks } from '../harness/looks.ts';
-import { nodeOptions } from '../harness/node-options.ts';
+import type { Resource } from '../../src/protocol/index.ts';
+import { exclusively } from '../harness/samples.ts';
+import { VoterRig } from '../harness/voter-rig.ts';
 
-const from = { peer: peerId('b'), incarnation: incarnation(1) };
-const now = timeMs(1);
-
-interface Terms {
-  readonly resources: readonly Resource[];
-  readonly patience: 'wait' | 'try';
-  readonly ticket: number;
-}
-
-class Room {
-  readonly said: Message[] = [];
-  readonly voter: Voter;
-  /** How often entries were looked at. */
-  looks = 0;
-  #last = 0;
-
-  constructor(lookAhead = 8) {
-    const options = nodeOptions({}, { lookAhead, waitersMax: 20_000 });
-    this.voter = new Voter(options, (_, message) => this.said.push(message));
-    this.voter.openSession(from, timeMs(1_000));
-    this.voter.leaveRecovery(stamp(0), now);
-  }
-
-  ask({ resources, patience, ticket }: Terms): RoundNumber {
-    this.#last += 1;
-    const round = roundNumber(this.#last);
-    const stamps = { ticket: stamp(ticket), token: stamp(ticket) };
-    const maxHoldMs = Number.POSITIVE_INFINITY;
-    const marks = { committed: false, lingers: false, value: null };
-    const terms = { round, resources, patience, maxHoldMs, ...marks, ...stamps };
-    this.voter.onPrepare(from, { type: 'prepare', ...terms }, now);
-    const entry = this.voter.entryOf(from, round);
-    if (entry !== undefined) {
-      watchLooks(entry, () => {
-        this.looks += 1;
-      });
-    }
-    return round;
-  }
-
-  entry(round: RoundNumber): Entry {
-    const entry = this.voter.entryOf(from, round);
-    assert(entry !== undefined);
-    return entry;
-  }
-
-  commit({ round, token }: Pick<Entry, 'round' | 'token'>): void {
-    this.voter.onCommit(from, { type: 'commit', round, token }, now);
-  }
-
-  yield({ round, generation }: Entry): void {
-    this.voter.onYield(from, { type: 'yield', round, generation }, now);
-  }
-
-  end({ round, token, committedAt }: Entry): void {
-    if (committedAt === null) this.voter.onEnd(from, { type: 'abort', round }, now);
-    else this.voter.onEnd(from, { type: 'release', round, token }, now);
-  }
-
-  /** Tries that wait for what is held, and whose owners have not been told. */
-  untold(): Entry[] {
-    return [...this.voter.entries()].filter((entry) => {
-      const isOpen = entry.patience === 'try' && entry.committedAt === null && !entry.refused;
-      return isOpen && waitsForHeld(entry);
-    });
-  }
+/** Tries that wait for a held round, and whose coordinators have not been told. */
+function untold({ voter }: VoterRig): Entry[] {
+  return [...voter.entries()].filter((entry) => {
+    const isOpen = entry.patience === 'try' && entry.committedAt === null && !entry.refused;
+    return isOpen && waitsForHeld(entry);
+  });
 }
 
 const place = fc.nat(100);
@@ -115,78 +44,69 @@ const anySteps = fc
   .integer({ min: 1, max: 2 })
   .chain((most) => fc.array(stepOf(most), { minLength: 8, maxLength: 40 }));
 
-function take(room: Room, step: Step): void {
+function take(rig: VoterRig, step: Step): void {
   if ('ticket' in step) {
-    room.ask(step);
+    rig.ask(rig.next, { ...step, type: 'prepare' });
     return;
   }
-  const entries = [...room.voter.entries()];
+  const entries = [...rig.voter.entries()];
   const entry = entries[step.place % Math.max(1, entries.length)];
   if (entry === undefined) return;
-  if (step.type === 'commit') room.commit(entry);
-  else if (step.type === 'end') room.end(entry);
-  else if (entry.inquired) room.yield(entry);
+  if (step.type === 'commit') rig.commit(entry.round);
+  else if (step.type === 'end') rig[entry.committedAt === null ? 'abort' : 'release'](entry.round);
+  else if (entry.inquired) rig.yield(entry.round);
 }
 
-const on = (...names: string[]): readonly Resource[] =>
-  names.map((name) => ({ name, mode: 'exclusive' }));
-
-test('a try hears of it when one ahead of it gives way to what is held', () => {
-  const room = new Room(1);
-  const joint = room.ask({ resources: on('v', 'w'), patience: 'wait', ticket: 50 });
-  const other = room.ask({ resources: on('v'), patience: 'wait', ticket: 20 });
-  expect(room.entry(joint).inquired).toBe(true);
-  // Neither is voted for behind one that makes way, so that the second has one in its way then.
-  room.ask({ resources: on('w'), patience: 'wait', ticket: 60 });
-  const hopeful = room.ask({ resources: on('w'), patience: 'try', ticket: 70 });
-  room.commit(room.entry(other));
-  // It takes the last place in which there is a vote on v.
-  room.ask({ resources: on('v'), patience: 'wait', ticket: 30 });
-  expect(room.entry(hopeful).refused).toBe(false);
-  room.yield(room.entry(joint));
-  expect(room.said).toContainEqual(expect.objectContaining({ type: 'refuse', round: hopeful }));
+test('a try is refused when a round ahead of it gives way to a held one', () => {
+  const rig = new VoterRig({ lookAhead: 1 });
+  rig.ask(1, { resources: exclusively('v', 'w'), ticket: 50 });
+  rig.ask(2, { resources: exclusively('v'), ticket: 20 });
+  expect(rig.entry(1).inquired).toBe(true);
+  // Rounds 3 and 4 get no vote behind a round that is asked to give way.
+  rig.ask(3, { resources: exclusively('w'), ticket: 60 });
+  rig.ask(4, { resources: exclusively('w'), patience: 'try', ticket: 70 });
+  rig.commit(2);
+  // Round 5 takes the last place with a vote on v.
+  rig.ask(5, { resources: exclusively('v'), ticket: 30 });
+  expect(rig.entry(4).refused).toBe(false);
+  rig.yield(1);
+  expect(rig.told('refuse')).toContain(4);
 });
 
-test('of tries for a thousand names, a grant looks at those for its own', () => {
-  const room = new Room();
-  const names = Array.from({ length: 1_000 }, (_, at) => `job:${at}`);
-  const firsts = names.map((name, at) => {
-    return room.ask({ resources: on(name), patience: 'try', ticket: at + 1 });
+test('a grant looks only at the tries for its own name, of a thousand names', () => {
+  const rig = new VoterRig();
+  for (let round = 1; round <= 4_000; round += 1) {
+    rig.ask(round, { resources: exclusively(`job:${round % 1_000}`), patience: 'try' });
+  }
+  const looks = rig.looksOf(() => {
+    for (let round = 1; round <= 1_000; round += 1) rig.commit(round);
   });
-  for (const [at, name] of names.entries()) {
-    for (let rival = 1; rival < 4; rival += 1) {
-      room.ask({ resources: on(name), patience: 'try', ticket: 1_000 * rival + at });
-    }
-  }
-  const before = room.looks;
-  for (const first of firsts) room.commit(room.entry(first));
-  const refused = room.said.filter(({ type }) => type === 'refuse');
-  expect(refused).toHaveLength(3_000);
-  expect(room.looks - before).toBeLessThan(1_000 * 300);
+  expect(rig.told('refuse')).toHaveLength(3_000);
+  expect(looks).toBeLessThan(1_000 * 300);
 });
 
-test('a thousand tries for one name cost few looks each, whoever comes first', () => {
-  const room = new Room();
+test('a thousand tries for one name cost few looks each, in any order of tickets', () => {
+  const rig = new VoterRig();
   for (let turn = 0; turn < 1_000; turn += 1) {
-    room.ask({ resources: on('x'), patience: 'try', ticket: 10_000 - turn });
+    rig.ask(rig.next, { patience: 'try', ticket: 10_000 - turn });
   }
-  expect(room.looks).toBeLessThan(1_000 * 200);
+  expect(rig.looks).toBeLessThan(1_000 * 200);
   for (let turn = 0; turn < 1_000; turn += 1) {
-    room.ask({ resources: on('x'), patience: 'try', ticket: 20_000 + turn });
+    rig.ask(rig.next, { patience: 'try', ticket: 20_000 + turn });
   }
-  expect(room.looks).toBeLessThan(2_000 * 200);
+  expect(rig.looks).toBeLessThan(2_000 * 200);
 });
 
 test('no try waits for what is held, whatever came, moved and went', () => {
   let refused = 0;
   fc.assert(
     fc.property(anySteps, fc.nat(3), (steps, least) => {
-      const room = new Room(least + 1);
+      const rig = new VoterRig({ lookAhead: least + 1 });
       for (const step of steps) {
-        take(room, step);
-        expect(room.untold().map(({ id }) => id)).toEqual([]);
+        take(rig, step);
+        expect(untold(rig).map(({ id }) => id)).toEqual([]);
       }
-      refused += room.said.filter(({ type }) => type === 'refuse').length;
+      refused += rig.told('refuse').length;
     }),
     { numRuns: 400 },
   );

@@ -4,17 +4,11 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
-  type Abort,
   generation,
-  incarnation,
   type Message,
-  peerId,
-  type Release,
   type Resource,
-  type RoundNumber,
   roundId,
   roundNumber,
-  type Stamp,
   stamp,
   timeMs,
   type Vote,
@@ -22,10 +16,10 @@ import {
 import { Voter } from '../../src/protocol/voter.ts';
 import { type NaiveEntry, type NaiveVote, NaiveVoter } from '../harness/naive-voter.ts';
 import { nodeOptions } from '../harness/node-options.ts';
-import { asPrepare } from '../harness/prepare.ts';
+import { exclusively, prepareOf } from '../harness/samples.ts';
+import { now, senderOf } from '../harness/voter-rig.ts';
 
-const peers = ['b', 'c', 'd'].map((id) => ({ peer: peerId(id), incarnation: incarnation(1) }));
-const now = timeMs(1);
+const peers = ['b', 'c', 'd'].map(senderOf);
 
 /** A step picks an entry by its place, counted around. */
 const pick = { place: fc.nat(1_000) };
@@ -38,7 +32,7 @@ const anyResources: fc.Arbitrary<Resource[]> = fc.uniqueArray(
   { minLength: 1, selector: ({ name }) => name },
 );
 
-const exclusive = anyResources.map((some) => some.map(({ name }) => exclusively(name)));
+const exclusive = anyResources.map((some) => exclusively(...some.map(({ name }) => name)));
 const wait = fc.constant('wait' as const);
 const steal = fc.constant('steal' as const);
 const terms = {
@@ -104,53 +98,45 @@ class Pair {
     const entry = { id, peer: from.peer, round, resources, patience, ...stamps };
     // A quorum has recorded what steals (rule 8.8).
     const lingers = patience === 'steal';
-    this.voter.onPrepare(from, { ...asPrepare({ ...entry, committed: false }), lingers }, now);
+    this.voter.onPrepare(from, prepareOf(round, { resources, patience, ticket, lingers }), now);
     this.naive.prepare(entry);
   }
 
   #takeFor(entry: NaiveEntry, step: Extract<Step, { place: number }>): void {
-    const from = { peer: entry.peer, incarnation: incarnation(1) };
+    const from = senderOf(entry.peer);
+    const { round } = entry;
     const kept = [...this.voter.entries()].find(({ id }) => id === entry.id);
     switch (step.type) {
       case 'raise':
         entry.token = stamp(entry.token + step.by);
         this.naive.told(entry);
-        return this.voter.onPrepare(from, asPrepare(entry), now);
+        return this.voter.onPrepare(from, prepareOf(round, entry), now);
       case 'commit':
         this.naive.commit(entry);
-        return this.voter.onCommit(
-          from,
-          { type: 'commit', round: entry.round, token: entry.token },
-          now,
-        );
+        return this.voter.onCommit(from, { type: 'commit', round, token: entry.token }, now);
       case 'share': {
         if (!entry.committed) return;
         this.naive.told(entry);
         this.naive.share(entry);
-        return this.voter.onPrepare(from, asPrepare(entry), now);
+        return this.voter.onPrepare(from, prepareOf(round, entry), now);
       }
       case 'yield':
         // Only the undecided yield.
         if (entry.committed || kept?.generation === 0 || kept === undefined) return;
         this.naive.yield(entry);
-        return this.voter.onYield(
-          from,
-          { type: 'yield', round: entry.round, generation: kept.generation },
-          now,
-        );
+        return this.voter.onYield(from, { type: 'yield', round, generation: kept.generation }, now);
       case 'late yield':
         return this.voter.onYield(
           from,
-          { type: 'yield', round: entry.round, generation: generation(1_000_000) },
+          { type: 'yield', round, generation: generation(1_000_000) },
           now,
         );
       case 'end': {
         const token = entry.committed ? entry.token : null;
         this.naive.end(entry, token);
         this.#heard.set(entry.id, token ?? 0);
-        const { round } = entry;
-        const message = token === null ? abort(round) : release(round, token);
-        return this.voter.onEnd(from, message, now);
+        if (token === null) return this.voter.onEnd(from, { type: 'abort', round }, now);
+        return this.voter.onEnd(from, { type: 'release', round, token }, now);
       }
     }
   }
@@ -247,24 +233,6 @@ describe('Voter', () => {
     expect(revocations).toBeGreaterThan(20);
   });
 
-  test('says nothing twice: only what has changed is said again', () => {
-    const pair = new Pair(8);
-    const said: Message[] = [];
-    const voter = new Voter(nodeOptions(), (_, message) => said.push(message));
-    const [from = senderAt(0)] = peers;
-    voter.openSession(from, timeMs(1_000));
-    voter.leaveRecovery(stamp(0), now);
-    for (const round of [1, 2]) {
-      const entry = { round: roundNumber(round), ticket: stamp(round), token: stamp(round) };
-      const resources: Resource[] = [{ name: `${round}`, mode: 'exclusive' }];
-      voter.onPrepare(from, asPrepare({ ...entry, resources, committed: false }), now);
-    }
-    voter.onCommit(from, { type: 'commit', round: roundNumber(1), token: stamp(1) }, now);
-    voter.onEnd(from, { type: 'release', round: roundNumber(1), token: stamp(1) }, now);
-    expect(said.map(({ type }) => type)).toEqual(['vote', 'vote']);
-    expect(pair.said.size).toBe(0);
-  });
-
   test('casts no vote while it is in recovery', () => {
     fc.assert(
       fc.property(fc.array(prepare, { maxLength: 20 }), (steps) => {
@@ -272,10 +240,8 @@ describe('Voter', () => {
         const voter = new Voter(nodeOptions(), (_, message) => said.push(message));
         for (const from of peers) voter.openSession(from, timeMs(1_000));
         for (const [index, { peer, resources, ticket }] of steps.entries()) {
-          const stamps = { ticket: stamp(ticket), token: stamp(ticket) };
-          const entry = { round: roundNumber(index + 1), resources, ...stamps };
-          const committed = index % 3 === 0;
-          voter.onPrepare(senderAt(peer), asPrepare({ ...entry, committed }), now);
+          const message = prepareOf(index + 1, { resources, ticket, committed: index % 3 === 0 });
+          voter.onPrepare(senderAt(peer), message, now);
         }
         expect(said.filter(({ type }) => type !== 'queued')).toEqual([]);
         expect(said).toHaveLength(steps.length);
@@ -284,18 +250,6 @@ describe('Voter', () => {
   });
 });
 
-function exclusively(name: string): Resource {
-  return { name, mode: 'exclusive' };
-}
-
 function senderAt(index: number): (typeof peers)[number] {
-  return peers[index] ?? { peer: peerId('none'), incarnation: incarnation(1) };
-}
-
-function abort(round: RoundNumber): Abort {
-  return { type: 'abort', round };
-}
-
-function release(round: RoundNumber, token: Stamp): Release {
-  return { type: 'release', round, token };
+  return peers[index] ?? senderOf('none');
 }

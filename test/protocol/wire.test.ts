@@ -5,14 +5,9 @@ import { Unpackr } from 'msgpackr/pack';
 import { describe, expect, test } from 'vitest';
 import { decode, encode } from '../../src/peer/codec.ts';
 import { encodeFrame, parseFrame } from '../../src/peer/frame-codec.ts';
-import {
-  type Frame,
-  leaseTimeMs,
-  type Prepare,
-  roundNumber,
-  stamp,
-} from '../../src/protocol/index.ts';
+import { type Frame, leaseTimeMs, stamp } from '../../src/protocol/index.ts';
 import { anyFrame } from '../harness/arbitrary-frames.ts';
+import { exclusively, prepareOf } from '../harness/samples.ts';
 
 /** Another reader of MessagePack. */
 const other = new Unpackr({ int64AsType: 'number', mapsAsObjects: true, useRecords: false });
@@ -32,7 +27,7 @@ describe('encodeFrame()', () => {
     );
   });
 
-  test('gives bytes that no later frame is written to', () => {
+  test('gives bytes that parse to the same frame, also after later frames were written', () => {
     fc.assert(
       fc.property(fc.array(anyFrame, { maxLength: 20 }), (frames) => {
         const written = frames.map((frame) => encodeFrame(frame));
@@ -62,15 +57,6 @@ describe('encodeFrame()', () => {
 });
 
 describe('parseFrame()', () => {
-  test('gives back every frame that was encoded', () => {
-    fc.assert(
-      fc.property(anyFrame, (frame) => {
-        expect(parseFrame(encodeFrame(frame))).toEqual({ ok: true, frame });
-      }),
-      { numRuns: 500 },
-    );
-  });
-
   test('throws on nothing', () => {
     fc.assert(
       fc.property(fc.jsonValue({ maxDepth: 6 }), (value) => {
@@ -152,7 +138,7 @@ describe('parseFrame()', () => {
 
   test('takes numbers as other writers spell them', () => {
     const frame = frameOf(['x']);
-    const { ticket } = prepareOf(['x']);
+    const ticket = frame.clock;
     const bytes = encode([1, 1, 0, ticket, [[5, 1, ['x'], ticket, ticket, 0, 0, []]]]);
     expect(Buffer.from(bytes).includes(0xcb)).toBe(true);
     expect(parseFrame(bytes)).toEqual({ ok: true, frame });
@@ -169,49 +155,6 @@ describe('parseFrame()', () => {
     ['a fraction', [1, 1.5, 0, 0, []], /^frame: stamp should be a whole number from 1 to .* 1\.5$/],
     ['less than nothing', [1, 1, -1, 0, []], /^frame: echo should be a whole number from 0 .* -1$/],
     ['text for a number', [1, 1, 0, 'x', []], /^frame: clock should be a whole number .* "x"$/],
-    [
-      'an unknown message',
-      [1, 1, 0, 0, [[99]]],
-      /^message: tag should be a whole .* 1 to 22, is 99/,
-    ],
-    ['no message', [1, 1, 0, 0, [null]], /^message should be an array of 1 to 8, is null/],
-    [
-      'an empty message',
-      [1, 1, 0, 0, [[]]],
-      /^message should be an array of 1 to 8, is an array of 0/,
-    ],
-    [
-      'a field too many',
-      [1, 1, 0, 0, [[3, 0]]],
-      'recovered should be an array of 1, is an array of 2',
-    ],
-    [
-      'a field too few',
-      [1, 1, 0, 0, [[11, 5]]],
-      'commit should be an array of 3, is an array of 2',
-    ],
-    [
-      'no name',
-      [1, 1, 0, 0, [[5, 1, [], 1, 1, 0, 0, []]]],
-      /^prepare: resources should be an array of 1 to 256, is an array of 0/,
-    ],
-    [
-      'a name twice',
-      [1, 1, 0, 0, [[5, 1, ['x', ['x']], 1, 1, 0, 0, []]]],
-      /should be distinct names, is "x"/,
-    ],
-    [
-      'one of many names twice',
-      [1, 1, 0, 0, [[5, 1, [...'abcdefghijka'], 1, 1, 0, 0, []]]],
-      /distinct names, is "a"/,
-    ],
-    ['a steal of shared', [1, 1, 0, 0, [[5, 1, [['x']], 1, 1, 8, 0, []]]], /exclusive ones of a/],
-    ['an empty name', [1, 1, 0, 0, [[5, 1, [''], 1, 1, 0, 0, []]]], /be distinct names, is ""/],
-    [
-      'a name of two',
-      [1, 1, 0, 0, [[5, 1, [['x', 'y']], 1, 1, 0, 0, []]]],
-      /should be an array of 1, is an array of 2/,
-    ],
     [
       'half a surrogate',
       Buffer.from('9501010000919805 0191a3eda080 0101000090'.replaceAll(' ', ''), 'hex'),
@@ -237,44 +180,72 @@ describe('parseFrame()', () => {
       Buffer.from('95cf002000000000000001000090', 'hex'),
       /sequence should be .* no value: Integer at byte 1 is beyond/,
     ],
-    [
-      'a strange round id',
-      [1, 1, 0, 0, [[6, 1, 1, 1, ['a/b'], 1]]],
-      /after should be round ids, is "a\/b"/,
-    ],
-    [
-      'a holder of a strange name',
-      [1, 1, 0, 0, [[8, 1, 0, [['a b', 1]], 0]]],
-      /holders should be pairs of a peer id and milliseconds, is "a b"/,
-    ],
-    [
-      'a lone holder',
-      [1, 1, 0, 0, [[8, 1, 0, [['a']], 0]]],
-      /holders should be an array of 2, is an array of 1/,
-    ],
   ])('refuses %s', (_, value, error) => {
     const result = parseFrame(value instanceof Uint8Array ? value : encode(value));
     expect(result.ok ? '' : result.error).toMatch(error);
   });
+
+  test.each([
+    ['an unknown message', [99], /^message: tag should be a whole .* 1 to 22, is 99/],
+    ['no message', null, /^message should be an array of 1 to 8, is null/],
+    ['an empty message', [], /^message should be an array of 1 to 8, is an array of 0/],
+    ['a field too many', [3, 0], 'recovered should be an array of 1, is an array of 2'],
+    ['a field too few', [11, 5], 'commit should be an array of 3, is an array of 2'],
+    [
+      'no name',
+      [5, 1, [], 1, 1, 0, 0, []],
+      /^prepare: resources should be an array of 1 to 256, is an array of 0/,
+    ],
+    ['a name twice', [5, 1, ['x', ['x']], 1, 1, 0, 0, []], /should be distinct names, is "x"/],
+    [
+      'one of many names twice',
+      [5, 1, [...'abcdefghijka'], 1, 1, 0, 0, []],
+      /distinct names, is "a"/,
+    ],
+    ['a steal of shared', [5, 1, [['x']], 1, 1, 8, 0, []], /exclusive ones of a/],
+    ['an empty name', [5, 1, [''], 1, 1, 0, 0, []], /be distinct names, is ""/],
+    [
+      'a name of two',
+      [5, 1, [['x', 'y']], 1, 1, 0, 0, []],
+      /should be an array of 1, is an array of 2/,
+    ],
+    ['a strange round id', [6, 1, 1, 1, ['a/b'], 1], /after should be round ids, is "a\/b"/],
+    [
+      'a holder of a strange name',
+      [8, 1, 0, [['a b', 1]], 0],
+      /holders should be pairs of a peer id and milliseconds, is "a b"/,
+    ],
+    ['a lone holder', [8, 1, 0, [['a']], 0], /holders should be an array of 2, is an array of 1/],
+    [
+      'more values than one',
+      [5, 1, ['x'], 1, 1, 0, 0, ['p', 'q']],
+      /^prepare: value should be an array of 0 to 1, is an array of 2/,
+    ],
+    [
+      'a value that is too long',
+      [20, 'x', 1, ['p', 'v'.repeat(1_025)]],
+      /^leader: leader should be text of at most 1024 bytes/,
+    ],
+    [
+      'half a leader',
+      [20, 'x', 1, ['p']],
+      'leader: leader should be an array of 0 or 2, is an array of 1',
+    ],
+    [
+      'a leader of a strange name',
+      [20, 'x', 1, ['a b', '']],
+      'leader: leader should be a peer id and a text, is "a b"',
+    ],
+    ['an election without a name', [19, '', 1], 'observe: name should be a name, is ""'],
+    ['neither on nor off', [19, 'x', 2], /^observe: on should be a whole number from 0 to 1/],
+  ])('refuses a message: %s', (_, message, error) => {
+    const result = parseFrame(encode([1, 1, 0, 0, [message]]));
+    expect(result.ok ? '' : result.error).toMatch(error);
+  });
 });
 
-function prepareOf(names: readonly string[]): Prepare {
-  return {
-    type: 'prepare',
-    round: roundNumber(1),
-    resources: names.map((name) => ({ name, mode: 'exclusive' })),
-    ticket: stamp(2 ** 50),
-    token: stamp(2 ** 50),
-    committed: false,
-    patience: 'wait',
-    maxHoldMs: Number.POSITIVE_INFINITY,
-    lingers: false,
-    value: null,
-  };
-}
-
 function frameOf(names: readonly string[]): Frame {
-  const messages = [prepareOf(names)];
+  const messages = [prepareOf(1, { resources: exclusively(...names), ticket: 2 ** 50 })];
   const clock = stamp(2 ** 50);
   return { sequence: 1, stamp: leaseTimeMs(1), echo: leaseTimeMs(0), clock, messages };
 }

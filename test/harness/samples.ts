@@ -1,0 +1,92 @@
+/** Complete values of the protocol, for tests that care about few of their fields. */
+
+import {
+  type Acquire,
+  claimId,
+  type Prepare,
+  type Resource,
+  roundNumber,
+  stamp,
+  type Time,
+  timeMs,
+  wallMs,
+} from '../../src/protocol/index.ts';
+import type { Round } from '../../src/protocol/round.ts';
+
+const forever = timeMs(Number.POSITIVE_INFINITY);
+
+/** Both clocks, `ms` after the start. */
+export function at(ms: number): Time {
+  return { now: timeMs(ms), wall: wallMs(1_750_000_000_000 + ms) };
+}
+
+export function exclusively(...names: readonly string[]): Resource[] {
+  return names.map((name) => ({ name, mode: 'exclusive' }));
+}
+
+/** A claim that waits for these names without a timeout. */
+export function acquire(claim: number, ...names: readonly string[]): Acquire {
+  return {
+    type: 'acquire',
+    claim: claimId(claim),
+    resources: exclusively(...names),
+    patience: 'wait',
+    timeoutMs: forever,
+    maxHoldMs: forever,
+    lingerMs: 0,
+    value: null,
+  };
+}
+
+/** The fields of a PREPARE that a test sets. */
+export type Terms = Partial<Omit<Prepare, 'ticket'>> & { readonly ticket?: number };
+
+/** A PREPARE for x. By default its ticket is its number, and its token is its ticket. */
+export function prepareOf(number: number, { ticket = number, ...terms }: Terms = {}): Prepare {
+  return {
+    type: 'prepare',
+    round: roundNumber(number),
+    resources: exclusively('x'),
+    ticket: stamp(ticket),
+    token: stamp(ticket),
+    committed: false,
+    patience: 'wait',
+    maxHoldMs: forever,
+    lingers: false,
+    value: null,
+    ...terms,
+  };
+}
+
+/** An undecided round for x that has begun. */
+export function roundOf(number: number, changes: Partial<Round> = {}): Round {
+  return {
+    number: roundNumber(number),
+    claim: claimId(number),
+    resources: exclusively('x'),
+    electorate: { groups: [], seats: [] },
+    watchers: [],
+    isRecorded: false,
+    order: number,
+    begun: true,
+    ticket: stamp(number),
+    token: stamp(number),
+    patience: 'wait',
+    maxHoldMs: forever,
+    waitUntil: forever,
+    span: 1,
+    given: 0,
+    lingerMs: 0,
+    value: null,
+    contended: false,
+    holding: [],
+    isGuess: false,
+    probes: 0,
+    alternatives: [],
+    probeAt: forever,
+    heed: 'unasked',
+    ballots: [],
+    phase: { state: 'undecided', unansweredSince: null },
+    ...changes,
+  };
+}
