@@ -610,6 +610,7 @@ export class Coordinator {
     if (ahead > 0) this.#failTries(round, at);
     // One that steals does so from none whose token is greater (rule 8.8).
     if (round.phase.state === 'undecided' && floor >= firstToken(round)) this.#raise(round, floor);
+    this.#settle(at);
   }
 
   /**
@@ -865,16 +866,21 @@ export class Coordinator {
   /** An older claim that nobody keeps waiting is granted first: it is the one to steal from. */
   #steal(thief: Round, at: Moment): void {
     if (thief.begun || thief.phase.state !== 'undecided') return;
-    if (this.#table.byName.hasOlderUnopposed(thief)) this.#thieves.push(thief);
+    if (this.#table.byName.hasOlderUnopposed(thief, this.#keepsPlace)) this.#thieves.push(thief);
     else this.#begin(thief, at);
   }
+
+  /** Whether later claims wait for a round. A stealing claim may begin late (rules 8.8, 10.3). */
+  readonly #keepsPlace = (round: Round): boolean => {
+    return round.begun || (round.patience === 'steal' && this.#seen.quorumOf(round));
+  };
 
   /** Rules 5.2 and 5.3. */
   #decide(round: Round, at: Moment): void {
     if (round.phase.state !== 'undecided') return;
     const counts = (seat: number, vote: CastVote): boolean => this.#limitAt(seat, vote) > at.lease;
     const result = tally(round, this.#options.quorum, counts);
-    if (result === 'short' || this.#table.byName.hasOlderUndecided(round)) return;
+    if (result === 'short' || this.#table.byName.hasOlderUndecided(round, this.#keepsPlace)) return;
     if (result === 'token-too-low') this.#raise(round);
     if (result === 'granted') this.#grant(round, at);
   }

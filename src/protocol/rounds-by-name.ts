@@ -124,19 +124,19 @@ export class RoundsByName {
 
   /**
    * Whether a conflicting round of this peer was asked for before and is still undecided; for one
-   * that steals, another such (rule 8.8).
+   * that steals, another such (rule 8.8). Only rounds that keep their place count.
    */
-  hasOlderUndecided(round: Round): boolean {
-    return this.#hasOlder(round, ({ begun, phase }) => begun && phase.state === 'undecided');
+  hasOlderUndecided(round: Round, keepsPlace: (older: Round) => boolean): boolean {
+    return this.#hasOlder(round, (older) => older.phase.state === 'undecided' && keepsPlace(older));
   }
 
   /**
    * The same of one that is not known to wait for others, or lets others go first itself; `round`
    * steals.
    */
-  hasOlderUnopposed(round: Round): boolean {
+  hasOlderUnopposed(round: Round, keepsPlace: (older: Round) => boolean): boolean {
     const is = (older: Round): boolean => {
-      if (!older.begun) return older.patience === 'steal';
+      if (!older.begun) return keepsPlace(older);
       return older.phase.state === 'undecided' && !hasOthersAhead(older);
     };
     return this.#hasOlder(round, is, true);

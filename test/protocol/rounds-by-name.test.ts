@@ -113,7 +113,9 @@ test('they stand as in the naive way, whatever comes and goes', () => {
         while (naive.rounds.length > 8) change(naive, byName, { do: 'end', at: each.at });
       } else change(naive, byName, each);
       for (const round of naive.rounds.slice(-3)) {
-        expect(byName.hasOlderUndecided(round)).toBe(naive.hasOlderUndecided(round));
+        expect(byName.hasOlderUndecided(round, ({ begun }) => begun)).toBe(
+          naive.hasOlderUndecided(round),
+        );
       }
       most = Math.max(most, naive.rounds.length);
     }
