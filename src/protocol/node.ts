@@ -280,6 +280,7 @@ export class Node {
     };
   }
 
+  /** @deprecated Only for the tests of lockmesh. Start a new node instead. */
   static restore(options: NodeOptions, snapshot: NodeSnapshot, time: Time): Node {
     const node = new Node(options, time);
     const { now } = time;

@@ -10,7 +10,6 @@ export { drawPlan } from './draw-plan.ts';
 export { type LockCommand, type LockSubject, type One, Player, peers } from './lock-player.ts';
 export { parsePlan } from './parse-plan.ts';
 export type { Plan } from './plan.ts';
-export { smallerPlans } from './reductions.ts';
 export { knownOptions, numberOf, refuse } from './refusals.ts';
 export { resolveSim } from './resolve-sim.ts';
 export type { Scenario } from './run-once.ts';

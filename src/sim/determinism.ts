@@ -1,14 +1,9 @@
-/**
- * Shows that a plan is its run: runs it twice and compares all that happened, and where two runs
- * differ finds the first event that does.
- */
+/** Repeats a run, and finds the first event in which the two runs differ. */
 
 import { checkpointTasks } from './kernel.ts';
-import { runPlan } from './run-plan.ts';
-import type { RunReport } from './run-report.ts';
 import type { Task } from './task.ts';
 
-/** Two runs of one plan that are not the same. */
+/** Two runs of one seed that are not the same. */
 export interface Difference {
   /** The first event that differs, counted from 1. */
   readonly event: number;
@@ -25,19 +20,6 @@ export interface Recorded {
 
 /** Runs it all once more, and shows each event to `onTask`. */
 export type Rerun = (onTask?: (task: Task, count: number) => void) => Promise<Recorded>;
-
-/**
- * Runs a plan again and compares.
- *
- * @param run runs the plan: the tests give one that is not the same twice
- */
-export async function differenceTo(
-  report: RunReport,
-  run: typeof runPlan = runPlan,
-): Promise<Difference | null> {
-  const { plan } = report;
-  return await differenceOf(report, (onTask) => run(plan, onTask === undefined ? {} : { onTask }));
-}
 
 /** Runs whatever it was again and compares. */
 export async function differenceOf(recorded: Recorded, rerun: Rerun): Promise<Difference | null> {
@@ -77,7 +59,7 @@ async function tasksFrom(from: number, rerun: Rerun): Promise<readonly string[]>
 }
 
 /** One line for people. */
-export function describeTask({ atUs, kind, actor, detail }: Task): string {
+function describeTask({ atUs, kind, actor, detail }: Task): string {
   const what = typeof detail === 'string' ? detail : `${detail.length} bytes ${hexOf(detail)}`;
   return `${(atUs / 1_000).toFixed(3)} ms ${actor?.name ?? '-'} ${kind} ${what}`;
 }

@@ -119,7 +119,7 @@ function drawLatency(chance: Stream, leaseMs: number): Latency {
 }
 
 /** As slow as a delay gets, but for very few. */
-function slowestMs(latency: Latency): number {
+export function slowestMs(latency: Latency): number {
   // A draw of nearly 0 is the slowest exponential one, and nearly 2^32 the slowest of the others.
   const draws = [0, 0x0010_0000, 0xffff_ffff];
   return Math.max(...draws.map((draw) => delayUs(latency, draw))) / 1_000;

@@ -1,12 +1,17 @@
-/**
- * What is not left to chance when plans are drawn.
- */
+/** The options of `simPlan`. */
 
 import type { MeshWishes } from './draw-mesh.ts';
 import type { Act, FaultKind } from './plan.ts';
 import { actFields, hostsMax, isWhole, votersMax } from './plan-fields.ts';
+import { aimed } from './strategies/aimed.ts';
+import { partitions } from './strategies/partitions.ts';
+import { priorities } from './strategies/priorities.ts';
+import { slowLinks } from './strategies/slow-links.ts';
+import { stalls } from './strategies/stalls.ts';
+import type { Strategy } from './strategies/strategy.ts';
+import { uniform } from './strategies/uniform.ts';
 
-/** A way to place faults; see src/sim/strategies. */
+/** A way to place faults. */
 export type StrategyName =
   | 'calm'
   | 'uniform'
@@ -16,27 +21,26 @@ export type StrategyName =
   | 'partitions'
   | 'openings';
 
-// A record, so that a strategy that is missing here does not compile.
-const strategyNames: Readonly<Record<StrategyName, true>> = {
-  calm: true,
-  uniform: true,
-  aimed: true,
-  priorities: true,
-  'slow-links': true,
-  partitions: true,
-  openings: true,
+export const strategies: Readonly<Record<StrategyName, Strategy | null>> = {
+  calm: null,
+  uniform,
+  aimed,
+  priorities,
+  'slow-links': slowLinks,
+  partitions,
+  openings: stalls,
 };
 
-/** What a swarm does not leave to chance. */
+/** Options of `simPlan`. The seed decides each option that is absent. */
 export interface DrawOptions extends MeshWishes {
   /**
    * Which kinds of faults there may be; none if empty.
    *
-   * @default all
+   * @default those of `swarm()`
    */
   readonly faults?: readonly FaultKind[] | undefined;
   /**
-   * Whether the plan has clients, besides those whom a strategy needs.
+   * Whether the plan has claims.
    *
    * @default true
    */
@@ -76,12 +80,12 @@ const checks: readonly Check[] = [
   ['hasDisk', 'true or false', isFlag],
   ['leaseMs', 'a whole number from 100 to 60000', (value) => isWhole(value, 100, 60_000)],
   ['members', `a whole number from 0 to ${membersMax}`, (value) => isWhole(value, 0, membersMax)],
-  ['strategy', `one of ${Object.keys(strategyNames).join(', ')}`, isStrategy],
+  ['strategy', `one of ${Object.keys(strategies).join(', ')}`, isStrategy],
   ['voters', `a whole number from 1 to ${votersMax}`, (value) => isWhole(value, 1, votersMax)],
 ];
 
 function isStrategy(value: unknown): boolean {
-  return typeof value === 'string' && Object.hasOwn(strategyNames, value);
+  return typeof value === 'string' && Object.hasOwn(strategies, value);
 }
 
 /** What no fault is. */

@@ -2,11 +2,10 @@
  * All kinds of faults that a swarm draws from. Each can be written into a plan by hand, too.
  */
 
-import { isFault } from './acts.ts';
 import type { FaultVariant } from './fault-kinds.ts';
 import { hostFaults } from './faults-of-hosts.ts';
 import { linkFaults } from './faults-of-links.ts';
-import type { Fault, FaultKind, Plan } from './plan.ts';
+import type { FaultKind } from './plan.ts';
 
 const guestFaults: readonly FaultVariant[] = [
   {
@@ -40,26 +39,6 @@ export const quietKinds: ReadonlySet<FaultKind> = new Set([
   'misfit',
   'strobe',
 ]);
-
-/** The names of the kinds of faults in a plan, each once; distributions of latency are kinds. */
-export function faultKindsIn({ steps, mesh }: Plan): readonly string[] {
-  const names = steps.flatMap(({ act }) => {
-    if (!isFault(act)) return [];
-    return faultCatalogue.filter((variant) => isOf(variant, act)).map(({ name }) => name);
-  });
-  return [...new Set([...names, `latency: ${mesh.latency.kind}`])];
-}
-
-/** The names of all kinds that {@link faultKindsIn} tells of. */
-export const faultKindNames: readonly string[] = Object.freeze([
-  ...faultCatalogue.map(({ name }) => name),
-  ...['constant', 'uniform', 'exponential', 'log-normal', 'bimodal'].map((of) => `latency: ${of}`),
-]);
-
-/** Whether a fault is of a kind; it may be of another one as well. */
-function isOf(variant: FaultVariant, fault: Fault): boolean {
-  return variant.kind === fault.do && variant.is?.(fault) !== false;
-}
 
 function joiner(leaves: 'close' | 'crash', name: string): FaultVariant {
   return {

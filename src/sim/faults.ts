@@ -3,7 +3,7 @@
  * time, or when all are healed; what it did to the mesh meanwhile is for the mesh to mend.
  */
 
-import { describeFault, hostsHurtBy } from './describe-plan.ts';
+import { describeFault, hostsHurtBy } from './describe-fault.ts';
 import type { FaultsSetup } from './faults-setup.ts';
 import { addGuest } from './guests.ts';
 import type { Host } from './host.ts';

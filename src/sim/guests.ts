@@ -6,7 +6,6 @@
 import type { Peer } from '../peer/peer.ts';
 import type { FaultsSetup } from './faults-setup.ts';
 import type { Host } from './host.ts';
-import { optionsOf } from './mesh.ts';
 import type { Fault } from './plan.ts';
 
 type GuestFault = Fault & { do: 'duplicate' | 'join' | 'misfit' };
@@ -68,7 +67,7 @@ function nameOf(fault: GuestFault, { world, hosts }: FaultsSetup): string {
   const count = world.hosts.size - hosts.length + 1;
   switch (fault.do) {
     case 'duplicate':
-      return `${hosts[fault.host]?.name ?? 'nobody'}-${count + 1}`;
+      return `${hosts[fault.host]?.name}-${count + 1}`;
     case 'join':
       return `j${count}`;
     case 'misfit':
@@ -78,13 +77,13 @@ function nameOf(fault: GuestFault, { world, hosts }: FaultsSetup): string {
 
 function optionsFor(fault: GuestFault, setup: FaultsSetup): Host['options'] {
   const { hosts, mesh } = setup;
-  const name = nameOf(fault, setup);
+  const member = { ...hosts[0]?.options, id: nameOf(fault, setup), listen: undefined };
   switch (fault.do) {
     case 'duplicate':
       return hosts[fault.host]?.options ?? {};
     case 'join':
-      return optionsOf(mesh, name, false);
+      return member;
     case 'misfit':
-      return { ...optionsOf(mesh, name, false), members: true, lease: mesh.leaseMs + 1_000 };
+      return { ...member, members: true, lease: mesh.leaseMs + 1_000 };
   }
 }

@@ -7,14 +7,15 @@ import { assumptionsOf } from './assumptions.ts';
 import type { Checker, Violation } from './checker.ts';
 import { Books } from './checks/books.ts';
 import { createCheckers } from './checks/checkers.ts';
+import { watchCircles } from './checks/circles.ts';
 import type { FaultStep } from './fault-steps.ts';
 import { Goals } from './goals.ts';
 import type { Host } from './host.ts';
-import { type Fault, type PlanMesh, planVersion } from './plan.ts';
+import type { Fault, PlanMesh } from './plan.ts';
 import type { World } from './world.ts';
 
 /** Checks of promises that need clocks of which the rates agree (protocol.md, section 1). */
-const timedChecks: ReadonlySet<string> = new Set(['exclusion', 'told-first']);
+const timedChecks: ReadonlySet<string> = new Set(['circles', 'exclusion', 'told-first']);
 
 /** Those that need memory, or wall clocks that agree. */
 const fencedChecks: ReadonlySet<string> = new Set(['tokens']);
@@ -24,8 +25,9 @@ export interface JudgeSetup {
   readonly mesh: PlanMesh;
   /** What goes wrong by itself. */
   readonly steps: readonly FaultStep[];
-  /** Whether the peers assume clocks that are closer than faults leave them. */
-  readonly isStrict: boolean;
+  readonly maxClockDrift: number;
+  /** Whether a fault is active, or was a moment ago. */
+  isFaulty(): boolean;
   onViolation(violation: Violation): void;
 }
 
@@ -33,23 +35,22 @@ export class Judge {
   readonly #setup: JudgeSetup;
   readonly #checkers: readonly Checker[];
   readonly #goals: Goals;
-  readonly #made: FaultStep[];
+  readonly #made: Fault[];
   #isTimeless = false;
 
   constructor(setup: JudgeSetup) {
     const { world, steps } = setup;
     this.#setup = setup;
-    this.#made = [...steps];
+    this.#made = steps.map(({ act }) => act);
     const books = new Books(world);
+    const onViolation = (violation: Violation): void => {
+      if (this.#isPromised(violation.check)) setup.onViolation(violation);
+    };
     this.#checkers = createCheckers(
-      {
-        ...{ world, isExclusive: true, isFenced: true },
-        onViolation: (violation) => {
-          if (this.#isPromised(violation.check)) setup.onViolation(violation);
-        },
-      },
+      { world, isExclusive: true, isFenced: true, onViolation },
       books,
     );
+    watchCircles({ ...setup, onViolation }, books);
     this.#goals = new Goals(world, books);
     for (const each of [...this.#checkers, this.#goals]) world.watch(each);
   }
@@ -61,12 +62,16 @@ export class Judge {
 
   /** The author makes something go wrong. */
   note(act: Fault): void {
-    this.#made.push({ when: { atMs: 0 }, act });
+    this.#made.push(act);
   }
 
   /** A clock is not one any more. */
   noteFrozen(): void {
     this.#isTimeless = true;
+  }
+
+  checkAtRest(): void {
+    for (const checker of this.#checkers) checker.atRest?.();
   }
 
   onDeath(host: Host): void {
@@ -76,12 +81,8 @@ export class Judge {
   #isPromised(check: string): boolean {
     const isTimed = timedChecks.has(check);
     if (!isTimed && !fencedChecks.has(check)) return true;
-    const { mesh, world, isStrict } = this.#setup;
-    const steps = this.#made;
-    const plan = { version: planVersion, seed: world.seed, mesh, healAtMs: 0, steps };
-    const { isExclusive, isFenced } = assumptionsOf(plan);
-    if (!isTimed) return isFenced;
-    const drifts = isStrict && steps.some(({ act }) => act.do === 'drift');
-    return isExclusive && !drifts && !this.#isTimeless;
+    const { mesh, maxClockDrift } = this.#setup;
+    const { isExclusive, isFenced } = assumptionsOf(mesh, this.#made, maxClockDrift);
+    return isTimed ? isExclusive && !this.#isTimeless : isFenced;
   }
 }

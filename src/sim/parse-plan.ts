@@ -36,6 +36,7 @@ const stepsMax = 10_000;
  * The plan that `value` is: plain data, as JSON has it.
  *
  * @throws `TypeError` naming the field, what it is and what it should be
+ * @deprecated Write the faults in the scenario, or use `swarm()`.
  */
 export function parsePlan(value: unknown): Plan {
   const plan = new Fields('plan', value, ['version', 'seed', 'mesh', 'healAtMs', 'steps']);

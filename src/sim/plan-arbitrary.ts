@@ -1,21 +1,16 @@
-/**
- * Plans as values of fast-check: `fc.assert(fc.asyncProperty(simPlan(), …))` draws them from the
- * seeds of its own, makes a failing one smaller, and repeats it by seed and path.
- */
+/** Plans as values of fast-check. */
 
 import { Arbitrary, type Random, Stream, Value } from 'fast-check';
 import type { DrawOptions } from './draw-options.ts';
 import { drawPlan } from './draw-plan.ts';
 import { parsePlan } from './parse-plan.ts';
 import type { Plan } from './plan.ts';
-import { smallerPlans } from './reductions.ts';
-
-/** Seeds are drawn up to that. */
-const seedMax = 0x7fff_ffff;
 
 /**
- * Returns a fast-check arbitrary of plans. Each plan has a random mesh, clients and faults.
+ * Generates plans, each with a mesh, some claims, and the faults of a swarm. A failing plan shrinks
+ * to fewer steps.
  *
+ * @deprecated Use `runSim` with `faults: swarm()` and `seeds`. It shrinks a failure by itself.
  * @throws `TypeError` for invalid options
  */
 export function simPlan(options: DrawOptions = {}): Arbitrary<Plan> {
@@ -32,7 +27,7 @@ class PlanArbitrary extends Arbitrary<Plan> {
   }
 
   override generate(random: Random): Value<Plan> {
-    return new Value(drawPlan(random.nextInt(0, seedMax), this.#options), 0);
+    return new Value(drawPlan(random.nextInt(0, 0x7fff_ffff), this.#options), undefined);
   }
 
   override canShrinkWithoutContext(value: unknown): value is Plan {
@@ -44,24 +39,9 @@ class PlanArbitrary extends Arbitrary<Plan> {
     }
   }
 
-  /** @param context how many proposals had failed to help when this plan was found */
-  override shrink(plan: Plan, context?: unknown): Stream<Value<Plan>> {
-    const from = typeof context === 'number' ? context : 0;
-    return new Stream(proposals(plan, from));
-  }
-}
-
-/** Smaller plans, the likelier ones first: those that have not been tried before this one. */
-function* proposals(plan: Plan, from: number): IterableIterator<Value<Plan>> {
-  let at = 0;
-  for (const smaller of smallerPlans(plan)) {
-    if (at >= from) yield new Value(smaller, at);
-    at += 1;
-  }
-  at = 0;
-  for (const smaller of smallerPlans(plan)) {
-    if (at >= from) return;
-    yield new Value(smaller, at);
-    at += 1;
+  override shrink(plan: Plan): Stream<Value<Plan>> {
+    return new Stream(plan.steps.keys()).map((at) => {
+      return new Value({ ...plan, steps: plan.steps.toSpliced(at, 1) }, undefined);
+    });
   }
 }

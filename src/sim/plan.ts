@@ -1,11 +1,4 @@
-/**
- * A plan: all that makes one run, as plain data. The mesh, and steps of two kinds, what clients do
- * and what goes wrong, each at its moment. Together with the seed, from which every latency and
- * every draw within the run comes, it is the run: the same plan gives the same events, bit for bit.
- *
- * All numbers are whole, hosts are indices (voters first, then members), and leaving a step out
- * changes no other step's chance, so that a plan can be made smaller step by step.
- */
+/** Meshes, faults and plans as plain data. Numbers are whole, and hosts are indices. */
 
 import type { Kill } from './host.ts';
 import type { Latency } from './latency.ts';
@@ -17,7 +10,11 @@ import type { Point } from './point.ts';
 /** Plans of another version mean something else. */
 export const planVersion = 2;
 
-/** One run, as plain data; see `parsePlan`. */
+/**
+ * One run, as plain data. `runSim` uses only its faults.
+ *
+ * @deprecated Write the faults in the scenario, or use `swarm()`.
+ */
 export interface Plan {
   readonly version: number;
   readonly seed: number;

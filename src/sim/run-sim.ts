@@ -3,8 +3,7 @@
  * reports how to repeat it.
  */
 
-import { isFault } from './acts.ts';
-import { describeStepBy } from './describe-plan.ts';
+import { describeStep } from './describe-fault.ts';
 import { differenceOf } from './determinism.ts';
 import type { FaultStep } from './fault-steps.ts';
 import { fewest } from './fewest.ts';
@@ -220,7 +219,7 @@ class Seeds {
       at: failure?.atMs ?? 0,
       cause: failure?.error,
       events,
-      faults: pick(all, needed).map((step) => describeStepBy(step, (host) => this.#nameOf(host))),
+      faults: pick(all, needed).map((step) => describeStep(step, (host) => this.#nameOf(host))),
       repeat: this.#describeRepeat(token),
       seed,
       source: failure?.source ?? 'scenario',
@@ -255,7 +254,7 @@ function stepsOf(sim: ResolvedSim, seed: number): readonly FaultStep[] {
   if (faults === null) return [];
   if (isSwarm(faults)) return drawFaultSteps(faults, seed, meshOf(sim, seed));
   return faults.steps.flatMap(({ when, act }): FaultStep[] => {
-    return isFault(act) ? [{ when, act }] : [];
+    return act.do === 'acquire' || act.do === 'look' ? [] : [{ when, act }];
   });
 }
 

@@ -1,5 +1,5 @@
 /**
- * What a strategy draws a plan's faults for: the mesh, the names that are locked, how long it all
+ * What a strategy draws a plan's faults for: the mesh, how long it all
  * takes, and the chance to draw with.
  */
 
@@ -9,7 +9,6 @@ import { WallClocks } from './wall-clocks.ts';
 
 export interface SceneSetup {
   readonly mesh: PlanMesh;
-  readonly names: readonly string[];
   /** When the faults are over. */
   readonly healAtMs: number;
   readonly chance: Stream;
@@ -23,14 +22,12 @@ export interface Target {
 
 export class Scene {
   readonly mesh: PlanMesh;
-  readonly names: readonly string[];
   readonly healAtMs: number;
   readonly chance: Stream;
   readonly wallClocks: WallClocks;
 
-  constructor({ mesh, names, healAtMs, chance }: SceneSetup) {
+  constructor({ mesh, healAtMs, chance }: SceneSetup) {
     this.mesh = mesh;
-    this.names = names;
     this.healAtMs = healAtMs;
     this.chance = chance;
     this.wallClocks = new WallClocks(mesh, chance.chance(0.5));

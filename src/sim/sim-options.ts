@@ -71,7 +71,7 @@ export interface SimOptions {
   readonly cold?: boolean | undefined;
   /**
    * The faults to inject. `swarm()` generates faults from the seed. A plan supplies only its
-   * faults; its operations and its mesh are ignored.
+   * faults; its operations and its mesh are ignored. Plans are deprecated.
    *
    * @default nothing
    */

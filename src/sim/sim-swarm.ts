@@ -1,9 +1,9 @@
 /** Random faults for scenarios, generated from the seed. The scenario supplies the operations. */
 
-import { isFault } from './acts.ts';
+import { quietKinds } from './fault-catalogue.ts';
 import type { FaultStep } from './fault-steps.ts';
 import { Menu } from './menu.ts';
-import type { FaultKind, PlanMesh, PlanStep } from './plan.ts';
+import type { FaultKind, PlanMesh } from './plan.ts';
 import { Stream } from './random.ts';
 import { knownOptions, msOf, refuse } from './refusals.ts';
 import { Scene } from './scene.ts';
@@ -29,6 +29,13 @@ export interface SwarmOptions {
    */
   readonly for?: number | undefined;
   /**
+   * Whether other processes appear, too: a second process with the id of a node, a peer with other
+   * mesh options, and, if the mesh has members, a member that takes the lock `x` and leaves.
+   *
+   * @default false
+   */
+  readonly guests?: boolean | undefined;
+  /**
    * The allowed kinds of faults. Each seed uses a subset, and has at least one fault if any kind
    * applies to the nodes. `disk` and `strobe` need a disk on every voter.
    *
@@ -43,6 +50,8 @@ export interface Swarm {
   readonly kinds: readonly SimFaultKind[];
   /** The period in which faults begin, in milliseconds. */
   readonly forMs: number;
+  /** Present if other processes appear, too. */
+  readonly guests?: true;
 }
 
 // A record, so that a kind that is missing here does not compile.
@@ -77,16 +86,21 @@ const swarms = new WeakSet<object>();
  */
 export function swarm(options: SwarmOptions = {}): Swarm {
   const act = 'draw faults';
-  knownOptions(act, options, ['for', 'kinds']);
+  knownOptions(act, options, ['for', 'guests', 'kinds']);
   const names: readonly string[] = Object.keys(allKinds);
   const all = names.filter((name): name is SimFaultKind => name in allKinds);
-  const { kinds = all } = options;
+  const { guests = false, kinds = all } = options;
+  if (typeof guests !== 'boolean') refuse(act, 'guests must be true or false', guests);
   if (!Array.isArray(kinds)) refuse(act, 'kinds must be a list', kinds);
   for (const kind of kinds) {
     if (!all.includes(kind)) refuse(act, `a kind must be one of ${all.join(', ')}`, kind);
   }
   const forMs = Math.round(msOf(act, options.for ?? 60_000, 'for'));
-  const made = Object.freeze({ kinds: Object.freeze([...kinds]), forMs });
+  const made = Object.freeze({
+    kinds: Object.freeze([...kinds]),
+    forMs,
+    ...(guests && { guests }),
+  });
   swarms.add(made);
   return made;
 }
@@ -116,28 +130,35 @@ const strategies: readonly Weighted<Strategy>[] = [
 /** How often it is drawn anew when nothing has come of it. */
 const triesMax = 16;
 
+const guestKinds: readonly FaultKind[] = ['duplicate', 'join', 'misfit'];
+
+interface FaultWishes extends Omit<Swarm, 'kinds'> {
+  readonly kinds: readonly FaultKind[];
+  readonly strategy?: Strategy | undefined;
+}
+
 /** The faults of a seed, for a mesh. */
 export function drawFaultSteps(
-  { kinds, forMs }: Swarm,
+  { forMs, guests, kinds, strategy }: FaultWishes,
   seed: number,
   mesh: PlanMesh,
 ): readonly FaultStep[] {
-  const chance = Stream.of(seed, 'swarm');
-  const allowed: ReadonlySet<FaultKind> = new Set(kinds);
+  const allowed = new Set(guests ? [...kinds, ...guestKinds] : kinds);
+  const draw = (place: Strategy, stream: string, menu: Menu): readonly FaultStep[] => {
+    const scene = new Scene({ mesh, healAtMs: forMs, chance: Stream.of(seed, stream) });
+    return place(scene, menu).filter(({ act }) => allowed.has(act.do));
+  };
   const menu = Menu.drawn(Stream.of(seed, 'swarm/menu'), allowed);
-  const sceneOf = (stream: string): Scene => {
-    return new Scene({ mesh, names: ['x'], healAtMs: forMs, chance: Stream.of(seed, stream) });
-  };
-  const kept = (steps: readonly PlanStep[]): readonly FaultStep[] => {
-    return steps.flatMap(({ when, act }): FaultStep[] => {
-      return isFault(act) && allowed.has(act.do) ? [{ when, act }] : [];
-    });
-  };
-  let faults = kept(weighted(chance, strategies)(sceneOf('swarm/faults'), menu));
-  // Most strategies have no use for some kinds, and some scenes no place: where few are allowed,
-  // nothing may be left.
+  let faults = draw(
+    strategy ?? weighted(Stream.of(seed, 'swarm'), strategies),
+    'swarm/faults',
+    menu,
+  );
+  // If few kinds are allowed, the strategy may have used none of them.
   for (let tries = 0; faults.length === 0 && tries < triesMax; tries += 1) {
-    faults = kept(uniform(sceneOf(`swarm/rest/${tries}`), Menu.of(allowed)));
+    faults = draw(uniform, `swarm/rest/${tries}`, Menu.of(allowed));
   }
-  return faults;
+  // Peers refuse a second process with one id only while they hear the first (section 1).
+  const isQuiet = mesh.isWarm && faults.every(({ act }) => quietKinds.has(act.do));
+  return isQuiet ? faults : faults.filter(({ act }) => act.do !== 'duplicate');
 }

@@ -147,6 +147,26 @@ export class Sim {
   }
 
   /**
+   * Ends the faults of these nodes, and of the links between them. All other faults last until
+   * `heal()`, and the option `faults` begins no new ones. Use it to test that a quorum is enough.
+   *
+   * @throws `TypeError` for an unknown node
+   */
+  healOnly(nodes: readonly SimNodeName[]): void {
+    if (!Array.isArray(nodes)) refuse('heal', 'the nodes must be a list', nodes);
+    const indices = nodes.map((which) => this.#find('heal', which).index);
+    this.#stage.healOnly(this.#stage.hosts.filter((_, index) => indices.includes(index)));
+  }
+
+  /**
+   * Fails the run if a peer still keeps a lock, a claim, a spare timer or a spare connection. Call
+   * it two leases after all faults and all calls have ended. Does nothing with `checks: false`.
+   */
+  checkAtRest(): void {
+    this.#stage.checkAtRest();
+  }
+
+  /**
    * Stops automatic delivery between nodes. Use the returned object to deliver messages one by one.
    * Its `open()`, or `sim.heal()`, restores automatic delivery.
    */

@@ -3,6 +3,7 @@
  * hosts, what may go wrong, who watches, and how the run came to its end.
  */
 
+import { ConfigError } from '../peer/errors.ts';
 import { AcquireWaits } from './acquire-waits.ts';
 import { Violation } from './checker.ts';
 import { promises } from './checks/promises.ts';
@@ -76,12 +77,12 @@ export class Stage {
       world,
       mesh,
       hosts: this.hosts,
-      onStartFailed: (host, error) => this.fail(`node ${host.name}`, error),
+      onStartFailed: (host, error) => this.onStartFailed(host, error),
       onDeath: (host) => this.#died(host),
     });
     this.waits = new Waits(() => world.nowMs, keepsSites);
     this.conditions = new Conditions(world.kernel);
-    this.grants = new Grants(() => this.faults.isActive || this.#spoils.size > 0);
+    this.grants = new Grants(() => this.#isFaulty);
     this.trail = new EventTrail(world.kernel);
     const { kernel } = world;
     const { faults, hosts, points } = this;
@@ -171,9 +172,38 @@ export class Stage {
     this.faults.healAll();
   }
 
+  /** Ends the faults of these hosts, and between them. All other faults last until `heal`. */
+  healOnly(hosts: readonly Host[]): void {
+    this.#chance.stop();
+    this.faults.freeze();
+    this.faults.healWithin(hosts);
+  }
+
+  checkAtRest(): void {
+    this.#judge?.checkAtRest();
+  }
+
+  onStartFailed(host: Host, error: unknown): void {
+    if (!this.#isExcused(host, error)) this.fail(`node ${host.name}`, error);
+  }
+
   /** Ends the run. Later calls on its nodes cause no events. */
   end(): void {
     for (const { process } of this.world.hosts.values()) process.die();
+  }
+
+  get #isFaulty(): boolean {
+    return this.faults.isActive || this.#spoils.size > 0;
+  }
+
+  /** A peer may refuse to run for two reasons: its disk fails, or a node has its id. */
+  #isExcused(host: Host, error: unknown): boolean {
+    if (!(error instanceof ConfigError)) return false;
+    if (error.field === 'stateFile' && host.disk?.fault) return true;
+    const isGuest = !this.hosts.includes(host);
+    const isDuplicate = isGuest && this.hosts.some(({ id }) => id === host.id);
+    if (isDuplicate) this.world.effects.count('duplicates refused');
+    return isDuplicate;
   }
 
   #died(host: Host): void {
@@ -184,7 +214,10 @@ export class Stage {
   #createJudge(mesh: PlanMesh): Judge {
     return new Judge({
       ...{ mesh, world: this.world, steps: this.#steps },
-      isStrict: this.options.nodes.some(({ resolved }) => resolved.mesh.maxClockDrift < 0.01),
+      maxClockDrift: Math.min(
+        ...this.options.nodes.map((node) => node.resolved.mesh.maxClockDrift),
+      ),
+      isFaulty: () => this.#isFaulty,
       onViolation: (violation) => {
         const isMeant = this.options.checks === 'all' || promises.has(violation.check);
         if (isMeant) this.fail(violation.check, violation);
@@ -194,8 +227,8 @@ export class Stage {
 
   /** Who waits for something is told after all that judges the turn. */
   #onTurn(): void {
-    // A peer closes by itself for a bug only, as no two nodes have one id.
     for (const { host, error } of this.world.failures.splice(0)) {
+      if (this.#isExcused(host, error)) continue;
       const message = `The peer of ${host.name} closed by itself: ${String(error)}`;
       this.fail('crash', new Violation('crash', message, this.nowMs));
     }

@@ -1,12 +1,20 @@
-/**
- * The campaign as the runner of planted bugs sees it.
- */
+/** Which check a seed fails, if any. */
 
-import { drawPlan } from '../../src/sim/draw-plan.ts';
-import { runPlan } from '../../src/sim/run-plan.ts';
+import { SimFailure, Violation } from '../../src/sim/index.ts';
+import { runSeed } from './scenario.ts';
 
-/** Runs one seed. Returns the first check that fails, or `null` if all pass. */
-export async function failureOf(seed: number): Promise<{ check: string; message: string } | null> {
-  const { failure } = await runPlan(drawPlan(seed));
-  return failure;
+export interface Failure {
+  readonly check: string;
+  readonly message: string;
+}
+
+export function failureOf(seed: number): Promise<Failure | null> {
+  return runSeed(seed, { shrink: false }).then(() => null, asFailure);
+}
+
+/** @throws the error, unless it is the failure of a run */
+export function asFailure(error: unknown): Failure {
+  if (!(error instanceof SimFailure)) throw error;
+  const { cause, source } = error;
+  return { check: cause instanceof Violation ? cause.check : source, message: String(cause) };
 }

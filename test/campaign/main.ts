@@ -1,81 +1,119 @@
-/**
- * `npm run sim`: runs many seeds of the swarm, or one plan again.
- */
+/** `npm run sim`: runs many seeds of the campaign, or explains one. */
 
-import { definedTuples } from '../../src/sim/coverage.ts';
-import { type CampaignSummary, runCampaign } from './campaign.ts';
-import { BadFlag, type Order, parseFlags, usage } from './flags.ts';
-import { replay } from './replay.ts';
-import { reportFailure } from './report-failure.ts';
-import type { CampaignTally } from './tally.ts';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import { parseArgs } from 'node:util';
+import { Worker } from 'node:worker_threads';
+import { goalNames } from '../../src/sim/goals.ts';
+import {
+  formatTrace,
+  SimFailure,
+  type SimReport,
+  type Trace,
+  traceToHtml,
+} from '../../src/sim/index.ts';
+import { runSeed, storyOf } from './scenario.ts';
+import type { Outcome } from './worker.ts';
 
-/** How many failing seeds are made smaller and told; of the others, only the number. */
-const toldMax = 3;
+const usage = `Usage: npm run sim -- [--seeds N] [--from SEED] [--twice]
+       npm run sim -- --seed SEED [--twice] [--trace FILE] [--html FILE]`;
 
-/** The least share of grants that must happen while something is wrong. */
+/** From so many seeds on, the campaign must reach every goal, and grant enough under faults. */
+const goalSeeds = 2_000;
 const underFaultMin = 0.2;
 
-/** From so many seeds on, every goal must have been reached. */
-const goalSeeds = 2_000;
+const flags = readFlags();
+const problems = flags.seed === undefined ? await campaign() : await explain(countOf('seed'));
+for (const problem of problems) console.log(problem);
+process.exitCode = problems.length > 0 ? 1 : 0;
 
-process.exitCode = await main(process.argv.slice(2));
-
-async function main(args: readonly string[]): Promise<number> {
-  const order = orderOf(args);
-  if (order === null) return 2;
-  if (order.order === 'replay') return await replay(order);
-  const { tally, summary } = await runCampaign(order);
-  for (const failed of tally.failed.slice(0, toldMax)) print(await reportFailure(failed));
-  print(describe(summary));
-  const complaints = complaintsOf(tally, summary);
-  for (const complaint of complaints) print(complaint);
-  if (order.json) print(JSON.stringify(summary));
-  return complaints.length > 0 ? 1 : 0;
-}
-
-function orderOf(args: readonly string[]): Order | null {
+/** Runs one seed. A failure shows the fewest random faults that cause it. */
+async function explain(seed: number): Promise<readonly string[]> {
+  const title = `Seed ${seed}: ${storyOf(seed)[0]}`;
+  const trace = (events: Trace): void => {
+    if (flags.trace) writeFileSync(flags.trace, formatTrace(events));
+    if (flags.html) writeFileSync(flags.html, traceToHtml(events, { title }));
+  };
+  console.log(title);
   try {
-    return parseFlags(args);
+    return summarize([await runSeed(seed, { trace, twice: flags.twice })]);
   } catch (error) {
-    if (!(error instanceof BadFlag)) throw error;
-    process.stderr.write(`${error.message}\n${usage}\n`);
-    return null;
+    if (!(error instanceof SimFailure)) throw error;
+    return [error.message.replace(error.repeat, `npm run sim -- --seed ${seed}`)];
   }
 }
 
-function describe(summary: CampaignSummary): string {
-  const { seeds, failures, simulatedMs, wallMs, messages, grants, grantsUnderFault } = summary;
-  const effects = Object.entries(summary.effects).map(([what, count]) => `  ${what}: ${count}`);
-  return [
-    `${seeds} seeds, ${failures} failed; ${Math.round(simulatedMs / 1_000)} s simulated in ` +
-      `${Math.round(wallMs / 1_000)} s; ${messages} messages; ${grants} grants, ` +
-      `${Math.round((100 * grantsUnderFault) / Math.max(1, grants))} % of them under a fault`,
-    'What the faults did:',
-    ...effects,
-    `Witnessed ${summary.witnessed.length} goals; not: ${summary.unwitnessed.join(', ') || 'none'}`,
-    `Assumptions were broken in some: exclusion was not judged in ${summary.unjudged.exclusion}, ` +
-      `the order of tokens in ${summary.unjudged.tokens}`,
-    `${summary.tuples} of ${definedTuples.length} situations met their message, ` +
-      `${summary.tuplesNewAtEnd} first in the last tenth`,
-  ].join('\n');
+async function campaign(): Promise<readonly string[]> {
+  if (flags.trace || flags.html) refuse('--trace and --html record one run: add --seed');
+  const from = countOf('from');
+  const seeds = Array.from({ length: countOf('seeds') }, (_, at) => from + at).values();
+  const reports: SimReport[] = [];
+  const failed: number[] = [];
+  const work = async (): Promise<void> => {
+    const worker = new Worker(new URL('./worker.js', import.meta.url), { workerData: flags });
+    for (const seed of seeds) {
+      worker.postMessage(seed);
+      const outcome: Outcome = (await once(worker, 'message'))[0];
+      if ('check' in outcome) {
+        failed.push(seed);
+        console.log(
+          `Seed ${seed} (${storyOf(seed)[0]}) fails ${outcome.check}: ${outcome.message}`,
+        );
+      } else reports.push(outcome);
+    }
+    await worker.terminate();
+  };
+  await Promise.all(Array.from({ length: availableParallelism() }, work));
+  const missed = summarize(reports);
+  console.log(`seeds: ${reports.length} passed, ${failed.length} failed`);
+  return failed.length === 0 ? missed : [`To see why: npm run sim -- --seed ${failed[0]}`];
 }
 
-/** Why the campaign as a whole did not pass. */
-function complaintsOf(tally: CampaignTally, summary: CampaignSummary): readonly string[] {
-  const complaints: string[] = [];
-  if (tally.failed.length > 0) {
-    const seeds = tally.failed.map(({ seed }) => seed).join(', ');
-    complaints.push(`Failed: seeds ${seeds}`);
+/** Prints what happened. @returns what so many seeds should have reached, and have not */
+function summarize(reports: readonly SimReport[]): readonly string[] {
+  const sum = (of: (report: SimReport) => number | undefined): number => {
+    return reports.reduce((total, report) => total + (of(report) ?? 0), 0);
+  };
+  for (const effect of new Set(reports.flatMap(({ effects }) => Object.keys(effects)).sort())) {
+    console.log(`  ${effect}: ${sum(({ effects }) => effects[effect])}`);
   }
-  if (summary.seeds >= goalSeeds && summary.unwitnessed.length > 0) {
-    complaints.push(`Never witnessed: ${summary.unwitnessed.join(', ')}`);
-  }
-  if (summary.grantsUnderFault < underFaultMin * summary.grants) {
-    complaints.push('Fewer than a fifth of the grants happened under a fault');
-  }
-  return complaints;
+  const grants = sum((report) => report.grants);
+  const underFault = sum((report) => report.grantsUnderFault);
+  const reached = new Set(reports.flatMap(({ witnessed }) => witnessed));
+  console.log(`${Math.round(sum(({ simulatedMs }) => simulatedMs) / 1_000)} s simulated`);
+  console.log(`${grants} grants, ${underFault} of them under a fault`);
+  console.log(`${reached.size} of ${goalNames.length} goals reached`);
+  if (reports.length < goalSeeds) return [];
+  const missed = goalNames
+    .filter((goal) => !reached.has(goal))
+    .map((goal) => `Not reached: ${goal}`);
+  return underFault < underFaultMin * grants ? [...missed, 'Too few grants under a fault'] : missed;
 }
 
-function print(text: string): void {
-  process.stdout.write(`${text}\n`);
+function readFlags() {
+  try {
+    return parseArgs({
+      options: {
+        from: { type: 'string', default: '1' },
+        html: { type: 'string' },
+        seed: { type: 'string' },
+        seeds: { type: 'string', default: '500' },
+        trace: { type: 'string' },
+        twice: { type: 'boolean', default: false },
+      },
+    }).values;
+  } catch (error) {
+    return refuse(error instanceof Error ? error.message : String(error));
+  }
+}
+
+function countOf(flag: 'from' | 'seed' | 'seeds'): number {
+  if (/^[1-9]\d{0,6}$/.test(flags[flag] ?? '')) return Number(flags[flag]);
+  return refuse(`--${flag} must be a whole number from 1 to 9999999, received ${flags[flag]}`);
+}
+
+function refuse(why: string): never {
+  console.error(`${why}\n${usage}`);
+  process.exit(2);
 }

@@ -4,7 +4,6 @@
 
 import { describe, expect, test } from 'vitest';
 import { parsePlan } from '../../src/sim/parse-plan.ts';
-import { packPlan, unpackPlan } from '../../src/sim/plan-bytes.ts';
 import { ask, smallPlan } from './small-plan.ts';
 
 const plan = smallPlan([
@@ -62,22 +61,5 @@ describe('parsePlan()', () => {
 
   test.each([undefined, null, 'plan', []])('refuses %j', (value) => {
     expect(() => parsePlan(value)).toThrow('Cannot read plan: plan must be an object, received');
-  });
-});
-
-describe('unpackPlan()', () => {
-  test('reads what packPlan() wrote', () => {
-    expect(unpackPlan(packPlan(plan))).toEqual(plan);
-    const nested = ask(10, 1, { names: ['x', 'y'], patience: 'nest and let go' });
-    const probing = { ...plan, mesh: { ...plan.mesh, deadlockProbeMs: 300 }, steps: [nested] };
-    expect(parsePlan(unpackPlan(packPlan(probing)))).toEqual(probing);
-  });
-
-  test('refuses bytes that are no plan, and never hangs', () => {
-    const bytes = packPlan(plan);
-    for (let at = 0; at < bytes.length; at += 1) {
-      expect(() => unpackPlan(bytes.subarray(0, at))).toThrow('do not encode a plan');
-    }
-    expect(() => unpackPlan(Uint8Array.of(...bytes, 0))).toThrow('do not encode a plan');
   });
 });

@@ -24,7 +24,6 @@ describe('simPlan()', () => {
     expect(failed).toBe(true);
     const [plan] = counterexample ?? [];
     expect(plan?.steps.map(({ act }) => act.do)).toEqual(['crash', 'crash']);
-    expect(plan?.mesh.latency).toEqual({ kind: 'constant', us: 1_000 });
   });
 
   test('repeats by seed and path', async () => {

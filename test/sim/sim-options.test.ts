@@ -3,10 +3,10 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { drawPlan } from '../../src/sim/draw-plan.ts';
 import { fewest } from '../../src/sim/fewest.ts';
 import { runSim, type Sim, swarm } from '../../src/sim/index.ts';
 import { formatToken, parseToken } from '../../src/sim/sim-token.ts';
+import { smallPlan } from './small-plan.ts';
 
 const nothing = (): void => {};
 
@@ -16,7 +16,7 @@ function run(options: unknown, scenario: unknown = nothing): Promise<unknown> {
 }
 
 describe('runSim() refuses', () => {
-  const plan = drawPlan(1, { voters: 3, members: 0 });
+  const plan = smallPlan();
 
   test.each([
     ['an unknown option', { node: 3 }, 'options may have checks, cold, faults, goals, network'],
@@ -101,7 +101,7 @@ describe('swarm() refuses', () => {
   test.each([
     [{ kinds: ['crush'] }, 'a kind must be one of crash, disk, '],
     [{ for: -1 }, 'for must be a number of milliseconds'],
-    [{ since: 1 }, 'options may have for, kinds, received "since"'],
+    [{ since: 1 }, 'options may have for, guests, kinds, received "since"'],
   ])('%j', (options, message) => {
     expect(() => Reflect.apply(swarm, undefined, [options])).toThrow(message);
   });

@@ -125,6 +125,8 @@ export class CoreView {
   wasSlow = false;
   /** How many steps it has begun. */
   steps = 0;
+  /** The most claims and cached locks that it has had at once. */
+  claimsMost = 0;
   /** The first in which it told that a quorum votes; Infinity before (rule 5.1). */
   readyIn: number = Number.POSITIVE_INFINITY;
   /** The greatest stamp of hybrid clocks that it has seen, its own included. */
@@ -174,6 +176,7 @@ export class CoreView {
   open(claim: Claim): void {
     const { number, before } = claim;
     this.byNumber.set(number, claim);
+    this.claimsMost = Math.max(this.claimsMost, this.claims.size + this.lingering.size);
     if (before === null) this.votes.open(number);
     else this.lingering.delete(number);
   }

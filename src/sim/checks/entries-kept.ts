@@ -43,6 +43,8 @@ export class EntriesKept {
   readonly ended: EndedTokens = new EndedTokens();
   /** How many entries were ended since LIVE did not name them. */
   endedByLive = 0;
+  /** The most entries that one name has had at once. */
+  mostOnName = 0;
   readonly #leaseMs: number;
   readonly #sessions = new Set<KeptSession>();
   /** Those whose place is known, by the names that they are on, and how. */
@@ -115,7 +117,10 @@ export class EntriesKept {
         isFirst: false,
       };
       session.entries.set(round, entry);
-      for (const { name } of resources) addTo(this.#byName, name, entry);
+      for (const { name } of resources) {
+        addTo(this.#byName, name, entry);
+        this.mostOnName = Math.max(this.mostOnName, this.#byName.get(name)?.size ?? 0);
+      }
     }
     entry.token.raise(token, now);
     if (committed) entry.committedAt ??= now;

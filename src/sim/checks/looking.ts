@@ -183,10 +183,15 @@ function keptBy(core: CoreView, name: string | null): Pick<Answer, 'kept' | 'sur
   return { kept, sure };
 }
 
-/** Whether it is a non-blocking claim whose refusal cannot be sent: its owner has no link. */
-function mayBeRefused({ links }: CoreView, entry: KeptEntry): boolean {
+/**
+ * Whether the voter may have refused the entry without a message so far. A full voter drops entries
+ * without a vote (rule 4.1). And a non-blocking claim may have no link for its refusal.
+ */
+function mayBeRefused({ claimsMost, entries, links, mesh }: CoreView, entry: KeptEntry): boolean {
   const { committedAt, generation, id, patience } = entry;
-  if (patience !== 'try' || committedAt !== null || generation !== unvoted) return false;
+  if (committedAt !== null || generation !== unvoted) return false;
+  if (entries.mostOnName + claimsMost > mesh.limits.waitersMax) return true;
+  if (patience !== 'try') return false;
   for (const { session } of links.values()) {
     for (const other of session?.entries.values() ?? []) if (other.id === id) return false;
   }

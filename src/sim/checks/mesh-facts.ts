@@ -19,6 +19,7 @@ export interface MeshFacts {
   readonly members: boolean;
   readonly leaseMs: number;
   readonly prepareTimeoutMs: number;
+  readonly deadlockProbeMs: number;
   /** How long a vote counts after the stamp that its voter echoed (rule 6.4). */
   readonly countMs: number;
   readonly limits: Limits;
@@ -34,13 +35,16 @@ export function meshFactsOf(options: PeerOptions): MeshFacts {
 }
 
 function factsOf(options: PeerOptions): MeshFacts {
-  const { mesh, limits, prepareTimeoutMs } = resolveOptions({ logger: false, ...options });
+  const { mesh, limits, prepareTimeoutMs, deadlockProbeMs } = resolveOptions({
+    logger: false,
+    ...options,
+  });
   const { voters, quorum, replicas, members, leaseMs, maxClockDrift } = mesh;
   const slackMs = suspensionMs + Math.min(timerMs, leaseMs / 20);
   const countMs = Math.floor(leaseMs * (1 - maxClockDrift) - slackMs);
   const isDivided = replicas < voters.length;
   const votersOf = isDivided ? chosenOf(voters, replicas) : () => voters;
-  const times = { leaseMs, prepareTimeoutMs, countMs };
+  const times = { leaseMs, prepareTimeoutMs, deadlockProbeMs, countMs };
   return { voters, quorum, votersOf, isDivided, members, limits, ...times };
 }
 

@@ -1,8 +1,7 @@
 /**
- * Who observes an election asks its voters, at once and on each new link, and is answered in the
- * same turn; so is it told of a grant, by each voter in the turn in which that hears of it, or is
- * granted it itself. It shows no leader whose end it has heard of, nor one with a smaller token
- * than the last (rule 8.7).
+ * An observer asks its voters at once, and on each new link. A voter answers in the same turn, and
+ * reports a grant in the turn in which it learns of it. The observer shows only granted leaders: no
+ * leader whose end it knows, and none with a smaller token than the last (rule 8.7).
  */
 
 import type { Observe } from '../../protocol/leading.ts';
@@ -41,6 +40,8 @@ export class Observing extends BookChecker {
   /** Entries of candidates and of elected leaders. */
   readonly #candidates = new WeakSet<KeptEntry>();
   readonly #leading = new WeakSet<KeptEntry>();
+  /** Name, peer, token and value of each grant to a candidate. */
+  readonly #elected = new Set<string>();
 
   constructor(setup: CheckerSetup, books: Books) {
     super(setup, books);
@@ -99,9 +100,10 @@ export class Observing extends BookChecker {
     }
   }
 
-  #onGranted({ core, asked }: Claim): void {
-    if (asked.value === null || !core.isVoter) return;
+  #onGranted({ core, asked, grant }: Claim): void {
+    if (asked.value === null) return;
     for (const { name } of asked.resources) {
+      this.#elected.add(`${name} ${core.core.peer} ${grant?.token} ${asked.value}`);
       if (core.mesh.votersOf(name).includes(core.core.peer)) this.#mustTell(core, name);
     }
   }
@@ -153,9 +155,11 @@ export class Observing extends BookChecker {
     observed.shown = leader?.token ?? 0;
     if (leader === null) return;
     observed.last = Math.max(last, leader.token);
-    if (leader.token >= last) return;
-    const what = `${leader.peer} lead ${name} with token ${leader.token}`;
-    this.violate(`${describeCore(core)} sees ${what}, after one with token ${last}`);
+    const { peer, token, value } = leader;
+    const sees = `${describeCore(core)} sees ${peer} lead ${name} with token ${token}`;
+    if (!this.#elected.has(`${name} ${peer} ${token} ${value}`))
+      this.violate(`${sees}, without a grant`);
+    if (token < last) this.violate(`${sees}, after a leader with token ${last}`);
   }
 
   #requireNoneEnded(core: CoreView): void {

@@ -4,7 +4,8 @@
  */
 
 import type { FaultVariant } from '../fault-kinds.ts';
-import type { FaultKind, PlanStep, When } from '../plan.ts';
+import type { FaultStep } from '../fault-steps.ts';
+import type { FaultKind, When } from '../plan.ts';
 import type { Point } from '../point.ts';
 import type { Scene } from '../scene.ts';
 import { type Weighted, weighted } from '../weighted.ts';
@@ -70,7 +71,7 @@ export const aimed: Strategy = (scene, menu) => {
   const { chance } = scene;
   const isSuch = ({ kind }: FaultVariant): boolean => aimable.has(kind);
   const choice = menu.only(isSuch);
-  const steps: PlanStep[] = [];
+  const steps: FaultStep[] = [];
   const count = chance.between(1, 8);
   for (let at = 0; at < count; at += 1) {
     const target = scene.target();

@@ -3,13 +3,13 @@
  * pauses in between.
  */
 
+import type { FaultStep } from '../fault-steps.ts';
 import { shapes } from '../faults-of-links.ts';
-import type { PlanStep } from '../plan.ts';
 import type { Strategy } from './strategy.ts';
 
 export const partitions: Strategy = (scene, menu) => {
   const { chance, healAtMs } = scene;
-  const steps: PlanStep[] = [];
+  const steps: FaultStep[] = [];
   const some = chance.shuffled(shapes).slice(0, chance.between(1, 3));
   let atMs = scene.leases(0, 0.5);
   while (atMs < healAtMs && steps.length < 8) {

@@ -5,8 +5,9 @@
  * a chance that depends on `d` alone, not on how much else happens.
  */
 
+import type { FaultStep } from '../fault-steps.ts';
 import { delayUs } from '../latency.ts';
-import type { Fault, PlanMesh, PlanStep } from '../plan.ts';
+import type { Fault, PlanMesh } from '../plan.ts';
 import type { Scene } from '../scene.ts';
 import { aim } from './aimed.ts';
 import type { Strategy } from './strategy.ts';
@@ -20,7 +21,7 @@ export const priorities: Strategy = (scene) => {
   const usualMs = delayUs(latency, 0x8000_0000) / 1_000;
   // Slower than half a lease is not slow but dead.
   const bearable = classes.filter((factor) => factor * usualMs < leaseMs / 2);
-  const steps = directionsOf(scene.mesh).flatMap(([from, to]): PlanStep[] => {
+  const steps = directionsOf(scene.mesh).flatMap(([from, to]): FaultStep[] => {
     const factor = chance.pick(bearable);
     if (factor === 1) return [];
     const extraMs = chance.chance(0.2) ? scene.leases(0, 0.2) : 0;

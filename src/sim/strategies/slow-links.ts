@@ -3,12 +3,12 @@
  * restarted is heard by some long before it is heard by others.
  */
 
-import type { PlanStep } from '../plan.ts';
+import type { FaultStep } from '../fault-steps.ts';
 import type { Strategy } from './strategy.ts';
 
 export const slowLinks: Strategy = (scene, menu) => {
   const { chance } = scene;
-  const steps: PlanStep[] = [];
+  const steps: FaultStep[] = [];
   for (let count = chance.between(0, 3); count > 0; count -= 1) {
     const from = scene.host();
     const extraMs = scene.leases(0.02, 0.45);

@@ -3,13 +3,14 @@
  * if nothing had happened: what services are seldom ready for.
  */
 
-import type { Fault, PlanStep, When } from '../plan.ts';
+import type { FaultStep } from '../fault-steps.ts';
+import type { Fault, When } from '../plan.ts';
 import type { Scene } from '../scene.ts';
 import type { Strategy } from './strategy.ts';
 
 export const stalls: Strategy = (scene) => {
   const { chance } = scene;
-  return Array.from({ length: chance.between(2, 8) }, (): PlanStep => {
+  return Array.from({ length: chance.between(2, 8) }, (): FaultStep => {
     const host = scene.host();
     return { when: momentOf(scene, host), act: stallOf(scene, host) };
   });

@@ -2,7 +2,7 @@
  * Any fault at any time: finds what nobody thought of.
  */
 
-import type { PlanStep } from '../plan.ts';
+import type { FaultStep } from '../fault-steps.ts';
 import { weighted } from '../weighted.ts';
 import type { Strategy } from './strategy.ts';
 
@@ -14,7 +14,7 @@ export const uniform: Strategy = (scene, menu) => {
     [4, chance.between(5, 12)],
     [1, chance.between(20, 40)],
   ]);
-  const steps: PlanStep[] = [];
+  const steps: FaultStep[] = [];
   for (let at = 0; at < count; at += 1) {
     const act = menu.fault(scene);
     if (act !== null) steps.push({ when: { atMs: scene.moment() }, act });

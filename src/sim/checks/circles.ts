@@ -1,0 +1,135 @@
+/**
+ * A deadlock ends in time, if no fault is active. Its youngest claim probes within one
+ * `deadlockProbeAfter`, and again if the voters did not know the whole cycle yet (rule 9.1). The
+ * probe then takes two messages for each claim, twice around (rule 9.4).
+ */
+
+import { conflicts } from '../../protocol/claim.ts';
+import { type CheckerSetup, Violation } from '../checker.ts';
+import type { Host } from '../host.ts';
+import type { Books } from './books.ts';
+import { agedOf, type ClaimSpan, ClaimSpans, isOlder } from './claim-spans.ts';
+import type { CoreView } from './core-view.ts';
+import { describeClaim } from './wording.ts';
+
+/** The time between two searches for cycles. */
+const lookMs = 20;
+
+/** How late a timer may fire. */
+const timerMs = 2;
+
+/** With more claims that hold and wait, a probe may need further attempts (rule 9.3). */
+const boundMax = 16;
+
+interface CirclesSetup extends Pick<CheckerSetup, 'onViolation' | 'world'> {
+  readonly maxClockDrift: number;
+  isFaulty(): boolean;
+}
+
+interface Cycle {
+  readonly claims: readonly ClaimSpan[];
+  readonly sinceMs: number;
+}
+
+export function watchCircles(setup: CirclesSetup, books: Books): void {
+  const { world, isFaulty, maxClockDrift, onViolation } = setup;
+  const hosts = [...world.hosts.values()];
+  const spans = new ClaimSpans(books);
+  /** By the youngest claim. */
+  let cycles = new Map<ClaimSpan, Cycle>();
+  let nextMs = 0;
+  books.stepped.push(({ mesh: { limits } }) => {
+    if (spans.bound.size === 0 || world.nowMs < nextMs) return;
+    nextMs = world.nowMs + lookMs;
+    const before = cycles;
+    cycles = new Map();
+    // A full voter does not record further claims, and a probe looks behind 1,000 (rule 9.2).
+    const claimsMax = Math.min(limits.waitersMax, limits.entriesMax, 1_000);
+    if (spans.bound.size > boundMax || spans.all.size > claimsMax) return;
+    const links = [...world.network.links()];
+    const isBlocked = links.some(({ isHeld, tap }) => isHeld || tap !== null);
+    if (isBlocked || isFaulty() || !areWell(hosts, books)) return;
+    const slowestMs = links.reduce((most, link) => Math.max(most, link.delayUs(0) / 1_000), 0);
+    for (const youngest of spans.bound) {
+      const claims = circleOf(youngest, spans);
+      if (claims === null) continue;
+      const known = before.get(youngest);
+      const isSame = known?.claims.every((claim) => claims.includes(claim)) === true;
+      const sinceMs = isSame && known.claims.length === claims.length ? known.sinceMs : world.nowMs;
+      cycles.set(youngest, { claims, sinceMs });
+      const probeMs = youngest.claim.core.mesh.deadlockProbeMs * (1 + 2 * maxClockDrift) + timerMs;
+      if (world.nowMs - sinceMs <= 2 * probeMs + 4 * claims.length * slowestMs) continue;
+      const who = claims.map(({ claim }) => describeClaim(claim)).join('; ');
+      const message = `At ${world.nowMs} ms: these claims are in a deadlock since ${sinceMs} ms: ${who}`;
+      return onViolation(new Violation('circles', message, world.nowMs));
+    }
+  });
+}
+
+/** Whether all peers are up, linked as they may be, and vote. */
+function areWell(hosts: readonly Host[], { present }: Books): boolean {
+  const cores = hosts.flatMap((host) => (host.isUp ? (present.get(host) ?? []) : []));
+  if (cores.length < hosts.length) return false;
+  return cores.every((core) => {
+    if (!core.host.machine.isPrompt || (core.isVoter && !core.isVoting)) return false;
+    return cores.every((other) => other === core || areLinked(core, other));
+  });
+}
+
+/** As this one knows; two that do not vote need not be. */
+function areLinked({ isVoter, links, steps }: CoreView, { core, ...other }: CoreView): boolean {
+  if (!isVoter && !other.isVoter) return true;
+  const link = links.get(core.peer);
+  if (link === undefined || link.greetedIn > steps || link.recovers) return false;
+  return link.incarnation === core.incarnation;
+}
+
+/**
+ * The claims of a circle of which this is the youngest, from it on, with those that hold nothing
+ * and wait between; `null` where there is none.
+ */
+function circleOf(youngest: ClaimSpan, spans: ClaimSpans): readonly ClaimSpan[] | null {
+  const passed = new Set([youngest]);
+  const goOn = (waiter: ClaimSpan): readonly ClaimSpan[] | null => {
+    for (const [held, way] of awaited(waiter, spans)) {
+      for (const next of spans.bound) {
+        if (!isHeldBy(held, next)) continue;
+        if (next === youngest) return way;
+        if (passed.has(next) || isOlder(agedOf(next), agedOf(youngest)) !== true) continue;
+        passed.add(next);
+        const rest = goOn(next);
+        if (rest !== null) return [...way, ...rest];
+      }
+    }
+    return null;
+  };
+  return goOn(youngest);
+}
+
+type Way = readonly ClaimSpan[];
+
+/** What is held that keeps a claim waiting, and the way there: itself, and who waits before it. */
+function awaited(waiter: ClaimSpan, { all }: ClaimSpans): ReadonlyMap<ClaimSpan, Way> {
+  const held = new Map<ClaimSpan, Way>();
+  const before = new Map<ClaimSpan, Way>([[waiter, [waiter]]]);
+  for (const [one, way] of before) {
+    if (one.claim.asked.patience === 'steal') continue;
+    for (const other of all) {
+      const { state, asked } = other.claim;
+      if (other.endedAt !== Number.POSITIVE_INFINITY || other === one) continue;
+      if (!conflicts(asked.resources, one.resources)) continue;
+      if (state === 'held') held.set(other, held.get(other) ?? way);
+      else if (isOlder(agedOf(other), agedOf(one)) === true && !before.has(other)) {
+        before.set(other, [...way, other]);
+      }
+    }
+  }
+  return held;
+}
+
+/** Whether the caller of one that waits has said that it holds that meanwhile. */
+function isHeldBy({ claim }: ClaimSpan, { claim: { asked, core } }: ClaimSpan): boolean {
+  return (
+    claim.core === core && !asked.isGuess && asked.holding?.includes(claim.asked.claim) === true
+  );
+}

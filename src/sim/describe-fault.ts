@@ -1,0 +1,105 @@
+/** Faults in words, for the report of a failure. */
+
+import type { FaultStep } from './fault-steps.ts';
+import type { Fault, When } from './plan.ts';
+
+export function describeStep({ when, act }: FaultStep, name: Name): string {
+  return `${describeWhen(when, name)}: ${describeFault(act, name)}`;
+}
+
+/** The hosts that a fault befalls, by index; none where it befalls no host of the plan. */
+export function hostsHurtBy(fault: Fault): readonly number[] {
+  if ('host' in fault) return [fault.host];
+  if ('order' in fault) return fault.order;
+  if ('from' in fault) return [fault.from, fault.to];
+  return 'a' in fault ? [fault.a, fault.b] : [];
+}
+
+type Name = (host: number) => string;
+
+function describeWhen(when: When, name: Name): string {
+  if ('atMs' in when) return `${when.atMs} ms`;
+  const { point, host, nth } = when;
+  const times = nth === 1 ? '' : `, time ${nth}`;
+  return `${point}${host === null ? '' : ` at ${name(host)}`}${times}`;
+}
+
+export function describeFault(fault: Fault, name: Name): string {
+  const what = describeHurt(fault, name);
+  return 'forMs' in fault ? `${what}, for ${fault.forMs} ms` : what;
+}
+
+function describeHurt(fault: Fault, name: Name): string {
+  switch (fault.do) {
+    case 'crash':
+      return `${name(fault.host)} crashes (${fault.network}; ${fault.disk})`;
+    case 'stop':
+      return `${name(fault.host)} stops, draining for up to ${fault.drainMs} ms`;
+    case 'pause':
+      return `${name(fault.host)} is paused`;
+    case 'suspend':
+      return `${name(fault.host)} is suspended with its monotonic clock`;
+    case 'slow':
+      return `${name(fault.host)} takes ${fault.turnUs} µs a turn`;
+    case 'jump':
+      return `${name(fault.host)}'s wall clock is set by ${fault.ms} ms`;
+    case 'strobe':
+      return `${name(fault.host)}'s wall clock is set by ${fault.ms} ms and back, ${every(fault)}`;
+    case 'drift':
+      return `${name(fault.host)}'s monotonic clock runs ${fault.ppm} ppm fast`;
+    case 'storm':
+      return `all connections of ${name(fault.host)} are reset`;
+    case 'disk':
+      return fault.fails
+        ? `${name(fault.host)}'s disk refuses writes`
+        : `${name(fault.host)}'s disk takes ${fault.extraMs} ms longer`;
+    case 'duplicate':
+      return `a second process called ${name(fault.host)} starts`;
+    case 'join':
+      return `a member joins, to ${fault.leaves}`;
+    case 'misfit':
+      return 'a peer of another mesh tries to connect';
+    default:
+      return describeCut(fault, name);
+  }
+}
+
+function every({ everyMs }: { readonly everyMs: number }): string {
+  return `each ${everyMs} ms`;
+}
+
+type Cut = Extract<
+  Fault,
+  { readonly do: 'hold' | 'reset' | 'half-open' | 'refuse' | 'lag' | 'hostile' | 'partition' }
+>;
+
+function describeCut(fault: Cut, name: Name): string {
+  switch (fault.do) {
+    case 'hold':
+      return `nothing passes from ${name(fault.from)} to ${name(fault.to)}`;
+    case 'reset': {
+      const told = fault.toldMs.join(' and ');
+      return `${name(fault.a)} and ${name(fault.b)} lose their connection, told after ${told} ms`;
+    }
+    case 'half-open': {
+      const told = { a: name(fault.a), b: name(fault.b), none: 'neither end' }[fault.told];
+      return `${name(fault.a)} and ${name(fault.b)} lose their connection, and ${told} notices`;
+    }
+    case 'refuse':
+      return `dials between ${name(fault.a)} and ${name(fault.b)} are refused`;
+    case 'lag': {
+      const much = `${fault.factor} times slower and ${fault.extraMs} ms late`;
+      return `messages from ${name(fault.from)} to ${name(fault.to)} are ${much}`;
+    }
+    case 'hostile': {
+      const often = `${fault.ppm / 10_000} % of what ${name(fault.from)} sends to`;
+      return `${often} ${name(fault.to)} is ${fault.mishap}`;
+    }
+    case 'partition': {
+      const parts = fault.order.map(name).join(', ');
+      const breaks = fault.breaks ? ', and connections break' : '';
+      const period = fault.periodMs > 0 ? `, on and off each ${fault.periodMs} ms` : '';
+      return `partition (${fault.shape}) of ${parts}${breaks}${period}`;
+    }
+  }
+}

@@ -1,0 +1,45 @@
+/** The campaign, and the calls of `Sim` with which it ends each run. */
+
+import { expect, test } from 'vitest';
+import { runSim, type Scenario, swarm } from '../../src/sim/index.ts';
+import { runSeed, slots, storyOf } from './scenario.ts';
+import { storiesOfFaults } from './stories-of-faults.ts';
+import { storiesOfUse } from './stories-of-use.ts';
+
+const titles = Array.from({ length: slots }, (_, seed) => storyOf(seed)[0]);
+
+test.each(['random calls', ...Object.keys({ ...storiesOfUse, ...storiesOfFaults })])(
+  'a seed plays, and passes: %s',
+  async (title) => {
+    expect((await runSeed(titles.indexOf(title))).grants).toBeGreaterThan(0);
+  },
+);
+
+test('healOnly() ends the faults of some nodes, and the others last until heal()', async () => {
+  await runSim({}, async (sim) => {
+    for (const node of sim.nodes) node.pause(1_000);
+    sim.healOnly(['a', 'b']);
+    await sim.sleep(5_000);
+    expect(sim.nodes.map(({ isPaused }) => isPaused)).toEqual([false, false, true]);
+    sim.heal();
+    expect(sim.node('c').isPaused).toBe(false);
+  });
+});
+
+test('checkAtRest() fails a run that has not released its lock', async () => {
+  const forgetful: Scenario = async (sim) => {
+    await sim.node('a').peer.acquire('x');
+    sim.checkAtRest();
+  };
+  await expect(runSim({}, forgetful)).rejects.toMatchObject({ source: 'rest' });
+});
+
+test('a node that starts while its disk fails starts again later', async () => {
+  const nodes = ['a', 'b', 'c'].map((id) => ({ id, disk: true }));
+  const faults = swarm({ kinds: ['crash', 'disk'], for: 10_000 });
+  const { effects } = await runSim({ nodes, faults, seeds: 20 }, async (sim) => {
+    await sim.sleep(10_000);
+    await sim.converge(30_000);
+  });
+  expect(effects['processes restarted']).toBeGreaterThan(0);
+});

@@ -1,0 +1,94 @@
+/**
+ * The campaign's one scenario. A seed draws a mesh, and either random calls or a story. `swarm()`
+ * draws the faults. ending.ts then requires that the mesh recovers.
+ */
+
+import type { Election } from '../../src/peer/index.ts';
+import { drawMesh } from '../../src/sim/draw-mesh.ts';
+import {
+  type PlanMesh,
+  runSim,
+  type SimNode,
+  type SimOptions,
+  type SimReport,
+  swarm,
+} from '../../src/sim/index.ts';
+import { Stream } from '../../src/sim/random.ts';
+import { end } from './ending.ts';
+import { Run } from './run.ts';
+import { storiesOfFaults } from './stories-of-faults.ts';
+import { storiesOfUse } from './stories-of-use.ts';
+import type { Story } from './story.ts';
+import { traffic } from './traffic.ts';
+
+/** For how many leases random faults begin. */
+const faultyLeases = 5;
+
+const randomCalls: Story = {
+  faults: { guests: true },
+  play: (run) => traffic(run, run.leases(faultyLeases)),
+};
+
+/** Seeds take these slots in turn. A new story takes a free slot, so the other seeds stay. */
+export const slots = 40;
+
+/** The title and the story of a seed. Even slots have stories of use, odd slots those of faults. */
+export function storyOf(seed: number): readonly [string, Story] {
+  const stories = Object.entries(seed % 2 === 0 ? storiesOfUse : storiesOfFaults);
+  return stories[(seed % slots) >> 1] ?? ['random calls', randomCalls];
+}
+
+/** @throws {SimFailure} */
+export function runSeed(seed: number, more: SimOptions = {}): Promise<SimReport> {
+  const [, story] = storyOf(seed);
+  const chance = Stream.of(seed, 'campaign');
+  const drawn = drawMesh(seed, story.mesh ?? {});
+  const deadlockProbeMs = chance.pick([20, 100, drawn.leaseMs >> 2, drawn.leaseMs]);
+  const mesh = { ...drawn, deadlockProbeMs, ...story.mesh };
+  const kinds = story.faults ?? (chance.chance(1 / 3) ? {} : { kinds: [] });
+  const faults = swarm({ ...kinds, for: faultyLeases * mesh.leaseMs });
+  return runSim({ ...optionsOf(mesh, story), faults, seeds: [seed], ...more }, (sim) => {
+    return new Promise((resolve, reject) => {
+      play(new Run(sim, mesh, reject), story).then(resolve, reject);
+    });
+  });
+}
+
+async function play(run: Run, story: Story): Promise<void> {
+  const { random, sim } = run;
+  const observers = new Map<SimNode, Election>();
+  for (const node of random.chance(0.3) ? sim.nodes : []) {
+    void node.run(({ peer }) => {
+      if (run.isAlive(peer) && peer.status().state !== 'closing')
+        observers.set(node, run.leaders.observe(peer));
+    });
+  }
+  await sim.sleep(1);
+  const [one = sim.node(0), other = sim.node(1), ...rest] = random.shuffled(sim.nodes);
+  await story.play(run, [one, other, ...rest]);
+  await end(run, observers);
+}
+
+function optionsOf(mesh: PlanMesh, { peer }: Story): SimOptions {
+  return {
+    nodes: mesh.clocks.map(({ driftPpm, offsetMs }, at) => ({
+      id: String.fromCharCode(97 + at),
+      votes: at < mesh.voters,
+      disk: mesh.hasDisk && at < mesh.voters,
+      clock: { drift: driftPpm, offset: offsetMs },
+    })),
+    peer: {
+      allowSteal: true,
+      deadlockProbeAfter: mesh.deadlockProbeMs,
+      lease: mesh.leaseMs,
+      limits: mesh.limits,
+      prepareTimeout: mesh.prepareTimeoutMs,
+      quorum: mesh.quorum,
+      replicas: mesh.replicas,
+      ...peer,
+    },
+    network: mesh.latency,
+    cold: !mesh.isWarm,
+    timeout: 1_000 * mesh.leaseMs + 600_000,
+  };
+}

@@ -1,0 +1,188 @@
+/** Faults at the moments at which the protocol has most to lose. */
+
+import type { Kind } from './calls.ts';
+import type { Run } from './run.ts';
+import { type Cast, calm, crash, cut, loseNext, type Story, stall, three } from './story.ts';
+
+export const storiesOfFaults: Readonly<Record<string, Story>> = {
+  'the holder is paused beyond its lease, while answers wait for it': {
+    async play(run, [holder, ...others]) {
+      run.ask(holder, 3);
+      await run.pass(0.1, 0.5);
+      run.ask(others[0], 0.5);
+      for (const other of others) stall(run, other, [holder], 0.6);
+      await run.pass(0.2, 0.5);
+      holder.pause(run.leases(0.4, 1.2));
+      await run.pass(1, 2);
+    },
+  },
+
+  'voters forget the votes that a holder still counts': {
+    async play(run, [holder, rival, ...others]) {
+      const { random } = run;
+      cut(run, holder, [rival, ...others.slice(run.mesh.quorum - 1)], 3);
+      for (const node of random.shuffled([holder, rival])) {
+        run.ask(node, random.pick([0.3, 2]));
+        await run.pass();
+      }
+      for (const voter of others.filter(() => random.chance(0.8))) {
+        cut(run, random.pick([holder, holder, rival]), [voter], random.pick([0.03, 0.2, 0.4, 1.2]));
+        crash(run, voter);
+        await run.pass(0, 0.1);
+        if (random.chance(0.5)) run.ask(voter, 0.1);
+      }
+      run.ask(rival, 1);
+      await run.pass(0.5, 2);
+    },
+  },
+
+  'claims cross, and a message about their order is lost': {
+    async play(run, nodes) {
+      const { random } = run;
+      loseNext(run, random.pick(['inquire', 'inquire', 'yield', 'vote', 'release'] as const));
+      for (const node of nodes) {
+        stall(run, node, [random.pick(nodes)], 0.02);
+        run.ask(node, 0.3);
+      }
+      await run.pass(0.05, 0.3);
+      if (random.chance(0.5)) crash(run, random.pick(nodes));
+      await run.pass(0.5, 1);
+    },
+  },
+
+  'the oldest claim arrives last': {
+    async play(run, [waiter, holder, ...others]) {
+      const { random } = run;
+      const leases = random.pick([0.2, 0.4, 1.6]);
+      cut(run, waiter, [holder], 4);
+      cut(run, waiter, others, leases);
+      run.ask(waiter, 0.2, { linger: random.pick([undefined, run.leases(1)]) });
+      await run.sim.sleep(2);
+      waiter.pause(run.leases(1.2 * leases));
+      for (const { id } of others)
+        run.sim.link(holder.id, id).drop('release').times(random.between(0, 1));
+      run.ask(holder, 0.03);
+      await run.pass();
+      for (const node of [holder, ...others]) if (random.chance(0.3)) crash(run, node);
+      await run.pass(1, 2.5);
+    },
+  },
+
+  'processes restart with clocks that were set back': {
+    mesh: { hasDisk: true },
+    faults: calm,
+    async play(run, nodes) {
+      for (const node of nodes) run.ask(node, 0.1);
+      await run.pass(0.3, 1.5);
+      const isTogether = run.random.chance(0.6);
+      for (const node of nodes) {
+        node.clock.jump(-run.random.pick([run.leases(2), 90_000, 3_000_000]));
+        crash(run, node);
+        await run.sim.sleep(0.1);
+        run.ask(node, 0.05);
+        if (!isTogether) await run.pass(0, 0.3);
+      }
+      await run.pass(0.5, 1.5);
+    },
+  },
+
+  'callers wait for each other on a slow network': {
+    mesh: {
+      ...three,
+      latency: { kind: 'uniform', leastUs: 5_000, mostUs: 60_000 },
+      leaseMs: 1_000,
+      prepareTimeoutMs: 400,
+      deadlockProbeMs: 20,
+    },
+    play: waitInCycles,
+  },
+
+  'callers wait for each other across groups of voters': {
+    mesh: { ...three, replicas: 1, quorum: 1, members: 1 },
+    play: waitInCycles,
+  },
+
+  'a downgrade ends a deadlock, and the voters hear of it late': {
+    mesh: { ...three, voters: 5, replicas: 5, quorum: 3, leaseMs: 2_000, deadlockProbeMs: 100 },
+    async play(run, [writer, reader, ...others]) {
+      run.ask(writer, 0, { kind: 'nest, downgrade', names: ['x', 'y'], holdMs: 600 });
+      run.ask(reader, 0, { kind: 'nest', names: ['y', 'x'], mode: 'shared', holdMs: 1_100 });
+      await run.sim.sleep(580);
+      stall(run, writer, others, 0.4);
+      await run.pass(0.5, 1);
+    },
+  },
+
+  'a voter hears late of what others do': {
+    async play(run, nodes) {
+      const { random } = run;
+      const [one, other, late = other] = nodes;
+      const kind = random.pick(['steal', 'lead'] as const);
+      loseNext(run, 'revoke');
+      for (const node of kind === 'lead' ? nodes : []) run.ask(node, 3, { kind: 'observe' });
+      for (let turns = 0; turns < 6; turns += 1) {
+        stall(run, late, [random.pick(nodes)], 0.3);
+        stall(run, other, [late], random.pick([0, 0.3]));
+        run.ask(other, 0.02, { kind });
+        await run.pass(0.02, 0.1);
+        run.ask(one, random.pick([0.1, 0.8]), { kind: kind === 'steal' ? 'acquire' : kind });
+        await run.pass(0.1, 0.6);
+      }
+    },
+  },
+
+  'a leader is cut off, and may crash': {
+    async play(run, [leader, ...others]) {
+      run.ask(leader, 4, { kind: run.random.pick(['lead', 'always'] as const) });
+      await run.pass(0.2, 0.4);
+      if (run.random.chance(0.5)) run.ask(others[0], 0.5, { kind: 'lead' });
+      cut(run, leader, others, 1.5);
+      await run.pass(0.5, 1.5);
+      if (run.random.chance(0.5)) crash(run, leader);
+    },
+  },
+
+  'a restarted peer reaches one group of voters before another': {
+    mesh: { ...three, replicas: 1, quorum: 1, members: 0 },
+    async play(run, [node, other]) {
+      const names = ['x', 'y', 'z', 'w'];
+      cut(run, node, [other], 2);
+      crash(run, node);
+      for (const name of names) run.ask(other, 3, { names: [name] });
+      await run.pass(0, 1.2);
+      run.ask(node, 0.1, { names });
+      for (const name of names) run.ask(node, 0.1, { names: [name] });
+      await run.pass(1, 2);
+    },
+  },
+
+  'a query blames no voter for a pause of its own peer': {
+    mesh: { ...three, leaseMs: 10_000, prepareTimeoutMs: 1_000 },
+    faults: calm,
+    async play(run, [node]) {
+      await run.sim.converge(run.leases(1));
+      const query = node.peer.query({ scope: 'mesh' });
+      await run.sim.sleep(0);
+      node.pause(run.leases(0.05, 0.5));
+      const { unanswered = [] } = await query;
+      run.check('looking', unanswered.length === 0, `${node.id} reports ${unanswered} as silent`);
+    },
+  },
+};
+
+/** Each caller holds a lock, and requests that of the next. Some leave their cycle meanwhile. */
+async function waitInCycles(run: Run, nodes: Cast): Promise<void> {
+  const { random } = run;
+  const kinds: readonly Kind[] = ['nest', 'nest', 'nest, downgrade', 'nest, release'];
+  if (random.chance(0.4)) loseNext(run, random.pick(['probe', 'chase'] as const));
+  for (let cycles = random.between(1, 3); cycles > 0; cycles -= 1) {
+    const ring = random.shuffled(['x', 'y', 'z', 'w']).slice(0, random.between(2, 4));
+    for (const [at, name] of ring.entries()) {
+      const next = ring[(at + 1) % ring.length] ?? name;
+      const names = random.chance(0.3) ? [name, `free ${at}`, next] : [name, next];
+      const mode = random.chance(0.2) ? 'shared' : 'exclusive';
+      run.ask(random.pick(nodes), 0.4, { kind: random.pick(kinds), names, mode });
+    }
+    await run.pass(0.2, 1.5);
+  }
+}

@@ -1,0 +1,165 @@
+/** What users bring: crowds, bursts, many locks, odd clocks, rollouts. */
+
+import type { Lock } from '../../src/peer/index.ts';
+import type { SimNode } from '../../src/sim/index.ts';
+import type { Wish } from './calls.ts';
+import type { Run } from './run.ts';
+import { calm, crash, cut, type Story, three } from './story.ts';
+import { drawHabits, traffic } from './traffic.ts';
+
+export const storiesOfUse: Readonly<Record<string, Story>> = {
+  'dozens of callers of one process come and go in waves': {
+    mesh: { voters: 3 },
+    async play(run, [busy, other]) {
+      const drawWish = drawHabits(run);
+      for (let waves = run.random.between(2, 3); waves > 0; waves -= 1) {
+        run.ask(run.random.pick([busy, other]), 0.4);
+        for (let callers = run.random.between(20, 60); callers > 0; callers -= 1) {
+          run.call(run.random.chance(0.9) ? busy : other, [drawWish(0.005)]);
+          if (run.random.chance(0.2)) await run.pass(0, 0.02);
+        }
+        await run.pass(0.3, 1);
+      }
+    },
+  },
+
+  'processes make bursts of calls in one turn': {
+    mesh: { voters: 3 },
+    async play(run, nodes) {
+      const drawWish = drawHabits(run);
+      for (const node of nodes.slice(0, 3)) {
+        run.call(
+          node,
+          Array.from({ length: run.random.pick([10, 40, 120]) }, () => drawWish(0)),
+        );
+        if (run.random.chance(0.5)) await run.pass(0, 0.5);
+      }
+      await run.pass(0, 2);
+    },
+  },
+
+  'a process holds many locks while a voter crashes': {
+    mesh: { ...three, members: 0 },
+    async play(run, [holder, voter]) {
+      const length = run.random.chance(0.15) ? 2_000 : 100;
+      const holdMs = run.leases(1.5);
+      const wish = (_: unknown, at: number): Wish => ({
+        kind: 'acquire',
+        names: [`n${at}`],
+        holdMs,
+      });
+      run.call(holder, Array.from({ length }, wish));
+      await run.pass(0.3, 0.6);
+      crash(run, voter);
+      await run.pass();
+      run.ask(voter, 0, { names: ['n0', `n${length - 1}`] });
+      await run.pass(2, 2);
+    },
+  },
+
+  'the clocks differ by the full drift': {
+    mesh: { ...three, members: 0, clocks: [0, 1, 2].map(() => ({ offsetMs: 0, driftPpm: 0 })) },
+    peer: { maxClockDrift: 0.2 },
+    faults: calm,
+    async play(run, [holder, ...others]) {
+      for (const { clock } of others) clock.drift(249_999);
+      run.ask(holder, 4, { maxHold: run.leases(1, 3) });
+      await run.pass(0.2, 0.4);
+      run.ask(others[0], 0.5);
+      if (run.random.chance(0.5)) cut(run, holder, others, 2);
+      await traffic(run, run.leases(4));
+    },
+  },
+
+  'a wall clock is hours ahead for a moment': {
+    mesh: { ...three, hasDisk: true },
+    faults: calm,
+    async play(run, [node]) {
+      const calls = traffic(run, run.leases(5));
+      const ms = run.random.between(2, 48) * 3_600_000;
+      await run.pass(0, 1);
+      const cached = { names: ['kept'], linger: run.leases(1) };
+      for (let count = 0; count < 3; count += 1) run.ask(node, 1, cached);
+      await run.pass(0.1, 0.2);
+      node.clock.jump(ms);
+      run.ask(node, 0);
+      await run.pass(0, run.random.pick([0.01, 1]));
+      node.clock.jump(-ms);
+      await calls;
+      await run.sim.converge(run.leases(4) + redialMsMax);
+    },
+  },
+
+  'a rollout changes a mesh option': {
+    mesh: { ...three, leaseMs: 2_000, members: 0, prepareTimeoutMs: 200 },
+    faults: calm,
+    async play(run, nodes) {
+      const peer = run.random.pick([{ lease: 1_000 }, { maxClockDrift: 0.05 }, { quorum: 3 }]);
+      for (const options of [peer, { lease: 2_000, maxClockDrift: 0.01, quorum: 2 }]) {
+        run.ask(nodes[0], 4);
+        for (const node of nodes.toReversed()) {
+          await run.pass(0.1, run.random.pick([0.1, 1.5]));
+          await node.restart({ peer: options });
+          await run.pass();
+          run.ask(node, 0.2);
+        }
+        await run.sim.converge(run.leases(4) + redialMsMax);
+      }
+    },
+  },
+
+  'a rolling restart that waits for ready() loses no lock': {
+    mesh: { ...three, leaseMs: 2_000 },
+    faults: calm,
+    async play(run, [holder, ...others]) {
+      const lock = await take(run, holder, 8);
+      const calls = traffic(run, run.leases(3));
+      for (const node of others) {
+        await node.stop({ drain: run.leases(0, 0.1) });
+        await (await node.restart()).ready();
+        await run.pass(0.1, 0.2);
+      }
+      await run.pass(1, 1);
+      run.check('ready', lock.held, `${holder.id} lost a lock in a rolling restart`);
+      await calls;
+    },
+  },
+
+  'a claim without a quorum steals nothing': {
+    mesh: { ...three, voters: 5, replicas: 5, quorum: 3, members: 0, leaseMs: 2_000 },
+    faults: calm,
+    async play(run, [thief, ...others]) {
+      const lock = await take(run, others[0], 4);
+      cut(run, thief, run.random.shuffled(others).slice(1), 3);
+      await run.pass(0, 1.2);
+      run.ask(thief, 0.1, { kind: 'steal', names: [lock.name], timeout: run.leases(0.3) });
+      await run.pass(0.5, 1);
+      run.check('stealing', lock.held, `${thief.id} stole a lock without a quorum`);
+    },
+  },
+
+  'other processes appear beside the mesh': {
+    mesh: { isWarm: true },
+    faults: { kinds: [], guests: true },
+    play: (run) => traffic(run, run.leases(4)),
+  },
+
+  'a process takes a cached lock again and again': {
+    async play(run, [busy, other]) {
+      const linger = run.leases(1);
+      const restLeases = run.random.pick([0, 0.02]);
+      for (let calls = 0; calls < 60; calls += 1) {
+        run.ask(run.random.chance(0.95) ? busy : other, 0.001, { linger });
+        await run.pass(restLeases, restLeases);
+      }
+    },
+  },
+};
+
+/** The longest pause before a refused peer dials again. */
+const redialMsMax = 10_000;
+
+/** Takes a lock that random calls do not use, for about so many leases. */
+function take(run: Run, node: SimNode, leases: number): Promise<Lock> {
+  return new Promise((onGrant) => run.ask(node, leases, { names: ['kept'], onGrant }));
+}

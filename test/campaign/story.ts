@@ -1,0 +1,64 @@
+/** A story sets up a situation that random calls and random faults rarely reach. */
+
+import type { MeshWishes } from '../../src/sim/draw-mesh.ts';
+import type {
+  PlanMesh,
+  SimMessageType,
+  SimNode,
+  SimPeerOptions,
+  SwarmOptions,
+} from '../../src/sim/index.ts';
+import type { Run } from './run.ts';
+
+export interface Story {
+  /** What the story needs of the mesh. The seed decides the rest. */
+  readonly mesh?: MeshWishes & Partial<PlanMesh>;
+  readonly peer?: SimPeerOptions;
+  /** The faults of every run of this story. Without it, one run of three has a whole swarm. */
+  readonly faults?: SwarmOptions;
+  /** @param nodes all nodes, in a random order */
+  play(run: Run, nodes: Cast): Promise<void>;
+}
+
+export type Cast = readonly [SimNode, SimNode, ...SimNode[]];
+
+const limits = { endingsMax: 1_000, idleResourcesMax: 1_000, lookAhead: 8, waitersMax: 1_000 };
+
+/** Three voters that are ready, and have room for all claims. */
+export const three: Partial<PlanMesh> = { voters: 3, replicas: 3, quorum: 2, isWarm: true, limits };
+
+/** No random faults. */
+export const calm: SwarmOptions = { kinds: [] };
+
+/** Drops the next message of this type on each link. */
+export function loseNext({ sim }: Run, type: SimMessageType): void {
+  for (const from of sim.nodes) {
+    for (const to of sim.nodes) if (to !== from) sim.link(from.id, to.id).drop(type).once();
+  }
+}
+
+/** Separates a node from others for about so many leases. */
+export function cut(run: Run, node: SimNode, others: readonly SimNode[], leases: number): void {
+  if (others.length === 0) return;
+  run.sim.partition('isolate', {
+    order: [node, ...others].map(({ id }) => id),
+    breaks: run.random.chance(0.4),
+    for: run.leases(0.8 * leases, 1.2 * leases),
+  });
+}
+
+/** Delays what one node sends to others for about so many leases. */
+export function stall(run: Run, from: SimNode, others: readonly SimNode[], leases: number): void {
+  const time = run.pass(0.8 * leases, 1.2 * leases);
+  for (const { id } of others.filter((other) => other !== from)) {
+    const link = run.sim.link(from.id, id);
+    link.hold();
+    void time.then(() => link.release());
+  }
+}
+
+/** Kills the process of a node, and starts it again at once. */
+export function crash(run: Run, node: SimNode): void {
+  node.crash({ network: run.random.pick(['reset', 'reset, tail lost', 'silent'] as const) });
+  void node.restart();
+}
