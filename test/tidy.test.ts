@@ -45,7 +45,6 @@ const longFiles: ReadonlyMap<string, string> = new Map([
   ['src/protocol/coordinator.ts', 'one machine: its moves are read together'],
   ['src/protocol/node.ts', 'the one place where inputs, rules and outputs meet'],
   ['src/protocol/voter.ts', 'one machine: its moves are read together'],
-  ['test/harness/walk.ts', 'one walk: every action works on the same small world'],
 ]);
 
 const none: readonly string[] = [];
