@@ -72,6 +72,7 @@ export function randomFaults(seconds: number, seed: number): Row {
     name: `3 voters and 2 members with ${callers} callers each, under ${seconds} faults`,
     members: ['m', 'n'],
     options: { lease: 1_000 },
+    patienceMs: 120_000, // a candidate of an election waits through many faults
     hasStateFiles: seed % 2 === 1,
     run: async (mesh) => {
       await mesh.tellAll('work', callers);
