@@ -13,7 +13,7 @@ const config: ViteUserConfig = defineConfig({
     hookTimeout: 60_000,
     projects: [
       { extends: true, test: { name: 'quick', include: quick, exclude: long } },
-      // Searches, swarms and whole programs, for `npm run test:long`.
+      // Searches, swarms and whole programs, for .ci/run.
       { extends: true, test: { name: 'long', include: long } },
     ],
   },

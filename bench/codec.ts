@@ -1,6 +1,6 @@
 /**
  * What it costs to put frames into bytes and to read them again, in the ways that there are:
- * `npm run bench:codec`. bench.md says which was chosen, and why.
+ * `node dist/bench/codec.js`. bench.md says which was chosen, and why.
  */
 
 import { Packr, Unpackr } from 'msgpackr/pack';

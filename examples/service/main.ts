@@ -1,5 +1,5 @@
 /**
- * `npm run service`: three processes of a service under load, restarted one after the other. Ends
+ * Three processes of a service under load, restarted one after the other. Ends
  * with 0 only if no request failed, and the database shows that no work was done twice.
  *
  * `--restarts 10` says how many restarts there are.

@@ -16,7 +16,7 @@ import {
 import { runSeed, storyOf } from './scenario.ts';
 import type { Outcome } from './worker.ts';
 
-const usage = `Usage: npm run sim -- [--seeds N] [--from SEED] [--twice]
+const usage = `Usage: npm run sim -- [--seeds N] [--from SEED] [--story TEXT] [--twice]
        npm run sim -- --seed SEED [--twice] [--trace FILE] [--html FILE]`;
 
 /** From so many seeds on, the campaign must reach every goal, and grant enough under faults. */
@@ -47,7 +47,10 @@ async function explain(seed: number): Promise<readonly string[]> {
 async function campaign(): Promise<readonly string[]> {
   if (flags.trace || flags.html) refuse('--trace and --html record one run: add --seed');
   const from = countOf('from');
-  const seeds = Array.from({ length: countOf('seeds') }, (_, at) => from + at).values();
+  const all = Array.from({ length: countOf('seeds') }, (_, at) => from + at);
+  const chosen = all.filter((seed) => storyOf(seed)[0].includes(flags.story));
+  if (chosen.length === 0) refuse(`No story of these seeds has "${flags.story}" in its title`);
+  const seeds = chosen.values();
   const reports: SimReport[] = [];
   const failed: number[] = [];
   const work = async (): Promise<void> => {
@@ -84,7 +87,7 @@ function summarize(reports: readonly SimReport[]): readonly string[] {
   console.log(`${Math.round(sum(({ simulatedMs }) => simulatedMs) / 1_000)} s simulated`);
   console.log(`${grants} grants, ${underFault} of them under a fault`);
   console.log(`${reached.size} of ${goalNames.length} goals reached`);
-  if (reports.length < goalSeeds) return [];
+  if (reports.length < goalSeeds || flags.story !== '') return [];
   const missed = goalNames
     .filter((goal) => !reached.has(goal))
     .map((goal) => `Not reached: ${goal}`);
@@ -99,6 +102,7 @@ function readFlags() {
         html: { type: 'string' },
         seed: { type: 'string' },
         seeds: { type: 'string', default: '500' },
+        story: { type: 'string', default: '' },
         trace: { type: 'string' },
         twice: { type: 'boolean', default: false },
       },

@@ -1,5 +1,5 @@
 /**
- * `npm run check:package -- [NODE…]`: installs the package as users do, in a folder of its own
+ * `main.js [NODE…]`: installs the package as users do, in a folder of its own
  * outside of this one, and uses it there, with this Node and with the given ones. Takes what is
  * committed, needs Git and the npm registry, and ends at the first thing that fails, with what it
  * printed.

@@ -1,4 +1,4 @@
-/** The check of `npm run service` finds each kind of mistake in the database. */
+/** The check of examples/service finds each kind of mistake in the database. */
 
 import { expect, test } from 'vitest';
 import { type Book, findTroubles, type Run } from '../../examples/service/verdict.ts';

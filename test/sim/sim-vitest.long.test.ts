@@ -49,7 +49,7 @@ describe('simTest()', () => {
     expect(code).toBe(1);
     const line = /Repeat it: LOCKMESH_SIM_REPLAY=(\S+) npx vitest run poster\.test\.ts -t '(.+)'/;
     const [, token = '', name = ''] = line.exec(output) ?? [];
-    expect(name).toBe('nobody posts once another has been elected');
+    expect(name).toBe('no leader posts once another has been elected');
     const first = /Seed \d+ fails after .+/.exec(output)?.[0];
     expect(first).toBeDefined();
 

@@ -1,5 +1,5 @@
 /**
- * `npm run surroundings`: peers behind nginx, under PM2, and beside a name server that does not
+ * Peers behind nginx, under PM2, and beside a name server that does not
  * answer. Needs nginx, and the npm registry for PM2. Network namespaces keep the look-ups on this
  * machine, so it runs as root, or where users may make namespaces.
  *

@@ -1,6 +1,6 @@
 /**
  * The programs of README.md and docs/deploy.md run as the pages say, and the quotes of
- * examples/deploy are true. `npm run surroundings` gives those files to the real tools.
+ * examples/deploy are true. test/surroundings gives those files to the real tools.
  */
 
 import { expect, test } from 'vitest';
@@ -26,7 +26,7 @@ test('deploy.md quotes whole files, or lines of a manifest', () => {
   expect(otherCommands).toEqual([]);
 });
 
-test('deploy.md shows the banner with which `npm run check:package` bundles', () => {
+test('deploy.md shows the banner with which test/install bundles', () => {
   const [, banner = 'no banner in deploy.md'] = /--banner:js="(.+)"/.exec(bundle) ?? [];
   expect(textOf('test/install/main.ts')).toContain(banner);
 });

@@ -1,5 +1,5 @@
 /**
- * What users install is whole, and asks nothing of them. `npm run check:package` installs it.
+ * What users install is whole, and asks nothing of them. test/install installs it.
  */
 
 import { posix } from 'node:path';
