@@ -69,9 +69,21 @@ export class Application {
   }
 
   /** Makes calls of all kinds in one turn of the event loop. */
-  burst(count: number, { mayOverload }: { mayOverload?: boolean } = {}): void {
-    if (mayOverload) this.#expectedErrors.add('ERR_OVERLOADED');
+  burst(count: number): void {
     for (let call = 0; call < count; call++) this.#callers.push(this.#call());
+  }
+
+  /** Asks for one name more often than the limits allow. @returns the outcomes that occurred */
+  async overload(count: number): Promise<string[]> {
+    this.#expectedErrors.add('ERR_OVERLOADED');
+    const granted = async (): Promise<string> => {
+      await (await this.#acquire('x')).release();
+      return 'granted';
+    };
+    const calls = Array.from({ length: count }, () =>
+      granted().catch((error) => this.#codeOf(error)),
+    );
+    return [...new Set(await Promise.all(calls))];
   }
 
   /** Stops the callers, and waits until their calls have ended. */

@@ -28,7 +28,7 @@ test('a lock that is never released counts until its last look, and unknown is n
   });
   record.operations.push({ ...of('a', 1), op: 'acquire', result: 'ok', token: 1 });
   record.operations.push({ ...of('b', 2), op: 'acquire', result: 'ok', token: 2 });
-  expect(record.judge()).toBe('2 grants in 4 operations');
+  expect(record.judge()).toBe('2 grants in 4 recorded operations');
   record.operations.push({ ...of('b', 2), op: 'downgrade', result: 'ok' }); // needs a search
   expect(() => record.judge(0)).toThrow('is unknown');
   record.operations.push({ ...of('a', 3), op: 'look', result: 'held' });

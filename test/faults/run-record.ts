@@ -62,7 +62,7 @@ export class RunRecord {
     const history = [...this.operations, ...missingEnds(this.operations)];
     const result = checkHistory(history, { model: 'shared-fenced', budget });
     const grants = history.filter(({ token }) => token !== undefined).length;
-    if (result.verdict === 'ok') return `${grants} grants in ${history.length} operations`;
+    if (result.verdict === 'ok') return `${grants} grants in ${history.length} recorded operations`;
     const why = result.verdict === 'illegal' ? result.message : result.reason;
     throw new Error(`The verdict on the history is ${result.verdict}: ${why}`);
   }

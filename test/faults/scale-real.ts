@@ -25,11 +25,11 @@ export function realScale({ voters, members, held, waiters, names, lease }: Size
     { name: `${waiters} waiters`, run: (mesh) => waitForKilledHolder(mesh, waiters / 2) },
     { name: `${names} names`, run: (mesh) => lockNamesOnce(mesh, names) },
     {
-      name: `${2 * waiters} calls in one turn`,
+      name: `${5 * waiters} calls in one turn`,
       run: async (mesh) => {
-        await mesh.tell('a', 'burst', 2 * waiters, { mayOverload: true });
-        await mesh.tell('a', 'rest');
-        await mesh.tell('b', 'takeEverything');
+        const outcomes = await mesh.tell('a', 'overload', 5 * waiters);
+        assert(outcomes.includes('granted') && outcomes.includes('ERR_OVERLOADED'), `${outcomes}`);
+        await mesh.tell('b', 'take', 'x');
       },
     },
   ];
