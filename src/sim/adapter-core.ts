@@ -5,7 +5,7 @@
  */
 
 export type { Lock } from '../peer/lock.ts';
-export type { DrawOptions, StrategyName } from './draw-options.ts';
+export type { DrawOptions, StrategyName } from './draw-plan.ts';
 export { drawPlan } from './draw-plan.ts';
 export { type LockCommand, type LockSubject, type One, Player, peers } from './lock-player.ts';
 export { parsePlan } from './parse-plan.ts';

@@ -3,8 +3,8 @@
  * promise of the protocol was broken.
  */
 
-import type { Host } from './host.ts';
-import type { Observer, World } from './world.ts';
+import type { Input } from '../protocol/input.ts';
+import type { Books } from './checks/books.ts';
 
 /** A check found that a guarantee or a protocol rule was violated. */
 export class Violation extends Error {
@@ -21,28 +21,29 @@ export class Violation extends Error {
   }
 }
 
-/** What a checker is told about the world that it watches. */
-export interface CheckerSetup {
-  readonly world: World;
-  /**
-   * Whether a grant's token must exceed those before it: not when voters forget and wall clocks are
-   * set wrong, without state files (section 1 of protocol.md).
-   */
-  readonly isFenced: boolean;
-  /** Whether clocks run within the assumed bound, so that exclusion is promised. */
-  readonly isExclusive: boolean;
-  /** Called at the first broken promise. */
-  onViolation(violation: Violation): void;
+export type OnViolation = (violation: Violation) => void;
+
+export abstract class Checker {
+  protected readonly books: Books;
+  readonly #name: string;
+  readonly #onViolation: OnViolation;
+
+  constructor(name: string, books: Books, onViolation: OnViolation) {
+    this.#name = name;
+    this.books = books;
+    this.#onViolation = onViolation;
+  }
+
+  /** Subscribes to the events that the check needs. */
+  abstract watch(books: Books): void;
+
+  protected violate(message: string): void {
+    const { nowMs } = this.books.world;
+    this.#onViolation(new Violation(this.#name, `At ${nowMs} ms: ${message}`, nowMs));
+  }
 }
 
-/** Watches for one promise. */
-export interface Checker extends Observer {
-  readonly name: string;
-  /**
-   * A process has been killed or was stopped: what it held is held no longer, once its machine
-   * cannot act.
-   */
-  onDeath?(host: Host): void;
-  /** All faults are over, all claims ended, and all is quiet: nothing may be left over. */
-  atRest?(): void;
+/** Whether a step sends all that has gathered: for full links, it waits (rule 3.6). */
+export function hasSentAll(input: Input): boolean {
+  return input.type === 'flush' && input.full === undefined;
 }

@@ -5,10 +5,21 @@
  */
 
 import type { Connection, ConnectionHandlers } from '../peer/transport.ts';
-import type { Link, Mishap } from './link.ts';
-import type { Parcel } from './parcel.ts';
-import type { Actor } from './task.ts';
-import type { Wire } from './wire.ts';
+import type { Effects } from './effects.ts';
+import type { Kernel } from './kernel.ts';
+import type { Link, Mishap, Parcel, ParcelWire } from './link.ts';
+import type { Actor } from './schedule.ts';
+
+/** What both ends share. */
+export interface Wire extends ParcelWire {
+  readonly kernel: Kernel;
+  readonly effects: Effects;
+  /** Told when both ends are done with it. */
+  onGone(): void;
+  /** A message of an earlier connection of the same direction, if one is known. */
+  earlier(link: Link, ordinal: number): Uint8Array | null;
+  remember(link: Link, ordinal: number, bytes: Uint8Array): void;
+}
 
 /** The largest message that a receiver takes, as the WebSocket transport has it. */
 const messageBytesMax = 1024 * 1024;

@@ -1,7 +1,6 @@
 /** Faults in words, for the report of a failure. */
 
-import type { FaultStep } from './fault-steps.ts';
-import type { Fault, When } from './plan.ts';
+import type { Fault, FaultStep, When } from './fault.ts';
 
 export function describeStep({ when, act }: FaultStep, name: Name): string {
   return `${describeWhen(when, name)}: ${describeFault(act, name)}`;

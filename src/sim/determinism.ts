@@ -1,10 +1,10 @@
 /** Repeats a run, and finds the first event in which the two runs differ. */
 
 import { checkpointTasks } from './kernel.ts';
-import type { Task } from './task.ts';
+import type { Task } from './schedule.ts';
 
 /** Two runs of one seed that are not the same. */
-export interface Difference {
+interface Difference {
   /** The first event that differs, counted from 1. */
   readonly event: number;
   readonly first: string;
@@ -12,14 +12,14 @@ export interface Difference {
 }
 
 /** What is compared of a run. */
-export interface Recorded {
+interface Recorded {
   readonly hash: string;
   readonly tasks: number;
   readonly checkpoints: readonly string[];
 }
 
 /** Runs it all once more, and shows each event to `onTask`. */
-export type Rerun = (onTask?: (task: Task, count: number) => void) => Promise<Recorded>;
+type Rerun = (onTask?: (task: Task, count: number) => void) => Promise<Recorded>;
 
 /** Runs whatever it was again and compares. */
 export async function differenceOf(recorded: Recorded, rerun: Rerun): Promise<Difference | null> {

@@ -5,7 +5,7 @@
 
 import type { Storage } from '../peer/runtime.ts';
 import type { Kernel } from './kernel.ts';
-import type { Actor } from './task.ts';
+import type { Actor } from './schedule.ts';
 
 /** How long a write takes. */
 const writeUs = 500;

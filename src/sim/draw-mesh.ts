@@ -2,12 +2,16 @@
  * Draws the mesh of a plan: how many peers, which options, what kind of network, which clocks.
  */
 
-import { type ClockSpread, clockPresets, drawClock } from './clock-presets.ts';
+import type { PlanLimits, PlanMesh } from './fault.ts';
 import { delayUs, type Latency, latencies } from './latency.ts';
-import type { ClockSetting } from './machine-clock.ts';
-import type { PlanLimits, PlanMesh } from './plan.ts';
-import { Stream } from './random.ts';
-import { weighted } from './weighted.ts';
+import {
+  type ClockSetting,
+  type ClockSpread,
+  clockPresets,
+  drawClock,
+  driftPpmMax,
+} from './machine-clock.ts';
+import { Stream, weighted } from './random.ts';
 
 /** What is not left to chance. */
 export interface MeshWishes {
@@ -16,9 +20,6 @@ export interface MeshWishes {
   readonly leaseMs?: number | undefined;
   readonly hasDisk?: boolean | undefined;
 }
-
-/** Rates that differ by twice as much differ by less than the 1 % that peers assume. */
-export const driftPpmMax = 4_900;
 
 export function drawMesh(seed: number, wishes: MeshWishes): PlanMesh {
   const chance = Stream.of(seed, 'plan/mesh');

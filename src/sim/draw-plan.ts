@@ -1,10 +1,109 @@
 /** The plans of `simPlan`. */
 
-import { drawMesh } from './draw-mesh.ts';
-import { type DrawOptions, requireDrawOptions, strategies } from './draw-options.ts';
-import { type Operation, type Plan, type PlanMesh, type PlanStep, planVersion } from './plan.ts';
+import { drawMesh, type MeshWishes } from './draw-mesh.ts';
+import type { FaultKind, PlanMesh } from './fault.ts';
+import { actFields, hostsMax, isWhole, votersMax } from './parse-plan.ts';
+import { type Act, type Operation, type Plan, type PlanStep, planVersion } from './plan.ts';
 import { Stream } from './random.ts';
 import { drawFaultSteps, swarm } from './sim-swarm.ts';
+import {
+  aimed,
+  partitions,
+  priorities,
+  type Strategy,
+  slowLinks,
+  stalls,
+  uniform,
+} from './strategies.ts';
+
+/** A way to place faults. */
+export type StrategyName =
+  | 'calm'
+  | 'uniform'
+  | 'aimed'
+  | 'priorities'
+  | 'slow-links'
+  | 'partitions'
+  | 'openings';
+
+const strategies: Readonly<Record<StrategyName, Strategy | null>> = {
+  calm: null,
+  uniform,
+  aimed,
+  priorities,
+  'slow-links': slowLinks,
+  partitions,
+  openings: stalls,
+};
+
+/** Options of `simPlan`. The seed decides each option that is absent. */
+export interface DrawOptions extends MeshWishes {
+  /**
+   * Which kinds of faults there may be; none if empty.
+   *
+   * @default those of `swarm()`
+   */
+  readonly faults?: readonly FaultKind[] | undefined;
+  /**
+   * Whether the plan has claims.
+   *
+   * @default true
+   */
+  readonly hasClients?: boolean | undefined;
+  /**
+   * How faults are placed.
+   *
+   * @default drawn
+   */
+  readonly strategy?: StrategyName | undefined;
+}
+
+/** @throws `TypeError` naming the option, what it is and what it should be */
+function requireDrawOptions(options: unknown): asserts options is DrawOptions {
+  if (typeof options !== 'object' || options === null) refuse('the options', 'an object', options);
+  for (const [name, value] of Object.entries(options)) {
+    if (value === undefined) continue;
+    const check = checks.find(([known]) => known === name);
+    if (check === undefined) {
+      refuse('the options', `among ${checks.map(([known]) => known).join(', ')}`, name);
+    }
+    const [, wanted, isRight] = check;
+    if (!isRight(value)) refuse(name, wanted, value);
+  }
+}
+
+type Check = readonly [name: string, wanted: string, isRight: (value: unknown) => boolean];
+
+const isFlag = (value: unknown): boolean => typeof value === 'boolean';
+
+/** So many fit in whatever the number of voters is. */
+const membersMax = hostsMax - votersMax;
+
+const checks: readonly Check[] = [
+  ['faults', 'a list of kinds of faults', (value) => Array.isArray(value) && value.every(isKind)],
+  ['hasClients', 'true or false', isFlag],
+  ['hasDisk', 'true or false', isFlag],
+  ['leaseMs', 'a whole number from 100 to 60000', (value) => isWhole(value, 100, 60_000)],
+  ['members', `a whole number from 0 to ${membersMax}`, (value) => isWhole(value, 0, membersMax)],
+  ['strategy', `one of ${Object.keys(strategies).join(', ')}`, isStrategy],
+  ['voters', `a whole number from 1 to ${votersMax}`, (value) => isWhole(value, 1, votersMax)],
+];
+
+function isStrategy(value: unknown): boolean {
+  return typeof value === 'string' && Object.hasOwn(strategies, value);
+}
+
+/** What no fault is. */
+const acts: ReadonlySet<string> = new Set<Act['do']>(['acquire', 'look']);
+
+function isKind(value: unknown): boolean {
+  return typeof value === 'string' && !acts.has(value) && Object.hasOwn(actFields(1), value);
+}
+
+function refuse(what: string, wanted: string, value: unknown): never {
+  const shown = JSON.stringify(value) ?? typeof value;
+  throw new TypeError(`Cannot draw plan: ${what} must be ${wanted}, received ${shown}`);
+}
 
 /** For how many leases the steps of a plan begin. */
 const leases = 6;

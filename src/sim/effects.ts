@@ -4,7 +4,6 @@
 
 /** A kind of effect, e.g. `messages lost`. */
 export type Effect =
-  | 'claims aborted'
   | 'clocks jumped'
   | 'connections half-open'
   | 'connections lost'
@@ -27,10 +26,7 @@ export type Effect =
   | 'processes paused past their lease'
   | 'processes restarted'
   | 'processes suspended'
-  | 'timers late'
-  | 'votes forgotten'
-  | 'writes failed'
-  | 'writes lost';
+  | 'votes forgotten';
 
 export class Effects {
   readonly #counts = new Map<Effect, number>();

@@ -6,7 +6,7 @@
 import { parseFrame } from '../peer/frame-codec.ts';
 import { describeMessage } from '../protocol/describe.ts';
 import type { Kernel } from './kernel.ts';
-import type { Task } from './task.ts';
+import type { Task } from './schedule.ts';
 import { formatMs } from './waits.ts';
 
 /** How many notes are kept. */

@@ -2,17 +2,11 @@
  * Lets the faults of a run happen at their moments, until it is told that enough went wrong.
  */
 
+import type { FaultStep, When } from './fault.ts';
 import type { Faults } from './faults.ts';
 import type { Host } from './host.ts';
 import type { Kernel } from './kernel.ts';
-import type { Fault, When } from './plan.ts';
 import type { Passing, Points } from './point.ts';
-
-/** A fault and its moment. */
-export interface FaultStep {
-  readonly when: When;
-  readonly act: Fault;
-}
 
 interface FaultStepsSetup {
   readonly kernel: Kernel;

@@ -4,11 +4,10 @@
  */
 
 import { describeFault, hostsHurtBy } from './describe-fault.ts';
-import type { FaultsSetup } from './faults-setup.ts';
-import { addGuest } from './guests.ts';
+import type { Fault } from './fault.ts';
+import { addGuest, type FaultsSetup } from './guests.ts';
 import type { Host } from './host.ts';
 import { NetworkFaults } from './network-faults.ts';
-import type { Fault } from './plan.ts';
 
 /** How long after it a fault that is over at once counts as active. */
 const aftermathMs = 500;

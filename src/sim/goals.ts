@@ -5,11 +5,10 @@
 
 import type { Message, Prepare } from '../protocol/message.ts';
 import type { Failure, LeaderView, Looked, Lost } from '../protocol/output.ts';
-import { Books } from './checks/books.ts';
+import type { Hop } from '../protocol/pursuit.ts';
+import type { Books } from './checks/books.ts';
 import type { Claim, CoreView, LinkView } from './checks/core-view.ts';
-import { goalsOfDeadlock } from './deadlock-goals.ts';
 import type { Effect } from './effects.ts';
-import type { Observer, SeenStep, World } from './world.ts';
 
 /** All goals, sorted. */
 export const goalNames = [
@@ -74,7 +73,7 @@ export const goalNames = [
   'nobody was seen to lead any more',
 ] as const;
 
-export type Goal = (typeof goalNames)[number];
+type Goal = (typeof goalNames)[number];
 
 /** Goals that an effect shows. */
 const byEffect: Readonly<Partial<Record<Goal, Effect>>> = {
@@ -91,17 +90,15 @@ const byFailure: Readonly<Partial<Record<Failure['reason'], Goal>>> = {
   timeout: 'a claim timed out',
 };
 
-export class Goals implements Observer {
-  readonly #world: World;
+export class Goals {
   readonly #books: Books;
-  readonly #counts = new Map<Goal, number>();
+  readonly #reached = new Set<Goal>();
   /** Waiting claims that found a holder. */
   readonly #behind = new WeakSet<Claim>();
   /** Cores that have lost a quorum. */
   readonly #bereft = new WeakSet<CoreView>();
 
-  constructor(world: World, books: Books = new Books(world)) {
-    this.#world = world;
+  constructor(books: Books) {
     this.#books = books;
     books.begun.push(({ host, isRestarted }) => {
       if (isRestarted && host.disk !== null) this.#reach('a peer restarted with its state file');
@@ -114,8 +111,7 @@ export class Goals implements Observer {
     books.failed.push((_claim, { failure }) => {
       const goal = byFailure[failure.reason];
       if (goal !== undefined) this.#reach(goal);
-      if (failure.reason !== 'deadlock') return;
-      for (const each of goalsOfDeadlock(failure.cycle, books)) this.#reach(each);
+      if (failure.reason === 'deadlock') this.#onDeadlock(failure.cycle);
     });
     books.lost.push((claim, { reason }) => this.#onLost(claim, reason));
     books.released.push(({ state }) => {
@@ -130,6 +126,7 @@ export class Goals implements Observer {
     });
     books.heard.push((core, link, message) => this.#onHeard(core, link, message));
     books.stepped.push((_core, { step: { input } }) => {
+      if (input.type === 'persisted') this.#reach('a mark was made durable');
       if (input.type === 'downgrade') this.#reach('a holder shared what it had held alone');
     });
     books.said.push((core, _link, message) => this.#onSaid(core, message));
@@ -142,25 +139,18 @@ export class Goals implements Observer {
     });
   }
 
-  onStep(seen: SeenStep): void {
-    this.#books.onStep(seen);
-    if (seen.step.input.type === 'persisted') this.#reach('a mark was made durable');
-  }
-
-  /** How often a goal was reached. */
-  countOf(goal: Goal): number {
-    const effect = byEffect[goal];
-    const shown = effect === undefined ? 0 : this.#world.effects.of(effect);
-    return shown + (this.#counts.get(goal) ?? 0);
-  }
-
   /** The goals that were reached, sorted. */
   witnessed(): readonly Goal[] {
-    return goalNames.filter((goal) => this.countOf(goal) > 0);
+    return goalNames.filter((goal) => {
+      const effect = byEffect[goal];
+      return effect === undefined
+        ? this.#reached.has(goal)
+        : this.#books.world.effects.of(effect) > 0;
+    });
   }
 
   #reach(goal: Goal): void {
-    this.#counts.set(goal, (this.#counts.get(goal) ?? 0) + 1);
+    this.#reached.add(goal);
   }
 
   #onGone(core: CoreView): void {
@@ -209,7 +199,27 @@ export class Goals implements Observer {
     this.#reach('a claim was lost by its lease');
     if (core.hamperedUs < core.steppedUs) return;
     this.#reach('a holder went on after its lease and found it lost');
-    this.#world.effects.count('processes paused past their lease');
+    this.#books.world.effects.count('processes paused past their lease');
+  }
+
+  #onDeadlock(cycle: readonly Hop[]): void {
+    const cores = [...this.#books.present.values()];
+    const ways = cycle.map(({ peer, round, via }) => {
+      const core = cores.find((each) => each.core.peer === peer);
+      return { core, target: core?.byNumber.get(via), isBetween: round === via };
+    });
+    const size = ways.filter(({ isBetween }) => !isBetween).length;
+    const roles = new Set(ways.map(({ core }) => core?.isVoter));
+    const isShared = ways.some(({ target }) => {
+      return (
+        target?.state === 'held' && target.asked.resources.some(({ mode }) => mode === 'shared')
+      );
+    });
+    if (size === 2) this.#reach('a deadlock of two was broken');
+    if (size > 2) this.#reach('a deadlock of three or more was broken');
+    if (size < ways.length) this.#reach('a deadlock through one who held nothing was broken');
+    if (roles.size > 1) this.#reach('a deadlock across voters and members was broken');
+    if (isShared) this.#reach('a deadlock with shared holders was broken');
   }
 
   #onLooked({ sights, unanswered }: Looked): void {

@@ -31,7 +31,7 @@ interface Run {
 }
 
 /** The run that the running code is part of; `undefined` outside, and where a run is left. */
-const runs = new AsyncLocalStorage<Run | undefined>();
+const runs = new AsyncLocalStorage<Run>();
 
 /** The guard of each function: one that is found in two places stays one. */
 const guards = new WeakMap<Callable, Callable>();
@@ -65,11 +65,6 @@ export function installGuards(): () => void {
 export function runGuarded<T>(body: () => T, onViolation?: ViolationListener): T {
   if (installations.size === 0) throw new Error('Cannot run guarded: no guards are installed');
   return runs.run({ onViolation: onViolation ?? runs.getStore()?.onViolation }, body);
-}
-
-/** Runs `body`, and all that it starts, with the guards off. */
-export function runUnguarded<T>(body: () => T): T {
-  return runs.run(undefined, body);
 }
 
 function patchAll(): readonly Patch[] {

@@ -4,9 +4,20 @@
  */
 
 import type { Peer } from '../peer/peer.ts';
-import type { FaultsSetup } from './faults-setup.ts';
+import type { Fault, PlanMesh } from './fault.ts';
 import type { Host } from './host.ts';
-import type { Fault } from './plan.ts';
+import type { World } from './world.ts';
+
+export interface FaultsSetup {
+  readonly world: World;
+  /** Faults name these hosts by index. */
+  readonly hosts: readonly Host[];
+  readonly mesh: PlanMesh;
+  /** Told when a host cannot be started. */
+  onStartFailed(host: Host, error: unknown): void;
+  /** Called when a process has ended, for any reason. */
+  onDeath(host: Host): void;
+}
 
 type GuestFault = Fault & { do: 'duplicate' | 'join' | 'misfit' };
 

@@ -30,7 +30,7 @@ export interface HostSetup {
 }
 
 /** What a host needs of its world. */
-export interface HostWorld {
+interface HostWorld {
   readonly kernel: Kernel;
   readonly network: Network;
   readonly effects: Effects;

@@ -7,6 +7,7 @@
 
 export type { NodeSizes } from '../protocol/node.ts';
 export { Violation } from './checker.ts';
+export type { Fault, FaultKind, PlanLimits, PlanMesh, Shape, When } from './fault.ts';
 export * from './history/index.ts';
 export type { Kill } from './host.ts';
 export type { Latency } from './latency.ts';

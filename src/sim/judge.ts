@@ -3,15 +3,14 @@
  * only as long as what they need is left in place.
  */
 
-import { assumptionsOf } from './assumptions.ts';
-import type { Checker, Violation } from './checker.ts';
+import type { Violation } from './checker.ts';
 import { Books } from './checks/books.ts';
-import { createCheckers } from './checks/checkers.ts';
+import { startCheckers } from './checks/checkers.ts';
 import { watchCircles } from './checks/circles.ts';
-import type { FaultStep } from './fault-steps.ts';
+import type { Fault, FaultStep, PlanMesh } from './fault.ts';
+import { quietKinds } from './fault-catalogue.ts';
 import { Goals } from './goals.ts';
 import type { Host } from './host.ts';
-import type { Fault, PlanMesh } from './plan.ts';
 import type { World } from './world.ts';
 
 /** Checks of promises that need clocks of which the rates agree (protocol.md, section 1). */
@@ -20,7 +19,7 @@ const timedChecks: ReadonlySet<string> = new Set(['circles', 'exclusion', 'told-
 /** Those that need memory, or wall clocks that agree. */
 const fencedChecks: ReadonlySet<string> = new Set(['tokens']);
 
-export interface JudgeSetup {
+interface JudgeSetup {
   readonly world: World;
   readonly mesh: PlanMesh;
   /** What goes wrong by itself. */
@@ -33,7 +32,7 @@ export interface JudgeSetup {
 
 export class Judge {
   readonly #setup: JudgeSetup;
-  readonly #checkers: readonly Checker[];
+  readonly #books: Books;
   readonly #goals: Goals;
   readonly #made: Fault[];
   #isTimeless = false;
@@ -46,13 +45,10 @@ export class Judge {
     const onViolation = (violation: Violation): void => {
       if (this.#isPromised(violation.check)) setup.onViolation(violation);
     };
-    this.#checkers = createCheckers(
-      { world, isExclusive: true, isFenced: true, onViolation },
-      books,
-    );
+    this.#books = books;
+    startCheckers(books, onViolation);
     watchCircles({ ...setup, onViolation }, books);
-    this.#goals = new Goals(world, books);
-    for (const each of [...this.#checkers, this.#goals]) world.watch(each);
+    this.#goals = new Goals(books);
   }
 
   /** Goals of the library's own campaigns that this run has reached. */
@@ -71,11 +67,11 @@ export class Judge {
   }
 
   checkAtRest(): void {
-    for (const checker of this.#checkers) checker.atRest?.();
+    for (const tell of this.#books.rested) tell();
   }
 
   onDeath(host: Host): void {
-    for (const checker of this.#checkers) checker.onDeath?.(host);
+    this.#books.onDeath(host);
   }
 
   #isPromised(check: string): boolean {
@@ -85,4 +81,61 @@ export class Judge {
     const { isExclusive, isFenced } = assumptionsOf(mesh, this.#made, maxClockDrift);
     return isTimed ? isExclusive && !this.#isTimeless : isFenced;
   }
+}
+
+interface Assumptions {
+  /** Clock rates are within the bound, and each id has one process. */
+  readonly isExclusive: boolean;
+  /** No voter forgets its tokens, or the wall clocks agree well enough. */
+  readonly isFenced: boolean;
+}
+
+function assumptionsOf(
+  mesh: PlanMesh,
+  faults: readonly Fault[],
+  maxClockDrift: number,
+): Assumptions {
+  const kinds = faults.map((fault) => fault.do);
+  const isSingle = !kinds.includes('duplicate') || kinds.every((kind) => quietKinds.has(kind));
+  const isExclusive =
+    isSingle && rateRatio(mesh, faults) >= 1 - maxClockDrift && sleepIsSeen(faults);
+  const keepsMarks = mesh.hasDisk && !faults.some(wipes);
+  return { isExclusive, isFenced: isSingle && (keepsMarks || wallsAgree(mesh, faults)) };
+}
+
+function wipes(fault: Fault): boolean {
+  return fault.do === 'crash' && fault.disk === 'wiped';
+}
+
+/**
+ * A suspended machine finds its leases gone by its wall clock (rule 6.7): not if that was set back
+ * by as much.
+ */
+function sleepIsSeen(faults: readonly Fault[]): boolean {
+  const isSetBack = faults.some((fault) => {
+    return fault.do === 'strobe' || (fault.do === 'jump' && fault.ms < 0);
+  });
+  return !isSetBack || !faults.some((fault) => fault.do === 'suspend');
+}
+
+/** The rate of the slowest clock, divided by that of the fastest. */
+function rateRatio(mesh: PlanMesh, faults: readonly Fault[]): number {
+  const rates = mesh.clocks.map(({ driftPpm }) => driftPpm);
+  for (const fault of faults) if (fault.do === 'drift') rates.push(fault.ppm);
+  const fastest = 1 + Math.max(0, ...rates) / 1_000_000;
+  const slowest = 1 + Math.min(0, ...rates) / 1_000_000;
+  return slowest / fastest;
+}
+
+/** Whether wall clocks stay within a lease of each other, and are never set back. */
+function wallsAgree(mesh: PlanMesh, faults: readonly Fault[]): boolean {
+  const least = mesh.clocks.map(({ offsetMs }) => offsetMs);
+  const most = [...least];
+  for (const fault of faults) {
+    if (fault.do === 'strobe') return false;
+    if (fault.do !== 'jump') continue;
+    if (fault.ms < 0) return false;
+    most[fault.host] = (most[fault.host] ?? 0) + fault.ms;
+  }
+  return Math.max(...most) - Math.min(...least) < mesh.leaseMs;
 }

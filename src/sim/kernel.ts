@@ -11,8 +11,7 @@
 
 import { microtasks } from './drain.ts';
 import { RollingHash } from './rolling-hash.ts';
-import { Schedule } from './schedule.ts';
-import type { Actor, EventKind, Scheduled, Task } from './task.ts';
+import { type Actor, type EventKind, Schedule, type Scheduled, type Task } from './schedule.ts';
 
 /** How many of the latest tasks are kept to be told. */
 const recentMax = 1_024;
@@ -134,7 +133,7 @@ export class Kernel {
     this.taskCount += 1;
     const { hash } = this;
     hash.word(this.nowUs);
-    hash.word(codeOf(task.kind));
+    hash.word(codes[task.kind]);
     if (typeof task.detail === 'string') hash.text(task.detail);
     else hash.bytes(task.detail);
     if (task.actor !== null) hash.text(task.actor.name);
@@ -156,7 +155,3 @@ const codes: Readonly<Record<EventKind, number>> = {
   timer: 10,
   turn: 11,
 };
-
-function codeOf(kind: EventKind): number {
-  return codes[kind];
-}

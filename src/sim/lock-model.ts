@@ -22,7 +22,7 @@ interface Holder extends Attempt {
   isOrphan: boolean;
 }
 
-export interface LockModelSetup {
+interface LockModelSetup {
   readonly nodeCount: number;
   readonly quorum: number;
   /** How many of the nodes decide on a name. */

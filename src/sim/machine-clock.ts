@@ -4,6 +4,8 @@
  * set wrong.
  */
 
+import type { Stream } from './random.ts';
+
 /** How the clocks of a machine differ from true time at the start. */
 export interface ClockSetting {
   /** How far the wall clock is ahead, in milliseconds; negative when it is behind. */
@@ -82,4 +84,32 @@ export class MachineClock {
     this.#shownUs = this.monotonicUs(trueUs);
     this.#sinceUs = trueUs;
   }
+}
+
+/** How far clocks of a preset are off, either way. */
+export interface ClockSpread {
+  /** Of the wall clock, in milliseconds. */
+  readonly offsetMs: number;
+  /** Of the monotonic clock's rate, in millionths. */
+  readonly driftPpm: number;
+}
+
+/** How clocks are at the start. */
+export const clockPresets: Readonly<
+  Record<'exact' | 'NTP ±50 ms' | 'drift ±500 ppm', ClockSpread>
+> = Object.freeze({
+  exact: { offsetMs: 0, driftPpm: 0 },
+  'NTP ±50 ms': { offsetMs: 50, driftPpm: 20 },
+  'drift ±500 ppm': { offsetMs: 0, driftPpm: 500 },
+});
+
+/** Rates that differ by twice as much differ by less than the 1 % that peers assume. */
+export const driftPpmMax = 4_900;
+
+/** A clock within a spread. */
+export function drawClock({ offsetMs, driftPpm }: ClockSpread, chance: Stream): ClockSetting {
+  return {
+    offsetMs: chance.between(-offsetMs, offsetMs),
+    driftPpm: chance.between(-driftPpm, driftPpm),
+  };
 }

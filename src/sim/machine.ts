@@ -5,7 +5,7 @@
 
 import type { Kernel } from './kernel.ts';
 import { type ClockSetting, MachineClock } from './machine-clock.ts';
-import type { Task } from './task.ts';
+import type { Task } from './schedule.ts';
 
 export class Machine {
   /** Unlike a peer's id, no two machines have the same. */

@@ -3,12 +3,10 @@
  * out finds more than mixing all of them every time (swarm testing: Groce et al., 2012).
  */
 
-import { faultCatalogue, quietKinds } from './fault-catalogue.ts';
-import type { FaultVariant } from './fault-kinds.ts';
-import type { Fault, FaultKind } from './plan.ts';
-import type { Stream } from './random.ts';
+import type { Fault, FaultKind } from './fault.ts';
+import { type FaultVariant, faultCatalogue, quietKinds } from './fault-catalogue.ts';
+import { type Stream, type Weighted, weighted } from './random.ts';
 import type { Scene, Target } from './scene.ts';
-import { type Weighted, weighted } from './weighted.ts';
 
 /** How often a kind that the mesh has no place for is drawn anew. */
 const triesMax = 6;
@@ -42,18 +40,13 @@ export class Menu {
     return new Menu(items.map((variant) => [1, variant]));
   }
 
-  get isEmpty(): boolean {
-    return this.#items.length === 0;
-  }
-
-  /** Only what `isSuch` lets through. */
-  only(isSuch: (variant: FaultVariant) => boolean): Menu {
-    return new Menu(this.#items.filter(([, variant]) => isSuch(variant)));
+  only(kinds: ReadonlySet<FaultKind>): Menu {
+    return new Menu(this.#items.filter(([, { kind }]) => kinds.has(kind)));
   }
 
   /** A fault about `target`, or `null` when nothing fits. */
   fault(scene: Scene, target: Target = scene.target()): Fault | null {
-    if (this.isEmpty) return null;
+    if (this.#items.length === 0) return null;
     for (let tries = 0; tries < triesMax; tries += 1) {
       const fault = weighted(scene.chance, this.#items).draw(scene, target);
       if (fault !== null) return fault;

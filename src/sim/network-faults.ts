@@ -3,16 +3,16 @@
  * partitions.
  */
 
+import type { Fault } from './fault.ts';
 import type { Host } from './host.ts';
 import { type Cut, cutsOf, stagesOf } from './partition.ts';
-import type { Fault } from './plan.ts';
 import type { World } from './world.ts';
 
-export type NetworkFault = Fault & {
+type NetworkFault = Fault & {
   do: 'hold' | 'refuse' | 'reset' | 'half-open' | 'storm' | 'lag' | 'hostile' | 'partition';
 };
 
-export interface NetworkFaultsSetup {
+interface NetworkFaultsSetup {
   readonly world: World;
   host(index: number): Host;
   later(delayMs: number, run: () => void): void;

@@ -8,15 +8,13 @@
  */
 
 import type { Connection, Listener, Transport } from '../peer/transport.ts';
-import { End } from './connection.ts';
+import { End, type Wire } from './connection.ts';
 import type { Effects } from './effects.ts';
 import type { Kernel } from './kernel.ts';
 import type { Latency } from './latency.ts';
-import { Link } from './link.ts';
-import type { Parcel } from './parcel.ts';
+import { Link, type Parcel } from './link.ts';
 import { keyOf } from './random.ts';
-import type { Actor } from './task.ts';
-import type { Wire } from './wire.ts';
+import type { Actor } from './schedule.ts';
 
 /** How many messages of each direction are remembered to be replayed, on a hostile network. */
 const rememberedMax = 64;
@@ -126,14 +124,6 @@ export class Network {
           this.#setup.effects.count('connections half-open');
         }
       }
-    }
-  }
-
-  /** Both ends of the connections between two machines close at once, as if asked to. */
-  closeBetween(one: string, other: string): void {
-    for (const { dialler, acceptor } of this.#between(one, other)) {
-      dialler.break('Closed by the other end: going away', 0);
-      acceptor.break('Closed by the other end: going away', 0);
     }
   }
 

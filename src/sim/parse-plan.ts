@@ -3,33 +3,21 @@
  * fit is named with what would.
  */
 
+import type { PlanMesh, When } from './fault.ts';
 import type { Latency } from './latency.ts';
-import type { ClockSetting } from './machine-clock.ts';
-import {
-  type Act,
-  type Plan,
-  type PlanMesh,
-  type PlanStep,
-  planVersion,
-  type When,
-} from './plan.ts';
-import {
-  actFields,
-  describeField,
-  type Field,
-  fits,
-  hostsMax,
-  isIn,
-  isWhole,
-  latencyFields,
-  timeMaxMs,
-  votersMax,
-} from './plan-fields.ts';
-import { pointNames } from './point-names.ts';
+import { type Act, type Plan, type PlanStep, planVersion } from './plan.ts';
+import { pointNames } from './point.ts';
 
-type Bounds = readonly [least: number, most: number];
+/** The most hosts of a plan or a simulation. */
+export const hostsMax = 256;
 
-/** More steps than that are no plan but an accident. */
+/** The most voters that a peer accepts. */
+export const votersMax = 32;
+
+/** One day. */
+const timeMaxMs = 86_400_000;
+
+const delayUsMax = 60_000_000;
 const stepsMax = 10_000;
 
 /**
@@ -39,192 +27,229 @@ const stepsMax = 10_000;
  * @deprecated Write the faults in the scenario, or use `swarm()`.
  */
 export function parsePlan(value: unknown): Plan {
-  const plan = new Fields('plan', value, ['version', 'seed', 'mesh', 'healAtMs', 'steps']);
-  const version = plan.field('version');
+  const plan = objectOf('plan', value, ['version', 'seed', 'mesh', 'healAtMs', 'steps']);
+  const { version } = plan;
   if (version !== planVersion) {
-    const wanted = `${planVersion}, as this version of lockmesh runs plans`;
-    refuse('version', wanted, version);
+    refuse('version', `${planVersion}, as this version of lockmesh runs plans`, version);
   }
-  const seed = plan.whole('seed', [0, Number.MAX_SAFE_INTEGER]);
-  const mesh = meshOf(plan.field('mesh'));
-  const healAtMs = plan.whole('healAtMs', [0, timeMaxMs]);
-  const steps = listOf('steps', plan.field('steps'));
-  if (steps.length > stepsMax) refuse('steps', `at most ${stepsMax} steps`, steps.length);
-  const hostCount = mesh.voters + mesh.members;
-  return {
-    version,
-    seed,
-    mesh,
-    healAtMs,
-    steps: steps.map((step, at) => stepOf(`steps[${at}]`, step, hostCount)),
-  };
+  const seed = whole(0, Number.MAX_SAFE_INTEGER)('seed', plan.seed);
+  const mesh = meshOf(plan.mesh);
+  const healAtMs = ms('healAtMs', plan.healAtMs);
+  const list = listOf('steps', plan.steps);
+  if (list.length > stepsMax) refuse('steps', `at most ${stepsMax} steps`, list.length);
+  const steps = list.map((step, at) => stepOf(`steps[${at}]`, step, mesh.clocks.length));
+  return { version, seed, mesh, healAtMs, steps };
 }
 
 function meshOf(value: unknown): PlanMesh {
-  const mesh = new Fields('mesh', value, meshNames);
-  const voters = mesh.whole('voters', [1, votersMax]);
-  const members = mesh.whole('members', [0, hostsMax - voters]);
-  const replicas = mesh.field('replicas') === undefined ? voters : mesh.odd('replicas', voters);
-  const quorum = mesh.whole('quorum', [Math.floor(replicas / 2) + 1, replicas]);
-  const leaseMs = mesh.whole('leaseMs', [100, 3_600_000]);
-  const prepareTimeoutMs = mesh.whole('prepareTimeoutMs', [10, Math.ceil(leaseMs / 2) - 1]);
-  const hasProbes = mesh.field('deadlockProbeMs') !== undefined;
-  const hasDisk = mesh.flag('hasDisk');
-  const isWarm = mesh.flag('isWarm');
-  const latency = latencyOf(mesh.field('latency'));
-  const clocks = listOf('mesh.clocks', mesh.field('clocks')).map(clockOf);
-  if (clocks.length !== voters + members) {
-    refuse('mesh.clocks', `one for each of ${voters + members} hosts`, clocks.length);
-  }
-  const limits = new Fields('mesh.limits', mesh.field('limits'), limitNames);
-  const limit: Bounds = [1, 1_000_000_000];
-  return {
-    ...{ voters, members, quorum, leaseMs, prepareTimeoutMs, hasDisk, isWarm, latency, clocks },
-    ...(replicas < voters ? { replicas } : {}),
-    ...(hasProbes ? { deadlockProbeMs: mesh.whole('deadlockProbeMs', [1, timeMaxMs]) } : {}),
-    limits: {
-      endingsMax: limits.whole('endingsMax', limit),
-      idleResourcesMax: limits.whole('idleResourcesMax', limit),
-      lookAhead: limits.whole('lookAhead', limit),
-      waitersMax: limits.whole('waitersMax', limit),
-    },
-  };
-}
-
-const meshNames = [
-  ...['voters', 'members', 'quorum', 'leaseMs', 'prepareTimeoutMs', 'hasDisk', 'isWarm'],
-  ...['latency', 'clocks', 'limits', 'replicas', 'deadlockProbeMs'],
-];
-const limitNames = ['endingsMax', 'idleResourcesMax', 'lookAhead', 'waitersMax'];
-
-function clockOf(value: unknown, at: number): ClockSetting {
-  const clock = new Fields(`mesh.clocks[${at}]`, value, ['offsetMs', 'driftPpm']);
-  return {
-    offsetMs: clock.whole('offsetMs', [-timeMaxMs, timeMaxMs]),
-    driftPpm: clock.whole('driftPpm', [-500_000, 500_000]),
-  };
-}
-
-function latencyOf(value: unknown): Latency {
-  const latency = new Fields('mesh.latency', value, null).tagged('kind', latencyFields, null);
-  return isLatency(latency) ? latency : refuse('mesh.latency', 'a latency', latency);
+  const given = objectOf<keyof PlanMesh>('mesh', value);
+  // The bounds of other fields depend on these three.
+  const voters = whole(1, votersMax)('mesh.voters', given.voters);
+  const leaseMs = whole(100, 3_600_000)('mesh.leaseMs', given.leaseMs);
+  const odd = field<number>(`an odd number from 1 to ${voters}`, (count) => {
+    return isWhole(count, 1, voters) && count % 2 === 1;
+  });
+  const replicas = given.replicas === undefined ? voters : odd('mesh.replicas', given.replicas);
+  // Replay tokens depend on the order of these fields.
+  const mesh = record<PlanMesh>({
+    voters: () => voters,
+    members: whole(0, hostsMax - voters),
+    quorum: whole(Math.floor(replicas / 2) + 1, replicas),
+    leaseMs: () => leaseMs,
+    prepareTimeoutMs: whole(10, Math.ceil(leaseMs / 2) - 1),
+    hasDisk: flag,
+    isWarm: flag,
+    latency: tagged('kind', latencyFields),
+    clocks: (path, list) => listOf(path, list).map((each, at) => clock(`${path}[${at}]`, each)),
+    replicas: () => (replicas < voters ? replicas : undefined),
+    deadlockProbeMs: (path, time) => (time === undefined ? time : whole(1, timeMaxMs)(path, time)),
+    limits: record({ endingsMax: max, idleResourcesMax: max, lookAhead: max, waitersMax: max }),
+  })('mesh', value);
+  const hostCount = voters + mesh.members;
+  if (mesh.clocks.length === hostCount) return mesh;
+  return refuse('mesh.clocks', `one for each of ${hostCount} hosts`, mesh.clocks.length);
 }
 
 function stepOf(path: string, value: unknown, hostCount: number): PlanStep {
-  const step = new Fields(path, value, ['when', 'act']);
-  const fields = new Fields(`${path}.act`, step.field('act'), null);
-  const act = fields.tagged('do', actFields, hostCount);
-  if (!isAct(act)) return refuse(`${path}.act`, 'an act', act);
-  return { when: whenOf(`${path}.when`, step.field('when'), hostCount), act };
+  const step = objectOf(path, value, ['when', 'act']);
+  const act = tagged<Act>('do', actFields(hostCount))(`${path}.act`, step.act);
+  const atPoint = {
+    point: oneOf(pointNames),
+    host: (at: string, host: unknown) => (host === null ? host : whole(0, hostCount - 1)(at, host)),
+    nth: whole(1, 1_000_000),
+  };
+  const fields = 'atMs' in Object(step.when) ? { atMs: ms } : atPoint;
+  return { when: record<When>(fields)(`${path}.when`, step.when), act };
 }
 
-function whenOf(path: string, value: unknown, hostCount: number): When {
-  if (typeof value === 'object' && value !== null && 'atMs' in value) {
-    return { atMs: new Fields(path, value, ['atMs']).whole('atMs', [0, timeMaxMs]) };
-  }
-  const when = new Fields(path, value, ['point', 'host', 'nth']);
-  const name = when.field('point');
-  const point = pointNames.find((each) => each === name);
-  if (point === undefined) return refuse(`${path}.point`, `one of ${pointNames.join(', ')}`, name);
-  const isAny = when.field('host') === null;
-  const host = isAny ? null : when.whole('host', [0, hostCount - 1]);
-  return { point, host, nth: when.whole('nth', [1, 1_000_000]) };
+/** Returns the value at a path of the plan, or refuses it. */
+type Field<Value = unknown> = (path: string, value: unknown) => Value;
+
+type Fields = Readonly<Record<string, Field>>;
+
+/** For each member of a union, a reader for each of its fields. */
+type Tables<Union extends Record<Tag, string>, Tag extends string> = {
+  readonly [Member in Union as Member[Tag]]: Record<Exclude<keyof Member, Tag>, Field>;
+};
+
+const ms = whole(0, timeMaxMs);
+const signedMs = whole(-timeMaxMs, timeMaxMs);
+const us = whole(0, delayUsMax);
+const max = whole(1, 1_000_000_000);
+const clock = record({ offsetMs: signedMs, driftPpm: whole(-500_000, 500_000) });
+const flag = field('true or false', (value) => typeof value === 'boolean');
+const name = field('a name, or null', (value) => value === null || isName(value));
+const names = field('a list of distinct names', (list) => isSet(list, isName) && list.length > 0);
+const pair = field('two times in milliseconds', (list) => {
+  return Array.isArray(list) && list.length === 2 && list.every((at) => isWhole(at, 0, timeMaxMs));
+});
+
+const patiences = [
+  ...(['wait', 'try', 'any', 'try any', 'polite', 'share', 'steal'] as const),
+  ...(['lead', 'resign', 'always', 'observe'] as const),
+  ...(['nest', 'nest unsaid', 'nest and share', 'nest and let go'] as const),
+] as const;
+
+export function actFields(hostCount: number): Tables<Act, 'do'> {
+  const isHost = (value: unknown): boolean => isWhole(value, 0, hostCount - 1);
+  const range = `0 to ${hostCount - 1}`;
+  const host = field(`the index of a host, ${range}`, isHost);
+  const order = field(`distinct indices of hosts, ${range}`, (list) => isSet(list, isHost));
+  return {
+    acquire: {
+      host,
+      names,
+      mode: word(['exclusive', 'shared']),
+      patience: word(patiences),
+      holdMs: ms,
+      timeoutMs: ms,
+      giveUpMs: ms,
+      maxHoldMs: ms,
+      lingerMs: ms,
+    },
+    crash: {
+      host,
+      network: word(['reset', 'reset, tail lost', 'silent']),
+      disk: word(['last write kept', 'last write lost', 'wiped']),
+      forMs: ms,
+    },
+    stop: { host, drainMs: ms, forMs: ms },
+    pause: { host, forMs: ms },
+    suspend: { host, forMs: ms },
+    slow: { host, turnUs: whole(0, 1_000_000), forMs: ms },
+    jump: { host, ms: signedMs },
+    strobe: { host, ms: signedMs, everyMs: ms, forMs: ms },
+    drift: { host, ppm: whole(-500_000, 500_000) },
+    hold: { from: host, to: host, forMs: ms },
+    reset: { a: host, b: host, toldMs: pair },
+    'half-open': { a: host, b: host, told: word(['none', 'a', 'b']) },
+    storm: { host },
+    refuse: { a: host, b: host, forMs: ms },
+    lag: { from: host, to: host, factor: whole(1, 1_000_000), extraMs: ms, forMs: ms },
+    hostile: {
+      from: host,
+      to: host,
+      mishap: word([
+        'lost',
+        'repeated',
+        'reordered',
+        'corrupted',
+        'truncated',
+        'oversized',
+        'replayed',
+      ]),
+      ppm: whole(0, 1_000_000),
+      forMs: ms,
+    },
+    partition: {
+      shape: word(['halves', 'isolate', 'minority', 'bridge', 'ring', 'one-way', 'swizzle']),
+      order,
+      breaks: flag,
+      periodMs: ms,
+      forMs: ms,
+    },
+    duplicate: { host, forMs: ms },
+    join: { leaves: word(['close', 'crash']), forMs: ms },
+    misfit: { forMs: ms },
+    disk: { host, extraMs: ms, fails: flag, forMs: ms },
+    look: { host, name },
+  };
 }
 
-/** Whether it is an act of some plan; its hosts may be none of the plan at hand. */
-export function isAct(value: unknown): value is Act {
-  return isTagged(value, 'do', actFields);
+const latencyFields: Tables<Latency, 'kind'> = {
+  constant: { us },
+  uniform: { leastUs: us, mostUs: us },
+  exponential: { leastUs: us, meanUs: us },
+  'log-normal': { medianUs: us },
+  bimodal: { usualUs: us, rareUs: us },
+};
+
+/** Unlike a plan, the option `network` may have further fields. */
+export function isLatency(value: unknown): value is Latency {
+  if (typeof value !== 'object' || value === null || !('kind' in value)) return false;
+  const table = Object.entries(latencyFields).find(([kind]) => kind === value.kind)?.[1];
+  const isTime = (key: string): boolean => isWhole(Reflect.get(value, key), 0, delayUsMax);
+  return table !== undefined && Object.keys(table).every(isTime);
 }
 
-function isLatency(value: unknown): value is Latency {
-  return isTagged(value, 'kind', latencyFields);
+function field<Value>(wanted: string, isValid: (value: unknown) => boolean): Field<Value> {
+  return (path, value) => (isValid(value) ? (value as Value) : refuse(path, wanted, value));
 }
 
-function isTagged(value: unknown, tag: string, tables: Tables): boolean {
-  if (typeof value !== 'object' || value === null) return false;
-  const kind: unknown = new Map<string, unknown>(Object.entries(value)).get(tag);
-  const table = Object.entries(tables).find(([name]) => name === kind)?.[1];
-  return table !== undefined && fits(value, table);
+function whole(least: number, most: number): Field<number> {
+  return field(`a whole number from ${least} to ${most}`, (value) => isWhole(value, least, most));
 }
 
-type Tables = Readonly<Record<string, Readonly<Record<string, Field>>>>;
+function word(words: readonly unknown[]): Field {
+  return field(words.map((each) => `'${each}'`).join(' or '), (value) => words.includes(value));
+}
 
-/** The fields of one object, taken out one by one. */
-class Fields {
-  readonly #path: string;
-  readonly #values: ReadonlyMap<string, unknown>;
+function oneOf(words: readonly unknown[]): Field<string> {
+  return field(`one of ${words.join(', ')}`, (value) => words.includes(value));
+}
 
-  /** @param names all that it may have; `null` where that is looked at later */
-  constructor(path: string, value: unknown, names: readonly string[] | null) {
-    this.#path = path;
-    if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-      refuse(path, 'an object', value);
-    }
-    this.#values = new Map(Object.entries(value));
-    if (names !== null) this.#requireNoOther(names);
+/** An object with these fields and no others. Fields that read as `undefined` are left out. */
+function record<Value>(fields: Fields): Field<Value> {
+  return (path, value) => {
+    const given = objectOf(path, value, Object.keys(fields));
+    const read = Object.entries(fields).map(([key, of]) => [key, of(`${path}.${key}`, given[key])]);
+    return Object.fromEntries(read.filter(([, each]) => each !== undefined));
+  };
+}
+
+/** An object whose field `tag` selects its other fields. */
+function tagged<Value>(tag: string, tables: Readonly<Record<string, Fields>>): Field<Value> {
+  return (path, value) => {
+    const kind = oneOf(Object.keys(tables))(`${path}.${tag}`, objectOf(path, value)[tag]);
+    return record<Value>({ [tag]: () => kind, ...tables[kind] })(path, value);
+  };
+}
+
+export function isWhole(value: unknown, least: number, most: number): value is number {
+  return typeof value === 'number' && Number.isInteger(value) && value >= least && value <= most;
+}
+
+function isName(value: unknown): boolean {
+  return typeof value === 'string' && value.length > 0 && value.length <= 256;
+}
+
+function isSet(list: unknown, isItem: (item: unknown) => boolean): list is readonly unknown[] {
+  return Array.isArray(list) && list.every(isItem) && new Set(list).size === list.length;
+}
+
+/** The own fields of an object. @param keys the allowed fields; any if absent */
+function objectOf<Key extends string>(
+  path: string,
+  value: unknown,
+  keys?: readonly Key[],
+): Partial<Record<Key, unknown>> {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) {
+    refuse(path, 'an object', value);
   }
-
-  field(name: string): unknown {
-    return this.#values.get(name);
-  }
-
-  whole(name: string, [least, most]: Bounds): number {
-    const value = this.#values.get(name);
-    if (isWhole(value, least, most)) return value;
-    return refuse(this.#pathOf(name), `a whole number from ${least} to ${most}`, value);
-  }
-
-  odd(name: string, most: number): number {
-    const value = this.#values.get(name);
-    if (isWhole(value, 1, most) && value % 2 === 1) return value;
-    return refuse(this.#pathOf(name), `an odd number from 1 to ${most}`, value);
-  }
-
-  flag(name: string): boolean {
-    const value = this.#values.get(name);
-    return typeof value === 'boolean' ? value : refuse(this.#pathOf(name), 'true or false', value);
-  }
-
-  /** The object with just the fields that the table for its kind has. */
-  tagged(tag: string, tables: Tables, hostCount: number | null): Record<string, unknown> {
-    const kind = this.#values.get(tag);
-    const table = Object.entries(tables).find(([name]) => name === kind)?.[1];
-    if (table === undefined) {
-      return refuse(this.#pathOf(tag), `one of ${Object.keys(tables).join(', ')}`, kind);
-    }
-    this.#requireNoOther([tag, ...Object.keys(table)]);
-    const object: Record<string, unknown> = { [tag]: kind };
-    for (const [name, field] of Object.entries(table)) {
-      const value = this.#values.get(name);
-      if (!isIn(field, value)) refuse(this.#pathOf(name), describeField(field), value);
-      if (hostCount !== null) this.#requireKnownHosts(name, field, hostCount);
-      object[name] = value;
-    }
-    return object;
-  }
-
-  #requireKnownHosts(name: string, field: Field, hostCount: number): void {
-    if (field.is !== 'host' && field.is !== 'order') return;
-    const value = this.#values.get(name);
-    const hosts: readonly unknown[] = Array.isArray(value) ? value : [value];
-    const isKnown = (host: unknown): boolean => isWhole(host, 0, hostCount - 1);
-    if (hosts.every(isKnown)) return;
-    const what = field.is === 'host' ? 'the index of a host' : 'indices of hosts';
-    refuse(this.#pathOf(name), `${what}, 0 to ${hostCount - 1}`, value);
-  }
-
-  #requireNoOther(names: readonly string[]): void {
-    for (const name of this.#values.keys()) {
-      if (names.includes(name)) continue;
-      throw new TypeError(
-        `Cannot read plan: ${this.#path} may have only ${names.join(', ')}, received ${name}`,
-      );
-    }
-  }
-
-  #pathOf(name: string): string {
-    return this.#path === 'plan' ? name : `${this.#path}.${name}`;
-  }
+  const other = Object.keys(value).find((key) => keys?.every((known) => known !== key));
+  if (other === undefined) return { ...value };
+  const allowed = keys?.join(', ');
+  throw new TypeError(`Cannot read plan: ${path} may have only ${allowed}, received ${other}`);
 }
 
 function listOf(path: string, value: unknown): readonly unknown[] {

@@ -2,7 +2,7 @@
  * The shapes of partitions, as the directions that are cut.
  */
 
-import type { Shape } from './plan.ts';
+import type { Shape } from './fault.ts';
 
 /** From whom to whom nothing passes. */
 export type Cut = readonly [from: number, to: number];

@@ -1,8 +1,7 @@
 /** Plans as values of fast-check. */
 
 import { Arbitrary, type Random, Stream, Value } from 'fast-check';
-import type { DrawOptions } from './draw-options.ts';
-import { drawPlan } from './draw-plan.ts';
+import { type DrawOptions, drawPlan } from './draw-plan.ts';
 import { parsePlan } from './parse-plan.ts';
 import type { Plan } from './plan.ts';
 

@@ -28,6 +28,44 @@ export type Point =
   | 'link down'
   | 'mark asked';
 
+// A record, so that a message that is missing here does not compile.
+export const messageTypes: Readonly<Record<Message['type'], true>> = Object.freeze({
+  abort: true,
+  chase: true,
+  commit: true,
+  contended: true,
+  hello: true,
+  inquire: true,
+  leader: true,
+  live: true,
+  look: true,
+  observe: true,
+  prepare: true,
+  probe: true,
+  queued: true,
+  recovered: true,
+  refuse: true,
+  release: true,
+  revoke: true,
+  settled: true,
+  view: true,
+  vote: true,
+  watch: true,
+  yield: true,
+});
+
+export const pointNames: readonly Point[] = [
+  ...Object.keys(messageTypes)
+    .filter((type): type is Message['type'] => type in messageTypes)
+    .flatMap((type): Point[] => [`${type} sent`, `${type} delivered`]),
+  'all votes in',
+  'claim failed',
+  'claim lost',
+  'link up',
+  'link down',
+  'mark asked',
+];
+
 /** One passing of a point. */
 export interface Passing {
   readonly point: Point;
@@ -37,7 +75,7 @@ export interface Passing {
 }
 
 /** Told of the points that were passed; not asked again once it returns `true`. */
-export type PointListener = (passing: Passing) => boolean;
+type PointListener = (passing: Passing) => boolean;
 
 export class Points implements Observer {
   readonly #listeners = new Set<PointListener>();
@@ -50,10 +88,6 @@ export class Points implements Observer {
 
   forget(listener: PointListener): void {
     this.#listeners.delete(listener);
-  }
-
-  forgetAll(): void {
-    this.#listeners.clear();
   }
 
   onStep(seen: SeenStep): void {

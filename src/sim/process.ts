@@ -9,9 +9,9 @@ import type { Disk } from './disk.ts';
 import type { Kernel } from './kernel.ts';
 import type { Machine } from './machine.ts';
 import type { Stream } from './random.ts';
-import type { Actor, Scheduled, Task } from './task.ts';
+import type { Actor, Scheduled, Task } from './schedule.ts';
 
-export interface ProcessSetup {
+interface ProcessSetup {
   readonly kernel: Kernel;
   readonly machine: Machine;
   readonly disk: Disk | null;

@@ -2,7 +2,7 @@
  * The error of a call that would bring real time, chance or input and output into a simulated run.
  */
 
-import { firstPlace } from './stack-place.ts';
+import { firstPlace } from './call-site.ts';
 
 /** What was called, and what there is in its place. */
 export interface RefusedCall {

@@ -6,14 +6,14 @@
 import { describeValue } from '../peer/option-checks.ts';
 
 /** A number within bounds. */
-export interface Bounds {
+interface Bounds {
   readonly least: number;
   readonly most: number;
   readonly whole?: boolean;
 }
 
 /** The longest time that one may ask for, in milliseconds: a year. */
-export const msMax: number = 366 * 86_400_000;
+const msMax: number = 366 * 86_400_000;
 
 /** @throws `TypeError` always */
 export function refuse(act: string, wanted: string, received: unknown): never {

@@ -5,13 +5,12 @@
 
 import type { PeerOptions } from '../peer/options.ts';
 import { type ResolvedOptions, resolveOptions } from '../peer/resolve-options.ts';
-import { clockPresets, drawClock } from './clock-presets.ts';
+import type { PlanMesh } from './fault.ts';
 import { type HostSetup, urlOf } from './host.ts';
 import { type Latency, latencies } from './latency.ts';
-import type { ClockSetting } from './machine-clock.ts';
-import { parsePlan } from './parse-plan.ts';
-import type { Plan, PlanMesh } from './plan.ts';
-import { fits, hostsMax, latencyFields } from './plan-fields.ts';
+import { type ClockSetting, clockPresets, drawClock } from './machine-clock.ts';
+import { hostsMax, isLatency, parsePlan } from './parse-plan.ts';
+import type { Plan } from './plan.ts';
 import { Stream } from './random.ts';
 import { functionOf, knownOptions, msOf, numberOf, refuse } from './refusals.ts';
 import { RollingHash } from './rolling-hash.ts';
@@ -112,7 +111,7 @@ export function hostsOf({ nodes }: ResolvedSim, seed: number): readonly HostSetu
   });
 }
 
-/** The mesh in the words of plans. */
+/** The mesh as plain data, for the faults and the judge. */
 export function meshOf(sim: ResolvedSim, seed: number): PlanMesh {
   const voters = sim.nodes.filter(({ votes }) => votes);
   const first = sim.nodes[0]?.resolved;
@@ -226,12 +225,6 @@ function latencyOf(network: unknown): Latency {
   return refuse(act, `network must be ${names}, milliseconds, or a distribution`, network);
 }
 
-function isLatency(value: unknown): value is Latency {
-  if (typeof value !== 'object' || value === null || !('kind' in value)) return false;
-  const table = Object.entries(latencyFields).find(([kind]) => kind === value.kind)?.[1];
-  return table !== undefined && fits(value, table);
-}
-
 function faultsOf(faults: unknown, nodes: readonly ResolvedNode[]): Swarm | Plan | null {
   if (faults === undefined) return null;
   if (isSwarm(faults)) {
@@ -291,9 +284,4 @@ function fingerprintOf(parts: readonly unknown[]): string {
   const hash = new RollingHash();
   hash.text(JSON.stringify(parts));
   return hash.digest.slice(0, 8);
-}
-
-/** @throws `TypeError` unless it is a function */
-export function scenarioOf<F extends (...args: never[]) => unknown>(scenario: F): F {
-  return functionOf(act, scenario, 'the scenario');
 }

@@ -6,15 +6,13 @@
  * Nothing of the real world is let in: see guards.ts.
  */
 
-import type { FaultStep } from './fault-steps.ts';
 import { runGuarded } from './guards.ts';
 import { type Halt, tasksAtOnceMax, tasksMax } from './kernel.ts';
 import type { ResolvedSim } from './resolve-sim.ts';
+import type { Task } from './schedule.ts';
 import { Sim } from './sim.ts';
 import { SimHangError } from './sim-errors.ts';
-import { Stage, type StageFailure } from './stage.ts';
-import type { Task } from './task.ts';
-import type { TraceRecorder } from './trace/recorder.ts';
+import { Stage, type StageFailure, type StageSetup } from './stage.ts';
 import { formatMs } from './waits.ts';
 import type { Witness } from './witness.ts';
 
@@ -22,14 +20,8 @@ import type { Witness } from './witness.ts';
 export type Scenario = (sim: Sim) => void | Promise<void>;
 
 /** Which run it is. */
-export interface RunSetup {
+export interface RunSetup extends StageSetup {
   readonly sim: ResolvedSim;
-  readonly seed: number;
-  readonly steps: readonly FaultStep[];
-  /** Whether to keep the places in the code that wait, to be told if it hangs. */
-  readonly keepsSites?: boolean;
-  /** Records all that happens, for a trace. */
-  readonly recorder?: TraceRecorder | undefined;
   /** Sees each event. */
   readonly onTask?: (task: Task, count: number) => void;
 }
@@ -43,7 +35,6 @@ export interface OneRun {
   readonly simulatedMs: number;
   readonly grants: number;
   readonly grantsUnderFault: number;
-  readonly frames: number;
   readonly keepAlives: number;
   readonly messages: number;
   readonly tasks: number;
@@ -60,8 +51,8 @@ const eventsMax = 40;
 
 /** Never rejects for what the scenario does: that is a failure of the run. */
 export async function runOnce(setup: RunSetup, scenario: Scenario): Promise<OneRun> {
-  const { sim, seed, steps, keepsSites = false, onTask, recorder } = setup;
-  const stage = new Stage(sim, { seed, steps, keepsSites, recorder });
+  const { sim, onTask } = setup;
+  const stage = new Stage(sim, setup);
   const { kernel } = stage.world;
   kernel.onTask = onTask ?? null;
   stage.world.asks.onCircle = (name, count, site) => {
@@ -132,7 +123,6 @@ function reportOf(stage: Stage): OneRun {
     simulatedMs: failure?.atMs ?? nowMs,
     grants: grants.count,
     grantsUnderFault: grants.underFault,
-    frames: delivered.frames,
     keepAlives: delivered.keepAlives,
     messages: delivered.messages,
     tasks: kernel.taskCount,

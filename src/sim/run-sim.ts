@@ -5,12 +5,11 @@
 
 import { describeStep } from './describe-fault.ts';
 import { differenceOf } from './determinism.ts';
-import type { FaultStep } from './fault-steps.ts';
+import type { FaultStep } from './fault.ts';
 import { fewest } from './fewest.ts';
 import { installGuards } from './guards.ts';
-
-import { refuse } from './refusals.ts';
-import { meshOf, type ResolvedSim, resolveSim, scenarioOf } from './resolve-sim.ts';
+import { functionOf, refuse } from './refusals.ts';
+import { meshOf, type ResolvedSim, resolveSim } from './resolve-sim.ts';
 import { RollingHash } from './rolling-hash.ts';
 import { type OneRun, runOnce, type Scenario } from './run-once.ts';
 import { SimDifferenceError, SimFailure, SimGoalsError } from './sim-errors.ts';
@@ -46,7 +45,7 @@ export interface SimReport {
 }
 
 /** How a failure is repeated, in words for one line. */
-export type DescribeRepeat = (token: string) => string;
+type DescribeRepeat = (token: string) => string;
 
 /** How often a failing seed is run again to see which of its faults it needs. */
 const shrinkRunsMax = 120;
@@ -81,7 +80,7 @@ export async function runSeeds(
   const name = options.replay ? nameOf(options.replay, sim) : null;
   const uninstall = installGuards();
   try {
-    const seeds = new Seeds(sim, scenarioOf(scenario), describeRepeat);
+    const seeds = new Seeds(sim, functionOf('simulate', scenario, 'the scenario'), describeRepeat);
     if (name !== null) await seeds.run(name.seed, name.kept);
     else for (const seed of sim.seeds) await seeds.run(seed, null);
     seeds.tellTrace();

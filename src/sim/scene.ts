@@ -3,11 +3,11 @@
  * takes, and the chance to draw with.
  */
 
-import type { PlanMesh } from './plan.ts';
+import type { PlanMesh } from './fault.ts';
 import type { Stream } from './random.ts';
 import { WallClocks } from './wall-clocks.ts';
 
-export interface SceneSetup {
+interface SceneSetup {
   readonly mesh: PlanMesh;
   /** When the faults are over. */
   readonly healAtMs: number;
@@ -40,11 +40,6 @@ export class Scene {
   /** All hosts, by index. */
   hosts(): number[] {
     return Array.from({ length: this.hostCount }, (_, host) => host);
-  }
-
-  /** The voters, in some order. */
-  votersMixed(): number[] {
-    return this.chance.shuffled(this.hosts().slice(0, this.mesh.voters));
   }
 
   /** Any host; mostly a voter, since these are what others depend on. */

@@ -58,7 +58,7 @@ export class SimClock {
 
   /** Stops the monotonic clock. The process continues to run, but its timers do not fire. */
   freeze(): void {
-    this.#stage.noteFrozen();
+    this.#stage.judge?.noteFrozen();
     this.#host.machine.clock.freeze(this.#stage.world.kernel.nowUs);
     this.#host.process.onClockChange();
   }

@@ -5,37 +5,12 @@
 import { parseFrame } from '../peer/frame-codec.ts';
 import type { Message } from '../protocol/message.ts';
 import type { Link, Tap } from './link.ts';
-import { numberOf, refuse, wordOf } from './refusals.ts';
+import { messageTypes } from './point.ts';
+import { numberOf, wordOf } from './refusals.ts';
 import type { Stage } from './stage.ts';
 
 /** The type of a protocol message between peers. */
 export type SimMessageType = Message['type'];
-
-// A record, so that a message that is missing here does not compile.
-const messageTypes: Readonly<Record<SimMessageType, true>> = Object.freeze({
-  abort: true,
-  chase: true,
-  commit: true,
-  contended: true,
-  hello: true,
-  inquire: true,
-  leader: true,
-  live: true,
-  look: true,
-  observe: true,
-  prepare: true,
-  probe: true,
-  queued: true,
-  recovered: true,
-  refuse: true,
-  release: true,
-  revoke: true,
-  settled: true,
-  view: true,
-  vote: true,
-  watch: true,
-  yield: true,
-});
 
 /** A rule that drops messages on a link; see {@link SimLink.drop}. */
 export class SimDrop {
@@ -175,9 +150,4 @@ export class SimLink {
 function typesOf(types: Readonly<Record<SimMessageType, true>>): readonly SimMessageType[] {
   const names: readonly string[] = Object.keys(types);
   return names.filter((name): name is SimMessageType => name in types);
-}
-
-/** @internal Refuses a link from a node to itself. */
-export function requireTwo(from: string, to: string): void {
-  if (from === to) refuse('find the link', 'its ends must be two different nodes', from);
 }

@@ -2,7 +2,7 @@
  * Partitions as the author of a scenario sees them.
  */
 
-import type { Fault, Shape } from './plan.ts';
+import type { Fault, Shape } from './fault.ts';
 import { msOf, refuse, wordOf } from './refusals.ts';
 import type { Stage } from './stage.ts';
 

@@ -1,6 +1,6 @@
 /** Manual delivery of messages. The scenario decides the order, and delivery takes no time. */
 
-import { kindOfMessage, type Parcel, type ParcelWire } from './parcel.ts';
+import { kindOfMessage, type Parcel, type ParcelWire } from './link.ts';
 import type { Passing } from './point.ts';
 import type { SimNodeName } from './sim-node.ts';
 import type { Stage } from './stage.ts';

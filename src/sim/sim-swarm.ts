@@ -1,20 +1,20 @@
 /** Random faults for scenarios, generated from the seed. The scenario supplies the operations. */
 
+import type { FaultKind, FaultStep, PlanMesh } from './fault.ts';
 import { quietKinds } from './fault-catalogue.ts';
-import type { FaultStep } from './fault-steps.ts';
 import { Menu } from './menu.ts';
-import type { FaultKind, PlanMesh } from './plan.ts';
-import { Stream } from './random.ts';
+import { Stream, type Weighted, weighted } from './random.ts';
 import { knownOptions, msOf, refuse } from './refusals.ts';
 import { Scene } from './scene.ts';
-import { aimed } from './strategies/aimed.ts';
-import { partitions } from './strategies/partitions.ts';
-import { priorities } from './strategies/priorities.ts';
-import { slowLinks } from './strategies/slow-links.ts';
-import { stalls } from './strategies/stalls.ts';
-import type { Strategy } from './strategies/strategy.ts';
-import { uniform } from './strategies/uniform.ts';
-import { type Weighted, weighted } from './weighted.ts';
+import {
+  aimed,
+  partitions,
+  priorities,
+  type Strategy,
+  slowLinks,
+  stalls,
+  uniform,
+} from './strategies.ts';
 
 /** A kind of fault that {@link swarm} can generate. */
 export type SimFaultKind = Exclude<FaultKind, 'duplicate' | 'join' | 'misfit'>;

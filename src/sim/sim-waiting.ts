@@ -2,8 +2,7 @@
  * How a scenario waits: until a condition holds, or at a point of the protocol, and for how long.
  */
 
-import type { Passing, Point } from './point.ts';
-import { pointNames } from './point-names.ts';
+import { type Passing, type Point, pointNames } from './point.ts';
 import { functionOf, knownOptions, msOf, numberOf, wordOf } from './refusals.ts';
 import { SimTimeoutError } from './sim-errors.ts';
 import type { Stage } from './stage.ts';

@@ -2,7 +2,7 @@
  * A simulated mesh as the author of a scenario sees it.
  */
 
-import type { Shape } from './plan.ts';
+import type { Shape } from './fault.ts';
 import type { Point } from './point.ts';
 import { knownOptions, msOf, refuse } from './refusals.ts';
 import { outside } from './resolve-sim.ts';
@@ -163,7 +163,7 @@ export class Sim {
    * it two leases after all faults and all calls have ended. Does nothing with `checks: false`.
    */
   checkAtRest(): void {
-    this.#stage.checkAtRest();
+    this.#stage.judge?.checkAtRest();
   }
 
   /**

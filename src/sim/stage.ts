@@ -4,23 +4,21 @@
  */
 
 import { ConfigError } from '../peer/errors.ts';
-import { AcquireWaits } from './acquire-waits.ts';
 import { Violation } from './checker.ts';
-import { promises } from './checks/promises.ts';
+import { guarantees } from './checks/checkers.ts';
 import { Conditions } from './conditions.ts';
 import { EventTrail } from './event-trail.ts';
-import { type FaultStep, FaultSteps } from './fault-steps.ts';
+import type { Fault, FaultStep, PlanMesh } from './fault.ts';
+import { FaultSteps } from './fault-steps.ts';
 import { Faults } from './faults.ts';
-import { Grants } from './grants.ts';
 import type { Host } from './host.ts';
 import { Judge } from './judge.ts';
-import type { Fault, PlanMesh } from './plan.ts';
 import { Points } from './point.ts';
 import { hostsOf, meshOf, type ResolvedSim } from './resolve-sim.ts';
 import type { TraceRecorder } from './trace/recorder.ts';
-import { Waits } from './waits.ts';
+import { AcquireWaits, Waits } from './waits.ts';
 import { Witness } from './witness.ts';
-import { World } from './world.ts';
+import { type SeenStep, World } from './world.ts';
 
 /** Why a run failed. */
 export interface StageFailure {
@@ -36,7 +34,7 @@ export interface StageSetup {
   /** What goes wrong by itself. */
   readonly steps: readonly FaultStep[];
   /** Whether to keep the places in the code that wait. */
-  readonly keepsSites: boolean;
+  readonly keepsSites?: boolean;
   /** Records all that happens, for a trace. */
   readonly recorder?: TraceRecorder | undefined;
 }
@@ -51,18 +49,18 @@ export class Stage {
   readonly conditions: Conditions;
   readonly waits: Waits;
   readonly witness: Witness = new Witness();
-  readonly grants: Grants;
+  readonly grants: { count: number; underFault: number } = { count: 0, underFault: 0 };
   readonly trail: EventTrail;
   /** Called when the process of a host has ended. */
   readonly onDeath: Set<(host: Host) => void> = new Set();
-  readonly #judge: Judge | null;
+  readonly judge: Judge | null;
   readonly #chance: FaultSteps;
   readonly #steps: readonly FaultStep[];
   readonly #recorder: TraceRecorder | undefined;
   readonly #spoils = new Set<() => void>();
   #failure: StageFailure | null = null;
 
-  constructor(options: ResolvedSim, { seed, steps, keepsSites, recorder }: StageSetup) {
+  constructor(options: ResolvedSim, { seed, steps, keepsSites = false, recorder }: StageSetup) {
     const mesh = meshOf(options, seed);
     const world = new World({ seed, latency: options.latency });
     this.options = options;
@@ -77,19 +75,20 @@ export class Stage {
       world,
       mesh,
       hosts: this.hosts,
-      onStartFailed: (host, error) => this.onStartFailed(host, error),
+      onStartFailed: (host, error) => {
+        if (!this.#isExcused(host, error)) this.fail(`node ${host.name}`, error);
+      },
       onDeath: (host) => this.#died(host),
     });
     this.waits = new Waits(() => world.nowMs, keepsSites);
     this.conditions = new Conditions(world.kernel);
-    this.grants = new Grants(() => this.#isFaulty);
     this.trail = new EventTrail(world.kernel);
     const { kernel } = world;
     const { faults, hosts, points } = this;
     this.#chance = new FaultSteps({ kernel, hosts, faults, points });
-    this.#judge = options.checks === 'none' ? null : this.#createJudge(mesh);
-    for (const each of [this.grants, new AcquireWaits(this.waits)]) world.watch(each);
-    world.watch({ onStep: (seen) => this.points.onStep(seen), onTurn: () => this.#onTurn() });
+    this.judge = options.checks === 'none' ? null : this.#createJudge(mesh);
+    world.watch(new AcquireWaits(this.waits));
+    world.watch({ onStep: (seen) => this.#onStep(seen), onTurn: () => this.#onTurn() });
   }
 
   get nowMs(): number {
@@ -142,18 +141,13 @@ export class Stage {
    * @returns what ends it; further calls do nothing
    */
   begin(fault: Fault): () => void {
-    this.#judge?.note(fault);
+    this.judge?.note(fault);
     return this.faults.begin(fault);
-  }
-
-  /** The author stops a clock. */
-  noteFrozen(): void {
-    this.#judge?.noteFrozen();
   }
 
   /** Goals that were reached: the scenario's, and those of the library's own campaigns. */
   get witnessed(): readonly string[] {
-    return [...this.witness.reached, ...(this.#judge?.witnessed ?? [])].sort();
+    return [...this.witness.reached, ...(this.judge?.witnessed ?? [])].sort();
   }
 
   /** Something was made wrong, which `end` makes right: once, at `heal` if not before. */
@@ -179,14 +173,6 @@ export class Stage {
     this.faults.healWithin(hosts);
   }
 
-  checkAtRest(): void {
-    this.#judge?.checkAtRest();
-  }
-
-  onStartFailed(host: Host, error: unknown): void {
-    if (!this.#isExcused(host, error)) this.fail(`node ${host.name}`, error);
-  }
-
   /** Ends the run. Later calls on its nodes cause no events. */
   end(): void {
     for (const { process } of this.world.hosts.values()) process.die();
@@ -207,7 +193,7 @@ export class Stage {
   }
 
   #died(host: Host): void {
-    this.#judge?.onDeath(host);
+    this.judge?.onDeath(host);
     for (const tell of this.onDeath) tell(host);
   }
 
@@ -219,13 +205,22 @@ export class Stage {
       ),
       isFaulty: () => this.#isFaulty,
       onViolation: (violation) => {
-        const isMeant = this.options.checks === 'all' || promises.has(violation.check);
+        const isMeant = this.options.checks === 'all' || guarantees.has(violation.check);
         if (isMeant) this.fail(violation.check, violation);
       },
     });
   }
 
-  /** Who waits for something is told after all that judges the turn. */
+  #onStep(seen: SeenStep): void {
+    for (const { type } of seen.step.outputs) {
+      if (type !== 'granted') continue;
+      this.grants.count += 1;
+      if (this.#isFaulty) this.grants.underFault += 1;
+    }
+    this.points.onStep(seen);
+  }
+
+  /** Runs after the checkers, so that a waiting scenario continues only after a checked turn. */
   #onTurn(): void {
     for (const { host, error } of this.world.failures.splice(0)) {
       if (this.#isExcused(host, error)) continue;

@@ -3,8 +3,11 @@
  * comes to a standstill can say on what.
  */
 
+import type { WatchedCore } from '../peer/runtime.ts';
+import type { ClaimId } from '../protocol/ids.ts';
 import { type CallSite, callSite } from './call-site.ts';
-import type { Actor } from './task.ts';
+import type { Actor } from './schedule.ts';
+import type { Observer, SeenStep } from './world.ts';
 
 /** One call that has not returned. */
 export interface Wait {
@@ -69,4 +72,38 @@ function describeWait({ actor, what, sinceMs, site }: Wait): string {
 /** `1,234.567 ms`. */
 export function formatMs(ms: number): string {
   return `${ms.toLocaleString('en-US', { maximumFractionDigits: 3 })} ms`;
+}
+
+/** All of a peer lies between its caller and its core. */
+const framesMax = 28;
+
+/** Records each unanswered `acquire` as a wait. */
+export class AcquireWaits implements Observer {
+  readonly #waits: Waits;
+  readonly #pending = new Map<WatchedCore, Map<ClaimId, Wait>>();
+
+  constructor(waits: Waits) {
+    this.#waits = waits;
+  }
+
+  onStep({ host, core, step: { input, outputs } }: SeenStep): void {
+    if (input.type === 'acquire') {
+      const names = input.resources.map(({ name }) => JSON.stringify(name)).join(', ');
+      const wait = this.#waits.begin(host.process, `asks for ${names}`, framesMax);
+      const ofCore = this.#pending.get(core) ?? new Map<ClaimId, Wait>();
+      this.#pending.set(core, ofCore.set(input.claim, wait));
+    } else if (input.type === 'release') this.#end(core, input.claim);
+    for (const output of outputs) {
+      if (output.type === 'granted' || output.type === 'failed') this.#end(core, output.claim);
+    }
+  }
+
+  #end(core: WatchedCore, claim: ClaimId): void {
+    const ofCore = this.#pending.get(core);
+    const wait = ofCore?.get(claim);
+    if (ofCore === undefined || wait === undefined) return;
+    this.#waits.end(wait);
+    ofCore.delete(claim);
+    if (ofCore.size === 0) this.#pending.delete(core);
+  }
 }

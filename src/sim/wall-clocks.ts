@@ -7,7 +7,7 @@
  * that is refused, which is right, and stops a test.
  */
 
-import type { PlanMesh } from './plan.ts';
+import type { PlanMesh } from './fault.ts';
 import type { Stream } from './random.ts';
 
 /** Short of `maxClockAhead` by what clocks are off otherwise. */

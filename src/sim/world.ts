@@ -42,7 +42,7 @@ export interface SeenStep {
   readonly step: WatchedStep;
 }
 
-export interface WorldSetup {
+interface WorldSetup {
   readonly seed: number;
   readonly latency: Latency;
 }
@@ -57,12 +57,8 @@ export class World {
   readonly hosts: Map<string, Host> = new Map();
   /** Peers that closed by themselves. */
   readonly failures: { readonly host: Host; readonly error: unknown }[] = [];
-  /** Frames and protocol messages that cores have taken in; keep-alives are frames without any. */
-  readonly delivered: { frames: number; keepAlives: number; messages: number } = {
-    frames: 0,
-    keepAlives: 0,
-    messages: 0,
-  };
+  /** What the cores have received. A keep-alive is a frame without messages. */
+  readonly delivered: { keepAlives: number; messages: number } = { keepAlives: 0, messages: 0 };
   readonly #observers: Observer[] = [];
   readonly #atTurn: (() => void)[] = [];
   /** Cores with releases that have not been sent. */
@@ -128,7 +124,6 @@ export class World {
     const { input, outputs } = step;
     if (input.type === 'frame') {
       const { length } = input.frame.messages;
-      this.delivered.frames += 1;
       this.delivered.messages += length;
       if (length === 0) this.delivered.keepAlives += 1;
     } else if (input.type === 'link-up' || input.type === 'link-down') {

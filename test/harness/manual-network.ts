@@ -9,7 +9,7 @@ import { Kernel } from '../../src/sim/kernel.ts';
 import type { Latency } from '../../src/sim/latency.ts';
 import type { Link } from '../../src/sim/link.ts';
 import { Network } from '../../src/sim/network.ts';
-import type { Actor } from '../../src/sim/task.ts';
+import type { Actor } from '../../src/sim/schedule.ts';
 
 /** A message from one machine to another. */
 interface Sent {

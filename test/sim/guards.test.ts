@@ -6,9 +6,12 @@
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { guardedNames } from '../../src/sim/guarded-names.ts';
-import { installGuards, runGuarded, runUnguarded } from '../../src/sim/guards.ts';
+import { installGuards, runGuarded } from '../../src/sim/guards.ts';
 import { RealWorldError } from '../../src/sim/real-world-error.ts';
 import { outcomeOf, refusal } from '../harness/refusals.ts';
+
+/** Taken before the guards are installed, so a run may call it. */
+const realTurn = nextTurn;
 
 let undo = () => {};
 
@@ -89,24 +92,11 @@ describe('a run', () => {
       const inTick = await new Promise((resolve) => {
         process.nextTick(() => resolve(outcomeOf(() => Date.now())));
       });
-      await runUnguarded(() => nextTurn());
+      await realTurn();
       return [afterAwait, inMicrotask, inTick, outcomeOf(() => Math.random())];
     });
     expect(outcomes).toEqual(['refused', 'refused', 'refused', 'refused']);
     expect(outcomeOf(() => Math.random())).toBe('allowed');
-  });
-
-  test('is left by runUnguarded, for all that is started there', async () => {
-    const outcomes = await runGuarded(async () => {
-      const away = runUnguarded(async () => {
-        const first = outcomeOf(() => Date.now());
-        await sleep(1);
-        return [first, outcomeOf(() => Date.now())];
-      });
-      const here = outcomeOf(() => Date.now());
-      return [...(await away), here, outcomeOf(() => Date.now())];
-    });
-    expect(outcomes).toEqual(['allowed', 'allowed', 'refused', 'refused']);
   });
 
   test('within a run tells its own listener, or else that of the outer one', () => {
@@ -133,7 +123,7 @@ describe('a run', () => {
       const turns = async () => {
         for (let turn = 0; turn < 10; turn += 1) {
           outcomeOf(call);
-          await runUnguarded(() => nextTurn());
+          await realTurn();
         }
       };
       await runGuarded(turns, (error) => heard.push(error.call));
@@ -210,7 +200,7 @@ describe('the undo', () => {
   test('leaves what a run has left behind to itself', async () => {
     let late = Promise.resolve('');
     runGuarded(() => {
-      late = runUnguarded(() => nextTurn()).then(() => outcomeOf(() => Math.random()));
+      late = realTurn().then(() => outcomeOf(() => Math.random()));
     });
     undo();
     expect(await late).toBe('allowed');

@@ -7,7 +7,7 @@ import { Effects } from '../../src/sim/effects.ts';
 import { Kernel } from '../../src/sim/kernel.ts';
 import { latencies } from '../../src/sim/latency.ts';
 import { Network } from '../../src/sim/network.ts';
-import type { Actor } from '../../src/sim/task.ts';
+import type { Actor } from '../../src/sim/schedule.ts';
 import { describeTransport, Recorder } from '../harness/transport-suite.ts';
 
 class Somebody implements Actor {

@@ -6,8 +6,7 @@
 
 import type { RoundNumber } from '../../protocol/ids.ts';
 import type { Failed, Granted, Lost } from '../../protocol/output.ts';
-import type { CheckerSetup } from '../checker.ts';
-import { BookChecker } from './book-checker.ts';
+import { Checker } from '../checker.ts';
 import type { Books } from './books.ts';
 import type { Claim, CoreView } from './core-view.ts';
 import { describeClaim, describeCore } from './wording.ts';
@@ -17,11 +16,8 @@ function beganLater(older: Claim, { core, askedIn }: Claim): boolean {
   return core.mesh.isDivided && older.toldIn > askedIn;
 }
 
-export class Answers extends BookChecker {
-  readonly name = 'answers';
-
-  constructor(setup: CheckerSetup, books: Books) {
-    super(setup, books);
+export class Answers extends Checker {
+  watch(books: Books): void {
     books.granted.push((claim, { round }) => this.#onGranted(claim, round));
     books.unasked.push((core, output) => this.#onUnasked(core, output));
   }

@@ -5,33 +5,28 @@
  */
 
 import type { PeerId } from '../../protocol/ids.ts';
-import type { CheckerSetup } from '../checker.ts';
+import { Checker } from '../checker.ts';
 import type { Host } from '../host.ts';
-import type { World } from '../world.ts';
-import { BookChecker } from './book-checker.ts';
 import type { Books } from './books.ts';
 import type { CoreView } from './core-view.ts';
 import { describeClaim, describeCore } from './wording.ts';
 
-export class AtRest extends BookChecker {
-  readonly name = 'rest';
-  readonly #world: World;
+export class AtRest extends Checker {
   /** By core: when it last gave up its link to a peer for silence, in true time. */
   readonly #silent = new WeakMap<CoreView, Map<PeerId, number>>();
 
-  constructor(setup: CheckerSetup, books: Books) {
-    super(setup, books);
-    this.#world = setup.world;
+  watch(books: Books): void {
+    books.rested.push(() => this.#check());
     books.unlinked.push((core, { peer, reason }) => {
       if (reason !== 'silent') return;
       const silent = this.#silent.get(core) ?? new Map<PeerId, number>();
-      this.#silent.set(core, silent.set(peer, this.#world.nowMs));
+      this.#silent.set(core, silent.set(peer, this.books.world.nowMs));
     });
   }
 
-  atRest(): void {
+  #check(): void {
     const cores: CoreView[] = [];
-    for (const host of this.#world.hosts.values()) {
+    for (const host of this.books.world.hosts.values()) {
       const core = this.books.present.get(host);
       if (!host.isUp || core === undefined) continue;
       cores.push(core);
@@ -76,7 +71,7 @@ export class AtRest extends BookChecker {
         else isComplete = false;
       }
     }
-    const { openCount } = this.#world.network;
+    const { openCount } = this.books.world.network;
     // Where a pair is not linked, it may be trying to.
     if (openCount === links / 2 || (openCount > links / 2 && !isComplete)) return;
     this.violate(`at rest, ${openCount} connections stand between ${links / 2} linked pairs`);
@@ -105,6 +100,6 @@ export class AtRest extends BookChecker {
    */
   #hasJustLeft(core: CoreView, other: CoreView): boolean {
     const leftAtMs = this.#silent.get(core)?.get(other.core.peer);
-    return leftAtMs !== undefined && this.#world.nowMs - leftAtMs < core.mesh.leaseMs / 4;
+    return leftAtMs !== undefined && this.books.world.nowMs - leftAtMs < core.mesh.leaseMs / 4;
   }
 }

@@ -43,4 +43,8 @@ export abstract class BookTopics {
   /** A core tells something else. */
   readonly told: Told<[core: CoreView, output: Output]> = [];
   readonly stepped: Told<[core: CoreView, seen: SeenStep]> = [];
+  /** A turn is over. */
+  readonly turned: Told<[]> = [];
+  /** The scenario says that all faults and claims have ended. */
+  readonly rested: Told<[]> = [];
 }

@@ -35,18 +35,15 @@ export class Books extends BookTopics implements Observer {
   readonly #cores = new Map<WatchedCore, CoreView>();
   /** Hosts on which a core has begun. */
   readonly #started = new WeakSet<Host>();
-  #last: SeenStep | null = null;
   #core: CoreView | null = null;
 
   constructor(world: World) {
     super();
     this.world = world;
+    world.watch(this);
   }
 
-  /** Takes a step in; further calls with the same one do nothing. */
   onStep(seen: SeenStep): void {
-    if (seen === this.#last) return;
-    this.#last = seen;
     const core = this.#core?.core === seen.core ? this.#core : this.#coreOf(seen);
     this.#core = core;
     const { input, time, outputs } = seen.step;
@@ -70,6 +67,7 @@ export class Books extends BookTopics implements Observer {
     for (const core of this.holders) {
       if (!core.host.machine.isPrompt) core.hamperedUs = this.world.kernel.nowUs;
     }
+    for (const tell of this.turned) tell();
   }
 
   /** A process on a host has ended. */

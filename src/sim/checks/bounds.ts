@@ -5,8 +5,7 @@
  */
 
 import type { NodeSizes } from '../../protocol/node.ts';
-import type { CheckerSetup } from '../checker.ts';
-import { BookChecker } from './book-checker.ts';
+import { Checker } from '../checker.ts';
 import type { Books } from './books.ts';
 import type { CoreView, LinkView } from './core-view.ts';
 import { describeCore } from './wording.ts';
@@ -17,14 +16,12 @@ const lookSteps = 64;
 /** Steps at one instant of true time: more than any burst, and so a circle. */
 const stepsAtOnceMax = 500_000;
 
-export class Bounds extends BookChecker {
-  readonly name = 'bounds';
+export class Bounds extends Checker {
   #steps = 0;
   #instantUs = -1;
   #stepsAtOnce = 0;
 
-  constructor(setup: CheckerSetup, books: Books) {
-    super(setup, books);
+  watch(books: Books): void {
     books.stepped.push((core) => this.#onStepped(core));
     books.keptAlive.push((core, link) => this.#onKeptAlive(core, link));
     books.said.push((core, link, message) => {

@@ -3,10 +3,10 @@
  * every core has to do in any case.
  */
 
-import type { Checker, CheckerSetup } from '../checker.ts';
+import type { OnViolation } from '../checker.ts';
 import { Answers } from './answers.ts';
 import { AtRest } from './at-rest.ts';
-import { Books } from './books.ts';
+import type { Books } from './books.ts';
 import { Bounds } from './bounds.ts';
 import { Contention } from './contention.ts';
 import { Crash } from './crash.ts';
@@ -31,37 +31,56 @@ import { Tokens } from './tokens.ts';
 import { ToldFirst } from './told-first.ts';
 import { VoterOrder } from './voter-order.ts';
 
-/** @param books those that others follow, too */
-export function createCheckers(
-  setup: CheckerSetup,
-  books: Books = new Books(setup.world),
-): readonly Checker[] {
-  const timed = setup.isExclusive ? [new Exclusion(setup, books), new ToldFirst(setup, books)] : [];
-  const fenced = setup.isFenced ? [new Tokens(setup, books)] : [];
-  return [
-    ...timed,
-    ...fenced,
-    new Answers(setup, books),
-    new Rounds(setup, books),
-    new Leases(setup, books),
-    new LostIsFinal(setup, books),
-    new Lingering(setup, books),
-    new Contention(setup, books),
-    new Polite(setup, books),
-    new Stealing(setup, books),
-    new Looking(setup, books),
-    new Revoking(setup, books),
-    new Observing(setup, books),
-    new Deadlocks(setup, books),
-    new Groups(setup, books),
-    new VoterOrder(setup, books),
-    new Floors(setup, books),
-    new Replies(setup, books),
-    new Greeting(setup, books),
-    new RecoveryWait(setup, books),
-    new Bounds(setup, books),
-    new Messages(setup, books),
-    new AtRest(setup, books),
-    new Crash(setup),
-  ];
+/** By name, in the order in which they see each event. The judge adds `circles`. */
+const checkers = {
+  exclusion: Exclusion,
+  'told-first': ToldFirst,
+  tokens: Tokens,
+  answers: Answers,
+  rounds: Rounds,
+  leases: Leases,
+  'lost-is-final': LostIsFinal,
+  lingering: Lingering,
+  contention: Contention,
+  polite: Polite,
+  stealing: Stealing,
+  looking: Looking,
+  revoking: Revoking,
+  observing: Observing,
+  deadlocks: Deadlocks,
+  groups: Groups,
+  'voter-order': VoterOrder,
+  floors: Floors,
+  replies: Replies,
+  greeting: Greeting,
+  recovery: RecoveryWait,
+  bounds: Bounds,
+  messages: Messages,
+  rest: AtRest,
+  crash: Crash,
+};
+
+/** Starts all checkers, except the skipped ones. */
+export function startCheckers(
+  books: Books,
+  onViolation: OnViolation,
+  skipped: readonly string[] = [],
+): void {
+  for (const [name, Check] of Object.entries(checkers)) {
+    if (!skipped.includes(name)) new Check(name, books, onViolation).watch(books);
+  }
 }
+
+/** The checks of guarantees (protocol.md, section 1). All others check rules of the protocol. */
+export const guarantees: ReadonlySet<string> = new Set([
+  'answers',
+  'bounds',
+  'circles',
+  'crash',
+  'deadlocks',
+  'exclusion',
+  'lost-is-final',
+  'rest',
+  'told-first',
+  'tokens',
+]);

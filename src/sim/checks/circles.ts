@@ -5,7 +5,7 @@
  */
 
 import { conflicts } from '../../protocol/claim.ts';
-import { type CheckerSetup, Violation } from '../checker.ts';
+import { type OnViolation, Violation } from '../checker.ts';
 import type { Host } from '../host.ts';
 import type { Books } from './books.ts';
 import { agedOf, type ClaimSpan, ClaimSpans, isOlder } from './claim-spans.ts';
@@ -21,7 +21,8 @@ const timerMs = 2;
 /** With more claims that hold and wait, a probe may need further attempts (rule 9.3). */
 const boundMax = 16;
 
-interface CirclesSetup extends Pick<CheckerSetup, 'onViolation' | 'world'> {
+interface CirclesSetup {
+  readonly onViolation: OnViolation;
   readonly maxClockDrift: number;
   isFaulty(): boolean;
 }
@@ -32,7 +33,8 @@ interface Cycle {
 }
 
 export function watchCircles(setup: CirclesSetup, books: Books): void {
-  const { world, isFaulty, maxClockDrift, onViolation } = setup;
+  const { world } = books;
+  const { isFaulty, maxClockDrift, onViolation } = setup;
   const hosts = [...world.hosts.values()];
   const spans = new ClaimSpans(books);
   /** By the youngest claim. */

@@ -5,12 +5,10 @@
 
 import type { RoundNumber } from '../../protocol/ids.ts';
 import type { Message } from '../../protocol/message.ts';
-import type { CheckerSetup } from '../checker.ts';
-import { BookChecker } from './book-checker.ts';
+import { Checker, hasSentAll } from '../checker.ts';
 import type { Books } from './books.ts';
 import type { CoreView, LinkView } from './core-view.ts';
 import { isSurelyBehind, type KeptEntry, mayBeOver } from './kept-entry.ts';
-import { hasSentAll } from './sent-all.ts';
 import { describeCore, describeNames } from './wording.ts';
 
 /** A round that may linger, of which its owner has not been told that it is wanted. */
@@ -30,12 +28,10 @@ interface Voter {
   readonly changed: Set<string>;
 }
 
-export class Contention extends BookChecker {
-  readonly name = 'contention';
+export class Contention extends Checker {
   readonly #voters = new WeakMap<CoreView, Voter>();
 
-  constructor(setup: CheckerSetup, books: Books) {
-    super(setup, books);
+  watch(books: Books): void {
     books.heard.push((core, link, message) => this.#onHeard(core, link, message));
     books.said.push((core, link, message) => this.#onSaid(core, link, message));
     books.stepped.push((core, { step }) => {

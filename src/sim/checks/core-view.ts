@@ -5,8 +5,15 @@
 
 import type { WatchedCore } from '../../peer/runtime.ts';
 import { conflicts } from '../../protocol/claim.ts';
-import type { ClaimId, Incarnation, PeerId, RoundNumber, Stamp } from '../../protocol/ids.ts';
-import { roundId, roundNumber } from '../../protocol/ids.ts';
+import {
+  type ClaimId,
+  type Incarnation,
+  type PeerId,
+  type RoundNumber,
+  roundId,
+  roundNumber,
+  type Stamp,
+} from '../../protocol/ids.ts';
 import type { Acquire, Time } from '../../protocol/input.ts';
 import type { Live, Message } from '../../protocol/message.ts';
 import type { VoterState } from '../../protocol/output.ts';
@@ -43,7 +50,7 @@ export interface Claim {
 }
 
 /** The messages of a claim, and what they are weighed against. */
-export interface Account {
+interface Account {
   messages: number;
   /** Looked at again when there are so many. */
   allowed: number;
@@ -53,7 +60,7 @@ export interface Account {
   readonly linkUpsBefore: number;
 }
 
-export interface Grant {
+interface Grant {
   readonly token: Stamp;
   /** In true time. */
   readonly atUs: number;

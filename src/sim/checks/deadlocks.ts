@@ -9,8 +9,7 @@ import { conflicts } from '../../protocol/claim.ts';
 import { type PeerId, partsOf, type RoundNumber, roundId } from '../../protocol/ids.ts';
 import type { Resource } from '../../protocol/message.ts';
 import type { Hop } from '../../protocol/pursuit.ts';
-import type { CheckerSetup } from '../checker.ts';
-import { BookChecker } from './book-checker.ts';
+import { Checker } from '../checker.ts';
 import type { Books } from './books.ts';
 import {
   type Aged,
@@ -34,21 +33,17 @@ interface Between extends Aged {
   readonly steals: boolean;
 }
 
-export class Deadlocks extends BookChecker {
-  readonly name = 'deadlocks';
-  readonly #spans: ClaimSpans;
-  readonly #searches: Searches;
+export class Deadlocks extends Checker {
+  readonly #spans = new ClaimSpans(this.books);
+  readonly #now = (): number => this.#spans.now;
+  readonly #searches = new Searches(this.books, this.#now, (core, { round, origin, attempt }) => {
+    const what = `attempt ${attempt} of ${origin} on from its round ${round}`;
+    this.violate(`${describeCore(core)} passes ${what} once more`);
+  });
   /** What the caller of a claim that fails in this step holds. */
   #holding: readonly Claim[] = [];
 
-  constructor(setup: CheckerSetup, books: Books) {
-    super(setup, books);
-    this.#spans = new ClaimSpans(books);
-    const now = (): number => this.#spans.now;
-    this.#searches = new Searches(books, now, (core, { round, origin, attempt }) => {
-      const what = `attempt ${attempt} of ${origin} on from its round ${round}`;
-      this.violate(`${describeCore(core)} passes ${what} once more`);
-    });
+  watch(books: Books): void {
     books.failed.push((claim, { failure }) => {
       if (failure.reason === 'deadlock') this.#onFailed(claim, failure.cycle);
     });

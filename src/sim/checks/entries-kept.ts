@@ -18,19 +18,19 @@ import type {
   Queued,
   Refuse,
   Release,
+  Resource,
   Vote,
   Yield,
 } from '../../protocol/message.ts';
-import { EndedTokens } from './ended-tokens.ts';
 import {
   isAhead,
   type KeptEntry,
   type KeptSession,
+  LaterMax,
   mayBeOver,
   unvoted,
   type VoteBefore,
 } from './kept-entry.ts';
-import { LaterMax } from './later-max.ts';
 
 const noFloor = stamp(0);
 const none: readonly never[] = Object.freeze([]);
@@ -300,4 +300,39 @@ function removeFrom(index: Map<string, Set<KeptEntry>>, name: string, entry: Kep
   const on = index.get(name);
   on?.delete(entry);
   if (on?.size === 0) index.delete(name);
+}
+
+/** Names are many, and most of one mode. */
+interface OnName {
+  shared: LaterMax | null;
+  exclusive: LaterMax | null;
+}
+
+/** The tokens of the rounds that ended at a voter, by name (rules 4.6, 4.7). */
+export class EndedTokens {
+  readonly #names = new Map<string, OnName>();
+
+  raise(resources: readonly Resource[], token: number, now: TimeMs): void {
+    for (const { name, mode } of resources) {
+      let on = this.#names.get(name);
+      if (on === undefined) {
+        on = { shared: null, exclusive: null };
+        this.#names.set(name, on);
+      }
+      on[mode] ??= new LaterMax();
+      on[mode].raise(token, now);
+    }
+  }
+
+  /** What the floor of a claim to these is at least, by what had ended before this moment. */
+  floorOf(resources: readonly Resource[], now: TimeMs): number {
+    let floor = 0;
+    for (const { name, mode } of resources) {
+      const on = this.#names.get(name);
+      if (on === undefined) continue;
+      floor = Math.max(floor, on.exclusive?.before(now) ?? 0);
+      if (mode === 'exclusive') floor = Math.max(floor, on.shared?.before(now) ?? 0);
+    }
+    return floor;
+  }
 }

@@ -4,17 +4,13 @@
  * also one that stands still, since that is what it will see first when it goes on.
  */
 
-import type { CheckerSetup } from '../checker.ts';
-import { BookChecker } from './book-checker.ts';
+import { Checker } from '../checker.ts';
 import type { Books } from './books.ts';
 import type { Claim } from './core-view.ts';
 import { describeClaim, describeClocks } from './wording.ts';
 
-export class Exclusion extends BookChecker {
-  readonly name = 'exclusion';
-
-  constructor(setup: CheckerSetup, books: Books) {
-    super(setup, books);
+export class Exclusion extends Checker {
+  watch(books: Books): void {
     books.granted.push((claim) => this.#check(claim));
   }
 

@@ -3,18 +3,14 @@
  * rounds that stand ahead (rules 4.2, 4.6, 4.7).
  */
 
-import type { CheckerSetup } from '../checker.ts';
-import { BookChecker } from './book-checker.ts';
+import { Checker } from '../checker.ts';
 import type { Books } from './books.ts';
 import type { CoreView } from './core-view.ts';
 import type { KeptEntry } from './kept-entry.ts';
 import { describeCore, describeNames } from './wording.ts';
 
-export class Floors extends BookChecker {
-  readonly name = 'floors';
-
-  constructor(setup: CheckerSetup, books: Books) {
-    super(setup, books);
+export class Floors extends Checker {
+  watch(books: Books): void {
     books.voted.push((core, entry) => this.#check(core, entry));
   }
 

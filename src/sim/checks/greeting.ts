@@ -9,8 +9,7 @@
 
 import type { PeerId, RoundNumber } from '../../protocol/ids.ts';
 import type { Message, Prepare } from '../../protocol/message.ts';
-import type { CheckerSetup } from '../checker.ts';
-import { BookChecker } from './book-checker.ts';
+import { Checker } from '../checker.ts';
 import type { Books } from './books.ts';
 import type { Claim, CoreView, LinkView } from './core-view.ts';
 import { letsOthersFirst, mayFollow } from './kept-round.ts';
@@ -31,14 +30,12 @@ interface Said {
   hasToldUndecided: boolean;
 }
 
-export class Greeting extends BookChecker {
-  readonly name = 'greeting';
+export class Greeting extends Checker {
   readonly #said = new WeakMap<LinkView, Said>();
   /** By core: the incarnation of each peer that it was linked with last. */
   readonly #met = new WeakMap<CoreView, Map<string, number>>();
 
-  constructor(setup: CheckerSetup, books: Books) {
-    super(setup, books);
+  watch(books: Books): void {
     books.linked.push((core, link) => this.#onLinked(core, link));
     books.said.push((core, link, message) => this.#onSaid(core, link, message));
     books.skipped.push((core, link, sequence) => {

@@ -4,17 +4,13 @@
  */
 
 import type { Message, Prepare } from '../../protocol/message.ts';
-import type { CheckerSetup } from '../checker.ts';
-import { BookChecker } from './book-checker.ts';
+import { Checker } from '../checker.ts';
 import type { Books } from './books.ts';
 import type { Claim, CoreView, LinkView } from './core-view.ts';
 import { describeClaim } from './wording.ts';
 
-export class Groups extends BookChecker {
-  readonly name = 'groups';
-
-  constructor(setup: CheckerSetup, books: Books) {
-    super(setup, books);
+export class Groups extends Checker {
+  watch(books: Books): void {
     books.said.push((core, link, message) => this.#onSaid(core, link, message));
   }
 

@@ -13,7 +13,6 @@ import {
   type TimeMs,
 } from '../../protocol/ids.ts';
 import type { Patience, Resource } from '../../protocol/message.ts';
-import type { LaterMax } from './later-max.ts';
 
 /** What a voter keeps for one incarnation of a coordinator (rule 6.1). */
 export interface KeptSession {
@@ -73,4 +72,31 @@ export function isSurelyBehind(other: KeptEntry, entry: KeptEntry): boolean {
   if (other === entry || other.committedAt !== null) return false;
   if (other.generation === unvoted) return true;
   return entry.generation !== unvoted && other.generation > entry.generation;
+}
+
+/**
+ * A maximum that also knows its value before the current millisecond. A voter may decide a message
+ * before it has read the other inputs of the same turn.
+ */
+export class LaterMax {
+  #greatest = 0;
+  #before = 0;
+  #raisedAt = Number.NEGATIVE_INFINITY;
+
+  get greatest(): number {
+    return this.#greatest;
+  }
+
+  raise(value: number, now: TimeMs): void {
+    if (value <= this.#greatest) return;
+    if (now > this.#raisedAt) {
+      this.#before = this.#greatest;
+      this.#raisedAt = now;
+    }
+    this.#greatest = value;
+  }
+
+  before(now: TimeMs): number {
+    return now > this.#raisedAt ? this.#greatest : this.#before;
+  }
 }

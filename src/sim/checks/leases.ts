@@ -4,17 +4,13 @@
  * be (rules 6.4 to 6.6). Its own vote, which is never sent, may have no limit.
  */
 
-import type { CheckerSetup } from '../checker.ts';
-import { BookChecker } from './book-checker.ts';
+import { Checker } from '../checker.ts';
 import type { Books } from './books.ts';
 import type { Claim, CoreView } from './core-view.ts';
 import { describeClaim, describeClocks } from './wording.ts';
 
-export class Leases extends BookChecker {
-  readonly name = 'leases';
-
-  constructor(setup: CheckerSetup, books: Books) {
-    super(setup, books);
+export class Leases extends Checker {
+  watch(books: Books): void {
     books.stepped.push((core, { step }) => {
       // Nothing else makes a claim valid for longer.
       if (core.held.size > 0 && step.input.type === 'frame') this.#check(core);

@@ -6,13 +6,11 @@
 
 import type { ClaimId, RoundNumber } from '../../protocol/ids.ts';
 import type { Message } from '../../protocol/message.ts';
-import type { CheckerSetup } from '../checker.ts';
+import { Checker, hasSentAll } from '../checker.ts';
 import type { SeenStep } from '../world.ts';
-import { BookChecker } from './book-checker.ts';
 import type { Books } from './books.ts';
 import type { Claim, CoreView, LinkView } from './core-view.ts';
 import { isOnSame } from './kept-round.ts';
-import { hasSentAll } from './sent-all.ts';
 import { describeClaim, describeCore } from './wording.ts';
 
 /** What is to be let go at the end of the turn, unless the link breaks on which that was said. */
@@ -21,14 +19,12 @@ interface Due {
   readonly round: RoundNumber;
 }
 
-export class Lingering extends BookChecker {
-  readonly name = 'lingering';
+export class Lingering extends Checker {
   readonly #told = new WeakSet<Claim>();
   readonly #wanted = new WeakMap<CoreView, Set<RoundNumber>>();
   readonly #due = new Map<CoreView, Due[]>();
 
-  constructor(setup: CheckerSetup, books: Books) {
-    super(setup, books);
+  watch(books: Books): void {
     books.granted.push((claim) => this.#onGranted(claim));
     books.heard.push((core, link, message) => this.#onHeard(core, link, message));
     books.stepped.push((core, seen) => this.#onStepped(core, seen));

@@ -3,14 +3,12 @@
  * not wait for voters that cannot answer (rule 10.5).
  */
 
-import type { LookNumber, PeerId } from '../../protocol/ids.ts';
-import { roundId } from '../../protocol/ids.ts';
+import { type LookNumber, type PeerId, roundId } from '../../protocol/ids.ts';
 import type { LookAround } from '../../protocol/input.ts';
 import type { Look, Message, Sight, View } from '../../protocol/message.ts';
 import type { Looked } from '../../protocol/output.ts';
-import type { CheckerSetup } from '../checker.ts';
+import { Checker } from '../checker.ts';
 import type { SeenStep } from '../world.ts';
-import { BookChecker } from './book-checker.ts';
 import type { Books } from './books.ts';
 import type { CoreView, LinkView } from './core-view.ts';
 import { type KeptEntry, mayBeOver, unvoted } from './kept-entry.ts';
@@ -46,13 +44,11 @@ interface Open {
 /** A timer may be later than it was set for by less than this. */
 const lateMs = 20;
 
-export class Looking extends BookChecker {
-  readonly name = 'looking';
+export class Looking extends Checker {
   readonly #answers = new WeakMap<LinkView, Map<LookNumber, Answer>>();
   readonly #open = new WeakMap<CoreView, Map<LookNumber, Open>>();
 
-  constructor(setup: CheckerSetup, books: Books) {
-    super(setup, books);
+  watch(books: Books): void {
     books.heard.push((core, link, message) => this.#onHeard(core, link, message));
     books.said.push((core, link, message) => {
       if (message.type === 'view') this.#onViewSaid(core, link, message);

@@ -3,17 +3,13 @@
  * ended when a core begins a step is told in that very step, whatever else the step brings.
  */
 
-import type { CheckerSetup } from '../checker.ts';
-import { BookChecker } from './book-checker.ts';
+import { Checker } from '../checker.ts';
 import type { Books } from './books.ts';
 import type { Claim, CoreView } from './core-view.ts';
 import { describeClaim, describeClocks } from './wording.ts';
 
-export class LostIsFinal extends BookChecker {
-  readonly name = 'lost-is-final';
-
-  constructor(setup: CheckerSetup, books: Books) {
-    super(setup, books);
+export class LostIsFinal extends Checker {
+  watch(books: Books): void {
     books.stepped.push((core) => {
       if (core.held.size > 0) this.#check(core);
     });

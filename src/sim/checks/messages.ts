@@ -7,8 +7,7 @@
  */
 
 import type { Message } from '../../protocol/message.ts';
-import type { CheckerSetup } from '../checker.ts';
-import { BookChecker } from './book-checker.ts';
+import { Checker } from '../checker.ts';
 import type { Books } from './books.ts';
 import type { Claim, CoreView } from './core-view.ts';
 import { describeClaim } from './wording.ts';
@@ -32,11 +31,8 @@ const ofVoters: ReadonlySet<string> = new Set<Message['type']>([
   'vote',
 ]);
 
-export class Messages extends BookChecker {
-  readonly name = 'messages';
-
-  constructor(setup: CheckerSetup, books: Books) {
-    super(setup, books);
+export class Messages extends Checker {
+  watch(books: Books): void {
     books.said.push((core, _link, message) => {
       if (ofCoordinators.has(message.type)) this.#count(core, message);
     });

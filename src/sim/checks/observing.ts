@@ -7,13 +7,11 @@
 import type { Observe } from '../../protocol/leading.ts';
 import type { Commit, Message, Prepare } from '../../protocol/message.ts';
 import type { Output } from '../../protocol/output.ts';
-import type { CheckerSetup } from '../checker.ts';
+import { Checker, hasSentAll } from '../checker.ts';
 import type { SeenStep } from '../world.ts';
-import { BookChecker } from './book-checker.ts';
 import type { Books } from './books.ts';
 import type { Claim, CoreView, LinkView } from './core-view.ts';
 import type { KeptEntry } from './kept-entry.ts';
-import { hasSentAll } from './sent-all.ts';
 import { describeCore } from './wording.ts';
 
 /** What one core knows of an election that it observes. */
@@ -31,8 +29,7 @@ interface Due {
   readonly answers: Set<string>;
 }
 
-export class Observing extends BookChecker {
-  readonly name = 'observing';
+export class Observing extends Checker {
   readonly #observed = new WeakMap<CoreView, Map<string, Observed>>();
   readonly #due = new Map<CoreView, Map<LinkView, Due>>();
   /** What the other end of a link observes. */
@@ -43,8 +40,7 @@ export class Observing extends BookChecker {
   /** Name, peer, token and value of each grant to a candidate. */
   readonly #elected = new Set<string>();
 
-  constructor(setup: CheckerSetup, books: Books) {
-    super(setup, books);
+  watch(books: Books): void {
     books.heard.push((core, link, message) => this.#onHeard(core, link, message));
     books.said.push((core, link, message) => {
       const due = this.#due.get(core)?.get(link);

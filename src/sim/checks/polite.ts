@@ -5,13 +5,11 @@
 
 import { conflicts } from '../../protocol/claim.ts';
 import type { ClaimId, RoundNumber } from '../../protocol/ids.ts';
-import type { CheckerSetup } from '../checker.ts';
+import { Checker, hasSentAll } from '../checker.ts';
 import type { SeenStep } from '../world.ts';
-import { BookChecker } from './book-checker.ts';
 import type { Books } from './books.ts';
 import type { Claim, CoreView, LinkView } from './core-view.ts';
 import { mayLinger } from './kept-round.ts';
-import { hasSentAll } from './sent-all.ts';
 import { describeClaim } from './wording.ts';
 
 /** What is known of one core. */
@@ -24,12 +22,10 @@ interface Holders {
   readonly asking: Map<Claim, Set<LinkView>>;
 }
 
-export class Polite extends BookChecker {
-  readonly name = 'polite';
+export class Polite extends Checker {
   readonly #holders = new WeakMap<CoreView, Holders>();
 
-  constructor(setup: CheckerSetup, books: Books) {
-    super(setup, books);
+  watch(books: Books): void {
     books.heard.push((core, _link, message) => {
       if (message.type !== 'contended') return;
       if (core.byNumber.has(message.round)) this.#of(core).contended.add(message.round);

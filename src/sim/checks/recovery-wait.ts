@@ -7,17 +7,13 @@
 
 import type { PeerId } from '../../protocol/ids.ts';
 import type { Vote } from '../../protocol/message.ts';
-import type { CheckerSetup } from '../checker.ts';
-import { BookChecker } from './book-checker.ts';
+import { Checker } from '../checker.ts';
 import type { Books } from './books.ts';
 import type { CoreView } from './core-view.ts';
 import { describeCore } from './wording.ts';
 
-export class RecoveryWait extends BookChecker {
-  readonly name = 'recovery';
-
-  constructor(setup: CheckerSetup, books: Books) {
-    super(setup, books);
+export class RecoveryWait extends Checker {
+  watch(books: Books): void {
     books.said.push((core, link, message) => {
       if (message.type === 'vote') this.#checkVote(core, link.peer, message);
     });
@@ -38,7 +34,7 @@ export class RecoveryWait extends BookChecker {
     const passedMs = core.time.now - Math.floor(core.core.startedMs) - 1;
     const { leaseMs, members, quorum, voters } = core.mesh;
     if (passedMs >= leaseMs) return;
-    const unsettled = unsettledOf(core);
+    const unsettled = voters.filter((id) => id !== core.core.peer && !core.settled.has(id));
     const isAlone = quorum === 1 && voters.length > 1;
     if (unsettled.length === 0 && !members && !isAlone) return;
     let missing = `no SETTLED of ${unsettled.join(' ')}`;
@@ -47,9 +43,4 @@ export class RecoveryWait extends BookChecker {
     const when = `${passedMs} ms after its start, of ${leaseMs}`;
     this.violate(`${describeCore(core)} leaves recovery ${when}: ${missing}`);
   }
-}
-
-/** The other voters that have not said SETTLED. */
-export function unsettledOf({ core, mesh, settled }: CoreView): readonly string[] {
-  return mesh.voters.filter((voter) => voter !== core.peer && !settled.has(voter));
 }

@@ -5,19 +5,16 @@
 
 import type { RoundNumber } from '../../protocol/ids.ts';
 import type { Message } from '../../protocol/message.ts';
-import type { CheckerSetup } from '../checker.ts';
-import { BookChecker } from './book-checker.ts';
+import { Checker } from '../checker.ts';
 import type { Books } from './books.ts';
 import type { CoreView, LinkView } from './core-view.ts';
 import { describeCore } from './wording.ts';
 
-export class Replies extends BookChecker {
-  readonly name = 'replies';
+export class Replies extends Checker {
   /** The links on which something leaves in the present step while answers are due. */
   readonly #speaking = new Set<LinkView>();
 
-  constructor(setup: CheckerSetup, books: Books) {
-    super(setup, books);
+  watch(books: Books): void {
     books.heard.push((core, link, message) => {
       if (message.type === 'prepare') this.#onAsked(core, link, message.round);
     });

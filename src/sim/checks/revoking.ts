@@ -5,16 +5,13 @@
  */
 
 import type { Message } from '../../protocol/message.ts';
-import type { CheckerSetup } from '../checker.ts';
-import { BookChecker } from './book-checker.ts';
+import { Checker, hasSentAll } from '../checker.ts';
 import type { Books } from './books.ts';
 import type { CoreView, LinkView } from './core-view.ts';
 import { isSurelyBehind, type KeptEntry, mayBeOver } from './kept-entry.ts';
-import { hasSentAll } from './sent-all.ts';
 import { describeCore, describeNames } from './wording.ts';
 
-export class Revoking extends BookChecker {
-  readonly name = 'revoking';
+export class Revoking extends Checker {
   /** Those that steal, of voters that have been asked for such. */
   readonly #stealing = new Map<CoreView, Set<KeptEntry>>();
   /** On which link each was asked for last. */
@@ -22,8 +19,7 @@ export class Revoking extends BookChecker {
   /** Of which the owner has been told since. */
   readonly #told = new WeakSet<KeptEntry>();
 
-  constructor(setup: CheckerSetup, books: Books) {
-    super(setup, books);
+  watch(books: Books): void {
     books.heard.push((core, link, message) => this.#onHeard(core, link, message));
     books.said.push((_core, link, message) => {
       if (message.type !== 'revoke') return;

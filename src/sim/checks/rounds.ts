@@ -9,12 +9,10 @@
 import type { RoundNumber } from '../../protocol/ids.ts';
 import type { Message } from '../../protocol/message.ts';
 import { Table } from '../../protocol/table.ts';
-import type { CheckerSetup } from '../checker.ts';
-import { BookChecker } from './book-checker.ts';
+import { Checker, hasSentAll } from '../checker.ts';
 import type { Books } from './books.ts';
 import type { Claim, CoreView } from './core-view.ts';
 import { hasQuorum } from './decided.ts';
-import { hasSentAll } from './sent-all.ts';
 import { describeClaim, describeCore } from './wording.ts';
 
 type Fate = 'granted' | 'aborted';
@@ -22,14 +20,12 @@ type Fate = 'granted' | 'aborted';
 /** Of how many rounds of a core the fate is remembered. */
 const fatesMax = 10_000;
 
-export class Rounds extends BookChecker {
-  readonly name = 'rounds';
+export class Rounds extends Checker {
   readonly #fates = new WeakMap<CoreView, Table<RoundNumber, Fate>>();
   /** Granted in the latest step but for releases, and those of them that were released since. */
   readonly #latest = new WeakMap<CoreView, Map<RoundNumber, 'granted' | 'released'>>();
 
-  constructor(setup: CheckerSetup, books: Books) {
-    super(setup, books);
+  watch(books: Books): void {
     books.granted.push((claim) => this.#onGranted(claim));
     books.released.push(({ core, number }) => {
       const latest = this.#latest.get(core);

@@ -5,8 +5,7 @@
 
 import type { Message } from '../../protocol/message.ts';
 import type { Lost } from '../../protocol/output.ts';
-import type { CheckerSetup } from '../checker.ts';
-import { BookChecker } from './book-checker.ts';
+import { Checker } from '../checker.ts';
 import type { Books } from './books.ts';
 import type { Claim, CoreView } from './core-view.ts';
 import { describeClaim } from './wording.ts';
@@ -20,8 +19,7 @@ interface Thieves {
   overAt: number;
 }
 
-export class Stealing extends BookChecker {
-  readonly name = 'stealing';
+export class Stealing extends Checker {
   readonly #thieves = new Map<string, Thieves>();
   /** When each round was first granted, in the order of grants. */
   readonly #grantedAt = new WeakMap<Claim, number>();
@@ -29,8 +27,7 @@ export class Stealing extends BookChecker {
   /** Held, and revoked in this step. */
   readonly #revoked = new Set<Claim>();
 
-  constructor(setup: CheckerSetup, books: Books) {
-    super(setup, books);
+  watch(books: Books): void {
     books.asked.push((claim) => this.#onAsked(claim));
     books.granted.push((claim) => this.#onGranted(claim));
     books.lost.push((claim, lost) => this.#onLost(claim, lost));

@@ -5,8 +5,7 @@
  */
 
 import type { ClaimId, Stamp } from '../../protocol/ids.ts';
-import type { CheckerSetup } from '../checker.ts';
-import { BookChecker } from './book-checker.ts';
+import { Checker } from '../checker.ts';
 import type { Books } from './books.ts';
 import type { Claim, CoreView } from './core-view.ts';
 import { describeClaim, describeCore, msOf } from './wording.ts';
@@ -24,12 +23,10 @@ interface OnName {
   exclusive: Greatest | null;
 }
 
-export class Tokens extends BookChecker {
-  readonly name = 'tokens';
+export class Tokens extends Checker {
   readonly #names = new Map<string, OnName>();
 
-  constructor(setup: CheckerSetup, books: Books) {
-    super(setup, books);
+  watch(books: Books): void {
     books.granted.push((claim, { token }) => this.#check(claim, token));
   }
 

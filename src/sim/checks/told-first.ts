@@ -7,56 +7,42 @@
 import type { Lock } from '../../peer/lock.ts';
 import type { Peer } from '../../peer/peer.ts';
 import { type Stamp, stamp } from '../../protocol/ids.ts';
-import type { CheckerSetup } from '../checker.ts';
+import { Checker } from '../checker.ts';
 import type { Host } from '../host.ts';
 import type { SeenStep } from '../world.ts';
-import { BookChecker } from './book-checker.ts';
 import type { Books } from './books.ts';
 import type { Claim } from './core-view.ts';
 import { describeClaim, describeClocks, msOf } from './wording.ts';
 
-/** A peer, as far as its application is told of losses. */
-export interface LossTeller {
-  on(event: 'lost', listener: (lock: Lock) => void): unknown;
-}
-
-export class ToldFirst extends BookChecker {
-  readonly name = 'told-first';
-  readonly #tellerOf: (host: Host) => LossTeller | null;
-  readonly #listened = new WeakSet<LossTeller>();
+export class ToldFirst extends Checker {
+  readonly #listened = new WeakSet<Peer>();
   /**
    * Lost as their cores have said, in this turn, of which the application is still to be told: by
    * token, as that is what it sees.
    */
   readonly #untold = new Map<Host, Map<Stamp, Claim>>();
 
-  constructor(
-    setup: CheckerSetup,
-    books: Books,
-    tellerOf: (host: Host) => LossTeller | null = peerOf,
-  ) {
-    super(setup, books);
-    this.#tellerOf = tellerOf;
+  watch(books: Books): void {
     books.granted.push((claim) => this.#onGranted(claim));
     books.lost.push((claim) => {
-      if (tellerOf(claim.core.host) !== null) this.#expect(claim);
+      if (claim.core.host.peer !== null) this.#expect(claim);
     });
+    books.stepped.push((_core, seen) => this.#onStepped(seen));
+    books.turned.push(() => this.#onTurn());
   }
 
-  override onStep(seen: SeenStep): void {
-    super.onStep(seen);
+  #onStepped(seen: SeenStep): void {
     const { input } = seen.step;
     if (this.#untold.size === 0 || input.type !== 'release') return;
     // Its holder let it go in the same turn, before it could be told.
     const untold = this.#untold.get(seen.host);
-    for (const [token, claim] of untold ?? nothing) {
+    for (const [token, claim] of untold ?? []) {
       const isSame = claim.core.core === seen.core && claim.asked.claim === input.claim;
       if (isSame) untold?.delete(token);
     }
   }
 
-  onTurn(): void {
-    this.books.onTurn();
+  #onTurn(): void {
     if (this.#untold.size === 0) return;
     for (const untold of this.#untold.values()) {
       for (const claim of untold.values()) {
@@ -83,10 +69,10 @@ export class ToldFirst extends BookChecker {
   }
 
   #listenAt(host: Host): void {
-    const teller = this.#tellerOf(host);
-    if (teller === null || this.#listened.has(teller)) return;
-    this.#listened.add(teller);
-    teller.on('lost', (lock) => this.#onTold(host, lock));
+    const { peer } = host;
+    if (peer === null || this.#listened.has(peer)) return;
+    this.#listened.add(peer);
+    peer.on('lost', (lock) => this.#onTold(host, lock));
   }
 
   #onTold(host: Host, lock: Lock): void {
@@ -106,10 +92,4 @@ export class ToldFirst extends BookChecker {
     const untold = this.#untold.get(core.host) ?? new Map();
     this.#untold.set(core.host, untold.set(grant.token, claim));
   }
-}
-
-const nothing: ReadonlyMap<Stamp, Claim> = new Map();
-
-function peerOf(host: Host): Peer | null {
-  return host.peer;
 }

@@ -5,18 +5,14 @@
  * fewer rounds, and a vote comes after all that certainly stand ahead.
  */
 
-import type { CheckerSetup } from '../checker.ts';
-import { BookChecker } from './book-checker.ts';
+import { Checker } from '../checker.ts';
 import type { Books } from './books.ts';
 import type { CoreView } from './core-view.ts';
 import type { KeptEntry, VoteBefore } from './kept-entry.ts';
 import { describeClocks, describeCore, describeNames } from './wording.ts';
 
-export class VoterOrder extends BookChecker {
-  readonly name = 'voter-order';
-
-  constructor(setup: CheckerSetup, books: Books) {
-    super(setup, books);
+export class VoterOrder extends Checker {
+  watch(books: Books): void {
     books.voted.push((core, entry, before) => this.#check(core, entry, before));
   }
 

@@ -2,9 +2,8 @@
 
 import { isRecord } from '../../peer/option-checks.ts';
 import { timeMs, wallMs } from '../../protocol/ids.ts';
-import type { Checker, CheckerSetup } from '../checker.ts';
 import { Books } from '../checks/books.ts';
-import { createStepCheckers } from '../checks/step-checkers.ts';
+import { startCheckers } from '../checks/checkers.ts';
 import type { Host } from '../host.ts';
 import { latencies } from '../latency.ts';
 import { wallAtZeroMs } from '../machine-clock.ts';
@@ -79,13 +78,26 @@ interface Running {
   sequence: number;
 }
 
+/** The checks that only a running simulation makes. */
+const liveChecks = [
+  'told-first',
+  'stealing',
+  'looking',
+  'revoking',
+  'observing',
+  'deadlocks',
+  'groups',
+  'rest',
+  'crash',
+];
+
 const findingsMax = 100;
 
 class Replay {
   readonly #events: readonly TimedEvent[];
   readonly #clock: ReplayClock;
   readonly #world = new World({ seed: 0, latency: latencies.loopback });
-  readonly #checkers: readonly Checker[];
+  readonly #books = new Books(this.#world);
   /** `null` for a process whose start is missing. */
   readonly #processes = new Map<string, Running | null>();
   readonly #incarnations = new Set<string>();
@@ -100,20 +112,12 @@ class Replay {
       return isOfPeer(event) ? { ...event, at: times[index] ?? 0 } : [];
     });
     this.#clock = { at: 0, skewMs };
-    const setup: CheckerSetup = {
-      world: this.#world,
-      isExclusive: !without.includes('exclusion'),
-      isFenced: !without.includes('tokens'),
-      onViolation: ({ check, message }) => this.#find(check, message),
-    };
-    const books = new Books(this.#world);
-    books.granted.push(() => {
+    this.#books.granted.push(() => {
       this.#counts.grants += 1;
     });
-    // Counting messages needs the traces of all peers, which only a simulation guarantees.
-    const checkers = createStepCheckers(setup, books);
-    this.#checkers = checkers.filter(({ name }) => isTimed(trace) || name !== 'messages');
-    for (const checker of this.#checkers) this.#world.watch(checker);
+    const waived = ['exclusion', 'tokens'].filter((check) => without.includes(check));
+    const skipped = [...liveChecks, ...waived];
+    startCheckers(this.#books, ({ check, message }) => this.#find(check, message), skipped);
   }
 
   run(): TraceReport {
@@ -188,7 +192,7 @@ class Replay {
       this.#find('crash', `${event.process} had an internal error${again}: ${event.error}`);
     }
     running.host.process.die();
-    for (const checker of this.#checkers) checker.onDeath?.(running.host);
+    this.#books.onDeath(running.host);
   }
 
   #find(check: string, message: string): void {

@@ -7,21 +7,28 @@ import type { TraceRecord } from '../../../src/peer/trace-record.ts';
 import { checkTrace } from '../../../src/sim/trace/check-trace.ts';
 import { readTrace } from '../../../src/sim/trace/read-trace.ts';
 import { isOfPeer, type PeerEvent, type Trace } from '../../../src/sim/trace/trace-event.ts';
-import { RealMesh } from '../../harness/real-mesh.ts';
+import { freePorts } from '../../harness/free-ports.ts';
 
 const files = new Map<string, string[]>();
 let trace: Trace = [];
 
 beforeAll(async () => {
-  const mesh = await RealMesh.create(['a', 'b', 'c'], { lease: 1_000 });
+  const ids = ['a', 'b', 'c'];
+  const ports = await freePorts(ids.length);
+  const voters = Object.fromEntries(ids.map((id, at) => [id, `ws://127.0.0.1:${ports[at]}`]));
   const open = (id: string) => {
     const lines = files.get(id) ?? [];
     files.set(id, lines);
-    return mesh.open(id, {
+    return createPeer({
+      id,
+      voters,
+      listen: { host: '127.0.0.1', port: ports[ids.indexOf(id)] ?? 0 },
+      lease: 1_000,
+      logger: false,
       trace: (record: TraceRecord) => lines.push(`${JSON.stringify(record)}\n`),
     });
   };
-  const peers = await Promise.all(['a', 'b', 'c'].map(open));
+  const peers = await Promise.all(ids.map(open));
   await Promise.all(peers.map((peer) => peer.ready()));
   const turns = peers.map(async (peer) => {
     for (let count = 0; count < 10; count++) {
@@ -30,13 +37,14 @@ beforeAll(async () => {
     }
   });
   await Promise.all(turns);
-  // The third peer crashes and restarts.
+  // The third peer restarts.
   const [first, , third] = peers;
   if (first === undefined || third === undefined) throw new Error('no peers');
-  await mesh.crash(third);
+  await third.close();
   await (await first.acquire('x')).release();
-  await (await open('c')).ready();
-  await mesh.close();
+  const restarted = await open('c');
+  await restarted.ready();
+  await Promise.all([...peers, restarted].map((peer) => peer.close()));
   trace = readTrace(...[...files.values()].map((lines) => lines.join('')));
 });
 
