@@ -1,7 +1,7 @@
 /**
- * What fast-check.ts and vitest.ts take from the simulator. The package has these two as ES
- * modules, and all else as CommonJS: this is the one module that they import, so that they share
- * the classes and the state of `lockmesh` and `lockmesh/sim`. See bundle.js.
+ * What fast-check.ts and vitest.ts need from the simulator. In the package, these two are ES
+ * modules and the rest is CommonJS. They import only this module, so they share classes and state
+ * with `lockmesh` and `lockmesh/sim`. See bundle.js.
  */
 
 export type { Lock } from '../peer/lock.ts';

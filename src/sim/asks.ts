@@ -1,7 +1,4 @@
-/**
- * Programs that ask again and again while no time passes: they would go round for ever in real
- * time, since all that they do happens in microtasks, which nothing can interrupt.
- */
+/** Detects a program that retries in microtasks for ever, so that no virtual time passes. */
 
 import { type CallSite, callSite } from './call-site.ts';
 

@@ -1,7 +1,4 @@
-/**
- * What a checker is: it sees the steps of the cores and nothing of their inside, and says when a
- * promise of the protocol was broken.
- */
+/** A checker listens to the books (books.ts), and reports violations of one rule. */
 
 import type { Input } from '../protocol/input.ts';
 import type { Books } from './checks/books.ts';

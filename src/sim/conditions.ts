@@ -1,7 +1,4 @@
-/**
- * Conditions that a scenario waits for. Each is looked at when it is set and after every turn of
- * the world, so that the scenario continues before anything else happens.
- */
+/** Conditions that a scenario waits for. Each is tested at once, and after every turn. */
 
 import type { Kernel } from './kernel.ts';
 

@@ -1,7 +1,6 @@
 /**
- * One connection between two processes, as a WebSocket is one: each direction in order, each
- * message whole, until it breaks; and it breaks in all the ways that sockets do, so that the two
- * ends may think differently of it.
+ * A simulated WebSocket. It delivers whole messages in order until it breaks. As with a real
+ * socket, one end may notice the break later than the other, or never.
  */
 
 import type { Connection, ConnectionHandlers } from '../peer/transport.ts';

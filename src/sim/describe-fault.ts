@@ -6,7 +6,7 @@ export function describeStep({ when, act }: FaultStep, name: Name): string {
   return `${describeWhen(when, name)}: ${describeFault(act, name)}`;
 }
 
-/** The hosts that a fault befalls, by index; none where it befalls no host of the plan. */
+/** The indices of the hosts that a fault affects. */
 export function hostsHurtBy(fault: Fault): readonly number[] {
   if ('host' in fault) return [fault.host];
   if ('order' in fault) return fault.order;

@@ -1,7 +1,4 @@
-/**
- * The disk of one machine, as far as a peer uses it: a few bytes that outlive the process. A write
- * takes a while; a crash within it leaves the bytes before, or those after.
- */
+/** A simulated state file. A crash during a write leaves either the old or the new bytes. */
 
 import type { Storage } from '../peer/runtime.ts';
 import type { Kernel } from './kernel.ts';

@@ -1,7 +1,4 @@
-/**
- * Lets all microtasks run, however many they lead to: the one place of the simulator that waits for
- * the real event loop.
- */
+/** Runs all microtasks. This is the simulator's only wait for the real event loop. */
 
 const { setImmediate: atNextTurn } = globalThis;
 

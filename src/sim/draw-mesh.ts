@@ -1,6 +1,4 @@
-/**
- * Draws the mesh of a plan: how many peers, which options, what kind of network, which clocks.
- */
+/** Draws a mesh from a seed: its size, options, network and clocks. */
 
 import type { PlanLimits, PlanMesh } from './fault.ts';
 import { delayUs, type Latency, latencies } from './latency.ts';

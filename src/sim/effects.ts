@@ -1,6 +1,4 @@
-/**
- * What faults have done, not what was tried: a cut that met no message counts nothing.
- */
+/** Counts the effects of faults. A cut that meets no message has no effect. */
 
 /** A kind of effect, e.g. `messages lost`. */
 export type Effect =

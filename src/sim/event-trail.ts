@@ -1,7 +1,4 @@
-/**
- * The last things that happened in a run, as lines for people: events of the world, and what the
- * scenario noted down among them.
- */
+/** The last events of a run and the notes of its scenario, as lines of text. */
 
 import { parseFrame } from '../peer/frame-codec.ts';
 import { describeMessage } from '../protocol/describe.ts';

@@ -1,6 +1,4 @@
-/**
- * All kinds of faults that a swarm draws from. Each can be written into a plan by hand, too.
- */
+/** All faults that a swarm can draw. Their order decides the faults of each seed. */
 
 import type { Fault, FaultKind, Shape } from './fault.ts';
 import type { Mishap } from './link.ts';

@@ -1,6 +1,4 @@
-/**
- * Lets the faults of a run happen at their moments, until it is told that enough went wrong.
- */
+/** Begins each drawn fault at its time, or at its point of the protocol. */
 
 import type { FaultStep, When } from './fault.ts';
 import type { Faults } from './faults.ts';

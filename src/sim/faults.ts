@@ -1,7 +1,4 @@
-/**
- * Makes things go wrong in a world, and right again. Each fault begins, and is undone after its
- * time, or when all are healed; what it did to the mesh meanwhile is for the mesh to mend.
- */
+/** Applies faults to a world. A fault ends after its time, or when the scenario heals it. */
 
 import { describeFault, hostsHurtBy } from './describe-fault.ts';
 import type { Fault } from './fault.ts';

@@ -1,7 +1,4 @@
-/**
- * Looks for the fewest of some items with which something still happens (Zeller and Hildebrandt
- * 2002): leaves out larger and then smaller parts, and keeps to what is left wherever it does.
- */
+/** Shrinks a list by leaving out ever smaller parts (Zeller and Hildebrandt, 2002). */
 
 /**
  * @param items with all of them it happens

@@ -1,7 +1,4 @@
-/**
- * What a campaign must witness at least once, or it has shown less than it seems to: each goal
- * names a situation for which the protocol has a rule.
- */
+/** The built-in goals: situations that the protocol has a rule for. The campaign needs all. */
 
 import type { Message, Prepare } from '../protocol/message.ts';
 import type { Failure, LeaderView, Looked, Lost } from '../protocol/output.ts';

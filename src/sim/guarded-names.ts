@@ -1,10 +1,9 @@
 /**
- * What a simulated run may not call, by name, and what there is in its place: whatever tells real
- * time or true chance, reaches another process or machine, or completes at a real moment.
+ * The functions that a simulated run must not call, and their replacements. They read real time,
+ * draw real random values, reach other processes, or complete at a real moment.
  *
- * That last is why reading a file with a promise is refused and with `readFileSync` is not: for a
- * thread of Node's pool the run does not wait, so that its answer would come between other events
- * each time. What is done when the call returns is the same at the same step of every run.
+ * So `readFileSync` is allowed, and `readFile` is refused: its result would arrive between
+ * different events in each run.
  */
 
 import childProcess from 'node:child_process';

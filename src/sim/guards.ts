@@ -1,11 +1,9 @@
 /**
- * Keeps the real world out of a simulated run: inside of `runGuarded`, and in all that is started
- * there, whatever would make two runs of a seed differ throws, and names its caller.
+ * Keeps the real world out of a run. Inside `runGuarded`, a call that would make two runs of a seed
+ * differ throws, and names its caller.
  *
- * The guards are put in place of the functions themselves, for as long as they are installed;
- * outside of a run they pass every call on, so that the test runner, and whatever else is in this
- * process, goes on as before. They see neither what was taken from its place earlier, as in `const
- * { now } = Date` at the top of a module, nor the time of day in `Intl`.
+ * The guards replace the real functions, and forward all calls from outside a run. They miss
+ * `Intl`, and references that were taken earlier, such as `const { now } = Date`.
  */
 
 import { AsyncLocalStorage } from 'node:async_hooks';

@@ -1,7 +1,4 @@
-/**
- * Faults that are processes: a second one with the id of a peer, a member that comes and goes, and
- * a peer that does not belong to the mesh.
- */
+/** Faults that add a process: a duplicate of a peer, a passing member, or a foreign peer. */
 
 import type { Peer } from '../peer/peer.ts';
 import type { Fault, PlanMesh } from './fault.ts';

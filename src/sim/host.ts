@@ -1,7 +1,4 @@
-/**
- * One peer of the simulated mesh: the machine that it runs on, its process, and the real `MeshPeer`
- * in it.
- */
+/** One node of the mesh: its machine, its process, and the real `MeshPeer` in it. */
 
 import { MeshPeer } from '../peer/mesh-peer.ts';
 import type { PeerOptions } from '../peer/options.ts';

@@ -1,7 +1,4 @@
-/**
- * Judges what the library promises, in a run in which its author may do anything: promises are held
- * only as long as what they need is left in place.
- */
+/** Runs the checkers. A guarantee counts only if the faults leave its assumptions true. */
 
 import type { Violation } from './checker.ts';
 import { Books } from './checks/books.ts';
@@ -51,7 +48,7 @@ export class Judge {
     this.#goals = new Goals(books);
   }
 
-  /** Goals of the library's own campaigns that this run has reached. */
+  /** The built-in goals that this run has reached. */
   get witnessed(): readonly string[] {
     return this.#goals.witnessed();
   }

@@ -1,6 +1,5 @@
 /**
- * The loop of a simulated world: takes the next task, lets it happen, and lets all that follows
- * from it in the same turn happen, before the next:
+ * The event loop of a simulated world. It finishes the turn of one task before it takes the next:
  *
  *     take ──▶ run ──▶ microtasks, if any were caused ──▶ ends of turns ──▶ after ──▶ take …
  *                          ▲                                  │

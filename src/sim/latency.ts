@@ -1,7 +1,4 @@
-/**
- * How long a message takes, as a distribution and a draw from it. Whole numbers only: no logarithm
- * whose last digit might differ between machines.
- */
+/** Distributions of message delays. They avoid `Math.log`, which may differ between machines. */
 
 /** A distribution of one-way delays, in microseconds. */
 export type Latency =

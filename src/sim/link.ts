@@ -1,7 +1,6 @@
 /**
- * One direction between two machines: how long it takes, whether it lets anything through, and,
- * where the network is hostile, what it does to single messages. Each message has an index, and
- * what befalls it is drawn from that: leaving another message out changes nothing here.
+ * One direction between two machines. It delays, holds or damages messages. The fate of a message
+ * is drawn from its index, so it does not depend on the fate of other messages.
  */
 
 import { parseFrame } from '../peer/frame-codec.ts';

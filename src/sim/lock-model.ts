@@ -1,7 +1,6 @@
 /**
- * What locks do, told as simply as it can be: one command after the other, on nodes that are up, or
- * down, or cut off. Where the mesh may do this or that, since a lease has yet to run out, say, it
- * allows both.
+ * A simple model of locks, on nodes that are up, down or cut off. If the mesh has a choice, for
+ * example before a lease has expired, the model allows both outcomes.
  */
 
 /** How an attempt may come out. */

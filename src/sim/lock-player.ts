@@ -1,6 +1,4 @@
-/**
- * Does commands for locks one after the other, and checks what comes of each against the model.
- */
+/** Runs lock commands in order, and compares each outcome with the model. */
 
 import { LockLostError, LockTimeoutError, NoQuorumError } from '../peer/errors.ts';
 import type { Lock, LockMode } from '../peer/lock.ts';

@@ -1,7 +1,6 @@
 /**
- * The two clocks of one machine as functions of true time: the monotonic one, which runs at a rate
- * of its own and stands still while the machine is suspended, and the wall clock, which is set, and
- * set wrong.
+ * The two clocks of a machine, as functions of true time. The monotonic clock has its own rate, and
+ * stops while the machine is suspended. The wall clock can jump.
  */
 
 import type { Stream } from './random.ts';

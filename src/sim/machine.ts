@@ -1,7 +1,4 @@
-/**
- * One machine: its clocks, its disk, and whether it runs. While it stands still, or is busy, what
- * should happen on it waits in line, and then happens in a burst, one turn after the other.
- */
+/** One machine. While it is paused or busy, its tasks queue up, and then run in order. */
 
 import type { Kernel } from './kernel.ts';
 import { type ClockSetting, MachineClock } from './machine-clock.ts';

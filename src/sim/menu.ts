@@ -1,6 +1,6 @@
 /**
- * The faults that may happen in one plan: of all kinds some, each with its weight. Leaving kinds
- * out finds more than mixing all of them every time (swarm testing: Groce et al., 2012).
+ * The weighted faults of one run. Each run leaves some kinds out, which finds more bugs than mixing
+ * all kinds (swarm testing: Groce et al., 2012).
  */
 
 import type { Fault, FaultKind } from './fault.ts';

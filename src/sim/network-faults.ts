@@ -1,7 +1,4 @@
-/**
- * Faults of the network: directions that hold or hurt what they carry, connections that break, and
- * partitions.
- */
+/** Applies faults of the network: blocked or damaging links, broken connections, partitions. */
 
 import type { Fault } from './fault.ts';
 import type { Host } from './host.ts';

@@ -1,10 +1,6 @@
 /**
- * The network between the machines: one link for each direction of each pair, and the connections
- * that processes make over them.
- *
- * A dial travels to the other machine, is accepted there, and the news of it travels back; so both
- * ends of a connection may dial at once, and one may believe in a connection of which the other
- * knows nothing.
+ * The links and connections between the machines. A dial and its answer both take time. So two
+ * peers may dial each other at once, and one end may open before the other.
  */
 
 import type { Connection, Listener, Transport } from '../peer/transport.ts';

@@ -1,7 +1,4 @@
-/**
- * What is outside of the mesh and answers its nodes, such as a database: reached over links of its
- * own, which may be slow, or held, like any other.
- */
+/** Calls to a service outside the mesh, such as a database. Its links can have faults, too. */
 
 import type { Process } from './process.ts';
 import { outside } from './resolve-sim.ts';

@@ -1,7 +1,4 @@
-/**
- * Reads a plan from what a file, a token or a caller gave: all of it is checked, and what does not
- * fit is named with what would.
- */
+/** Validates a plan. An error names the field and its valid values. */
 
 import type { PlanMesh, When } from './fault.ts';
 import type { Latency } from './latency.ts';

@@ -1,6 +1,4 @@
-/**
- * The shapes of partitions, as the directions that are cut.
- */
+/** The shapes of partitions, as the directions that are cut. */
 
 import type { Shape } from './fault.ts';
 

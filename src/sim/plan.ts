@@ -1,4 +1,4 @@
-/** Meshes, faults and plans as plain data. Numbers are whole, and hosts are indices. */
+/** Plans: whole runs as plain data. They are deprecated. */
 
 import type { Fault, PlanMesh, When } from './fault.ts';
 

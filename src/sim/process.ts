@@ -1,7 +1,4 @@
-/**
- * One run of a program on a machine: all that a peer touches of the outside, simulated. When it
- * dies, nothing of it ever happens again; what awaited it waits for ever, and is garbage.
- */
+/** One process, the simulated `Runtime` of a peer. After its death, none of its tasks run. */
 
 import type { Runtime, StepWatcher, Storage, Timer } from '../peer/runtime.ts';
 import type { Transport } from '../peer/transport.ts';

@@ -1,8 +1,6 @@
 /**
- * Chance from a seed. A stream is named by what it is for, so that two uses never share one and a
- * draw more here changes nothing there; and a draw can be keyed by an index, so that leaving one
- * message out changes no other message's fate. Whole numbers of 32 bits throughout: the same on
- * every machine.
+ * Random values from a seed, equal on every machine. Each purpose has its own named stream, so an
+ * extra draw for one purpose does not change the others.
  */
 
 /** 2^32. */

@@ -1,6 +1,4 @@
-/**
- * The error of a call that would bring real time, chance or input and output into a simulated run.
- */
+/** The error for a call that uses real time, randomness or I/O in a simulated run. */
 
 import { firstPlace } from './call-site.ts';
 

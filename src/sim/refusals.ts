@@ -1,7 +1,4 @@
-/**
- * The small checks of what callers of the simulator hand in. Each returns the value, or refuses it
- * with a `TypeError` that names the act, what it was given and what it takes.
- */
+/** Checks of arguments. Each returns the value, or throws a `TypeError` with the valid values. */
 
 import { describeValue } from '../peer/option-checks.ts';
 

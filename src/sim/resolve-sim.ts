@@ -1,7 +1,4 @@
-/**
- * Checks what a simulation was given and completes it: the nodes and their peers, the network, the
- * seeds, and what goes wrong.
- */
+/** Validates the options of a simulation, and adds the defaults. */
 
 import type { PeerOptions } from '../peer/options.ts';
 import { type ResolvedOptions, resolveOptions } from '../peer/resolve-options.ts';

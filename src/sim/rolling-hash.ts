@@ -1,7 +1,4 @@
-/**
- * A hash of 64 bits over everything that happened in a run, so that two runs of one seed can be
- * told to be the same: two lanes of FNV-1a, taken by words of 32 bits (Fowler, Noll and Vo).
- */
+/** A 64-bit hash to compare runs: two lanes of FNV-1a (Fowler, Noll and Vo) on 32-bit words. */
 
 export class RollingHash {
   #left = 0x811c9dc5;

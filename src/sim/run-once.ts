@@ -40,7 +40,7 @@ export interface OneRun {
   readonly tasks: number;
   readonly effects: Readonly<Record<string, number>>;
   readonly witness: Witness;
-  /** Goals that were reached, those of the library's own campaigns included. */
+  /** Goals that were reached, the built-in goals included. */
   readonly witnessed: readonly string[];
   readonly hash: string;
   readonly checkpoints: readonly string[];

@@ -1,7 +1,4 @@
-/**
- * What a strategy draws a plan's faults for: the mesh, how long it all
- * takes, and the chance to draw with.
- */
+/** Draws hosts, times and durations that fit a mesh, for the strategies. */
 
 import type { PlanMesh } from './fault.ts';
 import type { Stream } from './random.ts';

@@ -1,7 +1,4 @@
-/**
- * What is to happen, ordered by true time in whole microseconds and, where that is equal, by the
- * order in which it was asked for. A binary heap.
- */
+/** The future tasks in a binary heap, ordered by true time and then by insertion. */
 
 /** What an event is, for traces and for the hash. */
 export type EventKind =

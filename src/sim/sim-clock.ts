@@ -1,6 +1,4 @@
-/**
- * The clocks of one node, as the author of a scenario sees and sets them.
- */
+/** The clocks of one node, as the author of a scenario sees and sets them. */
 
 import type { Host } from './host.ts';
 import { numberOf } from './refusals.ts';

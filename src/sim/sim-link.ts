@@ -1,6 +1,4 @@
-/**
- * One direction between two nodes, as the author of a scenario sees it.
- */
+/** One direction between two nodes, as the author of a scenario sees it. */
 
 import { parseFrame } from '../peer/frame-codec.ts';
 import type { Message } from '../protocol/message.ts';

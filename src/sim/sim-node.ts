@@ -1,7 +1,4 @@
-/**
- * A node as the author of a scenario sees it: a machine, its clocks, the peer that runs on it, and
- * the programs that run beside the peer.
- */
+/** A node as a scenario sees it: a machine with its clocks, its peer and its programs. */
 
 import type { Peer } from '../peer/peer.ts';
 import { resolveOptions } from '../peer/resolve-options.ts';

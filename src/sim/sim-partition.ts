@@ -1,6 +1,4 @@
-/**
- * Partitions as the author of a scenario sees them.
- */
+/** Partitions as the author of a scenario sees them. */
 
 import type { Fault, Shape } from './fault.ts';
 import { msOf, refuse, wordOf } from './refusals.ts';

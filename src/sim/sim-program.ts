@@ -1,7 +1,4 @@
-/**
- * One program of a node over all starts of its process: started with each, told to end with each
- * proper stop, and gone with each crash.
- */
+/** A program of a node. It starts with each process, is aborted by a stop, dies in a crash. */
 
 import { PeerClosedError } from '../peer/errors.ts';
 import type { Host } from './host.ts';

@@ -1,6 +1,4 @@
-/**
- * How a scenario waits: until a condition holds, or at a point of the protocol, and for how long.
- */
+/** Waits for a condition or a point of the protocol, with a timeout. */
 
 import { type Passing, type Point, pointNames } from './point.ts';
 import { functionOf, knownOptions, msOf, numberOf, wordOf } from './refusals.ts';

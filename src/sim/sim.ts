@@ -1,6 +1,4 @@
-/**
- * A simulated mesh as the author of a scenario sees it.
- */
+/** A simulated mesh as the author of a scenario sees it. */
 
 import type { Shape } from './fault.ts';
 import type { Point } from './point.ts';

@@ -1,7 +1,4 @@
-/**
- * What one run of a scenario is made of, behind what its author sees (sim.ts): the world, its
- * hosts, what may go wrong, who watches, and how the run came to its end.
- */
+/** The parts of one run behind `Sim`: the world, the faults, the judge and the first failure. */
 
 import { ConfigError } from '../peer/errors.ts';
 import { Violation } from './checker.ts';
@@ -145,7 +142,7 @@ export class Stage {
     return this.faults.begin(fault);
   }
 
-  /** Goals that were reached: the scenario's, and those of the library's own campaigns. */
+  /** Goals that were reached: the scenario's, and the built-in goals. */
   get witnessed(): readonly string[] {
     return [...this.witness.reached, ...(this.judge?.witnessed ?? [])].sort();
   }

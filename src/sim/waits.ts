@@ -1,7 +1,4 @@
-/**
- * All that a scenario and the programs on its nodes wait for at the moment, so that a run that
- * comes to a standstill can say on what.
- */
+/** What the scenario and its programs are waiting for, for the report of a hang. */
 
 import type { WatchedCore } from '../peer/runtime.ts';
 import type { ClaimId } from '../protocol/ids.ts';

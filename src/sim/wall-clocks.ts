@@ -1,10 +1,9 @@
 /**
- * How far the wall clocks of a plan may be set, so that what the protocol assumes of them holds
- * whatever part of the plan remains (protocol.md, section 1).
+ * Limits drawn jumps of wall clocks, so that any subset of them meets the assumptions of the
+ * protocol (protocol.md, section 1).
  *
- * Without state files they stay within a lease of each other and are never set back. With them they
- * are set freely, but no farther apart than peers accept (`maxClockAhead`, 1 h): a clock beyond
- * that is refused, which is right, and stops a test.
+ * Without state files, clocks stay within a lease of each other and never go back. With state
+ * files, they stay within `maxClockAhead` (1 h), because peers refuse a greater difference.
  */
 
 import type { PlanMesh } from './fault.ts';

@@ -1,7 +1,4 @@
-/**
- * Goals that a scenario declares: things that must happen at least once in some of its seeds, or
- * the test shows less than it seems to.
- */
+/** The goals that a scenario declares. At least one seed must reach each goal. */
 
 export class Witness {
   readonly #reached = new Map<string, boolean>();

@@ -1,6 +1,4 @@
-/**
- * One run: hosts, the network between them, true time, and all who watch.
- */
+/** The world of one run: hosts, network, true time and observers. */
 
 import type { CoreEnd, CoreStart, WatchedCore, WatchedStep } from '../peer/runtime.ts';
 import { Asks } from './asks.ts';

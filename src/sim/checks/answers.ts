@@ -1,7 +1,6 @@
 /**
- * What a core answers to its own application: each claim once, if at all, and never after it was
- * released; and conflicting claims of one peer in the order asked (protocol.md, section 1,
- * *Order*).
+ * A core answers each claim at most once, and never after its release. It grants its conflicting
+ * claims in the order of the calls (protocol.md, section 1, *Order*).
  */
 
 import type { RoundNumber } from '../../protocol/ids.ts';
@@ -37,6 +36,6 @@ export class Answers extends Checker {
   #onUnasked(core: CoreView, { type, claim }: Granted | Failed | Lost): void {
     const known = core.claims.get(claim);
     const is = known === undefined ? 'is not open' : `is ${known.state}`;
-    this.violate(`${describeCore(core)} tells that claim ${claim} is ${type}, which ${is}`);
+    this.violate(`${describeCore(core)} reports claim ${claim} as ${type}, but it ${is}`);
   }
 }

@@ -1,7 +1,6 @@
 /**
- * When all faults are over and all claims have ended, nothing is left over: no entries, rounds or
- * waiting at any core, one timer for each process, one connection for each pair; and all agree on
- * who votes.
+ * After all faults and claims have ended, no core keeps an entry or a round. Each process has at
+ * most one timer, each pair has one connection, and all peers agree on which voters vote.
  */
 
 import type { PeerId } from '../../protocol/ids.ts';
@@ -54,7 +53,7 @@ export class AtRest extends Checker {
     const status = host.peer?.status();
     if (status === undefined || status.held + status.pending === 0) return;
     const { held, pending } = status;
-    this.violate(`at rest, the peer of ${host.name} says: ${held} held, ${pending} pending`);
+    this.violate(`at rest, the peer of ${host.name} reports ${held} held, ${pending} pending`);
   }
 
   /** What one end takes for a link the other does, too; and nothing else is connected. */
@@ -74,7 +73,7 @@ export class AtRest extends Checker {
     const { openCount } = this.books.world.network;
     // Where a pair is not linked, it may be trying to.
     if (openCount === links / 2 || (openCount > links / 2 && !isComplete)) return;
-    this.violate(`at rest, ${openCount} connections stand between ${links / 2} linked pairs`);
+    this.violate(`at rest, ${openCount} connections are open for ${links / 2} linked pairs`);
   }
 
   #isLinked(core: CoreView, other: CoreView): boolean {

@@ -1,7 +1,4 @@
-/**
- * The events that the books send to their listeners: in order, and before the outputs of the step
- * are carried out.
- */
+/** The events of the books. They are sent in order, before the outputs of a step take effect. */
 
 import type { Message } from '../../protocol/message.ts';
 import type { Failed, Granted, Lost, Output, Unlink } from '../../protocol/output.ts';

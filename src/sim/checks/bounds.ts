@@ -1,7 +1,6 @@
 /**
- * Whatever can grow is bounded: what a core keeps, by its limits; what a vote waits for, by the
- * look-ahead; frames that only renew leases, by the time between two; and what happens at one
- * instant of true time, by reason.
+ * Four things are bounded: the state of a core, the rounds that a vote waits for, the rate of empty
+ * frames, and the steps at one instant.
  */
 
 import type { NodeSizes } from '../../protocol/node.ts';

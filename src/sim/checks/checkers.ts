@@ -1,7 +1,4 @@
-/**
- * All checkers of a run: those of the promises that hold under its assumptions, and those of what
- * every core has to do in any case.
- */
+/** The list of checkers. */
 
 import type { OnViolation } from '../checker.ts';
 import { Answers } from './answers.ts';

@@ -62,7 +62,7 @@ export function watchCircles(setup: CirclesSetup, books: Books): void {
       const probeMs = youngest.claim.core.mesh.deadlockProbeMs * (1 + 2 * maxClockDrift) + timerMs;
       if (world.nowMs - sinceMs <= 2 * probeMs + 4 * claims.length * slowestMs) continue;
       const who = claims.map(({ claim }) => describeClaim(claim)).join('; ');
-      const message = `At ${world.nowMs} ms: these claims are in a deadlock since ${sinceMs} ms: ${who}`;
+      const message = `At ${world.nowMs} ms: a deadlock has lasted since ${sinceMs} ms: ${who}`;
       return onViolation(new Violation('circles', message, world.nowMs));
     }
   });

@@ -1,7 +1,4 @@
-/**
- * All claims that wait or are held, by the names that they are on and by mode, so that those in the
- * way of one are found without looking at all others.
- */
+/** All waiting and held claims by name and mode, to find conflicts quickly. */
 
 import { sharedOnly } from '../../protocol/claim.ts';
 import type { Mode, Resource } from '../../protocol/message.ts';

@@ -1,7 +1,6 @@
 /**
- * From when until when each claim has waited, and was held: who kept whom waiting at which moment.
- * Moments are steps, of whatever core. An ended claim is forgotten, unless a caller that holds
- * another lock has been waiting since then.
+ * When each claim waited, and when it was held. Time is counted in steps of all cores. An ended
+ * claim is forgotten, unless a caller that holds another lock has been waiting since then.
  */
 
 import { conflicts, isBefore, isExclusive, sharedOnly } from '../../protocol/claim.ts';

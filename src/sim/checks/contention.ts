@@ -1,6 +1,6 @@
 /**
- * A voter tells the owner of what may linger, in the turn in which it comes about, that another
- * claim waits behind it: once for each PREPARE of it that was heard on the present link (rule 8.3).
+ * If a claim waits behind a lock that may be cached, the voter notifies the lock's coordinator in
+ * the same turn. It does so once for each PREPARE on the current link (rule 8.3).
  */
 
 import type { RoundNumber } from '../../protocol/ids.ts';
@@ -89,9 +89,9 @@ export class Contention extends Checker {
         const isHeard = said !== undefined && core.links.get(said.peer) === said;
         if (isShared || !isHeard || !isSurelyBehind(other, entry)) continue;
         const { resources } = entry;
-        const what = `its round ${round} on ${describeNames(resources)}, which may linger,`;
+        const what = `its round ${round} on ${describeNames(resources)}, which may be cached,`;
         this.violate(
-          `${describeCore(core)} does not tell ${link.peer} that ${what} is wanted by ${other.id}`,
+          `${describeCore(core)} does not tell ${link.peer} that ${what} blocks ${other.id}`,
         );
         return;
       }

@@ -1,7 +1,4 @@
-/**
- * What is known of one core, that is of one incarnation of a peer, from its steps alone: its
- * claims, its links, what it has heard as a coordinator and what it keeps as a voter.
- */
+/** What the steps of one core show: its claims, links, received votes and entries. */
 
 import type { WatchedCore } from '../../peer/runtime.ts';
 import { conflicts } from '../../protocol/claim.ts';

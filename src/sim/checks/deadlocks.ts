@@ -1,8 +1,7 @@
 /**
- * A claim fails for a deadlock only where there was one: at the moment at which its probe had been
- * around for the first time, or later, each claim of the way waited, its caller held what the one
- * before waited for, and the one that fails was the youngest (rules 9.3 and 9.4). What its caller
- * holds, it holds still. No attempt is passed on from a claim twice.
+ * A claim fails for a deadlock only if the cycle existed, at the end of the probe's first lap or
+ * later. The failed claim is the youngest of the cycle, and its caller keeps its locks. No claim
+ * forwards one attempt twice (rules 9.3 and 9.4).
  */
 
 import { conflicts } from '../../protocol/claim.ts';
@@ -37,8 +36,8 @@ export class Deadlocks extends Checker {
   readonly #spans = new ClaimSpans(this.books);
   readonly #now = (): number => this.#spans.now;
   readonly #searches = new Searches(this.books, this.#now, (core, { round, origin, attempt }) => {
-    const what = `attempt ${attempt} of ${origin} on from its round ${round}`;
-    this.violate(`${describeCore(core)} passes ${what} once more`);
+    const what = `attempt ${attempt} of ${origin} from its round ${round}`;
+    this.violate(`${describeCore(core)} forwards ${what} twice`);
   });
   /** What the caller of a claim that fails in this step holds. */
   #holding: readonly Claim[] = [];
@@ -53,7 +52,7 @@ export class Deadlocks extends Checker {
     books.stepped.push((core) => {
       for (const { asked } of this.#holding) {
         if (core.core.holds(asked.claim)) continue;
-        this.violate(`claim ${asked.claim} ends without a word, with one that held it meanwhile`);
+        this.violate(`claim ${asked.claim} ends silently after a deadlock of its caller`);
       }
       this.#holding = none;
     });
@@ -74,7 +73,7 @@ export class Deadlocks extends Checker {
   #whyNone(claim: Claim, cycle: readonly Hop[]): string | null {
     const origin = this.#spans.of(claim);
     const last = cycle.at(-1);
-    if (origin === undefined || last?.round !== claim.number) return 'it does not end there';
+    if (origin === undefined || last?.round !== claim.number) return 'the cycle does not end at it';
     const { peer, incarnation } = claim.core.core;
     const searches = this.#searches.of(roundId(peer, incarnation, claim.number));
     const aroundAts = searches.map((search) => aroundAt(search, cycle));
@@ -93,7 +92,7 @@ export class Deadlocks extends Checker {
       const known = this.#known(hop.voter, searches, during);
       const kept = keptOutBy(waiter, target, known);
       during = both(during, inBetween ? { ...kept, from: 0 } : kept);
-      if (isEmpty(during)) return `not at one moment, from ${hop.peer}'s ${hop.via} on`;
+      if (isEmpty(during)) return `the waits do not overlap from ${hop.peer}'s ${hop.via} on`;
       waiter = next;
     }
     return null;

@@ -1,7 +1,7 @@
 /**
- * The claims that are granted in a step, and by whose votes. Within one step a vote may come,
- * decide a claim, and be asked back: so it is looked at before anything changes its votes, and when
- * all is said, and the best that was seen counts. (What ends meanwhile only makes votes effective.)
+ * The claims that a step grants, and the votes for them. In one step, a vote may arrive, decide a
+ * claim, and be recalled. So votes are counted before each change and at the end. The best count is
+ * used.
  */
 
 import { type PeerId, type RoundId, roundId, type Stamp } from '../../protocol/ids.ts';

@@ -1,10 +1,9 @@
 /**
- * What a voter keeps, told from what it has heard and said: sections 4 and 6 of protocol.md
- * read once more, as naively as possible. Its own peer's rounds are not among it: nothing of those
- * is to be heard.
+ * A simple model of a voter's entries (protocol.md, sections 4 and 6), built from its messages. The
+ * rounds of its own peer need no messages, so the model lacks them.
  *
- * The place of an entry is known from its vote: greater generations stand further behind (rules 4.2
- * and 4.4). Those committed in recovery stand ahead of all others (rule 7.2).
+ * An entry with a greater generation stands further back (rules 4.2 and 4.4). Entries that were
+ * committed in recovery stand ahead of all others (rule 7.2).
  */
 
 import { isExclusive } from '../../protocol/claim.ts';

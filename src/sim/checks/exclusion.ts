@@ -1,7 +1,6 @@
 /**
- * Two conflicting claims are never both valid at one instant of true time (protocol.md,
- * section 1). A holder counts until it knows that it is none, by its own clocks at that instant:
- * also one that stands still, since that is what it will see first when it goes on.
+ * Two conflicting claims are never valid at the same true time (protocol.md, section 1). A claim is
+ * valid if the clocks of its holder say so, even while the holder is paused.
  */
 
 import { Checker } from '../checker.ts';
@@ -20,7 +19,7 @@ export class Exclusion extends Checker {
       const clocks = describeClocks(rival.core.host);
       this.violate(
         `two holders: ${describeClaim(claim)}; it conflicts with ${describeClaim(rival)}, which ` +
-          `still is held by the clocks of ${rival.core.host.name} (${clocks})`,
+          `is still held by the clocks of ${rival.core.host.name} (${clocks})`,
       );
     }
   }

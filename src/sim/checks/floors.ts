@@ -1,6 +1,6 @@
 /**
- * The floor of a vote is not below what has ended on its names, nor below the tokens of committed
- * rounds that stand ahead (rules 4.2, 4.6, 4.7).
+ * The floor of a vote is at least the token of each ended round on its names, and of each committed
+ * round ahead of it (rules 4.2, 4.6, 4.7).
  */
 
 import { Checker } from '../checker.ts';
@@ -19,7 +19,7 @@ export class Floors extends Checker {
     if (core.wasSlow) return;
     const { entries, time } = core;
     const ended = entries.ended.floorOf(entry.resources, time.now);
-    if (entry.floor < ended) this.#object(core, entry, `where one has ended with ${ended}`);
+    if (entry.floor < ended) this.#object(core, entry, `but token ${ended} has ended`);
     for (const other of entries.aheadOf(entry, time.now)) {
       if (other.committedAt === null || other.committedAt >= time.now) continue;
       const token = other.token.before(time.now);

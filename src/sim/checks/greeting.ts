@@ -1,10 +1,10 @@
 /**
- * What passes on a new link, and in what order (rules 3.1, 3.2, 3.4): frames without a gap; HELLO,
- * and nothing else before the other's HELLO was heard; then to a voter LIVE, all rounds, the
- * committed ones first, and to one in recovery SETTLED, after all that there was to tell.
+ * The order on a new link (rules 3.1, 3.2, 3.4). Frames have no gaps. A peer sends HELLO, and waits
+ * for the other HELLO. A voter then receives LIVE and all rounds, the committed rounds first. A
+ * voter in recovery receives SETTLED last.
  *
- * The order is looked at where it can matter: where the other was linked before, and but for LIVE
- * where it has restarted since, and may have forgotten votes.
+ * LIVE is checked after a reconnect. The order of the rest is checked after the other peer has
+ * restarted, because it may have forgotten votes.
  */
 
 import type { PeerId, RoundNumber } from '../../protocol/ids.ts';
@@ -39,7 +39,7 @@ export class Greeting extends Checker {
     books.linked.push((core, link) => this.#onLinked(core, link));
     books.said.push((core, link, message) => this.#onSaid(core, link, message));
     books.skipped.push((core, link, sequence) => {
-      this.#object(core, link, `has taken frame ${sequence}, which is not the next`);
+      this.#object(core, link, `accepts frame ${sequence} out of order`);
     });
   }
 
@@ -63,14 +63,14 @@ export class Greeting extends Checker {
     const said = this.#said.get(link);
     if (said === undefined) return;
     if (message.type === 'hello') {
-      if (said.hasGreeted) this.#object(core, link, 'says HELLO twice');
+      if (said.hasGreeted) this.#object(core, link, 'sends HELLO twice');
       said.hasGreeted = true;
       return;
     }
     const { type } = message;
-    if (!said.hasGreeted) this.#object(core, link, `says ${type} before HELLO`);
+    if (!said.hasGreeted) this.#object(core, link, `sends ${type} before HELLO`);
     if (said.isRestarted && link.greetedIn > core.steps) {
-      this.#object(core, link, `says ${type} before the other's HELLO`);
+      this.#object(core, link, `sends ${type} before the other's HELLO`);
     }
     if (link.isVoter && said.isAgain) this.#onSaidToVoter({ core, link, said }, message);
     said.last = type;
@@ -82,7 +82,7 @@ export class Greeting extends Checker {
   ): void {
     const { type } = message;
     if (said.last === null && type !== 'live' && core.hasAskedBefore(link.greetedIn)) {
-      this.#object(core, link, `says ${type} before LIVE`);
+      this.#object(core, link, `sends ${type} before LIVE`);
     }
     if (!said.isRestarted) return;
     if (type === 'prepare') this.#onPrepare({ core, link, said }, message);
@@ -91,7 +91,7 @@ export class Greeting extends Checker {
     for (const claim of core.claims.values()) {
       if (claim.askedIn >= link.greetedIn || said.told.has(claim.number)) continue;
       if (!decidesOn(claim, link.peer) || mayFollow(claim) || letsOthersFirst(claim)) continue;
-      this.#object(core, link, `says SETTLED, and has not told of ${describeClaim(claim)}`);
+      this.#object(core, link, `sends SETTLED before ${describeClaim(claim)}`);
     }
   }
 
@@ -104,7 +104,7 @@ export class Greeting extends Checker {
     said.told.add(round);
     if (!committed) said.hasToldUndecided = true;
     else if (said.hasToldUndecided) {
-      this.#object(core, link, `tells of ${describeClaim(claim)}, after others that are undecided`);
+      this.#object(core, link, `sends ${describeClaim(claim)}, after undecided rounds`);
     }
   }
 

@@ -1,7 +1,4 @@
-/**
- * A voter is asked for the names on which it decides, and for no others; and it is told of rounds,
- * by LIVE, COMMIT or YIELD, if it has been asked for some of their names (rule 10.2).
- */
+/** A voter receives PREPARE, LIVE, COMMIT and YIELD only for its own names (rule 10.2). */
 
 import type { Message, Prepare } from '../../protocol/message.ts';
 import { Checker } from '../checker.ts';
@@ -41,7 +38,7 @@ export class Groups extends Checker {
     if (isRight) return;
     const names = own.map(({ name }) => name).join(' ') || 'none';
     const said = message.type === 'prepare' ? `prepare of ${namesOf(message)}` : message.type;
-    this.violate(`${describeClaim(claim)}: ${said} is said to ${peer}, which decides on ${names}`);
+    this.violate(`${describeClaim(claim)}: ${said} is sent to ${peer}, which decides on ${names}`);
   }
 }
 

@@ -1,6 +1,4 @@
-/**
- * What a message that was taken in changes in the account of the core that took it.
- */
+/** Updates the view of a core with a message that the core received. */
 
 import { roundId } from '../../protocol/ids.ts';
 import type { CoordinatorMessage, Message } from '../../protocol/message.ts';

@@ -1,8 +1,7 @@
 /**
- * Which of a core's held claims are looked at after a step: for how long each is valid. Few are all
- * looked at after each step. Of many, which would take longer than all else, those just granted
- * are, and some of the others in turn; and all of them each quarter of a lease, and whenever some
- * were lost since their votes count no more, as then the others should be gone, too.
+ * Chooses the held claims whose validity is checked after a step. If a core holds few, all are
+ * checked. If it holds many, the new claims and a rotating sample are checked. All are checked four
+ * times per lease, and whenever the lease of one expires.
  */
 
 import type { WatchedCore } from '../../peer/runtime.ts';

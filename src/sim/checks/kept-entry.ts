@@ -1,6 +1,4 @@
-/**
- * An entry of a voter, as it is known from what was heard and said, and where it stands.
- */
+/** An entry of a voter and its place in the queue, as far as messages show them. */
 
 import {
   type Generation,

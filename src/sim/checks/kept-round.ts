@@ -1,6 +1,4 @@
-/**
- * Rounds that outlive their claims (rule 8.2), as far as they can be told from outside.
- */
+/** Recognizes rounds that outlive their claims (rule 8.2). */
 
 import type { Acquire } from '../../protocol/input.ts';
 import type { Output } from '../../protocol/output.ts';

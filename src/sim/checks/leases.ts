@@ -1,7 +1,7 @@
 /**
- * A claim is held no longer than its votes count: until the (N − q + 1)-th latest of their limits,
- * each by the newest stamp that was echoed in the vote's own session, and for no longer than it may
- * be (rules 6.4 to 6.6). Its own vote, which is never sent, may have no limit.
+ * A claim is held only while N − q + 1 of its votes count, and within its `maxHold`. A vote counts
+ * from the newest stamp that was echoed in its session (rules 6.4 to 6.6). The peer's own vote may
+ * have no limit.
  */
 
 import { Checker } from '../checker.ts';
@@ -23,8 +23,8 @@ export class Leases extends Checker {
       if (claim.validForMs <= mostMs) continue;
       const heard = core.votes.describe(claim.number, core.leaseMs);
       this.violate(
-        `${describeClaim(claim)}, is valid for ${claim.validForMs} ms more, and should be for ` +
-          `${mostMs} at most (${describeClocks(core.host)}); votes heard: ${heard}`,
+        `${describeClaim(claim)}, is valid for ${claim.validForMs} ms more, but should be for ` +
+          `${mostMs} at most (${describeClocks(core.host)}); votes received: ${heard}`,
       );
     }
   }

@@ -37,12 +37,12 @@ export class Lingering extends Checker {
   #onGranted(claim: Claim): void {
     const { core, number, asked, grant, before } = claim;
     if (before === null || grant === null) return;
-    const to = `${describeClaim(claim)}, at no message,`;
+    const to = `${describeClaim(claim)}, from the cache,`;
     if (!isOnSame(asked, before.asked)) {
-      this.violate(`${to} on a round for something else: ${describeClaim(before)}`);
+      this.violate(`${to} uses the round of a different claim: ${describeClaim(before)}`);
     }
     if (grant.token !== (before.grant?.token ?? 0) + 1) {
-      this.violate(`${to} and the token before was ${before.grant?.token}`);
+      this.violate(`${to} does not follow token ${before.grant?.token}`);
     }
     const registered = core.votes.registered(number, grant.token);
     for (const { name } of asked.resources) {
@@ -50,10 +50,10 @@ export class Lingering extends Checker {
       const others = voters.filter((voter) => registered.includes(voter)).length;
       const count = others + (voters.includes(core.core.peer) ? 1 : 0);
       if (count >= core.mesh.quorum) continue;
-      this.violate(`${to} with a token that ${count} voters of ${name} have voted for at best`);
+      this.violate(`${to} has a token with at most ${count} votes on ${name}`);
     }
     if (this.#wanted.get(core)?.has(number) === true) {
-      this.violate(`${to} though others are known to want it`);
+      this.violate(`${to} is known to be contended`);
     }
   }
 
@@ -61,9 +61,9 @@ export class Lingering extends Checker {
   #onWanted(core: CoreView, claim: ClaimId): void {
     const known = core.claims.get(claim);
     if (known?.state !== 'held') {
-      this.violate(`${describeCore(core)} tells that claim ${claim} is wanted, which is not held`);
+      this.violate(`${describeCore(core)} reports claim ${claim} as contended, but not held`);
     } else if (this.#told.has(known)) {
-      this.violate(`${describeClaim(known)}, is said to be wanted again`);
+      this.violate(`${describeClaim(known)}, is reported as contended twice`);
     } else this.#told.add(known);
   }
 
@@ -85,7 +85,7 @@ export class Lingering extends Checker {
     for (const { link, round } of this.#due.get(core) ?? []) {
       const claim = core.lingering.get(round);
       if (claim === undefined || core.links.get(link.peer) !== link) continue;
-      this.violate(`${describeClaim(claim)}, is not let go, though ${link.peer} has asked for it`);
+      this.violate(`${describeClaim(claim)}, stays cached after CONTENDED from ${link.peer}`);
     }
     this.#due.delete(core);
   }

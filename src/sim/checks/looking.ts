@@ -75,26 +75,26 @@ export class Looking extends Checker {
   #onViewSaid(core: CoreView, link: LinkView, { look, sights, isLast, isCut }: View): void {
     const answer = this.#answers.get(link)?.get(look);
     if (answer === undefined) {
-      this.violate(`${describeCore(core)} tells ${link.peer} what it has not asked`);
+      this.violate(`${describeCore(core)} answers a query that ${link.peer} did not send`);
       return;
     }
     const { asked, kept, sure, said } = answer;
-    const who = `${describeCore(core)}, of which ${link.peer} asks what it keeps,`;
+    const who = `${describeCore(core)}, queried by ${link.peer},`;
     for (const sight of sights) {
       const id = idOf(sight);
       const isKept = kept.has(id) && (kept.get(id) ?? null) === sight.heldForMs;
       const names = sight.resources.map(({ name }) => name);
-      if (!isKept && sight.peer !== core.core.peer) this.violate(`${who} makes up ${id}`);
+      if (!isKept && sight.peer !== core.core.peer) this.violate(`${who} invents ${id}`);
       if (said.has(id)) this.violate(`${who} names ${id} twice`);
       if (asked.name !== null && (names.length !== 1 || names[0] !== asked.name)) {
-        this.violate(`${who} tells of ${names.join(', ')}, asked of ${asked.name}`);
+        this.violate(`${who} reports ${names.join(', ')} for a query of ${asked.name}`);
       }
       note(said, sight);
     }
     if (!isLast) return;
     this.#answers.get(link)?.delete(look);
     const missing = [...sure].filter((id) => !said.has(id));
-    if (missing.length > 0 && !isCut) this.violate(`${who} hides ${missing.join(', ')}`);
+    if (missing.length > 0 && !isCut) this.violate(`${who} omits ${missing.join(', ')}`);
   }
 
   #onStepped(core: CoreView, { step: { input, outputs } }: SeenStep): void {
@@ -107,7 +107,7 @@ export class Looking extends Checker {
     for (const [look, { awaited, latest }] of all) {
       // Rule 5.7: a wake alone says that voters are late.
       if (awaited.size > 0 && (input.type !== 'wake' || latest > core.time.now)) continue;
-      this.violate(`${describeCore(core)} is not told what look ${look} has found`);
+      this.violate(`${describeCore(core)} gets no result for query ${look}`);
     }
   }
 
@@ -134,34 +134,34 @@ export class Looking extends Checker {
 
   #onLooked(core: CoreView, { look, sights, unanswered }: Looked): void {
     const open = this.#open.get(core)?.get(look);
-    const who = `${describeCore(core)}, which looks,`;
+    const who = `the query of ${describeCore(core)}`;
     if (open === undefined) {
-      this.violate(`${who} is told twice`);
+      this.violate(`${who} has two results`);
       return;
     }
     this.#open.get(core)?.delete(look);
     const told = new Map<string, Known>();
     for (const sight of sights) {
       const id = idOf(sight);
-      if (told.has(id)) this.violate(`${who} is told of ${id} twice`);
+      if (told.has(id)) this.violate(`${who} lists ${id} twice`);
       const isKnown = open.heard.has(id) || open.own.has(id);
       if (!isKnown && sight.peer !== core.core.peer) {
-        this.violate(`${who} is told of ${id}, which no voter reported`);
+        this.violate(`${who} lists ${id}, which no voter reported`);
       }
       told.set(id, sight.heldForMs);
     }
     for (const [id, heldForMs] of open.heard) {
       const isTold = told.has(id) && isLonger(told.get(id) ?? null, heldForMs);
-      if (!isTold) this.violate(`${who} is not told of ${id}, held for ${heldForMs}`);
+      if (!isTold) this.violate(`${who} omits ${id}, held for ${heldForMs}`);
     }
     const isInTime = open.earliest > core.time.now;
-    if (isInTime && open.awaited.size > 0) this.violate(`${who} does not wait for all`);
+    if (isInTime && open.awaited.size > 0) this.violate(`${who} does not wait for all voters`);
     const silent = new Set([...open.unanswered, ...open.awaited.keys()]);
     const missing = [...silent].filter((voter) => !unanswered.includes(voter));
-    if (missing.length > 0) this.violate(`${who} takes ${missing.join(', ')} to have answered`);
+    if (missing.length > 0) this.violate(`${who} counts ${missing.join(', ')} as answered`);
     if (!isInTime) return;
     const blamed = unanswered.filter((voter) => !silent.has(voter));
-    if (blamed.length > 0) this.violate(`${who} takes ${blamed.join(', ')} to be silent`);
+    if (blamed.length > 0) this.violate(`${who} counts ${blamed.join(', ')} as silent`);
   }
 }
 

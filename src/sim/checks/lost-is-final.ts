@@ -1,7 +1,4 @@
-/**
- * Lost is final (rule 6.6): a claim that was invalid for a moment is over. What time alone has
- * ended when a core begins a step is told in that very step, whatever else the step brings.
- */
+/** A claim that was invalid for a moment is reported as lost in the next step (rule 6.6). */
 
 import { Checker } from '../checker.ts';
 import type { Books } from './books.ts';
@@ -28,8 +25,8 @@ export class LostIsFinal extends Checker {
   #object(claim: Claim, was: string): void {
     const { core, validForMs } = claim;
     this.violate(
-      `${describeClaim(claim)}, ${was} when ${core.host.name} took a step, is not told lost, ` +
-        `and valid for ${validForMs} ms after it (${describeClocks(core.host)})`,
+      `${describeClaim(claim)}, ${was} when ${core.host.name} took a step. It is not lost, ` +
+        `and is valid for ${validForMs} ms after it (${describeClocks(core.host)})`,
     );
   }
 }

@@ -1,7 +1,4 @@
-/**
- * What checkers know of a mesh beforehand: the options that its peers were started with, and what
- * protocol.md makes of them.
- */
+/** The options of a mesh, and the values that protocol.md derives from them. */
 
 import type { PeerOptions } from '../../peer/options.ts';
 import { resolveOptions } from '../../peer/resolve-options.ts';

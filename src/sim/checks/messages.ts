@@ -1,9 +1,7 @@
 /**
- * How many messages a claim takes is bounded: without contention or faults a dozen for each other
- * voter; more with each other claim that was open on its names meanwhile, and with each link that
- * came up, on which everything is said again. Each of those may change its vote by what is granted,
- * raised and ended ahead of it, and may have it given back once itself and once for each other that
- * gives its own back later. A claim that is asked about and given back for ever passes any bound.
+ * The messages of a claim are bounded: twelve for each other voter, without contention or faults.
+ * Each other claim on its names and each new link may change or recall its votes, and may cause
+ * further recalls. So the bound grows with the square of their number. A livelock exceeds it.
  */
 
 import type { Message } from '../../protocol/message.ts';

@@ -145,7 +145,7 @@ export class Observing extends Checker {
   #onLeader(core: CoreView, { name, leader }: Output & { type: 'leader' }): void {
     const observed = this.#observed.get(core)?.get(name);
     if (observed === undefined) {
-      return this.violate(`${describeCore(core)} tells who leads ${name}, with no observer`);
+      return this.violate(`${describeCore(core)} reports a leader of ${name} to no observer`);
     }
     const { last } = observed;
     observed.shown = leader?.token ?? 0;

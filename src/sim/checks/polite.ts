@@ -1,6 +1,6 @@
 /**
- * A holder that asks to be told is told, in the step in which its peer hears or knows that others
- * want what it holds; and its voters are asked to say so, at the end of the turn (rule 8.6).
+ * A holder that reads `contended` is notified in the step in which its peer learns of contention.
+ * The peer asks its voters for that news at the end of the turn (rule 8.6).
  */
 
 import { conflicts } from '../../protocol/claim.ts';
@@ -67,7 +67,7 @@ export class Polite extends Checker {
     for (const [claim, links] of asking) {
       if (!core.held.has(claim)) asking.delete(claim);
       else if (wanted.has(claim) || contended.has(claim.number)) {
-        this.violate(`${describeClaim(claim)}, is not told that others want it`);
+        this.violate(`${describeClaim(claim)}, is contended, but its holder is not notified`);
         asking.delete(claim);
       } else if (hasSentAll(input)) this.#checkAsked(claim, links);
     }
@@ -87,7 +87,7 @@ export class Polite extends Checker {
   #checkAsked(claim: Claim, links: Set<LinkView>): void {
     for (const link of links) {
       if (claim.core.links.get(link.peer) !== link) continue;
-      this.violate(`${describeClaim(claim)}: ${link.peer} is not asked to tell who wants it`);
+      this.violate(`${describeClaim(claim)}: ${link.peer} is not asked to report contention`);
     }
     links.clear();
   }

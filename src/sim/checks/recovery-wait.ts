@@ -1,8 +1,7 @@
 /**
- * A restarted voter casts no vote until no peer counts what it forgot (section 7 of protocol.md):
- * until every other voter has said SETTLED to this incarnation, or a lease has passed; in a mesh
- * with non-voting members, until a lease has passed. From then on no floor is below what its hybrid
- * clock showed, which covers what the forgotten incarnation has seen (rule 7.5).
+ * A restarted voter casts no vote until a lease has passed or, in a mesh without members, all other
+ * voters have sent SETTLED (protocol.md, section 7). Its floors are then at least its hybrid clock,
+ * which covers the tokens that it forgot (rule 7.5).
  */
 
 import type { PeerId } from '../../protocol/ids.ts';
@@ -25,9 +24,9 @@ export class RecoveryWait extends Checker {
 
   #checkVote(core: CoreView, owner: PeerId, { round, floor }: Vote): void {
     const vote = `${describeCore(core)} votes for round ${round} of ${owner}`;
-    if (!core.mayVote) this.violate(`${vote}, and is in recovery`);
+    if (!core.mayVote) this.violate(`${vote} during recovery`);
     if (!core.isRestarted || floor >= core.clockOfRecovery) return;
-    this.violate(`${vote} with floor ${floor}, and left recovery at ${core.clockOfRecovery}`);
+    this.violate(`${vote} with floor ${floor}, but left recovery at ${core.clockOfRecovery}`);
   }
 
   #check(core: CoreView): void {
@@ -37,7 +36,7 @@ export class RecoveryWait extends Checker {
     const unsettled = voters.filter((id) => id !== core.core.peer && !core.settled.has(id));
     const isAlone = quorum === 1 && voters.length > 1;
     if (unsettled.length === 0 && !members && !isAlone) return;
-    let missing = `no SETTLED of ${unsettled.join(' ')}`;
+    let missing = `no SETTLED from ${unsettled.join(' ')}`;
     if (members) missing = 'members may count its votes';
     if (isAlone) missing = 'its vote alone decides, and no other peer knows its tokens';
     const when = `${passedMs} ms after its start, of ${leaseMs}`;

@@ -1,7 +1,4 @@
-/**
- * Every PREPARE is answered, also where it repeats one of an earlier link, in the turn in which it
- * is heard (rule 3.5): the next that leaves on the link holds the answer.
- */
+/** The next frame on a link answers each PREPARE, even one from an earlier link (rule 3.5). */
 
 import type { RoundNumber } from '../../protocol/ids.ts';
 import type { Message } from '../../protocol/message.ts';

@@ -1,7 +1,6 @@
 /**
- * A voter tells the owner of what is held, in the turn in which it comes about, that one that
- * steals stands behind it, and has a greater token: once for each PREPARE of it that was heard on
- * the present link (rule 8.8).
+ * If a stealing claim with a greater token waits behind a holder, the voter notifies the holder in
+ * the same turn. It does so once for each PREPARE on the current link (rule 8.8).
  */
 
 import type { Message } from '../../protocol/message.ts';

@@ -1,9 +1,7 @@
 /**
- * A round is granted by the votes of a quorum: effective ones, for the token that it is granted
- * with, of the newest sessions that its coordinator has heard of, and none that was given back
- * (rules 5.2, 5.4, 6.4, 6.5). No round is both granted and aborted; and of one that is released as
- * soon as it is granted, before anything else happens, no peer hears that it was (5.5): so of
- * several alternatives no peer hears of two.
+ * A grant needs a quorum of effective votes for its token. They are from the newest known sessions,
+ * and were not yielded (rules 5.2, 5.4, 6.4, 6.5). No round is both granted and aborted. No COMMIT
+ * is sent for a round that is released right after its grant (rule 5.5).
  */
 
 import type { RoundNumber } from '../../protocol/ids.ts';
@@ -48,11 +46,11 @@ export class Rounds extends Checker {
     const { core, number, supporters, grant } = claim;
     this.#decide(core, number, 'granted');
     if (hasQuorum(claim)) return;
-    const own = core.mayVote ? 'its own at best' : 'none of its own';
+    const own = core.mayVote ? 'at most its own' : 'none of its own';
     const heard = core.votes.describe(number, core.leaseMs);
     this.violate(
-      `${describeClaim(claim)}, has ${supporters.length} votes of others and ${own}, where ` +
-        `${core.mesh.quorum} decide; heard for token ${grant?.token}: ${heard}`,
+      `${describeClaim(claim)}, has ${supporters.length} votes of others and ${own}, but ` +
+        `${core.mesh.quorum} are needed; received for token ${grant?.token}: ${heard}`,
     );
   }
 
@@ -62,11 +60,11 @@ export class Rounds extends Checker {
     this.#decide(core, message.round, 'granted');
     if (this.#latest.get(core)?.get(message.round) === 'released') {
       const round = `round ${message.round} of ${describeCore(core)}`;
-      this.violate(`${round} was released as soon as granted, and COMMIT is sent for it`);
+      this.violate(`${round} was released as soon as granted, but COMMIT is sent for it`);
     }
     const claim = core.byNumber.get(message.round);
     if (claim?.state !== 'waiting') return;
-    this.violate(`${describeClaim(claim)}, has not been granted, and COMMIT is sent for it`);
+    this.violate(`${describeClaim(claim)}, has not been granted, but COMMIT is sent for it`);
   }
 
   #decide(core: CoreView, number: RoundNumber, fate: Fate): void {

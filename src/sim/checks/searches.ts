@@ -1,7 +1,4 @@
-/**
- * What was heard of each search for a circle: when, and what voters knew then. What a peer says to
- * itself is not heard.
- */
+/** The messages of each deadlock probe between peers, and what the voters knew at the time. */
 
 import { type PeerId, partsOf, type RoundId, roundId } from '../../protocol/ids.ts';
 import type { Chase, Hop, Probe } from '../../protocol/pursuit.ts';

@@ -1,6 +1,6 @@
 /**
- * What is stolen (rule 8.8): a claim is lost to others only where one of them steals that had not
- * been granted and over before it, and in the step in which its owner hears of it.
+ * A lock is stolen only by a stealing claim that was not granted and ended before it. The holder
+ * loses the lock in the step in which it receives REVOKE (rule 8.8).
  */
 
 import type { Message } from '../../protocol/message.ts';

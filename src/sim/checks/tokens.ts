@@ -1,7 +1,6 @@
 /**
- * Fencing (protocol.md, section 1): on each resource, in the order of the grants in true time,
- * the token of an exclusive claim is greater than all before, and that of a shared one greater than
- * those of all exclusive ones before.
+ * On each name, an exclusive grant has a greater token than all earlier grants. A shared grant has
+ * a greater token than all earlier exclusive grants (protocol.md, section 1).
  */
 
 import type { ClaimId, Stamp } from '../../protocol/ids.ts';
@@ -43,7 +42,7 @@ export class Tokens extends Checker {
       if (before !== null && token <= before.token) {
         const now = describeClaim(claim);
         this.violate(
-          `tokens of ${name} go back: ${now}; before it, ${describeGrant(name, before)}`,
+          `tokens of ${name} do not increase: ${now}; before it, ${describeGrant(name, before)}`,
         );
       }
       if (mode === 'exclusive' && token > (on.exclusive?.token ?? -1)) on.exclusive = granted;

@@ -1,7 +1,6 @@
 /**
- * Loss is told first (protocol.md, section 1): before a claim is granted, the older ones in
- * its way that were lost have been told so, unless their process could not run since. And what the
- * core tells, the application is told at once: the lock is not held, and its signal has aborted.
+ * A holder learns of its loss before the next conflicting grant, unless its process could not run
+ * (protocol.md, section 1). In the same turn, `lock.held` becomes false and the signal aborts.
  */
 
 import type { Lock } from '../../peer/lock.ts';
@@ -47,7 +46,7 @@ export class ToldFirst extends Checker {
     for (const untold of this.#untold.values()) {
       for (const claim of untold.values()) {
         if (!claim.core.process.isAlive) continue;
-        this.violate(`${describeClaim(claim)}, was lost, and its application was not told`);
+        this.violate(`${describeClaim(claim)}, was lost, but its application was not notified`);
       }
     }
     this.#untold.clear();
@@ -61,7 +60,7 @@ export class ToldFirst extends Checker {
       const { host, hamperedUs, steppedUs } = rival.core;
       if (hamperedUs >= steppedUs || !host.machine.isPrompt) continue;
       this.violate(
-        `${describeClaim(claim)}; before it, ${describeClaim(rival)}, was lost and not told so, ` +
+        `${describeClaim(claim)}; before it, ${describeClaim(rival)}, was lost without notice, ` +
           `though its process has run ever since it last stepped, at ${msOf(steppedUs)} ms ` +
           `(${describeClocks(host)})`,
       );
@@ -83,7 +82,7 @@ export class ToldFirst extends Checker {
     untold?.delete(token);
     if (!lock.held && lock.signal.aborted) return;
     const odd = lock.held ? 'its lock still says that it is held' : 'its signal has not aborted';
-    this.violate(`${describeClaim(claim)}, was lost, and its application told so, but ${odd}`);
+    this.violate(`${describeClaim(claim)}, was reported as lost, but ${odd}`);
   }
 
   #expect(claim: Claim): void {

@@ -1,8 +1,7 @@
 /**
- * A voter keeps to its order (section 4 of protocol.md): it puts no entry ahead of one that is
- * there already, and forgets none that it has voted for, unless the owner has given the vote back,
- * the round has ended, or the session has expired. So the newer votes of one place come after ever
- * fewer rounds, and a vote comes after all that certainly stand ahead.
+ * A voter keeps its order (protocol.md, section 4). It puts no entry ahead of a voted entry, and
+ * forgets a vote only after a yield, the end of the round, or the end of the session. So a vote
+ * names all rounds ahead of it, and a newer vote for the same place names no new round.
  */
 
 import { Checker } from '../checker.ts';
@@ -22,7 +21,7 @@ export class VoterOrder extends Checker {
         if (before.after.includes(id)) continue;
         const after = before.after.join(' ') || 'no round';
         const vote = describeVote(core, entry);
-        this.violate(`${vote} also after ${id}, where the same place was after ${after}`);
+        this.violate(`${vote} also after ${id}, but its previous vote was after ${after}`);
       }
     }
     for (const other of core.entries.aheadOf(entry, core.time.now)) {

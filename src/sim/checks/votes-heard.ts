@@ -1,10 +1,7 @@
 /**
- * What a coordinator may count, told from what it has heard: sections 5 and 6 of protocol.md
- * read once more, as naively as possible. The vote of its own voter is not among it: nothing of
- * that is to be heard.
- *
- * Wherever the coordinator may know less than this, it counts less: so a claim that is granted, or
- * held for longer, without enough here is a broken promise.
+ * A simple model of the votes that a coordinator may count (protocol.md, sections 5 and 6), built
+ * from its messages. Its own vote needs no message, so the model lacks it. A correct coordinator
+ * never counts more than this model.
  */
 
 import type {

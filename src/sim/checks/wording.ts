@@ -1,6 +1,4 @@
-/**
- * How violations speak of claims, moments and clocks.
- */
+/** Claims, times and clocks in words, for the messages of violations. */
 
 import type { Resource } from '../../protocol/message.ts';
 import type { Host } from '../host.ts';
