@@ -24,8 +24,10 @@ const entries = {
 const adapters = { 'fast-check': 'src/sim/fast-check.ts', vitest: 'src/sim/vitest.ts' };
 
 /** All that the ES modules are made of; the rest they import from adapter-core. */
-const ofAdapters = /^src\/sim\/(fast-check|lock-commands|plan-arbitrary|vitest)\./;
+const ofAdapters = /^src\/sim\/(\w+\/)?(fast-check|lock-commands|plan-arbitrary|vitest)\./;
 const ofMesh = /^(src\/(peer|protocol)|node_modules\/msgpackr)\//;
+/** What only the adapters need, so that `lockmesh/sim` does not load it. */
+const ofGenerators = /^src\/sim\/(commands\/|faults\/draw-mesh|plans\/draw-plan)/;
 const ofSimulator = /^src\/sim\/(?!(adapter-core|index)\.)/;
 
 const common = {
@@ -35,7 +37,7 @@ const common = {
   transform: { target: 'node20.19' },
 };
 
-/** Two files with all that the entries share. The names of types must end in `.d`. */
+/** Three files with all that the entries share. The names of types must end in `.d`. */
 function parts(end = '') {
   return {
     codeSplitting: {
@@ -43,7 +45,11 @@ function parts(end = '') {
         { name: `parts/mesh${end}`, test: (id) => isOf(ofMesh, id) },
         {
           name: `parts/simulator${end}`,
-          test: (id) => isOf(ofSimulator, id) && !isOf(ofAdapters, id),
+          test: (id) => isOf(ofSimulator, id) && !isOf(ofAdapters, id) && !isOf(ofGenerators, id),
+        },
+        {
+          name: `parts/generators${end}`,
+          test: (id) => isOf(ofGenerators, id) && !isOf(ofAdapters, id),
         },
       ],
     },

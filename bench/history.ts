@@ -6,7 +6,7 @@
 import { type CheckHistoryOptions, checkHistory } from '../src/sim/history/check-history.ts';
 import { formatHistory, parseHistory } from '../src/sim/history/ndjson.ts';
 import type { HistoryOperation } from '../src/sim/history/operation.ts';
-import { Stream } from '../src/sim/random.ts';
+import { Stream } from '../src/sim/world/random.ts';
 
 const length = 100_000;
 const wantedMs = 1_000;

@@ -51,7 +51,7 @@ const none: readonly string[] = [];
 
 describe('src', () => {
   test.each([
-    ['fast-check', ['src/sim/lock-commands.ts', 'src/sim/plan-arbitrary.ts']],
+    ['fast-check', ['src/sim/commands/lock-commands.ts', 'src/sim/plans/plan-arbitrary.ts']],
     ['msgpackr', ['src/peer/codec.ts']],
     ['pino', ['src/peer/logging.ts']],
     ['vitest', ['src/sim/vitest.ts']],

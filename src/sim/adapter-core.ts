@@ -5,16 +5,22 @@
  */
 
 export type { Lock } from '../peer/lock.ts';
-export type { DrawOptions, StrategyName } from './draw-plan.ts';
-export { drawPlan } from './draw-plan.ts';
-export { type LockCommand, type LockSubject, type One, Player, peers } from './lock-player.ts';
-export { parsePlan } from './parse-plan.ts';
-export type { Plan } from './plan.ts';
+export {
+  type LockCommand,
+  type LockSubject,
+  type One,
+  Player,
+  peers,
+} from './commands/lock-player.ts';
+export type { DrawOptions, StrategyName } from './plans/draw-plan.ts';
+export { drawPlan } from './plans/draw-plan.ts';
+export { parsePlan } from './plans/parse-plan.ts';
+export type { Plan } from './plans/plan.ts';
 export { knownOptions, numberOf, refuse } from './refusals.ts';
-export { resolveSim } from './resolve-sim.ts';
-export type { Scenario } from './run-once.ts';
-export { runSeeds } from './run-sim.ts';
-export type { Sim } from './sim.ts';
-export { type SimMatchers, simMatchers } from './sim-matchers.ts';
-export type { SimOptions } from './sim-options.ts';
-export { parseToken } from './sim-token.ts';
+export { resolveSim } from './run/resolve-sim.ts';
+export type { Scenario } from './run/run-once.ts';
+export { runSeeds } from './run/run-sim.ts';
+export type { SimOptions } from './run/sim-options.ts';
+export { parseToken } from './run/sim-token.ts';
+export type { Sim } from './scenario/sim.ts';
+export { type SimMatchers, simMatchers } from './scenario/sim-matchers.ts';

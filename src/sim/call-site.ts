@@ -6,7 +6,7 @@
 import { isAbsolute, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** The files of this library, whose frames are of no interest. */
+/** The library's own files. This one is one folder deep, both in `src` and in the package. */
 const own = fileURLToPath(new URL('../', import.meta.url));
 
 /** A place in the calling code, unread. */

@@ -4,7 +4,7 @@
  * @module
  */
 
-export type { DrawOptions, StrategyName } from './draw-plan.ts';
-export { type LockCommandsOptions, LockScript, lockCommands } from './lock-commands.ts';
-export type { LockCommand, LockSubject, One } from './lock-player.ts';
-export { simPlan } from './plan-arbitrary.ts';
+export { type LockCommandsOptions, LockScript, lockCommands } from './commands/lock-commands.ts';
+export type { LockCommand, LockSubject, One } from './commands/lock-player.ts';
+export type { DrawOptions, StrategyName } from './plans/draw-plan.ts';
+export { simPlan } from './plans/plan-arbitrary.ts';

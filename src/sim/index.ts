@@ -5,43 +5,49 @@
  * @module
  */
 
+// run/       runSim: options, seeds, one run, shrinking. Start reading at run-sim.ts.
+// scenario/  what a scenario can call: Sim, its nodes, links and programs
+// world/     simulated time, machines, disks and network
+// guards/    refuse real clocks, timers and sockets during a run
+// faults/    how faults are drawn and applied
+// books/     a model of each peer, built from its inputs and outputs
+// checks/    one file for each check; they listen to the books
+// history/   records and judges the calls of an application
+// trace/     records, replays and shows the steps of peers
+// commands/  model-based tests with fast-check
+// plans/     runs as plain data (deprecated)
+
 export type { NodeSizes } from '../protocol/node.ts';
-export { Violation } from './checker.ts';
-export type { Fault, FaultKind, PlanLimits, PlanMesh, Shape, When } from './fault.ts';
+export { Violation } from './checks/checker.ts';
+export type { Fault, FaultKind, PlanLimits, PlanMesh, Shape, When } from './faults/fault.ts';
+export { type SimFaultKind, type Swarm, type SwarmOptions, swarm } from './faults/swarm.ts';
+export { RealWorldError } from './guards/real-world-error.ts';
 export * from './history/index.ts';
-export type { Kill } from './host.ts';
-export type { Latency } from './latency.ts';
-export type { Mishap } from './link.ts';
-export type { ClockSetting } from './machine-clock.ts';
-export type { Death } from './network.ts';
-export { parsePlan } from './parse-plan.ts';
-export type * from './plan.ts';
+export { parsePlan } from './plans/parse-plan.ts';
+export type * from './plans/plan.ts';
 // By name: a bundler of types takes the constant for a value otherwise.
-export type { planVersion } from './plan.ts';
-export type { Point } from './point.ts';
-export { RealWorldError } from './real-world-error.ts';
-export type { Scenario } from './run-once.ts';
-export { runSim, type SimReport } from './run-sim.ts';
-export type { Sim, SimAtOptions, SimMesh } from './sim.ts';
-export type { SimChannel } from './sim-channel.ts';
-export type { SimClock } from './sim-clock.ts';
-export * from './sim-errors.ts';
-export type { SimDrop, SimLink, SimMessageType } from './sim-link.ts';
-export { type SimMatchers, type SimVerdict, simMatchers } from './sim-matchers.ts';
+export type { planVersion } from './plans/plan.ts';
+export type { Scenario } from './run/run-once.ts';
+export { runSim, type SimReport } from './run/run-sim.ts';
+export * from './run/sim-errors.ts';
+export type * from './run/sim-options.ts';
+export type { Sim, SimAtOptions, SimMesh } from './scenario/sim.ts';
+export type { SimChannel } from './scenario/sim-channel.ts';
+export type { SimClock } from './scenario/sim-clock.ts';
+export type { SimDrop, SimLink, SimMessageType } from './scenario/sim-link.ts';
+export { type SimMatchers, type SimVerdict, simMatchers } from './scenario/sim-matchers.ts';
 export type {
   SimCrashOptions,
   SimNode,
   SimNodeName,
   SimRestartOptions,
   SimStopOptions,
-} from './sim-node.ts';
-export type * from './sim-options.ts';
-export type { SimPartition, SimPartitionOptions } from './sim-partition.ts';
-export type { SimProcess, SimService, SimSleepOptions } from './sim-process.ts';
-export type { SimRandom } from './sim-random.ts';
-export type { SimSteps } from './sim-steps.ts';
-export { type SimFaultKind, type Swarm, type SwarmOptions, swarm } from './sim-swarm.ts';
-export type { SimPassing, SimUntilOptions } from './sim-waiting.ts';
+} from './scenario/sim-node.ts';
+export type { SimPartition, SimPartitionOptions } from './scenario/sim-partition.ts';
+export type { SimProcess, SimService, SimSleepOptions } from './scenario/sim-process.ts';
+export type { SimRandom } from './scenario/sim-random.ts';
+export type { SimSteps } from './scenario/sim-steps.ts';
+export type { SimPassing, SimUntilOptions } from './scenario/sim-waiting.ts';
 export type { TraceFinding, TraceReport } from './trace/check-trace.ts';
 export { type CheckTraceOptions, checkTrace } from './trace/check-trace.ts';
 export { formatTrace } from './trace/format-trace.ts';
@@ -60,3 +66,9 @@ export type {
   TraceViolation,
   WorldEvent,
 } from './trace/trace-event.ts';
+export type { Kill } from './world/host.ts';
+export type { Latency } from './world/latency.ts';
+export type { Mishap } from './world/link.ts';
+export type { ClockSetting } from './world/machine-clock.ts';
+export type { Death } from './world/network.ts';
+export type { Point } from './world/point.ts';

@@ -6,12 +6,12 @@
 
 import { env } from 'node:process';
 import { expect, type TestContext, test } from 'vitest';
-import { resolveSim } from './resolve-sim.ts';
-import type { Scenario } from './run-once.ts';
-import { runSeeds } from './run-sim.ts';
-import { type SimMatchers, simMatchers } from './sim-matchers.ts';
-import type { SimOptions } from './sim-options.ts';
-import { parseToken } from './sim-token.ts';
+import { resolveSim } from './run/resolve-sim.ts';
+import type { Scenario } from './run/run-once.ts';
+import { runSeeds } from './run/run-sim.ts';
+import type { SimOptions } from './run/sim-options.ts';
+import { parseToken } from './run/sim-token.ts';
+import { type SimMatchers, simMatchers } from './scenario/sim-matchers.ts';
 
 export type { Scenario, SimMatchers, SimOptions };
 

@@ -4,7 +4,7 @@
  */
 
 import type { Election } from '../../src/peer/index.ts';
-import { slowestMs } from '../../src/sim/draw-mesh.ts';
+import { slowestMs } from '../../src/sim/faults/draw-mesh.ts';
 import type { SimNode } from '../../src/sim/index.ts';
 import type { Wish } from './calls.ts';
 import type { Run } from './run.ts';

@@ -5,7 +5,7 @@ import { writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { Worker } from 'node:worker_threads';
-import { goalNames } from '../../src/sim/goals.ts';
+import { goalNames } from '../../src/sim/checks/goals.ts';
 import {
   formatTrace,
   SimFailure,

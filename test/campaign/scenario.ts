@@ -4,7 +4,7 @@
  */
 
 import type { Election } from '../../src/peer/index.ts';
-import { drawMesh } from '../../src/sim/draw-mesh.ts';
+import { drawMesh } from '../../src/sim/faults/draw-mesh.ts';
 import {
   type PlanMesh,
   runSim,
@@ -13,7 +13,7 @@ import {
   type SimReport,
   swarm,
 } from '../../src/sim/index.ts';
-import { Stream } from '../../src/sim/random.ts';
+import { Stream } from '../../src/sim/world/random.ts';
 import { end } from './ending.ts';
 import { Run } from './run.ts';
 import { storiesOfFaults } from './stories-of-faults.ts';

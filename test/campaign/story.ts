@@ -1,6 +1,6 @@
 /** A story sets up a situation that random calls and random faults rarely reach. */
 
-import type { MeshWishes } from '../../src/sim/draw-mesh.ts';
+import type { MeshWishes } from '../../src/sim/faults/draw-mesh.ts';
 import type {
   PlanMesh,
   SimMessageType,

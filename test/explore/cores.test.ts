@@ -5,7 +5,7 @@
 
 import { expect, test } from 'vitest';
 import { Node, type Time, wallMs } from '../../src/protocol/index.ts';
-import { Stream } from '../../src/sim/random.ts';
+import { Stream } from '../../src/sim/world/random.ts';
 import { actionsOf } from './actions.ts';
 import { canonicalFrame, canonicalSnapshot, keyOf } from './canonical.ts';
 import { type Core, Cores, type Event, now, play, type Step } from './cores.ts';

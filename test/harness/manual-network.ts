@@ -4,12 +4,12 @@
  */
 
 import type { Transport } from '../../src/peer/transport.ts';
-import { Effects } from '../../src/sim/effects.ts';
-import { Kernel } from '../../src/sim/kernel.ts';
-import type { Latency } from '../../src/sim/latency.ts';
-import type { Link } from '../../src/sim/link.ts';
-import { Network } from '../../src/sim/network.ts';
-import type { Actor } from '../../src/sim/schedule.ts';
+import { Effects } from '../../src/sim/world/effects.ts';
+import { Kernel } from '../../src/sim/world/kernel.ts';
+import type { Latency } from '../../src/sim/world/latency.ts';
+import type { Link } from '../../src/sim/world/link.ts';
+import { Network } from '../../src/sim/world/network.ts';
+import type { Actor } from '../../src/sim/world/schedule.ts';
 
 /** A message from one machine to another. */
 interface Sent {

@@ -2,8 +2,8 @@
  * Asks the guards of a simulated run about one call.
  */
 
-import { runGuarded } from '../../src/sim/guards.ts';
-import { RealWorldError } from '../../src/sim/real-world-error.ts';
+import { runGuarded } from '../../src/sim/guards/guards.ts';
+import { RealWorldError } from '../../src/sim/guards/real-world-error.ts';
 
 /** What a call is refused with in a run; throws when it is allowed. */
 export function refusal(call: () => unknown): RealWorldError {

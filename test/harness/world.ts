@@ -9,7 +9,7 @@ import type { PeerOptions } from '../../src/peer/options.ts';
 import { resolveOptions } from '../../src/peer/resolve-options.ts';
 import type { Collector, Runtime, StepWatcher, Storage, Timer } from '../../src/peer/runtime.ts';
 import type { Frame } from '../../src/protocol/index.ts';
-import { Stream } from '../../src/sim/random.ts';
+import { Stream } from '../../src/sim/world/random.ts';
 import { ManualNetwork, urlOf } from './manual-network.ts';
 
 interface PendingTimer {

@@ -5,7 +5,7 @@
  */
 
 import { expect, test } from 'vitest';
-import { Stream } from '../../src/sim/random.ts';
+import { Stream } from '../../src/sim/world/random.ts';
 import {
   type JoinOptions,
   LinksWorld,

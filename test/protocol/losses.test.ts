@@ -14,7 +14,7 @@ import {
 } from '../../src/protocol/ids.ts';
 import { Losses } from '../../src/protocol/losses.ts';
 import type { Ballot, Round } from '../../src/protocol/round.ts';
-import { Stream } from '../../src/sim/random.ts';
+import { Stream } from '../../src/sim/world/random.ts';
 import { roundOf } from '../harness/samples.ts';
 
 const seats = [0, 1, 2];

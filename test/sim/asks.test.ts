@@ -3,7 +3,7 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { Asks, asksAtOnceMax, refusalsAtOnceMax } from '../../src/sim/asks.ts';
+import { Asks, asksAtOnceMax, refusalsAtOnceMax } from '../../src/sim/world/asks.ts';
 
 describe('Asks.note()', () => {
   test.each([

@@ -19,8 +19,8 @@ import { promisify } from 'node:util';
 import { BroadcastChannel as Channel, Worker } from 'node:worker_threads';
 import { gzip } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { guardedNames } from '../../src/sim/guarded-names.ts';
-import { installGuards, runGuarded } from '../../src/sim/guards.ts';
+import { guardedNames } from '../../src/sim/guards/guarded-names.ts';
+import { installGuards, runGuarded } from '../../src/sim/guards/guards.ts';
 import { refusal } from '../harness/refusals.ts';
 
 /** As a test runner has it, that prints the time in a run too. */

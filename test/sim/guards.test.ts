@@ -5,9 +5,9 @@
 
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { guardedNames } from '../../src/sim/guarded-names.ts';
-import { installGuards, runGuarded } from '../../src/sim/guards.ts';
-import { RealWorldError } from '../../src/sim/real-world-error.ts';
+import { guardedNames } from '../../src/sim/guards/guarded-names.ts';
+import { installGuards, runGuarded } from '../../src/sim/guards/guards.ts';
+import { RealWorldError } from '../../src/sim/guards/real-world-error.ts';
 import { outcomeOf, refusal } from '../harness/refusals.ts';
 
 /** Taken before the guards are installed, so a run may call it. */

@@ -3,13 +3,13 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { Effects } from '../../src/sim/effects.ts';
-import { Kernel, tasksAtOnceMax } from '../../src/sim/kernel.ts';
-import { latencies } from '../../src/sim/latency.ts';
-import { Machine } from '../../src/sim/machine.ts';
-import { Network } from '../../src/sim/network.ts';
-import { Process } from '../../src/sim/process.ts';
-import { Stream } from '../../src/sim/random.ts';
+import { Effects } from '../../src/sim/world/effects.ts';
+import { Kernel, tasksAtOnceMax } from '../../src/sim/world/kernel.ts';
+import { latencies } from '../../src/sim/world/latency.ts';
+import { Machine } from '../../src/sim/world/machine.ts';
+import { Network } from '../../src/sim/world/network.ts';
+import { Process } from '../../src/sim/world/process.ts';
+import { Stream } from '../../src/sim/world/random.ts';
 
 const hour = 3_600_000_000;
 

@@ -3,8 +3,8 @@
  */
 
 import { expect, test } from 'vitest';
-import { delayUs, type Latency, latencies } from '../../src/sim/latency.ts';
-import { draw } from '../../src/sim/random.ts';
+import { delayUs, type Latency, latencies } from '../../src/sim/world/latency.ts';
+import { draw } from '../../src/sim/world/random.ts';
 
 function sample(latency: Latency): readonly number[] {
   return Array.from({ length: 20_000 }, (_, index) => delayUs(latency, draw(17, index)));

@@ -4,7 +4,7 @@
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { MachineClock, wallAtZeroMs } from '../../src/sim/machine-clock.ts';
+import { MachineClock, wallAtZeroMs } from '../../src/sim/world/machine-clock.ts';
 
 const second = 1_000_000;
 

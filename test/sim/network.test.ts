@@ -3,11 +3,11 @@
  */
 
 import { afterEach, describe, expect, test } from 'vitest';
-import { Effects } from '../../src/sim/effects.ts';
-import { Kernel } from '../../src/sim/kernel.ts';
-import { latencies } from '../../src/sim/latency.ts';
-import { Network } from '../../src/sim/network.ts';
-import type { Actor } from '../../src/sim/schedule.ts';
+import { Effects } from '../../src/sim/world/effects.ts';
+import { Kernel } from '../../src/sim/world/kernel.ts';
+import { latencies } from '../../src/sim/world/latency.ts';
+import { Network } from '../../src/sim/world/network.ts';
+import type { Actor } from '../../src/sim/world/schedule.ts';
 import { describeTransport, Recorder } from '../harness/transport-suite.ts';
 
 class Somebody implements Actor {

@@ -3,8 +3,8 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import type { Shape } from '../../src/sim/fault.ts';
-import { cutsOf, stagesOf } from '../../src/sim/partition.ts';
+import type { Shape } from '../../src/sim/faults/fault.ts';
+import { cutsOf, stagesOf } from '../../src/sim/faults/partition.ts';
 
 /** Whom each sees in both directions, itself included. */
 function sights(shape: Shape, count: number): readonly (readonly number[])[] {

@@ -5,7 +5,7 @@
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { draw, keyOf, Stream } from '../../src/sim/random.ts';
+import { draw, keyOf, Stream } from '../../src/sim/world/random.ts';
 
 test('a stream is the same for the same seed and label, and another for another', () => {
   const take = (seed: number, label: string) => {

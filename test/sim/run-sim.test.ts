@@ -4,10 +4,10 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { installGuards } from '../../src/sim/guards.ts';
+import { installGuards } from '../../src/sim/guards/guards.ts';
 import { runSim, type Sim, type SimFailure, type SimOptions, swarm } from '../../src/sim/index.ts';
-import { resolveSim } from '../../src/sim/resolve-sim.ts';
-import { type RunSetup, runOnce } from '../../src/sim/run-once.ts';
+import { resolveSim } from '../../src/sim/run/resolve-sim.ts';
+import { type RunSetup, runOnce } from '../../src/sim/run/run-once.ts';
 
 /** Three nodes take turns; what happened, line by line. */
 async function takeTurns(sim: Sim, lines: string[]): Promise<void> {

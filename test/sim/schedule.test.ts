@@ -4,8 +4,8 @@
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { Task } from '../../src/sim/schedule.ts';
-import { Schedule } from '../../src/sim/schedule.ts';
+import type { Task } from '../../src/sim/world/schedule.ts';
+import { Schedule } from '../../src/sim/world/schedule.ts';
 
 function task(atUs: number, detail: string): Task {
   return { atUs, kind: 'fault', actor: null, detail, run() {} };

@@ -3,9 +3,9 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { fewest } from '../../src/sim/fewest.ts';
 import { runSim, type Sim, swarm } from '../../src/sim/index.ts';
-import { formatToken, parseToken } from '../../src/sim/sim-token.ts';
+import { fewest } from '../../src/sim/run/fewest.ts';
+import { formatToken, parseToken } from '../../src/sim/run/sim-token.ts';
 import { smallPlan } from './small-plan.ts';
 
 const nothing = (): void => {};

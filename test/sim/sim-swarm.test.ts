@@ -3,8 +3,8 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { meshOf, resolveSim } from '../../src/sim/resolve-sim.ts';
-import { drawFaultSteps, type SimFaultKind, swarm } from '../../src/sim/sim-swarm.ts';
+import { drawFaultSteps, type SimFaultKind, swarm } from '../../src/sim/faults/swarm.ts';
+import { meshOf, resolveSim } from '../../src/sim/run/resolve-sim.ts';
 
 const nodes = ['a', 'b', 'c'].map((id) => ({ id, disk: true }));
 

@@ -2,8 +2,8 @@
  * A plan to begin with, in tests.
  */
 
-import { latencies } from '../../src/sim/latency.ts';
-import { type Operation, type Plan, type PlanStep, planVersion } from '../../src/sim/plan.ts';
+import { type Operation, type Plan, type PlanStep, planVersion } from '../../src/sim/plans/plan.ts';
+import { latencies } from '../../src/sim/world/latency.ts';
 
 /** Three voters, nothing wrong with them, and these steps. */
 export function smallPlan(steps: readonly PlanStep[] = [], seed = 1): Plan {

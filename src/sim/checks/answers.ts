@@ -5,9 +5,9 @@
 
 import type { RoundNumber } from '../../protocol/ids.ts';
 import type { Failed, Granted, Lost } from '../../protocol/output.ts';
-import { Checker } from '../checker.ts';
-import type { Books } from './books.ts';
-import type { Claim, CoreView } from './core-view.ts';
+import type { Books } from '../books/books.ts';
+import type { Claim, CoreView } from '../books/core-view.ts';
+import { Checker } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';
 
 /** Of several groups of voters, one may have a quorum before another has (rule 10.3). */

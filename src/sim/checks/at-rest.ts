@@ -4,10 +4,10 @@
  */
 
 import type { PeerId } from '../../protocol/ids.ts';
-import { Checker } from '../checker.ts';
-import type { Host } from '../host.ts';
-import type { Books } from './books.ts';
-import type { CoreView } from './core-view.ts';
+import type { Books } from '../books/books.ts';
+import type { CoreView } from '../books/core-view.ts';
+import type { Host } from '../world/host.ts';
+import { Checker } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';
 
 export class AtRest extends Checker {

@@ -4,9 +4,9 @@
  */
 
 import type { NodeSizes } from '../../protocol/node.ts';
-import { Checker } from '../checker.ts';
-import type { Books } from './books.ts';
-import type { CoreView, LinkView } from './core-view.ts';
+import type { Books } from '../books/books.ts';
+import type { CoreView, LinkView } from '../books/core-view.ts';
+import { Checker } from './checker.ts';
 import { describeCore } from './wording.ts';
 
 /** At every so many steps the sizes of the core that steps are looked at. */

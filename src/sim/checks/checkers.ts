@@ -1,10 +1,10 @@
 /** The list of checkers. */
 
-import type { OnViolation } from '../checker.ts';
+import type { Books } from '../books/books.ts';
 import { Answers } from './answers.ts';
 import { AtRest } from './at-rest.ts';
-import type { Books } from './books.ts';
 import { Bounds } from './bounds.ts';
+import type { OnViolation } from './checker.ts';
 import { Contention } from './contention.ts';
 import { Crash } from './crash.ts';
 import { Deadlocks } from './deadlocks.ts';

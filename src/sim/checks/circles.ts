@@ -5,11 +5,11 @@
  */
 
 import { conflicts } from '../../protocol/claim.ts';
-import { type OnViolation, Violation } from '../checker.ts';
-import type { Host } from '../host.ts';
-import type { Books } from './books.ts';
-import { agedOf, type ClaimSpan, ClaimSpans, isOlder } from './claim-spans.ts';
-import type { CoreView } from './core-view.ts';
+import type { Books } from '../books/books.ts';
+import { agedOf, type ClaimSpan, ClaimSpans, isOlder } from '../books/claim-spans.ts';
+import type { CoreView } from '../books/core-view.ts';
+import type { Host } from '../world/host.ts';
+import { type OnViolation, Violation } from './checker.ts';
 import { describeClaim } from './wording.ts';
 
 /** The time between two searches for cycles. */

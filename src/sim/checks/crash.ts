@@ -1,8 +1,8 @@
 /** No peer has an internal error. */
 
 import { InternalError } from '../../peer/errors.ts';
-import { Checker } from '../checker.ts';
-import type { Books } from './books.ts';
+import type { Books } from '../books/books.ts';
+import { Checker } from './checker.ts';
 import { describeClocks } from './wording.ts';
 
 export class Crash extends Checker {

@@ -8,8 +8,7 @@ import { conflicts } from '../../protocol/claim.ts';
 import { type PeerId, partsOf, type RoundNumber, roundId } from '../../protocol/ids.ts';
 import type { Resource } from '../../protocol/message.ts';
 import type { Hop } from '../../protocol/pursuit.ts';
-import { Checker } from '../checker.ts';
-import type { Books } from './books.ts';
+import type { Books } from '../books/books.ts';
 import {
   type Aged,
   agedOf,
@@ -21,9 +20,10 @@ import {
   keptOut,
   type Span,
   waitOf,
-} from './claim-spans.ts';
-import type { Claim } from './core-view.ts';
-import { aroundAt, type Search, Searches, undecidedAt } from './searches.ts';
+} from '../books/claim-spans.ts';
+import type { Claim } from '../books/core-view.ts';
+import { aroundAt, type Search, Searches, undecidedAt } from '../books/searches.ts';
+import { Checker } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';
 
 /** What stands between a claim and what is held: it waits too, as far as a voter knows. */

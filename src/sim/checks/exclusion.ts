@@ -3,9 +3,9 @@
  * valid if the clocks of its holder say so, even while the holder is paused.
  */
 
-import { Checker } from '../checker.ts';
-import type { Books } from './books.ts';
-import type { Claim } from './core-view.ts';
+import type { Books } from '../books/books.ts';
+import type { Claim } from '../books/core-view.ts';
+import { Checker } from './checker.ts';
 import { describeClaim, describeClocks } from './wording.ts';
 
 export class Exclusion extends Checker {

@@ -3,10 +3,10 @@
  * round ahead of it (rules 4.2, 4.6, 4.7).
  */
 
-import { Checker } from '../checker.ts';
-import type { Books } from './books.ts';
-import type { CoreView } from './core-view.ts';
-import type { KeptEntry } from './kept-entry.ts';
+import type { Books } from '../books/books.ts';
+import type { CoreView } from '../books/core-view.ts';
+import type { KeptEntry } from '../books/kept-entry.ts';
+import { Checker } from './checker.ts';
 import { describeCore, describeNames } from './wording.ts';
 
 export class Floors extends Checker {

@@ -9,10 +9,10 @@
 
 import type { PeerId, RoundNumber } from '../../protocol/ids.ts';
 import type { Message, Prepare } from '../../protocol/message.ts';
-import { Checker } from '../checker.ts';
-import type { Books } from './books.ts';
-import type { Claim, CoreView, LinkView } from './core-view.ts';
-import { letsOthersFirst, mayFollow } from './kept-round.ts';
+import type { Books } from '../books/books.ts';
+import type { Claim, CoreView, LinkView } from '../books/core-view.ts';
+import { letsOthersFirst, mayFollow } from '../books/kept-round.ts';
+import { Checker } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';
 
 /** What one end has said on a link. */

@@ -1,9 +1,9 @@
 /** A voter receives PREPARE, LIVE, COMMIT and YIELD only for its own names (rule 10.2). */
 
 import type { Message, Prepare } from '../../protocol/message.ts';
-import { Checker } from '../checker.ts';
-import type { Books } from './books.ts';
-import type { Claim, CoreView, LinkView } from './core-view.ts';
+import type { Books } from '../books/books.ts';
+import type { Claim, CoreView, LinkView } from '../books/core-view.ts';
+import { Checker } from './checker.ts';
 import { describeClaim } from './wording.ts';
 
 export class Groups extends Checker {

@@ -4,9 +4,9 @@
  * have no limit.
  */
 
-import { Checker } from '../checker.ts';
-import type { Books } from './books.ts';
-import type { Claim, CoreView } from './core-view.ts';
+import type { Books } from '../books/books.ts';
+import type { Claim, CoreView } from '../books/core-view.ts';
+import { Checker } from './checker.ts';
 import { describeClaim, describeClocks } from './wording.ts';
 
 export class Leases extends Checker {

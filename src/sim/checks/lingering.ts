@@ -6,11 +6,11 @@
 
 import type { ClaimId, RoundNumber } from '../../protocol/ids.ts';
 import type { Message } from '../../protocol/message.ts';
-import { Checker, hasSentAll } from '../checker.ts';
-import type { SeenStep } from '../world.ts';
-import type { Books } from './books.ts';
-import type { Claim, CoreView, LinkView } from './core-view.ts';
-import { isOnSame } from './kept-round.ts';
+import type { Books } from '../books/books.ts';
+import type { Claim, CoreView, LinkView } from '../books/core-view.ts';
+import { isOnSame } from '../books/kept-round.ts';
+import type { SeenStep } from '../world/world.ts';
+import { Checker, hasSentAll } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';
 
 /** What is to be let go at the end of the turn, unless the link breaks on which that was said. */

@@ -7,11 +7,11 @@ import { type LookNumber, type PeerId, roundId } from '../../protocol/ids.ts';
 import type { LookAround } from '../../protocol/input.ts';
 import type { Look, Message, Sight, View } from '../../protocol/message.ts';
 import type { Looked } from '../../protocol/output.ts';
-import { Checker } from '../checker.ts';
-import type { SeenStep } from '../world.ts';
-import type { Books } from './books.ts';
-import type { CoreView, LinkView } from './core-view.ts';
-import { type KeptEntry, mayBeOver, unvoted } from './kept-entry.ts';
+import type { Books } from '../books/books.ts';
+import type { CoreView, LinkView } from '../books/core-view.ts';
+import { type KeptEntry, mayBeOver, unvoted } from '../books/kept-entry.ts';
+import type { SeenStep } from '../world/world.ts';
+import { Checker } from './checker.ts';
 import { describeCore } from './wording.ts';
 
 /** What one voter knows of a round: `null` while it waits. */

@@ -1,8 +1,8 @@
 /** A claim that was invalid for a moment is reported as lost in the next step (rule 6.6). */
 
-import { Checker } from '../checker.ts';
-import type { Books } from './books.ts';
-import type { Claim, CoreView } from './core-view.ts';
+import type { Books } from '../books/books.ts';
+import type { Claim, CoreView } from '../books/core-view.ts';
+import { Checker } from './checker.ts';
 import { describeClaim, describeClocks } from './wording.ts';
 
 export class LostIsFinal extends Checker {

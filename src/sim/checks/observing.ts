@@ -7,11 +7,11 @@
 import type { Observe } from '../../protocol/leading.ts';
 import type { Commit, Message, Prepare } from '../../protocol/message.ts';
 import type { Output } from '../../protocol/output.ts';
-import { Checker, hasSentAll } from '../checker.ts';
-import type { SeenStep } from '../world.ts';
-import type { Books } from './books.ts';
-import type { Claim, CoreView, LinkView } from './core-view.ts';
-import type { KeptEntry } from './kept-entry.ts';
+import type { Books } from '../books/books.ts';
+import type { Claim, CoreView, LinkView } from '../books/core-view.ts';
+import type { KeptEntry } from '../books/kept-entry.ts';
+import type { SeenStep } from '../world/world.ts';
+import { Checker, hasSentAll } from './checker.ts';
 import { describeCore } from './wording.ts';
 
 /** What one core knows of an election that it observes. */

@@ -5,11 +5,11 @@
 
 import { conflicts } from '../../protocol/claim.ts';
 import type { ClaimId, RoundNumber } from '../../protocol/ids.ts';
-import { Checker, hasSentAll } from '../checker.ts';
-import type { SeenStep } from '../world.ts';
-import type { Books } from './books.ts';
-import type { Claim, CoreView, LinkView } from './core-view.ts';
-import { mayLinger } from './kept-round.ts';
+import type { Books } from '../books/books.ts';
+import type { Claim, CoreView, LinkView } from '../books/core-view.ts';
+import { mayLinger } from '../books/kept-round.ts';
+import type { SeenStep } from '../world/world.ts';
+import { Checker, hasSentAll } from './checker.ts';
 import { describeClaim } from './wording.ts';
 
 /** What is known of one core. */

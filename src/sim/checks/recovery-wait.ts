@@ -6,9 +6,9 @@
 
 import type { PeerId } from '../../protocol/ids.ts';
 import type { Vote } from '../../protocol/message.ts';
-import { Checker } from '../checker.ts';
-import type { Books } from './books.ts';
-import type { CoreView } from './core-view.ts';
+import type { Books } from '../books/books.ts';
+import type { CoreView } from '../books/core-view.ts';
+import { Checker } from './checker.ts';
 import { describeCore } from './wording.ts';
 
 export class RecoveryWait extends Checker {

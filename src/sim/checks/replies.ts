@@ -2,9 +2,9 @@
 
 import type { RoundNumber } from '../../protocol/ids.ts';
 import type { Message } from '../../protocol/message.ts';
-import { Checker } from '../checker.ts';
-import type { Books } from './books.ts';
-import type { CoreView, LinkView } from './core-view.ts';
+import type { Books } from '../books/books.ts';
+import type { CoreView, LinkView } from '../books/core-view.ts';
+import { Checker } from './checker.ts';
 import { describeCore } from './wording.ts';
 
 export class Replies extends Checker {

@@ -4,10 +4,10 @@
  */
 
 import type { Message } from '../../protocol/message.ts';
-import { Checker, hasSentAll } from '../checker.ts';
-import type { Books } from './books.ts';
-import type { CoreView, LinkView } from './core-view.ts';
-import { isSurelyBehind, type KeptEntry, mayBeOver } from './kept-entry.ts';
+import type { Books } from '../books/books.ts';
+import type { CoreView, LinkView } from '../books/core-view.ts';
+import { isSurelyBehind, type KeptEntry, mayBeOver } from '../books/kept-entry.ts';
+import { Checker, hasSentAll } from './checker.ts';
 import { describeCore, describeNames } from './wording.ts';
 
 export class Revoking extends Checker {

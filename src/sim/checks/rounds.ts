@@ -7,10 +7,10 @@
 import type { RoundNumber } from '../../protocol/ids.ts';
 import type { Message } from '../../protocol/message.ts';
 import { Table } from '../../protocol/table.ts';
-import { Checker, hasSentAll } from '../checker.ts';
-import type { Books } from './books.ts';
-import type { Claim, CoreView } from './core-view.ts';
-import { hasQuorum } from './decided.ts';
+import type { Books } from '../books/books.ts';
+import type { Claim, CoreView } from '../books/core-view.ts';
+import { hasQuorum } from '../books/decided.ts';
+import { Checker, hasSentAll } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';
 
 type Fate = 'granted' | 'aborted';

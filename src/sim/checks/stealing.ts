@@ -5,9 +5,9 @@
 
 import type { Message } from '../../protocol/message.ts';
 import type { Lost } from '../../protocol/output.ts';
-import { Checker } from '../checker.ts';
-import type { Books } from './books.ts';
-import type { Claim, CoreView } from './core-view.ts';
+import type { Books } from '../books/books.ts';
+import type { Claim, CoreView } from '../books/core-view.ts';
+import { Checker } from './checker.ts';
 import { describeClaim } from './wording.ts';
 
 /** The claims on a name that steal. */

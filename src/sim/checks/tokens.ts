@@ -4,9 +4,9 @@
  */
 
 import type { ClaimId, Stamp } from '../../protocol/ids.ts';
-import { Checker } from '../checker.ts';
-import type { Books } from './books.ts';
-import type { Claim, CoreView } from './core-view.ts';
+import type { Books } from '../books/books.ts';
+import type { Claim, CoreView } from '../books/core-view.ts';
+import { Checker } from './checker.ts';
 import { describeClaim, describeCore, msOf } from './wording.ts';
 
 /** A grant: one or two are kept for every name that was ever locked, so no more of it than that. */

@@ -6,11 +6,11 @@
 import type { Lock } from '../../peer/lock.ts';
 import type { Peer } from '../../peer/peer.ts';
 import { type Stamp, stamp } from '../../protocol/ids.ts';
-import { Checker } from '../checker.ts';
-import type { Host } from '../host.ts';
-import type { SeenStep } from '../world.ts';
-import type { Books } from './books.ts';
-import type { Claim } from './core-view.ts';
+import type { Books } from '../books/books.ts';
+import type { Claim } from '../books/core-view.ts';
+import type { Host } from '../world/host.ts';
+import type { SeenStep } from '../world/world.ts';
+import { Checker } from './checker.ts';
 import { describeClaim, describeClocks, msOf } from './wording.ts';
 
 export class ToldFirst extends Checker {

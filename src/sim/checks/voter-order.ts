@@ -4,10 +4,10 @@
  * names all rounds ahead of it, and a newer vote for the same place names no new round.
  */
 
-import { Checker } from '../checker.ts';
-import type { Books } from './books.ts';
-import type { CoreView } from './core-view.ts';
-import type { KeptEntry, VoteBefore } from './kept-entry.ts';
+import type { Books } from '../books/books.ts';
+import type { CoreView } from '../books/core-view.ts';
+import type { KeptEntry, VoteBefore } from '../books/kept-entry.ts';
+import { Checker } from './checker.ts';
 import { describeClocks, describeCore, describeNames } from './wording.ts';
 
 export class VoterOrder extends Checker {

@@ -1,8 +1,8 @@
 /** Claims, times and clocks in words, for the messages of violations. */
 
 import type { Resource } from '../../protocol/message.ts';
-import type { Host } from '../host.ts';
-import type { Claim, CoreView } from './core-view.ts';
+import type { Claim, CoreView } from '../books/core-view.ts';
+import type { Host } from '../world/host.ts';
 
 /** Who, to whom several machines may answer. */
 export function describeCore({ host, core }: CoreView): string {

@@ -2,12 +2,12 @@
 
 import { isRecord } from '../../peer/option-checks.ts';
 import { timeMs, wallMs } from '../../protocol/ids.ts';
-import { Books } from '../checks/books.ts';
+import { Books } from '../books/books.ts';
 import { startCheckers } from '../checks/checkers.ts';
-import type { Host } from '../host.ts';
-import { latencies } from '../latency.ts';
-import { wallAtZeroMs } from '../machine-clock.ts';
-import { World } from '../world.ts';
+import type { Host } from '../world/host.ts';
+import { latencies } from '../world/latency.ts';
+import { wallAtZeroMs } from '../world/machine-clock.ts';
+import { World } from '../world/world.ts';
 import { describeDifference } from './describe-event.ts';
 import { timesOf } from './merge.ts';
 import { peerOptionsOf } from './read-event.ts';

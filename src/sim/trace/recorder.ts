@@ -2,8 +2,8 @@
 
 import type { CoreEnd, CoreStart, WatchedCore } from '../../peer/runtime.ts';
 import { traceVersion } from '../../peer/tracer.ts';
-import type { Host } from '../host.ts';
-import type { Observer, SeenFault, SeenStep, World } from '../world.ts';
+import type { Host } from '../world/host.ts';
+import type { Observer, SeenFault, SeenStep, World } from '../world/world.ts';
 import { mergeTraces } from './merge.ts';
 import type { RecordedEvent, Trace, TraceFault } from './trace-event.ts';
 

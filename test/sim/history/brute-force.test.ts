@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { checkHistory } from '../../../src/sim/history/check-history.ts';
-import { Stream } from '../../../src/sim/random.ts';
+import { Stream } from '../../../src/sim/world/random.ts';
 import { hasOrder } from './brute-force.ts';
 import { drawSample } from './random-history.ts';
 

@@ -5,7 +5,7 @@
 
 import type { HistoryModel, HistoryModelName } from '../../../src/sim/history/lock-rules.ts';
 import type { HistoryOperation, HistoryResult } from '../../../src/sim/history/operation.ts';
-import type { Stream } from '../../../src/sim/random.ts';
+import type { Stream } from '../../../src/sim/world/random.ts';
 
 export interface Sample {
   readonly history: readonly HistoryOperation[];

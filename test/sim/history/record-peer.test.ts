@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import type { Peer } from '../../../src/peer/peer.ts';
 import { checkHistory, HistoryRecorder, recordPeer, runSim } from '../../../src/sim/index.ts';
-import type { Sim } from '../../../src/sim/sim.ts';
+import type { Sim } from '../../../src/sim/scenario/sim.ts';
 
 type Scene = { a: Peer; b: Peer; sim: Sim; recorder: HistoryRecorder };
 

@@ -5,7 +5,7 @@
 
 import { LockmeshError } from '../../../src/peer/errors.ts';
 import type { AcquireOptions, Lock, LockRequest } from '../../../src/peer/lock.ts';
-import type { Sim } from '../../../src/sim/sim.ts';
+import type { Sim } from '../../../src/sim/scenario/sim.ts';
 
 /** One call of `acquire`. Moments are in true time; `Infinity` for what has not happened. */
 export interface Asked {

@@ -3,7 +3,7 @@
  */
 
 import { describe, expect } from 'vitest';
-import type { Sim } from '../../../src/sim/sim.ts';
+import type { Sim } from '../../../src/sim/scenario/sim.ts';
 import { simTest } from '../../../src/sim/vitest.ts';
 import { ask, cut, granted, lossOf } from './asked.ts';
 

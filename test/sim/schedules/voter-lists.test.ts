@@ -3,8 +3,8 @@
  */
 
 import { expect, test } from 'vitest';
-import { type Host, urlOf } from '../../../src/sim/host.ts';
-import { World } from '../../../src/sim/world.ts';
+import { type Host, urlOf } from '../../../src/sim/world/host.ts';
+import { World } from '../../../src/sim/world/world.ts';
 
 // MinIO 7652: servers started with different lists of endpoints. Each counts a quorum of its own
 // list, two quorums need not meet, and locks are granted twice.

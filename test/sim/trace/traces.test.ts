@@ -2,8 +2,8 @@
 
 import { Script } from 'node:vm';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { runSim } from '../../../src/sim/run-sim.ts';
-import type { Sim } from '../../../src/sim/sim.ts';
+import { runSim } from '../../../src/sim/run/run-sim.ts';
+import type { Sim } from '../../../src/sim/scenario/sim.ts';
 import { checkTrace } from '../../../src/sim/trace/check-trace.ts';
 import { formatTrace } from '../../../src/sim/trace/format-trace.ts';
 import { readTrace, TraceSyntaxError } from '../../../src/sim/trace/read-trace.ts';

@@ -1,0 +1,46 @@
+/** A checker listens to the books (books.ts), and reports violations of one rule. */
+
+import type { Input } from '../../protocol/input.ts';
+import type { Books } from '../books/books.ts';
+
+/** A check found that a guarantee or a protocol rule was violated. */
+export class Violation extends Error {
+  /** The check that found it, e.g. `exclusion`. */
+  readonly check: string;
+  /** The time of the violation, in milliseconds of virtual time. */
+  readonly atMs: number;
+
+  constructor(check: string, message: string, atMs: number) {
+    super(message);
+    this.name = 'Violation';
+    this.check = check;
+    this.atMs = atMs;
+  }
+}
+
+export type OnViolation = (violation: Violation) => void;
+
+export abstract class Checker {
+  protected readonly books: Books;
+  readonly #name: string;
+  readonly #onViolation: OnViolation;
+
+  constructor(name: string, books: Books, onViolation: OnViolation) {
+    this.#name = name;
+    this.books = books;
+    this.#onViolation = onViolation;
+  }
+
+  /** Subscribes to the events that the check needs. */
+  abstract watch(books: Books): void;
+
+  protected violate(message: string): void {
+    const { nowMs } = this.books.world;
+    this.#onViolation(new Violation(this.#name, `At ${nowMs} ms: ${message}`, nowMs));
+  }
+}
+
+/** Whether a step sends all that has gathered: for full links, it waits (rule 3.6). */
+export function hasSentAll(input: Input): boolean {
+  return input.type === 'flush' && input.full === undefined;
+}

@@ -1,0 +1,138 @@
+/** Runs the checkers. A guarantee counts only if the faults leave its assumptions true. */
+
+import { Books } from '../books/books.ts';
+import type { Fault, FaultStep, PlanMesh } from '../faults/fault.ts';
+import { quietKinds } from '../faults/fault-catalogue.ts';
+import type { Host } from '../world/host.ts';
+import type { World } from '../world/world.ts';
+import type { Violation } from './checker.ts';
+import { startCheckers } from './checkers.ts';
+import { watchCircles } from './circles.ts';
+import { Goals } from './goals.ts';
+
+/** Checks of promises that need clocks of which the rates agree (protocol.md, section 1). */
+const timedChecks: ReadonlySet<string> = new Set(['circles', 'exclusion', 'told-first']);
+
+/** Those that need memory, or wall clocks that agree. */
+const fencedChecks: ReadonlySet<string> = new Set(['tokens']);
+
+interface JudgeSetup {
+  readonly world: World;
+  readonly mesh: PlanMesh;
+  /** What goes wrong by itself. */
+  readonly steps: readonly FaultStep[];
+  readonly maxClockDrift: number;
+  /** Whether a fault is active, or was a moment ago. */
+  isFaulty(): boolean;
+  onViolation(violation: Violation): void;
+}
+
+export class Judge {
+  readonly #setup: JudgeSetup;
+  readonly #books: Books;
+  readonly #goals: Goals;
+  readonly #made: Fault[];
+  #isTimeless = false;
+
+  constructor(setup: JudgeSetup) {
+    const { world, steps } = setup;
+    this.#setup = setup;
+    this.#made = steps.map(({ act }) => act);
+    const books = new Books(world);
+    const onViolation = (violation: Violation): void => {
+      if (this.#isPromised(violation.check)) setup.onViolation(violation);
+    };
+    this.#books = books;
+    startCheckers(books, onViolation);
+    watchCircles({ ...setup, onViolation }, books);
+    this.#goals = new Goals(books);
+  }
+
+  /** The built-in goals that this run has reached. */
+  get witnessed(): readonly string[] {
+    return this.#goals.witnessed();
+  }
+
+  /** The author makes something go wrong. */
+  note(act: Fault): void {
+    this.#made.push(act);
+  }
+
+  /** A clock is not one any more. */
+  noteFrozen(): void {
+    this.#isTimeless = true;
+  }
+
+  checkAtRest(): void {
+    for (const tell of this.#books.rested) tell();
+  }
+
+  onDeath(host: Host): void {
+    this.#books.onDeath(host);
+  }
+
+  #isPromised(check: string): boolean {
+    const isTimed = timedChecks.has(check);
+    if (!isTimed && !fencedChecks.has(check)) return true;
+    const { mesh, maxClockDrift } = this.#setup;
+    const { isExclusive, isFenced } = assumptionsOf(mesh, this.#made, maxClockDrift);
+    return isTimed ? isExclusive && !this.#isTimeless : isFenced;
+  }
+}
+
+interface Assumptions {
+  /** Clock rates are within the bound, and each id has one process. */
+  readonly isExclusive: boolean;
+  /** No voter forgets its tokens, or the wall clocks agree well enough. */
+  readonly isFenced: boolean;
+}
+
+function assumptionsOf(
+  mesh: PlanMesh,
+  faults: readonly Fault[],
+  maxClockDrift: number,
+): Assumptions {
+  const kinds = faults.map((fault) => fault.do);
+  const isSingle = !kinds.includes('duplicate') || kinds.every((kind) => quietKinds.has(kind));
+  const isExclusive =
+    isSingle && rateRatio(mesh, faults) >= 1 - maxClockDrift && sleepIsSeen(faults);
+  const keepsMarks = mesh.hasDisk && !faults.some(wipes);
+  return { isExclusive, isFenced: isSingle && (keepsMarks || wallsAgree(mesh, faults)) };
+}
+
+function wipes(fault: Fault): boolean {
+  return fault.do === 'crash' && fault.disk === 'wiped';
+}
+
+/**
+ * A suspended machine finds its leases gone by its wall clock (rule 6.7): not if that was set back
+ * by as much.
+ */
+function sleepIsSeen(faults: readonly Fault[]): boolean {
+  const isSetBack = faults.some((fault) => {
+    return fault.do === 'strobe' || (fault.do === 'jump' && fault.ms < 0);
+  });
+  return !isSetBack || !faults.some((fault) => fault.do === 'suspend');
+}
+
+/** The rate of the slowest clock, divided by that of the fastest. */
+function rateRatio(mesh: PlanMesh, faults: readonly Fault[]): number {
+  const rates = mesh.clocks.map(({ driftPpm }) => driftPpm);
+  for (const fault of faults) if (fault.do === 'drift') rates.push(fault.ppm);
+  const fastest = 1 + Math.max(0, ...rates) / 1_000_000;
+  const slowest = 1 + Math.min(0, ...rates) / 1_000_000;
+  return slowest / fastest;
+}
+
+/** Whether wall clocks stay within a lease of each other, and are never set back. */
+function wallsAgree(mesh: PlanMesh, faults: readonly Fault[]): boolean {
+  const least = mesh.clocks.map(({ offsetMs }) => offsetMs);
+  const most = [...least];
+  for (const fault of faults) {
+    if (fault.do === 'strobe') return false;
+    if (fault.do !== 'jump') continue;
+    if (fault.ms < 0) return false;
+    most[fault.host] = (most[fault.host] ?? 0) + fault.ms;
+  }
+  return Math.max(...most) - Math.min(...least) < mesh.leaseMs;
+}

@@ -1,0 +1,97 @@
+/** Faults that add a process: a duplicate of a peer, a passing member, or a foreign peer. */
+
+import type { Peer } from '../../peer/peer.ts';
+import type { Host } from '../world/host.ts';
+import type { World } from '../world/world.ts';
+import type { Fault, PlanMesh } from './fault.ts';
+
+export interface FaultsSetup {
+  readonly world: World;
+  /** Faults name these hosts by index. */
+  readonly hosts: readonly Host[];
+  readonly mesh: PlanMesh;
+  /** Told when a host cannot be started. */
+  onStartFailed(host: Host, error: unknown): void;
+  /** Called when a process has ended, for any reason. */
+  onDeath(host: Host): void;
+}
+
+type GuestFault = Fault & { do: 'duplicate' | 'join' | 'misfit' };
+
+/** How long a joined member holds a lock, and rests between two. */
+const stayMs = 20;
+
+/** Starts the process. @returns what ends it, if it has not ended by itself */
+export function addGuest(fault: GuestFault, setup: FaultsSetup): () => void {
+  const { world } = setup;
+  const host = world.add({
+    name: nameOf(fault, setup),
+    clock: { offsetMs: 0, driftPpm: 0 },
+    hasDisk: false,
+    peer: optionsFor(fault, setup),
+  });
+  host.start().then(
+    (peer) => {
+      if (fault.do === 'join') void takeLocks(host, peer);
+    },
+    (error: unknown) => setup.onStartFailed(host, error),
+  );
+  return () => leave(host, fault, setup);
+}
+
+function leave(host: Host, fault: GuestFault, { world, onDeath }: FaultsSetup): void {
+  if (fault.do === 'misfit' && host.peer?.status().voters.every(isOut) === true) {
+    world.effects.count('peers refused for their options');
+  }
+  if (!host.process.isAlive) return;
+  if (fault.do === 'join' && fault.leaves === 'close') {
+    void host.stop().then(() => onDeath(host));
+    return;
+  }
+  host.kill({ network: 'reset', disk: 'last write kept' });
+  onDeath(host);
+}
+
+function isOut({ state }: { readonly state: string }): boolean {
+  return state === 'unreachable';
+}
+
+/** Takes a lock now and then, for as long as the process lives. */
+async function takeLocks(host: Host, peer: Peer): Promise<void> {
+  const rest = (): Promise<void> => {
+    return new Promise((resolve) => {
+      host.process.sleep(stayMs, () => resolve());
+    });
+  };
+  while (host.isUp) {
+    const lock = await peer.tryAcquire('x').catch(() => null);
+    await rest();
+    await lock?.release();
+    await rest();
+  }
+}
+
+function nameOf(fault: GuestFault, { world, hosts }: FaultsSetup): string {
+  const count = world.hosts.size - hosts.length + 1;
+  switch (fault.do) {
+    case 'duplicate':
+      return `${hosts[fault.host]?.name}-${count + 1}`;
+    case 'join':
+      return `j${count}`;
+    case 'misfit':
+      return `x${count}`;
+  }
+}
+
+function optionsFor(fault: GuestFault, setup: FaultsSetup): Host['options'] {
+  const { hosts, mesh } = setup;
+  const member = { ...hosts[0]?.options, id: nameOf(fault, setup), listen: undefined };
+  switch (fault.do) {
+    case 'duplicate':
+      return hosts[fault.host]?.options ?? {};
+    case 'join':
+      return member;
+    case 'misfit':
+      return { ...member, members: true, lease: mesh.leaseMs + 1_000 };
+  }
+}

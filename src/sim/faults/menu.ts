@@ -1,0 +1,56 @@
+/**
+ * The weighted faults of one run. Each run leaves some kinds out, which finds more bugs than mixing
+ * all kinds (swarm testing: Groce et al., 2012).
+ */
+
+import { type Stream, type Weighted, weighted } from '../world/random.ts';
+import type { Fault, FaultKind } from './fault.ts';
+import { type FaultVariant, faultCatalogue, quietKinds } from './fault-catalogue.ts';
+import type { Scene, Target } from './scene.ts';
+
+/** How often a kind that the mesh has no place for is drawn anew. */
+const triesMax = 6;
+
+export class Menu {
+  readonly #items: readonly Weighted<FaultVariant>[];
+
+  constructor(items: readonly Weighted<FaultVariant>[]) {
+    this.#items = items;
+  }
+
+  /**
+   * Draws which kinds there are, each left out every other time.
+   *
+   * @param allowed those that may be among them
+   */
+  static drawn(chance: Stream, allowed: ReadonlySet<FaultKind> | null): Menu {
+    // A second process with one id is only refused where nothing divides the mesh (section 1).
+    const isQuiet = chance.chance(0.06);
+    const items = faultCatalogue.map((variant): Weighted<FaultVariant> => {
+      const weight = chance.chance(isQuiet ? 0.8 : 0.5) ? chance.between(1, 100) : 0;
+      const isLeftOut = isQuiet ? !quietKinds.has(variant.kind) : variant.kind === 'duplicate';
+      return [isLeftOut || allowed?.has(variant.kind) === false ? 0 : weight, variant];
+    });
+    return new Menu(items.filter(([weight]) => weight > 0));
+  }
+
+  /** All that are allowed, each as likely as the others. */
+  static of(allowed: ReadonlySet<FaultKind>): Menu {
+    const items = faultCatalogue.filter(({ kind }) => allowed.has(kind));
+    return new Menu(items.map((variant) => [1, variant]));
+  }
+
+  only(kinds: ReadonlySet<FaultKind>): Menu {
+    return new Menu(this.#items.filter(([, { kind }]) => kinds.has(kind)));
+  }
+
+  /** A fault about `target`, or `null` when nothing fits. */
+  fault(scene: Scene, target: Target = scene.target()): Fault | null {
+    if (this.#items.length === 0) return null;
+    for (let tries = 0; tries < triesMax; tries += 1) {
+      const fault = weighted(scene.chance, this.#items).draw(scene, target);
+      if (fault !== null) return fault;
+    }
+    return null;
+  }
+}

@@ -1,0 +1,164 @@
+/** Random faults for scenarios, generated from the seed. The scenario supplies the operations. */
+
+import { knownOptions, msOf, refuse } from '../refusals.ts';
+import { Stream, type Weighted, weighted } from '../world/random.ts';
+import type { FaultKind, FaultStep, PlanMesh } from './fault.ts';
+import { quietKinds } from './fault-catalogue.ts';
+import { Menu } from './menu.ts';
+import { Scene } from './scene.ts';
+import {
+  aimed,
+  partitions,
+  priorities,
+  type Strategy,
+  slowLinks,
+  stalls,
+  uniform,
+} from './strategies.ts';
+
+/** A kind of fault that {@link swarm} can generate. */
+export type SimFaultKind = Exclude<FaultKind, 'duplicate' | 'join' | 'misfit'>;
+
+/** Options of {@link swarm}. */
+export interface SwarmOptions {
+  /**
+   * The period in which faults begin, in milliseconds of virtual time from the start of the
+   * scenario. Each fault lasts up to a few leases. Some clock changes are permanent.
+   *
+   * @default 60_000
+   */
+  readonly for?: number | undefined;
+  /**
+   * Whether other processes appear, too: a second process with the id of a node, a peer with other
+   * mesh options, and, if the mesh has members, a member that takes the lock `x` and leaves.
+   *
+   * @default false
+   */
+  readonly guests?: boolean | undefined;
+  /**
+   * The allowed kinds of faults. Each seed uses a subset, and has at least one fault if any kind
+   * applies to the nodes. `disk` and `strobe` need a disk on every voter.
+   *
+   * @default all of them
+   */
+  readonly kinds?: readonly SimFaultKind[] | undefined;
+}
+
+/** Settings for random faults; see {@link swarm}. */
+export interface Swarm {
+  /** The allowed kinds of faults. */
+  readonly kinds: readonly SimFaultKind[];
+  /** The period in which faults begin, in milliseconds. */
+  readonly forMs: number;
+  /** Present if other processes appear, too. */
+  readonly guests?: true;
+}
+
+// A record, so that a kind that is missing here does not compile.
+const allKinds: Readonly<Record<SimFaultKind, true>> = Object.freeze({
+  crash: true,
+  disk: true,
+  drift: true,
+  'half-open': true,
+  hold: true,
+  hostile: true,
+  jump: true,
+  lag: true,
+  partition: true,
+  pause: true,
+  refuse: true,
+  reset: true,
+  slow: true,
+  stop: true,
+  storm: true,
+  strobe: true,
+  suspend: true,
+});
+
+const swarms = new WeakSet<object>();
+
+/**
+ * Returns a value for the option `faults` that injects a different mix of faults for each seed. The
+ * faults include crashes, pauses, partitions, slow or broken links, and wrong clocks. Some begin at
+ * points of the protocol. The scenario does not need to end them.
+ *
+ * @throws `TypeError` for invalid options
+ */
+export function swarm(options: SwarmOptions = {}): Swarm {
+  const act = 'draw faults';
+  knownOptions(act, options, ['for', 'guests', 'kinds']);
+  const names: readonly string[] = Object.keys(allKinds);
+  const all = names.filter((name): name is SimFaultKind => name in allKinds);
+  const { guests = false, kinds = all } = options;
+  if (typeof guests !== 'boolean') refuse(act, 'guests must be true or false', guests);
+  if (!Array.isArray(kinds)) refuse(act, 'kinds must be a list', kinds);
+  for (const kind of kinds) {
+    if (!all.includes(kind)) refuse(act, `a kind must be one of ${all.join(', ')}`, kind);
+  }
+  const forMs = Math.round(msOf(act, options.for ?? 60_000, 'for'));
+  const made = Object.freeze({
+    kinds: Object.freeze([...kinds]),
+    forMs,
+    ...(guests && { guests }),
+  });
+  swarms.add(made);
+  return made;
+}
+
+/** Whether `swarm` has made it. */
+export function isSwarm(value: unknown): value is Swarm {
+  return typeof value === 'object' && value !== null && swarms.has(value);
+}
+
+/** They spoil what a voter has written, or the clock that only what it has written outlives. */
+const ofDisks: readonly SimFaultKind[] = ['disk', 'strobe'];
+
+/** Whether nothing can come of it but at voters that have a disk. */
+export function needsDisks({ kinds }: Swarm): boolean {
+  return kinds.length > 0 && kinds.every((kind) => ofDisks.includes(kind));
+}
+
+const strategies: readonly Weighted<Strategy>[] = [
+  [35, stalls],
+  [25, uniform],
+  [15, aimed],
+  [15, partitions],
+  [10, priorities],
+  [10, slowLinks],
+];
+
+/** How often it is drawn anew when nothing has come of it. */
+const triesMax = 16;
+
+const guestKinds: readonly FaultKind[] = ['duplicate', 'join', 'misfit'];
+
+interface FaultWishes extends Omit<Swarm, 'kinds'> {
+  readonly kinds: readonly FaultKind[];
+  readonly strategy?: Strategy | undefined;
+}
+
+/** The faults of a seed, for a mesh. */
+export function drawFaultSteps(
+  { forMs, guests, kinds, strategy }: FaultWishes,
+  seed: number,
+  mesh: PlanMesh,
+): readonly FaultStep[] {
+  const allowed = new Set(guests ? [...kinds, ...guestKinds] : kinds);
+  const draw = (place: Strategy, stream: string, menu: Menu): readonly FaultStep[] => {
+    const scene = new Scene({ mesh, healAtMs: forMs, chance: Stream.of(seed, stream) });
+    return place(scene, menu).filter(({ act }) => allowed.has(act.do));
+  };
+  const menu = Menu.drawn(Stream.of(seed, 'swarm/menu'), allowed);
+  let faults = draw(
+    strategy ?? weighted(Stream.of(seed, 'swarm'), strategies),
+    'swarm/faults',
+    menu,
+  );
+  // If few kinds are allowed, the strategy may have used none of them.
+  for (let tries = 0; faults.length === 0 && tries < triesMax; tries += 1) {
+    faults = draw(uniform, `swarm/rest/${tries}`, Menu.of(allowed));
+  }
+  // Peers refuse a second process with one id only while they hear the first (section 1).
+  const isQuiet = mesh.isWarm && faults.every(({ act }) => quietKinds.has(act.do));
+  return isQuiet ? faults : faults.filter(({ act }) => act.do !== 'duplicate');
+}

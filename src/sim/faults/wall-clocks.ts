@@ -1,0 +1,60 @@
+/**
+ * Limits drawn jumps of wall clocks, so that any subset of them meets the assumptions of the
+ * protocol (protocol.md, section 1).
+ *
+ * Without state files, clocks stay within a lease of each other and never go back. With state
+ * files, they stay within `maxClockAhead` (1 h), because peers refuse a greater difference.
+ */
+
+import type { Stream } from '../world/random.ts';
+import type { PlanMesh } from './fault.ts';
+
+/** Short of `maxClockAhead` by what clocks are off otherwise. */
+const apartMaxMs = 3_570_000;
+
+/** An hour, less what clocks may be off otherwise. */
+const hourMs = 3_480_000;
+
+export class WallClocks {
+  readonly #mesh: PlanMesh;
+  readonly #mayGoBack: boolean;
+  /** The least and the most that each may show, relative to true time, with any of its jumps. */
+  readonly #least: number[];
+  readonly #most: number[];
+
+  /** @param mayGoBack whether clocks may be set back, where they may at all */
+  constructor(mesh: PlanMesh, mayGoBack: boolean) {
+    this.#mesh = mesh;
+    this.#mayGoBack = mayGoBack && mesh.hasDisk;
+    this.#least = mesh.clocks.map(({ offsetMs }) => offsetMs);
+    this.#most = [...this.#least];
+  }
+
+  get mayGoBack(): boolean {
+    return this.#mayGoBack;
+  }
+
+  /** A jump of a host that keeps what is assumed, or `null` when there is no such any more. */
+  jump(host: number, chance: Stream, isSuch: (ms: number) => boolean = () => true): number | null {
+    const { leaseMs, hasDisk } = this.#mesh;
+    const sizes = hasDisk
+      ? [chance.between(1, leaseMs), 2 * leaseMs, 90_000, hourMs]
+      : [chance.between(1, leaseMs), chance.between(1, 1 + (leaseMs >> 2))];
+    const jumps = chance.shuffled(sizes).flatMap((ms) => chance.shuffled([-ms, ms]));
+    return jumps.find((ms) => isSuch(ms) && this.set(host, ms)) ?? null;
+  }
+
+  /** Sets the clock of a host by so much, if that keeps what is assumed. */
+  set(host: number, ms: number): boolean {
+    if (ms < 0 && !this.#mayGoBack) return false;
+    const least = (this.#least[host] ?? 0) + Math.min(ms, 0);
+    const most = (this.#most[host] ?? 0) + Math.max(ms, 0);
+    const allowedMs = this.#mesh.hasDisk ? apartMaxMs : this.#mesh.leaseMs - 1;
+    const lowest = Math.min(0, least, ...this.#least);
+    const highest = Math.max(0, most, ...this.#most);
+    if (highest - lowest > allowedMs) return false;
+    this.#least[host] = least;
+    this.#most[host] = most;
+    return true;
+  }
+}

@@ -1,0 +1,56 @@
+/** The error for a call that uses real time, randomness or I/O in a simulated run. */
+
+import { firstPlace } from '../call-site.ts';
+
+/** What was called, and what there is in its place. */
+export interface RefusedCall {
+  /** As people write it: `Math.random`, `fs.promises.readFile`. */
+  readonly label: string;
+  /** What to do, beginning with a verb: `use sim.sleep`. */
+  readonly instead: string;
+}
+
+/**
+ * Simulated code used a real clock, timer, random generator, socket, process or file. The call is
+ * refused, because two runs of the same seed could differ.
+ */
+export class RealWorldError extends Error {
+  override readonly name = 'RealWorldError';
+  /** Stable: branch on this rather than on the message. */
+  readonly code = 'ERR_SIM_REAL_WORLD';
+  /** What was called: `Math.random`. */
+  readonly call: string;
+  /**
+   * The place of the call, such as `src/service.ts:12:3`, relative to the working directory. `null`
+   * if Node itself made the call.
+   */
+  readonly callSite: string | null;
+
+  /**
+   * @internal
+   * @param below the function that was called: the stack begins with its caller
+   */
+  constructor({ label, instead }: RefusedCall, below: (...args: never[]) => unknown) {
+    const callSite = placeAbove(below);
+    const place = callSite === null ? byNode : `called at ${callSite}`;
+    super(`Cannot call ${label} in a simulation: ${instead}, ${place}`);
+    this.call = label;
+    this.callSite = callSite;
+    Error.captureStackTrace(this, below);
+  }
+}
+
+/** For a stack without user code: Node loads a module, or calls a callback directly. */
+const byNode = 'called by Node itself, perhaps for an import()';
+
+/** Enough to get out of Node and the libraries, where they are what calls. */
+const framesMax = 40;
+
+function placeAbove(below: (...args: never[]) => unknown): string | null {
+  const before = Error.stackTraceLimit;
+  const trace: { stack?: unknown } = {};
+  Error.stackTraceLimit = framesMax;
+  Error.captureStackTrace(trace, below);
+  Error.stackTraceLimit = before;
+  return firstPlace(trace.stack);
+}

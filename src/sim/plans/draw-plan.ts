@@ -1,0 +1,137 @@
+/** The plans of `simPlan`. */
+
+import { drawMesh, type MeshWishes } from '../faults/draw-mesh.ts';
+import type { FaultKind, PlanMesh } from '../faults/fault.ts';
+import {
+  aimed,
+  partitions,
+  priorities,
+  type Strategy,
+  slowLinks,
+  stalls,
+  uniform,
+} from '../faults/strategies.ts';
+import { drawFaultSteps, swarm } from '../faults/swarm.ts';
+import { Stream } from '../world/random.ts';
+import { actFields, hostsMax, isWhole, votersMax } from './parse-plan.ts';
+import { type Act, type Operation, type Plan, type PlanStep, planVersion } from './plan.ts';
+
+/** A way to place faults. */
+export type StrategyName =
+  | 'calm'
+  | 'uniform'
+  | 'aimed'
+  | 'priorities'
+  | 'slow-links'
+  | 'partitions'
+  | 'openings';
+
+const strategies: Readonly<Record<StrategyName, Strategy | null>> = {
+  calm: null,
+  uniform,
+  aimed,
+  priorities,
+  'slow-links': slowLinks,
+  partitions,
+  openings: stalls,
+};
+
+/** Options of `simPlan`. The seed decides each option that is absent. */
+export interface DrawOptions extends MeshWishes {
+  /**
+   * Which kinds of faults there may be; none if empty.
+   *
+   * @default those of `swarm()`
+   */
+  readonly faults?: readonly FaultKind[] | undefined;
+  /**
+   * Whether the plan has claims.
+   *
+   * @default true
+   */
+  readonly hasClients?: boolean | undefined;
+  /**
+   * How faults are placed.
+   *
+   * @default drawn
+   */
+  readonly strategy?: StrategyName | undefined;
+}
+
+/** @throws `TypeError` naming the option, what it is and what it should be */
+function requireDrawOptions(options: unknown): asserts options is DrawOptions {
+  if (typeof options !== 'object' || options === null) refuse('the options', 'an object', options);
+  for (const [name, value] of Object.entries(options)) {
+    if (value === undefined) continue;
+    const check = checks.find(([known]) => known === name);
+    if (check === undefined) {
+      refuse('the options', `among ${checks.map(([known]) => known).join(', ')}`, name);
+    }
+    const [, wanted, isRight] = check;
+    if (!isRight(value)) refuse(name, wanted, value);
+  }
+}
+
+type Check = readonly [name: string, wanted: string, isRight: (value: unknown) => boolean];
+
+const isFlag = (value: unknown): boolean => typeof value === 'boolean';
+
+/** So many fit in whatever the number of voters is. */
+const membersMax = hostsMax - votersMax;
+
+const checks: readonly Check[] = [
+  ['faults', 'a list of kinds of faults', (value) => Array.isArray(value) && value.every(isKind)],
+  ['hasClients', 'true or false', isFlag],
+  ['hasDisk', 'true or false', isFlag],
+  ['leaseMs', 'a whole number from 100 to 60000', (value) => isWhole(value, 100, 60_000)],
+  ['members', `a whole number from 0 to ${membersMax}`, (value) => isWhole(value, 0, membersMax)],
+  ['strategy', `one of ${Object.keys(strategies).join(', ')}`, isStrategy],
+  ['voters', `a whole number from 1 to ${votersMax}`, (value) => isWhole(value, 1, votersMax)],
+];
+
+function isStrategy(value: unknown): boolean {
+  return typeof value === 'string' && Object.hasOwn(strategies, value);
+}
+
+/** What no fault is. */
+const acts: ReadonlySet<string> = new Set<Act['do']>(['acquire', 'look']);
+
+function isKind(value: unknown): boolean {
+  return typeof value === 'string' && !acts.has(value) && Object.hasOwn(actFields(1), value);
+}
+
+function refuse(what: string, wanted: string, value: unknown): never {
+  const shown = JSON.stringify(value) ?? typeof value;
+  throw new TypeError(`Cannot draw plan: ${what} must be ${wanted}, received ${shown}`);
+}
+
+/** For how many leases the steps of a plan begin. */
+const leases = 6;
+
+/** @throws `TypeError` for invalid options */
+export function drawPlan(seed: number, options: DrawOptions): Plan {
+  requireDrawOptions(options);
+  const { faults: kinds = swarm().kinds, hasClients = true, strategy: name } = options;
+  const mesh = drawMesh(seed, options);
+  const forMs = leases * mesh.leaseMs;
+  const strategy = name && strategies[name];
+  const faults = strategy === null ? [] : drawFaultSteps({ forMs, kinds, strategy }, seed, mesh);
+  const steps = [...(hasClients ? drawClaims(seed, mesh) : []), ...faults];
+  return { version: planVersion, seed, mesh, healAtMs: forMs, steps };
+}
+
+function drawClaims(seed: number, { clocks, leaseMs }: PlanMesh): readonly PlanStep[] {
+  const chance = Stream.of(seed, 'plan/claims');
+  return Array.from({ length: chance.between(4, 20) }, () => {
+    const act: Operation = {
+      do: 'acquire',
+      host: chance.below(clocks.length),
+      names: [chance.pick(['x', 'x', 'y'])],
+      mode: chance.chance(0.3) ? 'shared' : 'exclusive',
+      patience: chance.chance(0.3) ? 'try' : 'wait',
+      holdMs: chance.below(leaseMs),
+      ...{ timeoutMs: 0, giveUpMs: 0, maxHoldMs: 0, lingerMs: 0 },
+    };
+    return { when: { atMs: chance.below(leases * leaseMs) }, act };
+  });
+}

@@ -1,0 +1,153 @@
+/** The options of a simulation. resolve-sim.ts checks them and adds the defaults. */
+
+import type { PeerOptions } from '../../peer/options.ts';
+import type { Swarm } from '../faults/swarm.ts';
+import type { Plan } from '../plans/plan.ts';
+import type { Trace } from '../trace/trace-event.ts';
+import type { Latency } from '../world/latency.ts';
+
+/** A network by name; see {@link SimOptions.network}. */
+export type SimNetwork = 'loopback' | 'local' | 'region' | 'world' | 'jittery';
+
+/** How the clocks of a node differ from true time when the run begins. */
+export interface SimClockOptions {
+  /**
+   * The drift of the monotonic clock in parts per million (ppm). Positive is fast, negative is
+   * slow. Peers assume that the rates of any two clocks differ by at most `maxClockDrift`, which
+   * equals 10,000 ppm by default.
+   *
+   * @default drawn from the seed, -100 to 100
+   */
+  readonly drift?: number | undefined;
+  /**
+   * How far the wall clock is ahead, in milliseconds; negative when it is behind.
+   *
+   * @default drawn from the seed, -50 to 50
+   */
+  readonly offset?: number | undefined;
+}
+
+/** One node: a machine, and the peer on it. */
+export interface SimNodeOptions {
+  /** How its clocks differ from true time. */
+  readonly clock?: SimClockOptions | undefined;
+  /**
+   * Whether its peer keeps a state file.
+   *
+   * @default false
+   */
+  readonly disk?: boolean | undefined;
+  /** The id of the node and its peer: 1 to 32 characters of `a-z 0-9 -`, first a letter. */
+  readonly id: string;
+  /**
+   * Whether the peer is a voter. If any node is not, the mesh option `members` is set.
+   *
+   * @default true
+   */
+  readonly votes?: boolean | undefined;
+}
+
+/** The options of `createPeer` that a simulation does not set by itself. */
+export type SimPeerOptions = Omit<
+  PeerOptions,
+  'id' | 'insecure' | 'listen' | 'members' | 'stateFile' | 'tls' | 'trace' | 'voters'
+>;
+
+/** How to run a simulation. */
+export interface SimOptions {
+  /**
+   * Which checks run. `'promises'` checks the guarantees of lockmesh, such as exclusion and
+   * fencing. `true` also checks each protocol step of each peer. `false` turns both off.
+   *
+   * @default true
+   */
+  readonly checks?: boolean | 'promises' | undefined;
+  /**
+   * Whether the scenario begins as soon as the processes start, rather than when every peer is
+   * ready.
+   *
+   * @default false
+   */
+  readonly cold?: boolean | undefined;
+  /**
+   * The faults to inject. `swarm()` generates faults from the seed. A plan supplies only its
+   * faults; its operations and its mesh are ignored. Plans are deprecated.
+   *
+   * @default nothing
+   */
+  readonly faults?: Swarm | Plan | undefined;
+  /**
+   * Goals that at least one seed must reach, in addition to the goals that the scenario declares
+   * with `sim.sometimes`.
+   *
+   * @default none
+   */
+  readonly goals?: readonly string[] | undefined;
+  /**
+   * The one-way delay between nodes: a fixed number of milliseconds, a distribution, or a name.
+   *
+   * - `loopback`: 0.05 ms.
+   * - `local`: about 0.3 ms.
+   * - `region`: about 1.5 ms, with a long tail.
+   * - `world`: 40 to 120 ms.
+   * - `jittery`: 0.5 ms, but 200 ms for one message in a thousand.
+   *
+   * @default 'local'
+   */
+  readonly network?: SimNetwork | Latency | number | undefined;
+  /**
+   * The number of nodes (1 to 256, named `a`, `b`, `c` …), or a list of ids or node options. At
+   * most 32 nodes can vote.
+   *
+   * @default 3
+   */
+  readonly nodes?: number | readonly (string | SimNodeOptions)[] | undefined;
+  /**
+   * The options of all peers, or a function that returns the options for one node. Peers with
+   * different mesh options refuse each other, as in production. Peers log only if you pass a
+   * `logger`.
+   *
+   * @default those of `createPeer`
+   */
+  readonly peer?: SimPeerOptions | ((node: { readonly id: string }) => SimPeerOptions) | undefined;
+  /**
+   * The token of a failure. The simulation repeats that one run and ignores `seeds`. `undefined`
+   * and `''` mean no replay.
+   */
+  readonly replay?: string | undefined;
+  /**
+   * The seeds to run, in order, until one fails. A number `n` means the seeds 1 to `n`. More seeds
+   * find more bugs, and each seed costs one run of the scenario.
+   *
+   * @default 1
+   */
+  readonly seeds?: number | readonly number[] | undefined;
+  /**
+   * Whether to rerun a failing seed with fewer faults, to find the faults that the failure needs.
+   *
+   * @default true
+   */
+  readonly shrink?: boolean | undefined;
+  /**
+   * How long the scenario may take, in milliseconds of virtual time. Then the run fails, and lists
+   * the pending waits.
+   *
+   * @default 600_000
+   */
+  readonly timeout?: number | undefined;
+  /**
+   * Receives the trace of one run, for example to pass it to `traceToHtml`. After a failure, this
+   * is the failing run with the fewest faults. Otherwise it is the run of the last seed, or of
+   * `replay`.
+   *
+   * @default none is recorded
+   */
+  readonly trace?: ((trace: Trace) => void) | undefined;
+  /**
+   * Whether to run each seed twice, and fail if the two runs differ. A difference means that the
+   * scenario depends on something besides the seed.
+   *
+   * @default false
+   */
+  readonly twice?: boolean | undefined;
+}

@@ -1,0 +1,230 @@
+/** The parts of one run behind `Sim`: the world, the faults, the judge and the first failure. */
+
+import { ConfigError } from '../../peer/errors.ts';
+import { Violation } from '../checks/checker.ts';
+import { guarantees } from '../checks/checkers.ts';
+import { Judge } from '../checks/judge.ts';
+import type { Fault, FaultStep, PlanMesh } from '../faults/fault.ts';
+import { FaultSteps } from '../faults/fault-steps.ts';
+import { Faults } from '../faults/faults.ts';
+import type { TraceRecorder } from '../trace/recorder.ts';
+import type { Host } from '../world/host.ts';
+import { Points } from '../world/point.ts';
+import { type SeenStep, World } from '../world/world.ts';
+import { Conditions } from './conditions.ts';
+import { EventTrail } from './event-trail.ts';
+import { hostsOf, meshOf, type ResolvedSim } from './resolve-sim.ts';
+import { AcquireWaits, Waits } from './waits.ts';
+import { Witness } from './witness.ts';
+
+/** Why a run failed. */
+export interface StageFailure {
+  /** `scenario`, `node a`, `hang`, or the name of a check. */
+  readonly source: string;
+  readonly error: unknown;
+  readonly atMs: number;
+}
+
+/** Which run it is. */
+export interface StageSetup {
+  readonly seed: number;
+  /** What goes wrong by itself. */
+  readonly steps: readonly FaultStep[];
+  /** Whether to keep the places in the code that wait. */
+  readonly keepsSites?: boolean;
+  /** Records all that happens, for a trace. */
+  readonly recorder?: TraceRecorder | undefined;
+}
+
+export class Stage {
+  readonly options: ResolvedSim;
+  readonly seed: number;
+  readonly world: World;
+  readonly hosts: readonly Host[];
+  readonly faults: Faults;
+  readonly points: Points = new Points();
+  readonly conditions: Conditions;
+  readonly waits: Waits;
+  readonly witness: Witness = new Witness();
+  readonly grants: { count: number; underFault: number } = { count: 0, underFault: 0 };
+  readonly trail: EventTrail;
+  /** Called when the process of a host has ended. */
+  readonly onDeath: Set<(host: Host) => void> = new Set();
+  readonly judge: Judge | null;
+  readonly #chance: FaultSteps;
+  readonly #steps: readonly FaultStep[];
+  readonly #recorder: TraceRecorder | undefined;
+  readonly #spoils = new Set<() => void>();
+  #failure: StageFailure | null = null;
+
+  constructor(options: ResolvedSim, { seed, steps, keepsSites = false, recorder }: StageSetup) {
+    const mesh = meshOf(options, seed);
+    const world = new World({ seed, latency: options.latency });
+    this.options = options;
+    this.seed = seed;
+    this.world = world;
+    this.hosts = hostsOf(options, seed).map((host) => world.add(host));
+    this.#steps = steps;
+    this.#recorder = recorder;
+    // Before those that judge: what they find comes after the step in which it happened.
+    recorder?.attach(world);
+    this.faults = new Faults({
+      world,
+      mesh,
+      hosts: this.hosts,
+      onStartFailed: (host, error) => {
+        if (!this.#isExcused(host, error)) this.fail(`node ${host.name}`, error);
+      },
+      onDeath: (host) => this.#died(host),
+    });
+    this.waits = new Waits(() => world.nowMs, keepsSites);
+    this.conditions = new Conditions(world.kernel);
+    this.trail = new EventTrail(world.kernel);
+    const { kernel } = world;
+    const { faults, hosts, points } = this;
+    this.#chance = new FaultSteps({ kernel, hosts, faults, points });
+    this.judge = options.checks === 'none' ? null : this.#createJudge(mesh);
+    world.watch(new AcquireWaits(this.waits));
+    world.watch({ onStep: (seen) => this.#onStep(seen), onTurn: () => this.#onTurn() });
+  }
+
+  get nowMs(): number {
+    return this.world.nowMs;
+  }
+
+  get failure(): StageFailure | null {
+    return this.#failure;
+  }
+
+  /** The run is over; the first failure is the one that is told. */
+  fail(source: string, error: unknown): void {
+    if (this.#failure !== null) return;
+    this.#failure = { source, error, atMs: this.nowMs };
+    this.#recorder?.onViolation(source, error instanceof Error ? error.message : String(error));
+  }
+
+  /** The faults that come by themselves begin to count their time. */
+  arm(): void {
+    this.#chance.arm(this.#steps);
+  }
+
+  /** What the peers agree on; those that differ refuse each other. */
+  get mesh(): { lease: number; quorum: number; replicas: number; voters: readonly string[] } {
+    const mesh = this.options.nodes[0]?.resolved.mesh;
+    const { leaseMs: lease = 0, quorum = 0, replicas = 0, voters = [] } = mesh ?? {};
+    return { lease, quorum, replicas, voters };
+  }
+
+  /** Lets `run` happen outside of all machines. */
+  later(delayMs: number, run: () => void): { cancel(): void } {
+    const { kernel } = this.world;
+    const act = (): void => {
+      kernel.noteMicrotasks();
+      run();
+    };
+    const delayUs = Math.round(delayMs * 1_000);
+    const detail = 'scenario';
+    const task = kernel.after(delayUs, { kind: 'sleep', actor: null, detail, run: act });
+    return {
+      cancel: () => {
+        task.isCancelled = true;
+      },
+    };
+  }
+
+  /**
+   * The author makes something go wrong.
+   *
+   * @returns what ends it; further calls do nothing
+   */
+  begin(fault: Fault): () => void {
+    this.judge?.note(fault);
+    return this.faults.begin(fault);
+  }
+
+  /** Goals that were reached: the scenario's, and the built-in goals. */
+  get witnessed(): readonly string[] {
+    return [...this.witness.reached, ...(this.judge?.witnessed ?? [])].sort();
+  }
+
+  /** Something was made wrong, which `end` makes right: once, at `heal` if not before. */
+  spoil(end: () => void): () => void {
+    const undo = (): void => {
+      if (this.#spoils.delete(undo)) end();
+    };
+    this.#spoils.add(undo);
+    return undo;
+  }
+
+  /** Nothing is wrong any more, and nothing goes wrong by itself. */
+  heal(): void {
+    for (const undo of this.#spoils) undo();
+    this.#chance.stop();
+    this.faults.healAll();
+  }
+
+  /** Ends the faults of these hosts, and between them. All other faults last until `heal`. */
+  healOnly(hosts: readonly Host[]): void {
+    this.#chance.stop();
+    this.faults.freeze();
+    this.faults.healWithin(hosts);
+  }
+
+  /** Ends the run. Later calls on its nodes cause no events. */
+  end(): void {
+    for (const { process } of this.world.hosts.values()) process.die();
+  }
+
+  get #isFaulty(): boolean {
+    return this.faults.isActive || this.#spoils.size > 0;
+  }
+
+  /** A peer may refuse to run for two reasons: its disk fails, or a node has its id. */
+  #isExcused(host: Host, error: unknown): boolean {
+    if (!(error instanceof ConfigError)) return false;
+    if (error.field === 'stateFile' && host.disk?.fault) return true;
+    const isGuest = !this.hosts.includes(host);
+    const isDuplicate = isGuest && this.hosts.some(({ id }) => id === host.id);
+    if (isDuplicate) this.world.effects.count('duplicates refused');
+    return isDuplicate;
+  }
+
+  #died(host: Host): void {
+    this.judge?.onDeath(host);
+    for (const tell of this.onDeath) tell(host);
+  }
+
+  #createJudge(mesh: PlanMesh): Judge {
+    return new Judge({
+      ...{ mesh, world: this.world, steps: this.#steps },
+      maxClockDrift: Math.min(
+        ...this.options.nodes.map((node) => node.resolved.mesh.maxClockDrift),
+      ),
+      isFaulty: () => this.#isFaulty,
+      onViolation: (violation) => {
+        const isMeant = this.options.checks === 'all' || guarantees.has(violation.check);
+        if (isMeant) this.fail(violation.check, violation);
+      },
+    });
+  }
+
+  #onStep(seen: SeenStep): void {
+    for (const { type } of seen.step.outputs) {
+      if (type !== 'granted') continue;
+      this.grants.count += 1;
+      if (this.#isFaulty) this.grants.underFault += 1;
+    }
+    this.points.onStep(seen);
+  }
+
+  /** Runs after the checkers, so that a waiting scenario continues only after a checked turn. */
+  #onTurn(): void {
+    for (const { host, error } of this.world.failures.splice(0)) {
+      if (this.#isExcused(host, error)) continue;
+      const message = `The peer of ${host.name} closed by itself: ${String(error)}`;
+      this.fail('crash', new Violation('crash', message, this.nowMs));
+    }
+    this.points.onTurn();
+    this.conditions.onTurn();
+  }
+}

@@ -1,0 +1,106 @@
+/** What the scenario and its programs are waiting for, for the report of a hang. */
+
+import type { WatchedCore } from '../../peer/runtime.ts';
+import type { ClaimId } from '../../protocol/ids.ts';
+import { type CallSite, callSite } from '../call-site.ts';
+import type { Actor } from '../world/schedule.ts';
+import type { Observer, SeenStep } from '../world/world.ts';
+
+/** One call that has not returned. */
+export interface Wait {
+  /** The process that it waits with; `null`: the scenario. */
+  readonly actor: Actor | null;
+  /** `sleeps for 5 ms`. */
+  readonly what: string;
+  readonly sinceMs: number;
+  /** `null` where places are not looked at: that costs more than all else of a call. */
+  readonly site: CallSite | null;
+}
+
+/** What a report lists at most. */
+const listedMax = 30;
+
+export class Waits {
+  readonly #nowMs: () => number;
+  readonly #keepsSites: boolean;
+  readonly #all = new Set<Wait>();
+
+  constructor(nowMs: () => number, keepsSites: boolean) {
+    this.#nowMs = nowMs;
+    this.#keepsSites = keepsSites;
+  }
+
+  /**
+   * A call waits from now on, until `end`.
+   *
+   * @param framesMax how many calls away the caller is at most
+   */
+  begin(actor: Actor | null, what: string, framesMax = 8): Wait {
+    const site = this.#keepsSites ? callSite(framesMax) : null;
+    const wait = { actor, what, sinceMs: this.#nowMs(), site };
+    this.#all.add(wait);
+    return wait;
+  }
+
+  end(wait: Wait): void {
+    this.#all.delete(wait);
+  }
+
+  /** One line for each; those of dead processes, which nothing will end, last. */
+  describe(): readonly string[] {
+    const all = [...this.#all];
+    const living = all.filter(({ actor }) => actor?.isAlive !== false);
+    const dead = all.filter(({ actor }) => actor?.isAlive === false);
+    const lines = [
+      ...living.map(describeWait),
+      ...dead.map((wait) => `${describeWait(wait)}, and its process is dead`),
+    ];
+    if (lines.length <= listedMax) return lines;
+    return [...lines.slice(0, listedMax), `and ${lines.length - listedMax} more`];
+  }
+}
+
+function describeWait({ actor, what, sinceMs, site }: Wait): string {
+  const who = actor === null ? 'the scenario' : actor.name;
+  const where = site === null ? '' : ` (${site})`;
+  return `${who} ${what}, since ${formatMs(sinceMs)}${where}`;
+}
+
+/** `1,234.567 ms`. */
+export function formatMs(ms: number): string {
+  return `${ms.toLocaleString('en-US', { maximumFractionDigits: 3 })} ms`;
+}
+
+/** All of a peer lies between its caller and its core. */
+const framesMax = 28;
+
+/** Records each unanswered `acquire` as a wait. */
+export class AcquireWaits implements Observer {
+  readonly #waits: Waits;
+  readonly #pending = new Map<WatchedCore, Map<ClaimId, Wait>>();
+
+  constructor(waits: Waits) {
+    this.#waits = waits;
+  }
+
+  onStep({ host, core, step: { input, outputs } }: SeenStep): void {
+    if (input.type === 'acquire') {
+      const names = input.resources.map(({ name }) => JSON.stringify(name)).join(', ');
+      const wait = this.#waits.begin(host.process, `asks for ${names}`, framesMax);
+      const ofCore = this.#pending.get(core) ?? new Map<ClaimId, Wait>();
+      this.#pending.set(core, ofCore.set(input.claim, wait));
+    } else if (input.type === 'release') this.#end(core, input.claim);
+    for (const output of outputs) {
+      if (output.type === 'granted' || output.type === 'failed') this.#end(core, output.claim);
+    }
+  }
+
+  #end(core: WatchedCore, claim: ClaimId): void {
+    const ofCore = this.#pending.get(core);
+    const wait = ofCore?.get(claim);
+    if (ofCore === undefined || wait === undefined) return;
+    this.#waits.end(wait);
+    ofCore.delete(claim);
+    if (ofCore.size === 0) this.#pending.delete(core);
+  }
+}

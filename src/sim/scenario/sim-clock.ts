@@ -1,0 +1,69 @@
+/** The clocks of one node, as the author of a scenario sees and sets them. */
+
+import { numberOf } from '../refusals.ts';
+import { driftOf } from '../run/resolve-sim.ts';
+import type { Stage } from '../run/stage.ts';
+import type { Host } from '../world/host.ts';
+
+const yearMs = 366 * 86_400_000;
+
+/** The wall clock and the monotonic clock of one node. */
+export class SimClock {
+  readonly #stage: Stage;
+  readonly #host: Host;
+  readonly #index: number;
+
+  /** @internal */
+  constructor(stage: Stage, host: Host, index: number) {
+    this.#stage = stage;
+    this.#host = host;
+    this.#index = index;
+  }
+
+  /** What the wall clock shows, in milliseconds since 1970. */
+  get wall(): number {
+    return this.#host.machine.wallMs();
+  }
+
+  /** What the monotonic clock shows, in milliseconds. */
+  get monotonic(): number {
+    return this.#host.machine.monotonicMs();
+  }
+
+  /**
+   * Sets the wall clock, as an operator or a time service does.
+   *
+   * @param ms the change in milliseconds; a negative value sets the clock back
+   * @throws `TypeError` for an invalid time
+   */
+  jump(ms: number): void {
+    const bounds = { what: 'the time', least: -yearMs, most: yearMs };
+    numberOf(`set the clock of ${this.#host.name}`, ms, bounds);
+    this.#stage.begin({ do: 'jump', host: this.#index, ms });
+  }
+
+  /**
+   * Changes the rate of the monotonic clock. If the rates of two nodes differ by more than the
+   * `maxClockDrift` of the peers (1 % unless set), two of them may hold one lock.
+   *
+   * @param ppm the drift in parts per million; positive is fast, negative is slow
+   * @throws `TypeError` for an invalid rate
+   */
+  drift(ppm: number): void {
+    driftOf(`set the clock of ${this.#host.name}`, ppm, 'the drift');
+    this.#stage.begin({ do: 'drift', host: this.#index, ppm });
+  }
+
+  /** Stops the monotonic clock. The process continues to run, but its timers do not fire. */
+  freeze(): void {
+    this.#stage.judge?.noteFrozen();
+    this.#host.machine.clock.freeze(this.#stage.world.kernel.nowUs);
+    this.#host.process.onClockChange();
+  }
+
+  /** Restarts a frozen clock from the time at which it stopped. */
+  thaw(): void {
+    this.#host.machine.clock.thaw(this.#stage.world.kernel.nowUs);
+    this.#host.process.onClockChange();
+  }
+}

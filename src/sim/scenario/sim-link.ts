@@ -1,0 +1,151 @@
+/** One direction between two nodes, as the author of a scenario sees it. */
+
+import { parseFrame } from '../../peer/frame-codec.ts';
+import type { Message } from '../../protocol/message.ts';
+import { numberOf, wordOf } from '../refusals.ts';
+import type { Stage } from '../run/stage.ts';
+import type { Link, Tap } from '../world/link.ts';
+import { messageTypes } from '../world/point.ts';
+
+/** The type of a protocol message between peers. */
+export type SimMessageType = Message['type'];
+
+/** A rule that drops messages on a link; see {@link SimLink.drop}. */
+export class SimDrop {
+  readonly #type: SimMessageType | null;
+  #left = Number.POSITIVE_INFINITY;
+  #count = 0;
+
+  /** @internal */
+  constructor(type: SimMessageType | null) {
+    this.#type = type;
+  }
+
+  /** How many frames were lost so far. */
+  get count(): number {
+    return this.#count;
+  }
+
+  /** Drops only the next matching frame. */
+  once(): this {
+    return this.times(1);
+  }
+
+  /**
+   * Drops only the next `count` matching frames.
+   *
+   * @throws `TypeError` for an invalid number
+   */
+  times(count: number): this {
+    const bounds = { what: 'times', least: 0, most: Number.MAX_SAFE_INTEGER, whole: true };
+    this.#left = numberOf('drop', count, bounds);
+    return this;
+  }
+
+  /** Stops dropping frames. */
+  stop(): void {
+    this.#left = 0;
+  }
+
+  /** @internal Whether a frame with these messages is lost. */
+  takes(types: readonly SimMessageType[]): boolean {
+    if (this.#left === 0 || !(this.#type === null || types.includes(this.#type))) return false;
+    this.#left -= 1;
+    this.#count += 1;
+    return true;
+  }
+}
+
+/** One direction between two nodes. The other direction is a link of its own. */
+export class SimLink {
+  /** The id of the node that sends. */
+  readonly from: string;
+  /** The id of the node that receives. */
+  readonly to: string;
+  readonly #stage: Stage;
+  readonly #link: Link;
+  readonly #tap: Tap = (bytes) => this.#pass(bytes);
+  readonly #undo = new Set<() => void>();
+  #drops: SimDrop[] = [];
+
+  /** @internal */
+  constructor(stage: Stage, link: Link) {
+    this.#stage = stage;
+    this.#link = link;
+    this.from = link.from;
+    this.to = link.to;
+  }
+
+  /** Whether the link is blocked. */
+  get isHeld(): boolean {
+    return this.#link.isHeld;
+  }
+
+  /** Blocks the link. Its messages arrive after `release()`, if their connection is still open. */
+  hold(): void {
+    const link = this.#link;
+    link.hold();
+    this.#undo.add(this.#stage.spoil(() => link.release()));
+  }
+
+  /** Undoes every `hold` and `slow` of this link. */
+  release(): void {
+    for (const undo of this.#undo) undo();
+    this.#undo.clear();
+  }
+
+  /**
+   * Makes the link slower.
+   *
+   * @param factor multiplies the delay of each message; at least 1
+   * @throws `TypeError` for an invalid factor
+   */
+  slow(factor: number): void {
+    const bounds = { what: 'the factor', least: 1, most: 1_000_000 };
+    numberOf('slow a link', factor, bounds);
+    const link = this.#link;
+    link.slowness *= factor;
+    const end = (): void => {
+      link.slowness /= factor;
+    };
+    this.#undo.add(this.#stage.spoil(end));
+  }
+
+  /**
+   * Drops frames, which a real WebSocket never does. The receiver detects the gap, and the two
+   * peers reconnect. Messages that share a frame are lost together.
+   *
+   * @param type drops only frames that contain a message of this type; by default, all frames
+   * @returns the rule, which applies until you limit it with `once()`, `times(n)` or `stop()`
+   * @throws `TypeError` for an unknown type
+   */
+  drop(type?: SimMessageType): SimDrop {
+    if (type !== undefined) {
+      wordOf('drop', type, { what: 'the type', of: typesOf(messageTypes) });
+    }
+    const drop = new SimDrop(type ?? null);
+    // Healed meanwhile: what was to be lost then is forgotten.
+    if (this.#link.tap !== this.#tap) this.#drops = [];
+    this.#drops.push(drop);
+    this.#link.tap = this.#tap;
+    return drop;
+  }
+
+  /** Breaks the connections of the two nodes, in both directions; both ends notice at once. */
+  break(): void {
+    this.#stage.world.network.reset(this.from, this.to, [0, 0]);
+  }
+
+  #pass(bytes: Uint8Array): Uint8Array | null {
+    const parsed = parseFrame(bytes);
+    // What peers say before they know each other passes, and so does what programs say.
+    if (!parsed.ok) return bytes;
+    const types = parsed.frame.messages.map(({ type }) => type);
+    return this.#drops.some((drop) => drop.takes(types)) ? null : bytes;
+  }
+}
+
+function typesOf(types: Readonly<Record<SimMessageType, true>>): readonly SimMessageType[] {
+  const names: readonly string[] = Object.keys(types);
+  return names.filter((name): name is SimMessageType => name in types);
+}

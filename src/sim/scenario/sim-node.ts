@@ -1,0 +1,265 @@
+/** A node as a scenario sees it: a machine with its clocks, its peer and its programs. */
+
+import type { Peer } from '../../peer/peer.ts';
+import { resolveOptions } from '../../peer/resolve-options.ts';
+import type { NodeSizes } from '../../protocol/node.ts';
+import { functionOf, knownOptions, msOf, wordOf } from '../refusals.ts';
+import { peerOptionsOf } from '../run/resolve-sim.ts';
+import type { SimPeerOptions } from '../run/sim-options.ts';
+import type { Stage } from '../run/stage.ts';
+import type { Host, Kill } from '../world/host.ts';
+import type { Death } from '../world/network.ts';
+import { SimClock } from './sim-clock.ts';
+import type { SimProcess, SimService } from './sim-process.ts';
+import { Program } from './sim-program.ts';
+
+/** The id of a node, or its index in `sim.nodes`. */
+export type SimNodeName = string | number;
+
+/** Options of {@link SimNode.crash}. */
+export interface SimCrashOptions {
+  /**
+   * What happens to the node's disk, if it has one. A write in progress is kept or lost, or the
+   * whole disk is erased.
+   *
+   * @default 'last write lost'
+   */
+  readonly disk?: 'last write kept' | 'last write lost' | 'wiped' | undefined;
+  /**
+   * What the other nodes see.
+   *
+   * - `reset`: the connections break after the data in transit has arrived.
+   * - `reset, tail lost`: the connections break, and the data in transit is lost.
+   * - `silent`: the node stops answering, as in a power failure.
+   *
+   * @default 'reset, tail lost'
+   */
+  readonly network?: 'reset' | 'reset, tail lost' | 'silent' | undefined;
+}
+
+/** How to stop a node as a deploy does. */
+export interface SimStopOptions {
+  /**
+   * How long to wait for the release of held locks, in milliseconds; see the peer's `close()`.
+   *
+   * @default 0
+   */
+  readonly drain?: number | undefined;
+}
+
+/** How a node starts again. */
+export interface SimRestartOptions {
+  /** Peer options that change with this start, as in a rollout. The others stay as they are. */
+  readonly peer?: SimPeerOptions | undefined;
+}
+
+const deaths: readonly Death[] = ['reset', 'reset, tail lost', 'silent'];
+const disks: readonly Kill['disk'][] = ['last write kept', 'last write lost', 'wiped'];
+
+/** One node of a simulated mesh. */
+export class SimNode {
+  /** Its clocks, which may be wrong. */
+  readonly clock: SimClock;
+  /** The id of its peer. */
+  readonly id: string;
+  /** The node's index in `sim.nodes`. */
+  readonly index: number;
+  readonly #stage: Stage;
+  readonly #host: Host;
+  readonly #programs: Program[] = [];
+  /** Called once at the next start, or end, of a process. */
+  readonly #onStart: ((peer: Peer) => void)[] = [];
+  readonly #onDeath: (() => void)[] = [];
+  /** Starts the process that was crashed or stopped here. */
+  #revive: (() => void) | null = null;
+  readonly #pauses: (() => void)[] = [];
+
+  /** @internal */
+  constructor(stage: Stage, host: Host, index: number) {
+    this.#stage = stage;
+    this.#host = host;
+    this.index = index;
+    this.id = host.name;
+    this.clock = new SimClock(stage, host, index);
+    host.onStarted = (peer) => this.#started(peer);
+    stage.onDeath.add((dead) => {
+      if (dead === host) for (const tell of this.#onDeath.splice(0)) tell();
+    });
+  }
+
+  /** Whether the node has a live process with a peer. A paused node is up. */
+  get isUp(): boolean {
+    return this.#host.isUp;
+  }
+
+  /** Whether the node is paused or suspended. */
+  get isPaused(): boolean {
+    return this.#host.machine.isPaused;
+  }
+
+  /**
+   * The node's peer, which runs the same code as in production. Each restart creates a new peer.
+   *
+   * @throws {Error} while the node is down
+   */
+  get peer(): Peer {
+    const { peer } = this.#host;
+    if (peer !== null) return peer;
+    throw new Error(`Cannot use the peer of ${this.id}: the node is down, await restart() first`);
+  }
+
+  /**
+   * Counts of the items that the peer keeps in memory. Use them to test for leaks.
+   *
+   * @throws {Error} while the node is down
+   */
+  get sizes(): NodeSizes {
+    const { core } = this.#host;
+    if (core !== null) return core.sizes;
+    throw new Error(`Cannot read the sizes of ${this.id}: the node is down, await restart() first`);
+  }
+
+  /**
+   * Kills the process, like `kill -9` or a power failure. Its memory is lost, and its pending calls
+   * never return. The node stays down until `restart()` or `sim.heal()`. Does nothing if the node
+   * is already down.
+   *
+   * @throws `TypeError` for invalid options
+   */
+  crash(options: SimCrashOptions = {}): void {
+    const act = `crash ${this.id}`;
+    knownOptions(act, options, ['disk', 'network']);
+    const { network = 'reset, tail lost', disk = 'last write lost' } = options;
+    wordOf(act, network, { what: 'network', of: deaths });
+    wordOf(act, disk, { what: 'disk', of: disks });
+    this.#revive = this.#begin({ do: 'crash', host: this.index, network, disk, forMs: 0 });
+  }
+
+  /**
+   * Stops the process, as a deploy does. The `signal` of each program aborts, then the peer closes,
+   * then the process ends. The node stays down until `restart()` or `sim.heal()`. Does nothing if
+   * the node is already down.
+   *
+   * @returns once the process has ended
+   * @throws `TypeError` for invalid options
+   */
+  async stop(options: SimStopOptions = {}): Promise<void> {
+    const act = `stop ${this.id}`;
+    knownOptions(act, options, ['drain']);
+    const drainMs = Math.round(msOf(act, options.drain ?? 0, 'drain'));
+    if (!this.isUp) return;
+    for (const program of this.#programs) program.stop();
+    // They hear of it before the peer closes.
+    await new Promise<void>((resolve) => {
+      this.#stage.later(0, resolve);
+    });
+    if (!this.isUp) return;
+    const ended = this.#waits('stops', this.#onDeath);
+    this.#revive = this.#begin({ do: 'stop', host: this.index, drainMs, forMs: 0 });
+    await ended;
+  }
+
+  /**
+   * Starts the process and the programs that were passed to `run`. A node that is up is stopped
+   * first.
+   *
+   * @returns the new peer, once it is open; it then connects to the other peers
+   * @throws `TypeError` for invalid options
+   * @throws {ConfigError} for invalid peer options
+   */
+  async restart(options: SimRestartOptions = {}): Promise<Peer> {
+    const act = `restart ${this.id}`;
+    knownOptions(act, options, ['peer']);
+    const changed = { ...this.#host.options, ...peerOptionsOf(act, options.peer) };
+    resolveOptions(changed);
+    await this.stop();
+    this.#host.options = changed;
+    const started = this.#waits<Peer>('starts', this.#onStart);
+    this.#revive?.();
+    this.#revive = null;
+    // Whatever else has stopped it.
+    if (!this.#host.process.isAlive) this.#stage.faults.start(this.#host);
+    return await started;
+  }
+
+  /**
+   * Pauses the process, like a long garbage collection. Its clocks continue to run. Timers and
+   * messages that become due during the pause are handled in one burst afterwards.
+   *
+   * @param ms for how many milliseconds; without it, until `resume()` or `sim.heal()`
+   * @throws `TypeError` for an invalid time
+   */
+  pause(ms?: number): void {
+    if (ms !== undefined) msOf(`pause ${this.id}`, ms);
+    this.#stand(ms, this.#begin({ do: 'pause', host: this.index, forMs: 0 }));
+  }
+
+  /** Resumes a node after `pause` or `suspend`. */
+  resume(): void {
+    for (const end of this.#pauses.splice(0)) end();
+  }
+
+  /**
+   * Suspends the machine, like closing the lid of a laptop. The process and its monotonic clock
+   * stop. The wall clock continues to run.
+   *
+   * @param ms for how many milliseconds; without it, until `resume()` or `sim.heal()`
+   * @throws `TypeError` for an invalid time
+   */
+  suspend(ms?: number): void {
+    if (ms !== undefined) msOf(`suspend ${this.id}`, ms);
+    this.#stand(ms, this.#begin({ do: 'suspend', host: this.index, forMs: 0 }));
+  }
+
+  /**
+   * Runs a program on this node: the part of your service that uses locks. The program starts from
+   * its beginning each time the process starts. Its waits through {@link SimProcess} return late
+   * after a pause, and never after a crash. If the program throws, the run fails.
+   *
+   * Virtual time advances only while the program waits. A program that retries a failed call
+   * without a pause therefore fails the run, for example after its peer has closed. Sleep before
+   * each retry. Return when `signal` aborts.
+   *
+   * @returns the first result that the program returns
+   * @throws `TypeError` if `service` is not a function
+   */
+  run<Result>(service: SimService<Result>): Promise<Result> {
+    functionOf(`run on ${this.id}`, service, 'the program');
+    return new Promise((resolve) => {
+      const body = async (process: SimProcess): Promise<void> => {
+        resolve(await service(process));
+      };
+      const name = `program ${this.#programs.length + 1}`;
+      const program = new Program(this.#stage, this.#host, { body, name });
+      this.#programs.push(program);
+      program.start();
+    });
+  }
+
+  #started(peer: Peer): void {
+    for (const tell of this.#onStart.splice(0)) tell(peer);
+    for (const program of this.#programs) program.start();
+  }
+
+  #begin(fault: Parameters<Stage['begin']>[0]): () => void {
+    return this.#stage.begin(fault);
+  }
+
+  #stand(ms: number | undefined, end: () => void): void {
+    this.#pauses.push(end);
+    if (ms !== undefined) this.#stage.later(ms, end);
+  }
+
+  /** Resolves at the next call of the list; meanwhile the scenario waits. */
+  #waits<Told = void>(what: string, list: ((told: Told) => void)[]): Promise<Told> {
+    const { kernel } = this.#stage.world;
+    const wait = this.#stage.waits.begin(null, `waits until ${this.id} ${what}`);
+    return new Promise((resolve) => {
+      list.push((told) => {
+        this.#stage.waits.end(wait);
+        kernel.noteMicrotasks();
+        resolve(told);
+      });
+    });
+  }
+}

@@ -1,0 +1,105 @@
+/** The simulated environment of a program: its peer, clocks, random numbers and network. */
+
+import type { Peer } from '../../peer/peer.ts';
+import { functionOf, msOf } from '../refusals.ts';
+import type { Stage } from '../run/stage.ts';
+import type { Host } from '../world/host.ts';
+import { Stream } from '../world/random.ts';
+import { callOutside } from './outside.ts';
+import { connectTo, listenOn, type SimChannel } from './sim-channel.ts';
+
+/** How to sleep. */
+export interface SimSleepOptions {
+  /** Ends the sleep early: it then rejects with the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/**
+ * The environment of a program, from the start of its process to the end. The functions do not use
+ * `this`, so you can pass them separately to the service under test.
+ */
+export interface SimProcess {
+  /** The id of the node. */
+  readonly id: string;
+  /** The peer of this process. */
+  readonly peer: Peer;
+  /** Aborts when the node is stopped gracefully. It does not abort in a crash. */
+  readonly signal: AbortSignal;
+  /**
+   * Opens a channel to a service that listens on another node.
+   *
+   * @throws `TypeError` for an unknown node
+   */
+  readonly connect: (node: string, service: string) => SimChannel;
+  /** Calls `onChannel` for each channel that is opened to `service` on this node. */
+  readonly listen: (service: string, onChannel: (channel: SimChannel) => void) => void;
+  /** What the monotonic clock of the node shows, in milliseconds. */
+  readonly now: () => number;
+  /** Returns a random number from the seed: at least 0 and less than 1. */
+  readonly random: () => number;
+  /**
+   * Calls a system outside the mesh, such as a database. `act` runs after one network delay, even
+   * if this process has crashed by then. Its result or error arrives after a second delay.
+   */
+  readonly request: <Result>(act: () => Result | Promise<Result>) => Promise<Result>;
+  /**
+   * Waits for `ms` on this node's clock. Returns late after a pause, and never after a crash.
+   *
+   * @throws `TypeError` for an invalid time
+   */
+  readonly sleep: (ms: number, options?: SimSleepOptions) => Promise<void>;
+  /** What the wall clock of the node shows, in milliseconds since 1970. */
+  readonly wall: () => number;
+}
+
+/** A program that runs on a node. It starts again after each restart of the node. */
+export type SimService<Result> = (process: SimProcess) => Result | Promise<Result>;
+
+/** What the program of one start is given. */
+export function createSimProcess(
+  stage: Stage,
+  host: Host,
+  { peer, signal, stream }: { readonly peer: Peer; readonly signal: AbortSignal; stream: string },
+): SimProcess {
+  const { process } = host;
+  const chance = Stream.of(stage.seed, stream);
+  return {
+    id: host.name,
+    peer,
+    signal,
+    connect: (node, service) => connectTo(stage, process, { node, service }),
+    listen: (service, onChannel) => listenOn(stage, process, { service, onChannel }),
+    now: () => process.monotonic(),
+    random: () => chance.next() / 0x1_0000_0000,
+    request: (act) => callOutside(stage, process, functionOf('call', act, 'the request')),
+    sleep: (ms, options = {}) => sleepOn(stage, process, { ms, ...options }),
+    wall: () => process.wall(),
+  };
+}
+
+function sleepOn(
+  stage: Stage,
+  process: Host['process'],
+  { ms, signal }: SimSleepOptions & { readonly ms: number },
+): Promise<void> {
+  msOf('sleep', ms);
+  if (signal?.aborted === true) {
+    return stage.world.onAsk(process.name, true) ?? Promise.reject(signal.reason);
+  }
+  const wait = stage.waits.begin(process, `sleeps for ${ms} ms`);
+  return new Promise((resolve, reject) => {
+    const onAbort = (): void => {
+      if (!process.isAlive) return;
+      timer.cancel();
+      stage.waits.end(wait);
+      stage.world.kernel.noteMicrotasks();
+      reject(signal?.reason);
+    };
+    const timer = process.sleep(ms, () => {
+      signal?.removeEventListener('abort', onAbort);
+      stage.waits.end(wait);
+      resolve();
+    });
+    signal?.addEventListener('abort', onAbort, { once: true });
+  });
+}

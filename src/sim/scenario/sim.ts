@@ -1,0 +1,295 @@
+/** A simulated mesh as the author of a scenario sees it. */
+
+import type { Shape } from '../faults/fault.ts';
+import { knownOptions, msOf, refuse } from '../refusals.ts';
+import { outside } from '../run/resolve-sim.ts';
+import type { Stage } from '../run/stage.ts';
+import type { Point } from '../world/point.ts';
+import { SimLink } from './sim-link.ts';
+import { SimNode, type SimNodeName } from './sim-node.ts';
+import { beginPartition, type SimPartition, type SimPartitionOptions } from './sim-partition.ts';
+import { SimRandom } from './sim-random.ts';
+import { SimSteps } from './sim-steps.ts';
+import { type SimPassing, type SimUntilOptions, waitAt, waitUntil } from './sim-waiting.ts';
+
+export type { SimNodeName } from './sim-node.ts';
+
+/** Options of {@link Sim.at}. */
+export interface SimAtOptions {
+  /** The node that must pass the point. By default, any node. */
+  readonly node?: SimNodeName | undefined;
+  /**
+   * How many times the point must be passed, counted from the call.
+   *
+   * @default 1
+   */
+  readonly nth?: number | undefined;
+  /**
+   * How long to wait, in milliseconds of virtual time; then the call rejects.
+   *
+   * @default as long as the run lasts
+   */
+  readonly timeout?: number | undefined;
+  /** The node at the other end of the message or link. By default, any node. */
+  readonly with?: SimNodeName | undefined;
+}
+
+/** What the peers of a mesh agree on. */
+export interface SimMesh {
+  /** How long a silent peer keeps its locks, in milliseconds. */
+  readonly lease: number;
+  /** How many of a lock's voters must agree to grant it. */
+  readonly quorum: number;
+  /** How many voters each lock has. */
+  readonly replicas: number;
+  /** The ids of the voters, sorted. */
+  readonly voters: readonly string[];
+}
+
+/** One run of a scenario. */
+export class Sim {
+  /** The nodes, in the order of the options. */
+  readonly nodes: readonly SimNode[];
+  /** The scenario's random generator. Using it does not affect other random values of the run. */
+  readonly random: SimRandom;
+  /** The seed of this run. */
+  readonly seed: number;
+  readonly #stage: Stage;
+  readonly #links = new Map<string, SimLink>();
+
+  /** @internal */
+  constructor(stage: Stage) {
+    this.#stage = stage;
+    this.seed = stage.seed;
+    this.nodes = stage.hosts.map((host, index) => new SimNode(stage, host, index));
+    this.random = new SimRandom(stage.seed);
+  }
+
+  /** True time: the virtual milliseconds since the run began. Each node has its own clocks. */
+  get now(): number {
+    return this.#stage.nowMs;
+  }
+
+  /** What faults have done so far, by kind of effect: `{ 'messages lost': 12, … }`. */
+  get effects(): Readonly<Record<string, number>> {
+    return this.#stage.world.effects.all();
+  }
+
+  /** What the peers of this mesh agree on. */
+  get mesh(): SimMesh {
+    return this.#stage.mesh;
+  }
+
+  /** The goals that this run has reached so far; see `witnessed` of the report. */
+  get witnessed(): readonly string[] {
+    return this.#stage.witnessed;
+  }
+
+  /**
+   * Returns a node by its id, or by its index in `nodes`.
+   *
+   * @throws `TypeError` for an unknown node
+   */
+  node(which: SimNodeName): SimNode {
+    return this.#find('find the node', which);
+  }
+
+  /**
+   * Returns the one-way link from one node to another. Either end may be `'outside'`, which stands
+   * for the systems that programs call with `request`.
+   *
+   * @throws `TypeError` when there is no such node, or both are the same
+   */
+  link(from: SimNodeName, to: SimNodeName): SimLink {
+    const act = 'find the link';
+    const [start, end] = [from, to].map((which) => {
+      return which === outside ? outside : this.#find(act, which).id;
+    });
+    if (start === undefined || end === undefined || start === end) {
+      return refuse(act, 'its ends must be two different nodes', start);
+    }
+    const name = `${start}→${end}`;
+    const link =
+      this.#links.get(name) ?? new SimLink(this.#stage, this.#stage.world.network.link(start, end));
+    this.#links.set(name, link);
+    return link;
+  }
+
+  /**
+   * Partitions the network.
+   *
+   * @param how a shape, or groups of nodes that cannot reach each other; unlisted nodes form one
+   * more group
+   * @throws `TypeError` for an unknown shape, an unknown node, or a node in two groups
+   */
+  partition(
+    how: Shape | readonly (readonly SimNodeName[])[],
+    options: SimPartitionOptions = {},
+  ): SimPartition {
+    const groups = Array.isArray(how) ? this.#groups(how) : null;
+    const shape = typeof how === 'string' ? how : null;
+    if (groups === null && shape === null) {
+      return refuse('partition', 'give a shape, or groups of nodes', how);
+    }
+    knownOptions('partition', options, ['breaks', 'every', 'for', 'order']);
+    const order = this.#order(options.order ?? this.nodes.map(({ id }) => id));
+    return beginPartition(this.#stage, { groups, shape, order }, options);
+  }
+
+  /**
+   * Ends all faults: partitions, held and slow links, and pauses. Cancels the current and future
+   * faults of the option `faults`. Starts the nodes that are down. Clocks keep their settings.
+   */
+  heal(): void {
+    this.#stage.heal();
+  }
+
+  /**
+   * Ends the faults of these nodes, and of the links between them. All other faults last until
+   * `heal()`, and the option `faults` begins no new ones. Use it to test that a quorum is enough.
+   *
+   * @throws `TypeError` for an unknown node
+   */
+  healOnly(nodes: readonly SimNodeName[]): void {
+    if (!Array.isArray(nodes)) refuse('heal', 'the nodes must be a list', nodes);
+    const indices = nodes.map((which) => this.#find('heal', which).index);
+    this.#stage.healOnly(this.#stage.hosts.filter((_, index) => indices.includes(index)));
+  }
+
+  /**
+   * Fails the run if a peer still keeps a lock, a claim, a spare timer or a spare connection. Call
+   * it two leases after all faults and all calls have ended. Does nothing with `checks: false`.
+   */
+  checkAtRest(): void {
+    this.#stage.judge?.checkAtRest();
+  }
+
+  /**
+   * Stops automatic delivery between nodes. Use the returned object to deliver messages one by one.
+   * Its `open()`, or `sim.heal()`, restores automatic delivery.
+   */
+  stepwise(): SimSteps {
+    return new SimSteps(this.#stage, (which) => this.#find('step', which).id);
+  }
+
+  /**
+   * Waits for `ms` of virtual time, independent of the clocks of the nodes.
+   *
+   * @throws `TypeError` for an invalid time
+   */
+  sleep(ms: number): Promise<void> {
+    msOf('sleep', ms);
+    const wait = this.#stage.waits.begin(null, `sleeps for ${ms} ms`);
+    return new Promise((resolve) => {
+      this.#stage.later(ms, () => {
+        this.#stage.waits.end(wait);
+        resolve();
+      });
+    });
+  }
+
+  /**
+   * Waits until a condition holds. The condition is checked now and after each event. The caller
+   * continues before the next event.
+   *
+   * @throws {SimTimeoutError} when it does not hold within `options.timeout`
+   * @throws what the condition throws
+   * @throws `TypeError` for invalid options, or when the condition returns a promise
+   */
+  async until(condition: () => unknown, options: SimUntilOptions = {}): Promise<void> {
+    await waitUntil(this.#stage, condition, options);
+  }
+
+  /**
+   * Waits until a node passes a point of the protocol. Resolves at the end of that node's turn,
+   * before any other event. For example, after `commit sent` the message is in transit and has not
+   * arrived yet.
+   *
+   * @throws {SimTimeoutError} when it is not passed within `options.timeout`
+   * @throws `TypeError` for an unknown point, or invalid options
+   */
+  async at(point: Point, options: SimAtOptions = {}): Promise<SimPassing> {
+    const act = 'wait at a point';
+    knownOptions(act, options, ['node', 'nth', 'timeout', 'with']);
+    const { nth, timeout } = options;
+    const node = options.node === undefined ? null : this.#find(act, options.node).id;
+    const other = options.with === undefined ? null : this.#find(act, options.with).id;
+    return await waitAt(this.#stage, { point, node, other, nth, timeout });
+  }
+
+  /**
+   * Declares a goal, which is a situation that some runs must reach. `isReached` says whether this
+   * run has reached it. If no seed reaches the goal, the simulation fails, because that situation
+   * was never tested.
+   *
+   * @throws `TypeError` unless the goal is a string
+   */
+  sometimes(goal: string, isReached = true): void {
+    if (typeof goal !== 'string') refuse('declare a goal', 'its name must be a string', goal);
+    this.#stage.witness.note(goal, isReached);
+  }
+
+  /** Adds a line to the events that a failure report shows. */
+  log(line: string): void {
+    this.#stage.trail.note(line);
+  }
+
+  /**
+   * Ends all faults, and waits until every node is up, its peer is ready and sees every voter vote.
+   *
+   * @param ms how long that may take, in milliseconds of virtual time
+   * @throws {SimTimeoutError} when it takes longer
+   */
+  async converge(ms: number): Promise<void> {
+    this.heal();
+    const isWell = (node: SimNode): boolean => {
+      if (!node.isUp) return false;
+      const { state, voters } = node.peer.status();
+      return state === 'ready' && voters.every((voter) => voter.state === 'voting');
+    };
+    const what = 'every peer is ready and sees every voter vote';
+    // One that is not well is looked at until it is, rather than all who are.
+    let [ill] = this.nodes;
+    const areAllWell = (): boolean => {
+      if (ill !== undefined && !isWell(ill)) return false;
+      ill = this.nodes.find((node) => !isWell(node));
+      return ill === undefined;
+    };
+    await this.until(areAllWell, { what, timeout: ms });
+  }
+
+  #find(act: string, which: SimNodeName): SimNode {
+    const found = this.nodes.find(({ id, index }) => which === id || which === index);
+    if (found !== undefined) return found;
+    const ids = this.nodes.map(({ id }) => id).join(', ');
+    return refuse(act, `a node must be one of ${ids}, or 0 to ${this.nodes.length - 1}`, which);
+  }
+
+  /** As indices, each once. */
+  #order(order: readonly SimNodeName[]): readonly number[] {
+    if (!Array.isArray(order)) refuse('partition', 'the order must be a list of nodes', order);
+    const known = new Set<number>();
+    for (const which of order) {
+      const { index } = this.#find('partition', which);
+      if (known.has(index)) refuse('partition', 'order must list each node only once', which);
+      known.add(index);
+    }
+    return [...known];
+  }
+
+  /** As indices; those named nowhere are the last group. */
+  #groups(groups: readonly (readonly SimNodeName[])[]): readonly (readonly number[])[] {
+    const known = new Set<number>();
+    const found = groups.map((group) => {
+      if (!Array.isArray(group)) refuse('partition', 'a group must be a list of nodes', group);
+      return group.map((which) => {
+        const { index } = this.#find('partition', which);
+        if (known.has(index)) refuse('partition', 'a node must be in only one group', which);
+        known.add(index);
+        return index;
+      });
+    });
+    const rest = this.nodes.map(({ index }) => index).filter((index) => !known.has(index));
+    return [...found, rest];
+  }
+}
