@@ -96,7 +96,7 @@ export class Run {
     const call: Call = { ...instance.process, ...wish, signal, run: this };
     instance.roundsMax += wish.names.length;
     await kinds[wish.kind](call).catch((error: unknown) => {
-      if (!isExpected(error, wish)) throw error;
+      this.check('crash', isExpected(error, wish), `${wish.kind} on ${id} fails with ${error}`);
     });
     instance.open.delete(wish);
     if (wish.linger !== undefined) await sleep(wish.linger + 1);

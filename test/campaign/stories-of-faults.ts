@@ -11,8 +11,9 @@ export const storiesOfFaults: Readonly<Record<string, Story>> = {
       await run.pass(0.1, 0.5);
       run.ask(others[0], 0.5);
       for (const other of others) stall(run, other, [holder], 0.6);
-      await run.pass(0.2, 0.5);
-      holder.pause(run.leases(0.4, 1.2));
+      await run.pass(0.2, 0.3);
+      if (run.random.chance(0.8)) holder.pause(run.leases(0.55, 0.8));
+      else holder.suspend(run.leases(1.2, 2));
       await run.pass(1, 2);
     },
   },
@@ -72,15 +73,15 @@ export const storiesOfFaults: Readonly<Record<string, Story>> = {
     mesh: { hasDisk: true },
     faults: calm,
     async play(run, nodes) {
-      for (const node of nodes) run.ask(node, 0.1);
+      for (const node of nodes) run.ask(node, 0.4);
       await run.pass(0.3, 1.5);
       const isTogether = run.random.chance(0.6);
       for (const node of nodes) {
         node.clock.jump(-run.random.pick([run.leases(2), 90_000, 3_000_000]));
+        if (!isTogether) await run.pass(0, 0.3);
         crash(run, node);
         await run.sim.sleep(0.1);
         run.ask(node, 0.05);
-        if (!isTogether) await run.pass(0, 0.3);
       }
       await run.pass(0.5, 1.5);
     },
@@ -166,6 +167,30 @@ export const storiesOfFaults: Readonly<Record<string, Story>> = {
       node.pause(run.leases(0.05, 0.5));
       const { unanswered = [] } = await query;
       run.check('looking', unanswered.length === 0, `${node.id} reports ${unanswered} as silent`);
+    },
+  },
+
+  'a waiter is cut off from its first voters until their votes expire': {
+    mesh: { ...three, voters: 5, replicas: 5, quorum: 3 },
+    async play(run, [waiter, holder, ...others]) {
+      run.ask(holder, 1.2);
+      await run.pass();
+      run.ask(waiter, 1);
+      await run.pass();
+      cut(run, waiter, others.slice(run.random.between(0, 1)), 1.2);
+      await run.pass(1.5, 2.5);
+    },
+  },
+
+  'a voter restarts after a claim has given its vote back': {
+    mesh: { ...three, quorum: 3, members: 0, leaseMs: 2_000, prepareTimeoutMs: 900 },
+    async play(run, [older, younger, voter = older]) {
+      stall(run, older, [younger, voter], 0.1);
+      run.ask(older, 0.5);
+      await run.pass();
+      run.ask(younger, 0.1);
+      await run.pass(0.2, 0.8);
+      crash(run, run.random.pick([older, voter]));
     },
   },
 };

@@ -149,7 +149,7 @@ export const storiesOfUse: Readonly<Record<string, Story>> = {
       const linger = run.leases(1);
       const restLeases = run.random.pick([0, 0.02]);
       for (let calls = 0; calls < 60; calls += 1) {
-        run.ask(run.random.chance(0.95) ? busy : other, 0.001, { linger });
+        run.ask(calls < 20 || run.random.chance(0.9) ? busy : other, 0.001, { linger });
         await run.pass(restLeases, restLeases);
       }
     },

@@ -20,10 +20,10 @@ export function drawHabits(run: Run): (holdLeases: number) => Wish {
   const { random } = run;
   const kinds = random
     .shuffled(themes)
-    .slice(0, random.pick([1, 1, 2, themes.length]))
+    .slice(0, random.pick([1, 2, 3, themes.length]))
     .flat();
   const all = ['x', 'y', 'z'].slice(0, random.pick([1, 1, 2, 3]));
-  const [shares = 0, lingers = 0] = [0, 1].map(() => random.pick([0, 0, 0.3, 0.9]));
+  const [shares = 0, lingers = 0] = [0, 1].map(() => random.pick([0, 0.4, 0.9]));
   const sometimes = (chance: number, leases: number): number | undefined => {
     return random.chance(chance) ? 1 + run.leases(0, leases) : undefined;
   };
@@ -50,14 +50,14 @@ export async function traffic(run: Run, forMs: number): Promise<void> {
   const endMs = sim.now + forMs;
   const caller = async (): Promise<void> => {
     const node = random.pick(sim.nodes);
-    const holdLeases = random.pick([0, 0.02, 0.1, 0.3, 1]);
-    const restLeases = random.pick([0.1, 0.5, 1, 2]);
-    for (let left = random.between(2, 12); left > 0; left -= 1) {
+    const holdLeases = random.pick([0, 0.02, 0.05, 0.1, 0.3, 0.6]);
+    const restLeases = random.pick([0.1, 0.4, 0.8, 1.5]);
+    for (let left = random.between(4, 12); left > 0; left -= 1) {
       const restMs = run.leases(0, restLeases);
       if (sim.now + restMs > endMs) return;
       await sim.sleep(restMs);
       run.call(node, [drawWish(holdLeases)]);
     }
   };
-  await Promise.all([sim.sleep(forMs), ...Array.from({ length: random.between(2, 6) }, caller)]);
+  await Promise.all([sim.sleep(forMs), ...Array.from({ length: random.between(3, 6) }, caller)]);
 }
