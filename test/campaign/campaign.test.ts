@@ -21,6 +21,7 @@ test('healOnly() ends the faults of some nodes, and the others last until heal()
     sim.healOnly(['a', 'b']);
     await sim.sleep(5_000);
     expect(sim.nodes.map(({ isPaused }) => isPaused)).toEqual([false, false, true]);
+    expect(() => sim.node('a').pause(100)).toThrow('Call heal() first');
     sim.heal();
     expect(sim.node('c').isPaused).toBe(false);
   });
@@ -42,4 +43,22 @@ test('a node that starts while its disk fails starts again later', async () => {
     await sim.converge(30_000);
   });
   expect(effects['processes restarted']).toBeGreaterThan(0);
+});
+
+test('a rare slow message does not count as a deadlock that ends too late', async () => {
+  const network = { kind: 'bimodal', usualUs: 1_000, rareUs: 500_000 } as const;
+  await runSim({ network, peer: { deadlockProbeAfter: 50 } }, async (sim) => {
+    const nest = async (id: string, first: string, second: string): Promise<void> => {
+      await using lock = await sim.node(id).peer.acquire(first);
+      await sim.sleep(10);
+      await using _second = await sim.node(id).peer.acquire(second, { holding: [lock] });
+    };
+    let longestMs = 0;
+    for (let count = 0; count < 400; count += 1) {
+      const startedMs = sim.now;
+      await Promise.allSettled([nest('a', 'x', 'y'), nest('b', 'y', 'x')]);
+      longestMs = Math.max(longestMs, sim.now - startedMs);
+    }
+    expect(longestMs).toBeGreaterThan(500);
+  });
 });

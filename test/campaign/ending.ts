@@ -4,8 +4,8 @@
  */
 
 import type { Election } from '../../src/peer/index.ts';
-import { slowestMs } from '../../src/sim/faults/draw-mesh.ts';
 import type { SimNode } from '../../src/sim/index.ts';
+import { slowestMs } from '../../src/sim/world/latency.ts';
 import type { Wish } from './calls.ts';
 import type { Run } from './run.ts';
 

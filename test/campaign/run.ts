@@ -102,7 +102,9 @@ export class Run {
     if (wish.linger !== undefined) await sleep(wish.linger + 1);
     await sleep(1);
     instance.roundsMax -= wish.names.length;
-    const spare = this.isAlive(peer) ? this.sim.node(id).sizes.rounds - instance.roundsMax : 0;
+    if (!this.isAlive(peer)) return;
+    const { held, pending } = peer.status();
+    const spare = Math.max(held + pending, this.sim.node(id).sizes.rounds) - instance.roundsMax;
     this.check('leaks', spare <= 0, `${id} keeps ${spare} rounds that belong to no call`);
   }
 }

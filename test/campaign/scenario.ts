@@ -30,7 +30,7 @@ const randomCalls: Story = {
 };
 
 /** Seeds take these slots in turn. A new story takes a free slot, so the other seeds stay. */
-export const slots = 40;
+export const slots = 50;
 
 /** The title and the story of a seed. Even slots have stories of use, odd slots those of faults. */
 export function storyOf(seed: number): readonly [string, Story] {

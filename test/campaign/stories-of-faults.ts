@@ -1,8 +1,18 @@
 /** Faults at the moments at which the protocol has most to lose. */
 
+import type { PlanMesh, SimNode } from '../../src/sim/index.ts';
 import type { Kind } from './calls.ts';
 import type { Run } from './run.ts';
-import { type Cast, calm, crash, cut, loseNext, type Story, stall, three } from './story.ts';
+import { type Cast, calm, crash, cut, five, loseNext, type Story, stall, three } from './story.ts';
+
+/** A probe takes longer than the time between two probes. */
+const slow: Partial<PlanMesh> = {
+  ...three,
+  latency: { kind: 'uniform', leastUs: 5_000, mostUs: 60_000 },
+  leaseMs: 1_000,
+  prepareTimeoutMs: 400,
+  deadlockProbeMs: 20,
+};
 
 export const storiesOfFaults: Readonly<Record<string, Story>> = {
   'the holder is paused beyond its lease, while answers wait for it': {
@@ -88,13 +98,7 @@ export const storiesOfFaults: Readonly<Record<string, Story>> = {
   },
 
   'callers wait for each other on a slow network': {
-    mesh: {
-      ...three,
-      latency: { kind: 'uniform', leastUs: 5_000, mostUs: 60_000 },
-      leaseMs: 1_000,
-      prepareTimeoutMs: 400,
-      deadlockProbeMs: 20,
-    },
+    mesh: slow,
     play: waitInCycles,
   },
 
@@ -104,7 +108,7 @@ export const storiesOfFaults: Readonly<Record<string, Story>> = {
   },
 
   'a downgrade ends a deadlock, and the voters hear of it late': {
-    mesh: { ...three, voters: 5, replicas: 5, quorum: 3, leaseMs: 2_000, deadlockProbeMs: 100 },
+    mesh: { ...five, leaseMs: 2_000, deadlockProbeMs: 100 },
     async play(run, [writer, reader, ...others]) {
       run.ask(writer, 0, { kind: 'nest, downgrade', names: ['x', 'y'], holdMs: 600 });
       run.ask(reader, 0, { kind: 'nest', names: ['y', 'x'], mode: 'shared', holdMs: 1_100 });
@@ -134,9 +138,9 @@ export const storiesOfFaults: Readonly<Record<string, Story>> = {
 
   'a leader is cut off, and may crash': {
     async play(run, [leader, ...others]) {
-      run.ask(leader, 4, { kind: run.random.pick(['lead', 'always'] as const) });
+      run.ask(leader, 4, { kind: 'lead', giveUpMs: run.leases(1, 2) });
       await run.pass(0.2, 0.4);
-      if (run.random.chance(0.5)) run.ask(others[0], 0.5, { kind: 'lead' });
+      if (run.random.chance(0.3)) run.ask(others[0], 0.5, { kind: 'lead' });
       cut(run, leader, others, 1.5);
       await run.pass(0.5, 1.5);
       if (run.random.chance(0.5)) crash(run, leader);
@@ -171,7 +175,7 @@ export const storiesOfFaults: Readonly<Record<string, Story>> = {
   },
 
   'a waiter is cut off from its first voters until their votes expire': {
-    mesh: { ...three, voters: 5, replicas: 5, quorum: 3 },
+    mesh: five,
     async play(run, [waiter, holder, ...others]) {
       run.ask(holder, 1.2);
       await run.pass();
@@ -185,6 +189,8 @@ export const storiesOfFaults: Readonly<Record<string, Story>> = {
   'a voter restarts after a claim has given its vote back': {
     mesh: { ...three, quorum: 3, members: 0, leaseMs: 2_000, prepareTimeoutMs: 900 },
     async play(run, [older, younger, voter = older]) {
+      for (let count = 0; count < 5; count += 1) run.ask(older, 0);
+      await run.pass(0.2, 0.3);
       stall(run, older, [younger, voter], 0.1);
       run.ask(older, 0.5);
       await run.pass();
@@ -193,21 +199,105 @@ export const storiesOfFaults: Readonly<Record<string, Story>> = {
       crash(run, run.random.pick([older, voter]));
     },
   },
+
+  'several processes crash at once while callers wait': {
+    mesh: { ...three, quorum: 3, members: 1 },
+    async play(run, nodes) {
+      const { random } = run;
+      for (const node of nodes) run.ask(node, 0.3);
+      await run.pass(0.05, 0.2);
+      const network = random.pick(['reset', 'silent'] as const);
+      const restart = async (node: SimNode): Promise<void> => {
+        node.crash({ network });
+        await run.pass(0, random.pick([0, 0.3]));
+        void node.restart();
+        await run.pass();
+        run.ask(node, 0.1);
+      };
+      await Promise.all(nodes.slice(random.between(0, 3)).map(restart));
+      await run.pass(0, 1.5);
+    },
+  },
+
+  'a paused peer has a claim ahead of the holder': {
+    mesh: three,
+    async play(run, [paused, holder, waiter = paused]) {
+      stall(run, paused, [holder, waiter], 0.2);
+      run.ask(paused, 0);
+      await run.sim.sleep(1);
+      paused.pause(run.leases(0.3, 2));
+      run.ask(holder, 3, { linger: run.leases(1) });
+      await run.pass(2, 2.4);
+      run.ask(waiter, 0);
+    },
+  },
+
+  'a voter reports a leader that has a successor already': {
+    mesh: five,
+    async play(run, [first, second, late = first, observer = first]) {
+      run.ask(first, 0.4, { kind: 'lead' });
+      await run.pass(0.1, 0.15);
+      for (const node of [first, second]) stall(run, node, [late], 0.6);
+      stall(run, late, [observer], 0.4);
+      run.ask(second, 2, { kind: 'lead' });
+      await run.pass(0.2, 0.3);
+      run.ask(observer, 1, { kind: 'observe' });
+      await run.pass(1, 1.5);
+    },
+  },
+
+  'a caller leaves a cycle while the probe goes around': {
+    mesh: { ...slow, voters: 4 },
+    async play(run, nodes) {
+      const ring = ['x', 'y', 'z', 'w', 'x'];
+      for (let cycles = 0; cycles < 3; cycles += 1) {
+        for (const [at, node] of nodes.slice(0, 4).entries()) {
+          run.ask(node, 0.5, { kind: 'nest, release', names: ring.slice(at, at + 2) });
+        }
+        await run.pass(1.5, 2);
+      }
+    },
+  },
+
+  'a voter is back before the others notice its crash': {
+    mesh: { ...three, quorum: 3, members: 1, latency: { kind: 'constant', us: 500 } },
+    async play(run, [node, ...others]) {
+      for (const other of others) run.ask(other, 0.4);
+      await run.pass(0.1, 0.2);
+      // Only the resets of its old connections are slow.
+      const links = others.map(({ id }) => run.sim.link(node.id, id));
+      for (const link of links) link.slow(run.random.pick([1, 40]));
+      crash(run, node);
+      await run.sim.sleep(0);
+      for (const link of links) link.release();
+      await run.pass(1, 2);
+    },
+  },
 };
 
 /** Each caller holds a lock, and requests that of the next. Some leave their cycle meanwhile. */
 async function waitInCycles(run: Run, nodes: Cast): Promise<void> {
   const { random } = run;
-  const kinds: readonly Kind[] = ['nest', 'nest', 'nest, downgrade', 'nest, release'];
+  const kinds: readonly Kind[] = [
+    'nest',
+    'nest',
+    random.pick(['nest', 'nest, downgrade', 'nest, release'] as const),
+  ];
   if (random.chance(0.4)) loseNext(run, random.pick(['probe', 'chase'] as const));
-  for (let cycles = random.between(1, 3); cycles > 0; cycles -= 1) {
+  for (let cycles = random.between(2, 4); cycles > 0; cycles -= 1) {
     const ring = random.shuffled(['x', 'y', 'z', 'w']).slice(0, random.between(2, 4));
     for (const [at, name] of ring.entries()) {
       const next = ring[(at + 1) % ring.length] ?? name;
       const names = random.chance(0.3) ? [name, `free ${at}`, next] : [name, next];
       const mode = random.chance(0.2) ? 'shared' : 'exclusive';
-      run.ask(random.pick(nodes), 0.4, { kind: random.pick(kinds), names, mode });
+      run.ask(random.pick(nodes), random.pick([0.3, 0.6]), {
+        kind: random.pick(kinds),
+        names,
+        mode,
+      });
     }
-    await run.pass(0.2, 1.5);
+    await run.pass(0.1, 0.2);
+    if (random.chance(0.4)) run.ask(random.pick(nodes), 0, { names: ring });
+    await run.pass(0.5, 2);
   }
 }

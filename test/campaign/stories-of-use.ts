@@ -4,12 +4,13 @@ import type { Lock } from '../../src/peer/index.ts';
 import type { SimNode } from '../../src/sim/index.ts';
 import type { Wish } from './calls.ts';
 import type { Run } from './run.ts';
-import { calm, crash, cut, type Story, three } from './story.ts';
+import { calm, crash, cut, five, type Story, stall, three, threeWithClocks } from './story.ts';
 import { drawHabits, traffic } from './traffic.ts';
 
 export const storiesOfUse: Readonly<Record<string, Story>> = {
   'dozens of callers of one process come and go in waves': {
     mesh: { voters: 3 },
+    faults: {},
     async play(run, [busy, other]) {
       const drawWish = drawHabits(run);
       for (let waves = run.random.between(2, 3); waves > 0; waves -= 1) {
@@ -25,6 +26,7 @@ export const storiesOfUse: Readonly<Record<string, Story>> = {
 
   'processes make bursts of calls in one turn': {
     mesh: { voters: 3 },
+    faults: {},
     async play(run, nodes) {
       const drawWish = drawHabits(run);
       for (const node of nodes.slice(0, 3)) {
@@ -58,7 +60,7 @@ export const storiesOfUse: Readonly<Record<string, Story>> = {
   },
 
   'the clocks differ by the full drift': {
-    mesh: { ...three, members: 0, clocks: [0, 1, 2].map(() => ({ offsetMs: 0, driftPpm: 0 })) },
+    mesh: threeWithClocks(0, 0, 0),
     peer: { maxClockDrift: 0.2 },
     faults: calm,
     async play(run, [holder, ...others]) {
@@ -71,12 +73,13 @@ export const storiesOfUse: Readonly<Record<string, Story>> = {
     },
   },
 
-  'a wall clock is hours ahead for a moment': {
-    mesh: { ...three, hasDisk: true },
+  'a wall clock is too far ahead for a moment': {
+    mesh: { ...threeWithClocks(0, 0, 0), hasDisk: true, leaseMs: 10_000 },
+    peer: { maxClockAhead: 2_000 },
     faults: calm,
     async play(run, [node]) {
       const calls = traffic(run, run.leases(5));
-      const ms = run.random.between(2, 48) * 3_600_000;
+      const ms = run.random.pick([4_000, 4_000, 3_600_000, 172_800_000]);
       await run.pass(0, 1);
       const cached = { names: ['kept'], linger: run.leases(1) };
       for (let count = 0; count < 3; count += 1) run.ask(node, 1, cached);
@@ -109,7 +112,7 @@ export const storiesOfUse: Readonly<Record<string, Story>> = {
   },
 
   'a rolling restart that waits for ready() loses no lock': {
-    mesh: { ...three, leaseMs: 2_000 },
+    mesh: { ...three, leaseMs: 2_000, members: 1 },
     faults: calm,
     async play(run, [holder, ...others]) {
       const lock = await take(run, holder, 8);
@@ -117,7 +120,6 @@ export const storiesOfUse: Readonly<Record<string, Story>> = {
       for (const node of others) {
         await node.stop({ drain: run.leases(0, 0.1) });
         await (await node.restart()).ready();
-        await run.pass(0.1, 0.2);
       }
       await run.pass(1, 1);
       run.check('ready', lock.held, `${holder.id} lost a lock in a rolling restart`);
@@ -126,7 +128,7 @@ export const storiesOfUse: Readonly<Record<string, Story>> = {
   },
 
   'a claim without a quorum steals nothing': {
-    mesh: { ...three, voters: 5, replicas: 5, quorum: 3, members: 0, leaseMs: 2_000 },
+    mesh: { ...five, members: 0, leaseMs: 2_000 },
     faults: calm,
     async play(run, [thief, ...others]) {
       const lock = await take(run, others[0], 4);
@@ -152,6 +154,41 @@ export const storiesOfUse: Readonly<Record<string, Story>> = {
         run.ask(calls < 20 || run.random.chance(0.9) ? busy : other, 0.001, { linger });
         await run.pass(restLeases, restLeases);
       }
+    },
+  },
+
+  'peers whose clocks are a minute apart cache one lock': {
+    mesh: { ...threeWithClocks(0, 30_000, -30_000), hasDisk: true },
+    async play(run, nodes) {
+      for (let turns = 0; turns < 8; turns += 1) {
+        for (const node of nodes) run.ask(node, 0.01, { linger: run.random.pick([undefined, 50]) });
+        await run.pass(0.1, 0.4);
+      }
+    },
+  },
+
+  'a peer steals a lock for which its other callers wait': {
+    mesh: three,
+    async play(run, [node, late]) {
+      for (let turns = 0; turns < 3; turns += 1) {
+        for (let callers = 0; callers < 3; callers += 1) run.ask(node, 0.3);
+        await run.pass(0.1, 0.2);
+        stall(run, late, [node], 0.1);
+        run.ask(node, 0, { kind: 'steal' });
+        await run.pass(0.8, 1);
+      }
+    },
+  },
+
+  'a writer downgrades while writers and readers wait': {
+    async play(run, [writer, reader]) {
+      const linger = run.leases(1);
+      run.ask(writer, 0.2, { kind: 'downgrade', names: ['z'], linger });
+      run.ask(writer, 0.1, { names: ['z'], linger });
+      run.ask(writer, 0.1, { kind: 'nest, downgrade', names: ['x', 'y'] });
+      await run.pass();
+      run.ask(reader, 0.1, { names: ['x', 'y'], mode: 'shared' });
+      await run.pass(0.5, 2);
     },
   },
 };

@@ -27,6 +27,13 @@ const limits = { endingsMax: 1_000, idleResourcesMax: 1_000, lookAhead: 8, waite
 /** Three voters that are ready, and have room for all claims. */
 export const three: Partial<PlanMesh> = { voters: 3, replicas: 3, quorum: 2, isWarm: true, limits };
 
+/** Three voters without members, whose wall clocks are ahead by so many milliseconds. */
+export function threeWithClocks(...offsets: [number, number, number]): Partial<PlanMesh> {
+  return { ...three, members: 0, clocks: offsets.map((offsetMs) => ({ offsetMs, driftPpm: 0 })) };
+}
+
+export const five: Partial<PlanMesh> = { ...three, voters: 5, replicas: 5, quorum: 3 };
+
 /** No random faults. */
 export const calm: SwarmOptions = { kinds: [] };
 

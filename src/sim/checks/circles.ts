@@ -9,6 +9,7 @@ import type { Books } from '../books/books.ts';
 import { agedOf, type ClaimSpan, ClaimSpans, isOlder } from '../books/claim-spans.ts';
 import type { CoreView } from '../books/core-view.ts';
 import type { Host } from '../world/host.ts';
+import { slowestMs } from '../world/latency.ts';
 import { type OnViolation, Violation } from './checker.ts';
 import { describeClaim } from './wording.ts';
 
@@ -51,7 +52,7 @@ export function watchCircles(setup: CirclesSetup, books: Books): void {
     const links = [...world.network.links()];
     const isBlocked = links.some(({ isHeld, tap }) => isHeld || tap !== null);
     if (isBlocked || isFaulty() || !areWell(hosts, books)) return;
-    const slowestMs = links.reduce((most, link) => Math.max(most, link.delayUs(0) / 1_000), 0);
+    const delayMs = links.reduce((most, link) => Math.max(most, slowestMs(link.latency)), 0);
     for (const youngest of spans.bound) {
       const claims = circleOf(youngest, spans);
       if (claims === null) continue;
@@ -60,7 +61,7 @@ export function watchCircles(setup: CirclesSetup, books: Books): void {
       const sinceMs = isSame && known.claims.length === claims.length ? known.sinceMs : world.nowMs;
       cycles.set(youngest, { claims, sinceMs });
       const probeMs = youngest.claim.core.mesh.deadlockProbeMs * (1 + 2 * maxClockDrift) + timerMs;
-      if (world.nowMs - sinceMs <= 2 * probeMs + 4 * claims.length * slowestMs) continue;
+      if (world.nowMs - sinceMs <= 2 * probeMs + 4 * claims.length * delayMs) continue;
       const who = claims.map(({ claim }) => describeClaim(claim)).join('; ');
       const message = `At ${world.nowMs} ms: a deadlock has lasted since ${sinceMs} ms: ${who}`;
       return onViolation(new Violation('circles', message, world.nowMs));

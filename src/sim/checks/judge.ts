@@ -94,8 +94,9 @@ function assumptionsOf(
 ): Assumptions {
   const kinds = faults.map((fault) => fault.do);
   const isSingle = !kinds.includes('duplicate') || kinds.every((kind) => quietKinds.has(kind));
-  const isExclusive =
-    isSingle && rateRatio(mesh, faults) >= 1 - maxClockDrift && sleepIsSeen(faults);
+  // Simulated clocks always drift a little, which must not switch the checks off.
+  const bound = kinds.includes('drift') ? maxClockDrift : Math.max(maxClockDrift, 0.01);
+  const isExclusive = isSingle && rateRatio(mesh, faults) >= 1 - bound && sleepIsSeen(faults);
   const keepsMarks = mesh.hasDisk && !faults.some(wipes);
   return { isExclusive, isFenced: isSingle && (keepsMarks || wallsAgree(mesh, faults)) };
 }

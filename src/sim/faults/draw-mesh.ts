@@ -1,6 +1,6 @@
 /** Draws a mesh from a seed: its size, options, network and clocks. */
 
-import { delayUs, type Latency, latencies } from '../world/latency.ts';
+import { type Latency, latencies, slowestMs } from '../world/latency.ts';
 import {
   type ClockSetting,
   type ClockSpread,
@@ -115,13 +115,6 @@ function drawLatency(chance: Stream, leaseMs: number): Latency {
     { kind: 'bimodal', usualUs: chance.between(100, 2_000), rareUs: chance.between(5_000, 60_000) },
   ];
   return chance.pick(some.filter((latency) => slowestMs(latency) * 8 <= leaseMs));
-}
-
-/** As slow as a delay gets, but for very few. */
-export function slowestMs(latency: Latency): number {
-  // A draw of nearly 0 is the slowest exponential one, and nearly 2^32 the slowest of the others.
-  const draws = [0, 0x0010_0000, 0xffff_ffff];
-  return Math.max(...draws.map((draw) => delayUs(latency, draw))) / 1_000;
 }
 
 /** Less than half of the lease, and enough for a few round trips. */

@@ -48,6 +48,7 @@ export class Faults {
    * @returns what ends it; further calls do nothing
    */
   begin(fault: Fault): () => void {
+    if (this.#isFrozen) throw new Error('Cannot begin a fault after healOnly(). Call heal() first');
     const { kernel } = this.#setup.world;
     kernel.noteMicrotasks();
     const isOver = this.#tell(fault);

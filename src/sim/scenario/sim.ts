@@ -146,7 +146,7 @@ export class Sim {
 
   /**
    * Ends the faults of these nodes, and of the links between them. All other faults last until
-   * `heal()`, and the option `faults` begins no new ones. Use it to test that a quorum is enough.
+   * `heal()`, and no new fault can begin before it. Use it to test that a quorum is enough.
    *
    * @throws `TypeError` for an unknown node
    */
@@ -158,7 +158,7 @@ export class Sim {
 
   /**
    * Fails the run if a peer still keeps a lock, a claim, a spare timer or a spare connection. Call
-   * it two leases after all faults and all calls have ended. Does nothing with `checks: false`.
+   * it two leases after all faults, calls and channels have ended. It needs the option `checks`.
    */
   checkAtRest(): void {
     this.#stage.judge?.checkAtRest();

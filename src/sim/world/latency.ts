@@ -72,3 +72,10 @@ function doubled(us: number, exponent: number): number {
   const rest = exponent - whole * 65_536;
   return Math.max(1, Math.floor(us * 2 ** whole * (1 + rest / 65_536)));
 }
+
+/** The longest delay of a message. */
+export function slowestMs(latency: Latency): number {
+  // A draw of nearly 0 is the slowest exponential one, and nearly 2^32 the slowest of the others.
+  const draws = [0, 0x0010_0000, 0xffff_ffff];
+  return Math.max(...draws.map((draw) => delayUs(latency, draw))) / 1_000;
+}
