@@ -15,6 +15,13 @@ test.each(['random calls', ...Object.keys({ ...storiesOfUse, ...storiesOfFaults 
   },
 );
 
+test.each([
+  { seed: 1602, claim: 'a query may omit a claim that the voter refuses in the same turn' },
+  { seed: 3163, claim: 'a late branch of a probe does not make a deadlock a false one' },
+])('$claim', async ({ seed }) => {
+  expect((await runSeed(seed)).grants).toBeGreaterThan(0);
+});
+
 test('healOnly() ends the faults of some nodes, and the others last until heal()', async () => {
   await runSim({}, async (sim) => {
     for (const node of sim.nodes) node.pause(1_000);

@@ -10,8 +10,8 @@ import type { KeptEntry } from './kept-entry.ts';
 /** One attempt of one claim (rule 9.1). */
 export interface Search {
   readonly origin: RoundId;
-  /** What was heard the first time around, with the way so far. */
-  readonly first: { readonly path: readonly Hop[]; readonly at: number }[];
+  /** The messages of the first time around: the path so far, who received each, and when. */
+  readonly first: { readonly message: Probe | Chase; readonly by: PeerId; readonly at: number }[];
   /** What waited, as each voter knew when it was asked once more (rule 9.4). */
   readonly kept: Map<PeerId, readonly KeptEntry[]>;
   /** From which rounds it was passed on to which voters. */
@@ -55,11 +55,12 @@ export class Searches {
     return keys.flatMap((key) => this.#all.get(key) ?? []);
   }
 
-  #onHeard(core: CoreView, { type, path, passed, ...of }: Probe | Chase, now: number): void {
+  #onHeard(core: CoreView, message: Probe | Chase, now: number): void {
+    const { type, path, passed, ...of } = message;
     const search = this.#searchOf(of);
     const isFirst = passed === path.length;
     const isHome = type === 'chase' && partsOf(of.origin).peer === core.core.peer;
-    if (isFirst) search.first.push({ path, at: now });
+    if (isFirst) search.first.push({ message, by: core.core.peer, at: now });
     // A peer that the search has returned to may ask itself next.
     if (core.isVoter && (!isFirst || isHome)) {
       search.kept.set(core.core.peer, undecidedAt(core));
@@ -86,7 +87,12 @@ export function undecidedAt({ entries }: CoreView): readonly KeptEntry[] {
 
 /** When a search was around for the first time, as far as is known, or later than that. */
 export function aroundAt({ first }: Search, cycle: readonly Hop[]): number {
-  const onWay = first.filter(({ path }) => path.every((hop, at) => isSame(hop, cycle[at])));
+  // A probe also branches to voters and claims outside of this cycle, where it may arrive later.
+  const onWay = first.filter(({ by, message: { path, round, type } }) => {
+    const next = cycle[path.length];
+    const isNext = type === 'probe' ? by === next?.voter : by === next?.peer && round === next.via;
+    return isNext && path.every((hop, at) => isSame(hop, cycle[at]));
+  });
   return Math.max(0, ...onWay.map(({ at }) => at));
 }
 

@@ -47,11 +47,16 @@ const lateMs = 20;
 export class Looking extends Checker {
   readonly #answers = new WeakMap<LinkView, Map<LookNumber, Answer>>();
   readonly #open = new WeakMap<CoreView, Map<LookNumber, Open>>();
+  /** The rounds that the voter refuses in this step, and those that its answers omit. */
+  readonly #refused = new Set<string>();
+  readonly #omitted = new Set<string>();
 
   watch(books: Books): void {
     books.heard.push((core, link, message) => this.#onHeard(core, link, message));
     books.said.push((core, link, message) => {
       if (message.type === 'view') this.#onViewSaid(core, link, message);
+      if (message.type === 'refuse')
+        this.#refused.add(roundId(link.peer, link.incarnation, message.round));
     });
     books.stepped.push((core, seen) => this.#onStepped(core, seen));
   }
@@ -93,11 +98,19 @@ export class Looking extends Checker {
     }
     if (!isLast) return;
     this.#answers.get(link)?.delete(look);
-    const missing = [...sure].filter((id) => !said.has(id));
-    if (missing.length > 0 && !isCut) this.violate(`${who} omits ${missing.join(', ')}`);
+    for (const id of isCut ? [] : sure) if (!said.has(id)) this.#omitted.add(id);
+  }
+
+  #checkOmitted(core: CoreView): void {
+    for (const id of this.#omitted) {
+      if (!this.#refused.has(id)) this.violate(`${describeCore(core)} omits ${id} from a query`);
+    }
+    this.#omitted.clear();
+    this.#refused.clear();
   }
 
   #onStepped(core: CoreView, { step: { input, outputs } }: SeenStep): void {
+    if (this.#omitted.size + this.#refused.size > 0) this.#checkOmitted(core);
     if (input.type === 'look') this.#start(core, input);
     const all = this.#open.get(core);
     if (all === undefined || all.size === 0) return;
