@@ -16,15 +16,19 @@ const slow: Partial<PlanMesh> = {
 
 export const storiesOfFaults: Readonly<Record<string, Story>> = {
   'the holder is paused beyond its lease, while answers wait for it': {
+    mesh: three,
     async play(run, [holder, ...others]) {
-      run.ask(holder, 3);
-      await run.pass(0.1, 0.5);
-      run.ask(others[0], 0.5);
-      for (const other of others) stall(run, other, [holder], 0.6);
-      await run.pass(0.2, 0.3);
-      if (run.random.chance(0.8)) holder.pause(run.leases(0.55, 0.8));
-      else holder.suspend(run.leases(1.2, 2));
-      await run.pass(1, 2);
+      for (let pauses = 0; pauses < 3; pauses += 1) {
+        run.ask(holder, 3);
+        await run.pass(0.2, 0.5);
+        run.ask(others[0], 0.1);
+        await run.pass(0.1, 0.3);
+        for (const other of others) stall(run, other, [holder], 0.6);
+        await run.pass(0.2, 0.25);
+        if (run.random.chance(0.8)) holder.pause(run.leases(0.55, 0.75));
+        else holder.suspend(run.leases(1.2, 2));
+        await run.pass(1.5, 2);
+      }
     },
   },
 

@@ -10,14 +10,14 @@ import type { Lock } from '../../src/peer/lock.ts';
 import type { Peer } from '../../src/peer/peer.ts';
 import type { Permit } from '../../src/peer/semaphore.ts';
 import type { HistoryName } from '../../src/sim/history/index.ts';
-import type { Random } from '../harness/random.ts';
+import type { Stream } from '../../src/sim/world/random.ts';
 import { now, type Parent, type Setup } from './messages.ts';
 
 /** What all callers of one peer work with. */
 export interface Context {
   readonly peer: Peer;
   readonly parent: Parent;
-  readonly random: Random;
+  readonly random: Stream;
   readonly setup: Setup;
 }
 

@@ -1,7 +1,7 @@
 /** One process of a mesh. An uncaught error ends the process, and that fails the run. */
 
 import type * as Lockmesh from '../../src/peer/index.ts';
-import { Random } from '../harness/random.ts';
+import { Stream } from '../../src/sim/world/random.ts';
 import { Application } from './application.ts';
 import type { Parent, Setup, ToParent, ToProcess } from './messages.ts';
 
@@ -21,7 +21,7 @@ const parent: Parent = {
 };
 process.on('disconnect', () => process.exit(1));
 
-const random = new Random(setup.seed);
+const random = new Stream(setup.seed);
 const { createPeer }: typeof Lockmesh = await import(setup.lockmesh);
 const peers = await Promise.all(setup.peers.map((options) => createPeer(options)));
 const applications = peers.map((peer) => new Application({ peer, parent, random, setup }));

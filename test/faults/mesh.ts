@@ -8,8 +8,8 @@ import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PeerOptions } from '../../src/peer/options.ts';
+import { Stream } from '../../src/sim/world/random.ts';
 import { freePorts } from '../harness/free-ports.ts';
-import { Random } from '../harness/random.ts';
 import type { Application } from './application.ts';
 import type { Setup, ToParent, ToProcess } from './messages.ts';
 import { Network } from './network.ts';
@@ -60,7 +60,7 @@ export class Mesh {
   readonly lease: number;
   readonly #plan: Plan;
   readonly #patienceMs: number;
-  readonly #seeds: Random;
+  readonly #seeds: Stream;
   readonly #folder = mkdtempSync(join(tmpdir(), 'lockmesh-faults-'));
   readonly #options = new Map<string, PeerOptions[]>();
   readonly #processes = new Map<string, ChildProcess>();
@@ -92,7 +92,7 @@ export class Mesh {
   private constructor(plan: Plan) {
     this.#plan = plan;
     this.#patienceMs = plan.patienceMs ?? 60_000;
-    this.#seeds = new Random(plan.seed ?? 0);
+    this.#seeds = new Stream(plan.seed ?? 0);
     this.voters = plan.voters ?? ['a', 'b', 'c'];
     this.names = [...this.voters, ...(plan.members ?? [])];
     this.lease = plan.options.lease;

@@ -1,7 +1,7 @@
 /** Dozens of callers in each process, under faults that a seed draws: one fault a second. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Random } from '../harness/random.ts';
+import { Stream } from '../../src/sim/world/random.ts';
 import type { Mesh, Row } from './mesh.ts';
 import { around, between, type Directions } from './network.ts';
 
@@ -13,7 +13,7 @@ interface Strike {
   readonly mesh: Mesh;
   /** The process that the fault hits. */
   readonly target: string;
-  readonly random: Random;
+  readonly random: Stream;
 }
 
 /** Each function resolves when its fault is over. The recovery time counts from then. */
@@ -76,7 +76,7 @@ export function randomFaults(seconds: number, seed: number): Row {
     hasStateFiles: seed % 2 === 1,
     run: async (mesh) => {
       await mesh.tellAll('work', callers);
-      const recoveries = await injectFaults(mesh, seconds, new Random(seed));
+      const recoveries = await injectFaults(mesh, seconds, new Stream(seed));
       await mesh.converge();
       await mesh.finishWork();
       printRecoveries(recoveries);
@@ -89,7 +89,7 @@ export function randomFaults(seconds: number, seed: number): Row {
 type Recoveries = ReadonlyMap<string, number[]>;
 
 /** Faults of different processes overlap. Faults of one process wait for each other. */
-async function injectFaults(mesh: Mesh, count: number, random: Random): Promise<Recoveries> {
+async function injectFaults(mesh: Mesh, count: number, random: Stream): Promise<Recoveries> {
   const recoveries: Recoveries = new Map(Object.keys(faults).map((kind) => [kind, []]));
   const latest = new Map<string, Promise<number>>();
 
@@ -103,7 +103,7 @@ async function injectFaults(mesh: Mesh, count: number, random: Random): Promise<
     return performance.now() - endedAt;
   };
 
-  const inject = async (kind: string, random: Random): Promise<void> => {
+  const inject = async (kind: string, random: Stream): Promise<void> => {
     let longestMs = 0;
     for (const target of kind === 'rolling restart' ? mesh.voters : [random.pick(mesh.names)]) {
       const recovered = hit(kind, { mesh, target, random });
@@ -121,7 +121,7 @@ async function injectFaults(mesh: Mesh, count: number, random: Random): Promise<
     while (next < count) {
       if (deck.length === 0) deck.push(...Object.keys(faults));
       const [kind = ''] = deck.splice(random.below(deck.length), 1);
-      const own = new Random(random.next());
+      const own = new Stream(random.next());
       const dueAt = startedAt + 1_000 * next++ + own.below(1_000);
       await sleep(Math.max(0, dueAt - performance.now()));
       await inject(kind, own);
