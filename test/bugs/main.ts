@@ -1,7 +1,4 @@
-/**
- * `npm run bugs -- [--search] [--seeds N] [--workers N] [names...]`: shows that the campaign finds
- * each planted bug. See docs/internals/simulator.md.
- */
+/** `npm run bugs`: shows that the campaign finds each planted bug. See CONTRIBUTING.md. */
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,6 +8,11 @@ import { type Bug, bugNamed, bugs } from './bugs.ts';
 import { plant } from './plant.ts';
 import { type Finding, type Run, search } from './search.ts';
 import { Thread } from './thread.ts';
+
+process.once('uncaughtException', ({ message }) => {
+  console.error(`${message}\nUsage: npm run bugs -- [--search] [--seeds N] [--workers N] [NAME…]`);
+  process.exit(2);
+});
 
 const { values: flags, positionals: names } = parseArgs({
   allowPositionals: true,

@@ -2,16 +2,31 @@
 
 import { expect, test } from 'vitest';
 import { runSim, type Scenario, swarm } from '../../src/sim/index.ts';
+import { failureOf } from './failure-of.ts';
 import { runSeed, slots, storyOf } from './scenario.ts';
 import { storiesOfFaults } from './stories-of-faults.ts';
 import { storiesOfUse } from './stories-of-use.ts';
 
 const titles = Array.from({ length: slots }, (_, seed) => storyOf(seed)[0]);
 
-test.each(['random calls', ...Object.keys({ ...storiesOfUse, ...storiesOfFaults })])(
-  'a seed plays, and passes: %s',
-  async (title) => {
-    expect((await runSeed(titles.indexOf(title))).grants).toBeGreaterThan(0);
+const stories = Object.entries({ ...storiesOfUse, ...storiesOfFaults });
+
+test('each story has a slot, and some slots are left for random calls', () => {
+  expect(new Set(titles)).toEqual(new Set(['random calls', ...stories.map(([title]) => title)]));
+});
+
+test.each(stories.filter(([, { goal }]) => goal))(
+  'a story reaches its goal: %s',
+  async (title, { goal = '' }) => {
+    const reached: string[] = [];
+    for (
+      let seed = titles.indexOf(title);
+      seed < 10 * slots && !reached.includes(goal);
+      seed += slots
+    ) {
+      reached.push(...(await runSeed(seed)).witnessed);
+    }
+    expect(reached).toContain(goal);
   },
 );
 
@@ -19,7 +34,7 @@ test.each([
   { seed: 1602, claim: 'a query may omit a claim that the voter refuses in the same turn' },
   { seed: 3163, claim: 'a late branch of a probe does not make a deadlock a false one' },
 ])('$claim', async ({ seed }) => {
-  expect((await runSeed(seed)).grants).toBeGreaterThan(0);
+  expect(await failureOf(seed)).toBe(null);
 });
 
 test('healOnly() ends the faults of some nodes, and the others last until heal()', async () => {

@@ -30,6 +30,8 @@ process.exitCode = problems.length > 0 ? 1 : 0;
 
 /** Runs one seed. A failure shows the fewest random faults that cause it. */
 async function explain(seed: number): Promise<readonly string[]> {
+  if (flags.from || flags.seeds || flags.story)
+    refuse('--seed runs one seed: remove --from, --seeds and --story');
   const title = `Seed ${seed}: ${storyOf(seed)[0]}`;
   const trace = (events: Trace): void => {
     if (flags.trace) writeFileSync(flags.trace, formatTrace(events));
@@ -39,15 +41,15 @@ async function explain(seed: number): Promise<readonly string[]> {
   try {
     return summarize([await runSeed(seed, { trace, twice: flags.twice })]);
   } catch (error) {
-    if (!(error instanceof SimFailure)) throw error;
+    if (!(error instanceof SimFailure)) return [String(error)];
     return [error.message.replace(error.repeat, `npm run sim -- --seed ${seed}`)];
   }
 }
 
 async function campaign(): Promise<readonly string[]> {
   if (flags.trace || flags.html) refuse('--trace and --html record one run: add --seed');
-  const from = countOf('from');
-  const all = Array.from({ length: countOf('seeds') }, (_, at) => from + at);
+  const from = countOf('from', '1');
+  const all = Array.from({ length: countOf('seeds', '500') }, (_, at) => from + at);
   const chosen = all.filter((seed) => storyOf(seed)[0].includes(flags.story));
   if (chosen.length === 0) refuse(`No story of these seeds has "${flags.story}" in its title`);
   const seeds = chosen.values();
@@ -98,10 +100,10 @@ function readFlags() {
   try {
     return parseArgs({
       options: {
-        from: { type: 'string', default: '1' },
+        from: { type: 'string' },
         html: { type: 'string' },
         seed: { type: 'string' },
-        seeds: { type: 'string', default: '500' },
+        seeds: { type: 'string' },
         story: { type: 'string', default: '' },
         trace: { type: 'string' },
         twice: { type: 'boolean', default: false },
@@ -112,9 +114,10 @@ function readFlags() {
   }
 }
 
-function countOf(flag: 'from' | 'seed' | 'seeds'): number {
-  if (/^[1-9]\d{0,6}$/.test(flags[flag] ?? '')) return Number(flags[flag]);
-  return refuse(`--${flag} must be a whole number from 1 to 9999999, received ${flags[flag]}`);
+function countOf(flag: 'from' | 'seed' | 'seeds', usual = ''): number {
+  const text = flags[flag] ?? usual;
+  if (/^[1-9]\d{0,6}$/.test(text)) return Number(text);
+  return refuse(`--${flag} must be a whole number from 1 to 9999999, received ${text}`);
 }
 
 function refuse(why: string): never {

@@ -13,7 +13,7 @@ import { type Call, kinds, type Wish } from './calls.ts';
 import { Leaders } from './leaders.ts';
 
 /** What any call may end with while faults are active. */
-const expectedCodes = ['ERR_LOCK_TIMEOUT', 'ERR_NO_QUORUM', 'ERR_OVERLOADED', 'ERR_PEER_CLOSED'];
+const expectedCodes = ['ERR_NO_QUORUM', 'ERR_OVERLOADED', 'ERR_PEER_CLOSED'];
 
 /** The reason of a caller that gives up. */
 const gaveUp = new Error('The caller gave up');
@@ -115,9 +115,11 @@ function abortsAfter(time: Promise<void>): AbortSignal {
   return controller.signal;
 }
 
-function isExpected(error: unknown, { kind }: Wish): boolean {
+function isExpected(error: unknown, { kind, timeout }: Wish): boolean {
   if (!(error instanceof LockmeshError)) return error === gaveUp;
   if (error.code === 'ERR_DEADLOCK') return kind.startsWith('nest') && kind !== 'nest, undeclared';
+  if (error.code === 'ERR_LOCK_TIMEOUT')
+    return timeout !== undefined || kind === 'nest, undeclared';
   if (error instanceof LockLostError) return kind === 'request';
   return expectedCodes.includes(error.code);
 }

@@ -15,7 +15,8 @@ const slow: Partial<PlanMesh> = {
 };
 
 export const storiesOfFaults: Readonly<Record<string, Story>> = {
-  'the holder is paused beyond its lease, while answers wait for it': {
+  'the holder is paused until about its deadline, while answers wait for it': {
+    goal: 'a holder went on after its lease and found it lost',
     mesh: three,
     async play(run, [holder, ...others]) {
       for (let pauses = 0; pauses < 3; pauses += 1) {
@@ -33,6 +34,7 @@ export const storiesOfFaults: Readonly<Record<string, Story>> = {
   },
 
   'voters forget the votes that a holder still counts': {
+    goal: 'a held claim was told to a voter in recovery',
     async play(run, [holder, rival, ...others]) {
       const { random } = run;
       cut(run, holder, [rival, ...others.slice(run.mesh.quorum - 1)], 3);
@@ -52,6 +54,7 @@ export const storiesOfFaults: Readonly<Record<string, Story>> = {
   },
 
   'claims cross, and a message about their order is lost': {
+    goal: 'a link was closed for a gap in its frames',
     async play(run, nodes) {
       const { random } = run;
       loseNext(run, random.pick(['inquire', 'inquire', 'yield', 'vote', 'release'] as const));
@@ -66,6 +69,7 @@ export const storiesOfFaults: Readonly<Record<string, Story>> = {
   },
 
   'the oldest claim arrives last': {
+    goal: 'a token was raised',
     async play(run, [waiter, holder, ...others]) {
       const { random } = run;
       const leases = random.pick([0.2, 0.4, 1.6]);
@@ -84,6 +88,7 @@ export const storiesOfFaults: Readonly<Record<string, Story>> = {
   },
 
   'processes restart with clocks that were set back': {
+    goal: 'a peer restarted with its state file',
     mesh: { hasDisk: true },
     faults: calm,
     async play(run, nodes) {
@@ -102,11 +107,13 @@ export const storiesOfFaults: Readonly<Record<string, Story>> = {
   },
 
   'callers wait for each other on a slow network': {
+    goal: 'a deadlock of three or more was broken',
     mesh: slow,
     play: waitInCycles,
   },
 
   'callers wait for each other across groups of voters': {
+    goal: 'a deadlock across voters and members was broken',
     mesh: { ...three, replicas: 1, quorum: 1, members: 1 },
     play: waitInCycles,
   },
@@ -141,6 +148,7 @@ export const storiesOfFaults: Readonly<Record<string, Story>> = {
   },
 
   'a leader is cut off, and may crash': {
+    goal: 'a leader lost its lock',
     async play(run, [leader, ...others]) {
       run.ask(leader, 4, { kind: 'lead', giveUpMs: run.leases(1, 2) });
       await run.pass(0.2, 0.4);
@@ -179,6 +187,7 @@ export const storiesOfFaults: Readonly<Record<string, Story>> = {
   },
 
   'a waiter is cut off from its first voters until their votes expire': {
+    goal: 'a session expired with entries in it',
     mesh: five,
     async play(run, [waiter, holder, ...others]) {
       run.ask(holder, 1.2);
@@ -191,6 +200,7 @@ export const storiesOfFaults: Readonly<Record<string, Story>> = {
   },
 
   'a voter restarts after a claim has given its vote back': {
+    goal: 'a vote was given back',
     mesh: { ...three, quorum: 3, members: 0, leaseMs: 2_000, prepareTimeoutMs: 900 },
     async play(run, [older, younger, voter = older]) {
       for (let count = 0; count < 5; count += 1) run.ask(older, 0);

@@ -9,6 +9,7 @@ import { drawHabits, traffic } from './traffic.ts';
 
 export const storiesOfUse: Readonly<Record<string, Story>> = {
   'dozens of callers of one process come and go in waves': {
+    goal: 'an entry stood too far back for a vote',
     mesh: { voters: 3 },
     faults: {},
     async play(run, [busy, other]) {
@@ -25,6 +26,7 @@ export const storiesOfUse: Readonly<Record<string, Story>> = {
   },
 
   'processes make bursts of calls in one turn': {
+    goal: 'a vote was given back',
     mesh: { voters: 3 },
     faults: {},
     async play(run, nodes) {
@@ -41,9 +43,10 @@ export const storiesOfUse: Readonly<Record<string, Story>> = {
   },
 
   'a process holds many locks while a voter crashes': {
+    goal: 'a held claim was told to a voter in recovery',
     mesh: { ...three, members: 0 },
     async play(run, [holder, voter]) {
-      const length = run.random.chance(0.15) ? 2_000 : 100;
+      const length = run.random.chance(0.3) ? 2_000 : 100;
       const holdMs = run.leases(1.5);
       const wish = (_: unknown, at: number): Wish => ({
         kind: 'acquire',
@@ -60,6 +63,7 @@ export const storiesOfUse: Readonly<Record<string, Story>> = {
   },
 
   'the clocks differ by the full drift': {
+    goal: 'a claim was lost by its longest hold',
     mesh: threeWithClocks(0, 0, 0),
     peer: { maxClockDrift: 0.2 },
     faults: calm,
@@ -141,12 +145,14 @@ export const storiesOfUse: Readonly<Record<string, Story>> = {
   },
 
   'other processes appear beside the mesh': {
+    goal: 'a second process with one id was refused',
     mesh: { isWarm: true },
     faults: { kinds: [], guests: true },
     play: (run) => traffic(run, run.leases(4)),
   },
 
   'a process takes a cached lock again and again': {
+    goal: 'a lingering lock was granted again',
     async play(run, [busy, other]) {
       const linger = run.leases(1);
       const restLeases = run.random.pick([0, 0.02]);
@@ -157,7 +163,8 @@ export const storiesOfUse: Readonly<Record<string, Story>> = {
     },
   },
 
-  'peers whose clocks are a minute apart cache one lock': {
+  'peers whose clocks are a minute apart ask at once, some with linger': {
+    goal: 'a token was raised',
     mesh: { ...threeWithClocks(0, 30_000, -30_000), hasDisk: true },
     async play(run, nodes) {
       for (let turns = 0; turns < 8; turns += 1) {
@@ -168,6 +175,7 @@ export const storiesOfUse: Readonly<Record<string, Story>> = {
   },
 
   'a peer steals a lock for which its other callers wait': {
+    goal: 'a claim was lost to one that steals',
     mesh: three,
     async play(run, [node, late]) {
       for (let turns = 0; turns < 3; turns += 1) {
@@ -181,6 +189,7 @@ export const storiesOfUse: Readonly<Record<string, Story>> = {
   },
 
   'a writer downgrades while writers and readers wait': {
+    goal: 'a holder shared what it had held alone',
     async play(run, [writer, reader]) {
       const linger = run.leases(1);
       run.ask(writer, 0.2, { kind: 'downgrade', names: ['z'], linger });
@@ -189,6 +198,17 @@ export const storiesOfUse: Readonly<Record<string, Story>> = {
       await run.pass();
       run.ask(reader, 0.1, { names: ['x', 'y'], mode: 'shared' });
       await run.pass(0.5, 2);
+    },
+  },
+
+  'a voter loses its disk': {
+    mesh: { ...threeWithClocks(0, 20, -20), hasDisk: true },
+    faults: { kinds: ['hold', 'partition', 'pause', 'reset'] },
+    async play(run, [voter]) {
+      const calls = traffic(run, run.leases(4));
+      await run.pass(0.5, 2);
+      voter.crash({ disk: 'wiped' });
+      await Promise.all([voter.restart(), calls]);
     },
   },
 };

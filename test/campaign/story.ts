@@ -1,5 +1,6 @@
 /** A story sets up a situation that random calls and random faults rarely reach. */
 
+import type { Goal } from '../../src/sim/checks/goals.ts';
 import type { MeshWishes } from '../../src/sim/faults/draw-mesh.ts';
 import type {
   PlanMesh,
@@ -11,6 +12,8 @@ import type {
 import type { Run } from './run.ts';
 
 export interface Story {
+  /** What some seeds of the story must reach. A test checks that. */
+  readonly goal?: Goal;
   /** What the story needs of the mesh. The seed decides the rest. */
   readonly mesh?: MeshWishes & Partial<PlanMesh>;
   readonly peer?: SimPeerOptions;
@@ -54,7 +57,7 @@ export function cut(run: Run, node: SimNode, others: readonly SimNode[], leases:
   });
 }
 
-/** Delays what one node sends to others for about so many leases. */
+/** Delays what a node sends to others for about so many leases, or until another stall ends. */
 export function stall(run: Run, from: SimNode, others: readonly SimNode[], leases: number): void {
   const time = run.pass(0.8 * leases, 1.2 * leases);
   for (const { id } of others.filter((other) => other !== from)) {

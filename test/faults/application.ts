@@ -18,6 +18,13 @@ const expectedErrors = [
   'TimeoutError', // the reason of the call's signal
 ];
 
+/** The errors that only some kinds of call may end with. */
+const kindsByError: Readonly<Record<string, readonly string[]>> = {
+  ERR_DEADLOCK: ['holding'],
+  ERR_LOCK_TIMEOUT: ['holding', 'semaphore', 'timeout'],
+  TimeoutError: ['signal'],
+};
+
 export class Application {
   readonly #context: Context;
   readonly #expectedErrors = new Set(expectedErrors);
@@ -92,11 +99,13 @@ export class Application {
     await Promise.all(this.#callers.splice(0));
   }
 
-  /** Takes all that the callers use, and releases it. It never ends if a lock has leaked. */
+  /** Takes and releases the locks that callers compete for. It never ends if one has leaked. */
   async takeEverything(): Promise<void> {
     const { peer } = this.#context;
     const locks: AsyncDisposable[] = [];
-    locks.push(await this.#retry(() => peer.acquire([...names, 'leader'])));
+    locks.push(
+      await this.#retry(() => peer.acquire([...names, 'leader', 'poller', `home of ${peer.id}`])),
+    );
     for (let permit = 0; permit < permits; permit++) {
       locks.push(await this.#retry(() => peer.semaphore('workers', permits).acquire()));
     }
@@ -177,6 +186,7 @@ export class Application {
       await run(call, this.#context);
     } catch (error) {
       call.outcome = this.#codeOf(error);
+      if (kindsByError[call.outcome]?.includes(kind) === false) throw error;
     }
     const { outcome, waitedMs } = call;
     this.#context.parent.report({ type: 'call', kind, outcome, waitedMs });

@@ -1,5 +1,6 @@
 /** Dozens of callers in each process, under faults that a seed draws: one fault a second. */
 
+import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Stream } from '../../src/sim/world/random.ts';
 import type { Mesh, Row } from './mesh.ts';
@@ -81,6 +82,11 @@ export function randomFaults(seconds: number, seed: number): Row {
       await mesh.finishWork();
       printRecoveries(recoveries);
       mesh.record.printCalls();
+      const hasLoss = mesh.record.incidents.some((what) => what.includes('lost its home lock'));
+      assert(
+        hasLoss || seconds < 2 * Object.keys(faults).length,
+        'No fault has cost a holder its lock',
+      );
     },
   };
 }

@@ -88,7 +88,11 @@ export const scenarios: readonly Row[] = [
     run: async (mesh) => {
       await mesh.tellAll('cron');
       const first = Math.ceil(Date.now() / 1_000) + 1;
-      const due = [0, 1, 2, 3].flatMap((n) => [`coordinated ${first + n}`, `single ${first + n}`]);
+      // When the fastest clock has had all six fires, the slowest has had the first four.
+      const due = [0, 1, 2, 3, 4, 5].flatMap((n) => [
+        `coordinated ${first + n}`,
+        `single ${first + n}`,
+      ]);
       await mesh.until('all fires ran', () => due.every((key) => mesh.record.fires.includes(key)));
       requireSingleFires(mesh);
     },

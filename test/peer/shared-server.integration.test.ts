@@ -66,6 +66,13 @@ describe('a shared HTTP server', () => {
     expect(await dial('/locks')).toMatch(/^another service answers there with HTTP 200/);
   });
 
+  test('that answers 404 makes the dialling peer ask to check the path', async () => {
+    server
+      .removeAllListeners('request')
+      .on('request', (_, response) => response.writeHead(404).end());
+    expect(await dial('/lock')).toBe('another service answers there with HTTP 404; check the path');
+  });
+
   test.each(['before', 'after'])('takes a WebSocketServer %s the peer', async (when) => {
     const serveChat = (): void => {
       const chat = new WebSocketServer({ server, path: '/chat' });

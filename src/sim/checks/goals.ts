@@ -70,7 +70,7 @@ export const goalNames = [
   'nobody was seen to lead any more',
 ] as const;
 
-type Goal = (typeof goalNames)[number];
+export type Goal = (typeof goalNames)[number];
 
 /** Goals that an effect shows. */
 const byEffect: Readonly<Partial<Record<Goal, Effect>>> = {
