@@ -25,8 +25,8 @@ export function placeOfCall(): Place {
 /** E.g. `run (/app/jobs.js:12:20), main (/app/main.js:3:1)`; `null` if no caller is seen. */
 export function describePlace({ stack }: Place): string | null {
   const frames = typeof stack === 'string' ? stack.split('\n    at ').slice(1) : [];
-  // The first frame is of this file, so its folder is that of the library.
-  const own = /[^( ]*[/\\]/.exec(frames[0] ?? '')?.[0];
+  // The first frame is in this file: in the folder of the bundle, or in `locks` among the sources.
+  const own = /[^( ]*[/\\]/.exec(frames[0] ?? '')?.[0].replace(/(?<=peer.)locks.$/, '');
   const isOfCaller = (frame: string): boolean => {
     return !(own !== undefined && frame.includes(own)) && !/\(?(node:|<anonymous>)/.test(frame);
   };
