@@ -42,9 +42,9 @@ const everything: readonly Source[] = [...src, ...outside, ...tests];
 
 /** Files over the limit of lines, each with the reason why it is still one thing. */
 const longFiles: ReadonlyMap<string, string> = new Map([
-  ['src/protocol/coordinator.ts', 'one machine: its moves are read together'],
+  ['src/protocol/coordinator/coordinator.ts', 'one machine: its moves are read together'],
   ['src/protocol/node.ts', 'the one place where inputs, rules and outputs meet'],
-  ['src/protocol/voter.ts', 'one machine: its moves are read together'],
+  ['src/protocol/voter/voter.ts', 'one machine: its moves are read together'],
 ]);
 
 const none: readonly string[] = [];
@@ -246,7 +246,7 @@ describe('the pages for look-up', () => {
 
 describe('protocol.md', () => {
   test('has a row for every message of the protocol', () => {
-    const files = ['message', 'leading', 'pursuit'].map((name) => `src/protocol/${name}.ts`);
+    const files = ['message', 'leading', 'pursuit'].map((name) => `src/protocol/model/${name}.ts`);
     const text = files.map((file) => sourceOf(file, textOf(file)).text).join('\n');
     const types = [...text.matchAll(/readonly type: '([a-z-]+)'/g)].map((match) => match[1]);
     expect(types).not.toEqual([]);

@@ -3,7 +3,7 @@
  * found it taken.
  */
 
-import type { Failure } from '../protocol/output.ts';
+import type { Failure } from '../protocol/model/output.ts';
 import type { Claims, Outcome } from './claims.ts';
 import type { LockmeshError, PeerClosedError } from './errors.ts';
 import { errorOf, isBusy } from './failures.ts';

@@ -5,7 +5,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import type { PeerId } from '../protocol/ids.ts';
+import type { PeerId } from '../protocol/model/ids.ts';
 
 const markBytes = 4;
 

@@ -12,7 +12,7 @@
  * is the expected one. One from elsewhere is linked only if none has answered for a lease.
  */
 
-import type { PeerId } from '../protocol/ids.ts';
+import type { PeerId } from '../protocol/model/ids.ts';
 import type { RemotePeer } from './handshake.ts';
 import type { Objection } from './handshake-messages.ts';
 import type { MeshFingerprint } from './link-types.ts';

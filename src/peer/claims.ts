@@ -6,10 +6,10 @@
  *                └──failed, aborted, given up──▶ gone
  */
 
-import { type ClaimId, claimId } from '../protocol/ids.ts';
-import type { Time } from '../protocol/input.ts';
-import type { Failure } from '../protocol/output.ts';
-import { Table } from '../protocol/table.ts';
+import { Table } from '../protocol/collections/table.ts';
+import { type ClaimId, claimId } from '../protocol/model/ids.ts';
+import type { Time } from '../protocol/model/input.ts';
+import type { Failure } from '../protocol/model/output.ts';
 import type { LockLostError, LockmeshError, LostReason, PeerClosedError } from './errors.ts';
 import { lostError } from './failures.ts';
 import { HeldLock, type LockKeeper } from './held-lock.ts';

@@ -2,7 +2,7 @@
  * What the driver of a core (driver.ts) tells of it.
  */
 
-import type { ClaimId, Incarnation, PeerId, Stamp } from '../protocol/ids.ts';
+import type { ClaimId, Incarnation, PeerId, Stamp } from '../protocol/model/ids.ts';
 import type {
   Failure,
   LeaderView,
@@ -10,7 +10,7 @@ import type {
   Lost,
   UnlinkReason,
   VoterState,
-} from '../protocol/output.ts';
+} from '../protocol/model/output.ts';
 import type { Refusal } from './link-types.ts';
 
 /** Nothing after `close`; a crash is the last. */

@@ -8,12 +8,18 @@
  * of the core ends this driver and nothing else: `onCrash`, once, and then silence.
  */
 
-import { unreachable } from '../protocol/assert.ts';
-import { type ClaimId, type Incarnation, type PeerId, timeMs, wallMs } from '../protocol/ids.ts';
-import type { Call, Input, Time } from '../protocol/input.ts';
+import { unreachable } from '../protocol/model/assert.ts';
+import {
+  type ClaimId,
+  type Incarnation,
+  type PeerId,
+  timeMs,
+  wallMs,
+} from '../protocol/model/ids.ts';
+import type { Call, Input, Time } from '../protocol/model/input.ts';
+import type { ClockAhead, Output, VoterState } from '../protocol/model/output.ts';
+import type { Precedence } from '../protocol/model/precedence.ts';
 import { Node, type NodeSizes } from '../protocol/node.ts';
-import type { ClockAhead, Output, VoterState } from '../protocol/output.ts';
-import type { Precedence } from '../protocol/precedence.ts';
 import { Alarm } from './alarm.ts';
 import type { DriverEvents } from './driver-events.ts';
 import type { DurableState } from './durable-state.ts';

@@ -4,8 +4,8 @@
  */
 
 import { createHash } from 'node:crypto';
-import { greater, noStamp } from '../protocol/clock.ts';
-import { type Incarnation, incarnation, type Stamp, stamp } from '../protocol/ids.ts';
+import { greater, noStamp } from '../protocol/model/clock.ts';
+import { type Incarnation, incarnation, type Stamp, stamp } from '../protocol/model/ids.ts';
 import { decode, encode } from './codec.ts';
 import { ConfigError } from './errors.ts';
 import { isRecord, refuse } from './option-checks.ts';

@@ -3,7 +3,7 @@
  * tells.
  */
 
-import { isValue, valueBytesMax } from '../protocol/claim.ts';
+import { isValue, valueBytesMax } from '../protocol/model/claim.ts';
 import { byteOrderMark, lockName, nameOf, optionsOf, refuse } from './call-checks.ts';
 import type { CampaignHost } from './campaign.ts';
 import type { Election, ElectOptions, Leader } from './election.ts';

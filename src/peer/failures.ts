@@ -3,9 +3,9 @@
  * error that the caller gets.
  */
 
-import { unreachable } from '../protocol/assert.ts';
-import type { Failure, GroupAsked, KnownHolder, Standing } from '../protocol/output.ts';
-import type { Hop } from '../protocol/pursuit.ts';
+import { unreachable } from '../protocol/model/assert.ts';
+import type { Failure, GroupAsked, KnownHolder, Standing } from '../protocol/model/output.ts';
+import type { Hop } from '../protocol/model/pursuit.ts';
 import {
   DeadlockError,
   type LockHolder,

@@ -3,8 +3,8 @@
  * arrays that a library goes by. bench.md has what either way costs.
  */
 
-import type { Frame } from '../protocol/message.ts';
-import { type ParseResult, readFrame, writeFrame } from '../protocol/wire.ts';
+import type { Frame } from '../protocol/model/message.ts';
+import { type ParseResult, readFrame, writeFrame } from '../protocol/wire/wire.ts';
 import { FrameReader } from './frame-reader.ts';
 import { FrameWriter } from './frame-writer.ts';
 

@@ -4,7 +4,7 @@
  */
 
 import { isUtf8 } from 'node:buffer';
-import type { FieldSource } from '../protocol/fields.ts';
+import type { FieldSource } from '../protocol/wire/fields.ts';
 import { decodeAt } from './codec.ts';
 
 /** Text of up to so many bytes is put together here if it is ASCII: most is, and it is faster. */

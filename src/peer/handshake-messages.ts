@@ -9,9 +9,15 @@
  * other by name.
  */
 
-import { type Incarnation, incarnation, isPeerId, type PeerId, peerId } from '../protocol/ids.ts';
-import { type Precedence, precedences } from '../protocol/precedence.ts';
-import type { VersionRange } from '../protocol/version.ts';
+import {
+  type Incarnation,
+  incarnation,
+  isPeerId,
+  type PeerId,
+  peerId,
+} from '../protocol/model/ids.ts';
+import { type Precedence, precedences } from '../protocol/model/precedence.ts';
+import type { VersionRange } from '../protocol/wire/version.ts';
 import { nonceBytes, proofBytes, secretsMax } from './authentication.ts';
 import { decode, encode } from './codec.ts';
 import type { MeshFingerprint, RefusalCode } from './link-types.ts';

@@ -3,8 +3,8 @@
  * unauthenticated side receives only a code, and only its code is trusted.
  */
 
-import type { Incarnation, PeerId } from '../protocol/ids.ts';
-import type { Precedence } from '../protocol/precedence.ts';
+import type { Incarnation, PeerId } from '../protocol/model/ids.ts';
+import type { Precedence } from '../protocol/model/precedence.ts';
 import {
   type Envelope,
   encodeEnvelope,

@@ -13,9 +13,9 @@
  * cannot make a peer take itself for a duplicate.
  */
 
-import type { Incarnation, PeerId } from '../protocol/ids.ts';
-import type { Precedence } from '../protocol/precedence.ts';
-import { commonVersion, type VersionRange } from '../protocol/version.ts';
+import type { Incarnation, PeerId } from '../protocol/model/ids.ts';
+import type { Precedence } from '../protocol/model/precedence.ts';
+import { commonVersion, type VersionRange } from '../protocol/wire/version.ts';
 import { isElsewhere } from './address-marks.ts';
 import { hasProof, makeProofs } from './authentication.ts';
 import {

@@ -6,9 +6,9 @@
  *      └──lost, or closed by the peer──▶ ended (signal aborted)
  */
 
-import { sharedOnly } from '../protocol/claim.ts';
-import type { ClaimId } from '../protocol/ids.ts';
-import type { Resource } from '../protocol/message.ts';
+import { sharedOnly } from '../protocol/model/claim.ts';
+import type { ClaimId } from '../protocol/model/ids.ts';
+import type { Resource } from '../protocol/model/message.ts';
 import type { LockLostError, PeerClosedError } from './errors.ts';
 import { createController } from './listen.ts';
 import type { Lock, LockMode } from './lock.ts';

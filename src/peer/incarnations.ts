@@ -4,7 +4,7 @@
  * when its hybrid clock is too far ahead (rule 7.6).
  */
 
-import { stampAt } from '../protocol/clock.ts';
+import { stampAt } from '../protocol/model/clock.ts';
 import {
   type ClaimId,
   type Incarnation,
@@ -13,8 +13,8 @@ import {
   type PeerId,
   stamp,
   wallMs,
-} from '../protocol/ids.ts';
-import type { Time } from '../protocol/input.ts';
+} from '../protocol/model/ids.ts';
+import type { Time } from '../protocol/model/input.ts';
 import type { ClaimsDriver } from './claims.ts';
 import { Driver } from './driver.ts';
 import type { DriverEvents } from './driver-events.ts';

@@ -3,7 +3,7 @@
  * ahead (rule 6.7). The errors of lost locks name it.
  */
 
-import type { Time } from '../protocol/input.ts';
+import type { Time } from '../protocol/model/input.ts';
 
 export interface Interruption {
   /**

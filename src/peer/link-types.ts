@@ -2,10 +2,10 @@
  * What the link manager (links.ts) takes, tells and shows.
  */
 
-import type { Incarnation, PeerId } from '../protocol/ids.ts';
-import type { OptionsDiffer } from '../protocol/input.ts';
-import type { MeshOptions } from '../protocol/options.ts';
-import type { Precedence } from '../protocol/precedence.ts';
+import type { Incarnation, PeerId } from '../protocol/model/ids.ts';
+import type { OptionsDiffer } from '../protocol/model/input.ts';
+import type { MeshOptions } from '../protocol/model/options.ts';
+import type { Precedence } from '../protocol/model/precedence.ts';
 
 /** What must be equal on all peers of a mesh, its name included; compared in the handshake. */
 export interface MeshFingerprint extends MeshOptions {

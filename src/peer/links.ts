@@ -9,8 +9,8 @@
  * (strangers.ts), and dialled ones the dials' (dials.ts), until both ends have proved who they are.
  */
 
-import type { PeerId } from '../protocol/ids.ts';
-import { protocolVersions } from '../protocol/version.ts';
+import type { PeerId } from '../protocol/model/ids.ts';
+import { protocolVersions } from '../protocol/wire/version.ts';
 import { markAddresses } from './address-marks.ts';
 import { type Applicant, findObjection } from './admission.ts';
 import { nonceBytes } from './authentication.ts';

@@ -3,9 +3,9 @@
  * of the calling code, hence a `TypeError`.
  */
 
-import { namesMax } from '../protocol/claim.ts';
-import type { ClaimId } from '../protocol/ids.ts';
-import type { Mode, Patience, Resource } from '../protocol/message.ts';
+import { namesMax } from '../protocol/model/claim.ts';
+import type { ClaimId } from '../protocol/model/ids.ts';
+import type { Mode, Patience, Resource } from '../protocol/model/message.ts';
 import { nameOf, optionsOf, type RecordKind, recordOf, refuse, signalOf } from './call-checks.ts';
 import { describeValue, isRecord, type RawOptions } from './option-checks.ts';
 

@@ -3,7 +3,7 @@
  * where that fails: until it succeeds the core casts no vote that needs it.
  */
 
-import type { Stamp } from '../protocol/ids.ts';
+import type { Stamp } from '../protocol/model/ids.ts';
 import type { DurableState } from './durable-state.ts';
 
 /** Called back later, never from within `save` or `wake`. */

@@ -3,7 +3,7 @@
  * listener that is told of it may call back in, comes after those that were there before.
  */
 
-import type { Output } from '../protocol/output.ts';
+import type { Output } from '../protocol/model/output.ts';
 
 export class OutputQueue {
   readonly #perform: (output: Output) => void;

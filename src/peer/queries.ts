@@ -2,10 +2,10 @@
  * Answers who holds what and who waits: of this peer's own claims, or of all that voters know.
  */
 
-import { aheadMs } from '../protocol/clock.ts';
-import { type LookNumber, lookNumber, wallMs } from '../protocol/ids.ts';
-import type { Sight } from '../protocol/message.ts';
-import type { Looked } from '../protocol/output.ts';
+import { aheadMs } from '../protocol/model/clock.ts';
+import { type LookNumber, lookNumber, wallMs } from '../protocol/model/ids.ts';
+import type { Sight } from '../protocol/model/message.ts';
+import type { Looked } from '../protocol/model/output.ts';
 import { lockName, nameOf, optionsOf, refuse } from './call-checks.ts';
 import type { Claims } from './claims.ts';
 import type { PeerClosedError } from './errors.ts';

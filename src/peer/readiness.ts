@@ -3,7 +3,7 @@
  * and this peer too if it is a voter: who restarts voters one after the other waits for `ready`.
  */
 
-import { votersForAll } from '../protocol/groups.ts';
+import { votersForAll } from '../protocol/model/groups.ts';
 import { signalIn } from './call-checks.ts';
 import { listen } from './listen.ts';
 import type { Log } from './logging.ts';

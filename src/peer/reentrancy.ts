@@ -4,8 +4,8 @@
  */
 
 import { AsyncLocalStorage } from 'node:async_hooks';
-import type { ClaimId } from '../protocol/ids.ts';
-import type { Resource } from '../protocol/message.ts';
+import type { ClaimId } from '../protocol/model/ids.ts';
+import type { Resource } from '../protocol/model/message.ts';
 
 /** A lock, as far as it matters to what its holder asks for next. */
 export interface HeldByCaller {

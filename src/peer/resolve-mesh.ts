@@ -2,7 +2,7 @@
  * Checks the options that must be equal on all peers of a mesh, and completes them.
  */
 
-import { isPeerId, type PeerId } from '../protocol/ids.ts';
+import { isPeerId, type PeerId } from '../protocol/model/ids.ts';
 import type { MeshFingerprint } from './link-types.ts';
 import {
   booleanOf,

@@ -5,8 +5,8 @@
 
 import { resolve } from 'node:path';
 import { Writable } from 'node:stream';
-import { isPeerId, type PeerId } from '../protocol/ids.ts';
-import { defaultLimits, type Limits } from '../protocol/options.ts';
+import { isPeerId, type PeerId } from '../protocol/model/ids.ts';
+import { defaultLimits, type Limits } from '../protocol/model/options.ts';
 import { ConfigError } from './errors.ts';
 import { defaultLinkLimits, type LinkLimits, type MeshFingerprint } from './link-types.ts';
 import { fromWinston, isWinston, type Logger } from './logging.ts';

@@ -3,11 +3,11 @@
  * (node-runtime.ts), the simulator its own; nothing else in src/peer may reach for them.
  */
 
-import type { ClaimId, Incarnation, PeerId } from '../protocol/ids.ts';
-import type { Input, Time } from '../protocol/input.ts';
+import type { ClaimId, Incarnation, PeerId } from '../protocol/model/ids.ts';
+import type { Input, Time } from '../protocol/model/input.ts';
+import type { NodeOptions } from '../protocol/model/options.ts';
+import type { Output } from '../protocol/model/output.ts';
 import type { NodeSizes } from '../protocol/node.ts';
-import type { NodeOptions } from '../protocol/options.ts';
-import type { Output } from '../protocol/output.ts';
 import type { Transport } from './transport.ts';
 
 export interface Runtime {

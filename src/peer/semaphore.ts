@@ -4,7 +4,7 @@
  * claims can have a majority.)
  */
 
-import { nameBytesMax } from '../protocol/claim.ts';
+import { nameBytesMax } from '../protocol/model/claim.ts';
 import { callbackOf, type NameKind, nameOf, refuse } from './call-checks.ts';
 import type { AcquireAnyOptions, Lock, TryAcquireOptions } from './lock.ts';
 import { alternativesMax, anyRequestsOf } from './lock-request.ts';

@@ -3,7 +3,7 @@
  * runs.
  */
 
-import { nameBytesMax } from '../protocol/claim.ts';
+import { nameBytesMax } from '../protocol/model/claim.ts';
 import { Alarm } from './alarm.ts';
 import { lockName, type NameKind, nameOf, recordOf, refuse } from './call-checks.ts';
 import type { LeaderWork } from './election.ts';

@@ -2,9 +2,9 @@
  * A picture of a peer and its mesh at one moment, for people and for health checks.
  */
 
-import { countGroups, groupsWithout } from '../protocol/groups.ts';
-import type { PeerId } from '../protocol/ids.ts';
-import type { VoterState as CoreVoterState } from '../protocol/output.ts';
+import { countGroups, groupsWithout } from '../protocol/model/groups.ts';
+import type { PeerId } from '../protocol/model/ids.ts';
+import type { VoterState as CoreVoterState } from '../protocol/model/output.ts';
 import type { Driver } from './driver.ts';
 import type { DurableState } from './durable-state.ts';
 import type { VoterState } from './events.ts';

@@ -4,7 +4,7 @@
  * was refused counts until its connection is gone.
  */
 
-import type { PeerId } from '../protocol/ids.ts';
+import type { PeerId } from '../protocol/model/ids.ts';
 import type { HandshakeStep, ListenerHandshake, RemotePeer } from './handshake.ts';
 import { type Refused, refuseStranger } from './handshake-refusals.ts';
 import type { Connection } from './transport.ts';

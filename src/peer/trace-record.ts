@@ -3,9 +3,9 @@
  * (src/sim/trace). In a file, each record is one line of JSON, in which `Infinity` is `null`.
  */
 
-import type { Input } from '../protocol/input.ts';
-import type { NodeOptions } from '../protocol/options.ts';
-import type { Output } from '../protocol/output.ts';
+import type { Input } from '../protocol/model/input.ts';
+import type { NodeOptions } from '../protocol/model/options.ts';
+import type { Output } from '../protocol/model/output.ts';
 
 /** The fields of every record: the peer, and the time by its own clocks. */
 export interface TraceHead {

@@ -2,7 +2,7 @@
  * Makes a record of each step of the cores of one peer, and hands it to a sink.
  */
 
-import type { Time } from '../protocol/input.ts';
+import type { Time } from '../protocol/model/input.ts';
 import type { CoreEnd, CoreStart, StepWatcher, WatchedCore, WatchedStep } from './runtime.ts';
 import type { TraceHead, TraceRecord } from './trace-record.ts';
 

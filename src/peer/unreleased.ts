@@ -5,7 +5,7 @@
  *     granted ──first look──▶ new ──second look──▶ watched ──collected──▶ warning
  */
 
-import type { ClaimId } from '../protocol/ids.ts';
+import type { ClaimId } from '../protocol/model/ids.ts';
 import type { Claims } from './claims.ts';
 import { describePlace } from './place.ts';
 import type { Collector, Timer } from './runtime.ts';

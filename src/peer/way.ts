@@ -9,7 +9,7 @@
  *                    lost, dropped                        an older link
  */
 
-import type { Incarnation, PeerId } from '../protocol/ids.ts';
+import type { Incarnation, PeerId } from '../protocol/model/ids.ts';
 import { redialDelayMs, type Setback } from './backoff.ts';
 import type { RemotePeer } from './handshake.ts';
 import type { Refused } from './handshake-refusals.ts';

@@ -4,7 +4,7 @@
  * many.
  */
 
-import type { PeerId } from '../protocol/ids.ts';
+import type { PeerId } from '../protocol/model/ids.ts';
 import type { LinksOptions } from './link-types.ts';
 import type { Runtime } from './runtime.ts';
 import { Way } from './way.ts';

@@ -3,12 +3,12 @@
  * in the words of message.ts, input.ts and output.ts. Nothing else prints.
  */
 
-import { unreachable } from './assert.ts';
-import { aheadMs, noStamp, stampAfter } from './clock.ts';
-import type { EntrySnapshot } from './entry.ts';
-import { roundId, type Stamp, wallMs } from './ids.ts';
-import type { Input } from './input.ts';
-import type { Leading } from './leading.ts';
+import type { Ballot } from './coordinator/round.ts';
+import { unreachable } from './model/assert.ts';
+import { aheadMs, noStamp, stampAfter } from './model/clock.ts';
+import { roundId, type Stamp, wallMs } from './model/ids.ts';
+import type { Input } from './model/input.ts';
+import type { Leading } from './model/leading.ts';
 import type {
   Frame,
   Hello,
@@ -21,11 +21,11 @@ import type {
   Resource,
   Sight,
   View,
-} from './message.ts';
+} from './model/message.ts';
+import type { Failure, Output, Standing } from './model/output.ts';
+import type { Hop, Pursuit } from './model/pursuit.ts';
 import type { NodeSnapshot } from './node.ts';
-import type { Failure, Output, Standing } from './output.ts';
-import type { Hop, Pursuit } from './pursuit.ts';
-import type { Ballot } from './round.ts';
+import type { EntrySnapshot } from './voter/entry.ts';
 
 /** A stamp as `milliseconds.counter` of its clock's epoch; `-` for none. */
 export function describeStamp(stamp: Stamp): string {

@@ -9,12 +9,19 @@
  * `wake` not long after `nextWake()`. More of either is harmless.
  */
 
-import { unreachable } from './assert.ts';
-import { Census } from './census.ts';
-import { greater, HybridClock, noStamp, stampAt } from './clock.ts';
-import { ClockBound } from './clock-bound.ts';
-import { type ClaimView, Coordinator, type CoordinatorSnapshot } from './coordinator.ts';
-import { Groups, votersForAll } from './groups.ts';
+import { Census } from './coordinator/census.ts';
+import {
+  type ClaimView,
+  Coordinator,
+  type CoordinatorSnapshot,
+} from './coordinator/coordinator.ts';
+import { Leaders, type LeadersSnapshot } from './coordinator/leaders.ts';
+import { type LookSnapshot, Looks } from './coordinator/looks.ts';
+import { ClockBound } from './links/clock-bound.ts';
+import { Link, type LinkSnapshot } from './links/link.ts';
+import { unreachable } from './model/assert.ts';
+import { greater, HybridClock, noStamp, stampAt } from './model/clock.ts';
+import { Groups, votersForAll } from './model/groups.ts';
 import {
   type ClaimId,
   type LeaseTimeMs,
@@ -26,12 +33,16 @@ import {
   type TimeMs,
   timeMs,
   type WallMs,
-} from './ids.ts';
-import type { FrameArrived, Input, LinkUp, LookAround, OptionsDiffer, Time } from './input.ts';
-import { Leaders, type LeadersSnapshot } from './leaders.ts';
-import { type LeaseClock, leaseNow, startLeaseClock, stepLeaseClock } from './lease-clock.ts';
-import { Link, type LinkSnapshot } from './link.ts';
-import { type LookSnapshot, Looks } from './looks.ts';
+} from './model/ids.ts';
+import type {
+  FrameArrived,
+  Input,
+  LinkUp,
+  LookAround,
+  OptionsDiffer,
+  Time,
+} from './model/input.ts';
+import { type LeaseClock, leaseNow, startLeaseClock, stepLeaseClock } from './model/lease-clock.ts';
 import {
   type Abort,
   type CoordinatorMessage,
@@ -42,13 +53,13 @@ import {
   type Release,
   type VoterMessage,
   type Watch,
-} from './message.ts';
-import type { NodeOptions } from './options.ts';
-import type { Output, UnlinkReason, VoterState } from './output.ts';
-import { mustGiveWay, type Precedence } from './precedence.ts';
-import { Recovery, type RecoverySnapshot } from './recovery.ts';
-import type { Sender } from './sessions.ts';
-import { Voter, type VoterSnapshot } from './voter.ts';
+} from './model/message.ts';
+import type { NodeOptions } from './model/options.ts';
+import type { Output, UnlinkReason, VoterState } from './model/output.ts';
+import { mustGiveWay, type Precedence } from './model/precedence.ts';
+import { Recovery, type RecoverySnapshot } from './voter/recovery.ts';
+import type { Sender } from './voter/sessions.ts';
+import { Voter, type VoterSnapshot } from './voter/voter.ts';
 
 /** The whole state of a node as plain data: moments are relative to the time of the snapshot. */
 export interface NodeSnapshot {

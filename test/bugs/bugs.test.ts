@@ -53,7 +53,7 @@ describe('an edit', () => {
 });
 
 describe('planting', () => {
-  const file = 'src/protocol/assert.ts';
+  const file = 'src/protocol/model/assert.ts';
   const bugWith = (code: string): Bug =>
     parseBug(`sample: check crash, rules 1\nA story.\n@ ${file}\n- if (!condition)\n+ ${code}`);
 

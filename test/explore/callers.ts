@@ -2,8 +2,8 @@
  * What the callers know about their claims, checked against the guarantees at every change.
  */
 
-import { conflicts, sharedOnly } from '../../src/protocol/claim.ts';
 import type { Resource } from '../../src/protocol/index.ts';
+import { conflicts, sharedOnly } from '../../src/protocol/model/claim.ts';
 import { Numbering } from './numbering.ts';
 import type { Scope } from './scope.ts';
 import type { State } from './state.ts';

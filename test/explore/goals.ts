@@ -2,7 +2,7 @@
  * The situations that a scope can demand to reach. A search that misses them has shown little.
  */
 
-import { unreachable } from '../../src/protocol/assert.ts';
+import { unreachable } from '../../src/protocol/model/assert.ts';
 import type { Status } from './callers.ts';
 import type { Round } from './canonical.ts';
 import type { Core } from './cores.ts';

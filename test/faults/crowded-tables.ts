@@ -5,8 +5,8 @@
 
 import { Claims, type ClaimsDriver } from '../../src/peer/claims.ts';
 import { anyRequestsOf } from '../../src/peer/lock-request.ts';
-import { type ClaimId, timeMs, wallMs } from '../../src/protocol/ids.ts';
-import { Table } from '../../src/protocol/table.ts';
+import { Table } from '../../src/protocol/collections/table.ts';
+import { type ClaimId, timeMs, wallMs } from '../../src/protocol/model/ids.ts';
 
 const permits = Array.from({ length: 32 }, (_, at) => `pool#${at}`);
 const byNumber = new Table<ClaimId, object>();

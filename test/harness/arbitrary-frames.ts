@@ -1,7 +1,6 @@
 /** Any frame that the protocol may send, for property tests. */
 
 import fc from 'fast-check';
-import { isExclusive, isName, isValue, namesMax } from '../../src/protocol/claim.ts';
 import {
   type Frame,
   generation,
@@ -19,6 +18,7 @@ import {
   sessionNumber,
   stamp,
 } from '../../src/protocol/index.ts';
+import { isExclusive, isName, isValue, namesMax } from '../../src/protocol/model/claim.ts';
 
 const anyCount = fc.maxSafeNat();
 const fromOne = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER });

@@ -10,7 +10,7 @@ import {
   ListenerHandshake,
 } from '../../src/peer/handshake.ts';
 import type { MeshFingerprint } from '../../src/peer/link-types.ts';
-import { incarnation, type PeerId, peerId } from '../../src/protocol/ids.ts';
+import { incarnation, type PeerId, peerId } from '../../src/protocol/model/ids.ts';
 
 export const a: PeerId = peerId('a');
 export const b: PeerId = peerId('b');

@@ -7,7 +7,7 @@ import type { LinkStatus, LinksOptions, MeshFingerprint } from '../../src/peer/l
 import { defaultLinkLimits, type Refusal } from '../../src/peer/link-types.ts';
 import { Links } from '../../src/peer/links.ts';
 import type { Runtime } from '../../src/peer/runtime.ts';
-import { incarnation, type PeerId, peerId } from '../../src/protocol/ids.ts';
+import { incarnation, type PeerId, peerId } from '../../src/protocol/model/ids.ts';
 import { microtasks } from '../../src/sim/world/drain.ts';
 import { Stream } from '../../src/sim/world/random.ts';
 import { ManualNetwork, urlOf } from './manual-network.ts';

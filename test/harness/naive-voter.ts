@@ -9,10 +9,10 @@ import {
   isBefore,
   isExclusive,
   sharedOnly,
-} from '../../src/protocol/claim.ts';
-import type { PeerId, RoundId, RoundNumber, Stamp } from '../../src/protocol/ids.ts';
-import { stamp } from '../../src/protocol/ids.ts';
-import type { Patience, Resource } from '../../src/protocol/message.ts';
+} from '../../src/protocol/model/claim.ts';
+import type { PeerId, RoundId, RoundNumber, Stamp } from '../../src/protocol/model/ids.ts';
+import { stamp } from '../../src/protocol/model/ids.ts';
+import type { Patience, Resource } from '../../src/protocol/model/message.ts';
 
 export interface NaiveEntry {
   readonly id: RoundId;

@@ -1,5 +1,6 @@
 /** Complete values of the protocol, for tests that care about few of their fields. */
 
+import type { Round } from '../../src/protocol/coordinator/round.ts';
 import {
   type Acquire,
   claimId,
@@ -11,7 +12,6 @@ import {
   timeMs,
   wallMs,
 } from '../../src/protocol/index.ts';
-import type { Round } from '../../src/protocol/round.ts';
 
 const forever = timeMs(Number.POSITIVE_INFINITY);
 

@@ -4,9 +4,7 @@
 
 import fc from 'fast-check';
 import { expect } from 'vitest';
-import { conflicts, isBefore, isExclusive } from '../../src/protocol/claim.ts';
-import type { EndedFloors } from '../../src/protocol/ended-floors.ts';
-import { Entry } from '../../src/protocol/entry.ts';
+import { conflicts, isBefore, isExclusive } from '../../src/protocol/model/claim.ts';
 import {
   generation,
   incarnation,
@@ -16,9 +14,11 @@ import {
   stamp,
   type TimeMs,
   timeMs,
-} from '../../src/protocol/ids.ts';
-import type { Mode, Resource } from '../../src/protocol/message.ts';
-import { QueueTable } from '../../src/protocol/queue-table.ts';
+} from '../../src/protocol/model/ids.ts';
+import type { Mode, Resource } from '../../src/protocol/model/message.ts';
+import type { EndedFloors } from '../../src/protocol/voter/ended-floors.ts';
+import { Entry } from '../../src/protocol/voter/entry.ts';
+import { QueueTable } from '../../src/protocol/voter/queue-table.ts';
 
 const names = ['v', 'w', 'x', 'y', 'z'];
 export const now: TimeMs = timeMs(1);

@@ -1,7 +1,6 @@
 /** One voter that votes. A test sends it the messages of coordinators, and reads its answers. */
 
 import assert from 'node:assert/strict';
-import type { Entry } from '../../src/protocol/entry.ts';
 import {
   incarnation,
   type Limits,
@@ -12,8 +11,9 @@ import {
   type TimeMs,
   timeMs,
 } from '../../src/protocol/index.ts';
-import type { Sender } from '../../src/protocol/sessions.ts';
-import { type Answer, Voter } from '../../src/protocol/voter.ts';
+import type { Entry } from '../../src/protocol/voter/entry.ts';
+import type { Sender } from '../../src/protocol/voter/sessions.ts';
+import { type Answer, Voter } from '../../src/protocol/voter/voter.ts';
 import { nodeOptions } from './node-options.ts';
 import { prepareOf, type Terms } from './samples.ts';
 

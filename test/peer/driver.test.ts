@@ -10,7 +10,7 @@ import {
   LockLostError,
   PeerClosedError,
 } from '../../src/peer/errors.ts';
-import { InvariantError } from '../../src/protocol/assert.ts';
+import { InvariantError } from '../../src/protocol/model/assert.ts';
 import { Node } from '../../src/protocol/node.ts';
 import { errorOf, warningsOf } from '../harness/waiting.ts';
 import {

@@ -7,7 +7,7 @@ import { describe, expect, test } from 'vitest';
 import { decode, encode } from '../../src/peer/codec.ts';
 import { DurableState } from '../../src/peer/durable-state.ts';
 import { resolveOptions } from '../../src/peer/resolve-options.ts';
-import { incarnation, stamp } from '../../src/protocol/ids.ts';
+import { incarnation, stamp } from '../../src/protocol/model/ids.ts';
 import { Disk } from '../harness/world.ts';
 
 const voters = { a: 'ws://10.0.0.1:7400', b: 'ws://10.0.0.2:7400', c: 'ws://10.0.0.3:7400' };

@@ -7,8 +7,8 @@ import * as errors from '../../src/peer/errors.ts';
 import { errorOf, type FailureContext, isBusy, lostError } from '../../src/peer/failures.ts';
 import { acquireRequestOf, tryRequestOf } from '../../src/peer/lock-request.ts';
 import type { VoterView } from '../../src/peer/status.ts';
-import { peerId } from '../../src/protocol/ids.ts';
-import type { Failure, Standing } from '../../src/protocol/output.ts';
+import { peerId } from '../../src/protocol/model/ids.ts';
+import type { Failure, Standing } from '../../src/protocol/model/output.ts';
 
 const a = peerId('a');
 const b = peerId('b');

@@ -7,7 +7,7 @@ import { describe, expect, test } from 'vitest';
 import { decode, encode } from '../../src/peer/codec.ts';
 import { DiallerHandshake, ListenerHandshake } from '../../src/peer/handshake.ts';
 import { handshakeBytesMax } from '../../src/peer/handshake-messages.ts';
-import { peerId } from '../../src/protocol/ids.ts';
+import { peerId } from '../../src/protocol/model/ids.ts';
 import { a, b, meet, mesh, options, replay } from '../harness/handshake-meeting.ts';
 
 describe('a replayed handshake', () => {

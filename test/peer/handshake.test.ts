@@ -7,7 +7,7 @@ import { encode } from '../../src/peer/codec.ts';
 import { type Objection, parseShowing } from '../../src/peer/handshake-messages.ts';
 import { findDissenter } from '../../src/peer/handshake-refusals.ts';
 import type { MeshFingerprint } from '../../src/peer/link-types.ts';
-import { incarnation, peerId } from '../../src/protocol/ids.ts';
+import { incarnation, peerId } from '../../src/protocol/model/ids.ts';
 import { a, b, meet, mesh } from '../harness/handshake-meeting.ts';
 
 describe('a handshake', () => {

@@ -7,8 +7,8 @@ import { encode } from '../../src/peer/codec.ts';
 import { defaultLinkLimits } from '../../src/peer/link-types.ts';
 import { intervalMs } from '../../src/peer/refusal-reports.ts';
 import type { Connection } from '../../src/peer/transport.ts';
-import { peerId } from '../../src/protocol/ids.ts';
-import { protocolVersions } from '../../src/protocol/version.ts';
+import { peerId } from '../../src/protocol/model/ids.ts';
+import { protocolVersions } from '../../src/protocol/wire/version.ts';
 import { LinksWorld, linkedTo, type PeerOfWorld, statusOf } from '../harness/links-world.ts';
 import { Recorder } from '../harness/transport-suite.ts';
 

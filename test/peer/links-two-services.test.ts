@@ -4,7 +4,7 @@
  */
 
 import { expect, test } from 'vitest';
-import { type PeerId, peerId } from '../../src/protocol/ids.ts';
+import { type PeerId, peerId } from '../../src/protocol/model/ids.ts';
 import { LinksWorld, linkedTo } from '../harness/links-world.ts';
 
 const leaseMs = 10_000;

@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest';
 import { OutputQueue } from '../../src/peer/output-queue.ts';
-import { type ClaimId, claimId } from '../../src/protocol/ids.ts';
-import type { Output } from '../../src/protocol/output.ts';
+import { type ClaimId, claimId } from '../../src/protocol/model/ids.ts';
+import type { Output } from '../../src/protocol/model/output.ts';
 
 const wanted = (claim: number): Output => ({ type: 'wanted', claim: claimId(claim) });
 

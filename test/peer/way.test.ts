@@ -5,7 +5,7 @@
 import { expect, test } from 'vitest';
 import { type Refused, refuseStranger } from '../../src/peer/handshake-refusals.ts';
 import { Way } from '../../src/peer/way.ts';
-import { peerId } from '../../src/protocol/ids.ts';
+import { peerId } from '../../src/protocol/model/ids.ts';
 
 function refused(byUs: boolean): Refused {
   return { ...refuseStranger('malformed', 'A frame of the link', peerId('b')), byUs };

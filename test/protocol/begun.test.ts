@@ -2,9 +2,9 @@
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Begun } from '../../src/protocol/begun.ts';
-import { conflicts } from '../../src/protocol/claim.ts';
-import type { Mode } from '../../src/protocol/message.ts';
+import { Begun } from '../../src/protocol/coordinator/begun.ts';
+import { conflicts } from '../../src/protocol/model/claim.ts';
+import type { Mode } from '../../src/protocol/model/message.ts';
 import { roundOf } from '../harness/samples.ts';
 
 const resources = fc

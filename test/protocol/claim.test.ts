@@ -8,9 +8,9 @@ import {
   isName,
   nameBytesMax,
   type Priority,
-} from '../../src/protocol/claim.ts';
-import { type PeerId, peerId, stamp } from '../../src/protocol/ids.ts';
-import type { Patience, Resource } from '../../src/protocol/message.ts';
+} from '../../src/protocol/model/claim.ts';
+import { type PeerId, peerId, stamp } from '../../src/protocol/model/ids.ts';
+import type { Patience, Resource } from '../../src/protocol/model/message.ts';
 
 const anyClaim: fc.Arbitrary<Resource[]> = fc.uniqueArray(
   fc.record({

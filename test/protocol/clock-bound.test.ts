@@ -1,9 +1,9 @@
 /** Which clock is too far ahead: another peer's, or the own one (rules 2.1 and 7.6). */
 
 import { describe, expect, test } from 'vitest';
-import { stampAt } from '../../src/protocol/clock.ts';
-import { ClockBound } from '../../src/protocol/clock-bound.ts';
-import { peerId, type Stamp, wallMs } from '../../src/protocol/ids.ts';
+import { ClockBound } from '../../src/protocol/links/clock-bound.ts';
+import { stampAt } from '../../src/protocol/model/clock.ts';
+import { peerId, type Stamp, wallMs } from '../../src/protocol/model/ids.ts';
 import { nodeOptions } from '../harness/node-options.ts';
 
 const minuteMs = 60_000;

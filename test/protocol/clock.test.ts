@@ -9,8 +9,8 @@ import {
   stampAfter,
   stampAt,
   ticketSlots,
-} from '../../src/protocol/clock.ts';
-import { stamp, wallMs } from '../../src/protocol/ids.ts';
+} from '../../src/protocol/model/clock.ts';
+import { stamp, wallMs } from '../../src/protocol/model/ids.ts';
 
 const epoch = Date.UTC(2024, 0, 1);
 const anyWall = fc.integer({ min: 0, max: epoch + 2 ** 41 - 1 }).map((ms) => wallMs(ms));

@@ -2,8 +2,8 @@
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { Deadlines } from '../../src/protocol/deadlines.ts';
-import { timeMs } from '../../src/protocol/ids.ts';
+import { Deadlines } from '../../src/protocol/collections/deadlines.ts';
+import { timeMs } from '../../src/protocol/model/ids.ts';
 
 const anyStep = fc.oneof(
   fc.record({ type: fc.constant('add' as const), at: fc.nat(100) }),

@@ -1,9 +1,9 @@
 /** Which votes wait for the state file, and what is written to it (rules 7.5 and 7.6). */
 
 import { describe, expect, test } from 'vitest';
-import { noStamp, stampAfter } from '../../src/protocol/clock.ts';
-import { DurableMark } from '../../src/protocol/durable-mark.ts';
-import { stamp } from '../../src/protocol/ids.ts';
+import { noStamp, stampAfter } from '../../src/protocol/model/clock.ts';
+import { stamp } from '../../src/protocol/model/ids.ts';
+import { DurableMark } from '../../src/protocol/voter/durable-mark.ts';
 
 const token = stamp(1_000_000);
 

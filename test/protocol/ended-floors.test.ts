@@ -2,9 +2,9 @@
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { EndedFloors } from '../../src/protocol/ended-floors.ts';
-import { stamp } from '../../src/protocol/ids.ts';
-import type { Mode } from '../../src/protocol/message.ts';
+import { stamp } from '../../src/protocol/model/ids.ts';
+import type { Mode } from '../../src/protocol/model/message.ts';
+import { EndedFloors } from '../../src/protocol/voter/ended-floors.ts';
 
 const anyEnding = fc.record({
   name: fc.string({ maxLength: 3 }),

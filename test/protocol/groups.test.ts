@@ -2,9 +2,14 @@
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { countGroups, Groups, groupsWithout, votersForAll } from '../../src/protocol/groups.ts';
-import { peerId } from '../../src/protocol/ids.ts';
-import type { Resource } from '../../src/protocol/message.ts';
+import {
+  countGroups,
+  Groups,
+  groupsWithout,
+  votersForAll,
+} from '../../src/protocol/model/groups.ts';
+import { peerId } from '../../src/protocol/model/ids.ts';
+import type { Resource } from '../../src/protocol/model/message.ts';
 
 const nine = Array.from({ length: 9 }, (_, index) => peerId(`peer-${index}`));
 

@@ -3,7 +3,7 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { Entry } from '../../src/protocol/entry.ts';
+import { Leaders } from '../../src/protocol/coordinator/leaders.ts';
 import {
   type Leader,
   type Observe,
@@ -13,8 +13,8 @@ import {
   stamp,
   timeMs,
 } from '../../src/protocol/index.ts';
-import { Leaders } from '../../src/protocol/leaders.ts';
-import { Observers } from '../../src/protocol/observers.ts';
+import { Entry } from '../../src/protocol/voter/entry.ts';
+import { Observers } from '../../src/protocol/voter/observers.ts';
 import { nodeOptions } from '../harness/node-options.ts';
 import { prepareOf } from '../harness/samples.ts';
 import { senderOf } from '../harness/voter-rig.ts';

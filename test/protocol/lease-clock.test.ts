@@ -2,14 +2,14 @@
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { timeMs, wallMs } from '../../src/protocol/ids.ts';
-import type { Time } from '../../src/protocol/input.ts';
+import { timeMs, wallMs } from '../../src/protocol/model/ids.ts';
+import type { Time } from '../../src/protocol/model/input.ts';
 import {
   leadSlackMs,
   leaseNow,
   startLeaseClock,
   stepLeaseClock,
-} from '../../src/protocol/lease-clock.ts';
+} from '../../src/protocol/model/lease-clock.ts';
 
 /** What both clocks do between two readings. */
 interface Move {

@@ -2,6 +2,8 @@
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { countMs, Ledger, type SessionOf } from '../../src/protocol/coordinator/ledger.ts';
+import type { CastVote } from '../../src/protocol/coordinator/round.ts';
 import {
   generation,
   incarnation,
@@ -9,10 +11,8 @@ import {
   peerId,
   sessionNumber,
   stamp,
-} from '../../src/protocol/ids.ts';
-import { leadSlackMs } from '../../src/protocol/lease-clock.ts';
-import { countMs, Ledger, type SessionOf } from '../../src/protocol/ledger.ts';
-import type { CastVote } from '../../src/protocol/round.ts';
+} from '../../src/protocol/model/ids.ts';
+import { leadSlackMs } from '../../src/protocol/model/lease-clock.ts';
 import { nodeOptions } from '../harness/node-options.ts';
 
 const options = nodeOptions({ leaseMs: 10_000 });

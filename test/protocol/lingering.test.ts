@@ -1,9 +1,9 @@
 /** Rounds that linger, and when they have done so for long enough. */
 
 import { describe, expect, test } from 'vitest';
-import { type TimeMs, timeMs } from '../../src/protocol/ids.ts';
-import { Lingering } from '../../src/protocol/lingering.ts';
-import type { Round } from '../../src/protocol/round.ts';
+import { Lingering } from '../../src/protocol/coordinator/lingering.ts';
+import type { Round } from '../../src/protocol/coordinator/round.ts';
+import { type TimeMs, timeMs } from '../../src/protocol/model/ids.ts';
 import { roundOf } from '../harness/samples.ts';
 
 function lingering(number: number, until: number): Round {

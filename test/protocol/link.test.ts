@@ -12,7 +12,7 @@ import {
   stamp,
   timeMs,
 } from '../../src/protocol/index.ts';
-import { Link } from '../../src/protocol/link.ts';
+import { Link } from '../../src/protocol/links/link.ts';
 import { prepareOf } from '../harness/samples.ts';
 
 const round = roundNumber(1);

@@ -1,10 +1,10 @@
 /** LIVE: which rounds a coordinator still has, in several messages when there are many. */
 
 import { afterEach, expect, test, vi } from 'vitest';
+import { Table } from '../../src/protocol/collections/table.ts';
+import { liveOf } from '../../src/protocol/coordinator/live.ts';
 import { type Message, roundNumber } from '../../src/protocol/index.ts';
-import { liveOf } from '../../src/protocol/live.ts';
-import { Table } from '../../src/protocol/table.ts';
-import type { Voter } from '../../src/protocol/voter.ts';
+import type { Voter } from '../../src/protocol/voter/voter.ts';
 import { exclusively } from '../harness/samples.ts';
 import { now, senderOf, VoterRig } from '../harness/voter-rig.ts';
 

@@ -4,6 +4,8 @@
  */
 
 import { describe, expect, test } from 'vitest';
+import { Losses } from '../../src/protocol/coordinator/losses.ts';
+import type { Ballot, Round } from '../../src/protocol/coordinator/round.ts';
 import {
   generation,
   incarnation,
@@ -11,9 +13,7 @@ import {
   leaseTimeMs,
   sessionNumber,
   stamp,
-} from '../../src/protocol/ids.ts';
-import { Losses } from '../../src/protocol/losses.ts';
-import type { Ballot, Round } from '../../src/protocol/round.ts';
+} from '../../src/protocol/model/ids.ts';
 import { Stream } from '../../src/sim/world/random.ts';
 import { roundOf } from '../harness/samples.ts';
 

@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict';
 import { describe, expect, test } from 'vitest';
-import { stampAt, ticketSlots } from '../../src/protocol/clock.ts';
 import {
   claimId,
   defaultLimits,
@@ -22,6 +21,7 @@ import {
   stamp,
   type Vote,
 } from '../../src/protocol/index.ts';
+import { stampAt, ticketSlots } from '../../src/protocol/model/clock.ts';
 import { nodeOptions } from '../harness/node-options.ts';
 import { acquire, at, prepareOf } from '../harness/samples.ts';
 

@@ -5,11 +5,11 @@
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { EndedFloors } from '../../src/protocol/ended-floors.ts';
-import { Entry } from '../../src/protocol/entry.ts';
-import { HeldAhead, waitsForHeld } from '../../src/protocol/held-ahead.ts';
-import { stamp } from '../../src/protocol/ids.ts';
-import { QueueTable } from '../../src/protocol/queue-table.ts';
+import { stamp } from '../../src/protocol/model/ids.ts';
+import { EndedFloors } from '../../src/protocol/voter/ended-floors.ts';
+import { Entry } from '../../src/protocol/voter/entry.ts';
+import { HeldAhead, waitsForHeld } from '../../src/protocol/voter/held-ahead.ts';
+import { QueueTable } from '../../src/protocol/voter/queue-table.ts';
 import { anySteps, entryOf, now, TablePair } from '../harness/table-pair.ts';
 
 describe('QueueTable', () => {

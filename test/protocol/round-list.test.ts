@@ -4,8 +4,8 @@
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { Round } from '../../src/protocol/round.ts';
-import { RoundList } from '../../src/protocol/round-list.ts';
+import type { Round } from '../../src/protocol/coordinator/round.ts';
+import { RoundList } from '../../src/protocol/coordinator/round-list.ts';
 
 /** Nothing else of a round is looked at. */
 function roundOf(number: number, onLook: () => void = () => {}): Round {

@@ -1,16 +1,6 @@
 /** What votes amount to: every set of three voters' votes against a naive count. */
 
 import { describe, expect, test } from 'vitest';
-import type { Group } from '../../src/protocol/groups.ts';
-import {
-  generation,
-  incarnation,
-  peerId,
-  roundId,
-  roundNumber,
-  sessionNumber,
-  stamp,
-} from '../../src/protocol/ids.ts';
 import {
   type Ballot,
   type CastVote,
@@ -21,7 +11,17 @@ import {
   renewed,
   tally,
   withoutPending,
-} from '../../src/protocol/round.ts';
+} from '../../src/protocol/coordinator/round.ts';
+import type { Group } from '../../src/protocol/model/groups.ts';
+import {
+  generation,
+  incarnation,
+  peerId,
+  roundId,
+  roundNumber,
+  sessionNumber,
+  stamp,
+} from '../../src/protocol/model/ids.ts';
 import { roundOf } from '../harness/samples.ts';
 
 const token = stamp(100);

@@ -5,11 +5,11 @@
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { excludes, isExclusive } from '../../src/protocol/claim.ts';
-import { leaseTimeMs, timeMs } from '../../src/protocol/ids.ts';
-import type { Mode, Patience, Resource } from '../../src/protocol/message.ts';
-import { isCommitted, type Phase, type Round } from '../../src/protocol/round.ts';
-import { RoundsByName } from '../../src/protocol/rounds-by-name.ts';
+import { isCommitted, type Phase, type Round } from '../../src/protocol/coordinator/round.ts';
+import { RoundsByName } from '../../src/protocol/coordinator/rounds-by-name.ts';
+import { excludes, isExclusive } from '../../src/protocol/model/claim.ts';
+import { leaseTimeMs, timeMs } from '../../src/protocol/model/ids.ts';
+import type { Mode, Patience, Resource } from '../../src/protocol/model/message.ts';
 import { exclusively, roundOf } from '../harness/samples.ts';
 
 const phases: Readonly<Record<'held' | 'lingering', Phase>> = {

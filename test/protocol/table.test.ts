@@ -4,7 +4,7 @@
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { Table } from '../../src/protocol/table.ts';
+import { Table } from '../../src/protocol/collections/table.ts';
 
 const anyNumber = fc.oneof(fc.nat(40), fc.constantFrom(2 ** 31, 2 ** 32, 2 ** 32 + 3, 2 ** 53 - 1));
 const anyText = fc.oneof(

@@ -1,8 +1,8 @@
 /** How a claim fails that has not begun (rules 5.1, 10.3). */
 
 import { expect, test } from 'vitest';
-import { Groups } from '../../src/protocol/groups.ts';
 import { Node, peerId } from '../../src/protocol/index.ts';
+import { Groups } from '../../src/protocol/model/groups.ts';
 import { nodeOptions } from '../harness/node-options.ts';
 import { acquire, at } from '../harness/samples.ts';
 

@@ -2,9 +2,9 @@
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { Entry } from '../../src/protocol/entry.ts';
-import { waitsForHeld } from '../../src/protocol/held-ahead.ts';
 import type { Resource } from '../../src/protocol/index.ts';
+import type { Entry } from '../../src/protocol/voter/entry.ts';
+import { waitsForHeld } from '../../src/protocol/voter/held-ahead.ts';
 import { exclusively } from '../harness/samples.ts';
 import { VoterRig } from '../harness/voter-rig.ts';
 

@@ -13,7 +13,7 @@ import {
   timeMs,
   type Vote,
 } from '../../src/protocol/index.ts';
-import { Voter } from '../../src/protocol/voter.ts';
+import { Voter } from '../../src/protocol/voter/voter.ts';
 import { type NaiveEntry, type NaiveVote, NaiveVoter } from '../harness/naive-voter.ts';
 import { nodeOptions } from '../harness/node-options.ts';
 import { exclusively, prepareOf } from '../harness/samples.ts';

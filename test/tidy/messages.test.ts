@@ -13,7 +13,7 @@ import {
   reentrantWarning,
   unreleasedWarning,
 } from '../../src/peer/warnings.ts';
-import { incarnation, peerId, roundNumber } from '../../src/protocol/ids.ts';
+import { incarnation, peerId, roundNumber } from '../../src/protocol/model/ids.ts';
 import { snippetsOf } from './snippets.ts';
 import { textOf } from './sources.ts';
 

@@ -1,7 +1,7 @@
 /** The events of the books. They are sent in order, before the outputs of a step take effect. */
 
-import type { Message } from '../../protocol/message.ts';
-import type { Failed, Granted, Lost, Output, Unlink } from '../../protocol/output.ts';
+import type { Message } from '../../protocol/model/message.ts';
+import type { Failed, Granted, Lost, Output, Unlink } from '../../protocol/model/output.ts';
 import type { SeenStep } from '../world/world.ts';
 import type { Claim, CoreView, LinkView } from './core-view.ts';
 import type { KeptEntry, VoteBefore } from './kept-entry.ts';

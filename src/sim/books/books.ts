@@ -7,10 +7,10 @@
  */
 
 import type { WatchedCore } from '../../peer/runtime.ts';
-import type { TimeMs } from '../../protocol/ids.ts';
-import type { Acquire, FrameArrived, Input, LinkUp } from '../../protocol/input.ts';
-import type { Message } from '../../protocol/message.ts';
-import type { Failed, Granted, Lost, Output, SendFrame } from '../../protocol/output.ts';
+import type { TimeMs } from '../../protocol/model/ids.ts';
+import type { Acquire, FrameArrived, Input, LinkUp } from '../../protocol/model/input.ts';
+import type { Message } from '../../protocol/model/message.ts';
+import type { Failed, Granted, Lost, Output, SendFrame } from '../../protocol/model/output.ts';
 import type { Host } from '../world/host.ts';
 import type { Observer, SeenStep, World } from '../world/world.ts';
 import { BookTopics } from './book-topics.ts';

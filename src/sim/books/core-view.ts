@@ -1,7 +1,7 @@
 /** What the steps of one core show: its claims, links, received votes and entries. */
 
 import type { WatchedCore } from '../../peer/runtime.ts';
-import { conflicts } from '../../protocol/claim.ts';
+import { conflicts } from '../../protocol/model/claim.ts';
 import {
   type ClaimId,
   type Incarnation,
@@ -10,10 +10,10 @@ import {
   roundId,
   roundNumber,
   type Stamp,
-} from '../../protocol/ids.ts';
-import type { Acquire, Time } from '../../protocol/input.ts';
-import type { Live, Message } from '../../protocol/message.ts';
-import type { VoterState } from '../../protocol/output.ts';
+} from '../../protocol/model/ids.ts';
+import type { Acquire, Time } from '../../protocol/model/input.ts';
+import type { Live, Message } from '../../protocol/model/message.ts';
+import type { VoterState } from '../../protocol/model/output.ts';
 import type { Host } from '../world/host.ts';
 import { EntriesKept } from './entries-kept.ts';
 import { HeldLooks } from './held-looks.ts';

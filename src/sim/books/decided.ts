@@ -4,9 +4,9 @@
  * used.
  */
 
-import { type PeerId, type RoundId, roundId, type Stamp } from '../../protocol/ids.ts';
-import type { Message } from '../../protocol/message.ts';
-import type { Output } from '../../protocol/output.ts';
+import { type PeerId, type RoundId, roundId, type Stamp } from '../../protocol/model/ids.ts';
+import type { Message } from '../../protocol/model/message.ts';
+import type { Output } from '../../protocol/model/output.ts';
 import { othersThan } from './claim-index.ts';
 import type { Claim, CoreView } from './core-view.ts';
 

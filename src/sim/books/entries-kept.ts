@@ -6,8 +6,14 @@
  * committed in recovery stand ahead of all others (rule 7.2).
  */
 
-import { isExclusive } from '../../protocol/claim.ts';
-import { type Incarnation, type PeerId, roundId, stamp, type TimeMs } from '../../protocol/ids.ts';
+import { isExclusive } from '../../protocol/model/claim.ts';
+import {
+  type Incarnation,
+  type PeerId,
+  roundId,
+  stamp,
+  type TimeMs,
+} from '../../protocol/model/ids.ts';
 import type {
   Abort,
   Commit,
@@ -20,7 +26,7 @@ import type {
   Resource,
   Vote,
   Yield,
-} from '../../protocol/message.ts';
+} from '../../protocol/model/message.ts';
 import {
   isAhead,
   type KeptEntry,

@@ -1,8 +1,8 @@
 /** Updates the view of a core with a message that the core received. */
 
-import { roundId } from '../../protocol/ids.ts';
-import type { CoordinatorMessage, Message } from '../../protocol/message.ts';
-import type { Output } from '../../protocol/output.ts';
+import { roundId } from '../../protocol/model/ids.ts';
+import type { CoordinatorMessage, Message } from '../../protocol/model/message.ts';
+import type { Output } from '../../protocol/model/output.ts';
 import type { CoreView, LinkView } from './core-view.ts';
 import type { KeptSession } from './kept-entry.ts';
 

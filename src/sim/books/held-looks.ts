@@ -5,7 +5,7 @@
  */
 
 import type { WatchedCore } from '../../peer/runtime.ts';
-import type { ClaimId } from '../../protocol/ids.ts';
+import type { ClaimId } from '../../protocol/model/ids.ts';
 
 /** A claim, as far as it is looked at here. */
 interface Looked {

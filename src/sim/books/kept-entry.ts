@@ -9,8 +9,8 @@ import {
   type RoundNumber,
   type Stamp,
   type TimeMs,
-} from '../../protocol/ids.ts';
-import type { Patience, Resource } from '../../protocol/message.ts';
+} from '../../protocol/model/ids.ts';
+import type { Patience, Resource } from '../../protocol/model/message.ts';
 
 /** What a voter keeps for one incarnation of a coordinator (rule 6.1). */
 export interface KeptSession {

@@ -1,7 +1,7 @@
 /** Recognizes rounds that outlive their claims (rule 8.2). */
 
-import type { Acquire } from '../../protocol/input.ts';
-import type { Output } from '../../protocol/output.ts';
+import type { Acquire } from '../../protocol/model/input.ts';
+import type { Output } from '../../protocol/model/output.ts';
 import type { Claim, CoreView } from './core-view.ts';
 
 /** Whether its round may stay when it is released now (rule 8.2). */

@@ -2,8 +2,8 @@
 
 import type { PeerOptions } from '../../peer/options.ts';
 import { resolveOptions } from '../../peer/resolve-options.ts';
-import type { PeerId } from '../../protocol/ids.ts';
-import type { Limits } from '../../protocol/options.ts';
+import type { PeerId } from '../../protocol/model/ids.ts';
+import type { Limits } from '../../protocol/model/options.ts';
 
 export interface MeshFacts {
   readonly voters: readonly PeerId[];

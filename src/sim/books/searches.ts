@@ -1,8 +1,8 @@
 /** The messages of each deadlock probe between peers, and what the voters knew at the time. */
 
-import { type PeerId, partsOf, type RoundId, roundId } from '../../protocol/ids.ts';
-import type { Chase, Hop, Probe } from '../../protocol/pursuit.ts';
-import { Table } from '../../protocol/table.ts';
+import { Table } from '../../protocol/collections/table.ts';
+import { type PeerId, partsOf, type RoundId, roundId } from '../../protocol/model/ids.ts';
+import type { Chase, Hop, Probe } from '../../protocol/model/pursuit.ts';
 import type { Books } from './books.ts';
 import type { CoreView } from './core-view.ts';
 import type { KeptEntry } from './kept-entry.ts';

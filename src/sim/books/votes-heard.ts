@@ -4,6 +4,7 @@
  * never counts more than this model.
  */
 
+import { Table } from '../../protocol/collections/table.ts';
 import type {
   Generation,
   Incarnation,
@@ -12,9 +13,8 @@ import type {
   RoundNumber,
   SessionNumber,
   Stamp,
-} from '../../protocol/ids.ts';
-import type { Hello, Inquire, Vote } from '../../protocol/message.ts';
-import { Table } from '../../protocol/table.ts';
+} from '../../protocol/model/ids.ts';
+import type { Hello, Inquire, Vote } from '../../protocol/model/message.ts';
 
 /** A session of a voter, as its coordinator knows it. */
 export interface Tenure {

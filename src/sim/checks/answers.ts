@@ -3,8 +3,8 @@
  * claims in the order of the calls (protocol.md, section 1, *Order*).
  */
 
-import type { RoundNumber } from '../../protocol/ids.ts';
-import type { Failed, Granted, Lost } from '../../protocol/output.ts';
+import type { RoundNumber } from '../../protocol/model/ids.ts';
+import type { Failed, Granted, Lost } from '../../protocol/model/output.ts';
 import type { Books } from '../books/books.ts';
 import type { Claim, CoreView } from '../books/core-view.ts';
 import { Checker } from './checker.ts';

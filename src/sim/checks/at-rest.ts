@@ -3,7 +3,7 @@
  * most one timer, each pair has one connection, and all peers agree on which voters vote.
  */
 
-import type { PeerId } from '../../protocol/ids.ts';
+import type { PeerId } from '../../protocol/model/ids.ts';
 import type { Books } from '../books/books.ts';
 import type { CoreView } from '../books/core-view.ts';
 import type { Host } from '../world/host.ts';

@@ -1,6 +1,6 @@
 /** A checker listens to the books (books.ts), and reports violations of one rule. */
 
-import type { Input } from '../../protocol/input.ts';
+import type { Input } from '../../protocol/model/input.ts';
 import type { Books } from '../books/books.ts';
 
 /** A check found that a guarantee or a protocol rule was violated. */

@@ -3,8 +3,8 @@
  * the same turn. It does so once for each PREPARE on the current link (rule 8.3).
  */
 
-import type { RoundNumber } from '../../protocol/ids.ts';
-import type { Message } from '../../protocol/message.ts';
+import type { RoundNumber } from '../../protocol/model/ids.ts';
+import type { Message } from '../../protocol/model/message.ts';
 import type { Books } from '../books/books.ts';
 import type { CoreView, LinkView } from '../books/core-view.ts';
 import { isSurelyBehind, type KeptEntry, mayBeOver } from '../books/kept-entry.ts';

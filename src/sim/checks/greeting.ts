@@ -7,8 +7,8 @@
  * restarted, because it may have forgotten votes.
  */
 
-import type { PeerId, RoundNumber } from '../../protocol/ids.ts';
-import type { Message, Prepare } from '../../protocol/message.ts';
+import type { PeerId, RoundNumber } from '../../protocol/model/ids.ts';
+import type { Message, Prepare } from '../../protocol/model/message.ts';
 import type { Books } from '../books/books.ts';
 import type { Claim, CoreView, LinkView } from '../books/core-view.ts';
 import { letsOthersFirst, mayFollow } from '../books/kept-round.ts';

@@ -1,6 +1,6 @@
 /** A voter receives PREPARE, LIVE, COMMIT and YIELD only for its own names (rule 10.2). */
 
-import type { Message, Prepare } from '../../protocol/message.ts';
+import type { Message, Prepare } from '../../protocol/model/message.ts';
 import type { Books } from '../books/books.ts';
 import type { Claim, CoreView, LinkView } from '../books/core-view.ts';
 import { Checker } from './checker.ts';

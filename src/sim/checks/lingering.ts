@@ -4,8 +4,8 @@
  * If it has no holder then, it is released in the same turn.
  */
 
-import type { ClaimId, RoundNumber } from '../../protocol/ids.ts';
-import type { Message } from '../../protocol/message.ts';
+import type { ClaimId, RoundNumber } from '../../protocol/model/ids.ts';
+import type { Message } from '../../protocol/model/message.ts';
 import type { Books } from '../books/books.ts';
 import type { Claim, CoreView, LinkView } from '../books/core-view.ts';
 import { isOnSame } from '../books/kept-round.ts';

@@ -3,10 +3,10 @@
  * not wait for voters that cannot answer (rule 10.5).
  */
 
-import { type LookNumber, type PeerId, roundId } from '../../protocol/ids.ts';
-import type { LookAround } from '../../protocol/input.ts';
-import type { Look, Message, Sight, View } from '../../protocol/message.ts';
-import type { Looked } from '../../protocol/output.ts';
+import { type LookNumber, type PeerId, roundId } from '../../protocol/model/ids.ts';
+import type { LookAround } from '../../protocol/model/input.ts';
+import type { Look, Message, Sight, View } from '../../protocol/model/message.ts';
+import type { Looked } from '../../protocol/model/output.ts';
 import type { Books } from '../books/books.ts';
 import type { CoreView, LinkView } from '../books/core-view.ts';
 import { type KeptEntry, mayBeOver, unvoted } from '../books/kept-entry.ts';

@@ -4,7 +4,7 @@
  * further recalls. So the bound grows with the square of their number. A livelock exceeds it.
  */
 
-import type { Message } from '../../protocol/message.ts';
+import type { Message } from '../../protocol/model/message.ts';
 import type { Books } from '../books/books.ts';
 import type { Claim, CoreView } from '../books/core-view.ts';
 import { Checker } from './checker.ts';

@@ -4,8 +4,8 @@
  * which covers the tokens that it forgot (rule 7.5).
  */
 
-import type { PeerId } from '../../protocol/ids.ts';
-import type { Vote } from '../../protocol/message.ts';
+import type { PeerId } from '../../protocol/model/ids.ts';
+import type { Vote } from '../../protocol/model/message.ts';
 import type { Books } from '../books/books.ts';
 import type { CoreView } from '../books/core-view.ts';
 import { Checker } from './checker.ts';

@@ -1,7 +1,7 @@
 /** The next frame on a link answers each PREPARE, even one from an earlier link (rule 3.5). */
 
-import type { RoundNumber } from '../../protocol/ids.ts';
-import type { Message } from '../../protocol/message.ts';
+import type { RoundNumber } from '../../protocol/model/ids.ts';
+import type { Message } from '../../protocol/model/message.ts';
 import type { Books } from '../books/books.ts';
 import type { CoreView, LinkView } from '../books/core-view.ts';
 import { Checker } from './checker.ts';

@@ -3,7 +3,7 @@
  * the same turn. It does so once for each PREPARE on the current link (rule 8.8).
  */
 
-import type { Message } from '../../protocol/message.ts';
+import type { Message } from '../../protocol/model/message.ts';
 import type { Books } from '../books/books.ts';
 import type { CoreView, LinkView } from '../books/core-view.ts';
 import { isSurelyBehind, type KeptEntry, mayBeOver } from '../books/kept-entry.ts';

@@ -4,9 +4,9 @@
  * is sent for a round that is released right after its grant (rule 5.5).
  */
 
-import type { RoundNumber } from '../../protocol/ids.ts';
-import type { Message } from '../../protocol/message.ts';
-import { Table } from '../../protocol/table.ts';
+import { Table } from '../../protocol/collections/table.ts';
+import type { RoundNumber } from '../../protocol/model/ids.ts';
+import type { Message } from '../../protocol/model/message.ts';
 import type { Books } from '../books/books.ts';
 import type { Claim, CoreView } from '../books/core-view.ts';
 import { hasQuorum } from '../books/decided.ts';

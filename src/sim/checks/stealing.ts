@@ -3,8 +3,8 @@
  * loses the lock in the step in which it receives REVOKE (rule 8.8).
  */
 
-import type { Message } from '../../protocol/message.ts';
-import type { Lost } from '../../protocol/output.ts';
+import type { Message } from '../../protocol/model/message.ts';
+import type { Lost } from '../../protocol/model/output.ts';
 import type { Books } from '../books/books.ts';
 import type { Claim, CoreView } from '../books/core-view.ts';
 import { Checker } from './checker.ts';

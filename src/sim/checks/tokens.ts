@@ -3,7 +3,7 @@
  * a greater token than all earlier exclusive grants (protocol.md, section 1).
  */
 
-import type { ClaimId, Stamp } from '../../protocol/ids.ts';
+import type { ClaimId, Stamp } from '../../protocol/model/ids.ts';
 import type { Books } from '../books/books.ts';
 import type { Claim, CoreView } from '../books/core-view.ts';
 import { Checker } from './checker.ts';

@@ -5,7 +5,7 @@
 
 import type { Lock } from '../../peer/lock.ts';
 import type { Peer } from '../../peer/peer.ts';
-import { type Stamp, stamp } from '../../protocol/ids.ts';
+import { type Stamp, stamp } from '../../protocol/model/ids.ts';
 import type { Books } from '../books/books.ts';
 import type { Claim } from '../books/core-view.ts';
 import type { Host } from '../world/host.ts';

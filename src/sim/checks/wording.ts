@@ -1,6 +1,6 @@
 /** Claims, times and clocks in words, for the messages of violations. */
 
-import type { Resource } from '../../protocol/message.ts';
+import type { Resource } from '../../protocol/model/message.ts';
 import type { Claim, CoreView } from '../books/core-view.ts';
 import type { Host } from '../world/host.ts';
 

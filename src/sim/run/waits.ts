@@ -1,7 +1,7 @@
 /** What the scenario and its programs are waiting for, for the report of a hang. */
 
 import type { WatchedCore } from '../../peer/runtime.ts';
-import type { ClaimId } from '../../protocol/ids.ts';
+import type { ClaimId } from '../../protocol/model/ids.ts';
 import { type CallSite, callSite } from '../call-site.ts';
 import type { Actor } from '../world/schedule.ts';
 import type { Observer, SeenStep } from '../world/world.ts';

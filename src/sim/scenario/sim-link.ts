@@ -1,7 +1,7 @@
 /** One direction between two nodes, as the author of a scenario sees it. */
 
 import { parseFrame } from '../../peer/frame-codec.ts';
-import type { Message } from '../../protocol/message.ts';
+import type { Message } from '../../protocol/model/message.ts';
 import { numberOf, wordOf } from '../refusals.ts';
 import type { Stage } from '../run/stage.ts';
 import type { Link, Tap } from '../world/link.ts';

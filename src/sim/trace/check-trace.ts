@@ -1,7 +1,7 @@
 /** Judges a trace: replays each core on its recorded inputs, under the simulator's checkers. */
 
 import { isRecord } from '../../peer/option-checks.ts';
-import { timeMs, wallMs } from '../../protocol/ids.ts';
+import { timeMs, wallMs } from '../../protocol/model/ids.ts';
 import { Books } from '../books/books.ts';
 import { startCheckers } from '../checks/checkers.ts';
 import type { Host } from '../world/host.ts';

@@ -7,9 +7,9 @@ import {
   describeResources,
   describeStamp,
 } from '../../protocol/describe.ts';
-import type { Input } from '../../protocol/input.ts';
-import type { Frame } from '../../protocol/message.ts';
-import type { Output } from '../../protocol/output.ts';
+import type { Input } from '../../protocol/model/input.ts';
+import type { Frame } from '../../protocol/model/message.ts';
+import type { Output } from '../../protocol/model/output.ts';
 import { isOfPeer, type PeerEvent, type TraceEvent } from './trace-event.ts';
 
 /** The kind of an event, for diagrams. */

@@ -4,7 +4,7 @@
  * its own order, and wall clocks decide the rest.
  */
 
-import type { Frame } from '../../protocol/message.ts';
+import type { Frame } from '../../protocol/model/message.ts';
 import { getOrCreate } from '../history/maps.ts';
 import type { RecordedEvent, RecordedStep, Trace, TraceEvent } from './trace-event.ts';
 import { claimsEndedBy, isOfPeer, isTimed } from './trace-event.ts';

@@ -5,21 +5,21 @@ import { parseFrame } from '../../peer/frame-codec.ts';
 import type { PeerOptions } from '../../peer/options.ts';
 import { resolveOptions } from '../../peer/resolve-options.ts';
 import { traceVersion } from '../../peer/tracer.ts';
-import { isName, isValue } from '../../protocol/claim.ts';
+import { isName, isValue } from '../../protocol/model/claim.ts';
 import {
   type ClaimId,
   type Incarnation,
   isPeerId,
   type PeerId,
   type Stamp,
-} from '../../protocol/ids.ts';
-import type { Input } from '../../protocol/input.ts';
-import type { Frame, Resource, Sight } from '../../protocol/message.ts';
-import { defaultLimits, type Limits, type NodeOptions } from '../../protocol/options.ts';
-import type { Failure, LeaderView, Output, Standing } from '../../protocol/output.ts';
-import { precedences } from '../../protocol/precedence.ts';
-import type { Hop } from '../../protocol/pursuit.ts';
-import { writeFrame } from '../../protocol/wire.ts';
+} from '../../protocol/model/ids.ts';
+import type { Input } from '../../protocol/model/input.ts';
+import type { Frame, Resource, Sight } from '../../protocol/model/message.ts';
+import { defaultLimits, type Limits, type NodeOptions } from '../../protocol/model/options.ts';
+import type { Failure, LeaderView, Output, Standing } from '../../protocol/model/output.ts';
+import { precedences } from '../../protocol/model/precedence.ts';
+import type { Hop } from '../../protocol/model/pursuit.ts';
+import { writeFrame } from '../../protocol/wire/wire.ts';
 import * as read from './readers.ts';
 import type { RecordedEvent, RecordedStep, TraceFault, TraceViolation } from './trace-event.ts';
 

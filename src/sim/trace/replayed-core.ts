@@ -1,11 +1,17 @@
 /** A new core that receives the recorded inputs of one process. Checkers ask it what it holds. */
 
 import type { WatchedCore } from '../../peer/runtime.ts';
-import { type ClaimId, type Incarnation, type PeerId, timeMs, wallMs } from '../../protocol/ids.ts';
-import type { Input, Time } from '../../protocol/input.ts';
+import {
+  type ClaimId,
+  type Incarnation,
+  type PeerId,
+  timeMs,
+  wallMs,
+} from '../../protocol/model/ids.ts';
+import type { Input, Time } from '../../protocol/model/input.ts';
+import type { NodeOptions } from '../../protocol/model/options.ts';
+import type { Output } from '../../protocol/model/output.ts';
 import { Node, type NodeSizes } from '../../protocol/node.ts';
-import type { NodeOptions } from '../../protocol/options.ts';
-import type { Output } from '../../protocol/output.ts';
 import { claimsEndedBy, type PeerEvent } from './trace-event.ts';
 
 /** An event, with its time in milliseconds from the first event of the trace. */

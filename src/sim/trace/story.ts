@@ -1,8 +1,8 @@
 /** What diagrams show of a trace: events, messages, holds and faults. References are indices. */
 
-import type { FrameArrived } from '../../protocol/input.ts';
-import type { Resource } from '../../protocol/message.ts';
-import type { SendFrame } from '../../protocol/output.ts';
+import type { FrameArrived } from '../../protocol/model/input.ts';
+import type { Resource } from '../../protocol/model/message.ts';
+import type { SendFrame } from '../../protocol/model/output.ts';
 import { type EventKind, isKeepAlive, kindOf, labelOf, titleOf } from './describe-event.ts';
 import { timesOf } from './merge.ts';
 import { isOfPeer, type PeerEvent, type Trace, type TraceEvent } from './trace-event.ts';

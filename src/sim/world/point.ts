@@ -4,7 +4,7 @@
  * any other event.
  */
 
-import type { Message } from '../../protocol/message.ts';
+import type { Message } from '../../protocol/model/message.ts';
 import type { Host } from './host.ts';
 import type { Observer, SeenStep } from './world.ts';
 

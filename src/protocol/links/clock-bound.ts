@@ -1,0 +1,54 @@
+/**
+ * How far ahead a hybrid clock may be: `maxClockAhead` beyond this machine's wall clock, or beyond
+ * the clock that more than half of the voters have reached, if those are further than that (rule
+ * 2.1). So one broken clock carries no other peer along, however often it jumps.
+ */
+
+import { aheadMs, greater, noStamp, stampAfter, stampAt } from '../model/clock.ts';
+import type { PeerId, Stamp, WallMs } from '../model/ids.ts';
+import type { NodeOptions } from '../model/options.ts';
+import type { ClockAhead } from '../model/output.ts';
+
+/** The hybrid clocks at the two ends of a link, and this machine's wall clock. */
+export interface ClocksSeen {
+  readonly peer: PeerId;
+  readonly theirs: Stamp;
+  readonly ours: Stamp;
+  readonly wall: WallMs;
+}
+
+export class ClockBound {
+  readonly #options: NodeOptions;
+  /** What the last frame of each voter showed, those of refused links included. */
+  readonly #shown = new Map<PeerId, Stamp>();
+
+  constructor(options: NodeOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Notes what a frame shows, and finds the clock that is too far ahead: the sender's, or that of
+   * this peer itself. This peer's own is judged once the clocks of so many voters are within the
+   * bound that no token beyond it can have been granted (rule 7.6).
+   */
+  judge({ peer, theirs, ours, wall }: ClocksSeen): ClockAhead | undefined {
+    const { id, maxClockAheadMs, quorum, voters } = this.#options;
+    if (voters.includes(peer)) this.#shown.set(peer, theirs);
+    const near = stampAfter(stampAt(wall), maxClockAheadMs);
+    if (greater(theirs, ours) <= near) return undefined;
+    const reached = this.#reachedByMost(ours);
+    const bound = reached > near ? stampAfter(reached, maxClockAheadMs) : near;
+    if (theirs > bound) return { type: 'clock-ahead', peer, aheadMs: aheadMs(theirs, wall) };
+    if (ours <= bound) return undefined;
+    const within = [...this.#shown.values()].filter((shown) => shown <= bound).length;
+    if (within + quorum <= voters.length) return undefined;
+    return { type: 'clock-ahead', peer: id, aheadMs: aheadMs(ours, wall) };
+  }
+
+  /** The greatest clock that more than half of the voters have reached. */
+  #reachedByMost(ours: Stamp): Stamp {
+    const { id, voters } = this.#options;
+    const clocks = voters.map((voter) => (voter === id ? ours : this.#shown.get(voter)) ?? noStamp);
+    return clocks.sort((a, b) => b - a)[Math.floor(voters.length / 2)] ?? noStamp;
+  }
+}
