@@ -4,8 +4,8 @@
  */
 
 import { Packr, Unpackr } from 'msgpackr/pack';
-import { decode } from '../src/peer/codec.ts';
-import { encodeFrame, parseFrame } from '../src/peer/frame-codec.ts';
+import { decode } from '../src/peer/codec/codec.ts';
+import { encodeFrame, parseFrame } from '../src/peer/codec/frame-codec.ts';
 import {
   type Frame,
   generation,

@@ -52,10 +52,10 @@ const none: readonly string[] = [];
 describe('src', () => {
   test.each([
     ['fast-check', ['src/sim/commands/lock-commands.ts', 'src/sim/plans/plan-arbitrary.ts']],
-    ['msgpackr', ['src/peer/codec.ts']],
-    ['pino', ['src/peer/logging.ts']],
+    ['msgpackr', ['src/peer/codec/codec.ts']],
+    ['pino', ['src/peer/events/logging.ts']],
     ['vitest', ['src/sim/vitest.ts']],
-    ['ws', ['src/peer/websocket-transport.ts']],
+    ['ws', ['src/peer/runtime/websocket-transport.ts']],
   ])('imports %s only in %j', (name, owners) => {
     const others = src.filter(({ path }) => !owners.includes(path));
     expect(importsOf(others, name)).toEqual(none);
@@ -219,7 +219,7 @@ describe('the pages for look-up', () => {
   });
 
   test('have a row for every error code', () => {
-    const codes = codesIn(peerSources.filter(({ path }) => path === 'src/peer/errors.ts'));
+    const codes = codesIn(peerSources.filter(({ path }) => path === 'src/peer/api/errors.ts'));
     expect(codes).not.toEqual(none);
     expect(tableKeys(section(textOf('docs/errors-and-events.md'), 'Errors')).toSorted()).toEqual(
       codes,
@@ -227,9 +227,9 @@ describe('the pages for look-up', () => {
   });
 
   test.each([
-    ['PeerOptions', 'src/peer/options.ts', 'docs/options.md', 'Options'],
-    ['PeerLimits', 'src/peer/options.ts', 'docs/options.md', 'Limits'],
-    ['PeerEvents', 'src/peer/events.ts', 'docs/errors-and-events.md', 'Events'],
+    ['PeerOptions', 'src/peer/api/options.ts', 'docs/options.md', 'Options'],
+    ['PeerLimits', 'src/peer/api/options.ts', 'docs/options.md', 'Limits'],
+    ['PeerEvents', 'src/peer/api/events.ts', 'docs/errors-and-events.md', 'Events'],
   ])('have a row for every member of %s, in the same order', (type, file, page, title) => {
     const names = membersOfInterface(sourceOf(file, textOf(file)), type);
     expect(names).not.toEqual(none);
@@ -237,7 +237,8 @@ describe('the pages for look-up', () => {
   });
 
   test('have a row for every warning', () => {
-    const [, union = ''] = /type WarningType =([^;]+);/.exec(textOf('src/peer/events.ts')) ?? [];
+    const [, union = ''] =
+      /type WarningType =([^;]+);/.exec(textOf('src/peer/api/events.ts')) ?? [];
     const types = [...union.matchAll(/'([a-z-]+)'/g)].map((match) => match[1]);
     expect(types).not.toEqual(none);
     expect(tableKeys(section(textOf('docs/errors-and-events.md'), 'Warnings'))).toEqual(types);

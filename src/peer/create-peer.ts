@@ -2,14 +2,14 @@
  * Makes a peer out of its options, on Node's own clocks, timers, disk and sockets.
  */
 
+import type { PeerOptions } from './api/options.ts';
+import type { Peer } from './api/peer.ts';
 import { MeshPeer } from './mesh-peer.ts';
-import { NodeRuntime } from './node-runtime.ts';
-import type { PeerOptions } from './options.ts';
-import type { Peer } from './peer.ts';
-import { resolveOptions } from './resolve-options.ts';
-import { openSink } from './trace-sinks.ts';
-import { Tracer } from './tracer.ts';
-import { WebSocketTransport } from './websocket-transport.ts';
+import { resolveOptions } from './options/resolve-options.ts';
+import { NodeRuntime } from './runtime/node-runtime.ts';
+import { WebSocketTransport } from './runtime/websocket-transport.ts';
+import { openSink } from './trace/trace-sinks.ts';
+import { Tracer } from './trace/tracer.ts';
 
 /**
  * Starts a peer. Without options, it is a mesh of one: it grants locks at once, and no other

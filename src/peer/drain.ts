@@ -2,9 +2,9 @@
  * Waits for an application to finish with its locks and calls, before its peer takes them back.
  */
 
-import { Alarm } from './alarm.ts';
-import { optionsOf, refuse } from './call-checks.ts';
-import type { Runtime } from './runtime.ts';
+import { optionsOf, refuse } from './options/call-checks.ts';
+import { Alarm } from './runtime/alarm.ts';
+import type { Runtime } from './runtime/runtime.ts';
 
 /** What is drained. */
 interface Drained {

@@ -5,15 +5,16 @@
  * @module
  */
 
+export type * from './api/election.ts';
+export * from './api/errors.ts';
+export type * from './api/events.ts';
+export type * from './api/lock.ts';
+export type * from './api/options.ts';
+export type * from './api/peer.ts';
+export type * from './api/trace-record.ts';
+export type * from './api/web-locks.ts';
+export type { GroupsStatus, PeerStatus, VoterStatus } from './core/status.ts';
 export { createPeer } from './create-peer.ts';
-export type * from './election.ts';
-export * from './errors.ts';
-export type * from './events.ts';
-export type * from './lock.ts';
-export type { Logger } from './logging.ts';
-export type * from './options.ts';
-export type * from './peer.ts';
-export type { Permit, PermitOptions, Semaphore, TryPermitOptions } from './semaphore.ts';
 export type {
   DateLike,
   Fire,
@@ -22,9 +23,8 @@ export type {
   SingletonOptions,
   StandingSingletonOptions,
   UntimedFire,
-} from './singleton.ts';
-export type { RunningSingleton } from './standing-singleton.ts';
-export type { GroupsStatus, PeerStatus, VoterStatus } from './status.ts';
-export type * from './trace-record.ts';
-export type { AcquireTrace } from './tracing.ts';
-export type * from './web-locks.ts';
+} from './elections/singleton.ts';
+export type { RunningSingleton } from './elections/standing-singleton.ts';
+export type { Logger } from './events/logging.ts';
+export type { Permit, PermitOptions, Semaphore, TryPermitOptions } from './locks/semaphore.ts';
+export type { AcquireTrace } from './locks/tracing.ts';

@@ -2,22 +2,22 @@
  * What is built on the claims of a peer: the callback form, singletons, elections, and looks.
  */
 
-import type { Acquisitions } from './acquisitions.ts';
-import type { Calls } from './calls.ts';
-import type { CampaignHost } from './campaign.ts';
-import type { Claims } from './claims.ts';
-import { Elections } from './elections.ts';
-import type { LockmeshError, PeerClosedError } from './errors.ts';
-import { type Holder, holderOf } from './hold.ts';
-import type { Incarnations } from './incarnations.ts';
-import type { Log } from './logging.ts';
-import { MeshLocks } from './mesh-locks.ts';
-import { Queries } from './queries.ts';
-import type { ResolvedOptions } from './resolve-options.ts';
-import type { Runtime } from './runtime.ts';
-import { Singletons } from './singleton.ts';
-import { singletonWarning, type Warner } from './warnings.ts';
-import type { Locks } from './web-locks.ts';
+import type { LockmeshError, PeerClosedError } from './api/errors.ts';
+import type { Locks } from './api/web-locks.ts';
+import type { Incarnations } from './core/incarnations.ts';
+import type { CampaignHost } from './elections/campaign.ts';
+import { Elections } from './elections/elections.ts';
+import { Singletons } from './elections/singleton.ts';
+import type { Log } from './events/logging.ts';
+import { singletonWarning, type Warner } from './events/warnings.ts';
+import type { Acquisitions } from './locks/acquisitions.ts';
+import type { Calls } from './locks/calls.ts';
+import type { Claims } from './locks/claims.ts';
+import { type Holder, holderOf } from './locks/hold.ts';
+import { MeshLocks } from './locks/mesh-locks.ts';
+import { Queries } from './locks/queries.ts';
+import type { ResolvedOptions } from './options/resolve-options.ts';
+import type { Runtime } from './runtime/runtime.ts';
 
 export interface KindsSetup {
   readonly owner: Holder['owner'];

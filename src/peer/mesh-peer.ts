@@ -5,18 +5,9 @@
  *       └──close(), a bug, or another process with this id──▶ closing
  */
 
-import { Acquisitions } from './acquisitions.ts';
-import { Calls } from './calls.ts';
-import { Claims } from './claims.ts';
-import { drainIn, untilIdle } from './drain.ts';
-import { DurableState } from './durable-state.ts';
-import type { Election, ElectOptions, LeaderWork } from './election.ts';
-import { Emitter } from './emitter.ts';
-import { ConfigError, type LockmeshError, PeerClosedError } from './errors.ts';
-import type { PeerEvents, PeerListener } from './events.ts';
-import { hold } from './hold.ts';
-import { Incarnations, type IncarnationsEvents } from './incarnations.ts';
-import { Kinds } from './kinds.ts';
+import type { Election, ElectOptions, LeaderWork } from './api/election.ts';
+import { ConfigError, type LockmeshError, PeerClosedError } from './api/errors.ts';
+import type { PeerEvents, PeerListener } from './api/events.ts';
 import type {
   AcquireAnyOptions,
   AcquireOptions,
@@ -24,24 +15,12 @@ import type {
   Lock,
   LockRequest,
   TryAcquireOptions,
-} from './lock.ts';
-import { describeNames } from './lock-request.ts';
-import { Log } from './logging.ts';
-import type { TlsOptions } from './options.ts';
-import type { CloseOptions, Peer, ReadyOptions } from './peer.ts';
-import { PermitLines } from './permit-lines.ts';
-import { Readiness } from './readiness.ts';
-import type { ResolvedOptions } from './resolve-options.ts';
-import type { Runtime } from './runtime.ts';
-import { isForServersOnly } from './secure-options.ts';
-import { MeshSemaphore, type Semaphore } from './semaphore.ts';
-import type {
-  RunCoordinator,
-  SingletonFire,
-  SingletonOptions,
-  StandingSingletonOptions,
-} from './singleton.ts';
-import type { RunningSingleton } from './standing-singleton.ts';
+} from './api/lock.ts';
+import type { TlsOptions } from './api/options.ts';
+import type { CloseOptions, Peer, ReadyOptions } from './api/peer.ts';
+import type { Locks, LocksSnapshot, QueryOptions } from './api/web-locks.ts';
+import { DurableState } from './core/durable-state.ts';
+import { Incarnations, type IncarnationsEvents } from './core/incarnations.ts';
 import {
   describeStatus,
   type PeerStatus,
@@ -49,9 +28,19 @@ import {
   type ViewSources,
   type VoterView,
   viewVoters,
-} from './status.ts';
-import { unawaited } from './unawaited.ts';
-import { Unreleased } from './unreleased.ts';
+} from './core/status.ts';
+import { drainIn, untilIdle } from './drain.ts';
+import type {
+  RunCoordinator,
+  SingletonFire,
+  SingletonOptions,
+  StandingSingletonOptions,
+} from './elections/singleton.ts';
+import type { RunningSingleton } from './elections/standing-singleton.ts';
+import { Emitter } from './events/emitter.ts';
+import { Log } from './events/logging.ts';
+import { Readiness } from './events/readiness.ts';
+import { unawaited } from './events/unawaited.ts';
 import {
   certificateWarning,
   clockAheadWarning,
@@ -65,8 +54,19 @@ import {
   traceWarning,
   twoVotersWarning,
   Warner,
-} from './warnings.ts';
-import type { Locks, LocksSnapshot, QueryOptions } from './web-locks.ts';
+} from './events/warnings.ts';
+import { Kinds } from './kinds.ts';
+import { Acquisitions } from './locks/acquisitions.ts';
+import { Calls } from './locks/calls.ts';
+import { Claims } from './locks/claims.ts';
+import { hold } from './locks/hold.ts';
+import { describeNames } from './locks/lock-request.ts';
+import { PermitLines } from './locks/permit-lines.ts';
+import { MeshSemaphore, type Semaphore } from './locks/semaphore.ts';
+import { Unreleased } from './locks/unreleased.ts';
+import type { ResolvedOptions } from './options/resolve-options.ts';
+import type { Runtime } from './runtime/runtime.ts';
+import { isForServersOnly } from './runtime/secure-options.ts';
 
 export class MeshPeer implements Peer {
   readonly id: string;

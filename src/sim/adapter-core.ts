@@ -4,7 +4,7 @@
  * with `lockmesh` and `lockmesh/sim`. See bundle.js.
  */
 
-export type { Lock } from '../peer/lock.ts';
+export type { Lock } from '../peer/api/lock.ts';
 export {
   type LockCommand,
   type LockSubject,

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Lock } from '../../src/peer/lock.ts';
+import type { Lock } from '../../src/peer/api/lock.ts';
 import { type Call, names } from './call.ts';
 import type { Context } from './holder.ts';
 

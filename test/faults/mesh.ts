@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { PeerOptions } from '../../src/peer/options.ts';
+import type { PeerOptions } from '../../src/peer/api/options.ts';
 import { Stream } from '../../src/sim/world/random.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import type { Application } from './application.ts';

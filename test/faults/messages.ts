@@ -1,6 +1,6 @@
 /** What a process and its parent send each other. */
 
-import type { PeerOptions } from '../../src/peer/options.ts';
+import type { PeerOptions } from '../../src/peer/api/options.ts';
 import type { HistoryOperation } from '../../src/sim/history/index.ts';
 
 /** The argument of a process. */

@@ -1,7 +1,7 @@
 /** Simulated meshes that are large in one way. The simulator checks exclusion and tokens itself. */
 
 import assert from 'node:assert/strict';
-import type { Lock } from '../../src/peer/lock.ts';
+import type { Lock } from '../../src/peer/api/lock.ts';
 import { runSim, type Sim, type SimNode, type SimProcess } from '../../src/sim/index.ts';
 
 export type Sizes = Record<'voters' | 'members' | 'held' | 'waiters' | 'names' | 'lease', number>;

@@ -1,6 +1,6 @@
 /** Elections of one name on three peers, for tests. */
 
-import type { Election } from '../../src/peer/election.ts';
+import type { Election } from '../../src/peer/api/election.ts';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
 import { urlOf } from './manual-network.ts';
 import { meshOfThree, type World } from './world.ts';

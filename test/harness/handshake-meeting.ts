@@ -8,8 +8,8 @@ import {
   type HandshakeOptions,
   type HandshakeStep,
   ListenerHandshake,
-} from '../../src/peer/handshake.ts';
-import type { MeshFingerprint } from '../../src/peer/link-types.ts';
+} from '../../src/peer/handshake/handshake.ts';
+import type { MeshFingerprint } from '../../src/peer/links/link-types.ts';
 import { incarnation, type PeerId, peerId } from '../../src/protocol/model/ids.ts';
 
 export const a: PeerId = peerId('a');

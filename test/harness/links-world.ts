@@ -3,10 +3,10 @@
  * Each peer is driven as the driver of a real one drives it: woken when it asks to be.
  */
 
-import type { LinkStatus, LinksOptions, MeshFingerprint } from '../../src/peer/link-types.ts';
-import { defaultLinkLimits, type Refusal } from '../../src/peer/link-types.ts';
-import { Links } from '../../src/peer/links.ts';
-import type { Runtime } from '../../src/peer/runtime.ts';
+import type { LinkStatus, LinksOptions, MeshFingerprint } from '../../src/peer/links/link-types.ts';
+import { defaultLinkLimits, type Refusal } from '../../src/peer/links/link-types.ts';
+import { Links } from '../../src/peer/links/links.ts';
+import type { Runtime } from '../../src/peer/runtime/runtime.ts';
 import { incarnation, type PeerId, peerId } from '../../src/protocol/model/ids.ts';
 import { microtasks } from '../../src/sim/world/drain.ts';
 import { Stream } from '../../src/sim/world/random.ts';

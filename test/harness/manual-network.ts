@@ -3,7 +3,7 @@
  * The kernel's time only orders the messages. The clocks of the peers do not see it.
  */
 
-import type { Transport } from '../../src/peer/transport.ts';
+import type { Transport } from '../../src/peer/runtime/transport.ts';
 import { Effects } from '../../src/sim/world/effects.ts';
 import { Kernel } from '../../src/sim/world/kernel.ts';
 import type { Latency } from '../../src/sim/world/latency.ts';

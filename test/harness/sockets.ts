@@ -6,8 +6,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { type AddressInfo, connect, type Socket } from 'node:net';
 import { setImmediate } from 'node:timers/promises';
-import type { Connection, Listener } from '../../src/peer/transport.ts';
-import type { WebSocketTransport } from '../../src/peer/websocket-transport.ts';
+import type { Connection, Listener } from '../../src/peer/runtime/transport.ts';
+import type { WebSocketTransport } from '../../src/peer/runtime/websocket-transport.ts';
 import { Recorder } from './transport-suite.ts';
 
 export const loopback: { readonly host: string; readonly port: number } = {

@@ -9,7 +9,7 @@ import type {
   ConnectionHandlers,
   Listener,
   Transport,
-} from '../../src/peer/transport.ts';
+} from '../../src/peer/runtime/transport.ts';
 
 export interface TransportsUnderTest {
   readonly dialling: Transport;

@@ -1,7 +1,7 @@
 /** What tests wait for, and what they collect meanwhile. */
 
-import type { PeerWarning } from '../../src/peer/events.ts';
-import type { Peer } from '../../src/peer/peer.ts';
+import type { PeerWarning } from '../../src/peer/api/events.ts';
+import type { Peer } from '../../src/peer/api/peer.ts';
 
 /** Resolves to the error of a promise that rejects, and else to its value. */
 export function errorOf(promise: Promise<unknown>): Promise<unknown> {

@@ -3,11 +3,17 @@
  * The test says when time passes.
  */
 
-import { parseFrame } from '../../src/peer/frame-codec.ts';
+import type { PeerOptions } from '../../src/peer/api/options.ts';
+import { parseFrame } from '../../src/peer/codec/frame-codec.ts';
 import { MeshPeer } from '../../src/peer/mesh-peer.ts';
-import type { PeerOptions } from '../../src/peer/options.ts';
-import { resolveOptions } from '../../src/peer/resolve-options.ts';
-import type { Collector, Runtime, StepWatcher, Storage, Timer } from '../../src/peer/runtime.ts';
+import { resolveOptions } from '../../src/peer/options/resolve-options.ts';
+import type {
+  Collector,
+  Runtime,
+  StepWatcher,
+  Storage,
+  Timer,
+} from '../../src/peer/runtime/runtime.ts';
 import type { Frame } from '../../src/protocol/index.ts';
 import { Stream } from '../../src/sim/world/random.ts';
 import { ManualNetwork, urlOf } from './manual-network.ts';

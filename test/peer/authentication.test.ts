@@ -3,7 +3,7 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { hasProof, makeProofs, proofBytes } from '../../src/peer/authentication.ts';
+import { hasProof, makeProofs, proofBytes } from '../../src/peer/handshake/authentication.ts';
 
 const said = Buffer.from('what the two said');
 

@@ -4,7 +4,7 @@
  */
 
 import { expect, test } from 'vitest';
-import type { Lock } from '../../src/peer/lock.ts';
+import type { Lock } from '../../src/peer/api/lock.ts';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
 import { onePeer, openPeer, World } from '../harness/world.ts';
 

@@ -4,9 +4,9 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import type { Lock } from '../../src/peer/lock.ts';
-import type { Peer } from '../../src/peer/peer.ts';
-import type { WatchedCore } from '../../src/peer/runtime.ts';
+import type { Lock } from '../../src/peer/api/lock.ts';
+import type { Peer } from '../../src/peer/api/peer.ts';
+import type { WatchedCore } from '../../src/peer/runtime/runtime.ts';
 import { meshOfThree } from '../harness/world.ts';
 
 /** Asks, and gives up by the signal; resolves with what there is to release, if anything. */

@@ -4,9 +4,9 @@
  */
 
 import { expect, test } from 'vitest';
-import { Claims } from '../../src/peer/claims.ts';
-import { PeerClosedError } from '../../src/peer/errors.ts';
-import { acquireRequestOf, anyRequestsOf } from '../../src/peer/lock-request.ts';
+import { PeerClosedError } from '../../src/peer/api/errors.ts';
+import { Claims } from '../../src/peer/locks/claims.ts';
+import { acquireRequestOf, anyRequestsOf } from '../../src/peer/locks/lock-request.ts';
 import { type ClaimId, claimId, timeMs, wallMs } from '../../src/protocol/model/ids.ts';
 
 /** Grants whatever is asked for and not yet released when anything is released. */

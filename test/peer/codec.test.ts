@@ -5,7 +5,7 @@
 import fc from 'fast-check';
 import { Unpackr } from 'msgpackr/pack';
 import { describe, expect, test } from 'vitest';
-import { decode, depthMax, encode } from '../../src/peer/codec.ts';
+import { decode, depthMax, encode } from '../../src/peer/codec/codec.ts';
 
 const text = fc.string({ unit: 'grapheme', maxLength: 100 }).filter(isPlainText);
 

@@ -3,10 +3,10 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { DeadlockError, type DeadlockedClaim } from '../../src/peer/errors.ts';
-import type { Lock } from '../../src/peer/lock.ts';
+import { DeadlockError, type DeadlockedClaim } from '../../src/peer/api/errors.ts';
+import type { Lock } from '../../src/peer/api/lock.ts';
+import type { PeerOptions } from '../../src/peer/api/options.ts';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
-import type { PeerOptions } from '../../src/peer/options.ts';
 import { errorOf, gate } from '../harness/waiting.ts';
 import { isSettled, meshOf, meshOfThree } from '../harness/world.ts';
 

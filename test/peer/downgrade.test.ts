@@ -3,7 +3,7 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { LockLostError } from '../../src/peer/errors.ts';
+import { LockLostError } from '../../src/peer/api/errors.ts';
 import { isSettled, meshOfThree, onePeer } from '../harness/world.ts';
 
 const reader = { name: 'x', mode: 'shared' } as const;

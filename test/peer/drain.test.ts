@@ -3,7 +3,7 @@
  */
 
 import { expect, test } from 'vitest';
-import { PeerClosedError } from '../../src/peer/errors.ts';
+import { PeerClosedError } from '../../src/peer/api/errors.ts';
 import { gate, untilAborted } from '../harness/waiting.ts';
 import { isSettled, meshOfThree } from '../harness/world.ts';
 

@@ -3,13 +3,13 @@
  */
 
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import { encode } from '../../src/peer/codec.ts';
 import {
   ConfigError,
   InternalError,
   LockLostError,
   PeerClosedError,
-} from '../../src/peer/errors.ts';
+} from '../../src/peer/api/errors.ts';
+import { encode } from '../../src/peer/codec/codec.ts';
 import { InvariantError } from '../../src/protocol/model/assert.ts';
 import { Node } from '../../src/protocol/node.ts';
 import { errorOf, warningsOf } from '../harness/waiting.ts';

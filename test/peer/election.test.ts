@@ -1,8 +1,8 @@
 /** Elections as observers see them, and how soon the news arrives (rule 8.7). */
 
 import { describe, expect, test } from 'vitest';
-import type { Leader } from '../../src/peer/election.ts';
-import type { StepWatcher } from '../../src/peer/runtime.ts';
+import type { Leader } from '../../src/peer/api/election.ts';
+import type { StepWatcher } from '../../src/peer/runtime/runtime.ts';
 import { lead, three, valuesOf } from '../harness/elections.ts';
 import { urlOf } from '../harness/manual-network.ts';
 import { meshOf, meshOfThree, onePeer, openPeer, voterOptions } from '../harness/world.ts';

@@ -3,10 +3,10 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import * as errors from '../../src/peer/errors.ts';
-import { errorOf, type FailureContext, isBusy, lostError } from '../../src/peer/failures.ts';
-import { acquireRequestOf, tryRequestOf } from '../../src/peer/lock-request.ts';
-import type { VoterView } from '../../src/peer/status.ts';
+import * as errors from '../../src/peer/api/errors.ts';
+import type { VoterView } from '../../src/peer/core/status.ts';
+import { errorOf, type FailureContext, isBusy, lostError } from '../../src/peer/locks/failures.ts';
+import { acquireRequestOf, tryRequestOf } from '../../src/peer/locks/lock-request.ts';
 import { peerId } from '../../src/protocol/model/ids.ts';
 import type { Failure, Standing } from '../../src/protocol/model/output.ts';
 

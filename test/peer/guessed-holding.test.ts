@@ -5,8 +5,8 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { DeadlockError, ReentrantError } from '../../src/peer/errors.ts';
-import type { Lock } from '../../src/peer/lock.ts';
+import { DeadlockError, ReentrantError } from '../../src/peer/api/errors.ts';
+import type { Lock } from '../../src/peer/api/lock.ts';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
 import { errorOf, gate, warningsOf } from '../harness/waiting.ts';
 import { isSettled, meshOfThree, onePeer, type World } from '../harness/world.ts';

@@ -4,9 +4,9 @@
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { decode, encode } from '../../src/peer/codec.ts';
-import { DiallerHandshake, ListenerHandshake } from '../../src/peer/handshake.ts';
-import { handshakeBytesMax } from '../../src/peer/handshake-messages.ts';
+import { decode, encode } from '../../src/peer/codec/codec.ts';
+import { DiallerHandshake, ListenerHandshake } from '../../src/peer/handshake/handshake.ts';
+import { handshakeBytesMax } from '../../src/peer/handshake/handshake-messages.ts';
 import { peerId } from '../../src/protocol/model/ids.ts';
 import { a, b, meet, mesh, options, replay } from '../harness/handshake-meeting.ts';
 

@@ -3,10 +3,10 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { encode } from '../../src/peer/codec.ts';
-import { type Objection, parseShowing } from '../../src/peer/handshake-messages.ts';
-import { findDissenter } from '../../src/peer/handshake-refusals.ts';
-import type { MeshFingerprint } from '../../src/peer/link-types.ts';
+import { encode } from '../../src/peer/codec/codec.ts';
+import { type Objection, parseShowing } from '../../src/peer/handshake/handshake-messages.ts';
+import { findDissenter } from '../../src/peer/handshake/handshake-refusals.ts';
+import type { MeshFingerprint } from '../../src/peer/links/link-types.ts';
 import { incarnation, peerId } from '../../src/protocol/model/ids.ts';
 import { a, b, meet, mesh } from '../harness/handshake-meeting.ts';
 

@@ -3,7 +3,7 @@
  */
 
 import { expect, test } from 'vitest';
-import type { Lock } from '../../src/peer/lock.ts';
+import type { Lock } from '../../src/peer/api/lock.ts';
 import { meshOfThree } from '../harness/world.ts';
 
 async function hold(maxHold?: number) {

@@ -3,10 +3,10 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { encode } from '../../src/peer/codec.ts';
-import { defaultLinkLimits } from '../../src/peer/link-types.ts';
-import { intervalMs } from '../../src/peer/refusal-reports.ts';
-import type { Connection } from '../../src/peer/transport.ts';
+import { encode } from '../../src/peer/codec/codec.ts';
+import { defaultLinkLimits } from '../../src/peer/links/link-types.ts';
+import { intervalMs } from '../../src/peer/links/refusal-reports.ts';
+import type { Connection } from '../../src/peer/runtime/transport.ts';
 import { peerId } from '../../src/protocol/model/ids.ts';
 import { protocolVersions } from '../../src/protocol/wire/version.ts';
 import { LinksWorld, linkedTo, type PeerOfWorld, statusOf } from '../harness/links-world.ts';

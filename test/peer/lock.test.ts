@@ -3,10 +3,10 @@
  */
 
 import { describe, expect, test, vi } from 'vitest';
-import { LockLostError } from '../../src/peer/errors.ts';
-import { parseFrame } from '../../src/peer/frame-codec.ts';
-import type { Lock } from '../../src/peer/lock.ts';
-import type { Peer } from '../../src/peer/peer.ts';
+import { LockLostError } from '../../src/peer/api/errors.ts';
+import type { Lock } from '../../src/peer/api/lock.ts';
+import type { Peer } from '../../src/peer/api/peer.ts';
+import { parseFrame } from '../../src/peer/codec/frame-codec.ts';
 import { framesFrom, isSettled, meshOfThree, onePeer } from '../harness/world.ts';
 
 /** A voter of three that holds x, and cannot hear the others any more. */

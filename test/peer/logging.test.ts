@@ -5,9 +5,9 @@
 import { Writable } from 'node:stream';
 import { describe, expect, test, vi } from 'vitest';
 import { createLogger, transports } from 'winston';
-import { Log, RateLimit } from '../../src/peer/logging.ts';
-import type { PeerOptions } from '../../src/peer/options.ts';
-import { resolveOptions } from '../../src/peer/resolve-options.ts';
+import type { PeerOptions } from '../../src/peer/api/options.ts';
+import { Log, RateLimit } from '../../src/peer/events/logging.ts';
+import { resolveOptions } from '../../src/peer/options/resolve-options.ts';
 
 describe('Log', () => {
   test('adds who speaks to what is said', () => {

@@ -5,10 +5,10 @@
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { afterEach, expect, test, vi } from 'vitest';
+import type { PeerWarning } from '../../src/peer/api/events.ts';
+import type { PeerOptions } from '../../src/peer/api/options.ts';
+import type { Peer } from '../../src/peer/api/peer.ts';
 import { createPeer } from '../../src/peer/create-peer.ts';
-import type { PeerWarning } from '../../src/peer/events.ts';
-import type { PeerOptions } from '../../src/peer/options.ts';
-import type { Peer } from '../../src/peer/peer.ts';
 
 const peers: Peer[] = [];
 

@@ -3,7 +3,7 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { PeerClosedError } from '../../src/peer/errors.ts';
+import { PeerClosedError } from '../../src/peer/api/errors.ts';
 import {
   framesFrom,
   isSettled,

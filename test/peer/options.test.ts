@@ -5,9 +5,9 @@
 import { createServer } from 'node:http';
 import { resolve } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { ConfigError } from '../../src/peer/api/errors.ts';
 import { createPeer } from '../../src/peer/create-peer.ts';
-import { ConfigError } from '../../src/peer/errors.ts';
-import { resolveOptions } from '../../src/peer/resolve-options.ts';
+import { resolveOptions } from '../../src/peer/options/resolve-options.ts';
 
 const voters = { a: 'ws://10.0.0.1:7400', b: 'ws://10.0.0.2:7400', c: 'ws://10.0.0.3:7400' };
 const listen = { host: '127.0.0.1', port: 7400 };

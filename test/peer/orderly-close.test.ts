@@ -4,7 +4,7 @@
  */
 
 import { afterEach, expect, test, vi } from 'vitest';
-import { InternalError, PeerClosedError } from '../../src/peer/errors.ts';
+import { InternalError, PeerClosedError } from '../../src/peer/api/errors.ts';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
 import { Node } from '../../src/protocol/node.ts';
 import { lead, three } from '../harness/elections.ts';

@@ -1,7 +1,7 @@
 /** In which order a driver carries out what its core asks for. */
 
 import { expect, test } from 'vitest';
-import { OutputQueue } from '../../src/peer/output-queue.ts';
+import { OutputQueue } from '../../src/peer/core/output-queue.ts';
 import { type ClaimId, claimId } from '../../src/protocol/model/ids.ts';
 import type { Output } from '../../src/protocol/model/output.ts';
 

@@ -3,8 +3,8 @@
  */
 
 import { describe, expect, test, vi } from 'vitest';
-import { PeerClosedError } from '../../src/peer/errors.ts';
-import type { Peer } from '../../src/peer/peer.ts';
+import { PeerClosedError } from '../../src/peer/api/errors.ts';
+import type { Peer } from '../../src/peer/api/peer.ts';
 import { urlOf } from '../harness/manual-network.ts';
 import { errorOf, warningsOf } from '../harness/waiting.ts';
 import {

@@ -3,7 +3,7 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { LockTimeoutError, NoQuorumError, ReentrantError } from '../../src/peer/errors.ts';
+import { LockTimeoutError, NoQuorumError, ReentrantError } from '../../src/peer/api/errors.ts';
 import { errorOf } from '../harness/waiting.ts';
 import { isSettled, meshOfThree, onePeer, voterOptions } from '../harness/world.ts';
 

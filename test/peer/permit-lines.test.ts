@@ -3,8 +3,8 @@
  */
 
 import { expect, test } from 'vitest';
-import type { AcquireAnyOptions } from '../../src/peer/lock.ts';
-import { PermitLines } from '../../src/peer/permit-lines.ts';
+import type { AcquireAnyOptions } from '../../src/peer/api/lock.ts';
+import { PermitLines } from '../../src/peer/locks/permit-lines.ts';
 import { meshOfThree } from '../harness/world.ts';
 
 /** A line whose calls are answered by hand, by a clock that is set by hand. */

@@ -6,7 +6,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
-import { isWithin, locksAround, runHolding } from '../../src/peer/reentrancy.ts';
+import { isWithin, locksAround, runHolding } from '../../src/peer/runtime/reentrancy.ts';
 import { gate } from '../harness/waiting.ts';
 import { onePeer } from '../harness/world.ts';
 

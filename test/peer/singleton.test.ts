@@ -3,7 +3,7 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import type { Lock } from '../../src/peer/lock.ts';
+import type { Lock } from '../../src/peer/api/lock.ts';
 import { errorOf } from '../harness/waiting.ts';
 import { isSettled, meshOfThree, onePeer, voterOptions } from '../harness/world.ts';
 

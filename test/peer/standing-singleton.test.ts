@@ -3,8 +3,8 @@
  */
 
 import { describe, expect, test } from 'vitest';
+import type { RunningSingleton } from '../../src/peer/elections/standing-singleton.ts';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
-import type { RunningSingleton } from '../../src/peer/standing-singleton.ts';
 import { untilAborted, warningsOf } from '../harness/waiting.ts';
 import { meshOfThree, onePeer, voterOptions, type World } from '../harness/world.ts';
 

@@ -19,7 +19,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { StateFile } from '../../src/peer/state-file.ts';
+import { StateFile } from '../../src/peer/runtime/state-file.ts';
 
 /** Stands in for the system call that makes a file or folder durable. */
 async function replaceSync(sync: (inode: number, isFolder: boolean) => void): Promise<void> {

@@ -3,7 +3,7 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { LockLostError, LockStolenError } from '../../src/peer/errors.ts';
+import { LockLostError, LockStolenError } from '../../src/peer/api/errors.ts';
 import { isSettled, meshOf, meshOfThree, onePeer } from '../harness/world.ts';
 
 const options = { allowSteal: true, lease: 1_000 };

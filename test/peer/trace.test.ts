@@ -9,9 +9,9 @@ import { join } from 'node:path';
 import { Writable } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import type { PeerWarning } from '../../src/peer/api/events.ts';
+import type { TraceRecord } from '../../src/peer/api/trace-record.ts';
 import { createPeer } from '../../src/peer/create-peer.ts';
-import type { PeerWarning } from '../../src/peer/events.ts';
-import type { TraceRecord } from '../../src/peer/trace-record.ts';
 import { Node } from '../../src/protocol/node.ts';
 import { warningsOf } from '../harness/waiting.ts';
 

@@ -5,20 +5,27 @@
 
 import { Server } from 'node:http';
 import { expect, test } from 'vitest';
-import type { CampaignOptions, ElectOptions } from '../../src/peer/election.ts';
-import type { AcquireAnyOptions, AcquireOptions, TryAcquireOptions } from '../../src/peer/lock.ts';
+import type { CampaignOptions, ElectOptions } from '../../src/peer/api/election.ts';
+import type {
+  AcquireAnyOptions,
+  AcquireOptions,
+  TryAcquireOptions,
+} from '../../src/peer/api/lock.ts';
 import type {
   ListenAddress,
   ListenServer,
   PeerLimits,
   PeerOptions,
   TlsOptions,
-} from '../../src/peer/options.ts';
-import type { CloseOptions, ReadyOptions } from '../../src/peer/peer.ts';
-import { resolveOptions } from '../../src/peer/resolve-options.ts';
-import type { PermitOptions, TryPermitOptions } from '../../src/peer/semaphore.ts';
-import type { SingletonOptions, StandingSingletonOptions } from '../../src/peer/singleton.ts';
-import type { LockRequestOptions, QueryOptions } from '../../src/peer/web-locks.ts';
+} from '../../src/peer/api/options.ts';
+import type { CloseOptions, ReadyOptions } from '../../src/peer/api/peer.ts';
+import type { LockRequestOptions, QueryOptions } from '../../src/peer/api/web-locks.ts';
+import type {
+  SingletonOptions,
+  StandingSingletonOptions,
+} from '../../src/peer/elections/singleton.ts';
+import type { PermitOptions, TryPermitOptions } from '../../src/peer/locks/semaphore.ts';
+import { resolveOptions } from '../../src/peer/options/resolve-options.ts';
 import { onePeer } from '../harness/world.ts';
 
 /** All options of a call, each of them `undefined`. */

@@ -3,8 +3,8 @@
  */
 
 import { expect, test } from 'vitest';
-import type { Lock } from '../../src/peer/lock.ts';
-import type { Collector, Timer } from '../../src/peer/runtime.ts';
+import type { Lock } from '../../src/peer/api/lock.ts';
+import type { Collector, Timer } from '../../src/peer/runtime/runtime.ts';
 import { warningsOf } from '../harness/waiting.ts';
 import { isSettled, onePeer } from '../harness/world.ts';
 

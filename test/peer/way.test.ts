@@ -3,8 +3,8 @@
  */
 
 import { expect, test } from 'vitest';
-import { type Refused, refuseStranger } from '../../src/peer/handshake-refusals.ts';
-import { Way } from '../../src/peer/way.ts';
+import { type Refused, refuseStranger } from '../../src/peer/handshake/handshake-refusals.ts';
+import { Way } from '../../src/peer/links/way.ts';
 import { peerId } from '../../src/protocol/model/ids.ts';
 
 function refused(byUs: boolean): Refused {

@@ -4,9 +4,9 @@
  */
 
 import { beforeEach, describe, expect, test, vi } from 'vitest';
-import { LockStolenError } from '../../src/peer/errors.ts';
-import type { Lock } from '../../src/peer/lock.ts';
-import type { Locks } from '../../src/peer/web-locks.ts';
+import { LockStolenError } from '../../src/peer/api/errors.ts';
+import type { Lock } from '../../src/peer/api/lock.ts';
+import type { Locks } from '../../src/peer/api/web-locks.ts';
 import { errorOf, gate } from '../harness/waiting.ts';
 import { isSettled, meshOfThree, onePeer, type World } from '../harness/world.ts';
 

@@ -1,9 +1,9 @@
 /** What the callback form adds to the Web Locks API, and that it has the standard type. */
 
 import { describe, expect, test, vi } from 'vitest';
-import { LockLostError, LockTimeoutError, PeerClosedError } from '../../src/peer/errors.ts';
-import type { Lock } from '../../src/peer/lock.ts';
-import type { Locks } from '../../src/peer/web-locks.ts';
+import { LockLostError, LockTimeoutError, PeerClosedError } from '../../src/peer/api/errors.ts';
+import type { Lock } from '../../src/peer/api/lock.ts';
+import type { Locks } from '../../src/peer/api/web-locks.ts';
 import { errorOf, gate } from '../harness/waiting.ts';
 import { meshOfThree, onePeer, openPeer, World } from '../harness/world.ts';
 

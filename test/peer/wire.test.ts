@@ -5,7 +5,7 @@
  */
 
 import { expect, test } from 'vitest';
-import { encodeFrame, parseFrame } from '../../src/peer/frame-codec.ts';
+import { encodeFrame, parseFrame } from '../../src/peer/codec/frame-codec.ts';
 import { describeFrame, describeMessage } from '../../src/protocol/describe.ts';
 import {
   type Frame,

@@ -4,9 +4,9 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import type { PeerWarning } from '../../src/peer/events.ts';
+import type { PeerWarning } from '../../src/peer/api/events.ts';
 import { MeshPeer } from '../../src/peer/mesh-peer.ts';
-import { resolveOptions } from '../../src/peer/resolve-options.ts';
+import { resolveOptions } from '../../src/peer/options/resolve-options.ts';
 import { Disk, voterOptions, World } from '../harness/world.ts';
 
 const hourMs = 3_600_000;

@@ -3,8 +3,8 @@
 import fc from 'fast-check';
 import { Unpackr } from 'msgpackr/pack';
 import { describe, expect, test } from 'vitest';
-import { decode, encode } from '../../src/peer/codec.ts';
-import { encodeFrame, parseFrame } from '../../src/peer/frame-codec.ts';
+import { decode, encode } from '../../src/peer/codec/codec.ts';
+import { encodeFrame, parseFrame } from '../../src/peer/codec/frame-codec.ts';
 import { type Frame, leaseTimeMs, stamp } from '../../src/protocol/index.ts';
 import { anyFrame } from '../harness/arbitrary-frames.ts';
 import { exclusively, prepareOf } from '../harness/samples.ts';

@@ -4,7 +4,7 @@
  */
 
 import { expect, test } from 'vitest';
-import type { PeerWarning } from '../../src/peer/events.ts';
+import type { PeerWarning } from '../../src/peer/api/events.ts';
 import { runSim, type SimPeerOptions } from '../../src/sim/index.ts';
 
 const rollouts: readonly [string, SimPeerOptions, SimPeerOptions][] = [

@@ -5,7 +5,7 @@
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { Lock } from '../../src/peer/lock.ts';
+import type { Lock } from '../../src/peer/api/lock.ts';
 import { type LockSubject, lockCommands } from '../../src/sim/fast-check.ts';
 import { runSim } from '../../src/sim/run/run-sim.ts';
 

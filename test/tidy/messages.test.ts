@@ -3,16 +3,16 @@
  */
 
 import { expect, test } from 'vitest';
-import { errorOf, type FailureContext, lostError } from '../../src/peer/failures.ts';
-import { acquireRequestOf } from '../../src/peer/lock-request.ts';
-import { describeMissing } from '../../src/peer/missing-quorum.ts';
+import { describeMissing } from '../../src/peer/events/missing-quorum.ts';
 import {
   givesWayWarning,
   lonePeersWarning,
   noQuorumWarning,
   reentrantWarning,
   unreleasedWarning,
-} from '../../src/peer/warnings.ts';
+} from '../../src/peer/events/warnings.ts';
+import { errorOf, type FailureContext, lostError } from '../../src/peer/locks/failures.ts';
+import { acquireRequestOf } from '../../src/peer/locks/lock-request.ts';
 import { incarnation, peerId, roundNumber } from '../../src/protocol/model/ids.ts';
 import { snippetsOf } from './snippets.ts';
 import { textOf } from './sources.ts';

@@ -1,5 +1,5 @@
 /**
- * The options of the core: complete, checked by whoever makes a node (src/peer/options.ts), frozen.
+ * The options of the core: complete, checked by whoever makes a node (src/peer/api/options.ts), frozen.
  */
 
 import type { Incarnation, PeerId, Stamp } from './ids.ts';

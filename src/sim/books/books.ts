@@ -6,7 +6,7 @@
  *                 └────────────┴─────────┴──▶ sent to the listeners
  */
 
-import type { WatchedCore } from '../../peer/runtime.ts';
+import type { WatchedCore } from '../../peer/runtime/runtime.ts';
 import type { TimeMs } from '../../protocol/model/ids.ts';
 import type { Acquire, FrameArrived, Input, LinkUp } from '../../protocol/model/input.ts';
 import type { Message } from '../../protocol/model/message.ts';

@@ -1,6 +1,6 @@
 /** What the steps of one core show: its claims, links, received votes and entries. */
 
-import type { WatchedCore } from '../../peer/runtime.ts';
+import type { WatchedCore } from '../../peer/runtime/runtime.ts';
 import { conflicts } from '../../protocol/model/claim.ts';
 import {
   type ClaimId,

@@ -4,7 +4,7 @@
  * times per lease, and whenever the lease of one expires.
  */
 
-import type { WatchedCore } from '../../peer/runtime.ts';
+import type { WatchedCore } from '../../peer/runtime/runtime.ts';
 import type { ClaimId } from '../../protocol/model/ids.ts';
 
 /** A claim, as far as it is looked at here. */

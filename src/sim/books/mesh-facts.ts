@@ -1,7 +1,7 @@
 /** The options of a mesh, and the values that protocol.md derives from them. */
 
-import type { PeerOptions } from '../../peer/options.ts';
-import { resolveOptions } from '../../peer/resolve-options.ts';
+import type { PeerOptions } from '../../peer/api/options.ts';
+import { resolveOptions } from '../../peer/options/resolve-options.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { Limits } from '../../protocol/model/options.ts';
 

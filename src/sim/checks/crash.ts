@@ -1,6 +1,6 @@
 /** No peer has an internal error. */
 
-import { InternalError } from '../../peer/errors.ts';
+import { InternalError } from '../../peer/api/errors.ts';
 import type { Books } from '../books/books.ts';
 import { Checker } from './checker.ts';
 import { describeClocks } from './wording.ts';

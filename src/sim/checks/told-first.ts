@@ -3,8 +3,8 @@
  * (protocol.md, section 1). In the same turn, `lock.held` becomes false and the signal aborts.
  */
 
-import type { Lock } from '../../peer/lock.ts';
-import type { Peer } from '../../peer/peer.ts';
+import type { Lock } from '../../peer/api/lock.ts';
+import type { Peer } from '../../peer/api/peer.ts';
 import { type Stamp, stamp } from '../../protocol/model/ids.ts';
 import type { Books } from '../books/books.ts';
 import type { Claim } from '../books/core-view.ts';

@@ -1,7 +1,7 @@
 /** Sequences of lock commands, for model-based tests of peers or of code that is built on them. */
 
 import fc, { type Arbitrary } from 'fast-check';
-import type { Lock, LockMode } from '../../peer/lock.ts';
+import type { Lock, LockMode } from '../../peer/api/lock.ts';
 import { knownOptions, numberOf, refuse } from '../refusals.ts';
 import type { Sim } from '../scenario/sim.ts';
 import { type LockCommand, type LockSubject, Player, peers } from './lock-player.ts';

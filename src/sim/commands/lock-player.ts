@@ -1,7 +1,7 @@
 /** Runs lock commands in order, and compares each outcome with the model. */
 
-import { LockLostError, LockTimeoutError, NoQuorumError } from '../../peer/errors.ts';
-import type { Lock, LockMode } from '../../peer/lock.ts';
+import { LockLostError, LockTimeoutError, NoQuorumError } from '../../peer/api/errors.ts';
+import type { Lock, LockMode } from '../../peer/api/lock.ts';
 import type { Sim } from '../scenario/sim.ts';
 import type { SimNode } from '../scenario/sim-node.ts';
 import { type Attempt, type AttemptOutcome, LockModel } from './lock-model.ts';

@@ -1,6 +1,6 @@
 /** Faults that add a process: a duplicate of a peer, a passing member, or a foreign peer. */
 
-import type { Peer } from '../../peer/peer.ts';
+import type { Peer } from '../../peer/api/peer.ts';
 import type { Host } from '../world/host.ts';
 import type { World } from '../world/world.ts';
 import type { Fault, PlanMesh } from './fault.ts';

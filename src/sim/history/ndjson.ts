@@ -1,6 +1,6 @@
 /** The text format of histories: one operation to a line, as JSON, with its validation. */
 
-import { isRecord } from '../../peer/option-checks.ts';
+import { isRecord } from '../../peer/options/option-checks.ts';
 import { HistoryError } from './history-error.ts';
 import type { HistoryAct, HistoryOperation, HistoryResult } from './operation.ts';
 

@@ -1,6 +1,6 @@
 /** The operations that a history consists of. */
 
-import type { LockMode } from '../../peer/lock.ts';
+import type { LockMode } from '../../peer/api/lock.ts';
 
 /**
  * The kind of an operation.

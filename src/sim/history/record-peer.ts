@@ -1,7 +1,7 @@
 /** A wrapper for a real or simulated peer that records each call in a history. */
 
-import type { Election, ElectOptions } from '../../peer/election.ts';
-import type { PeerEvents, PeerListener } from '../../peer/events.ts';
+import type { Election, ElectOptions } from '../../peer/api/election.ts';
+import type { PeerEvents, PeerListener } from '../../peer/api/events.ts';
 import type {
   AcquireAnyOptions,
   AcquireOptions,
@@ -9,19 +9,19 @@ import type {
   Lock,
   LockRequest,
   TryAcquireOptions,
-} from '../../peer/lock.ts';
-import { isRecord } from '../../peer/option-checks.ts';
-import type { TlsOptions } from '../../peer/options.ts';
-import type { CloseOptions, Peer, ReadyOptions } from '../../peer/peer.ts';
-import { MeshSemaphore, type Semaphore } from '../../peer/semaphore.ts';
-import type { RunCoordinator } from '../../peer/singleton.ts';
-import type { PeerStatus } from '../../peer/status.ts';
+} from '../../peer/api/lock.ts';
+import type { TlsOptions } from '../../peer/api/options.ts';
+import type { CloseOptions, Peer, ReadyOptions } from '../../peer/api/peer.ts';
 import type {
   LockRequestOptions,
   Locks,
   LocksSnapshot,
   QueryOptions,
-} from '../../peer/web-locks.ts';
+} from '../../peer/api/web-locks.ts';
+import type { PeerStatus } from '../../peer/core/status.ts';
+import type { RunCoordinator } from '../../peer/elections/singleton.ts';
+import { MeshSemaphore, type Semaphore } from '../../peer/locks/semaphore.ts';
+import { isRecord } from '../../peer/options/option-checks.ts';
 import { type HeldOf, RecordedLock } from './recorded-lock.ts';
 import type { HistoryRecorder } from './recorder.ts';
 

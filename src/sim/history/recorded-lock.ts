@@ -1,6 +1,6 @@
 /** A wrapper for a lock that records its looks, its downgrade and its end. */
 
-import type { Lock, LockMode } from '../../peer/lock.ts';
+import type { Lock, LockMode } from '../../peer/api/lock.ts';
 import type { HistoryName } from './operation.ts';
 import type { HistoryRecorder, RecordedHold } from './recorder.ts';
 

@@ -1,7 +1,7 @@
 /** Validates the options of a simulation, and adds the defaults. */
 
-import type { PeerOptions } from '../../peer/options.ts';
-import { type ResolvedOptions, resolveOptions } from '../../peer/resolve-options.ts';
+import type { PeerOptions } from '../../peer/api/options.ts';
+import { type ResolvedOptions, resolveOptions } from '../../peer/options/resolve-options.ts';
 import type { PlanMesh } from '../faults/fault.ts';
 import { isSwarm, needsDisks, type Swarm } from '../faults/swarm.ts';
 import { hostsMax, isLatency, parsePlan } from '../plans/parse-plan.ts';

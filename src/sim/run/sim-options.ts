@@ -1,6 +1,6 @@
 /** The options of a simulation. resolve-sim.ts checks them and adds the defaults. */
 
-import type { PeerOptions } from '../../peer/options.ts';
+import type { PeerOptions } from '../../peer/api/options.ts';
 import type { Swarm } from '../faults/swarm.ts';
 import type { Plan } from '../plans/plan.ts';
 import type { Trace } from '../trace/trace-event.ts';

@@ -1,6 +1,6 @@
 /** The parts of one run behind `Sim`: the world, the faults, the judge and the first failure. */
 
-import { ConfigError } from '../../peer/errors.ts';
+import { ConfigError } from '../../peer/api/errors.ts';
 import { Violation } from '../checks/checker.ts';
 import { guarantees } from '../checks/checkers.ts';
 import { Judge } from '../checks/judge.ts';

@@ -1,6 +1,6 @@
 /** What the scenario and its programs are waiting for, for the report of a hang. */
 
-import type { WatchedCore } from '../../peer/runtime.ts';
+import type { WatchedCore } from '../../peer/runtime/runtime.ts';
 import type { ClaimId } from '../../protocol/model/ids.ts';
 import { type CallSite, callSite } from '../call-site.ts';
 import type { Actor } from '../world/schedule.ts';

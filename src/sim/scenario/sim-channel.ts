@@ -1,6 +1,6 @@
 /** Channels between the programs of nodes. They use the same simulated network as the peers. */
 
-import type { Connection } from '../../peer/transport.ts';
+import type { Connection } from '../../peer/runtime/transport.ts';
 import { functionOf, refuse } from '../refusals.ts';
 import type { Stage } from '../run/stage.ts';
 import type { Process } from '../world/process.ts';

@@ -1,6 +1,6 @@
 /** One direction between two nodes, as the author of a scenario sees it. */
 
-import { parseFrame } from '../../peer/frame-codec.ts';
+import { parseFrame } from '../../peer/codec/frame-codec.ts';
 import type { Message } from '../../protocol/model/message.ts';
 import { numberOf, wordOf } from '../refusals.ts';
 import type { Stage } from '../run/stage.ts';

@@ -1,7 +1,7 @@
 /** A node as a scenario sees it: a machine with its clocks, its peer and its programs. */
 
-import type { Peer } from '../../peer/peer.ts';
-import { resolveOptions } from '../../peer/resolve-options.ts';
+import type { Peer } from '../../peer/api/peer.ts';
+import { resolveOptions } from '../../peer/options/resolve-options.ts';
 import type { NodeSizes } from '../../protocol/node.ts';
 import { functionOf, knownOptions, msOf, wordOf } from '../refusals.ts';
 import { peerOptionsOf } from '../run/resolve-sim.ts';

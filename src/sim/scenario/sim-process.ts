@@ -1,6 +1,6 @@
 /** The simulated environment of a program: its peer, clocks, random numbers and network. */
 
-import type { Peer } from '../../peer/peer.ts';
+import type { Peer } from '../../peer/api/peer.ts';
 import { functionOf, msOf } from '../refusals.ts';
 import type { Stage } from '../run/stage.ts';
 import type { Host } from '../world/host.ts';

@@ -1,6 +1,6 @@
 /** Judges a trace: replays each core on its recorded inputs, under the simulator's checkers. */
 
-import { isRecord } from '../../peer/option-checks.ts';
+import { isRecord } from '../../peer/options/option-checks.ts';
 import { timeMs, wallMs } from '../../protocol/model/ids.ts';
 import { Books } from '../books/books.ts';
 import { startCheckers } from '../checks/checkers.ts';

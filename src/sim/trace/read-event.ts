@@ -1,10 +1,10 @@
 /** The schema of one line of a trace. It is strict, because a replay feeds the result to a core. */
 
-import { encode } from '../../peer/codec.ts';
-import { parseFrame } from '../../peer/frame-codec.ts';
-import type { PeerOptions } from '../../peer/options.ts';
-import { resolveOptions } from '../../peer/resolve-options.ts';
-import { traceVersion } from '../../peer/tracer.ts';
+import type { PeerOptions } from '../../peer/api/options.ts';
+import { encode } from '../../peer/codec/codec.ts';
+import { parseFrame } from '../../peer/codec/frame-codec.ts';
+import { resolveOptions } from '../../peer/options/resolve-options.ts';
+import { traceVersion } from '../../peer/trace/tracer.ts';
 import { isName, isValue } from '../../protocol/model/claim.ts';
 import {
   type ClaimId,

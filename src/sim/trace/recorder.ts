@@ -1,7 +1,7 @@
 /** Records a simulated run: the steps of all cores, the faults and the violations, in true time. */
 
-import type { CoreEnd, CoreStart, WatchedCore } from '../../peer/runtime.ts';
-import { traceVersion } from '../../peer/tracer.ts';
+import type { CoreEnd, CoreStart, WatchedCore } from '../../peer/runtime/runtime.ts';
+import { traceVersion } from '../../peer/trace/tracer.ts';
 import type { Host } from '../world/host.ts';
 import type { Observer, SeenFault, SeenStep, World } from '../world/world.ts';
 import { mergeTraces } from './merge.ts';

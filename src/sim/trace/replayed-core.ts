@@ -1,6 +1,6 @@
 /** A new core that receives the recorded inputs of one process. Checkers ask it what it holds. */
 
-import type { WatchedCore } from '../../peer/runtime.ts';
+import type { WatchedCore } from '../../peer/runtime/runtime.ts';
 import {
   type ClaimId,
   type Incarnation,

@@ -1,6 +1,6 @@
 /** The events of a trace: as they are recorded, and with their place after merging. */
 
-import type { TraceRecord } from '../../peer/trace-record.ts';
+import type { TraceRecord } from '../../peer/api/trace-record.ts';
 
 /** What the simulator adds to the record of a peer. */
 export interface FromSimulator {

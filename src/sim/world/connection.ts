@@ -3,7 +3,7 @@
  * socket, one end may notice the break later than the other, or never.
  */
 
-import type { Connection, ConnectionHandlers } from '../../peer/transport.ts';
+import type { Connection, ConnectionHandlers } from '../../peer/runtime/transport.ts';
 import type { Effects } from './effects.ts';
 import type { Kernel } from './kernel.ts';
 import type { Link, Mishap, Parcel, ParcelWire } from './link.ts';

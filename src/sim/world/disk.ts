@@ -1,6 +1,6 @@
 /** A simulated state file. A crash during a write leaves either the old or the new bytes. */
 
-import type { Storage } from '../../peer/runtime.ts';
+import type { Storage } from '../../peer/runtime/runtime.ts';
 import type { Kernel } from './kernel.ts';
 import type { Actor } from './schedule.ts';
 

@@ -1,16 +1,16 @@
 /** One node of the mesh: its machine, its process, and the real `MeshPeer` in it. */
 
+import type { PeerOptions } from '../../peer/api/options.ts';
+import type { Peer } from '../../peer/api/peer.ts';
 import { MeshPeer } from '../../peer/mesh-peer.ts';
-import type { PeerOptions } from '../../peer/options.ts';
-import type { Peer } from '../../peer/peer.ts';
-import { resolveOptions } from '../../peer/resolve-options.ts';
+import { resolveOptions } from '../../peer/options/resolve-options.ts';
 import type {
   CoreEnd,
   CoreStart,
   StepWatcher,
   WatchedCore,
   WatchedStep,
-} from '../../peer/runtime.ts';
+} from '../../peer/runtime/runtime.ts';
 import { Disk } from './disk.ts';
 import type { Effects } from './effects.ts';
 import type { Kernel } from './kernel.ts';

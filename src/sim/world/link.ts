@@ -3,7 +3,7 @@
  * is drawn from its index, so it does not depend on the fate of other messages.
  */
 
-import { parseFrame } from '../../peer/frame-codec.ts';
+import { parseFrame } from '../../peer/codec/frame-codec.ts';
 import { delayUs, type Latency } from './latency.ts';
 import { draw } from './random.ts';
 

@@ -3,7 +3,7 @@
  * peers may dial each other at once, and one end may open before the other.
  */
 
-import type { Connection, Listener, Transport } from '../../peer/transport.ts';
+import type { Connection, Listener, Transport } from '../../peer/runtime/transport.ts';
 import { End, type Wire } from './connection.ts';
 import type { Effects } from './effects.ts';
 import type { Kernel } from './kernel.ts';

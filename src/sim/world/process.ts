@@ -1,7 +1,7 @@
 /** One process, the simulated `Runtime` of a peer. After its death, none of its tasks run. */
 
-import type { Runtime, StepWatcher, Storage, Timer } from '../../peer/runtime.ts';
-import type { Transport } from '../../peer/transport.ts';
+import type { Runtime, StepWatcher, Storage, Timer } from '../../peer/runtime/runtime.ts';
+import type { Transport } from '../../peer/runtime/transport.ts';
 import type { Disk } from './disk.ts';
 import type { Kernel } from './kernel.ts';
 import type { Machine } from './machine.ts';

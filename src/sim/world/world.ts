@@ -1,6 +1,6 @@
 /** The world of one run: hosts, network, true time and observers. */
 
-import type { CoreEnd, CoreStart, WatchedCore, WatchedStep } from '../../peer/runtime.ts';
+import type { CoreEnd, CoreStart, WatchedCore, WatchedStep } from '../../peer/runtime/runtime.ts';
 import { Asks } from './asks.ts';
 import { Effects } from './effects.ts';
 import { Host, type HostSetup } from './host.ts';

@@ -1,7 +1,7 @@
 /** A recorded peer behaves like the peer, and its history says what happened. */
 
 import { expect, test } from 'vitest';
-import type { Peer } from '../../../src/peer/peer.ts';
+import type { Peer } from '../../../src/peer/api/peer.ts';
 import { checkHistory, HistoryRecorder, recordPeer, runSim } from '../../../src/sim/index.ts';
 import type { Sim } from '../../../src/sim/scenario/sim.ts';
 

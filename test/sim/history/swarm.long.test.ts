@@ -1,7 +1,7 @@
 /** A run with random faults has a legal history and a trace without findings. */
 
 import { expect, test } from 'vitest';
-import type { Peer } from '../../../src/peer/peer.ts';
+import type { Peer } from '../../../src/peer/api/peer.ts';
 import {
   checkHistory,
   checkTrace,

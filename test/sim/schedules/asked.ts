@@ -3,8 +3,8 @@
  * lock was lost.
  */
 
-import { LockmeshError } from '../../../src/peer/errors.ts';
-import type { AcquireOptions, Lock, LockRequest } from '../../../src/peer/lock.ts';
+import { LockmeshError } from '../../../src/peer/api/errors.ts';
+import type { AcquireOptions, Lock, LockRequest } from '../../../src/peer/api/lock.ts';
 import type { Sim } from '../../../src/sim/scenario/sim.ts';
 
 /** One call of `acquire`. Moments are in true time; `Infinity` for what has not happened. */

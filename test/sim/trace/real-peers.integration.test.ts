@@ -2,8 +2,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, expect, test } from 'vitest';
+import type { TraceRecord } from '../../../src/peer/api/trace-record.ts';
 import { createPeer } from '../../../src/peer/create-peer.ts';
-import type { TraceRecord } from '../../../src/peer/trace-record.ts';
 import { checkTrace } from '../../../src/sim/trace/check-trace.ts';
 import { readTrace } from '../../../src/sim/trace/read-trace.ts';
 import { isOfPeer, type PeerEvent, type Trace } from '../../../src/sim/trace/trace-event.ts';

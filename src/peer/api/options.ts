@@ -1,0 +1,300 @@
+/**
+ * The options of a peer, as users write them. resolve-options.ts checks them, and adds defaults.
+ */
+
+import type { Server as HttpServer } from 'node:http';
+import type { Server as HttpsServer } from 'node:https';
+import type { Writable } from 'node:stream';
+import type { Logger } from '../events/logging.ts';
+import type { TraceListener } from './trace-record.ts';
+import type { QueryScope } from './web-locks.ts';
+
+/** An address on which the peer listens by itself. */
+export interface ListenAddress {
+  /**
+   * The address to listen on. `127.0.0.1`, `::1` and `localhost` accept connections from this
+   * machine only. Any other address needs `secret`, `tls` with a `ca`, or `insecure: true`.
+   *
+   * @default every address of the machine
+   */
+  readonly host?: string | undefined;
+  /** The port, 1 to 65535. With 0, the system chooses a free port: see `peer.url`. */
+  readonly port: number;
+}
+
+/** An HTTP server of the application, on which the peer accepts WebSocket upgrades. */
+export interface ListenServer {
+  /** The server. The application starts and closes it. */
+  readonly server: HttpServer | HttpsServer;
+  /**
+   * The path for links of peers. The application handles upgrades to other paths.
+   *
+   * @default '/'
+   */
+  readonly path?: string | undefined;
+}
+
+/** Certificates for `wss` connections, in PEM. */
+export interface TlsOptions {
+  /**
+   * The authorities that must have signed the certificates of both sides. With `ca`, peers that
+   * dial must show a certificate, too, so `cert` must allow client and server authentication.
+   * Without it, only the certificates of listeners are checked, by the authorities that Node comes
+   * with, and a `secret` is needed. `NODE_EXTRA_CA_CERTS` adds authorities, and the flag
+   * `--use-openssl-ca` takes those of the system.
+   */
+  readonly ca?: string | Buffer | readonly (string | Buffer)[] | undefined;
+  /** This peer's certificate. */
+  readonly cert: string | Buffer;
+  /** The key of `cert`. */
+  readonly key: string | Buffer;
+}
+
+/**
+ * Limits for everything that grows. The defaults suit up to some hundred thousand claims. Smaller
+ * values use less memory under attack or overload, and refuse sooner.
+ */
+export interface PeerLimits {
+  /**
+   * Bytes that may wait to be sent to one peer before its link is cut as too slow.
+   *
+   * @default 16_777_216
+   */
+  readonly backlogBytesMax?: number | undefined;
+  /**
+   * Claims of this peer that may wait or be held at the same time. Further claims fail with
+   * `ERR_OVERLOADED`.
+   *
+   * @default 100_000
+   */
+  readonly claimsMax?: number | undefined;
+  /**
+   * Elections in which this peer takes part at the same time. Also the elections that this peer, as
+   * a voter, reports to one other peer; it does not report further ones.
+   *
+   * @default 10_000
+   */
+  readonly electionsMax?: number | undefined;
+  /**
+   * How many ended claims of other peers this peer remembers.
+   *
+   * @default 10_000
+   */
+  readonly endingsMax?: number | undefined;
+  /**
+   * Claims that this peer, as a voter, keeps in all; further ones are refused.
+   *
+   * @default 1_000_000
+   */
+  readonly entriesMax?: number | undefined;
+  /**
+   * The number of hash buckets in which this peer, as a voter, keeps the last tokens of free names.
+   *
+   * @default 10_000
+   */
+  readonly idleResourcesMax?: number | undefined;
+  /**
+   * A voter votes in advance for a claim with at most this many conflicting claims ahead. A larger
+   * value makes the hand-over faster if many waiters give up, and costs more messages.
+   *
+   * @default 8
+   */
+  readonly lookAhead?: number | undefined;
+  /**
+   * Non-voting members that this peer, as a voter, links with; further ones are refused.
+   *
+   * @default 4_096
+   */
+  readonly membersMax?: number | undefined;
+  /**
+   * Accepted connections whose clients have not yet proved their identity. Beyond this number, the
+   * oldest is closed.
+   *
+   * @default 64
+   */
+  readonly strangersMax?: number | undefined;
+  /**
+   * Bytes of a `trace` that may wait to be written. While more bytes wait, new records are dropped.
+   *
+   * @default 16_777_216
+   */
+  readonly traceBacklogBytesMax?: number | undefined;
+  /**
+   * The largest size of a `trace` file, in bytes. At this size, the trace ends.
+   *
+   * @default 1_000_000_000
+   */
+  readonly traceFileBytesMax?: number | undefined;
+  /**
+   * Claims that this peer, as a voter, keeps for one name. Further claims are refused, except
+   * stealing claims.
+   *
+   * @default 10_000
+   */
+  readonly waitersMax?: number | undefined;
+}
+
+/**
+ * The options of {@link createPeer}. Those marked *mesh* must be equal on all peers of a mesh.
+ * Peers with different values refuse each other, and name the option.
+ */
+export interface PeerOptions {
+  /**
+   * *Mesh.* Whether a claim may take a lock from its holder (`steal`). The holder's `signal` aborts
+   * first, as with any loss. The protected work must be safe to stop at any time.
+   *
+   * @default false
+   */
+  readonly allowSteal?: boolean | undefined;
+  /**
+   * How long a claim waits before this peer looks for a deadlock, and how often it looks again, in
+   * milliseconds (1 or more). It looks only for claims whose callers hold other locks: see
+   * {@link AcquireOptions.holding}. If the call does not say what its caller holds, the peer first
+   * looks after one lease. A smaller value finds deadlocks sooner. A larger one sends fewer
+   * messages if such claims wait for long. `Infinity` never looks.
+   *
+   * @default 1_000
+   */
+  readonly deadlockProbeAfter?: number | undefined;
+  /**
+   * This peer's name: 1 to 64 of `A-Z a-z 0-9 _ . -`. Only one process at a time may use it. It is
+   * one of the `voters`, or the name of a member that does not vote (see `members`).
+   *
+   * @default 'local', allowed only without `voters`
+   */
+  readonly id?: string | undefined;
+  /**
+   * Lets the peer listen on an address that other machines can reach, without a `secret` or `tls`.
+   * Any client that reaches it can then take and hold any lock.
+   *
+   * @default false
+   */
+  readonly insecure?: boolean | undefined;
+  /**
+   * *Mesh.* How long a silent peer keeps its locks, in milliseconds (100 to 3,600,000). After a
+   * crash, the next holder gets the lock about one lease later. A smaller value makes this takeover
+   * faster. A larger one survives longer pauses of the event loop and of the network. Must be more
+   * than twice `prepareTimeout`.
+   *
+   * @default 10_000
+   */
+  readonly lease?: number | undefined;
+  /**
+   * How long this peer caches a lock after its release, in milliseconds, if the call does not say:
+   * see {@link TryAcquireOptions.linger}.
+   *
+   * @default 0, not at all
+   */
+  readonly linger?: number | undefined;
+  /** Limits for everything that grows. */
+  readonly limits?: PeerLimits | undefined;
+  /**
+   * Where this peer accepts others: its own port, or a server of the application. A voter needs it,
+   * unless it is the only peer.
+   */
+  readonly listen?: ListenAddress | ListenServer | undefined;
+  /**
+   * Where to log: a logger of pino or winston, or one with their methods, or `false` for silence.
+   *
+   * @default pino, warnings and errors, to stderr
+   */
+  readonly logger?: Logger | false | undefined;
+  /**
+   * How far the clock of another peer may be ahead of this machine's wall clock, in milliseconds.
+   * This peer refuses a peer beyond that. A larger value tolerates worse clocks. A smaller one
+   * keeps one wrong clock from moving all tokens ahead.
+   *
+   * @default 3_600_000
+   */
+  readonly maxClockAhead?: number | undefined;
+  /**
+   * *Mesh.* How much slower the clock of one machine may run than that of another, as a fraction:
+   * 0.01 is 1%. At most 0.2. With a larger value, holders give up their leases earlier.
+   *
+   * @default 0.01
+   */
+  readonly maxClockDrift?: number | undefined;
+  /**
+   * *Mesh.* Whether peers that are not `voters` may take locks. They need no address, and their
+   * number may change. In exchange, a voter waits for one lease after each start before it votes.
+   *
+   * @default false
+   */
+  readonly members?: boolean | undefined;
+  /**
+   * *Mesh.* The name of the mesh, 1 to 64 characters. It separates two meshes that share a secret,
+   * so give each service its own name.
+   *
+   * @default 'lockmesh'
+   */
+  readonly mesh?: string | undefined;
+  /**
+   * A waiting claim fails with `ERR_NO_QUORUM` if fewer voters than the quorum answer for this
+   * long, in milliseconds. A smaller value fails faster in a partition. A larger one survives
+   * longer partitions.
+   *
+   * @default 2_000, or a fifth of `lease` if that is less
+   */
+  readonly prepareTimeout?: number | undefined;
+  /**
+   * What `peer.query()` and `peer.locks.query()` cover if the call sets no `scope`: this peer, or
+   * the whole mesh. Set `'mesh'` for code that expects a standard `LockManager`, which answers for
+   * all clients. Each query then takes a round trip to all voters: see {@link QueryOptions.scope}.
+   *
+   * @default 'local'
+   */
+  readonly queryScope?: QueryScope | undefined;
+  /**
+   * *Mesh.* How many voters of a name must agree. `majority` tolerates the loss of fewer than half
+   * of them. `unanimous` tolerates no loss for new locks, but a holder that votes keeps its lock
+   * through any partition. A number must be more than half of them, and at most all. All voters
+   * decide on each name, unless `replicas` is set.
+   *
+   * @default 'majority'
+   */
+  readonly quorum?: 'majority' | 'unanimous' | number | undefined;
+  /**
+   * *Mesh.* How many of the voters decide on each name: an odd number, at most all. A hash of the
+   * name chooses them, and `quorum` counts among them. With more than three or five voters, fewer
+   * replicas make each lock cheaper, and the whole mesh faster with each voter. If the quorum of
+   * one name is missing, other names can still be locked.
+   *
+   * @default all voters
+   */
+  readonly replicas?: number | undefined;
+  /**
+   * A text that only the peers of the mesh know, at least 8 characters. They prove to each other
+   * that they know it, without sending it. In a list of up to 4, one common secret is enough. To
+   * change the secret, add the new one on all peers, then remove the old one.
+   */
+  readonly secret?: string | readonly string[] | undefined;
+  /**
+   * A file in which a voter keeps its highest token and its last start, so that tokens never
+   * decrease, whatever restarts and whatever clocks show. Costs a write every few thousand grants.
+   * Each peer needs its own file. In a container, mount the folder of the file. See
+   * docs/deploy.md.
+   *
+   * @default none: after a restart, tokens are safe if wall clocks differ by less than a lease
+   */
+  readonly stateFile?: string | undefined;
+  /** Certificates. Connections are then `wss`, so the URLs of `voters` must be, too. */
+  readonly tls?: TlsOptions | undefined;
+  /**
+   * Where this peer records each of its steps, to look at or to check later: the path of a file to
+   * which it adds lines of JSON, a stream, or a function that receives each record before its
+   * effects show. The function must return quickly, and must not change the record. Records contain
+   * names, ids and tokens, but no secrets. Costs a few hundred bytes for each message. See
+   * docs/internals/traces.md.
+   *
+   * @default none
+   */
+  readonly trace?: string | Writable | TraceListener | undefined;
+  /**
+   * *Mesh* (the ids, not the addresses). The peers that vote, by id, each with the URL at which
+   * others reach it. Use 1, 3, 5 or 7 of them; up to 32 are allowed. With two, no lock is granted
+   * while one is down.
+   *
+   * @default this peer alone
+   */
+  readonly voters?: Readonly<Record<string, string>> | undefined;
+}

@@ -1,0 +1,213 @@
+/**
+ * The public face of a peer. mesh-peer.ts implements it.
+ */
+
+import type { PeerStatus } from '../core/status.ts';
+import type {
+  RunCoordinator,
+  SingletonFire,
+  SingletonOptions,
+  StandingSingletonOptions,
+} from '../elections/singleton.ts';
+import type { RunningSingleton } from '../elections/standing-singleton.ts';
+import type { Semaphore } from '../locks/semaphore.ts';
+import type { Election, ElectOptions, LeaderWork } from './election.ts';
+import type { PeerEvents, PeerListener } from './events.ts';
+import type {
+  AcquireAnyOptions,
+  AcquireOptions,
+  Alternatives,
+  Lock,
+  LockRequest,
+  TryAcquireOptions,
+} from './lock.ts';
+import type { TlsOptions } from './options.ts';
+import type { Locks, LocksSnapshot, QueryOptions } from './web-locks.ts';
+
+/** Options of `close()`. */
+export interface CloseOptions {
+  /**
+   * How long the application may finish its work with locks, in milliseconds. Until then, held
+   * locks stay held, and waiting claims may still be granted. New claims reject at once. No
+   * campaign of an election begins to lead. The signal of a leader's work aborts at once, and the
+   * work may finish. The peer closes as soon as no lock is held and no claim waits. At the end of
+   * this time, waiting claims reject with {@link PeerClosedError}, and held locks are released. A
+   * larger value keeps a process alive for longer if a lock that it waits for is busy. A smaller
+   * value interrupts more work.
+   *
+   * @default 0, the peer closes at once
+   */
+  readonly drain?: number | undefined;
+}
+
+/** Options of `ready()`. */
+export interface ReadyOptions {
+  /** Ends the wait. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** A peer of a mesh. {@link createPeer} makes it. */
+export interface Peer extends AsyncDisposable {
+  /** The id of this peer. */
+  readonly id: string;
+  /** Locks in the callback form of the W3C Web Locks API. */
+  readonly locks: Locks;
+  /** Where this peer listens, e.g. `ws://127.0.0.1:7400`; `null` if it does not listen. */
+  readonly url: string | null;
+
+  /**
+   * Waits for one lock, or for several at once: all of them or none. Such calls never deadlock with
+   * each other.
+   *
+   * @returns the lock, held; release it, or declare it with `await using`
+   * @throws {LockTimeoutError} if it is not granted within `options.timeout`
+   * @throws {NoQuorumError} if fewer voters than the quorum answer, once the peer was ready
+   * @throws {OverloadedError} if a limit is reached
+   * @throws {PeerClosedError} if the peer is closed, before or during the call
+   * @throws {DeadlockError} if callers hold locks and wait for each other
+   * @throws {ReentrantError} if a lock in `options.holding` has one of the names, or after one
+   * lease within a callback of `locks.request` that holds one: see {@link AcquireOptions.holding}
+   * @throws {InternalError} if lockmesh finds a bug of its own
+   * @throws the reason of `options.signal`, if it aborts
+   * @throws `TypeError` for invalid names or options
+   */
+  acquire(request: LockRequest, options?: AcquireOptions): Promise<Lock>;
+
+  /**
+   * Takes a lock if it is free.
+   *
+   * @returns the lock, held; `null` if another claim holds any of the names
+   * @throws what `acquire` throws, except `LockTimeoutError`
+   */
+  tryAcquire(request: LockRequest, options?: TryAcquireOptions): Promise<Lock | null>;
+
+  /**
+   * Waits for one of several locks, and returns the first that is granted. The others are not held.
+   *
+   * @param requests 1 to 32 names, with or without a mode; their order does not matter
+   * @returns the lock, held; its `name` says which it is
+   * @throws what `acquire` throws. {@link LockTimeoutError} describes the lock with the fewest
+   * claims ahead. {@link ReentrantError} comes after one lease within a callback of `locks.request`
+   * that holds all of them
+   */
+  acquireAny(requests: Alternatives, options?: AcquireAnyOptions): Promise<Lock>;
+
+  /**
+   * Takes one of several locks if one is free.
+   *
+   * @param requests as for `acquireAny`
+   * @returns the lock, held; `null` if other claims hold all of them
+   * @throws what `acquireAny` throws, except `LockTimeoutError`
+   */
+  tryAcquireAny(requests: Alternatives, options?: TryAcquireOptions): Promise<Lock | null>;
+
+  /**
+   * A lock with several permits, for all peers together. It costs nothing until it is acquired.
+   * Hold a permit by {@link Semaphore.acquire}, or while a callback runs by
+   * {@link Semaphore.request}.
+   *
+   * @param name of the semaphore, of up to 1,021 bytes. Its permits are locks with the names
+   * `name#0` and so on
+   * @param permits 1 to 32, the same on all peers. If peers differ, the largest number applies
+   * @throws `TypeError` for an invalid name or number
+   */
+  semaphore(name: string, permits: number): Semaphore;
+
+  /**
+   * Takes part in an election. This peer sees who leads, and leads only after {@link Election.run}.
+   * A leader holds the lock of that name. Several calls for one name on one peer return the same
+   * election.
+   *
+   * @throws {OverloadedError} if this peer takes part in too many elections
+   * @throws {PeerClosedError} if the peer is closed
+   * @throws `TypeError` for an invalid name or option
+   */
+  elect(name: string, options?: ElectOptions): Election;
+
+  /**
+   * Returns a function that runs `work` on one instance only, if all instances call it at about the
+   * same time. Pass it to the scheduler of every instance.
+   *
+   * @param name of the work, of up to 992 bytes. The names of its locks begin with it
+   * @param work receives the lock, which is held while it runs. It does not run again for the same
+   * fire, even if it fails
+   * @throws `TypeError` for an invalid name, function or option
+   */
+  singleton<T>(name: string, work: (lock: Lock) => T, options: SingletonOptions): SingletonFire<T>;
+
+  /**
+   * Keeps work running on exactly one of the instances that call this, while their peers are open.
+   * When the work returns or throws, the lock is released. After a pause, which grows up to 10 s,
+   * the first free instance runs the work again. If the work throws, a `warning` says what. If the
+   * lock is lost, another instance runs the work, and this one waits until its own work has
+   * settled.
+   *
+   * @param name of the work, and of the lock that is held while it runs
+   * @throws `TypeError` for an invalid name, function or option
+   */
+  singleton(
+    name: string,
+    work: LeaderWork<unknown>,
+    options: StandingSingletonOptions,
+  ): RunningSingleton;
+
+  /** Makes a `runCoordinator` for node-cron, so that one instance runs each job. */
+  runCoordinator(): RunCoordinator;
+
+  /**
+   * Waits until a quorum of voters votes, for every name. If this peer is a voter, it must vote,
+   * too. In a rolling restart, wait for this before the next instance restarts: then held locks are
+   * kept. Calls for locks need not wait for it, because the other voters may grant a lock earlier.
+   *
+   * @throws {PeerClosedError} if the peer is closed, before or during the call
+   * @throws {ConfigError} if another running process has this peer's id
+   * @throws the reason of `options.signal`, if it aborts. If the platform has made the reason, as
+   * for `AbortSignal.timeout()`, its `cause` says which voters are missing, and why
+   * @throws `TypeError` for invalid options
+   */
+  ready(options?: ReadyOptions): Promise<void>;
+
+  /**
+   * Lists who holds locks, and who waits: on this peer, or with `scope: 'mesh'` on all peers, as
+   * far as voters know and answer. Use the answer for people and dashboards. Do not use it to
+   * decide whether a lock is free, because it may be out of date: use `tryAcquire`.
+   *
+   * @throws {PeerClosedError} for `scope: 'mesh'` if the peer is closed, before or during the call
+   * @throws {InternalError} if lockmesh finds a bug of its own
+   * @throws `TypeError` for an invalid name, scope or option
+   */
+  query(options?: QueryOptions): Promise<LocksSnapshot>;
+
+  /** Describes the state of the peer, and of its mesh as seen from here. */
+  status(): PeerStatus;
+
+  /**
+   * Uses other certificates, e.g. renewed ones, for all new connections. Open links continue.
+   *
+   * @throws {ConfigError} if the certificates cannot be used, or the peer was created without
+   * `tls`. The former ones stay in use
+   */
+  setSecureContext(tls: TlsOptions): void;
+
+  /**
+   * Leaves the mesh. New claims reject at once. For `options.drain`, held locks and waiting claims
+   * may finish. Then the peer releases the rest, whose signals abort, and closes all links. Waiting
+   * claims of other peers are granted at once. `close()` does not wait for a `singleton` fire that
+   * is only remembered: the other voters remember it for one more lease. A closed peer does not
+   * keep the process alive. Further calls return the same promise.
+   *
+   * @returns a promise that resolves once all links are closed
+   * @throws `TypeError` for invalid options, and then does nothing
+   */
+  close(options?: CloseOptions): Promise<void>;
+
+  /**
+   * Calls `listener` at each event of that name. If a listener throws, the error is logged, and the
+   * other listeners are called.
+   */
+  on<Name extends keyof PeerEvents>(name: Name, listener: PeerListener<Name>): this;
+  /** Calls `listener` at the next event of that name only. */
+  once<Name extends keyof PeerEvents>(name: Name, listener: PeerListener<Name>): this;
+  /** Removes a listener. */
+  off<Name extends keyof PeerEvents>(name: Name, listener: PeerListener<Name>): this;
+}

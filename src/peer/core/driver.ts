@@ -1,0 +1,388 @@
+/**
+ * Runs one core for one incarnation: hands inputs to it, carries out what it asks, and owns the one
+ * timer.
+ *
+ *     links, calls, timer ──▶ #step ──▶ node.step ──▶ outputs, in order ──▶ links, events
+ *
+ * All that happens in one turn of the event loop leaves at its end, one frame for each peer. A bug
+ * of the core ends this driver and nothing else: `onCrash`, once, and then silence.
+ */
+
+import { unreachable } from '../../protocol/model/assert.ts';
+import {
+  type ClaimId,
+  type Incarnation,
+  type PeerId,
+  timeMs,
+  wallMs,
+} from '../../protocol/model/ids.ts';
+import type { Call, Input, Time } from '../../protocol/model/input.ts';
+import type { ClockAhead, Output, VoterState } from '../../protocol/model/output.ts';
+import type { Precedence } from '../../protocol/model/precedence.ts';
+import { Node, type NodeSizes } from '../../protocol/node.ts';
+import { encodeFrame, parseFrame } from '../codec/frame-codec.ts';
+import type { LinkStatus, LinksEvents } from '../links/link-types.ts';
+import { Links } from '../links/links.ts';
+import type { ResolvedOptions } from '../options/resolve-options.ts';
+import { Alarm } from '../runtime/alarm.ts';
+import type { Runtime, WatchedCore } from '../runtime/runtime.ts';
+import type { DriverEvents } from './driver-events.ts';
+import type { DurableState } from './durable-state.ts';
+import { type Interruption, Interruptions } from './interruptions.ts';
+import { MarkSaver } from './mark-saver.ts';
+import { OutputQueue } from './output-queue.ts';
+
+export interface DriverSetup {
+  readonly options: ResolvedOptions;
+  readonly incarnation: Incarnation;
+  readonly runtime: Runtime;
+  readonly durable: DurableState;
+}
+
+/** The releases of one turn, which leave at its end. */
+interface Departure {
+  readonly sent: Promise<void>;
+  readonly resolve: () => void;
+  /** Whether other messages waited already. These may take long: the releases wait one turn. */
+  readonly isBehind: boolean;
+}
+
+const nothingToSend: Promise<void> = Promise.resolve();
+
+export class Driver implements WatchedCore {
+  readonly peer: PeerId;
+  readonly incarnation: Incarnation;
+  /** By the monotonic clock. */
+  readonly startedMs: number;
+  readonly #runtime: Runtime;
+  readonly #events: DriverEvents;
+  readonly #marks: MarkSaver;
+  readonly #node: Node;
+  readonly #links: Links;
+  readonly #alarm: Alarm;
+  readonly #outputs: OutputQueue = new OutputQueue((output) => this.#perform(output));
+  /** When the core was last told of anything. */
+  #lastTime: Time;
+  readonly #interruptions: Interruptions;
+  /** When this driver should run next, unless something happens before. */
+  #expectedAt = Number.POSITIVE_INFINITY;
+  #isTurnOpen = false;
+  /** `null` while no release waits to be sent. */
+  #departure: Departure | null = null;
+  /** Whether messages of earlier turns wait, because a frame or a link was full. */
+  #isBehind = false;
+  #hasEnded = false;
+  #stepping: Input | null = null;
+
+  constructor({ options, incarnation, runtime, durable }: DriverSetup, events: DriverEvents) {
+    this.peer = options.id;
+    this.incarnation = incarnation;
+    this.startedMs = runtime.monotonic();
+    this.#runtime = runtime;
+    this.#events = events;
+    this.#marks = new MarkSaver(durable, runtime, {
+      onSaved: (mark) => this.#step({ type: 'persisted', mark }),
+      onFailed: (error) =>
+        this.#guard(() => {
+          this.#events.onStateFile(error);
+          this.#touch();
+        }),
+    });
+    this.#alarm = new Alarm(runtime, () => this.#onAlarm());
+    const { id, mesh, prepareTimeoutMs, deadlockProbeMs, maxClockAheadMs, limits } = options;
+    const own = { id, incarnation, prepareTimeoutMs, deadlockProbeMs, maxClockAheadMs, limits };
+    this.#lastTime = this.#time();
+    this.#interruptions = new Interruptions(mesh.leaseMs, this.#lastTime);
+    const { mark: durableMark, setBackFrom } = durable;
+    const kept = { durableMark, ...(setBackFrom !== undefined && { setBackFrom }) };
+    const core = { options: { ...mesh, ...own, ...kept }, time: this.#lastTime };
+    this.#node = new Node(core.options, core.time);
+    runtime.watcher?.onStart?.(this, core);
+    const { addresses, secrets, linkLimits } = options;
+    const linked = { id, incarnation, mesh, addresses, secrets, listens: options.listen !== null };
+    const precedence = (): Precedence | null => this.#node.precedence;
+    this.#links = new Links(
+      { ...linked, precedence, limits: linkLimits },
+      runtime,
+      this.#linksEvents(),
+    );
+  }
+
+  /** Where it listens, once started; `null` if it does not. */
+  get url(): string | null {
+    return this.#links.url;
+  }
+
+  /** Whether this voter waits for voters with other mesh options (rule 7.7). */
+  get givesWay(): boolean {
+    return this.#node.precedence === 'gives-way';
+  }
+
+  /**
+   * Starts to listen and to dial.
+   *
+   * @throws {ConfigError} when it cannot listen
+   */
+  async start(): Promise<void> {
+    this.#step({ type: 'wake' });
+    await this.#links.start();
+    this.#touch();
+  }
+
+  /** What the application asks for, or says. */
+  tell(input: Call): void {
+    this.#step(input);
+    if (input.type !== 'release' || this.#hasEnded || !this.#node.unsent) return;
+    this.#departure ??= startDeparture(this.#isBehind);
+  }
+
+  /** Resolves once the releases of this turn have been sent. One promise serves all of them. */
+  sent(): Promise<void> {
+    return this.#departure?.sent ?? nothingToSend;
+  }
+
+  get time(): Time {
+    return this.#lastTime;
+  }
+
+  /** What has ended leases lately although the network works; `null` if nothing has. */
+  get interruption(): Interruption | null {
+    return this.#interruptions.recent();
+  }
+
+  holds(claim: ClaimId): boolean {
+    return !this.#hasEnded && this.#node.holds(claim, this.#time());
+  }
+
+  get sizes(): NodeSizes {
+    return this.#node.sizes;
+  }
+
+  /** How long it stays held if nothing more is heard, in milliseconds; 0 if it is not. */
+  validForMs(claim: ClaimId): number {
+    return this.#hasEnded ? 0 : this.#node.validForMs(claim, this.#time());
+  }
+
+  /** Tells what is due now, rather than when the timer rings. */
+  settle(): void {
+    this.#step({ type: 'wake' });
+  }
+
+  voterState(voter: PeerId): VoterState {
+    return this.#hasEnded ? 'unlinked' : this.#node.voterState(voter);
+  }
+
+  linkStatus(): readonly LinkStatus[] {
+    return this.#links.status();
+  }
+
+  /** Sends what waits, tells no more, and closes all links. Never rejects. */
+  async close(): Promise<void> {
+    this.tell({ type: 'retire' });
+    this.#guard(() => {
+      while (this.#node.unsent) this.#feed({ type: 'flush' });
+    });
+    this.#end(null);
+    const closed = this.#links.close();
+    // Connections that do not close by themselves are cut in time.
+    this.#alarm.set(this.#links.nextWakeMs());
+    // What closing meets has no more listeners: the sockets are gone either way.
+    await closed.catch(() => {});
+    this.#alarm.cancel();
+  }
+
+  #linksEvents(): LinksEvents {
+    return {
+      onUp: (peer, of) =>
+        this.#guard(() => {
+          this.#events.onLink(peer, 'Linked');
+          this.#step({ type: 'link-up', peer, incarnation: of });
+        }),
+      onDown: (peer, reason) =>
+        this.#guard(() => {
+          this.#events.onLink(peer, `Link lost: ${reason}`);
+          this.#step({ type: 'link-down', peer });
+        }),
+      onMessage: (peer, bytes) => this.#guard(() => this.#receive(peer, bytes)),
+      onRefused: (refusal) => this.#guard(() => this.#events.onRefused(refusal)),
+      onDissenter: (dissenter, detail) =>
+        this.#guard(() => {
+          const before = this.givesWay;
+          this.#step({ type: 'options-differ', ...dissenter });
+          if (this.givesWay && !before) this.#events.onGivesWay(detail);
+        }),
+      onDuplicate: (detail) => this.#guard(() => this.#events.onDuplicate(detail)),
+      onStale: (newest) => this.#guard(() => this.#events.onStale(newest)),
+      onDrained: () => this.#guard(() => this.#touch()),
+      onScheduled: () => this.#guard(() => this.#touch()),
+    };
+  }
+
+  #receive(peer: PeerId, bytes: Uint8Array): void {
+    const parsed = parseFrame(bytes);
+    if (parsed.ok) {
+      this.#step({ type: 'frame', peer, frame: parsed.frame });
+      return;
+    }
+    this.#links.refuse(peer, parsed.error);
+    this.#step({ type: 'link-down', peer });
+  }
+
+  /** Hands one input to the core and carries out what comes of it. */
+  #step(input: Input): void {
+    if (this.#hasEnded) return;
+    try {
+      this.#feed(input);
+      this.#touch();
+    } catch (error) {
+      this.#crash(error);
+    }
+  }
+
+  /** @returns whether anything came of it */
+  #feed(input: Input): boolean {
+    const time = this.#time();
+    this.#lastTime = time;
+    this.#interruptions.note(time, this.#expectedAt);
+    this.#stepping = input;
+    const outputs = this.#node.step(input, time);
+    this.#stepping = null;
+    this.#runtime.watcher?.onStep(this, { input, time, outputs });
+    this.#outputs.carryOut(outputs);
+    return outputs.length > 0;
+  }
+
+  #perform(output: Output): void {
+    switch (output.type) {
+      case 'granted':
+        return this.#events.onGranted(output.claim, output.token);
+      case 'failed':
+        return this.#events.onFailed(output.claim, output.failure);
+      case 'lost':
+        return this.#events.onLost(output.claim, output.reason);
+      case 'wanted':
+        return this.#events.onWanted(output.claim);
+      case 'looked':
+        return this.#events.onLooked(output);
+      case 'leader':
+        return this.#events.onLeader(output.name, output.leader);
+      case 'frame':
+        return this.#links.send(output.to, encodeFrame(output.frame));
+      case 'unlink':
+        this.#events.onUnlink(output.peer, output.reason);
+        return this.#links.drop(output.peer, output.reason);
+      case 'clock-ahead':
+        return this.#onClockAhead(output);
+      case 'voter':
+        return this.#events.onVoter(output.voter, output.state);
+      case 'quorum':
+        return this.#events.onQuorum(output.present);
+      case 'persist':
+        return this.#marks.save(output.mark);
+      default:
+        return unreachable(output);
+    }
+  }
+
+  /** The other end is told by how much; that the link is of no use comes next. */
+  #onClockAhead({ peer, aheadMs }: ClockAhead): void {
+    const detail = `clock of ${peer} is ${aheadMs} ms ahead of the wall clock of ${this.peer}`;
+    if (peer !== this.peer) this.#links.drop(peer, detail);
+    this.#events.onClockAhead(peer, aheadMs);
+  }
+
+  /** Something happened: at the end of this turn, what waits is sent and the timer is set. */
+  #touch(): void {
+    if (this.#isTurnOpen || this.#hasEnded) return;
+    this.#isTurnOpen = true;
+    this.#expectedAt = this.#lastTime.now;
+    this.#runtime.endOfTurn(() =>
+      this.#guard(() => {
+        this.#isTurnOpen = false;
+        this.#flush();
+        const wakeAt = this.#nextWakeAt();
+        this.#expectedAt = wakeAt ?? Number.POSITIVE_INFINITY;
+        this.#alarm.set(wakeAt);
+      }),
+    );
+  }
+
+  #flush(): void {
+    if (!this.#node.unsent) return;
+    const { full } = this.#links;
+    const hasSent = this.#feed({ type: 'flush', ...(full.size > 0 && { full: [...full] }) });
+    this.#isBehind = this.#node.unsent;
+    // The rest leaves in later turns; if all its links are full, once they have drained.
+    const goesOn = hasSent && this.#isBehind;
+    if (goesOn) this.#touch();
+    if (!goesOn || this.#departure?.isBehind === true) this.#depart();
+  }
+
+  #depart(): void {
+    this.#departure?.resolve();
+    this.#departure = null;
+  }
+
+  #onAlarm(): void {
+    if (this.#hasEnded) {
+      this.#links.wake();
+      return this.#alarm.set(this.#links.nextWakeMs());
+    }
+    this.#guard(() => {
+      this.#links.wake();
+      this.#marks.wake();
+    });
+    this.#step({ type: 'wake' });
+  }
+
+  #nextWakeAt(): number | undefined {
+    const nodeWake = this.#node.nextWake();
+    const never = Number.POSITIVE_INFINITY;
+    const at = Math.min(
+      // The core's clock runs up to 1 ms ahead of the runtime's: see #time.
+      nodeWake === undefined ? never : nodeWake - 1,
+      this.#links.nextWakeMs() ?? never,
+      this.#marks.wakeAtMs ?? never,
+    );
+    return at === never ? undefined : at;
+  }
+
+  /** In whole milliseconds, and never 0, which means "none" in a frame. */
+  #time(): Time {
+    return {
+      now: timeMs(Math.floor(this.#runtime.monotonic()) + 1),
+      wall: wallMs(Math.floor(this.#runtime.wall())),
+    };
+  }
+
+  /** Whatever throws below is a bug of ours: this driver ends, the host lives on. */
+  #guard(act: () => void): void {
+    if (this.#hasEnded) return;
+    try {
+      act();
+    } catch (error) {
+      this.#crash(error);
+    }
+  }
+
+  #crash(error: unknown): void {
+    this.#end(error);
+    this.#alarm.cancel();
+    this.#events.onCrash(error);
+  }
+
+  #end(error: unknown): void {
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
+    this.#depart();
+    this.#runtime.watcher?.onEnd?.(this, { time: this.#time(), error, input: this.#stepping });
+  }
+}
+
+function startDeparture(isBehind: boolean): Departure {
+  let resolve = (): void => {};
+  const sent = new Promise<void>((onSent) => {
+    resolve = onSent;
+  });
+  return { sent, resolve, isBehind };
+}

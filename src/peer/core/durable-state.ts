@@ -1,0 +1,183 @@
+/**
+ * What a peer remembers across restarts: its incarnation and, as a voter, the high-water mark of
+ * its tokens (rule 7.5). Without storage it remembers nothing, and rests on the wall clock.
+ */
+
+import { createHash } from 'node:crypto';
+import { greater, noStamp } from '../../protocol/model/clock.ts';
+import { type Incarnation, incarnation, type Stamp, stamp } from '../../protocol/model/ids.ts';
+import { ConfigError } from '../api/errors.ts';
+import { decode, encode } from '../codec/codec.ts';
+import { isRecord, refuse } from '../options/option-checks.ts';
+import type { ResolvedOptions } from '../options/resolve-options.ts';
+import type { Storage } from '../runtime/runtime.ts';
+
+/** The form of the content; another one is refused rather than guessed at. */
+const contentVersion = 1;
+
+export class DurableState {
+  readonly #storage: Storage | null;
+  readonly #owner: string;
+  #incarnation: Incarnation;
+  #mark: Stamp;
+  #setBackFrom: Stamp | undefined;
+  #last: Promise<void> = Promise.resolve();
+  #fault: Error | null = null;
+  /** Called when saves begin to fail, and when they succeed again. */
+  onFault: () => void = () => {};
+
+  private constructor(storage: Storage | null, owner: string, last: Content) {
+    this.#storage = storage;
+    this.#owner = owner;
+    this.#incarnation = last.incarnation;
+    this.#mark = last.mark;
+  }
+
+  /**
+   * Reads what an earlier start has left.
+   *
+   * @throws {ConfigError} when it cannot be read, or is not ours: to start without it could let
+   * tokens go back
+   */
+  static async load(
+    storage: Storage | null,
+    { id, mesh }: Pick<ResolvedOptions, 'id' | 'mesh'>,
+  ): Promise<DurableState> {
+    // This text is in files: with another one, they would be refused.
+    const owner = `peer ${id} of mesh ${mesh.name}`;
+    if (storage === null) return new DurableState(storage, owner, nothing);
+    try {
+      return new DurableState(storage, owner, await read(storage, owner));
+    } catch (error) {
+      storage.close?.();
+      throw error;
+    }
+  }
+
+  /** Of the last start; 0 when that is not known. */
+  get incarnation(): Incarnation {
+    return this.#incarnation;
+  }
+
+  /**
+   * The mark from which the next start goes on: the durable one, unless the clock was set back;
+   * `null` without storage.
+   */
+  get mark(): Stamp | null {
+    if (this.#storage === null) return null;
+    return this.#setBackFrom === undefined ? this.#mark : noStamp;
+  }
+
+  /** Where the hybrid clock stood when it was set back; `undefined` if it was not. */
+  get setBackFrom(): Stamp | undefined {
+    return this.#setBackFrom;
+  }
+
+  /**
+   * The next start in this process goes on from the wall clock (rule 7.6). The durable mark stays
+   * until a voter out of recovery asks for another: a crash before that forgets nothing.
+   */
+  setBack(from: Stamp): void {
+    this.#setBackFrom = greater(greater(from, this.#mark), this.#setBackFrom ?? noStamp);
+  }
+
+  /** Why the last save failed; `null` if it did not. */
+  get fault(): Error | null {
+    return this.#fault;
+  }
+
+  /** Makes a new start durable. Resolves once it is; rejects when it cannot be. */
+  begin(next: Incarnation): Promise<void> {
+    return this.#enqueue(async () => {
+      await this.#save({ incarnation: next, mark: this.#mark });
+      this.#incarnation = next;
+    });
+  }
+
+  /** Makes a greater mark durable. Resolves once it is; rejects when it cannot be. */
+  raise(mark: Stamp): Promise<void> {
+    return this.#enqueue(async () => {
+      await this.#save({ incarnation: this.#incarnation, mark });
+      this.#mark = mark;
+      this.#setBackFrom = undefined;
+    });
+  }
+
+  /** One after another: each save writes both values, and must not bring back an older one. */
+  #enqueue(change: () => Promise<void>): Promise<void> {
+    const done = this.#last.then(change);
+    this.#last = done.catch(() => {});
+    return done;
+  }
+
+  async #save(content: Content): Promise<void> {
+    try {
+      const owner = this.#owner;
+      const checksum = checksumOf(content, owner);
+      await this.#storage?.save(encode({ version: contentVersion, ...content, owner, checksum }));
+      this.#noteFault(null);
+    } catch (error) {
+      this.#noteFault(error instanceof Error ? error : new Error(String(error)));
+      throw error;
+    }
+  }
+
+  #noteFault(fault: Error | null): void {
+    const isChange = (fault === null) !== (this.#fault === null);
+    this.#fault = fault;
+    if (isChange) this.onFault();
+  }
+}
+
+interface Content {
+  readonly incarnation: Incarnation;
+  readonly mark: Stamp;
+}
+
+const nothing: Content = { incarnation: incarnation(0), mark: stamp(0) };
+
+async function read(storage: Storage, owner: string): Promise<Content> {
+  const bytes = await storage.load().catch((error: unknown) => {
+    const why = error instanceof Error ? error.message : String(error);
+    throw new ConfigError(`Cannot create peer: ${why}`, { field: 'stateFile', cause: error });
+  });
+  if (bytes === undefined) return nothing;
+  if (bytes.length === 0) {
+    return refuseContent('an empty file. If it is mounted by itself, mount its folder instead');
+  }
+  const decoded = decode(bytes);
+  if (!decoded.ok) return refuseContent(`damaged content (${decoded.error})`);
+  return contentOf(decoded.value, owner);
+}
+
+function contentOf(value: unknown, owner: string): Content {
+  if (!isRecord(value) || value.version !== contentVersion)
+    return refuseContent('an unknown format');
+  if (!isCount(value.incarnation) || !isCount(value.mark))
+    return refuseContent('an unknown format');
+  const content = { incarnation: incarnation(value.incarnation), mark: stamp(value.mark) };
+  // The first release wrote neither.
+  if (value.owner === undefined && value.checksum === undefined) return content;
+  if (value.checksum !== checksumOf(content, value.owner)) {
+    return refuseContent('damaged content (wrong checksum)');
+  }
+  if (value.owner === owner) return content;
+  const mend = 'Give each peer its own file. If you renamed the peer or the mesh, delete the file';
+  return refuse('stateFile', `the state file of ${owner}`, `that of ${value.owner}. ${mend}`);
+}
+
+/** Of a text, because the same values may have other bytes with another version of the codec. */
+function checksumOf({ incarnation, mark }: Content, owner: unknown): string {
+  const text = JSON.stringify([incarnation, mark, owner]);
+  return createHash('sha256').update(text).digest('base64');
+}
+
+function refuseContent(received: string): never {
+  const wanted = 'absent or a state file that this version of lockmesh can read';
+  const mend = 'Check the path. Delete a damaged state file only if the wall clocks are right';
+  return refuse('stateFile', wanted, `${received}. ${mend}`);
+}
+
+function isCount(value: unknown): value is number {
+  return Number.isSafeInteger(value) && typeof value === 'number' && value >= 0;
+}

@@ -1,0 +1,166 @@
+/**
+ * One election object of an application: campaigns where it is told to, and passes on who leads.
+ */
+
+import type {
+  CampaignOptions,
+  Election,
+  Leader,
+  LeaderListener,
+  LeaderWork,
+} from '../api/election.ts';
+import type { LockmeshError } from '../api/errors.ts';
+import { Listeners } from '../events/listeners.ts';
+import { isClosedByProgram, unawaited } from '../events/unawaited.ts';
+import { reentrantError } from '../locks/failures.ts';
+import { listen } from '../locks/listen.ts';
+import { type ClaimRequest, describeNames } from '../locks/lock-request.ts';
+import { refuse, signalIn } from '../options/call-checks.ts';
+import { locksAround, nameHeldBy } from '../runtime/reentrancy.ts';
+import { Campaign, type CampaignHost, resignedFrom } from './campaign.ts';
+
+export interface MeshElectionSetup extends CampaignHost {
+  readonly claim: ClaimRequest;
+  /** The current leader. */
+  readonly current: Leader | null;
+  /** It is closed, and no longer to be told who leads. */
+  onClosed(election: MeshElection): void;
+  /** A listener failed. */
+  onFault(error: unknown): void;
+}
+
+export class MeshElection implements Election {
+  readonly name: string;
+  readonly #setup: MeshElectionSetup;
+  readonly #listeners: Listeners<[Leader | null]>;
+  #current: Leader | null;
+  #campaign: Campaign | null = null;
+  /** The last run. Never rejects. */
+  #running: Promise<unknown> = Promise.resolve();
+  /** Why it is closed; `undefined` while it is open. */
+  #closedBy: unknown;
+
+  constructor(setup: MeshElectionSetup) {
+    this.#setup = setup;
+    this.name = setup.claim.resources[0]?.name ?? '';
+    this.#current = setup.current;
+    this.#listeners = new Listeners('change', setup.onFault);
+  }
+
+  get current(): Leader | null {
+    return this.#current;
+  }
+
+  get isLeader(): boolean {
+    return this.#campaign?.leads ?? false;
+  }
+
+  run<T>(work: LeaderWork<T>, options?: CampaignOptions): Promise<Awaited<T>> {
+    const isExpected = (error: unknown): boolean => {
+      return isByProgram(error) && isByProgram(this.#closedBy);
+    };
+    return unawaited(() => this.#start(work, options), isExpected);
+  }
+
+  async #start<T>(work: LeaderWork<T>, options?: CampaignOptions): Promise<Awaited<T>> {
+    const { claim, holder } = this.#setup;
+    if (typeof work !== 'function') refuse('run', 'the work must be a function', work);
+    const signal = signalIn(options, 'run');
+    signal?.throwIfAborted();
+    if (this.#closedBy !== undefined) throw this.#invalid('is closed');
+    if (this.#campaign !== null) throw this.#invalid('already has an active run() on this peer');
+    const held = nameHeldBy(locksAround(holder.owner), claim.resources);
+    if (held !== undefined) throw reentrantError(held);
+    const campaign = new Campaign(this.#setup, claim);
+    this.#campaign = campaign;
+    const running = this.#run(campaign, work, signal);
+    this.#running = running.catch(() => {});
+    try {
+      return await running;
+    } catch (error) {
+      if (this.#closedBy === undefined || !isClosedByProgram(error)) throw error;
+      // Types say what the work returns: as released, and true for work that returns nothing.
+      return undefined as Awaited<T>;
+    }
+  }
+
+  async resign(): Promise<void> {
+    const campaign = this.#campaign;
+    const ended = campaign?.endTerm(resignedFrom(this.name));
+    if (campaign?.isWithin !== true) await ended;
+  }
+
+  async close(): Promise<void> {
+    this.end(new DOMException(`Closed the election ${describeNames([this.name])}`, 'AbortError'));
+    if (this.#campaign?.isWithin !== true) await this.#running;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
+  }
+
+  on(event: 'change', listener: LeaderListener): this {
+    requireChange(event);
+    this.#listeners.add(listener, false);
+    return this;
+  }
+
+  once(event: 'change', listener: LeaderListener): this {
+    requireChange(event);
+    this.#listeners.add(listener, true);
+    return this;
+  }
+
+  off(_event: 'change', listener: LeaderListener): this {
+    this.#listeners.remove(listener);
+    return this;
+  }
+
+  /** Another peer leads, or none is known to. */
+  show(leader: Leader | null): void {
+    if (this.#closedBy !== undefined) return;
+    this.#current = leader;
+    this.#listeners.call(leader);
+  }
+
+  /** It looks no more, and a run ends: with `reason`, unless the program closed the peer. */
+  end(reason: DOMException | LockmeshError): void {
+    if (this.#closedBy !== undefined) return;
+    this.#closedBy = reason;
+    this.#current = null;
+    this.#setup.onClosed(this);
+    this.#campaign?.stop(reason);
+  }
+
+  async #run<T>(
+    campaign: Campaign,
+    work: LeaderWork<T>,
+    signal: AbortSignal | undefined,
+  ): Promise<Awaited<T>> {
+    const stopListening = listen(signal, (reason) => campaign.stop(reason));
+    try {
+      for (;;) {
+        const outcome = await campaign.lead(work);
+        if (outcome.state === 'returned') return outcome.value;
+        if (outcome.state === 'threw') throw outcome.error;
+      }
+    } finally {
+      stopListening?.();
+      this.#campaign = null;
+    }
+  }
+
+  #invalid(why: string): DOMException {
+    const message = `Cannot run: the election ${describeNames([this.name])} ${why}`;
+    return new DOMException(message, 'InvalidStateError');
+  }
+}
+
+/** Whether the program closed the election, or its peer: no fault did. */
+function isByProgram(reason: unknown): boolean {
+  return reason instanceof DOMException || isClosedByProgram(reason);
+}
+
+function requireChange(event: unknown): void {
+  if (event !== 'change') refuse('listen', "the event must be 'change'", event);
+}

@@ -1,0 +1,313 @@
+/**
+ * Work that only one instance of an application runs: a job of a scheduler, or work that always
+ * runs.
+ */
+
+import { nameBytesMax } from '../../protocol/model/claim.ts';
+import type { LeaderWork } from '../api/election.ts';
+import type { LockmeshError } from '../api/errors.ts';
+import type { Lock } from '../api/lock.ts';
+import { unawaited } from '../events/unawaited.ts';
+import type { HeldLock } from '../locks/held-lock.ts';
+import { runWhileHeld } from '../locks/hold.ts';
+import { acquireRequestOf, type ClaimRequest, tryRequestOf } from '../locks/lock-request.ts';
+import { lockName, type NameKind, nameOf, recordOf, refuse } from '../options/call-checks.ts';
+import { isRecord } from '../options/option-checks.ts';
+import { Alarm } from '../runtime/alarm.ts';
+import {
+  type RunningSingleton,
+  type StandingHost,
+  StandingSingleton,
+} from './standing-singleton.ts';
+
+/** Options of `peer.singleton` for a job of a scheduler. */
+export interface SingletonOptions {
+  /** `fire`: the work runs once for each time at which the instances call it. */
+  readonly per: 'fire';
+  /**
+   * How long a fire is remembered after an instance has won it, in milliseconds. This must be
+   * longer than the difference between the clocks of the instances. The fire is always remembered
+   * while the work runs. For `setInterval`, this must also be longer than the interval, because the
+   * instances start their intervals at different times. If the instance that runs the work stops,
+   * another one takes over after this time.
+   *
+   * @default the lease of the peer
+   */
+  readonly remember?: number | undefined;
+}
+
+/** Options of `peer.singleton` for work that always runs. */
+export interface StandingSingletonOptions {
+  /** `always`: the work runs on one instance at a time, while its peer is open. */
+  readonly per: 'always';
+  /** Only for `per: 'fire'`. */
+  readonly remember?: undefined | undefined;
+}
+
+/** A date: an object with `getTime()`. */
+export interface DateLike {
+  /** In milliseconds since 1970. */
+  getTime(): number;
+}
+
+/** An argument of a scheduler that does not say when the job was due. */
+export type UntimedFire =
+  /** The job object of croner. */
+  | { currentRun(): DateLike | null }
+  /** The `onComplete` function of cron. */
+  | ((...args: never[]) => unknown);
+
+/**
+ * When the work was due: a date, milliseconds since 1970, a text, or an object with a `date`. It
+ * must be the same on all instances. The arguments that croner and cron pass to a job are valid,
+ * and count as no time.
+ */
+export type Fire = DateLike | number | string | { readonly date: DateLike } | UntimedFire;
+
+/**
+ * Runs the work, unless another instance runs it or has run it.
+ *
+ * @param fire when the work was due. Without a time, each call on the instance that ran the last
+ * fire is a new fire, also while the last one still runs. Both then have the same lock. The other
+ * instances do nothing while the last fire is remembered
+ * @returns what the work returns; `undefined` if another instance has won the fire
+ * @throws what the work throws; {@link LockLostError} at once if the lock is lost while the work
+ * runs; what `peer.tryAcquire` throws
+ */
+export type SingletonFire<T> = (fire?: Fire) => Promise<Awaited<T> | undefined>;
+
+/**
+ * Decides which instance runs a job, for the option `runCoordinator` or for `setRunCoordinator` of
+ * node-cron 4.4 and later.
+ */
+export interface RunCoordinator {
+  /**
+   * Whether this instance runs the job `key`. True on one of the instances that ask within `ttlMs`.
+   *
+   * @throws what `peer.tryAcquire` throws. node-cron then skips the fire
+   */
+  shouldRun(key: string, ttlMs: number): Promise<boolean>;
+  /** The job has ended. The fire is remembered until `ttlMs` has passed. */
+  onComplete(key: string): void;
+}
+
+export interface SingletonsSetup extends StandingHost {
+  /** How long a fire is remembered if the call does not set `remember`. */
+  readonly rememberMs: number;
+  tryToObtain(claim: ClaimRequest): Promise<HeldLock | null>;
+}
+
+export class Singletons {
+  readonly #setup: SingletonsSetup;
+  readonly #standing = new Set<StandingSingleton>();
+  #isClosed = false;
+
+  constructor(setup: SingletonsSetup) {
+    this.#setup = setup;
+  }
+
+  /** @throws `TypeError` for an invalid name, function or option */
+  make(
+    name: string,
+    work: ((lock: Lock) => unknown) | LeaderWork<unknown>,
+    options: SingletonOptions | StandingSingletonOptions,
+  ): SingletonFire<unknown> | RunningSingleton {
+    return isStanding(work, options)
+      ? this.#always(name, work, options)
+      : this.#perFire(name, work, options);
+  }
+
+  /** Ends what runs always; its signal aborts with `error`. New fires are refused. */
+  close(error: LockmeshError): void {
+    this.#isClosed = true;
+    for (const standing of this.#standing) standing.end(error);
+  }
+
+  runCoordinator(): RunCoordinator {
+    const running = new Map<string, HeldLock>();
+    return {
+      shouldRun: async (key, ttlMs) => {
+        const name = `${cron}${nameOf(key, cronKey)}`;
+        if (typeof ttlMs !== 'number' || !(ttlMs >= 0)) {
+          return refuse('run', 'ttlMs must be 0 or more ms', ttlMs);
+        }
+        const lock = await this.#take(name);
+        if (lock === null) return false;
+        running.set(key, lock);
+        new Win(this.#setup, lock, () => running.delete(key)).keepFor(ttlMs);
+        return true;
+      },
+      onComplete: (key) => running.get(key)?.remember(),
+    };
+  }
+
+  #perFire<T>(
+    name: string,
+    work: (lock: Lock) => T,
+    options: Pick<SingletonOptions, 'remember'>,
+  ): SingletonFire<T> {
+    const known = ['per', 'remember'];
+    const { remember = this.#setup.rememberMs } = recordOf(options, { act, known });
+    if (typeof remember !== 'number' || !(remember >= 0)) {
+      return refuse(act, 'remember must be 0 or more milliseconds', remember);
+    }
+    nameOf(name, firedName);
+    const runUntimed = this.#untimed(name, (win) => win.run(work, remember));
+    return (fire) =>
+      unawaited(async (): Promise<Awaited<T> | undefined> => {
+        const at = timeOf(fire);
+        if (at === null) return runUntimed();
+        const win = await this.#win(nameOf(`${name}@${at}`, withFire));
+        return win?.run(work, remember);
+      });
+  }
+
+  /**
+   * Runs fires that have no time. The instance that won the last fire also wins the next one, while
+   * it remembers the last one. To the other instances, the two fires are one.
+   */
+  #untimed<T>(name: string, run: (win: Win) => Promise<T>): () => Promise<T | undefined> {
+    let last: Win | null = null;
+    let winning: Promise<Win | null> | null = null;
+    return async () => {
+      // A peer that drains still remembers the last fire, and must refuse new ones.
+      if (this.#isClosed) last = null;
+      // No `await` between this check and the run: the lock could be released in between.
+      while (!last?.isHeld) {
+        winning ??= this.#win(name).finally(() => {
+          winning = null;
+        });
+        last = await winning;
+        if (last === null) return undefined;
+      }
+      return run(last);
+    };
+  }
+
+  #always(name: string, work: LeaderWork<unknown>, options: object): RunningSingleton {
+    const given = Object.entries(options).filter(([, value]) => value !== undefined);
+    const unknown = given.map(([option]) => option).find((option) => option !== 'per');
+    if (unknown !== undefined) refuse(act, "per: 'always' allows no other option", unknown);
+    const claim = acquireRequestOf(nameOf(name, { ...lockName, act }), { linger: 0 }, false);
+    const standing = new StandingSingleton(this.#setup, claim, work);
+    this.#standing.add(standing);
+    void standing.ended.then(() => this.#standing.delete(standing));
+    return standing;
+  }
+
+  /** `null` if another instance has won it. */
+  async #win(name: string): Promise<Win | null> {
+    const lock = await this.#take(name);
+    return lock === null ? null : new Win(this.#setup, lock);
+  }
+
+  #take(name: string): Promise<HeldLock | null> {
+    // What is kept after its release would be granted to this peer again.
+    return this.#setup.tryToObtain(tryRequestOf(name, { linger: 0 }));
+  }
+}
+
+/** A fire that this instance has won: its lock is held while work runs, and then remembered. */
+class Win {
+  readonly #setup: Pick<SingletonsSetup, 'holder' | 'runtime'>;
+  readonly #lock: HeldLock;
+  readonly #onOver: () => void;
+  readonly #alarm: Alarm;
+  #running = 0;
+  /** Until when it is remembered, by the monotonic clock. */
+  #until = 0;
+
+  constructor(
+    setup: Pick<SingletonsSetup, 'holder' | 'runtime'>,
+    lock: HeldLock,
+    onOver: () => void = () => {},
+  ) {
+    this.#setup = setup;
+    this.#lock = lock;
+    this.#onOver = onOver;
+    this.#alarm = new Alarm(setup.runtime, () => this.#keep());
+    lock.whenEnded(() => {
+      this.#alarm.cancel();
+      onOver();
+    });
+  }
+
+  get isHeld(): boolean {
+    return this.#lock.held;
+  }
+
+  keepFor(ms: number): void {
+    this.#until = this.#setup.runtime.monotonic() + ms;
+    this.#keep();
+  }
+
+  async run<T>(work: (lock: Lock) => T, rememberMs: number): Promise<Awaited<T>> {
+    this.#running += 1;
+    this.#lock.reuse();
+    this.#until = this.#setup.runtime.monotonic() + rememberMs;
+    try {
+      return await runWhileHeld(this.#setup.holder, this.#lock, work);
+    } finally {
+      this.#running -= 1;
+      if (this.#running === 0) {
+        this.#keep();
+        this.#lock.remember();
+      }
+    }
+  }
+
+  #keep(): void {
+    if (this.#running > 0 || !this.#lock.held) return;
+    if (this.#setup.runtime.monotonic() < this.#until) return this.#alarm.set(this.#until);
+    this.#onOver();
+    void this.#lock.release();
+  }
+}
+
+const act = 'make a singleton';
+
+/** Any time, with its mark, has fewer. */
+const fireBytesMax = 32;
+
+const firedName: NameKind = Object.freeze({
+  ...lockName,
+  act,
+  bytesMax: nameBytesMax - fireBytesMax,
+});
+
+const withFire: NameKind = Object.freeze({ ...lockName, act: 'run', what: 'name and fire' });
+
+const cron = 'cron:';
+
+const cronKey: NameKind = Object.freeze({
+  act: 'run',
+  what: 'key',
+  bytesMax: nameBytesMax - cron.length,
+});
+
+/** When it was due, in the name of its lock; `null` if that is not said. */
+function timeOf(fire: Fire | undefined): number | string | null {
+  if (fire === undefined || isUntimed(fire)) return null;
+  const at: unknown = isRecord(fire) && 'date' in fire ? fire.date : fire;
+  if (typeof at === 'string') return at;
+  const ms = isDateLike(at) ? at.getTime() : at;
+  if (typeof ms === 'number' && Number.isFinite(ms)) return ms;
+  const wanted = 'a date, a time in milliseconds, a text, or an object with a date';
+  return refuse('run', `the fire must be ${wanted}`, fire);
+}
+
+function isUntimed(fire: Fire): fire is UntimedFire {
+  return typeof fire === 'function' || (isRecord(fire) && 'currentRun' in fire);
+}
+
+function isDateLike(value: unknown): value is DateLike {
+  return isRecord(value) && typeof value.getTime === 'function';
+}
+
+/** Whether the work is to run always. @throws `TypeError` if that is not said */
+function isStanding(work: unknown, options: unknown): work is LeaderWork<unknown> {
+  if (typeof work !== 'function') refuse(act, 'the work must be a function', work);
+  const per = isRecord(options) ? options.per : options;
+  if (per !== 'fire' && per !== 'always') refuse(act, "per must be 'fire' or 'always'", per);
+  return per === 'always';
+}

@@ -1,0 +1,54 @@
+/**
+ * Finds peers without `voters` in one process. Each is a mesh of its own, so they exclude nothing.
+ * The channel reaches all worker threads, and all copies of this module, if a bundler or a test
+ * runner loads it more than once.
+ *
+ *     newcomer ──asks──▶ peers that came before ──answer──▶ newcomer: warns
+ */
+
+import { BroadcastChannel, threadId } from 'node:worker_threads';
+import { isRecord } from '../options/option-checks.ts';
+import type { LonePeers } from '../runtime/runtime.ts';
+
+const channelName = 'lockmesh: peers without voters';
+
+/** One clock for all threads of a process. */
+const { bigint: now } = process.hrtime;
+
+/** What peers tell each other, of copies of this module that may be of other versions. */
+interface Note {
+  readonly type: 'ask' | 'answer';
+  readonly mesh: string;
+  /** When the newcomer came: names it, and tells who came before. */
+  readonly at: bigint;
+  readonly thread: number;
+}
+
+export const lonePeers: LonePeers = {
+  join: (mesh, onOther) => {
+    const at = now();
+    const channel = new BroadcastChannel(channelName);
+    channel.unref();
+    let isTold = false;
+    channel.onmessage = ({ data }) => {
+      const note = noteIn(data);
+      if (note?.mesh !== mesh) return;
+      if (note.type === 'ask') {
+        if (at < note.at) channel.postMessage({ ...note, type: 'answer', thread: threadId });
+      } else if (note.at === at && !isTold) {
+        isTold = true;
+        onOther(note.thread === threadId);
+      }
+    };
+    channel.postMessage({ type: 'ask', mesh, at, thread: threadId } satisfies Note);
+    return () => channel.close();
+  },
+};
+
+function noteIn(data: unknown): Note | null {
+  if (!isRecord(data)) return null;
+  const { at, mesh, thread, type } = data;
+  if (type !== 'ask' && type !== 'answer') return null;
+  if (typeof at !== 'bigint' || typeof mesh !== 'string' || typeof thread !== 'number') return null;
+  return { type, mesh, at, thread };
+}

@@ -1,0 +1,213 @@
+/**
+ * The wording of what a peer warns of. Strangers cannot fill the log: what they cause comes here
+ * already limited in rate (links.ts), or is limited by `Warner`.
+ */
+
+import type { PeerWarning } from '../api/events.ts';
+import type { VoterView } from '../core/status.ts';
+import type { Refusal } from '../links/link-types.ts';
+import { describeNames } from '../locks/lock-request.ts';
+import type { Emitter } from './emitter.ts';
+import { type Log, RateLimit } from './logging.ts';
+
+/** At most one warning of a kind about a peer in this time. */
+const intervalMs = 10_000;
+
+/** Tells of a warning by log and event. */
+export class Warner {
+  readonly #log: Log;
+  readonly #emitter: Emitter;
+  readonly #monotonic: () => number;
+  readonly #limit = new RateLimit(intervalMs);
+
+  constructor(log: Log, emitter: Emitter, monotonic: () => number) {
+    this.#log = log;
+    this.#emitter = emitter;
+    this.#monotonic = monotonic;
+  }
+
+  warn(warning: PeerWarning): void {
+    const { type, message, peer, cause } = warning;
+    const fields = {
+      type,
+      ...(peer && { other: peer }),
+      ...(cause !== undefined && { err: cause }),
+    };
+    this.#log.write('warn', message, fields);
+    this.#emitter.emit('warning', warning);
+  }
+
+  /**
+   * The same, for what may come again and again.
+   *
+   * @param about what the warning shares with those like it, besides its type
+   */
+  warnSeldom(warning: PeerWarning, about: string = warning.peer ?? ''): void {
+    const suppressed = this.#limit.pass(`${warning.type} ${about}`, this.#monotonic());
+    if (suppressed === null) return;
+    this.warn({ ...warning, message: withSuppressed(warning.message, suppressed) });
+  }
+}
+
+export function refusedWarning(refusal: Refusal): PeerWarning {
+  const { byUs, code, detail, peer, remote, suppressed } = refusal;
+  const who = peer === null ? remote : `${peer} at ${remote}`;
+  const act = byUs ? `Refused ${who}` : `Was refused by ${who}`;
+  const message = withSuppressed(`${act}: ${detail} (${code})`, suppressed);
+  const type = byUs && code === 'malformed' ? 'malformed' : 'refused';
+  return { type, message, ...(peer !== null && { peer }) };
+}
+
+/** By how much a clock is ahead, and by how much it may be. */
+export interface Lead {
+  readonly aheadMs: number;
+  readonly allowedMs: number;
+}
+
+export function clockAheadWarning(peer: string, { aheadMs, allowedMs }: Lead): PeerWarning {
+  const message =
+    `Closed the link to ${peer}: the clock for its tokens is ${aheadMs} ms ahead of the wall ` +
+    `clock of this machine. maxClockAhead allows ${allowedMs} ms. Check the wall clocks of both ` +
+    `machines. If both are right and ${peer} does not return, set maxClockAhead above ` +
+    `${aheadMs} ms on all peers.`;
+  return { type: 'clock-ahead', message, peer };
+}
+
+export interface MissingVoters {
+  readonly why: string;
+  readonly voters: readonly VoterView[];
+  /** How many votes decide on a name. */
+  readonly quorum: number;
+  /** Whether the peer has never been ready. */
+  readonly isFirst: boolean;
+}
+
+export function noQuorumWarning({ why, voters, quorum, isFirst }: MissingVoters): PeerWarning {
+  const others = voters.filter(({ self }) => !self);
+  const isVoter = others.length < voters.length;
+  const isAlone = others.length > 0 && others.every(({ reason }) => isNotStarted(reason));
+  // A voter is told by `givesWayWarning`.
+  const isOdd = !isVoter && others.some(({ reason }) => reason?.includes('(mesh)'));
+  const advice = isOdd ? howToChange : isFirst && isVoter && isAlone ? startTogether : null;
+  const hint = advice === null ? '' : ` ${advice}`;
+  // With `replicas`, those that vote can be a quorum for some names.
+  const isPartial = voters.filter(({ state }) => state === 'voting').length >= quorum;
+  const effect = isPartial ? 'Some locks cannot be granted' : 'No lock can be granted';
+  return { type: 'no-quorum', message: `${effect}: ${why}.${hint}` };
+}
+
+/** What a dial meets where no process listens: the address, or its name, does not exist yet. */
+function isNotStarted(reason: string | null): boolean {
+  return reason !== null && /\b(EAI_AGAIN|ECONNREFUSED|EHOSTUNREACH|ENOTFOUND)\b/.test(reason);
+}
+
+const howToChange =
+  'To change mesh options, stop all peers, then start all of them with the new options. To undo ' +
+  'the change, restart each changed peer with the old options.';
+
+const startTogether =
+  'If an orchestrator starts each instance only after the one before is ready, let it start all ' +
+  'at once. For a Kubernetes StatefulSet, set podManagementPolicy: Parallel, and ' +
+  'publishNotReadyAddresses: true on its Service.';
+
+export function reentrantWarning(name: string): PeerWarning {
+  const message =
+    `A call for ${JSON.stringify(name)} waits within a callback that holds this lock. If the ` +
+    'callback waits for the call, the call fails after a lease: use the lock object of the ' +
+    'callback instead. If it does not, set holding: [] for the call.';
+  return { type: 'reentrant', message };
+}
+
+export function singletonWarning(name: string, cause: unknown): PeerWarning {
+  const why = cause instanceof Error ? cause.message : String(cause);
+  const message = `Singleton ${JSON.stringify(name)} failed, and will run again soon: ${why}`;
+  return { type: 'singleton', message, cause };
+}
+
+export function stateFileWarning(cause: unknown): PeerWarning {
+  const why = cause instanceof Error ? cause.message : String(cause);
+  return {
+    type: 'state-file',
+    message:
+      `${why}. This voter retries every second, and casts no new votes until a write ` +
+      'succeeds.',
+    cause,
+  };
+}
+
+export function traceWarning(cause: unknown): PeerWarning {
+  const why = cause instanceof Error ? cause.message : String(cause);
+  return { type: 'trace', message: `The trace of this peer is not complete: ${why}`, cause };
+}
+
+export function setBackWarning(aheadMs: number): PeerWarning {
+  const message =
+    `Restarted this peer within its process: the clock for its tokens was ${aheadMs} ms ahead of ` +
+    'the wall clock of this machine. The locks that it held are lost. It votes again once enough ' +
+    'other voters have answered.';
+  return { type: 'restarted', message };
+}
+
+export function staleWarning(id: string): PeerWarning {
+  const message =
+    `Peer ${id} restarts within its process, and loses its locks: other peers know of a newer ` +
+    `start of ${id}. Check that no other process uses this id. If the clock of this machine was ` +
+    'set back, set stateFile.';
+  return { type: 'restarted', message };
+}
+
+export function givesWayWarning(detail: string): PeerWarning {
+  const message =
+    `This voter does not vote, because a running voter has other mesh options: ${detail}. ` +
+    howToChange;
+  return { type: 'mesh-options', message };
+}
+
+export function certificateWarning(): PeerWarning {
+  const message =
+    'Other peers refuse the certificate in tls.cert when this peer connects to them, because its ' +
+    'extended key usage allows servers only. Use a certificate that also allows client ' +
+    'authentication. With a certificate of a public authority, leave out tls.ca and set a secret.';
+  return { type: 'certificate', message };
+}
+
+export function twoVotersWarning(): PeerWarning {
+  const message =
+    'With two voters, no lock is granted while one voter is down. Use three voters, or one.';
+  return { type: 'two-voters', message };
+}
+
+/** @param isOfThisThread whether the other peer runs in the thread of this one */
+export function lonePeersWarning(isOfThisThread: boolean): PeerWarning {
+  const where = isOfThisThread ? 'Another peer' : 'A peer in another thread';
+  const act = isOfThisThread
+    ? 'Create one peer, and use it for all calls of this process. If a bundler or a test runner ' +
+      'loads your module twice, keep the promise of the peer on globalThis, under Symbol.for().'
+    : 'Set members: true and the same voters in all threads, with the peer of the main thread as ' +
+      'the only voter.';
+  const message =
+    `${where} of this process has no voters either, so both can hold the same lock at once. ` +
+    `${act} If the two peers must not share locks, set mesh to another name on one of them.`;
+  return { type: 'no-voters', message };
+}
+
+/** @param where the lock was acquired; `null` if that is unknown */
+export function unreleasedWarning(names: readonly string[], where: string | null): PeerWarning {
+  const place =
+    where === null
+      ? 'From now on, this peer records where locks are acquired, and later warnings say it.'
+      : `It was acquired at ${where}.`;
+  const message =
+    `No code can release ${describeNames(names)} any more, because its lock object was ` +
+    'garbage-collected. ' +
+    'The lock stays held until this peer closes, or for its maxHold, because the protected ' +
+    'work may still run. ' +
+    `${place} Call release() in a finally block, or use locks.request().`;
+  return { type: 'unreleased', message };
+}
+
+function withSuppressed(message: string, suppressed: number): string {
+  if (suppressed === 0) return message;
+  const more = `${suppressed} more like it`;
+  return message.endsWith('.') ? `${message} There were ${more}.` : `${message}, and ${more}`;
+}

@@ -1,0 +1,220 @@
+/**
+ * The messages of the handshake and their form on the wire:
+ *
+ *     ['lockmesh', kind, body, proofs]
+ *
+ * The body is bytes, an encoded array by itself: proofs are made over exactly those bytes, so that
+ * no two encoders need agree on how to write a value. This envelope and the first fields of a
+ * greeting (versions, id) stay as they are in every version, or versions could not refuse each
+ * other by name.
+ */
+
+import {
+  type Incarnation,
+  incarnation,
+  isPeerId,
+  type PeerId,
+  peerId,
+} from '../../protocol/model/ids.ts';
+import { type Precedence, precedences } from '../../protocol/model/precedence.ts';
+import type { VersionRange } from '../../protocol/wire/version.ts';
+import { decode, encode } from '../codec/codec.ts';
+import type { MeshFingerprint, RefusalCode } from '../links/link-types.ts';
+import { nonceBytes, proofBytes, secretsMax } from './authentication.ts';
+
+/** Who speaks, and a fresh challenge. */
+export interface Greeting {
+  readonly versions: VersionRange;
+  readonly id: PeerId;
+  readonly incarnation: Incarnation;
+  readonly nonce: Uint8Array;
+}
+
+/** Why one side will not have the other. */
+export interface Objection {
+  readonly code: RefusalCode;
+  readonly detail: string;
+  /** The newest incarnation heard, for `stale-incarnation`; `null` otherwise. */
+  readonly newest: Incarnation | null;
+  /** The mesh options of the listener, for `mesh`. Earlier versions do not send them. */
+  readonly options?: ShownOptions;
+}
+
+/** The mesh options of a peer, and whether it votes by them. */
+export interface ShownOptions {
+  readonly mesh: MeshFingerprint;
+  /** `null` for a peer that is no voter by these options. */
+  readonly precedence: Precedence | null;
+}
+
+/** What the dialler shows once it believes the listener. */
+export interface Showing extends ShownOptions {
+  /** Where the dialler dials the voters (address-marks.ts). Earlier versions do not send this. */
+  readonly addresses: Uint8Array;
+  /** Set when the dialler refuses: the proof makes the refusal believable. */
+  readonly objection: Objection | null;
+}
+
+export type MessageKind = 'greet' | 'answer' | 'prove' | 'welcome' | 'refuse';
+
+export interface Envelope {
+  readonly kind: MessageKind;
+  readonly body: Uint8Array;
+  readonly proofs: readonly Uint8Array[];
+}
+
+/** Bytes of a handshake message. */
+export const handshakeBytesMax: number = 16 * 1024;
+
+const magic = 'lockmesh';
+const kinds: readonly unknown[] = ['greet', 'answer', 'prove', 'welcome', 'refuse'];
+const detailLengthMax = 512;
+const nameLengthMax = 256;
+const votersMax = 256;
+
+const refusalCodes: readonly unknown[] = [
+  'secret',
+  'version',
+  'malformed',
+  'timeout',
+  'wrong-peer',
+  'mesh',
+  'not-a-member',
+  'duplicate',
+  'stale-incarnation',
+  'crossing',
+  'crowded',
+] satisfies readonly RefusalCode[];
+
+export function encodeEnvelope(envelope: Envelope): Uint8Array {
+  return encode([magic, envelope.kind, envelope.body, envelope.proofs]);
+}
+
+/** The envelope in `bytes`; `undefined` when there is none. */
+export function parseEnvelope(bytes: Uint8Array): Envelope | undefined {
+  if (bytes.length > handshakeBytesMax) return undefined;
+  const decoded = decode(bytes);
+  if (!decoded.ok || !Array.isArray(decoded.value)) return undefined;
+  const [word, kind, body, proofs]: readonly unknown[] = decoded.value;
+  if (word !== magic || !isKind(kind) || !(body instanceof Uint8Array)) return undefined;
+  if (!Array.isArray(proofs) || proofs.length > secretsMax || !proofs.every(isProof)) {
+    return undefined;
+  }
+  return { kind, body, proofs };
+}
+
+export function encodeGreeting({ versions, id, incarnation, nonce }: Greeting): Uint8Array {
+  return encode([versions.min, versions.max, id, incarnation, nonce]);
+}
+
+export function parseGreeting(body: Uint8Array): Greeting | undefined {
+  const fields = parseArray(body);
+  if (fields === undefined) return undefined;
+  const [min, max, id, started, nonce] = fields;
+  if (!isCount(min) || !isCount(max) || !isPeerId(id)) return undefined;
+  if (!isCount(started) || !(nonce instanceof Uint8Array)) return undefined;
+  if (nonce.length !== nonceBytes) return undefined;
+  return { versions: { min, max }, id, incarnation: incarnation(started), nonce };
+}
+
+export function encodeShowing({ mesh, precedence, objection, addresses }: Showing): Uint8Array {
+  const refusal = objection === null ? null : objectionFields(objection);
+  return encode([meshFields(mesh), refusal, precedence, addresses]);
+}
+
+export function parseShowing(body: Uint8Array): Showing | undefined {
+  const fields = parseArray(body);
+  if (fields === undefined) return undefined;
+  const [first, second, third, fourth] = fields;
+  const options = parseShownOptions([first, third]);
+  if (options === undefined) return undefined;
+  const addresses = fourth instanceof Uint8Array ? fourth : new Uint8Array(0);
+  if (second === null) return { ...options, addresses, objection: null };
+  const objection = parseObjectionFields(second);
+  return objection === undefined ? undefined : { ...options, addresses, objection };
+}
+
+export function encodeObjection(objection: Objection): Uint8Array {
+  return encode(objectionFields(objection));
+}
+
+export function parseObjection(body: Uint8Array): Objection | undefined {
+  return parseObjectionFields(parseArray(body));
+}
+
+function objectionFields({ code, detail, newest, options }: Objection): unknown {
+  // Cut between characters: half of one would make the message unreadable.
+  const fields = [code, [...detail].slice(0, detailLengthMax).join(''), newest];
+  return options === undefined
+    ? fields
+    : [...fields, [meshFields(options.mesh), options.precedence]];
+}
+
+function parseObjectionFields(value: unknown): Objection | undefined {
+  if (!Array.isArray(value)) return undefined;
+  const [code, detail, newest, shown]: readonly unknown[] = value;
+  if (!isRefusalCode(code) || typeof detail !== 'string') return undefined;
+  if (newest !== null && !isCount(newest)) return undefined;
+  const options = Array.isArray(shown) ? parseShownOptions(shown) : undefined;
+  return {
+    code,
+    detail: printable(detail),
+    newest: newest === null ? null : incarnation(newest),
+    ...(options !== undefined && { options }),
+  };
+}
+
+function parseShownOptions([shown, word]: readonly unknown[]): ShownOptions | undefined {
+  const mesh = parseMesh(shown);
+  if (mesh === undefined) return undefined;
+  // A peer that does not say whether it votes may do so.
+  const precedence = word === null ? null : precedences.find((known) => known === word);
+  return { mesh, precedence: precedence === undefined ? 'voting' : precedence };
+}
+
+function meshFields(mesh: MeshFingerprint): unknown {
+  const { name, voters, quorum, leaseMs, maxClockDrift, members, replicas, allowSteal } = mesh;
+  return [name, voters, quorum, leaseMs, maxClockDrift, members, replicas, allowSteal];
+}
+
+/** Text of the other side's, fit for a log. */
+function printable(text: string): string {
+  return text.slice(0, 2 * detailLengthMax).replaceAll(/\p{Cc}/gu, ' ');
+}
+
+function parseMesh(value: unknown): MeshFingerprint | undefined {
+  if (!Array.isArray(value)) return undefined;
+  const [name, voters, quorum, ...others]: readonly unknown[] = value;
+  const [leaseMs, maxClockDrift, members, replicas, allowSteal] = others;
+  if (typeof name !== 'string' || name.length > nameLengthMax) return undefined;
+  if (!Array.isArray(voters) || voters.length > votersMax || !voters.every(isPeerId)) {
+    return undefined;
+  }
+  if (!isCount(quorum) || !isCount(replicas)) return undefined;
+  if (typeof leaseMs !== 'number' || typeof maxClockDrift !== 'number') return undefined;
+  if (typeof members !== 'boolean' || typeof allowSteal !== 'boolean') return undefined;
+  const ids: readonly string[] = voters;
+  const all = ids.map(peerId);
+  return { name, voters: all, quorum, leaseMs, maxClockDrift, members, replicas, allowSteal };
+}
+
+function parseArray(body: Uint8Array): readonly unknown[] | undefined {
+  const decoded = decode(body);
+  return decoded.ok && Array.isArray(decoded.value) ? decoded.value : undefined;
+}
+
+function isKind(value: unknown): value is MessageKind {
+  return kinds.includes(value);
+}
+
+function isRefusalCode(value: unknown): value is RefusalCode {
+  return refusalCodes.includes(value);
+}
+
+function isProof(value: unknown): value is Uint8Array {
+  return value instanceof Uint8Array && value.length === proofBytes;
+}
+
+function isCount(value: unknown): value is number {
+  return typeof value === 'number' && Number.isSafeInteger(value) && value >= 1;
+}

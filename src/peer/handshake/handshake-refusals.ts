@@ -1,0 +1,170 @@
+/**
+ * How a handshake ends in a refusal: what each side sends, and how it reads what it receives. An
+ * unauthenticated side receives only a code, and only its code is trusted.
+ */
+
+import type { Incarnation, PeerId } from '../../protocol/model/ids.ts';
+import type { Precedence } from '../../protocol/model/precedence.ts';
+import type { MeshFingerprint, RefusalCode } from '../links/link-types.ts';
+import {
+  type Envelope,
+  encodeEnvelope,
+  encodeObjection,
+  type Greeting,
+  type Objection,
+  parseObjection,
+} from './handshake-messages.ts';
+
+/** The end of a handshake: close the connection after `send`, if that is not `null`. */
+export interface Refused {
+  readonly state: 'refused';
+  readonly send: Uint8Array | null;
+  readonly objection: Objection;
+  /** Whether this side refused. */
+  readonly byUs: boolean;
+  /** Who the other side says it is; `null` when it has not said. */
+  readonly peer: PeerId | null;
+  /** Whether that is proved. */
+  readonly believed: boolean;
+  /** Set if the other side is of this mesh, and runs with other mesh options. */
+  readonly dissenter?: Dissenter;
+}
+
+/** A peer of this mesh with other mesh options (rule 7.7). */
+export interface Dissenter {
+  readonly peer: PeerId;
+  readonly incarnation: Incarnation;
+  readonly leaseMs: number;
+  readonly precedence: Precedence | null;
+}
+
+/** Refuses a side that has not proved who it is. */
+export function refuseStranger(code: RefusalCode, detail: string, peer: PeerId | null): Refused {
+  // Versions stand in every greeting anyway.
+  const told = { code, detail: code === 'version' ? detail : '', newest: null };
+  const objection = { code, detail, newest: null };
+  return { ...refusal(peer, objection), send: encodeRefusal(told), byUs: true, believed: false };
+}
+
+/** Refuses a peer that has proved who it is. */
+export function refusePeer(objection: Objection, peer: PeerId): Refused {
+  const send = encodeRefusal(objection);
+  return { ...refusal(peer, objection), send, byUs: true, believed: true };
+}
+
+/** A peer that has proved who it is refuses us. */
+export function refusedByPeer(objection: Objection, peer: PeerId): Refused {
+  return { ...refusal(peer, objection), send: null, byUs: false, believed: true };
+}
+
+/** The other side refuses us, in an envelope of its own. */
+export function refusedBy(envelope: Envelope, peer: PeerId | null, believed: boolean): Refused {
+  const told = parseObjection(envelope.body);
+  const objection = told === undefined ? unreadable : heeded(told, believed);
+  return { ...refusal(peer, objection), send: null, byUs: false, believed };
+}
+
+/** The first option of the mesh, by the name that users know, in which two peers differ. */
+export function findMeshDifference(ours: MeshMember, theirs: MeshMember): Objection | null {
+  for (const [field, read] of meshFields) {
+    const here = read(ours.mesh);
+    const there = read(theirs.mesh);
+    if (here === there) continue;
+    const values = `${here} on ${ours.id} and ${there} on ${theirs.id}`;
+    const detail = `the option ${field} is ${values}, but must be equal on all peers`;
+    return { code: 'mesh', detail, newest: null };
+  }
+  return null;
+}
+
+/** What the other side is if it refused, or was refused, for its mesh options; else `null`. */
+export function findDissenter(
+  ours: MeshFingerprint,
+  { id, incarnation }: { readonly id: PeerId; readonly incarnation: Incarnation },
+  { code, detail, options }: Pick<Objection, 'code' | 'detail' | 'options'>,
+): Dissenter | null {
+  if (code !== 'mesh') return null;
+  // Earlier versions say only which option differs. The name comes first.
+  const isOtherMesh =
+    options === undefined ? detail.startsWith('mesh ') : options.mesh.name !== ours.name;
+  if (isOtherMesh) return null;
+  const { mesh, precedence } = options ?? { mesh: ours, precedence: 'voting' };
+  const isVoter = options === undefined || mesh.voters.includes(id);
+  return { peer: id, incarnation, leaseMs: mesh.leaseMs, precedence: isVoter ? precedence : null };
+}
+
+/** A peer and the mesh options that it was given. */
+export interface MeshMember {
+  readonly id: PeerId;
+  readonly mesh: MeshFingerprint;
+}
+
+export function describeNoSecret(peer: PeerId): string {
+  return `The proof of ${peer} does not match: the secret must be the same on both peers`;
+}
+
+export function describeVersions(
+  ours: Pick<Greeting, 'id' | 'versions'>,
+  theirs: Greeting,
+): string {
+  return `${describeVersion(ours)}, ${describeVersion(theirs)}: upgrade the older one`;
+}
+
+const meshFields: readonly (readonly [string, (mesh: MeshFingerprint) => string])[] = [
+  ['mesh', (mesh) => mesh.name],
+  ['voters', (mesh) => mesh.voters.join(' ')],
+  ['replicas', (mesh) => String(mesh.replicas)],
+  ['quorum', (mesh) => String(mesh.quorum)],
+  ['lease', (mesh) => String(mesh.leaseMs)],
+  ['maxClockDrift', (mesh) => String(mesh.maxClockDrift)],
+  ['members', (mesh) => String(mesh.members)],
+  ['allowSteal', (mesh) => String(mesh.allowSteal)],
+];
+
+const unreadable: Objection = {
+  code: 'malformed',
+  detail: 'The refusal of the other side is unreadable. Check that it is a lockmesh peer',
+  newest: null,
+};
+
+function refusal(
+  peer: PeerId | null,
+  objection: Objection,
+): Pick<Refused, 'state' | 'objection' | 'peer'> {
+  return { state: 'refused', objection, peer };
+}
+
+function encodeRefusal(objection: Objection): Uint8Array {
+  return encodeEnvelope({ kind: 'refuse', body: encodeObjection(objection), proofs: [] });
+}
+
+function describeVersion({ id, versions }: Pick<Greeting, 'id' | 'versions'>): string {
+  return `${id} speaks protocol versions ${versions.min} to ${versions.max}`;
+}
+
+const saysWrongPeer =
+  'The other side has the id of this peer, or expected another peer. Check the ids and the urls';
+const saysSecret = 'The other side reports that the secrets differ. Set the same secret on both';
+const saysVersion = 'The other side reports no common protocol version. Upgrade the older peer';
+
+/**
+ * Any process can send a refusal. From an unauthenticated side, only a plausible code counts.
+ */
+function heeded(told: Objection, believed: boolean): Objection {
+  if (believed && told.detail !== '') return told;
+  const { code } = told;
+  switch (code) {
+    case 'secret':
+      return { code, detail: saysSecret, newest: null };
+    case 'version':
+      return { code, detail: saysVersion, newest: null };
+    case 'wrong-peer':
+      return { code, detail: saysWrongPeer, newest: null };
+    default:
+      return {
+        code: 'malformed',
+        detail: 'The other side gave no reason. See its log',
+        newest: null,
+      };
+  }
+}

@@ -1,0 +1,131 @@
+/**
+ * What speaks against a link to a peer that has proved who it is: asked by both sides of a
+ * handshake before its last step.
+ *
+ * Two live processes with one id: the second is refused while the first is heard. A voter that was
+ * killed with its machine may seem alive for as long as its link could be silent, which is less
+ * than the half lease after which being refused is fatal.
+ *
+ * A voter of another service may dial this peer, which has the address that a voter there had. If
+ * both services use one mesh name and one secret, only the addresses of the other voters differ. So
+ * do those of some honest peers. So this peer dials that voter itself: a process that answers there
+ * is the expected one. One from elsewhere is linked only if none has answered for a lease.
+ */
+
+import type { PeerId } from '../../protocol/model/ids.ts';
+import type { RemotePeer } from '../handshake/handshake.ts';
+import type { Objection } from '../handshake/handshake-messages.ts';
+import type { MeshFingerprint } from './link-types.ts';
+import type { Way } from './way.ts';
+
+export interface Applicant {
+  readonly peer: RemotePeer;
+  /** The other end of the new connection. */
+  readonly remote: string;
+  /** Who dialled whom. */
+  readonly dialledBy: 'us' | 'them';
+}
+
+export interface Admission {
+  readonly us: PeerId;
+  readonly mesh: MeshFingerprint;
+  /** What is remembered of the peer; `undefined` when it is new. */
+  readonly way: Way | undefined;
+  /** Whether another peer that is no voter can be taken. */
+  readonly hasRoom: boolean;
+  readonly nowMs: number;
+}
+
+/**
+ * How long a link can be silent while the peer lives. An idle link carries a frame at least every
+ * fifth of a lease, so twice that, and some slack.
+ */
+const silencePerLease = 2 / 5 + 1 / 20;
+
+export function findObjection(applicant: Applicant, admission: Admission): Objection | null {
+  const { peer, dialledBy } = applicant;
+  const { us, way } = admission;
+  const outside = findOutside(peer.id, admission);
+  if (outside !== null) return outside;
+  if (way === undefined) return null;
+  const conflict = findConflict(applicant, way, admission);
+  if (way.isElsewhere(peer)) {
+    if (conflict !== null) return elsewhere(applicant, admission);
+    if (way.state.state !== 'up') return findHomeFirst(applicant, way, admission);
+  }
+  if (conflict !== null) return conflict;
+  const { state } = way;
+  // The smaller id's connection stays, once it stands: before, it may never come to be.
+  if (state.state === 'dialling' && state.opened && dialledBy === 'them' && peer.id > us) {
+    return crossing;
+  }
+  return null;
+}
+
+/** What speaks against this process in favour of another one with its id. */
+function findConflict(applicant: Applicant, way: Way, admission: Admission): Objection | null {
+  const { peer } = applicant;
+  if (way.newest !== null && peer.incarnation < way.newest) {
+    const detail =
+      `a newer start of ${peer.id} is known. Its clock was set back, or another process has ` +
+      'its id';
+    return { code: 'stale-incarnation', detail, newest: way.newest };
+  }
+  const { state } = way;
+  if (state.state !== 'up' || state.incarnation === peer.incarnation) return null;
+  if (state.isElsewhere && !way.isElsewhere(peer)) return null;
+  return findDuplicate(applicant, state.connection.remote, admission);
+}
+
+/** Lets this peer dial the voter where it expects it, before one from elsewhere takes its place. */
+function findHomeFirst(applicant: Applicant, way: Way, admission: Admission): Objection | null {
+  if (way.isFirstDial) return crossing;
+  const { mesh, nowMs } = admission;
+  return nowMs - way.downSinceMs < mesh.leaseMs ? elsewhere(applicant, admission) : null;
+}
+
+function elsewhere({ peer, remote }: Applicant, { us }: Admission): Objection {
+  const detail =
+    `${peer.id} at ${remote} has other addresses for the voters than ${us}. It may belong to ` +
+    'another service, or two processes have its id. Give each service its own mesh name or ' +
+    'secret, and each process its own id';
+  return { code: 'wrong-peer', detail, newest: null };
+}
+
+const crossing: Objection = {
+  code: 'crossing',
+  detail: 'Both peers dialled at once; the other connection stays',
+  newest: null,
+};
+
+function findOutside(peer: PeerId, { us, mesh, way, hasRoom }: Admission): Objection | null {
+  const { members, voters } = mesh;
+  if (voters.includes(peer)) return null;
+  if (!members) {
+    const detail =
+      `${peer} is not among the voters ${voters.join(' ')}, and members is false. ` +
+      'Check its id, or set members: true on all peers';
+    return { code: 'not-a-member', detail, newest: null };
+  }
+  if (!voters.includes(us)) {
+    const detail =
+      `Neither ${us} nor ${peer} is among the voters ${voters.join(' ')}. ` +
+      'Members link only with voters. Check the urls in voters';
+    return { code: 'not-a-member', detail, newest: null };
+  }
+  if (way !== undefined || hasRoom) return null;
+  const detail = `${us} has reached limits.membersMax. Raise this limit, or run fewer members`;
+  return { code: 'crowded', detail, newest: null };
+}
+
+function findDuplicate(
+  { peer, remote }: Applicant,
+  olderRemote: string,
+  { mesh, nowMs, us, way }: Admission,
+): Objection | null {
+  if (way === undefined || nowMs - way.heardAtMs >= mesh.leaseMs * silencePerLease) return null;
+  const detail =
+    `two processes use the id ${peer.id}. Peer ${us} hears them at ${olderRemote} and ` +
+    `${remote}. Give each process its own id`;
+  return { code: 'duplicate', detail, newest: null };
+}

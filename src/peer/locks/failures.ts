@@ -1,0 +1,285 @@
+/**
+ * Turns what the core says of a claim that failed, and what the links know of the voters, into the
+ * error that the caller gets.
+ */
+
+import { unreachable } from '../../protocol/model/assert.ts';
+import type { Failure, GroupAsked, KnownHolder, Standing } from '../../protocol/model/output.ts';
+import type { Hop } from '../../protocol/model/pursuit.ts';
+import {
+  DeadlockError,
+  type LockHolder,
+  LockLostError,
+  type LockmeshError,
+  LockStolenError,
+  LockTimeoutError,
+  type LostReason,
+  NoQuorumError,
+  OverloadedError,
+  ReentrantError,
+  type VoterAnswer,
+} from '../api/errors.ts';
+import type { Interruption } from '../core/interruptions.ts';
+import type { VoterView } from '../core/status.ts';
+import { type Candidate, describeMissing, describeMs } from '../events/missing-quorum.ts';
+import { type ClaimRequest, describeNames, describeWanted, namesOf } from './lock-request.ts';
+
+/** What the error says besides the failure itself. */
+export interface FailureContext {
+  readonly request: ClaimRequest;
+  readonly quorum: number;
+  /** Whether the mesh has the option `members`. */
+  readonly hasMembers: boolean;
+  /** Whether not every voter decides on every name. */
+  readonly isDivided: boolean;
+  /** All voters, as this peer sees them now. */
+  readonly voters: readonly VoterView[];
+  readonly wallMs: number;
+}
+
+/** Whether the claim found the lock taken, rather than the mesh out of order. */
+export function isBusy(failure: Failure, quorum: number): boolean {
+  if (failure.reason !== 'busy' && failure.reason !== 'timeout') return false;
+  const { ahead, voters } = failure.standing;
+  // A voter names no claim ahead, and casts no vote all the same: it cannot vote.
+  const isTaken = ahead > 0 || voters.some(({ answer }) => answer === 'busy');
+  if (failure.reason === 'busy' && isTaken) return true;
+  return unheardGroup(failure.standing, quorum) === undefined;
+}
+
+export function errorOf(failure: Failure, context: FailureContext): LockmeshError {
+  switch (failure.reason) {
+    case 'busy':
+    case 'timeout':
+      // A try that cannot tell whether it would have to wait: the mesh is out of order.
+      return context.request.patience === 'try' && !isBusy(failure, context.quorum)
+        ? noQuorumError(failure.standing, context)
+        : timeoutError(failure.standing, context);
+    case 'no-quorum':
+      return noQuorumError(failure.standing, context);
+    case 'deadlock':
+      return deadlockError(failure.cycle, context);
+    case 'overloaded':
+    case 'claims-max':
+      return overloadedError(failure.reason, context);
+    default:
+      return unreachable(failure);
+  }
+}
+
+/** What is behind a loss. */
+export interface LossContext {
+  readonly cause?: unknown;
+  readonly interruption?: Interruption | null;
+}
+
+/** The error that a lock ends with when it is lost. */
+export function lostError(
+  lock: { readonly names: readonly string[]; readonly token: number },
+  reason: LostReason,
+  { cause, interruption = null }: LossContext = {},
+): LockLostError {
+  const { names, token } = lock;
+  const isCause = reason === 'lease' || (reason === 'max-hold' && interruption?.kind === 'jump');
+  const why = isCause && interruption ? describeInterruption(interruption) : lostBecause[reason];
+  const Lost = reason === 'stolen' ? LockStolenError : LockLostError;
+  return new Lost(`Lost ${describeNames(names)}: ${why}`, { names, token, reason, cause });
+}
+
+const lostBecause: Readonly<Record<LostReason, string>> = {
+  lease:
+    'too few voters answered for one lease. Stop the protected work. Check status(), the ' +
+    'network, and pauses of the event loop',
+  'max-hold':
+    'it was held for as long as its maxHold. Stop the protected work. If the work needs more ' +
+    'time, raise maxHold',
+  stolen: 'another claim has stolen it. Stop the protected work',
+  restarted: 'this peer restarted within its process. Stop the protected work. The log says why',
+  failed: 'this peer closed because of a fault. Stop the protected work. See error.cause',
+};
+
+function describeInterruption({ kind, ms }: Interruption): string {
+  return kind === 'pause'
+    ? `this process was paused for ${describeMs(ms)}, and its lease ended. Stop the protected ` +
+        'work. Move long computations to a worker thread, or set a longer lease'
+    : `the wall clock of this machine jumped ahead by ${describeMs(ms)}, which counts as time ` +
+        'held. Stop the protected work. If the machine was not suspended, let its time service ' +
+        'correct the clock in small steps';
+}
+
+/** The error of a call for a lock that its caller holds. */
+export function reentrantError(name: string): ReentrantError {
+  const message =
+    `Cannot acquire ${describeNames([name])}: the caller already holds this lock. ` +
+    'Use the existing lock object.';
+  return new ReentrantError(message, { held: name });
+}
+
+/** The same, if only the callback around the call tells what the caller holds. */
+function guessedReentrantError(holds: readonly string[], request: ClaimRequest): ReentrantError {
+  const names = namesOf(request.resources);
+  const held = holds.find((name) => names.includes(name)) ?? holds[0] ?? '';
+  const message =
+    `Cannot acquire ${describeWanted(request)}: the call waited for one lease or longer within a ` +
+    `callback that holds ${describeNames([held])}. Use the lock object of the callback. If the ` +
+    'callback does not wait for this call, set holding: [].';
+  return new ReentrantError(message, { held });
+}
+
+/** The way around ends at the claim that fails. */
+function deadlockError(
+  way: readonly Hop[],
+  { request }: FailureContext,
+): DeadlockError | ReentrantError {
+  const cycle = [...way.slice(-1), ...way.slice(0, -1)].map(({ peer, holds, wants }) => {
+    return { peer, holds, wants };
+  });
+  const held = cycle[0]?.holds ?? [];
+  if (request.isGuess && cycle.length === 1) return guessedReentrantError(held, request);
+  const circle = cycle.map(({ peer, holds, wants }) => {
+    const held = holds.length === 0 ? '' : `holds ${describeNames(holds)} and `;
+    return `${peer} ${held}waits for ${describeNames(wants)}`;
+  });
+  const guessed = request.isGuess
+    ? ` The callback around this call holds ${describeNames(held)}. If it does not wait for ` +
+      'this call, set holding: [].'
+    : '';
+  const message =
+    `Cannot acquire ${describeWanted(request)}: deadlock, ${circle.join('; ')}. Acquire all of ` +
+    `these locks in one call, or always in the same order.${guessed}`;
+  return new DeadlockError(message, { names: namesOf(request.resources), cycle });
+}
+
+function noQuorumError(standing: Standing, context: FailureContext): NoQuorumError {
+  const { request, quorum } = context;
+  const names = namesOf(request.resources);
+  const asked = unheardGroup(standing, quorum) ?? standing.groups[0] ?? emptyGroup;
+  const group: readonly string[] = asked.voters;
+  const voters = votersOf(standing, context).filter(({ voter }) => group.includes(voter));
+  const why = describeUnheard(asked, standing, context);
+  const message = `Cannot acquire ${describeWanted(request)}: ${why}`;
+  return new NoQuorumError(message, { names, quorum, group, voters });
+}
+
+function timeoutError(standing: Standing, context: FailureContext): LockTimeoutError {
+  const { request, quorum, wallMs } = context;
+  const { timeoutMs } = request;
+  const names = namesOf(request.resources);
+  const holders = standing.holders.map((holder) => holderOf(holder, wallMs));
+  const voters = votersOf(standing, context);
+  const within = timeoutMs > 0 ? `within ${timeoutMs} ms` : 'at once';
+  const reasons = [describeHolders(standing.holders), describeAhead(standing)].filter(Boolean);
+  if (isBehindOlder(standing)) reasons.push(behindOlder);
+  const unheard = unheardGroup(standing, quorum);
+  const why = reasons.length === 0 ? '' : `, ${reasons.join(', ')}`;
+  const missing = unheard ? `. No quorum: ${describeUnheard(unheard, standing, context)}` : '';
+  const what = `Cannot acquire ${describeWanted(request)}`;
+  const message = `${what}: not granted ${within}${why}${missing}`;
+  const { ahead } = standing;
+  return new LockTimeoutError(message, { names, timeout: timeoutMs, holders, ahead, voters });
+}
+
+function overloadedError(
+  reason: 'overloaded' | 'claims-max',
+  { request }: FailureContext,
+): OverloadedError {
+  const names = namesOf(request.resources);
+  const why =
+    reason === 'overloaded'
+      ? 'too many voters have reached a limit. Make fewer calls at once, or raise ' +
+        'limits.entriesMax or limits.waitersMax'
+      : 'this peer has reached limits.claimsMax. Make fewer calls at once, or raise this limit';
+  const by = reason === 'overloaded' ? 'voters' : 'peer';
+  return new OverloadedError(`Cannot acquire ${describeWanted(request)}: ${why}`, { names, by });
+}
+
+const behindOlder = 'behind an older claim of this peer that waits for its first quorum of voters';
+
+const emptyGroup: GroupAsked = { names: [], voters: [], seen: true };
+
+/** What is no answer. */
+const unheard: readonly Standing['voters'][number]['answer'][] = ['silent', 'unasked', 'unlinked'];
+
+/** The first group of the claim in which no quorum has voted yet, or else has answered. */
+function unheardGroup(standing: Standing, quorum: number): GroupAsked | undefined {
+  const { groups } = standing;
+  if (isBehindOlder(standing)) return undefined;
+  const unseen = groups.find(({ seen }) => !seen);
+  return unseen ?? groups.find((group) => answeredCount(standing, group) < quorum);
+}
+
+/** Whether a quorum could be asked, but for an older claim of this peer that waits for its own. */
+function isBehindOlder({ groups, voters }: Standing): boolean {
+  return groups.every(({ seen }) => seen) && voters.some(({ answer }) => answer === 'unasked');
+}
+
+function answeredCount({ ahead, voters }: Standing, group: GroupAsked): number {
+  // With no claim ahead, a voter that has recorded the claim and does not vote cannot vote.
+  const heard = voters.filter(({ answer }) => {
+    return !unheard.includes(answer) && !(answer === 'queued' && ahead === 0);
+  });
+  return heard.filter(({ voter }) => group.voters.includes(voter)).length;
+}
+
+/** Why a quorum of this group does not vote for the claim. */
+function describeUnheard(group: GroupAsked, standing: Standing, context: FailureContext): string {
+  const { hasMembers, isDivided, quorum, voters } = context;
+  const candidates = voters
+    .filter(({ id }) => group.voters.some((voter) => voter === id))
+    .map((view) => candidateOf(view, standing));
+  const whose = isDivided ? { whose: `of ${describeNames(group.names)}` } : {};
+  return describeMissing({ needed: quorum, voters: candidates, hasMembers, ...whose });
+}
+
+/** A voter that seems to vote may have kept its answer to this claim back. */
+function candidateOf(view: VoterView, { ahead, voters }: Standing): Candidate {
+  const answer = voters.find(({ voter }) => voter === view.id)?.answer;
+  if (view.why !== null || answer === undefined) return view;
+  if (answer === 'queued' && ahead > 0) return view;
+  return { ...view, why: unwilling[answer] ?? null };
+}
+
+/** Why a voter casts no vote for a claim that waits for no other one, as far as peers can know. */
+const withheld = 'it recovers from a restart or cannot write its state file';
+
+const unwilling: { readonly [Answer in Standing['voters'][number]['answer']]?: string } = {
+  overloaded: 'it has reached a limit of claims',
+  queued: withheld,
+  silent: 'linked, but it has not answered',
+  unlinked: 'just linked',
+};
+
+function holderOf({ peer, heldForMs }: KnownHolder, wallMs: number): LockHolder {
+  return { peer, since: heldForMs === null ? null : Math.round(wallMs - heldForMs) };
+}
+
+function votersOf(standing: Standing, { voters }: FailureContext): readonly VoterAnswer[] {
+  return standing.voters.map(({ voter, answer }) => {
+    const view = voters.find(({ id }) => id === voter);
+    if (answer === 'queued' && standing.ahead === 0) {
+      return { voter, answer, reason: (view?.self && view.reason) || withheld };
+    }
+    if (answer !== 'unlinked') return { voter, answer };
+    const { reason = null, since } = view ?? {};
+    return {
+      voter,
+      answer: 'unreachable',
+      reason: reason ?? 'just linked',
+      ...(since !== undefined && { since }),
+    };
+  });
+}
+
+function describeHolders(holders: readonly KnownHolder[]): string {
+  if (holders.length === 0) return '';
+  const shown = holders.slice(0, 3).map(({ peer, heldForMs }) => {
+    return heldForMs === null ? peer : `${peer} for ${describeMs(heldForMs)}`;
+  });
+  const more = holders.length > shown.length ? ` and ${holders.length - shown.length} more` : '';
+  return `held by ${shown.join(', ')}${more}`;
+}
+
+function describeAhead({ ahead, holders }: Standing): string {
+  const waiting = ahead - holders.length;
+  return waiting > 0 ? `${waiting} waiting ahead` : '';
+}

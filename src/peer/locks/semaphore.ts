@@ -1,0 +1,170 @@
+/**
+ * A lock with several holders. Each permit is a lock of its own, and a caller acquires any one of
+ * them. (Voters cannot just count permits: if each of three voters votes for two claims, three
+ * claims can have a majority.)
+ */
+
+import { nameBytesMax } from '../../protocol/model/claim.ts';
+import type { AcquireAnyOptions, Lock, TryAcquireOptions } from '../api/lock.ts';
+import { unawaited } from '../events/unawaited.ts';
+import { callbackOf, type NameKind, nameOf, refuse } from '../options/call-checks.ts';
+import { describeValue, isRecord } from '../options/option-checks.ts';
+import { alternativesMax, anyRequestsOf } from './lock-request.ts';
+import type { PermitLines } from './permit-lines.ts';
+
+/** A granted permit of a semaphore: a lock with a slot. */
+export interface Permit extends Omit<Lock, 'downgrade'> {
+  /** The number of the permit, from 0. No other holder has the same one. */
+  readonly slot: number;
+}
+
+/** Options of a call that waits for a permit. */
+export type PermitOptions = Omit<AcquireAnyOptions, 'mode'>;
+
+/** Options of a call that does not wait for a permit. */
+export type TryPermitOptions = Omit<TryAcquireOptions, 'mode'>;
+
+/** A lock with several permits; see `peer.semaphore`. */
+export interface Semaphore {
+  readonly name: string;
+  /** The number of permits. */
+  readonly permits: number;
+
+  /**
+   * Waits for a permit. Permits are granted about in the order of the calls.
+   *
+   * @returns the permit, held. Its `token` is greater than that of earlier holders of the same
+   * `slot`
+   * @throws what `peer.acquireAny` throws
+   */
+  acquire(options?: PermitOptions): Promise<Permit>;
+
+  /**
+   * Waits for a permit, calls `callback` with it, and releases it once the promise that the
+   * callback returns has settled. If the permit is lost before that, `permit.signal` aborts, and
+   * the call rejects at once.
+   *
+   * @returns what the callback returns
+   * @throws what the callback throws; {@link LockLostError}; what {@link Semaphore.acquire} throws
+   */
+  request<T>(callback: (permit: Permit) => T): Promise<Awaited<T>>;
+  request<T>(options: PermitOptions, callback: (permit: Permit) => T): Promise<Awaited<T>>;
+
+  /**
+   * Takes a permit if one is free.
+   *
+   * @returns the permit, held; `null` when all are held by others
+   * @throws what `peer.tryAcquireAny` throws
+   */
+  tryAcquire(options?: TryPermitOptions): Promise<Permit | null>;
+}
+
+/** The part of a peer that grants one of several locks. */
+interface Granter<Granted extends Lock> {
+  acquireAny(
+    names: readonly string[],
+    options: AcquireAnyOptions | undefined,
+    hasWaited?: boolean,
+  ): Promise<Granted>;
+  tryAcquireAny(
+    names: readonly string[],
+    options: TryAcquireOptions | undefined,
+  ): Promise<Granted | null>;
+}
+
+interface SemaphoreSetup<Granted extends Lock> {
+  readonly name: string;
+  readonly permits: number;
+  readonly lines: PermitLines | null;
+  /** Runs `callback` until the lock is lost, and then releases the lock. */
+  hold<T>(lock: Granted, callback: () => T): Promise<Awaited<T>>;
+}
+
+/** There is room behind it for the number of any permit. */
+const semaphoreName: NameKind = Object.freeze({
+  act: 'make a semaphore',
+  what: 'its name',
+  bytesMax: nameBytesMax - `#${alternativesMax - 1}`.length,
+});
+
+/** Each call asks all voters for each of the permits: that costs too much for more of them. */
+const severalSemaphores =
+  'Make several semaphores with fewer permits, and choose one of them for each job';
+
+export class MeshSemaphore<Granted extends Lock> implements Semaphore {
+  readonly name: string;
+  readonly permits: number;
+  readonly #granter: Granter<Granted>;
+  readonly #hold: SemaphoreSetup<Granted>['hold'];
+  /** `null` for one whose calls all ask at once. */
+  readonly #lines: PermitLines | null;
+  readonly #names: readonly string[];
+
+  /** @throws `TypeError` for an invalid name or number */
+  constructor(granter: Granter<Granted>, setup: SemaphoreSetup<Granted>) {
+    const { name, permits, lines, hold } = setup;
+    this.name = nameOf(name, semaphoreName);
+    if (!Number.isInteger(permits) || permits < 1 || permits > alternativesMax) {
+      const range = `permits must be a whole number from 1 to ${alternativesMax}`;
+      const instead = permits > alternativesMax ? `. ${severalSemaphores}` : '';
+      const received = `${describeValue(permits)}${instead}`;
+      throw new TypeError(`Cannot ${semaphoreName.act}: ${range}, received ${received}`);
+    }
+    this.permits = permits;
+    this.#granter = granter;
+    this.#hold = hold;
+    this.#lines = lines;
+    this.#names = Array.from({ length: permits }, (_, slot) => `${name}#${slot}`);
+  }
+
+  async acquire(options?: PermitOptions): Promise<Permit> {
+    // Invalid options are refused now, not when it is this call's turn.
+    checkOptions(options, this.#names);
+    return this.#permitOf(await this.#wait(options));
+  }
+
+  request<T>(first: unknown, second?: unknown): Promise<Awaited<T>> {
+    return unawaited(async (): Promise<Awaited<T>> => {
+      const { options, callback } = callbackOf<Permit, T>(first, second);
+      checkOptions(options, this.#names);
+      const lock = await this.#wait(options);
+      return await this.#hold(lock, () => {
+        options?.signal?.throwIfAborted();
+        return callback(this.#permitOf(lock));
+      });
+    });
+  }
+
+  async tryAcquire(options?: TryPermitOptions): Promise<Permit | null> {
+    refuseMode(options);
+    const lock = await this.#granter.tryAcquireAny(this.#names, options);
+    return lock === null ? null : this.#permitOf(lock);
+  }
+
+  async #wait(options: PermitOptions | undefined): Promise<Granted> {
+    if (this.#lines === null) return await this.#granter.acquireAny(this.#names, options);
+    const ask = (own: PermitOptions | undefined, hasWaited: boolean): Promise<Granted> => {
+      return this.#granter.acquireAny(this.#names, own, hasWaited);
+    };
+    return await this.#lines.wait(this.name, options, ask);
+  }
+
+  #permitOf(lock: Lock): Permit {
+    return Object.assign(lock, { slot: this.#names.indexOf(lock.name) });
+  }
+}
+
+/** @throws `TypeError` */
+function checkOptions(
+  options: unknown,
+  names: readonly string[],
+): asserts options is PermitOptions | undefined {
+  refuseMode(options);
+  anyRequestsOf(names, options);
+}
+
+/** Shared by all, a permit would be no bound. */
+function refuseMode(options: unknown): void {
+  if (!isRecord(options) || options.mode === undefined) return;
+  refuse('acquire', 'a permit is always exclusive, so remove mode', options.mode);
+}

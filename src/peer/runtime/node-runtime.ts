@@ -1,0 +1,111 @@
+/**
+ * The runtime of production: Node's clocks, timers, chance, disk and network.
+ */
+
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { randomBytes } from 'node:crypto';
+import { performance } from 'node:perf_hooks';
+import { lonePeers } from '../events/lone-peers.ts';
+import { nodeTimers } from './node-timers.ts';
+import type { Collector, LonePeers, Runtime, StepWatcher, Storage, Timer } from './runtime.ts';
+import { StateFile } from './state-file.ts';
+import type { Transport } from './transport.ts';
+
+export interface NodeRuntimeOptions {
+  /** Where to keep what must survive a restart; `null` to keep nothing. */
+  readonly stateFile: string | null;
+  readonly transport: Transport;
+  /** Sees every step of the core; `null` if the peer is not watched. */
+  readonly watcher: StepWatcher | null;
+  /** Whether the peer has no `voters`, and is a mesh of its own. */
+  readonly isAlone: boolean;
+}
+
+const { clearImmediate, clearInterval, clearTimeout, setImmediate, setInterval, setTimeout } =
+  nodeTimers;
+/** Kept for the same reason: mocks must not reach a peer. */
+const monotonicNow = performance.now.bind(performance);
+const wallNow = Date.now;
+const { random } = Math;
+
+/** Calls a function outside the async context of the caller. */
+const runOutside = AsyncLocalStorage.snapshot();
+
+/** The longest that Node's timers take; longer ones would fire at once. */
+const timerMsMax = 2 ** 31 - 1;
+
+const collected = new FinalizationRegistry<() => void>((onCollected) => onCollected());
+
+/** In a function of its own, so that what it returns does not lead to `target`. */
+function derefOf<T extends object>(target: T): () => T | undefined {
+  const reference = new WeakRef(target);
+  return () => reference.deref();
+}
+
+const collector: Collector = {
+  watch: (target, onCollected) => {
+    collected.register(target, onCollected);
+    return derefOf(target);
+  },
+  repeat: (ms, callback) => {
+    const interval = runOutside(() => setInterval(callback, ms)).unref();
+    return { cancel: () => clearInterval(interval) };
+  },
+};
+
+export class NodeRuntime implements Runtime {
+  readonly storage: Storage | null;
+  readonly transport: Transport;
+  readonly watcher: StepWatcher | null;
+  readonly collector: Collector = collector;
+  readonly lonePeers: LonePeers | null;
+
+  constructor(options: NodeRuntimeOptions) {
+    this.storage = options.stateFile === null ? null : new StateFile(options.stateFile);
+    this.transport = options.transport;
+    this.watcher = options.watcher;
+    this.lonePeers = options.isAlone ? lonePeers : null;
+  }
+
+  monotonic(): number {
+    return monotonicNow();
+  }
+
+  wall(): number {
+    return wallNow();
+  }
+
+  random(): number {
+    return random();
+  }
+
+  randomBytes(size: number): Uint8Array {
+    return randomBytes(size);
+  }
+
+  /**
+   * Calls back after the sockets were read. After a pause of the event loop, Node runs timers that
+   * are due before it reads the sockets: the core would count peers as silent whose messages have
+   * arrived. One poll of the sockets lies between a timeout and the next immediate.
+   *
+   * The timer belongs to the peer: it does not keep the async context of the call that set it.
+   */
+  setTimer(ms: number, callback: () => void): Timer {
+    let immediate: NodeJS.Immediate | undefined;
+    const onTimeout = (): void => {
+      immediate = setImmediate(callback);
+    };
+    // A wake-up that comes early is harmless: it is set again.
+    const timeout = runOutside(() => setTimeout(onTimeout, Math.min(ms, timerMsMax)));
+    return {
+      cancel: () => {
+        clearTimeout(timeout);
+        clearImmediate(immediate);
+      },
+    };
+  }
+
+  endOfTurn(callback: () => void): void {
+    setImmediate(callback);
+  }
+}

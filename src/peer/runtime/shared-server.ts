@@ -1,0 +1,159 @@
+/**
+ * Takes a peer's connections from an HTTP server of the application's. Whatever else reaches that
+ * server, the application gets as if no peer were there.
+ */
+
+import type { Server as HttpServer, IncomingMessage } from 'node:http';
+import type { Server as HttpsServer } from 'node:https';
+import type { Duplex } from 'node:stream';
+import { ConfigError } from '../api/errors.ts';
+import { nodeTimers } from './node-timers.ts';
+import type { Listener } from './transport.ts';
+import { type OnUpgrade, urlOf } from './upgrade-listener.ts';
+
+type Server = HttpServer | HttpsServer;
+
+/** A server that the application made, makes listen, and closes. */
+export interface SharedServer {
+  readonly server: Server;
+  /** Upgrades to other paths are left to the application. */
+  readonly path: string;
+}
+
+/** Newer versions of Node ask this before they take a request for an upgrade. */
+interface AskingServer {
+  shouldUpgradeCallback?: (request: IncomingMessage) => boolean;
+}
+
+/** From `server.close()` until our connections are cut: the peer may close in this time. */
+const graceMs = 1_000;
+
+/** Takes upgrades from a server of the application's, whether it listens yet or not. */
+export function listenOnServer({ server, path }: SharedServer, onUpgrade: OnUpgrade): Listener {
+  const upgrades = upgradesOf.get(server) ?? new Upgrades(server);
+  upgradesOf.set(server, upgrades);
+  upgrades.add(path, onUpgrade);
+  return {
+    get url(): string {
+      return urlOf(server, isSecure(server), path);
+    },
+    async close(): Promise<void> {
+      upgrades.delete(path);
+    },
+  };
+}
+
+const upgradesOf = new WeakMap<Server, Upgrades>();
+
+/** All peers on one server. */
+class Upgrades {
+  readonly #server: Server;
+  readonly #takers = new Map<string, OnUpgrade>();
+  readonly #sockets = new Set<Duplex>();
+
+  constructor(server: Server) {
+    this.#server = server;
+    this.#intercept();
+  }
+
+  add(path: string, onUpgrade: OnUpgrade): void {
+    if (this.#takers.has(path)) {
+      throw new ConfigError(
+        `Cannot listen: another peer has the path ${path} of this HTTP server; give each peer a ` +
+          'path of its own',
+        { field: 'listen.path' },
+      );
+    }
+    // Node asks for a listener before it takes a request for an upgrade.
+    if (this.#takers.size === 0) this.#server.on('upgrade', takesUpgrades);
+    this.#takers.set(path, onUpgrade);
+  }
+
+  delete(path: string): void {
+    if (this.#takers.delete(path) && this.#takers.size === 0) {
+      this.#server.off('upgrade', takesUpgrades);
+    }
+  }
+
+  /**
+   * Other listeners must not see the upgrades that we take: `new WebSocketServer({ server, path })`
+   * of ws, for one, answers those to other paths with an error. An event has no way to say so.
+   */
+  #intercept(): void {
+    const server: Server & AskingServer = this.#server;
+    const { close, emit, shouldUpgradeCallback } = server;
+    if (shouldUpgradeCallback !== undefined) {
+      server.shouldUpgradeCallback = (request) => {
+        if (this.#takerOf(request) !== undefined) return true;
+        return this.#hasOthers && Reflect.apply(shouldUpgradeCallback, server, [request]);
+      };
+    }
+    server.emit = (event: string, ...args: unknown[]): boolean => {
+      if (event === 'upgrade' && this.#take(...(args as Parameters<OnUpgrade>))) return true;
+      return Reflect.apply(emit, server, [event, ...args]);
+    };
+    // An HTTP server ends once its last connection has, and links last.
+    server.close = (callback) => {
+      nodeTimers.setTimeout(() => this.#cut(), graceMs).unref();
+      return Reflect.apply(close, server, [callback]);
+    };
+  }
+
+  /** @returns whether the upgrade is not for the application's listeners */
+  #take(request: IncomingMessage, socket: Duplex, head: Buffer): boolean {
+    const onUpgrade = this.#takerOf(request);
+    if (onUpgrade !== undefined) {
+      this.#sockets.add(socket);
+      socket.once('close', () => this.#sockets.delete(socket));
+      onUpgrade(request, socket, head);
+      return true;
+    }
+    if (this.#hasOthers) return false;
+    this.#handBack(request, socket, head);
+    return true;
+  }
+
+  #takerOf(request: IncomingMessage): OnUpgrade | undefined {
+    const isWebSocket = request.headers.upgrade?.toLowerCase() === 'websocket';
+    return isWebSocket ? this.#takers.get(pathOf(request)) : undefined;
+  }
+
+  /** Whether the application takes upgrades, too. */
+  get #hasOthers(): boolean {
+    return this.#server.listeners('upgrade').some((listener) => listener !== takesUpgrades);
+  }
+
+  /**
+   * An upgrade without a handler is a plain request, as it is on a server without a peer. Older
+   * versions of Node do not ask, so the server gets the request again, as if it had just come.
+   */
+  #handBack(
+    { httpVersion, method, rawHeaders, url }: IncomingMessage,
+    socket: Duplex,
+    head: Buffer,
+  ): void {
+    const lines = [`${method} ${url} HTTP/${httpVersion}`];
+    for (let at = 0; at < rawHeaders.length; at += 2) {
+      const name = rawHeaders[at] ?? '';
+      if (name.toLowerCase() !== 'upgrade') lines.push(`${name}: ${rawHeaders[at + 1]}`);
+    }
+    socket.unshift(Buffer.concat([Buffer.from(`${lines.join('\r\n')}\r\n\r\n`, 'latin1'), head]));
+    this.#server.emit(isSecure(this.#server) ? 'secureConnection' : 'connection', socket);
+  }
+
+  #cut(): void {
+    for (const socket of this.#sockets) socket.destroy();
+  }
+}
+
+function takesUpgrades(): void {}
+
+function isSecure(server: Server): boolean {
+  return 'setSecureContext' in server;
+}
+
+function pathOf(request: IncomingMessage): string {
+  const url = request.url ?? '/';
+  const query = url.indexOf('?');
+  return query === -1 ? url : url.slice(0, query);
+}
