@@ -2,7 +2,7 @@
  * Everything that can happen in a mesh. A new kind of fault is one more entry here.
  */
 
-import { describeMessage } from '../../src/protocol/describe.ts';
+import { describeMessage } from '../../src/sim/trace/describe.ts';
 import { nameOf, type Status } from './callers.ts';
 import type { Mesh, Pause } from './mesh.ts';
 import { type Budget, type Claim, idOf } from './scope.ts';

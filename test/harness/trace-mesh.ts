@@ -1,9 +1,8 @@
 /**
  * The mesh of a trace: cores, the queues between them, and one true time. What the cores do is
- * printed, by src/protocol/describe.ts; what moves them is trace.ts's.
+ * printed, by src/sim/trace/describe.ts; what moves them is trace.ts's.
  */
 
-import { describeMessage, describeNode, describeOutput } from '../../src/protocol/describe.ts';
 import {
   type Acquire,
   claimId,
@@ -23,6 +22,7 @@ import {
   timeMs,
   wallMs,
 } from '../../src/protocol/index.ts';
+import { describeMessage, describeNode, describeOutput } from '../../src/sim/trace/describe.ts';
 
 /** The clocks' epoch, so that stamps print as small numbers. */
 const epochMs = 1_704_067_200_000;

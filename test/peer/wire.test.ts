@@ -6,7 +6,6 @@
 
 import { expect, test } from 'vitest';
 import { encodeFrame, parseFrame } from '../../src/peer/codec/frame-codec.ts';
-import { describeFrame, describeMessage } from '../../src/protocol/describe.ts';
 import {
   type Frame,
   generation,
@@ -23,6 +22,7 @@ import {
   sessionNumber,
   stamp,
 } from '../../src/protocol/index.ts';
+import { describeFrame, describeMessage } from '../../src/sim/trace/describe.ts';
 
 const round = roundNumber(7);
 const token = stamp(1_234_567_890_123);

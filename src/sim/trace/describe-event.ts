@@ -1,15 +1,15 @@
 /** Describes events for diagrams and findings. */
 
+import type { Input } from '../../protocol/model/input.ts';
+import type { Frame } from '../../protocol/model/message.ts';
+import type { Output } from '../../protocol/model/output.ts';
 import {
   describeInput,
   describeMessage,
   describeOutput,
   describeResources,
   describeStamp,
-} from '../../protocol/describe.ts';
-import type { Input } from '../../protocol/model/input.ts';
-import type { Frame } from '../../protocol/model/message.ts';
-import type { Output } from '../../protocol/model/output.ts';
+} from './describe.ts';
 import { isOfPeer, type PeerEvent, type TraceEvent } from './trace-event.ts';
 
 /** The kind of an event, for diagrams. */

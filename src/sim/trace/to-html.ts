@@ -1,7 +1,7 @@
 /** Draws a trace as one HTML page that needs no network and no other file. */
 
-import { describeStamp } from '../../protocol/describe.ts';
 import { stamp } from '../../protocol/model/ids.ts';
+import { describeStamp } from './describe.ts';
 import { linesOfEvent } from './describe-event.ts';
 import { control } from './page/control.ts';
 import { draw } from './page/draw.ts';

@@ -3,12 +3,12 @@
  * in the words of message.ts, input.ts and output.ts. Nothing else prints.
  */
 
-import type { Ballot } from './coordinator/round.ts';
-import { unreachable } from './model/assert.ts';
-import { aheadMs, noStamp, stampAfter } from './model/clock.ts';
-import { roundId, type Stamp, wallMs } from './model/ids.ts';
-import type { Input } from './model/input.ts';
-import type { Leading } from './model/leading.ts';
+import type { Ballot } from '../../protocol/coordinator/round.ts';
+import { unreachable } from '../../protocol/model/assert.ts';
+import { aheadMs, noStamp, stampAfter } from '../../protocol/model/clock.ts';
+import { roundId, type Stamp, wallMs } from '../../protocol/model/ids.ts';
+import type { Input } from '../../protocol/model/input.ts';
+import type { Leading } from '../../protocol/model/leading.ts';
 import type {
   Frame,
   Hello,
@@ -21,11 +21,11 @@ import type {
   Resource,
   Sight,
   View,
-} from './model/message.ts';
-import type { Failure, Output, Standing } from './model/output.ts';
-import type { Hop, Pursuit } from './model/pursuit.ts';
-import type { NodeSnapshot } from './node.ts';
-import type { EntrySnapshot } from './voter/entry.ts';
+} from '../../protocol/model/message.ts';
+import type { Failure, Output, Standing } from '../../protocol/model/output.ts';
+import type { Hop, Pursuit } from '../../protocol/model/pursuit.ts';
+import type { NodeSnapshot } from '../../protocol/node.ts';
+import type { EntrySnapshot } from '../../protocol/voter/entry.ts';
 
 /** A stamp as `milliseconds.counter` of its clock's epoch; `-` for none. */
 export function describeStamp(stamp: Stamp): string {
