@@ -247,8 +247,7 @@ describe('the pages for look-up', () => {
 
 describe('protocol.md', () => {
   test('has a row for every message of the protocol', () => {
-    const files = ['message', 'leading', 'pursuit'].map((name) => `src/protocol/model/${name}.ts`);
-    const text = files.map((file) => sourceOf(file, textOf(file)).text).join('\n');
+    const text = textOf('src/protocol/model/message.ts');
     const types = [...text.matchAll(/readonly type: '([a-z-]+)'/g)].map((match) => match[1]);
     expect(types).not.toEqual([]);
     const rows = tableKeys(section(textOf('docs/internals/protocol.md'), '3. Messages'));

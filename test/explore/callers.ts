@@ -3,7 +3,7 @@
  */
 
 import type { Resource } from '../../src/protocol/index.ts';
-import { conflicts, sharedOnly } from '../../src/protocol/model/claim.ts';
+import { conflicts, sharedOnly } from '../../src/protocol/model/resources.ts';
 import { Numbering } from './numbering.ts';
 import type { Scope } from './scope.ts';
 import type { State } from './state.ts';

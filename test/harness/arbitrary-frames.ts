@@ -18,7 +18,7 @@ import {
   sessionNumber,
   stamp,
 } from '../../src/protocol/index.ts';
-import { isExclusive, isName, isValue, namesMax } from '../../src/protocol/model/claim.ts';
+import { isExclusive, isName, isValue, namesMax } from '../../src/protocol/model/resources.ts';
 
 const anyCount = fc.maxSafeNat();
 const fromOne = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER });

@@ -3,16 +3,16 @@
  * entry's vote should be is worked out anew whenever one asks.
  */
 
+import type { PeerId, RoundId, RoundNumber, Stamp } from '../../src/protocol/model/ids.ts';
+import { stamp } from '../../src/protocol/model/ids.ts';
+import type { Patience, Resource } from '../../src/protocol/model/message.ts';
 import {
   conflicts,
   excludes,
   isBefore,
   isExclusive,
   sharedOnly,
-} from '../../src/protocol/model/claim.ts';
-import type { PeerId, RoundId, RoundNumber, Stamp } from '../../src/protocol/model/ids.ts';
-import { stamp } from '../../src/protocol/model/ids.ts';
-import type { Patience, Resource } from '../../src/protocol/model/message.ts';
+} from '../../src/protocol/model/resources.ts';
 
 export interface NaiveEntry {
   readonly id: RoundId;

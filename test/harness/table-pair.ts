@@ -4,7 +4,6 @@
 
 import fc from 'fast-check';
 import { expect } from 'vitest';
-import { conflicts, isBefore, isExclusive } from '../../src/protocol/model/claim.ts';
 import {
   generation,
   incarnation,
@@ -16,6 +15,7 @@ import {
   timeMs,
 } from '../../src/protocol/model/ids.ts';
 import type { Mode, Resource } from '../../src/protocol/model/message.ts';
+import { conflicts, isBefore, isExclusive } from '../../src/protocol/model/resources.ts';
 import type { EndedFloors } from '../../src/protocol/voter/ended-floors.ts';
 import { Entry } from '../../src/protocol/voter/entry.ts';
 import { QueueTable } from '../../src/protocol/voter/queue-table.ts';

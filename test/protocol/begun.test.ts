@@ -3,8 +3,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Begun } from '../../src/protocol/coordinator/begun.ts';
-import { conflicts } from '../../src/protocol/model/claim.ts';
 import type { Mode } from '../../src/protocol/model/message.ts';
+import { conflicts } from '../../src/protocol/model/resources.ts';
 import { roundOf } from '../harness/samples.ts';
 
 const resources = fc

@@ -7,9 +7,9 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isCommitted, type Phase, type Round } from '../../src/protocol/coordinator/round.ts';
 import { RoundsByName } from '../../src/protocol/coordinator/rounds-by-name.ts';
-import { excludes, isExclusive } from '../../src/protocol/model/claim.ts';
 import { leaseTimeMs, timeMs } from '../../src/protocol/model/ids.ts';
 import type { Mode, Patience, Resource } from '../../src/protocol/model/message.ts';
+import { excludes, isExclusive } from '../../src/protocol/model/resources.ts';
 import { exclusively, roundOf } from '../harness/samples.ts';
 
 const phases: Readonly<Record<'held' | 'lingering', Phase>> = {

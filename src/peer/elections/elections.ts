@@ -3,7 +3,7 @@
  * tells.
  */
 
-import { isValue, valueBytesMax } from '../../protocol/model/claim.ts';
+import { isValue, valueBytesMax } from '../../protocol/model/resources.ts';
 import type { Election, ElectOptions, Leader } from '../api/election.ts';
 import { type LockmeshError, OverloadedError, type PeerClosedError } from '../api/errors.ts';
 import { acquireRequestOf, describeNames } from '../locks/lock-request.ts';

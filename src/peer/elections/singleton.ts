@@ -3,7 +3,7 @@
  * runs.
  */
 
-import { nameBytesMax } from '../../protocol/model/claim.ts';
+import { nameBytesMax } from '../../protocol/model/resources.ts';
 import type { LeaderWork } from '../api/election.ts';
 import type { LockmeshError } from '../api/errors.ts';
 import type { Lock } from '../api/lock.ts';

@@ -4,8 +4,8 @@
  */
 
 import { unreachable } from '../../protocol/model/assert.ts';
+import type { Hop } from '../../protocol/model/message.ts';
 import type { Failure, GroupAsked, KnownHolder, Standing } from '../../protocol/model/output.ts';
-import type { Hop } from '../../protocol/model/pursuit.ts';
 import {
   DeadlockError,
   type LockHolder,

@@ -6,9 +6,9 @@
  *      └──lost, or closed by the peer──▶ ended (signal aborted)
  */
 
-import { sharedOnly } from '../../protocol/model/claim.ts';
 import type { ClaimId } from '../../protocol/model/ids.ts';
 import type { Resource } from '../../protocol/model/message.ts';
+import { sharedOnly } from '../../protocol/model/resources.ts';
 import type { LockLostError, PeerClosedError } from '../api/errors.ts';
 import type { Lock, LockMode } from '../api/lock.ts';
 import { type HeldByCaller, runHoldingNothing } from '../runtime/reentrancy.ts';

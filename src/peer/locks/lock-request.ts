@@ -3,9 +3,9 @@
  * of the calling code, hence a `TypeError`.
  */
 
-import { namesMax } from '../../protocol/model/claim.ts';
 import type { ClaimId } from '../../protocol/model/ids.ts';
 import type { Mode, Patience, Resource } from '../../protocol/model/message.ts';
+import { namesMax } from '../../protocol/model/resources.ts';
 import {
   nameOf,
   optionsOf,

@@ -4,7 +4,7 @@
  * claims can have a majority.)
  */
 
-import { nameBytesMax } from '../../protocol/model/claim.ts';
+import { nameBytesMax } from '../../protocol/model/resources.ts';
 import type { AcquireAnyOptions, Lock, TryAcquireOptions } from '../api/lock.ts';
 import { unawaited } from '../events/unawaited.ts';
 import { callbackOf, type NameKind, nameOf, refuse } from '../options/call-checks.ts';

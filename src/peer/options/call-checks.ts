@@ -3,7 +3,7 @@
  * it with a `TypeError` that says what cannot be done, what it was given and what it takes.
  */
 
-import { nameBytesMax } from '../../protocol/model/claim.ts';
+import { nameBytesMax } from '../../protocol/model/resources.ts';
 import { describeValue, isRecord, nearest, type RawOptions } from './option-checks.ts';
 
 /** What is called a name, and by which call. */

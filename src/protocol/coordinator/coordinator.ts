@@ -6,7 +6,6 @@
 
 import { Table } from '../collections/table.ts';
 import { assert } from '../model/assert.ts';
-import { conflicts, isExclusive } from '../model/claim.ts';
 import {
   greater,
   type HybridClock,
@@ -39,6 +38,7 @@ import {
 import type { Acquire } from '../model/input.ts';
 import type {
   Abort,
+  Chase,
   Commit,
   CoordinatorMessage,
   Holder,
@@ -53,7 +53,7 @@ import type {
 } from '../model/message.ts';
 import type { NodeOptions } from '../model/options.ts';
 import type { Failure, Output, Standing } from '../model/output.ts';
-import type { Chase } from '../model/pursuit.ts';
+import { conflicts, isExclusive } from '../model/resources.ts';
 import type { Sender } from '../voter/sessions.ts';
 import { Begun } from './begun.ts';
 import { Deadlocks } from './deadlocks.ts';

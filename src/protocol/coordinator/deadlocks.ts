@@ -21,8 +21,8 @@ import {
   type Stamp,
   type TimeMs,
 } from '../model/ids.ts';
+import type { Chase, Hop, Probe, Pursuit } from '../model/message.ts';
 import type { NodeOptions } from '../model/options.ts';
-import type { Chase, Hop, Probe, Pursuit } from '../model/pursuit.ts';
 import { type Ballot, isDropped, type Round } from './round.ts';
 
 /** The longest circle that is found, in claims. */

@@ -7,7 +7,7 @@ import { Table } from '../collections/table.ts';
 import { noStamp } from '../model/clock.ts';
 import { Groups } from '../model/groups.ts';
 import { later, type PeerId, type Stamp, type TimeMs, timeMs } from '../model/ids.ts';
-import type { Leader, Leading, Observe } from '../model/leading.ts';
+import type { Leader, Leading, Observe } from '../model/message.ts';
 import type { MeshOptions } from '../model/options.ts';
 import type { LeaderChanged, LeaderView } from '../model/output.ts';
 

@@ -3,8 +3,8 @@
  */
 
 import { Table } from '../collections/table.ts';
-import { excludes, sharedOnly } from '../model/claim.ts';
 import type { Resource } from '../model/message.ts';
+import { excludes, sharedOnly } from '../model/resources.ts';
 import { hasOthersAhead, isCommitted, type Round } from './round.ts';
 import { noRoundList, RoundList } from './round-list.ts';
 

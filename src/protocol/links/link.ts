@@ -17,8 +17,7 @@ import {
   type RoundNumber,
   type TimeMs,
 } from '../model/ids.ts';
-import type { Frame, Message, Vote } from '../model/message.ts';
-import type { Hop } from '../model/pursuit.ts';
+import type { Frame, Hop, Message, Vote } from '../model/message.ts';
 import { bytesOfSight } from '../voter/views.ts';
 
 /** Rule 6.2: proxies and firewalls cut connections that are idle for long, whatever the lease. */

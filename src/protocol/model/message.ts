@@ -18,8 +18,6 @@ import type {
   SessionNumber,
   Stamp,
 } from './ids.ts';
-import type { Leader, Observe } from './leading.ts';
-import type { Chase, Probe } from './pursuit.ts';
 
 export type Mode = 'exclusive' | 'shared';
 
@@ -292,4 +290,67 @@ export function latestStamp(message: Message): number {
     default:
       return 0;
   }
+}
+
+/** "Tell me who leads in this election"; or no more. Each peer → voter (rule 8.7). */
+export interface Observe {
+  readonly type: 'observe';
+  readonly name: string;
+  readonly isOn: boolean;
+}
+
+/** Whoever leads in an election, and what it wants to be known by. */
+export interface Leading {
+  readonly peer: PeerId;
+  readonly value: string;
+}
+
+/** "This one leads, as far as I know." Voter → whoever observes (rule 8.7). */
+export interface Leader {
+  readonly type: 'leader';
+  readonly name: string;
+  /** Of the leader; with nobody, that of one whose end was heard, or 0. */
+  readonly token: Stamp;
+  readonly leader: Leading | null;
+}
+
+/** One claim of a chain in which each waits for what the caller of the next holds (rule 9.3). */
+export interface Hop {
+  readonly peer: PeerId;
+  readonly incarnation: Incarnation;
+  /** The round of the claim that waits. */
+  readonly round: RoundNumber;
+  /** The round for which the one before waits: of what its caller holds, or its own. */
+  readonly via: RoundNumber;
+  /** Who has found that the one before waits for it. */
+  readonly voter: PeerId;
+  /** Some of the names of `via`, and of those that are waited for; none where `via` is its own. */
+  readonly holds: readonly string[];
+  readonly wants: readonly string[];
+}
+
+/** A search for a circle, on its way (rules 9.1 to 9.4). */
+export interface Pursuit {
+  /** The round that began it, and its ticket. */
+  readonly origin: RoundId;
+  readonly ticket: Stamp;
+  readonly attempt: number;
+  /** The way so far; or, where `passed` is less than its length, the way to be taken again. */
+  readonly path: readonly Hop[];
+  /** How many claims of the path have been passed. */
+  readonly passed: number;
+}
+
+/** "Whom does this round of mine wait for?" Coordinator → voter. */
+export interface Probe extends Pursuit {
+  readonly type: 'probe';
+  readonly round: RoundNumber;
+}
+
+/** "Somebody waits for this round of yours." Voter → coordinator. */
+export interface Chase extends Pursuit {
+  readonly type: 'chase';
+  readonly round: RoundNumber;
+  /** Whether the voter knows it as shared, on all that it decides on. */
+  readonly isShared: boolean;
 }

@@ -3,9 +3,7 @@
  */
 
 import type { ClaimId, LookNumber, PeerId, RoundNumber, Stamp } from './ids.ts';
-import type { Leading } from './leading.ts';
-import type { Frame, Sight } from './message.ts';
-import type { Hop } from './pursuit.ts';
+import type { Frame, Hop, Leading, Sight } from './message.ts';
 
 /** The claim is held from now on. */
 export interface Granted {

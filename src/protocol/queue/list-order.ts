@@ -3,8 +3,8 @@
  * which they came to be so, then all others by priority.
  */
 
-import { isBefore, type Priority } from '../model/claim.ts';
 import type { Generation, Incarnation, RoundNumber } from '../model/ids.ts';
+import { isBefore, type Priority } from '../model/resources.ts';
 
 /** What stands in queues. */
 export interface Standing extends Priority {

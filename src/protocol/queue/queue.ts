@@ -9,8 +9,8 @@
  */
 
 import { assert } from '../model/assert.ts';
-import { isBefore } from '../model/claim.ts';
 import type { Stamp } from '../model/ids.ts';
+import { isBefore } from '../model/resources.ts';
 import { isAhead, isRanked, type Standing } from './list-order.ts';
 
 /** Where an entry stands on one of its resources. Only queues change the links. */

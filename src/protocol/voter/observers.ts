@@ -6,7 +6,7 @@
 import { Table } from '../collections/table.ts';
 import { noStamp } from '../model/clock.ts';
 import type { Incarnation, PeerId, RoundNumber, Stamp } from '../model/ids.ts';
-import type { Leader } from '../model/leading.ts';
+import type { Leader } from '../model/message.ts';
 import type { Entry } from './entry.ts';
 import type { Sender } from './sessions.ts';
 

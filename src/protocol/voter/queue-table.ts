@@ -6,11 +6,11 @@
 
 import { Table } from '../collections/table.ts';
 import { assert } from '../model/assert.ts';
-import { isBefore, sharedOnly } from '../model/claim.ts';
 import { greater, noStamp } from '../model/clock.ts';
 import { type Generation, generation, type Stamp } from '../model/ids.ts';
 import type { Resource } from '../model/message.ts';
 import type { Limits } from '../model/options.ts';
+import { isBefore, sharedOnly } from '../model/resources.ts';
 import { inListOrder, isAhead } from '../queue/list-order.ts';
 import { nextAgainst, Place, Queue, queueOf } from '../queue/queue.ts';
 import { type EndedBucket, EndedFloors } from './ended-floors.ts';

@@ -12,7 +12,6 @@
  */
 
 import { assert } from '../model/assert.ts';
-import { conflicts, isBefore, isExclusive } from '../model/claim.ts';
 import { greater, noStamp } from '../model/clock.ts';
 import {
   type Generation,
@@ -26,21 +25,23 @@ import {
   type TimeMs,
   timeMs,
 } from '../model/ids.ts';
-import type { Observe } from '../model/leading.ts';
 import { leadSlackMs } from '../model/lease-clock.ts';
 import type {
   Abort,
   Commit,
   Holder,
+  Hop,
   Live,
   Look,
+  Observe,
   Prepare,
+  Probe,
   Release,
   VoterMessage,
   Yield,
 } from '../model/message.ts';
 import type { NodeOptions } from '../model/options.ts';
-import type { Hop, Probe } from '../model/pursuit.ts';
+import { conflicts, isBefore, isExclusive } from '../model/resources.ts';
 import { inListOrder, isRanked } from '../queue/list-order.ts';
 import { isContended, untoldAhead } from './contended.ts';
 import { DurableMark, type DurableMarkSnapshot } from './durable-mark.ts';

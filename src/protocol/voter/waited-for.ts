@@ -4,7 +4,7 @@
  * is told to go (rule 8.8).
  */
 
-import { isBefore } from '../model/claim.ts';
+import { isBefore } from '../model/resources.ts';
 import { isAhead, isRanked } from '../queue/list-order.ts';
 import { nextAgainst, type Place, type Queue, queueOf } from '../queue/queue.ts';
 import type { Entry } from './entry.ts';

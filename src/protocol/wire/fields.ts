@@ -4,7 +4,6 @@
  * looks at `fault` at its end.
  */
 
-import { isName, nameBytesMax, namesMax, valueBytesMax } from '../model/claim.ts';
 import {
   type Generation,
   generation,
@@ -29,8 +28,8 @@ import {
   sessionNumber,
   stamp,
 } from '../model/ids.ts';
-import type { Leading } from '../model/leading.ts';
-import type { Holder, Resource } from '../model/message.ts';
+import type { Holder, Leading, Resource } from '../model/message.ts';
+import { isName, nameBytesMax, namesMax, valueBytesMax } from '../model/resources.ts';
 
 /** Gives the values of a frame in the order in which they were written. Never throws. */
 export interface FieldSource {

@@ -2,7 +2,7 @@
  * What is said of elections, on the wire (wire.ts): the fields after the tag.
  */
 
-import type { Leader, Observe } from '../model/leading.ts';
+import type { Leader, Observe } from '../model/message.ts';
 import type { FieldSink } from './field-sink.ts';
 import { type FieldSource, leadingField, nameField, stampField } from './fields.ts';
 

@@ -2,8 +2,8 @@
  * LOOK and VIEW on the wire (wire.ts).
  */
 
-import { isName, nameBytesMax } from '../model/claim.ts';
 import type { Look, Sight, View } from '../model/message.ts';
+import { isName, nameBytesMax } from '../model/resources.ts';
 import { begin, type FieldSink, writeResources } from './field-sink.ts';
 import {
   count,

@@ -3,8 +3,8 @@
  */
 
 import { hopNamesMax, hopsMax } from '../coordinator/deadlocks.ts';
-import { nameBytesMax } from '../model/claim.ts';
-import type { Chase, Hop, Probe } from '../model/pursuit.ts';
+import type { Chase, Hop, Probe } from '../model/message.ts';
+import { nameBytesMax } from '../model/resources.ts';
 import { begin, type FieldSink, writeTexts } from './field-sink.ts';
 import {
   count,

@@ -7,8 +7,8 @@
  */
 
 import { unreachable } from '../model/assert.ts';
-import { isExclusive } from '../model/claim.ts';
 import type { Frame, Message, Prepare } from '../model/message.ts';
+import { isExclusive } from '../model/resources.ts';
 import { begin, type FieldSink, writeHolders, writeResources, writeTexts } from './field-sink.ts';
 import {
   count,

@@ -1,7 +1,7 @@
 /** All waiting and held claims by name and mode, to find conflicts quickly. */
 
-import { sharedOnly } from '../../protocol/model/claim.ts';
 import type { Mode, Resource } from '../../protocol/model/message.ts';
+import { sharedOnly } from '../../protocol/model/resources.ts';
 import type { Claim } from './core-view.ts';
 
 /** In the order asked, or granted. */

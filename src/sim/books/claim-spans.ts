@@ -3,9 +3,9 @@
  * claim is forgotten, unless a caller that holds another lock has been waiting since then.
  */
 
-import { conflicts, isBefore, isExclusive, sharedOnly } from '../../protocol/model/claim.ts';
 import type { PeerId, Stamp } from '../../protocol/model/ids.ts';
 import type { Resource } from '../../protocol/model/message.ts';
+import { conflicts, isBefore, isExclusive, sharedOnly } from '../../protocol/model/resources.ts';
 import type { Books } from './books.ts';
 import type { Claim } from './core-view.ts';
 

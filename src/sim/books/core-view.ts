@@ -1,7 +1,6 @@
 /** What the steps of one core show: its claims, links, received votes and entries. */
 
 import type { WatchedCore } from '../../peer/runtime/runtime.ts';
-import { conflicts } from '../../protocol/model/claim.ts';
 import {
   type ClaimId,
   type Incarnation,
@@ -14,6 +13,7 @@ import {
 import type { Acquire, Time } from '../../protocol/model/input.ts';
 import type { Live, Message } from '../../protocol/model/message.ts';
 import type { VoterState } from '../../protocol/model/output.ts';
+import { conflicts } from '../../protocol/model/resources.ts';
 import type { Host } from '../world/host.ts';
 import { EntriesKept } from './entries-kept.ts';
 import { HeldLooks } from './held-looks.ts';

@@ -6,7 +6,6 @@
  * committed in recovery stand ahead of all others (rule 7.2).
  */
 
-import { isExclusive } from '../../protocol/model/claim.ts';
 import {
   type Incarnation,
   type PeerId,
@@ -27,6 +26,7 @@ import type {
   Vote,
   Yield,
 } from '../../protocol/model/message.ts';
+import { isExclusive } from '../../protocol/model/resources.ts';
 import {
   isAhead,
   type KeptEntry,

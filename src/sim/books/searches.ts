@@ -2,7 +2,7 @@
 
 import { Table } from '../../protocol/collections/table.ts';
 import { type PeerId, partsOf, type RoundId, roundId } from '../../protocol/model/ids.ts';
-import type { Chase, Hop, Probe } from '../../protocol/model/pursuit.ts';
+import type { Chase, Hop, Probe } from '../../protocol/model/message.ts';
 import type { Books } from './books.ts';
 import type { CoreView } from './core-view.ts';
 import type { KeptEntry } from './kept-entry.ts';

@@ -4,7 +4,7 @@
  * probe then takes two messages for each claim, twice around (rule 9.4).
  */
 
-import { conflicts } from '../../protocol/model/claim.ts';
+import { conflicts } from '../../protocol/model/resources.ts';
 import type { Books } from '../books/books.ts';
 import { agedOf, type ClaimSpan, ClaimSpans, isOlder } from '../books/claim-spans.ts';
 import type { CoreView } from '../books/core-view.ts';

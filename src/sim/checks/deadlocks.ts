@@ -4,10 +4,9 @@
  * forwards one attempt twice (rules 9.3 and 9.4).
  */
 
-import { conflicts } from '../../protocol/model/claim.ts';
 import { type PeerId, partsOf, type RoundNumber, roundId } from '../../protocol/model/ids.ts';
-import type { Resource } from '../../protocol/model/message.ts';
-import type { Hop } from '../../protocol/model/pursuit.ts';
+import type { Hop, Resource } from '../../protocol/model/message.ts';
+import { conflicts } from '../../protocol/model/resources.ts';
 import type { Books } from '../books/books.ts';
 import {
   type Aged,

@@ -1,8 +1,7 @@
 /** The built-in goals: situations that the protocol has a rule for. The campaign needs all. */
 
-import type { Message, Prepare } from '../../protocol/model/message.ts';
+import type { Hop, Message, Prepare } from '../../protocol/model/message.ts';
 import type { Failure, LeaderView, Looked, Lost } from '../../protocol/model/output.ts';
-import type { Hop } from '../../protocol/model/pursuit.ts';
 import type { Books } from '../books/books.ts';
 import type { Claim, CoreView, LinkView } from '../books/core-view.ts';
 import type { Effect } from '../world/effects.ts';

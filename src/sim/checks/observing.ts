@@ -4,8 +4,7 @@
  * leader whose end it knows, and none with a smaller token than the last (rule 8.7).
  */
 
-import type { Observe } from '../../protocol/model/leading.ts';
-import type { Commit, Message, Prepare } from '../../protocol/model/message.ts';
+import type { Commit, Message, Observe, Prepare } from '../../protocol/model/message.ts';
 import type { Output } from '../../protocol/model/output.ts';
 import type { Books } from '../books/books.ts';
 import type { Claim, CoreView, LinkView } from '../books/core-view.ts';

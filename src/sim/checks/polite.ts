@@ -3,8 +3,8 @@
  * The peer asks its voters for that news at the end of the turn (rule 8.6).
  */
 
-import { conflicts } from '../../protocol/model/claim.ts';
 import type { ClaimId, RoundNumber } from '../../protocol/model/ids.ts';
+import { conflicts } from '../../protocol/model/resources.ts';
 import type { Books } from '../books/books.ts';
 import type { Claim, CoreView, LinkView } from '../books/core-view.ts';
 import { mayLinger } from '../books/kept-round.ts';

@@ -8,22 +8,23 @@ import { unreachable } from '../../protocol/model/assert.ts';
 import { aheadMs, noStamp, stampAfter } from '../../protocol/model/clock.ts';
 import { roundId, type Stamp, wallMs } from '../../protocol/model/ids.ts';
 import type { Input } from '../../protocol/model/input.ts';
-import type { Leading } from '../../protocol/model/leading.ts';
 import type {
   Frame,
   Hello,
   Holder,
+  Hop,
+  Leading,
   Look,
   Message,
   Patience,
   Prepare,
+  Pursuit,
   Queued,
   Resource,
   Sight,
   View,
 } from '../../protocol/model/message.ts';
 import type { Failure, Output, Standing } from '../../protocol/model/output.ts';
-import type { Hop, Pursuit } from '../../protocol/model/pursuit.ts';
 import type { NodeSnapshot } from '../../protocol/node.ts';
 import type { EntrySnapshot } from '../../protocol/voter/entry.ts';
 

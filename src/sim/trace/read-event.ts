@@ -5,7 +5,6 @@ import { encode } from '../../peer/codec/codec.ts';
 import { parseFrame } from '../../peer/codec/frame-codec.ts';
 import { resolveOptions } from '../../peer/options/resolve-options.ts';
 import { traceVersion } from '../../peer/trace/tracer.ts';
-import { isName, isValue } from '../../protocol/model/claim.ts';
 import {
   type ClaimId,
   type Incarnation,
@@ -14,11 +13,11 @@ import {
   type Stamp,
 } from '../../protocol/model/ids.ts';
 import type { Input } from '../../protocol/model/input.ts';
-import type { Frame, Resource, Sight } from '../../protocol/model/message.ts';
+import type { Frame, Hop, Resource, Sight } from '../../protocol/model/message.ts';
 import { defaultLimits, type Limits, type NodeOptions } from '../../protocol/model/options.ts';
 import type { Failure, LeaderView, Output, Standing } from '../../protocol/model/output.ts';
 import { precedences } from '../../protocol/model/precedence.ts';
-import type { Hop } from '../../protocol/model/pursuit.ts';
+import { isName, isValue } from '../../protocol/model/resources.ts';
 import { writeFrame } from '../../protocol/wire/wire.ts';
 import * as read from './readers.ts';
 import type { RecordedEvent, RecordedStep, TraceFault, TraceViolation } from './trace-event.ts';

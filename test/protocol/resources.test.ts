@@ -2,15 +2,15 @@
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { type PeerId, peerId, stamp } from '../../src/protocol/model/ids.ts';
+import type { Patience, Resource } from '../../src/protocol/model/message.ts';
 import {
   conflicts,
   isBefore,
   isName,
   nameBytesMax,
   type Priority,
-} from '../../src/protocol/model/claim.ts';
-import { type PeerId, peerId, stamp } from '../../src/protocol/model/ids.ts';
-import type { Patience, Resource } from '../../src/protocol/model/message.ts';
+} from '../../src/protocol/model/resources.ts';
 
 const anyClaim: fc.Arbitrary<Resource[]> = fc.uniqueArray(
   fc.record({
