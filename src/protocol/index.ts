@@ -10,6 +10,7 @@ export type { LedgerSnapshot } from './coordinator/ledger.ts';
 export type { LookSnapshot } from './coordinator/looks.ts';
 export type { Ballot, CastVote, Phase, Round } from './coordinator/round.ts';
 export type { RoundTableSnapshot } from './coordinator/round-table.ts';
+export type * from './deprecated.ts';
 export type { LinkSnapshot } from './links/link.ts';
 export { InvariantError } from './model/assert.ts';
 export type { Electorate, Group } from './model/groups.ts';

@@ -12,9 +12,9 @@ import {
   type Message,
   peerId,
   type Resource,
+  type RoundInfo,
   roundId,
   roundNumber,
-  type Sight,
   sessionNumber,
   stamp,
 } from '../../src/protocol/index.ts';
@@ -77,7 +77,7 @@ const anyChase = fc.tuple(anyPursuit, fc.boolean()).map(([pursuit, isShared]) =>
 
 const anyLook = fromOne.map((value) => lookNumber(value));
 
-const anySight: fc.Arbitrary<Sight> = fc.record({
+const anySight: fc.Arbitrary<RoundInfo> = fc.record({
   peer: anyPeer,
   incarnation: fromOne.map((value) => incarnation(value)),
   round: anyRound,

@@ -8,7 +8,7 @@ import type { VoterView } from '../../src/peer/core/status.ts';
 import { errorOf, type FailureContext, isBusy, lostError } from '../../src/peer/locks/failures.ts';
 import { acquireRequestOf, tryRequestOf } from '../../src/peer/locks/lock-request.ts';
 import { peerId } from '../../src/protocol/model/ids.ts';
-import type { Failure, Standing } from '../../src/protocol/model/output.ts';
+import type { Failure, WaitReport } from '../../src/protocol/model/output.ts';
 
 const a = peerId('a');
 const b = peerId('b');
@@ -32,7 +32,7 @@ const context: FailureContext = {
   wallMs: 1_700_000_000_000,
 };
 
-function standing(...answers: Standing['voters'][number]['answer'][]): Standing {
+function standing(...answers: WaitReport['voters'][number]['answer'][]): WaitReport {
   const voters = [a, b, c].map((voter, index) => ({ voter, answer: answers[index] ?? 'silent' }));
   const seen = !answers.includes('unasked');
   return { voters, groups: [{ names: ['x'], voters: [a, b, c], seen }], holders: [], ahead: 0 };

@@ -16,9 +16,9 @@ import {
   type Message,
   peerId,
   protocolVersions,
+  type RoundInfo,
   roundId,
   roundNumber,
-  type Sight,
   sessionNumber,
   stamp,
 } from '../../src/protocol/index.ts';
@@ -29,7 +29,7 @@ const token = stamp(1_234_567_890_123);
 const of = incarnation(1_750_000_000_000);
 const holders = [{ peer: peerId('b'), heldForMs: 300 }];
 
-const sights: readonly Sight[] = [
+const sights: readonly RoundInfo[] = [
   {
     peer: peerId('b'),
     incarnation: of,

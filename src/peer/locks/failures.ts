@@ -5,7 +5,7 @@
 
 import { unreachable } from '../../protocol/model/assert.ts';
 import type { Hop } from '../../protocol/model/message.ts';
-import type { Failure, GroupAsked, KnownHolder, Standing } from '../../protocol/model/output.ts';
+import type { Failure, GroupAsked, KnownHolder, WaitReport } from '../../protocol/model/output.ts';
 import {
   DeadlockError,
   type LockHolder,
@@ -150,7 +150,7 @@ function deadlockError(
   return new DeadlockError(message, { names: namesOf(request.resources), cycle });
 }
 
-function noQuorumError(standing: Standing, context: FailureContext): NoQuorumError {
+function noQuorumError(standing: WaitReport, context: FailureContext): NoQuorumError {
   const { request, quorum } = context;
   const names = namesOf(request.resources);
   const asked = unheardGroup(standing, quorum) ?? standing.groups[0] ?? emptyGroup;
@@ -161,7 +161,7 @@ function noQuorumError(standing: Standing, context: FailureContext): NoQuorumErr
   return new NoQuorumError(message, { names, quorum, group, voters });
 }
 
-function timeoutError(standing: Standing, context: FailureContext): LockTimeoutError {
+function timeoutError(standing: WaitReport, context: FailureContext): LockTimeoutError {
   const { request, quorum, wallMs } = context;
   const { timeoutMs } = request;
   const names = namesOf(request.resources);
@@ -198,10 +198,14 @@ const behindOlder = 'behind an older claim of this peer that waits for its first
 const emptyGroup: GroupAsked = { names: [], voters: [], seen: true };
 
 /** What is no answer. */
-const unheard: readonly Standing['voters'][number]['answer'][] = ['silent', 'unasked', 'unlinked'];
+const unheard: readonly WaitReport['voters'][number]['answer'][] = [
+  'silent',
+  'unasked',
+  'unlinked',
+];
 
 /** The first group of the claim in which no quorum has voted yet, or else has answered. */
-function unheardGroup(standing: Standing, quorum: number): GroupAsked | undefined {
+function unheardGroup(standing: WaitReport, quorum: number): GroupAsked | undefined {
   const { groups } = standing;
   if (isBehindOlder(standing)) return undefined;
   const unseen = groups.find(({ seen }) => !seen);
@@ -209,11 +213,11 @@ function unheardGroup(standing: Standing, quorum: number): GroupAsked | undefine
 }
 
 /** Whether a quorum could be asked, but for an older claim of this peer that waits for its own. */
-function isBehindOlder({ groups, voters }: Standing): boolean {
+function isBehindOlder({ groups, voters }: WaitReport): boolean {
   return groups.every(({ seen }) => seen) && voters.some(({ answer }) => answer === 'unasked');
 }
 
-function answeredCount({ ahead, voters }: Standing, group: GroupAsked): number {
+function answeredCount({ ahead, voters }: WaitReport, group: GroupAsked): number {
   // With no claim ahead, a voter that has recorded the claim and does not vote cannot vote.
   const heard = voters.filter(({ answer }) => {
     return !unheard.includes(answer) && !(answer === 'queued' && ahead === 0);
@@ -222,7 +226,7 @@ function answeredCount({ ahead, voters }: Standing, group: GroupAsked): number {
 }
 
 /** Why a quorum of this group does not vote for the claim. */
-function describeUnheard(group: GroupAsked, standing: Standing, context: FailureContext): string {
+function describeUnheard(group: GroupAsked, standing: WaitReport, context: FailureContext): string {
   const { hasMembers, isDivided, quorum, voters } = context;
   const candidates = voters
     .filter(({ id }) => group.voters.some((voter) => voter === id))
@@ -232,7 +236,7 @@ function describeUnheard(group: GroupAsked, standing: Standing, context: Failure
 }
 
 /** A voter that seems to vote may have kept its answer to this claim back. */
-function candidateOf(view: VoterView, { ahead, voters }: Standing): Candidate {
+function candidateOf(view: VoterView, { ahead, voters }: WaitReport): Candidate {
   const answer = voters.find(({ voter }) => voter === view.id)?.answer;
   if (view.why !== null || answer === undefined) return view;
   if (answer === 'queued' && ahead > 0) return view;
@@ -242,7 +246,7 @@ function candidateOf(view: VoterView, { ahead, voters }: Standing): Candidate {
 /** Why a voter casts no vote for a claim that waits for no other one, as far as peers can know. */
 const withheld = 'it recovers from a restart or cannot write its state file';
 
-const unwilling: { readonly [Answer in Standing['voters'][number]['answer']]?: string } = {
+const unwilling: { readonly [Answer in WaitReport['voters'][number]['answer']]?: string } = {
   overloaded: 'it has reached a limit of claims',
   queued: withheld,
   silent: 'linked, but it has not answered',
@@ -253,7 +257,7 @@ function holderOf({ peer, heldForMs }: KnownHolder, wallMs: number): LockHolder 
   return { peer, since: heldForMs === null ? null : Math.round(wallMs - heldForMs) };
 }
 
-function votersOf(standing: Standing, { voters }: FailureContext): readonly VoterAnswer[] {
+function votersOf(standing: WaitReport, { voters }: FailureContext): readonly VoterAnswer[] {
   return standing.voters.map(({ voter, answer }) => {
     const view = voters.find(({ id }) => id === voter);
     if (answer === 'queued' && standing.ahead === 0) {
@@ -279,7 +283,7 @@ function describeHolders(holders: readonly KnownHolder[]): string {
   return `held by ${shown.join(', ')}${more}`;
 }
 
-function describeAhead({ ahead, holders }: Standing): string {
+function describeAhead({ ahead, holders }: WaitReport): string {
   const waiting = ahead - holders.length;
   return waiting > 0 ? `${waiting} waiting ahead` : '';
 }

@@ -4,7 +4,7 @@
 
 import { aheadMs } from '../../protocol/model/clock.ts';
 import { type LookNumber, lookNumber, wallMs } from '../../protocol/model/ids.ts';
-import type { Sight } from '../../protocol/model/message.ts';
+import type { RoundInfo } from '../../protocol/model/message.ts';
 import type { Looked } from '../../protocol/model/output.ts';
 import type { PeerClosedError } from '../api/errors.ts';
 import type { LockInfo, LocksSnapshot, QueryOptions, QueryScope } from '../api/web-locks.ts';
@@ -156,7 +156,7 @@ function byName(infos: readonly LockInfo[]): ReadonlyMap<string, LockInfo[]> {
 }
 
 /** A ticket is taken when the claim is made, by a clock that may be ahead of this machine's. */
-function sinceOf({ heldForMs, ticket }: Sight, wall: number): number {
+function sinceOf({ heldForMs, ticket }: RoundInfo, wall: number): number {
   return heldForMs === null ? Math.min(wall, aheadMs(ticket, wallMs(0))) : wall - heldForMs;
 }
 

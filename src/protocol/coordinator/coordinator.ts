@@ -52,7 +52,7 @@ import type {
   Watch,
 } from '../model/message.ts';
 import type { NodeOptions } from '../model/options.ts';
-import type { Failure, Output, Standing } from '../model/output.ts';
+import type { Failure, Output, WaitReport } from '../model/output.ts';
 import { conflicts, isExclusive } from '../model/resources.ts';
 import type { Sender } from '../voter/sessions.ts';
 import { Begun } from './begun.ts';
@@ -1147,7 +1147,7 @@ export class Coordinator {
     return this.#ledger.limitOf(this.#voterAt(seat), vote);
   }
 
-  #standing(round: Round, at: Moment): Standing {
+  #standing(round: Round, at: Moment): WaitReport {
     const names = round.resources.map(({ name }) => name);
     const leader = this.#followers.leaderOf(round);
     const asked = leader ?? round;

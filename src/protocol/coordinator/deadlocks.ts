@@ -21,7 +21,7 @@ import {
   type Stamp,
   type TimeMs,
 } from '../model/ids.ts';
-import type { Chase, Hop, Probe, Pursuit } from '../model/message.ts';
+import type { Chase, Hop, Probe, ProbePath } from '../model/message.ts';
 import type { NodeOptions } from '../model/options.ts';
 import { type Ballot, isDropped, type Round } from './round.ts';
 
@@ -223,7 +223,7 @@ export class Deadlocks {
   }
 
   /** One voter in each of its groups, and one more at each attempt: few know all (rule 9.1). */
-  #ask(round: Round, pursuit: Pursuit): void {
+  #ask(round: Round, pursuit: ProbePath): void {
     const voters = round.electorate.groups.flatMap((group) => {
       const known = group.seats.filter((seat) => isKept(round.ballots[seat]));
       const ids = known.flatMap((seat) => this.#setup.options.voters[seat] ?? []);
@@ -238,7 +238,7 @@ export class Deadlocks {
     return voter === this.#setup.options.id ? 0 : 1;
   }
 
-  #say(voter: PeerId, { number }: Round, pursuit: Pursuit): void {
+  #say(voter: PeerId, { number }: Round, pursuit: ProbePath): void {
     this.#setup.post(voter, { type: 'probe', round: number, ...pursuit });
   }
 

@@ -8,7 +8,7 @@
 import { Table } from '../collections/table.ts';
 import { greater } from '../model/clock.ts';
 import { type LookNumber, later, type PeerId, roundId, type TimeMs, timeMs } from '../model/ids.ts';
-import type { Resource, Sight, View } from '../model/message.ts';
+import type { Resource, RoundInfo, View } from '../model/message.ts';
 import type { Looked } from '../model/output.ts';
 
 /** Plain data: moments are relative to the time of the snapshot. */
@@ -17,7 +17,7 @@ export interface LookSnapshot {
   readonly untilInMs: number;
   readonly awaited: readonly PeerId[];
   readonly unanswered: readonly PeerId[];
-  readonly sights: readonly Sight[];
+  readonly sights: readonly RoundInfo[];
   readonly isCut: boolean;
 }
 
@@ -30,7 +30,7 @@ interface OpenLook {
   /** Those that cannot answer, or do not know all. */
   readonly unanswered: Set<PeerId>;
   /** By their rounds. */
-  readonly sights: Map<string, Sight>;
+  readonly sights: Map<string, RoundInfo>;
   isCut: boolean;
 }
 
@@ -140,7 +140,7 @@ export class Looks {
 }
 
 /** Held if any voter knows it to be; on all names that any voter knows of (rule 10.2). */
-function addSight(sights: Map<string, Sight>, sight: Sight): void {
+function addSight(sights: Map<string, RoundInfo>, sight: RoundInfo): void {
   const id = roundId(sight.peer, sight.incarnation, sight.round);
   const known = sights.get(id);
   if (known === undefined) {
@@ -172,7 +172,7 @@ function longer(one: number | null, other: number | null): number | null {
 }
 
 /** As the lists of voters go (section 4). */
-function inTurn(one: Sight, other: Sight): number {
+function inTurn(one: RoundInfo, other: RoundInfo): number {
   if (one.isStealing !== other.isStealing) return one.isStealing ? -1 : 1;
   if (one.ticket !== other.ticket) return one.ticket - other.ticket;
   if (one.peer === other.peer) return one.round - other.round;

@@ -5,7 +5,7 @@
 import { type Group, hasSeat } from '../model/groups.ts';
 import { ownerOf, type PeerId } from '../model/ids.ts';
 import type { Holder } from '../model/message.ts';
-import type { KnownHolder, Standing, VoterAnswer } from '../model/output.ts';
+import type { KnownHolder, VoterAnswer, WaitReport } from '../model/output.ts';
 import { aheadAt, type Ballot, isCommitted, isUnconditional, type Round } from './round.ts';
 
 /** What is known beside the round itself. */
@@ -24,7 +24,7 @@ interface Known {
 }
 
 /** @param round of the claim, or that which it follows */
-export function describeStanding(round: Round, known: Known): Standing {
+export function describeStanding(round: Round, known: Known): WaitReport {
   const { groups, seats } = round.electorate;
   const voters = known.voters.flatMap((voter, seat): VoterAnswer[] => {
     if (!seats.includes(seat)) return [];

@@ -204,7 +204,7 @@ export interface Look {
 }
 
 /** A round as a voter knows it. */
-export interface Sight {
+export interface RoundInfo {
   readonly peer: PeerId;
   readonly incarnation: Incarnation;
   readonly round: RoundNumber;
@@ -222,7 +222,7 @@ export interface Sight {
 export interface View {
   readonly type: 'view';
   readonly look: LookNumber;
-  readonly sights: readonly Sight[];
+  readonly sights: readonly RoundInfo[];
   /** Whether it is the last about this look. */
   readonly isLast: boolean;
   /** Whether there are more than the voter names. */
@@ -330,7 +330,7 @@ export interface Hop {
 }
 
 /** A search for a circle, on its way (rules 9.1 to 9.4). */
-export interface Pursuit {
+export interface ProbePath {
   /** The round that began it, and its ticket. */
   readonly origin: RoundId;
   readonly ticket: Stamp;
@@ -342,13 +342,13 @@ export interface Pursuit {
 }
 
 /** "Whom does this round of mine wait for?" Coordinator → voter. */
-export interface Probe extends Pursuit {
+export interface Probe extends ProbePath {
   readonly type: 'probe';
   readonly round: RoundNumber;
 }
 
 /** "Somebody waits for this round of yours." Voter → coordinator. */
-export interface Chase extends Pursuit {
+export interface Chase extends ProbePath {
   readonly type: 'chase';
   readonly round: RoundNumber;
   /** Whether the voter knows it as shared, on all that it decides on. */

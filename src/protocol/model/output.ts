@@ -3,7 +3,7 @@
  */
 
 import type { ClaimId, LookNumber, PeerId, RoundNumber, Stamp } from './ids.ts';
-import type { Frame, Hop, Leading, Sight } from './message.ts';
+import type { Frame, Hop, Leading, RoundInfo } from './message.ts';
 
 /** The claim is held from now on. */
 export interface Granted {
@@ -42,7 +42,7 @@ export interface Looked {
   readonly type: 'looked';
   readonly look: LookNumber;
   /** Each round once, in the order of priority. */
-  readonly sights: readonly Sight[];
+  readonly sights: readonly RoundInfo[];
   /** The voters that have not answered, or not to the end, sorted. */
   readonly unanswered: readonly PeerId[];
   /** Whether some voter knows of more than it has named. */
@@ -143,20 +143,20 @@ export type Output =
 /** Why a claim failed. */
 export type Failure =
   /** The wait limit passed. */
-  | { readonly reason: 'timeout'; readonly standing: Standing }
+  | { readonly reason: 'timeout'; readonly standing: WaitReport }
   /** A try found it held. */
-  | { readonly reason: 'busy'; readonly standing: Standing }
+  | { readonly reason: 'busy'; readonly standing: WaitReport }
   /** In one of its groups, fewer than a quorum answered for as long as the prepare timeout. */
-  | { readonly reason: 'no-quorum'; readonly standing: Standing }
+  | { readonly reason: 'no-quorum'; readonly standing: WaitReport }
   /** In one of its groups, more voters are full than a quorum can spare. */
-  | { readonly reason: 'overloaded'; readonly standing: Standing }
+  | { readonly reason: 'overloaded'; readonly standing: WaitReport }
   /** It waits in a circle, as its youngest claim: the way around, which ends at it (rule 9.4). */
   | { readonly reason: 'deadlock'; readonly cycle: readonly Hop[] }
   /** This peer has as many claims as it may. */
   | { readonly reason: 'claims-max' };
 
 /** How a claim stood when it failed. */
-export interface Standing {
+export interface WaitReport {
   /** One per voter of its resources, in the order of the voter set. */
   readonly voters: readonly VoterAnswer[];
   /** Its groups: a quorum is needed in every one (rule 10.2). */

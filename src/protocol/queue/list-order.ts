@@ -7,14 +7,14 @@ import type { Generation, Incarnation, RoundNumber } from '../model/ids.ts';
 import { isBefore, type Priority } from '../model/resources.ts';
 
 /** What stands in queues. */
-export interface Standing extends Priority {
+export interface Ranked extends Priority {
   readonly incarnation: Incarnation;
   readonly round: RoundNumber;
   readonly generation: Generation;
 }
 
 /** Whether it has a vote, or is held by those of others: nobody passes it any more. */
-export function isRanked({ generation }: Standing): boolean {
+export function isRanked({ generation }: Ranked): boolean {
   return generation > 0;
 }
 
@@ -22,7 +22,7 @@ export function isRanked({ generation }: Standing): boolean {
  * Whether `one` stands ahead of `other`: the ranked do so in the order of their generations, before
  * all others, which stand by priority.
  */
-export function isAhead(one: Standing, other: Standing): boolean {
+export function isAhead(one: Ranked, other: Ranked): boolean {
   if (one.generation !== other.generation) {
     return isRanked(one) && (!isRanked(other) || one.generation < other.generation);
   }
@@ -34,6 +34,6 @@ export function isAhead(one: Standing, other: Standing): boolean {
 }
 
 /** For sorting: as the list does. */
-export function inListOrder(one: Standing, other: Standing): number {
+export function inListOrder(one: Ranked, other: Ranked): number {
   return isAhead(one, other) ? -1 : Number(one !== other);
 }

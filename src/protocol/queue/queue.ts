@@ -11,10 +11,10 @@
 import { assert } from '../model/assert.ts';
 import type { Stamp } from '../model/ids.ts';
 import { isBefore } from '../model/resources.ts';
-import { isAhead, isRanked, type Standing } from './list-order.ts';
+import { isAhead, isRanked, type Ranked } from './list-order.ts';
 
 /** Where an entry stands on one of its resources. Only queues change the links. */
-export class Place<Entry extends Standing> {
+export class Place<Entry extends Ranked> {
   readonly entry: Entry;
   readonly name: string;
   isExclusive: boolean;
@@ -55,7 +55,7 @@ export class Place<Entry extends Standing> {
   }
 }
 
-export class Queue<Entry extends Standing> {
+export class Queue<Entry extends Ranked> {
   size = 0;
   /** How many of them stand on other resources as well. */
   joint = 0;
@@ -289,7 +289,7 @@ export class Queue<Entry extends Standing> {
 }
 
 /** The next after `other` that conflicts with `place`. */
-export function nextAgainst<Entry extends Standing>(
+export function nextAgainst<Entry extends Ranked>(
   other: Place<Entry>,
   place: Place<Entry>,
 ): Place<Entry> | null {
@@ -297,7 +297,7 @@ export function nextAgainst<Entry extends Standing>(
 }
 
 /** The queue that a place is in, or was in when it was left. */
-export function queueOf<Entry extends Standing>({ queue }: Place<Entry>): Queue<Entry> {
+export function queueOf<Entry extends Ranked>({ queue }: Place<Entry>): Queue<Entry> {
   assert(queue !== null, 'whoever has a place stands in a queue');
   return queue;
 }

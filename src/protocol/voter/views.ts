@@ -4,7 +4,7 @@
  */
 
 import type { TimeMs } from '../model/ids.ts';
-import type { Look, Sight, View } from '../model/message.ts';
+import type { Look, RoundInfo, View } from '../model/message.ts';
 import type { Entry } from './entry.ts';
 import { isStealing } from './stealing.ts';
 
@@ -17,7 +17,7 @@ const allBytesMax = 4 * 1_024 * 1_024;
 
 /** The answer to a look: at least one message, the last of which says so. */
 export function viewsOf(entries: Iterable<Entry>, asked: Look, now: TimeMs): readonly View[] {
-  const batches: Sight[][] = [];
+  const batches: RoundInfo[][] = [];
   let names = 0;
   let bytes = 0;
   let room = 0;
@@ -44,11 +44,11 @@ export function viewsOf(entries: Iterable<Entry>, asked: Look, now: TimeMs): rea
 }
 
 /** About how many bytes it takes in a message; rather too many. */
-export function bytesOfSight({ resources }: Sight): number {
+export function bytesOfSight({ resources }: RoundInfo): number {
   return resources.reduce((sum, { name }) => sum + 3 * name.length + 6, 128);
 }
 
-function sightOf(entry: Entry, { name: wanted }: Look, now: TimeMs): Sight {
+function sightOf(entry: Entry, { name: wanted }: Look, now: TimeMs): RoundInfo {
   const { committedAt, incarnation, peer, round, ticket, token } = entry;
   return {
     peer,

@@ -2,7 +2,7 @@
  * LOOK and VIEW on the wire (wire.ts).
  */
 
-import type { Look, Sight, View } from '../model/message.ts';
+import type { Look, RoundInfo, View } from '../model/message.ts';
 import { isName, nameBytesMax } from '../model/resources.ts';
 import { begin, type FieldSink, writeResources } from './field-sink.ts';
 import {
@@ -35,7 +35,7 @@ export function writeView({ look, sights, isLast, isCut }: View, to: FieldSink):
 }
 
 /** What waits has been held for 0, what is held for a millisecond more than it has. */
-function writeSight(sight: Sight, to: FieldSink): void {
+function writeSight(sight: RoundInfo, to: FieldSink): void {
   to.array(8);
   to.text(sight.peer);
   to.integer(sight.incarnation);
@@ -57,7 +57,7 @@ export function readLook(from: FieldSource): Look {
 export function readView(from: FieldSource): View {
   const look = lookField(from, 'view: look');
   const flags = from.integer('view: flags', 0, 3);
-  const sights: Sight[] = [];
+  const sights: RoundInfo[] = [];
   const length = from.array('view: sights', 0, sightsMax);
   for (let left = length; left > 0 && from.fault === undefined; left--) {
     sights.push(readSight(from));
@@ -65,7 +65,7 @@ export function readView(from: FieldSource): View {
   return { type: 'view', look, sights, isLast: flags % 2 === 1, isCut: flags >= 2 };
 }
 
-function readSight(from: FieldSource): Sight {
+function readSight(from: FieldSource): RoundInfo {
   from.array('view: sight', 8, 8);
   const peer = peerField(from, 'view: peer');
   const incarnation = incarnationField(from, 'view: incarnation');

@@ -5,7 +5,7 @@
 
 import { type LookNumber, type PeerId, roundId } from '../../protocol/model/ids.ts';
 import type { LookAround } from '../../protocol/model/input.ts';
-import type { Look, Message, Sight, View } from '../../protocol/model/message.ts';
+import type { Look, Message, RoundInfo, View } from '../../protocol/model/message.ts';
 import type { Looked } from '../../protocol/model/output.ts';
 import type { Books } from '../books/books.ts';
 import type { CoreView, LinkView } from '../books/core-view.ts';
@@ -225,7 +225,7 @@ function putOff(all: ReadonlyMap<LookNumber, Open>, { mesh, time }: CoreView): v
   }
 }
 
-function note(to: Map<string, Known>, sight: Sight): void {
+function note(to: Map<string, Known>, sight: RoundInfo): void {
   const known = to.get(idOf(sight)) ?? null;
   to.set(idOf(sight), isLonger(known, sight.heldForMs) ? known : sight.heldForMs);
 }
@@ -234,6 +234,6 @@ function isLonger(one: Known, other: Known): boolean {
   return (one ?? -1) >= (other ?? -1);
 }
 
-function idOf({ peer, incarnation, round }: Sight): string {
+function idOf({ peer, incarnation, round }: RoundInfo): string {
   return roundId(peer, incarnation, round);
 }

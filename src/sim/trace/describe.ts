@@ -18,13 +18,13 @@ import type {
   Message,
   Patience,
   Prepare,
-  Pursuit,
+  ProbePath,
   Queued,
   Resource,
-  Sight,
+  RoundInfo,
   View,
 } from '../../protocol/model/message.ts';
-import type { Failure, Output, Standing } from '../../protocol/model/output.ts';
+import type { Failure, Output, WaitReport } from '../../protocol/model/output.ts';
 import type { NodeSnapshot } from '../../protocol/node.ts';
 import type { EntrySnapshot } from '../../protocol/voter/entry.ts';
 
@@ -237,7 +237,7 @@ function describePrepare(message: Prepare): string {
   return `prepare round=${round} ${describeResources(resources)} ${stamps}${marks}`;
 }
 
-function describePursuit({ origin, attempt, path, passed }: Pursuit): string {
+function describePursuit({ origin, attempt, path, passed }: ProbePath): string {
   const way = path.length === 0 ? '' : ` ${passed} of [${path.map(describeHop).join('; ')}]`;
   return `origin=${origin} attempt=${attempt}${way}`;
 }
@@ -256,14 +256,14 @@ function describeView({ look, sights, isLast, isCut }: View): string {
   return `view number=${look} [${sights.map(describeSight).join('; ')}]${marks}`;
 }
 
-function describeSight(sight: Sight): string {
+function describeSight(sight: RoundInfo): string {
   const { peer, incarnation, round, resources, heldForMs, token, isStealing } = sight;
   const id = roundId(peer, incarnation, round);
   const state = heldForMs === null ? (isStealing ? 'steals' : 'waits') : `held for ${heldForMs}`;
   return `${id}: ${describeResources(resources)} ${state} token=${describeStamp(token)}`;
 }
 
-function describeStanding({ voters, holders: known, ahead }: Standing): string {
+function describeStanding({ voters, holders: known, ahead }: WaitReport): string {
   const answers = voters.map(({ voter, answer }) => `${voter}:${answer}`).join(' ');
   const names = known.map(({ peer, heldForMs }) =>
     heldForMs === null ? peer : `${peer} for ${heldForMs}`,

@@ -13,9 +13,9 @@ import {
   type Stamp,
 } from '../../protocol/model/ids.ts';
 import type { Input } from '../../protocol/model/input.ts';
-import type { Frame, Hop, Resource, Sight } from '../../protocol/model/message.ts';
+import type { Frame, Hop, Resource, RoundInfo } from '../../protocol/model/message.ts';
 import { defaultLimits, type Limits, type NodeOptions } from '../../protocol/model/options.ts';
-import type { Failure, LeaderView, Output, Standing } from '../../protocol/model/output.ts';
+import type { Failure, LeaderView, Output, WaitReport } from '../../protocol/model/output.ts';
 import { precedences } from '../../protocol/model/precedence.ts';
 import { isName, isValue } from '../../protocol/model/resources.ts';
 import { writeFrame } from '../../protocol/wire/wire.ts';
@@ -84,7 +84,7 @@ const answer = oneOf(
   'unlinked',
 );
 
-const standing = object<Standing>({
+const standing = object<WaitReport>({
   voters: list(object({ voter: peer, answer })),
   groups: list(object({ names: list(text), voters: list(peer), seen: flag })),
   holders: list(object({ peer, heldForMs: nullable(whole()) })),
@@ -110,7 +110,7 @@ const failure = union<Failure, 'reason'>('failure', 'reason', {
   deadlock: { cycle: list(hop) },
 });
 
-const sight = object<Sight>(
+const sight = object<RoundInfo>(
   {
     peer,
     incarnation,
