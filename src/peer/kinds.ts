@@ -4,16 +4,16 @@
 
 import type { LockmeshError, PeerClosedError } from './api/errors.ts';
 import type { Locks } from './api/web-locks.ts';
-import type { Incarnations } from './core/incarnations.ts';
+import type { Incarnations } from './core/core-supervisor.ts';
 import type { CampaignHost } from './elections/campaign.ts';
 import { Elections } from './elections/elections.ts';
 import { Singletons } from './elections/singleton.ts';
 import type { Log } from './events/logging.ts';
 import { singletonWarning, type Warner } from './events/warnings.ts';
 import type { Acquisitions } from './locks/acquisitions.ts';
+import { type Holder, holderOf } from './locks/callback-scope.ts';
 import type { Calls } from './locks/calls.ts';
-import type { Claims } from './locks/claims.ts';
-import { type Holder, holderOf } from './locks/hold.ts';
+import type { Claims } from './locks/lock-manager.ts';
 import { MeshLocks } from './locks/mesh-locks.ts';
 import { Queries } from './locks/queries.ts';
 import type { ResolvedOptions } from './options/resolve-options.ts';

@@ -18,27 +18,23 @@ import type {
 } from './api/lock.ts';
 import type { TlsOptions } from './api/options.ts';
 import type { CloseOptions, Peer, ReadyOptions } from './api/peer.ts';
-import type { Locks, LocksSnapshot, QueryOptions } from './api/web-locks.ts';
-import { DurableState } from './core/durable-state.ts';
-import { Incarnations, type IncarnationsEvents } from './core/incarnations.ts';
-import {
-  describeStatus,
-  type PeerStatus,
-  publicState,
-  type ViewSources,
-  type VoterView,
-  viewVoters,
-} from './core/status.ts';
-import { drainIn, untilIdle } from './drain.ts';
+import type { Semaphore } from './api/semaphore.ts';
 import type {
   RunCoordinator,
+  RunningSingleton,
   SingletonFire,
   SingletonOptions,
   StandingSingletonOptions,
-} from './elections/singleton.ts';
-import type { RunningSingleton } from './elections/standing-singleton.ts';
+} from './api/singleton.ts';
+import type { PeerStatus } from './api/status.ts';
+import type { Locks, LocksSnapshot, QueryOptions } from './api/web-locks.ts';
+import { Incarnations, type IncarnationsEvents } from './core/core-supervisor.ts';
+import { DurableState } from './core/durable-state.ts';
+import { describeStatus, publicState, type ViewSources, viewVoters } from './core/status.ts';
+import { drainIn, untilIdle } from './drain.ts';
 import { Emitter } from './events/emitter.ts';
 import { Log } from './events/logging.ts';
+import type { VoterView } from './events/missing-quorum.ts';
 import { Readiness } from './events/readiness.ts';
 import { unawaited } from './events/unawaited.ts';
 import {
@@ -57,13 +53,13 @@ import {
 } from './events/warnings.ts';
 import { Kinds } from './kinds.ts';
 import { Acquisitions } from './locks/acquisitions.ts';
+import { hold } from './locks/callback-scope.ts';
 import { Calls } from './locks/calls.ts';
-import { Claims } from './locks/claims.ts';
-import { hold } from './locks/hold.ts';
-import { describeNames } from './locks/lock-request.ts';
+import { Claims } from './locks/lock-manager.ts';
 import { PermitLines } from './locks/permit-lines.ts';
-import { MeshSemaphore, type Semaphore } from './locks/semaphore.ts';
+import { MeshSemaphore } from './locks/semaphore.ts';
 import { Unreleased } from './locks/unreleased.ts';
+import { describeNames } from './options/call-checks.ts';
 import type { ResolvedOptions } from './options/resolve-options.ts';
 import type { Runtime } from './runtime/runtime.ts';
 import { isForServersOnly } from './runtime/secure-options.ts';

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { PeerStatus } from '../../src/peer/core/status.ts';
+import type { PeerStatus } from '../../src/peer/api/status.ts';
 import { Call, names } from './call.ts';
 import { type Context, Holder } from './holder.ts';
 import { kinds, permits } from './kinds.ts';

@@ -3,7 +3,7 @@
  * many calls were never answered. With `--no-concurrent-recompilation` each run does the same.
  */
 
-import { Claims, type ClaimsDriver } from '../../src/peer/locks/claims.ts';
+import { Claims, type ClaimsDriver } from '../../src/peer/locks/lock-manager.ts';
 import { anyRequestsOf } from '../../src/peer/locks/lock-request.ts';
 import { Table } from '../../src/protocol/collections/table.ts';
 import { type ClaimId, timeMs, wallMs } from '../../src/protocol/model/ids.ts';

@@ -8,7 +8,7 @@
 import assert from 'node:assert/strict';
 import type { Lock } from '../../src/peer/api/lock.ts';
 import type { Peer } from '../../src/peer/api/peer.ts';
-import type { Permit } from '../../src/peer/locks/semaphore.ts';
+import type { Permit } from '../../src/peer/api/semaphore.ts';
 import type { HistoryName } from '../../src/sim/history/index.ts';
 import type { Stream } from '../../src/sim/world/random.ts';
 import { now, type Parent, type Setup } from './messages.ts';

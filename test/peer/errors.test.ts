@@ -4,7 +4,7 @@
 
 import { describe, expect, test } from 'vitest';
 import * as errors from '../../src/peer/api/errors.ts';
-import type { VoterView } from '../../src/peer/core/status.ts';
+import type { VoterView } from '../../src/peer/events/missing-quorum.ts';
 import { errorOf, type FailureContext, isBusy, lostError } from '../../src/peer/locks/failures.ts';
 import { acquireRequestOf, tryRequestOf } from '../../src/peer/locks/lock-request.ts';
 import { peerId } from '../../src/protocol/model/ids.ts';

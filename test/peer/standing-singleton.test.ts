@@ -3,7 +3,7 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import type { RunningSingleton } from '../../src/peer/elections/standing-singleton.ts';
+import type { RunningSingleton } from '../../src/peer/api/singleton.ts';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
 import { untilAborted, warningsOf } from '../harness/waiting.ts';
 import { meshOfThree, onePeer, voterOptions, type World } from '../harness/world.ts';

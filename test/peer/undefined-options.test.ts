@@ -19,12 +19,9 @@ import type {
   TlsOptions,
 } from '../../src/peer/api/options.ts';
 import type { CloseOptions, ReadyOptions } from '../../src/peer/api/peer.ts';
+import type { PermitOptions, TryPermitOptions } from '../../src/peer/api/semaphore.ts';
+import type { SingletonOptions, StandingSingletonOptions } from '../../src/peer/api/singleton.ts';
 import type { LockRequestOptions, QueryOptions } from '../../src/peer/api/web-locks.ts';
-import type {
-  SingletonOptions,
-  StandingSingletonOptions,
-} from '../../src/peer/elections/singleton.ts';
-import type { PermitOptions, TryPermitOptions } from '../../src/peer/locks/semaphore.ts';
 import { resolveOptions } from '../../src/peer/options/resolve-options.ts';
 import { onePeer } from '../harness/world.ts';
 

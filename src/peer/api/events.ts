@@ -91,3 +91,13 @@ export interface PeerEvents {
 
 /** A listener for an event. */
 export type PeerListener<Name extends keyof PeerEvents> = (...args: PeerEvents[Name]) => void;
+
+/** The message of `tracing:lockmesh:acquire`; the same object at each step of a call. */
+export interface AcquireTrace {
+  /** The id of the peer that makes the claim. */
+  readonly peer: string;
+  /** The requested names. */
+  readonly names: readonly string[];
+  /** The mode. For several names: `exclusive` if any of them is. */
+  readonly mode: 'exclusive' | 'shared';
+}

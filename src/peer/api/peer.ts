@@ -2,15 +2,6 @@
  * The public face of a peer. mesh-peer.ts implements it.
  */
 
-import type { PeerStatus } from '../core/status.ts';
-import type {
-  RunCoordinator,
-  SingletonFire,
-  SingletonOptions,
-  StandingSingletonOptions,
-} from '../elections/singleton.ts';
-import type { RunningSingleton } from '../elections/standing-singleton.ts';
-import type { Semaphore } from '../locks/semaphore.ts';
 import type { Election, ElectOptions, LeaderWork } from './election.ts';
 import type { PeerEvents, PeerListener } from './events.ts';
 import type {
@@ -22,6 +13,15 @@ import type {
   TryAcquireOptions,
 } from './lock.ts';
 import type { TlsOptions } from './options.ts';
+import type { Semaphore } from './semaphore.ts';
+import type {
+  RunCoordinator,
+  RunningSingleton,
+  SingletonFire,
+  SingletonOptions,
+  StandingSingletonOptions,
+} from './singleton.ts';
+import type { PeerStatus } from './status.ts';
 import type { Locks, LocksSnapshot, QueryOptions } from './web-locks.ts';
 
 /** Options of `close()`. */

@@ -11,10 +11,11 @@
 import type { LeaderWork } from '../api/election.ts';
 import { NoQuorumError, OverloadedError } from '../api/errors.ts';
 import { delayMs, type Waits } from '../links/backoff.ts';
+import type { Holder } from '../locks/callback-scope.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
-import type { Holder } from '../locks/hold.ts';
-import { createController } from '../locks/listen.ts';
-import { type ClaimRequest, describeNames } from '../locks/lock-request.ts';
+import type { ClaimRequest } from '../locks/lock-request.ts';
+import { describeNames } from '../options/call-checks.ts';
+import { createController } from '../runtime/listen.ts';
 import { isWithin, runHolding, runHoldingNothing } from '../runtime/reentrancy.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 

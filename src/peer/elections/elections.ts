@@ -6,8 +6,15 @@
 import { isValue, valueBytesMax } from '../../protocol/model/resources.ts';
 import type { Election, ElectOptions, Leader } from '../api/election.ts';
 import { type LockmeshError, OverloadedError, type PeerClosedError } from '../api/errors.ts';
-import { acquireRequestOf, describeNames } from '../locks/lock-request.ts';
-import { byteOrderMark, lockName, nameOf, optionsOf, refuse } from '../options/call-checks.ts';
+import { acquireRequestOf } from '../locks/lock-request.ts';
+import {
+  byteOrderMark,
+  describeNames,
+  lockName,
+  nameOf,
+  optionsOf,
+  refuse,
+} from '../options/call-checks.ts';
 import type { CampaignHost } from './campaign.ts';
 import { MeshElection } from './mesh-election.ts';
 

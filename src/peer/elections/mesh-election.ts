@@ -13,9 +13,9 @@ import type { LockmeshError } from '../api/errors.ts';
 import { Listeners } from '../events/listeners.ts';
 import { isClosedByProgram, unawaited } from '../events/unawaited.ts';
 import { reentrantError } from '../locks/failures.ts';
-import { listen } from '../locks/listen.ts';
-import { type ClaimRequest, describeNames } from '../locks/lock-request.ts';
-import { refuse, signalIn } from '../options/call-checks.ts';
+import type { ClaimRequest } from '../locks/lock-request.ts';
+import { describeNames, refuse, signalIn } from '../options/call-checks.ts';
+import { listen } from '../runtime/listen.ts';
 import { locksAround, nameHeldBy } from '../runtime/reentrancy.ts';
 import { Campaign, type CampaignHost, resignedFrom } from './campaign.ts';
 

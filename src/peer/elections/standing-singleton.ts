@@ -3,22 +3,12 @@
  */
 
 import type { LeaderWork } from '../api/election.ts';
+import type { RunningSingleton } from '../api/singleton.ts';
 import type { Waits } from '../links/backoff.ts';
-import { type ClaimRequest, describeNames } from '../locks/lock-request.ts';
+import type { ClaimRequest } from '../locks/lock-request.ts';
+import { describeNames } from '../options/call-checks.ts';
 import { runHoldingNothing } from '../runtime/reentrancy.ts';
 import { Campaign, type CampaignHost } from './campaign.ts';
-
-/** Work that `peer.singleton` keeps running on one instance. */
-export interface RunningSingleton extends AsyncDisposable {
-  readonly name: string;
-  /**
-   * Runs it no more on this instance, and lets another one run it: its `signal` aborts with an
-   * `AbortError`.
-   *
-   * @returns once it has settled, and the lock is released; at once within the work itself
-   */
-  stop(): Promise<void>;
-}
 
 export interface StandingHost extends CampaignHost {
   /** The work has failed, and is to run again. */

@@ -3,6 +3,8 @@
  * `ready()`, in the same words.
  */
 
+import type { VoterStatus } from '../api/status.ts';
+
 /** A voter, and what keeps it from voting. */
 export interface Candidate {
   readonly id: string;
@@ -66,3 +68,6 @@ function listOf(items: readonly string[]): string {
   const last = items.at(-1) ?? '';
   return items.length > 1 ? `${items.slice(0, -1).join(', ')} and ${last}` : last;
 }
+
+/** A voter as this peer sees it, with what keeps it from voting. */
+export interface VoterView extends VoterStatus, Candidate {}

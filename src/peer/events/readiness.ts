@@ -4,12 +4,12 @@
  */
 
 import { votersForAll } from '../../protocol/model/groups.ts';
-import type { VoterView } from '../core/status.ts';
-import { listen } from '../locks/listen.ts';
 import { signalIn } from '../options/call-checks.ts';
 import type { ResolvedOptions } from '../options/resolve-options.ts';
+import { listen } from '../runtime/listen.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { Log } from './logging.ts';
+import type { VoterView } from './missing-quorum.ts';
 import { describeMissing, describeMs } from './missing-quorum.ts';
 import { QuorumWatch } from './quorum-watch.ts';
 import { noQuorumWarning, type Warner } from './warnings.ts';

@@ -4,11 +4,11 @@
  */
 
 import type { PeerWarning } from '../api/events.ts';
-import type { VoterView } from '../core/status.ts';
 import type { Refusal } from '../links/link-types.ts';
-import { describeNames } from '../locks/lock-request.ts';
+import { describeNames } from '../options/call-checks.ts';
 import type { Emitter } from './emitter.ts';
 import { type Log, RateLimit } from './logging.ts';
+import type { VoterView } from './missing-quorum.ts';
 
 /** At most one warning of a kind about a peer in this time. */
 const intervalMs = 10_000;

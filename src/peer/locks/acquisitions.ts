@@ -5,14 +5,15 @@
 
 import type { Failure } from '../../protocol/model/output.ts';
 import type { LockmeshError, PeerClosedError } from '../api/errors.ts';
-import type { VoterView } from '../core/status.ts';
+import type { AcquireTrace } from '../api/events.ts';
+import type { VoterView } from '../events/missing-quorum.ts';
 import type { ResolvedOptions } from '../options/resolve-options.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import type { Claims, Outcome } from './claims.ts';
 import { errorOf, isBusy } from './failures.ts';
 import { HeldLock } from './held-lock.ts';
+import type { Claims, Outcome } from './lock-manager.ts';
 import { type ClaimRequest, describeWanted, modeOfAll, namesOf } from './lock-request.ts';
-import { type AcquireTrace, isTraced, traceAcquire } from './tracing.ts';
+import { isTraced, traceAcquire } from './tracing.ts';
 
 export interface AcquisitionsSetup {
   readonly options: ResolvedOptions;

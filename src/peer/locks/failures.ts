@@ -20,9 +20,10 @@ import {
   type VoterAnswer,
 } from '../api/errors.ts';
 import type { Interruption } from '../core/interruptions.ts';
-import type { VoterView } from '../core/status.ts';
+import type { VoterView } from '../events/missing-quorum.ts';
 import { type Candidate, describeMissing, describeMs } from '../events/missing-quorum.ts';
-import { type ClaimRequest, describeNames, describeWanted, namesOf } from './lock-request.ts';
+import { describeNames } from '../options/call-checks.ts';
+import { type ClaimRequest, describeWanted, namesOf } from './lock-request.ts';
 
 /** What the error says besides the failure itself. */
 export interface FailureContext {

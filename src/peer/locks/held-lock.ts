@@ -11,9 +11,10 @@ import type { Resource } from '../../protocol/model/message.ts';
 import { sharedOnly } from '../../protocol/model/resources.ts';
 import type { LockLostError, PeerClosedError } from '../api/errors.ts';
 import type { Lock, LockMode } from '../api/lock.ts';
+import { describeNames } from '../options/call-checks.ts';
+import { createController } from '../runtime/listen.ts';
 import { type HeldByCaller, runHoldingNothing } from '../runtime/reentrancy.ts';
-import { createController } from './listen.ts';
-import { describeNames, modeOfAll, namesOf } from './lock-request.ts';
+import { modeOfAll, namesOf } from './lock-request.ts';
 
 /** What keeps the claim that a lock stands for. */
 export interface LockKeeper {

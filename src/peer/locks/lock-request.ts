@@ -7,6 +7,7 @@ import type { ClaimId } from '../../protocol/model/ids.ts';
 import type { Mode, Patience, Resource } from '../../protocol/model/message.ts';
 import { namesMax } from '../../protocol/model/resources.ts';
 import {
+  describeNames,
   nameOf,
   optionsOf,
   type RecordKind,
@@ -164,15 +165,6 @@ export function modeOfAll(resources: readonly Resource[]): Mode {
   const [first] = resources;
   if (first !== undefined && resources.length === 1) return first.mode;
   return resources.some(({ mode }) => mode === 'exclusive') ? 'exclusive' : 'shared';
-}
-
-/** `"a"`, `"a" and "b"`, `"a", "b" and 3 more`; short enough for a message. */
-export function describeNames(names: readonly string[]): string {
-  const quoted = names.slice(0, names.length === 3 ? 3 : 2).map(describeValue);
-  const more = names.length - quoted.length;
-  if (more > 0) return `${quoted.join(', ')} and ${more} more`;
-  const last = quoted.at(-1) ?? '';
-  return quoted.length > 1 ? `${quoted.slice(0, -1).join(', ')} and ${last}` : last;
 }
 
 function alternativesOf(

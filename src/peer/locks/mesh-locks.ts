@@ -7,8 +7,8 @@ import type { Locks, LocksSnapshot, QueryOptions } from '../api/web-locks.ts';
 import { unawaited } from '../events/unawaited.ts';
 import { callbackOf } from '../options/call-checks.ts';
 import { unlessAborted } from './acquisitions.ts';
+import { type Holder, hold } from './callback-scope.ts';
 import type { Calls } from './calls.ts';
-import { type Holder, hold } from './hold.ts';
 import {
   type ClaimRequest,
   type WebLocksRequest,

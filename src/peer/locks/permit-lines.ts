@@ -6,8 +6,8 @@
 
 import { LockTimeoutError } from '../api/errors.ts';
 import type { AcquireAnyOptions } from '../api/lock.ts';
+import { listen } from '../runtime/listen.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import { listen } from './listen.ts';
 
 /** How many calls ask at the same time. With one, each call would wait for the trips of all. */
 const askingMax = 4;

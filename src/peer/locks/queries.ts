@@ -10,7 +10,7 @@ import type { PeerClosedError } from '../api/errors.ts';
 import type { LockInfo, LocksSnapshot, QueryOptions, QueryScope } from '../api/web-locks.ts';
 import { lockName, nameOf, optionsOf, refuse } from '../options/call-checks.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import type { Claims } from './claims.ts';
+import type { Claims } from './lock-manager.ts';
 
 export interface QueriesSetup {
   /** Of this peer. */

@@ -6,58 +6,12 @@
 
 import { nameBytesMax } from '../../protocol/model/resources.ts';
 import type { AcquireAnyOptions, Lock, TryAcquireOptions } from '../api/lock.ts';
+import type { Permit, PermitOptions, Semaphore, TryPermitOptions } from '../api/semaphore.ts';
 import { unawaited } from '../events/unawaited.ts';
 import { callbackOf, type NameKind, nameOf, refuse } from '../options/call-checks.ts';
 import { describeValue, isRecord } from '../options/option-checks.ts';
 import { alternativesMax, anyRequestsOf } from './lock-request.ts';
 import type { PermitLines } from './permit-lines.ts';
-
-/** A granted permit of a semaphore: a lock with a slot. */
-export interface Permit extends Omit<Lock, 'downgrade'> {
-  /** The number of the permit, from 0. No other holder has the same one. */
-  readonly slot: number;
-}
-
-/** Options of a call that waits for a permit. */
-export type PermitOptions = Omit<AcquireAnyOptions, 'mode'>;
-
-/** Options of a call that does not wait for a permit. */
-export type TryPermitOptions = Omit<TryAcquireOptions, 'mode'>;
-
-/** A lock with several permits; see `peer.semaphore`. */
-export interface Semaphore {
-  readonly name: string;
-  /** The number of permits. */
-  readonly permits: number;
-
-  /**
-   * Waits for a permit. Permits are granted about in the order of the calls.
-   *
-   * @returns the permit, held. Its `token` is greater than that of earlier holders of the same
-   * `slot`
-   * @throws what `peer.acquireAny` throws
-   */
-  acquire(options?: PermitOptions): Promise<Permit>;
-
-  /**
-   * Waits for a permit, calls `callback` with it, and releases it once the promise that the
-   * callback returns has settled. If the permit is lost before that, `permit.signal` aborts, and
-   * the call rejects at once.
-   *
-   * @returns what the callback returns
-   * @throws what the callback throws; {@link LockLostError}; what {@link Semaphore.acquire} throws
-   */
-  request<T>(callback: (permit: Permit) => T): Promise<Awaited<T>>;
-  request<T>(options: PermitOptions, callback: (permit: Permit) => T): Promise<Awaited<T>>;
-
-  /**
-   * Takes a permit if one is free.
-   *
-   * @returns the permit, held; `null` when all are held by others
-   * @throws what `peer.tryAcquireAny` throws
-   */
-  tryAcquire(options?: TryPermitOptions): Promise<Permit | null>;
-}
 
 /** The part of a peer that grants one of several locks. */
 interface Granter<Granted extends Lock> {

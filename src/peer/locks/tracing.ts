@@ -4,16 +4,7 @@
  */
 
 import { tracingChannel } from 'node:diagnostics_channel';
-
-/** The message of `tracing:lockmesh:acquire`; the same object at each step of a call. */
-export interface AcquireTrace {
-  /** The id of the peer that makes the claim. */
-  readonly peer: string;
-  /** The requested names. */
-  readonly names: readonly string[];
-  /** The mode. For several names: `exclusive` if any of them is. */
-  readonly mode: 'exclusive' | 'shared';
-}
+import type { AcquireTrace } from '../api/events.ts';
 
 const acquiring = tracingChannel<AcquireTrace, AcquireTrace>('lockmesh:acquire');
 

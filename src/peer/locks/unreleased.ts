@@ -8,8 +8,8 @@
 import type { ClaimId } from '../../protocol/model/ids.ts';
 import { unreleasedWarning, type Warner } from '../events/warnings.ts';
 import type { Collector, Timer } from '../runtime/runtime.ts';
-import type { Claims } from './claims.ts';
-import { describePlace } from './place.ts';
+import { describePlace } from './call-site.ts';
+import type { Claims } from './lock-manager.ts';
 
 /** From one look to the next. */
 const intervalMs = 10_000;

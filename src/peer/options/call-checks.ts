@@ -119,3 +119,12 @@ function isPlain(name: string): boolean {
   }
   return true;
 }
+
+/** `"a"`, `"a" and "b"`, `"a", "b" and 3 more`; short enough for a message. */
+export function describeNames(names: readonly string[]): string {
+  const quoted = names.slice(0, names.length === 3 ? 3 : 2).map(describeValue);
+  const more = names.length - quoted.length;
+  if (more > 0) return `${quoted.join(', ')} and ${more} more`;
+  const last = quoted.at(-1) ?? '';
+  return quoted.length > 1 ? `${quoted.slice(0, -1).join(', ')} and ${last}` : last;
+}

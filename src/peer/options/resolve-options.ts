@@ -8,10 +8,10 @@ import { Writable } from 'node:stream';
 import { isPeerId, type PeerId } from '../../protocol/model/ids.ts';
 import { defaultLimits, type Limits } from '../../protocol/model/options.ts';
 import { ConfigError } from '../api/errors.ts';
-import type { PeerOptions, TlsOptions } from '../api/options.ts';
+import type { Logger, PeerOptions, TlsOptions } from '../api/options.ts';
 import type { TraceListener } from '../api/trace-record.ts';
 import type { QueryScope } from '../api/web-locks.ts';
-import { fromWinston, isWinston, type Logger } from '../events/logging.ts';
+import { fromWinston, isWinston } from '../events/logging.ts';
 import { defaultLinkLimits, type LinkLimits, type MeshFingerprint } from '../links/link-types.ts';
 import { defaultTraceLimits, type TraceLimits } from '../trace/trace-limits.ts';
 import {

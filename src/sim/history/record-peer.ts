@@ -12,15 +12,16 @@ import type {
 } from '../../peer/api/lock.ts';
 import type { TlsOptions } from '../../peer/api/options.ts';
 import type { CloseOptions, Peer, ReadyOptions } from '../../peer/api/peer.ts';
+import type { Semaphore } from '../../peer/api/semaphore.ts';
+import type { RunCoordinator } from '../../peer/api/singleton.ts';
+import type { PeerStatus } from '../../peer/api/status.ts';
 import type {
   LockRequestOptions,
   Locks,
   LocksSnapshot,
   QueryOptions,
 } from '../../peer/api/web-locks.ts';
-import type { PeerStatus } from '../../peer/core/status.ts';
-import type { RunCoordinator } from '../../peer/elections/singleton.ts';
-import { MeshSemaphore, type Semaphore } from '../../peer/locks/semaphore.ts';
+import { MeshSemaphore } from '../../peer/locks/semaphore.ts';
 import { isRecord } from '../../peer/options/option-checks.ts';
 import { type HeldOf, RecordedLock } from './recorded-lock.ts';
 import type { HistoryRecorder } from './recorder.ts';

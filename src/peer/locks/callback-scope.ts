@@ -4,9 +4,9 @@
 
 import type { Lock } from '../api/lock.ts';
 import type { Log } from '../events/logging.ts';
+import { describeNames } from '../options/call-checks.ts';
 import { runHolding } from '../runtime/reentrancy.ts';
 import type { HeldLock, LockEnd } from './held-lock.ts';
-import { describeNames } from './lock-request.ts';
 
 /** Who runs it. */
 export interface Holder {

@@ -12,11 +12,11 @@ import type { Time } from '../../protocol/model/input.ts';
 import type { Failure } from '../../protocol/model/output.ts';
 import type { LockLostError, LockmeshError, LostReason, PeerClosedError } from '../api/errors.ts';
 import type { Interruption } from '../core/interruptions.ts';
+import { listen } from '../runtime/listen.ts';
+import { type Place, placeOfCall } from './call-site.ts';
 import { lostError } from './failures.ts';
 import { HeldLock, type LockKeeper } from './held-lock.ts';
-import { listen } from './listen.ts';
 import type { ClaimRequest } from './lock-request.ts';
-import { type Place, placeOfCall } from './place.ts';
 
 /** What the claims need of the core's driver. */
 export interface ClaimsDriver {

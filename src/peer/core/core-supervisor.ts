@@ -16,7 +16,7 @@ import {
 } from '../../protocol/model/ids.ts';
 import type { Time } from '../../protocol/model/input.ts';
 import { ConfigError, InternalError, type LockmeshError } from '../api/errors.ts';
-import type { ClaimsDriver } from '../locks/claims.ts';
+import type { ClaimsDriver } from '../locks/lock-manager.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
 import type { ResolvedOptions } from '../options/resolve-options.ts';
 import type { Runtime } from '../runtime/runtime.ts';

@@ -5,7 +5,7 @@
 
 import { expect, test } from 'vitest';
 import { PeerClosedError } from '../../src/peer/api/errors.ts';
-import { Claims } from '../../src/peer/locks/claims.ts';
+import { Claims } from '../../src/peer/locks/lock-manager.ts';
 import { acquireRequestOf, anyRequestsOf } from '../../src/peer/locks/lock-request.ts';
 import { type ClaimId, claimId, timeMs, wallMs } from '../../src/protocol/model/ids.ts';
 
