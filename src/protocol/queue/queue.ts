@@ -1,117 +1,95 @@
 /**
- * One resource's entries in the order of the list, as a chain of places: whoever goes leaves from
- * anywhere, and no event costs more for those who only wait, but that whoever comes is put where
- * its ticket says, found from the end or from where one was put before.
+ * The queue of one resource, as a doubly linked list. Ranked items stand first, in the order in
+ * which they were ranked. The others follow by priority. A second list links the exclusive places,
+ * so a shared item finds its conflicts without passing other shared items.
  *
- *     first ─▶ … ─▶ last ranked ─▶ … ─▶ last    all, in list order
- *                └────────▶ …                   the exclusive ones among them
- *                └─────▶ …                      those that may be asked to give way, by priority
+ *     first ─▶ … ─▶ last ranked ─▶ … ─▶ last    all places
+ *                └────────▶ …                   the exclusive places
+ *
+ * Only `add` searches. Every other change takes constant time.
  */
 
 import { assert } from '../model/assert.ts';
-import type { Stamp } from '../model/ids.ts';
-import { isBefore } from '../model/resources.ts';
-import { isAhead, isRanked, type Ranked } from './list-order.ts';
+import type { Resource } from '../model/message.ts';
 
-/** Where an entry stands on one of its resources. Only queues change the links. */
-export class Place<Entry extends Ranked> {
-  readonly entry: Entry;
+/** Where an item stands on one of its resources. Only the queue changes the links. */
+export class Place<Item> {
+  readonly item: Item;
   readonly name: string;
   isExclusive: boolean;
-  /** Where the tokens that ended on the resource are kept for good. */
-  readonly bucket: number;
-  /** The same entry's place on its next resource. */
-  readonly sibling: Place<Entry> | null;
-  /** The queue that it stands in, or last stood in. */
-  queue: Queue<Entry> | null = null;
-  previous: Place<Entry> | null = null;
-  /** Kept when it is taken out, until it leaves: those who stood behind it are found from here. */
-  next: Place<Entry> | null = null;
-  previousExclusive: Place<Entry> | null = null;
-  nextExclusive: Place<Entry> | null = null;
-  isAskable = false;
-  previousAskable: Place<Entry> | null = null;
-  nextAskable: Place<Entry> | null = null;
+  /** The place of the same item on its next resource. */
+  readonly sibling: Place<Item> | null;
+  /** `queue` and the links stay after removal, so the caller can find the places behind. */
+  queue: Queue<Item> | null = null;
+  previous: Place<Item> | null = null;
+  next: Place<Item> | null = null;
+  previousExclusive: Place<Item> | null = null;
+  nextExclusive: Place<Item> | null = null;
 
-  constructor(entry: Entry, at: Pick<Place<Entry>, 'name' | 'isExclusive' | 'bucket' | 'sibling'>) {
-    this.entry = entry;
-    this.name = at.name;
-    this.isExclusive = at.isExclusive;
-    this.bucket = at.bucket;
-    this.sibling = at.sibling;
+  constructor(item: Item, { name, mode }: Resource, sibling: Place<Item> | null) {
+    this.item = item;
+    this.name = name;
+    this.isExclusive = mode === 'exclusive';
+    this.sibling = sibling;
   }
 
   /**
-   * Points at nobody any more: else one that is gone, but was promoted to where long-lived objects
-   * are, would keep all alive that came after it (see table.ts).
+   * Clears the links of a removed place. Otherwise a dead place in the garbage collector's old
+   * generation would keep all later places alive (see table.ts).
    */
   leave(): void {
     this.previous = null;
     this.next = null;
     this.previousExclusive = null;
     this.nextExclusive = null;
-    this.previousAskable = null;
-    this.nextAskable = null;
   }
 }
 
-export class Queue<Entry extends Ranked> {
+export class Queue<Item> {
   size = 0;
-  /** How many of them stand on other resources as well. */
-  joint = 0;
-  /** Those among them that tries.ts finds here. */
-  tries: Set<Entry> | null = null;
-  /** What shared claims must exceed, and what exclusive ones must (rules 4.7, 4.8). */
-  floorShared: Stamp;
-  floorExclusive: Stamp;
-  #first: Place<Entry> | null = null;
-  #last: Place<Entry> | null = null;
-  #firstExclusive: Place<Entry> | null = null;
-  #lastExclusive: Place<Entry> | null = null;
-  #lastRanked: Place<Entry> | null = null;
-  #lastRankedExclusive: Place<Entry> | null = null;
-  /** Where one was put most lately, or who stood ahead of it: the next often belongs near it. */
-  #near: Place<Entry> | null = null;
-  /** The last by priority, of those that are exclusive and of those that are not. */
-  #lastAskable: Place<Entry> | null = null;
-  #lastAskableShared: Place<Entry> | null = null;
+  first: Place<Item> | null = null;
+  last: Place<Item> | null = null;
+  readonly #isAhead: (one: Item, other: Item) => boolean;
+  #firstExclusive: Place<Item> | null = null;
+  #lastExclusive: Place<Item> | null = null;
+  #lastRanked: Place<Item> | null = null;
+  #lastRankedExclusive: Place<Item> | null = null;
+  /** The place added last, or its predecessor. The next place often belongs near it. */
+  #near: Place<Item> | null = null;
 
-  constructor(floorShared: Stamp, floorExclusive: Stamp) {
-    this.floorShared = floorShared;
-    this.floorExclusive = floorExclusive;
+  /** `isAhead` must put ranked items ahead of the others. It is never given two ranked items. */
+  constructor(isAhead: (one: Item, other: Item) => boolean) {
+    this.#isAhead = isAhead;
   }
 
-  get last(): Entry | undefined {
-    return this.#last?.entry;
+  /** The first place whose mode conflicts with `place`. It may be `place`, or stand behind it. */
+  firstAgainst(place: Pick<Place<Item>, 'isExclusive'>): Place<Item> | null {
+    return place.isExclusive ? this.first : this.#firstExclusive;
   }
 
-  /** In list order. */
-  *entries(): IterableIterator<Entry> {
-    for (let place = this.#first; place !== null; place = place.next) yield place.entry;
+  /** Like `firstAgainst`, among the unranked places. */
+  firstUnrankedAgainst(place: Place<Item>): Place<Item> | null {
+    const last = place.isExclusive ? this.#lastRanked : this.#lastRankedExclusive;
+    return last === null ? this.firstAgainst(place) : nextAgainst(last, place);
   }
 
-  /** The first that conflicts with `place`; in its way if it is ahead. */
-  firstAgainst(place: Place<Entry>): Place<Entry> | null {
-    return place.isExclusive ? this.#first : this.#firstExclusive;
-  }
-
-  /** Puts one that is not ranked where its priority says. */
-  add(place: Place<Entry>): void {
+  /** Inserts an unranked place by its priority. */
+  add(place: Place<Item>): void {
     place.queue = this;
-    const before = this.#beforeOf(place);
+    const before = this.#placeBefore(place);
     this.#link(place, before, place.isExclusive ? this.#exclusiveBefore(place, before) : null);
     this.#near = place;
   }
 
-  /** The same with one that has been ranked: it stood among the first. */
-  putBack(place: Place<Entry>): void {
-    this.#near = this.#lastRanked ?? this.#first;
+  /** Like `add`, for a removed place that has lost its rank and so belongs near the front. */
+  putBack(place: Place<Item>): void {
+    this.#near = this.#lastRanked ?? this.first;
     this.add(place);
   }
 
-  /** Puts one that has just been ranked behind all others that are. */
-  rank(place: Place<Entry>): void {
-    if (place !== this.#firstUnranked) {
+  /** Moves a place of this queue, ranked or not, behind all other ranked places. */
+  rank(place: Place<Item>): void {
+    if (place.previous !== this.#lastRanked) {
       this.remove(place);
       this.#link(place, this.#lastRanked, this.#lastRankedExclusive);
     }
@@ -119,31 +97,36 @@ export class Queue<Entry extends Ranked> {
     if (place.isExclusive) this.#lastRankedExclusive = place;
   }
 
-  /** One stays where it is, not exclusive any more. Adds those whom it kept waiting. */
-  share(place: Place<Entry>, lookAhead: number, found: Entry[]): void {
-    this.dropAskable(place);
+  /** Moves a place of this queue to the very front, as a ranked place. */
+  rankFirst(place: Place<Item>): void {
+    this.remove(place);
+    this.#link(place, null, null);
+    this.#lastRanked ??= place;
+    if (place.isExclusive) this.#lastRankedExclusive ??= place;
+  }
+
+  /** Makes a place shared. It keeps its position. */
+  share(place: Place<Item>): void {
+    if (!place.isExclusive) return;
     this.#unlinkExclusive(place);
     place.isExclusive = false;
     place.previousExclusive = null;
     place.nextExclusive = null;
-    if (place.next !== null) this.#addBehindExclusive(place.next, lookAhead, found);
   }
 
-  /** Takes a place out. */
-  remove(place: Place<Entry>): void {
+  remove(place: Place<Item>): void {
     this.size -= 1;
-    this.dropAskable(place);
     const { next, previous } = place;
     if (this.#near === place) this.#near = previous;
     if (this.#lastRanked === place) this.#lastRanked = previous;
-    if (previous === null) this.#first = next;
+    if (previous === null) this.first = next;
     else previous.next = next;
-    if (next === null) this.#last = previous;
+    if (next === null) this.last = previous;
     else next.previous = previous;
     if (place.isExclusive) this.#unlinkExclusive(place);
   }
 
-  #unlinkExclusive(place: Place<Entry>): void {
+  #unlinkExclusive(place: Place<Item>): void {
     const { nextExclusive: after, previousExclusive: before } = place;
     if (this.#lastRankedExclusive === place) this.#lastRankedExclusive = before;
     if (before === null) this.#firstExclusive = after;
@@ -152,108 +135,42 @@ export class Queue<Entry extends Ranked> {
     else after.previousExclusive = before;
   }
 
-  /** Whether one that is not ranked has another such that conflicts with it ahead. */
-  isBlocked(place: Place<Entry>): boolean {
-    if (place.isExclusive) return place !== this.#firstUnranked;
-    const last = this.#lastRankedExclusive;
-    const first = last === null ? this.#firstExclusive : last.nextExclusive;
-    return first !== null && isAhead(first.entry, place.entry);
-  }
-
-  /**
-   * Adds those behind `left` whom it keeps waiting, or kept until it was left just now, but for
-   * those who cannot be voted for: that have more than `lookAhead` in their way, or one that is not
-   * ranked.
-   */
-  addBehind(left: Place<Entry>, lookAhead: number, found: Entry[]): void {
-    if (left.next === null) return;
-    if (left.isExclusive) this.#addBehindExclusive(left.next, lookAhead, found);
-    else this.#addBehindShared(left.entry, lookAhead, found);
-  }
-
-  /** From now on `place` may be asked to give way. */
-  addAskable(place: Place<Entry>): void {
-    const { entry, isExclusive } = place;
-    let before = isExclusive ? this.#lastAskable : this.#lastAskableShared;
-    let after: Place<Entry> | null = null;
-    // Exclusive ones come in this order: whatever goes after the new one has just been asked.
-    while (before !== null && isBefore(entry, before.entry)) {
-      after = before;
-      before = before.previousAskable;
-    }
-    place.isAskable = true;
-    place.previousAskable = before;
-    place.nextAskable = after;
-    if (before !== null) before.nextAskable = place;
-    if (after !== null) after.previousAskable = place;
-    else if (isExclusive) this.#lastAskable = place;
-    else this.#lastAskableShared = place;
-  }
-
-  /** It has been asked to give way, or need not. */
-  dropAskable(place: Place<Entry>): void {
-    if (!place.isAskable) return;
-    const { isExclusive, nextAskable: after, previousAskable: before } = place;
-    place.isAskable = false;
-    if (before !== null) before.nextAskable = after;
-    if (after !== null) after.previousAskable = before;
-    else if (isExclusive) this.#lastAskable = before;
-    else this.#lastAskableShared = before;
-  }
-
-  /** Of those that may be asked, the last by priority that stands in the way of `place`. */
-  lastAskableAgainst(place: Place<Entry>): Place<Entry> | null {
-    const exclusive = this.#lastAskable;
-    const shared = this.#lastAskableShared;
-    if (!place.isExclusive || shared === null) return exclusive;
-    if (exclusive === null) return shared;
-    return isBefore(exclusive.entry, shared.entry) ? shared : exclusive;
-  }
-
-  get #firstUnranked(): Place<Entry> | null {
-    return this.#lastRanked === null ? this.#first : this.#lastRanked.next;
-  }
-
-  /** The last that stands ahead of one that is not in the chain, looked for from two sides. */
-  #beforeOf({ entry }: Place<Entry>): Place<Entry> | null {
-    let last = this.#last;
+  /** Finds the predecessor of a new place. Searches from the end and from `#near` in turns. */
+  #placeBefore({ item }: Place<Item>): Place<Item> | null {
+    let last = this.last;
     let near = this.#near ?? last;
-    while (near !== null && last !== null && !isAhead(last.entry, entry)) {
-      if (isAhead(entry, near.entry)) {
+    while (near !== null && last !== null && !this.#isAhead(last.item, item)) {
+      if (this.#isAhead(item, near.item)) {
         near = near.previous;
         continue;
       }
-      if (near.next === null || isAhead(entry, near.next.entry)) return near;
+      if (near.next === null || this.#isAhead(item, near.next.item)) return near;
       near = near.next;
       last = last.previous;
     }
     return near === null ? null : last;
   }
 
-  /** The same of the exclusive ones, when that of all is known. */
-  #exclusiveBefore({ entry }: Place<Entry>, before: Place<Entry> | null): Place<Entry> | null {
+  /** Finds the exclusive predecessor. Searches from the end and from `before` in turns. */
+  #exclusiveBefore({ item }: Place<Item>, before: Place<Item> | null): Place<Item> | null {
     let near = before;
     let last = this.#lastExclusive;
     while (near !== null && !near.isExclusive) {
-      if (last === null || isAhead(last.entry, entry)) return last;
+      if (last === null || this.#isAhead(last.item, item)) return last;
       near = near.previous;
       last = last.previousExclusive;
     }
     return near;
   }
 
-  #link(
-    place: Place<Entry>,
-    before: Place<Entry> | null,
-    beforeExclusive: Place<Entry> | null,
-  ): void {
+  #link(place: Place<Item>, before: Place<Item> | null, beforeExclusive: Place<Item> | null): void {
     this.size += 1;
-    const next = before === null ? this.#first : before.next;
+    const next = before === null ? this.first : before.next;
     place.previous = before;
     place.next = next;
-    if (before === null) this.#first = place;
+    if (before === null) this.first = place;
     else before.next = place;
-    if (next === null) this.#last = place;
+    if (next === null) this.last = place;
     else next.previous = place;
     if (!place.isExclusive) return;
     const after = beforeExclusive === null ? this.#firstExclusive : beforeExclusive.nextExclusive;
@@ -264,40 +181,15 @@ export class Queue<Entry extends Ranked> {
     if (after === null) this.#lastExclusive = place;
     else after.previousExclusive = place;
   }
-
-  /** Those further behind have more than `lookAhead` exclusive ones ahead, or one not ranked. */
-  #addBehindExclusive(next: Place<Entry>, lookAhead: number, found: Entry[]): void {
-    let end = this.#firstExclusive;
-    for (let ahead = 0; ahead < lookAhead && end !== null && isRanked(end.entry); ahead += 1) {
-      end = end.nextExclusive;
-    }
-    for (let place: Place<Entry> | null = next; place !== null; place = place.next) {
-      if (end !== null && isAhead(end.entry, place.entry)) return;
-      found.push(place.entry);
-    }
-  }
-
-  /** Shared ones never wait for a shared one. */
-  #addBehindShared(left: Entry, lookAhead: number, found: Entry[]): void {
-    let place = this.#first;
-    for (let ahead = 0; ahead <= lookAhead && place !== null; ahead += 1) {
-      if (place.isExclusive && isAhead(left, place.entry)) found.push(place.entry);
-      if (!isRanked(place.entry)) return;
-      place = place.next;
-    }
-  }
 }
 
-/** The next after `other` that conflicts with `place`. */
-export function nextAgainst<Entry extends Ranked>(
-  other: Place<Entry>,
-  place: Place<Entry>,
-): Place<Entry> | null {
+/** The next place after `other` that conflicts with `place`. `other` must conflict with it too. */
+export function nextAgainst<Item>(other: Place<Item>, place: Place<Item>): Place<Item> | null {
   return place.isExclusive ? other.next : other.nextExclusive;
 }
 
-/** The queue that a place is in, or was in when it was left. */
-export function queueOf<Entry extends Ranked>({ queue }: Place<Entry>): Queue<Entry> {
-  assert(queue !== null, 'whoever has a place stands in a queue');
+/** The queue that a place is in, or was removed from. */
+export function queueOf<Kind>({ queue }: { readonly queue: Kind | null }): Kind {
+  assert(queue !== null, 'the place has been added to a queue');
   return queue;
 }

@@ -17,7 +17,7 @@ import {
   timeMs,
 } from '../model/ids.ts';
 import type { Patience, Prepare, Resource } from '../model/message.ts';
-import type { Place } from '../queue/queue.ts';
+import type { EntryPlace } from './entry-queue.ts';
 
 /** What the owner was last told about its place, in this generation. */
 export type Said = 'nothing' | 'queued' | 'voted';
@@ -73,7 +73,7 @@ export class Entry {
   /** Whether it stands in the list. */
   isKept = false;
   /** Where it stands, or last stood, on the first of its resources. */
-  place: Place<Entry> | null = null;
+  place: EntryPlace<Entry> | null = null;
   /**
    * Names the vote given from this place, and ranks it: greater is further behind. 0 for one that
    * has no vote, and is not held either; another after each YIELD.

@@ -2,9 +2,10 @@
  * Whether a try would wait for what is held (protocol.md, section 8).
  */
 
-import { isAhead, isRanked } from '../queue/list-order.ts';
 import { nextAgainst, type Place, type Queue, queueOf } from '../queue/queue.ts';
 import type { Entry } from './entry.ts';
+import type { EntryPlace } from './entry-queue.ts';
+import { isAhead, isRanked } from './list-order.ts';
 
 /** Looks for what is held ahead of one entry after the other, while none of them moves. */
 export class HeldAhead {
@@ -33,20 +34,20 @@ export class HeldAhead {
   }
 
   /** @returns whether one that is surely held is among those in the way of `place` not yet seen */
-  #look(place: Place<Entry>, open: Entry[]): boolean {
+  #look(place: EntryPlace<Entry>, open: Entry[]): boolean {
     const queue = queueOf(place);
     const upTo = place.isExclusive ? this.#all : this.#exclusive;
     const last = upTo.get(queue);
     let other = last === undefined ? queue.firstAgainst(place) : nextAgainst(last, place);
-    while (other !== null && isAhead(other.entry, place.entry)) {
-      if (other.entry.committedAt !== null && !other.entry.lingers) return true;
-      if (!this.#seen.has(other.entry)) {
-        this.#seen.add(other.entry);
-        open.push(other.entry);
+    while (other !== null && isAhead(other.item, place.item)) {
+      if (other.item.committedAt !== null && !other.item.lingers) return true;
+      if (!this.#seen.has(other.item)) {
+        this.#seen.add(other.item);
+        open.push(other.item);
       }
       upTo.set(queue, other);
       // The committed are ranked: who is not, and stands here alone, waits for those seen already.
-      if (queue.joint === 0 && !isRanked(other.entry)) return false;
+      if (queue.joint === 0 && !isRanked(other.item)) return false;
       other = nextAgainst(other, place);
     }
     return false;

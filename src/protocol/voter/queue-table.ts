@@ -11,10 +11,11 @@ import { type Generation, generation, type Stamp } from '../model/ids.ts';
 import type { Resource } from '../model/message.ts';
 import type { Limits } from '../model/options.ts';
 import { isBefore, sharedOnly } from '../model/resources.ts';
-import { inListOrder, isAhead } from '../queue/list-order.ts';
-import { nextAgainst, Place, Queue, queueOf } from '../queue/queue.ts';
+import { nextAgainst, queueOf } from '../queue/queue.ts';
 import { type EndedBucket, EndedFloors } from './ended-floors.ts';
 import type { Entry } from './entry.ts';
+import { EntryPlace, EntryQueue } from './entry-queue.ts';
+import { inListOrder, isAhead } from './list-order.ts';
 
 /** Plain data: see `Node.snapshot`. */
 export interface QueueTableSnapshot {
@@ -36,7 +37,7 @@ export class QueueTable {
   readonly #lookAhead: number;
   readonly #ended: EndedFloors;
   /** Those on which somebody stands. */
-  readonly #queues = new Table<string, Queue<Entry>>();
+  readonly #queues = new Table<string, EntryQueue<Entry>>();
   /** The least floor of every entry (rule 7.5). */
   #leastFloor: Stamp = noStamp;
   #size = 0;
@@ -74,11 +75,11 @@ export class QueueTable {
   /** The last that stands on a resource, if at least so many do. */
   lastOn(name: string, least: number): Entry | undefined {
     const queue = this.#queues.get(name);
-    return queue === undefined || queue.size < least ? undefined : queue.last;
+    return queue === undefined || queue.size < least ? undefined : queue.last?.item;
   }
 
   /** Those that stand on a resource. */
-  queueOn(name: string): Queue<Entry> | undefined {
+  queueOn(name: string): EntryQueue<Entry> | undefined {
     return this.#queues.get(name);
   }
 
@@ -86,14 +87,15 @@ export class QueueTable {
   add(entry: Entry): void {
     entry.isKept = true;
     this.#size += 1;
-    for (const { name, mode } of entry.resources) {
-      const bucket = this.#ended.bucketOf(name);
-      const isExclusive = mode === 'exclusive';
-      entry.place = new Place(entry, { name, isExclusive, bucket, sibling: entry.place });
+    for (const resource of entry.resources) {
+      const { name } = resource;
+      entry.place = new EntryPlace<Entry>(entry, resource, entry.place);
       let queue = this.#queues.get(name);
       if (queue === undefined) {
-        const floorShared = this.#ended.floorOf(bucket, 'shared');
-        queue = new Queue(floorShared, this.#ended.floorOf(bucket, 'exclusive'));
+        queue = new EntryQueue<Entry>(isAhead);
+        queue.bucket = this.#ended.bucketOf(name);
+        queue.floorShared = this.#ended.floorOf(queue.bucket, 'shared');
+        queue.floorExclusive = this.#ended.floorOf(queue.bucket, 'exclusive');
         this.#queues.set(name, queue);
       }
       if (entry.resources.length > 1) queue.joint += 1;
@@ -118,6 +120,7 @@ export class QueueTable {
    * @returns those behind the place that it has given up whom it kept waiting
    */
   unrank(entry: Entry): readonly Entry[] {
+    this.dropAskable(entry);
     for (let place = entry.place; place !== null; place = place.sibling)
       queueOf(place).remove(place);
     const behind = this.behind(entry);
@@ -141,7 +144,9 @@ export class QueueTable {
       if (!place.isExclusive) continue;
       const queue = queueOf(place);
       this.#end(place, queue, entry.token);
-      queue.share(place, this.#lookAhead, found);
+      queue.dropAskable(place);
+      queue.share(place);
+      if (place.next !== null) queue.addBehindExclusive(place.next, this.#lookAhead, found);
     }
     entry.resources = sharedOnly(entry.resources);
     return [...new Set(found)].sort(inListOrder);
@@ -157,6 +162,7 @@ export class QueueTable {
     this.#size -= 1;
     for (let place = entry.place; place !== null; place = place.sibling) {
       const queue = queueOf(place);
+      queue.dropAskable(place);
       queue.remove(place);
       if (entry.resources.length > 1) queue.joint -= 1;
       if (queue.size === 0) this.#queues.delete(place.name);
@@ -183,8 +189,10 @@ export class QueueTable {
 
   /** Whether one that is not ranked has another such in its way: it is not its turn (rule 4.2). */
   isBlocked(entry: Entry): boolean {
-    for (let place = entry.place; place !== null; place = place.sibling)
-      if (queueOf(place).isBlocked(place)) return true;
+    for (let place = entry.place; place !== null; place = place.sibling) {
+      const first = queueOf(place).firstUnrankedAgainst(place);
+      if (first !== null && first !== place && isAhead(first.item, entry)) return true;
+    }
     return false;
   }
 
@@ -192,7 +200,7 @@ export class QueueTable {
   isFirst(entry: Entry): boolean {
     for (let place = entry.place; place !== null; place = place.sibling) {
       const first = queueOf(place).firstAgainst(place);
-      if (first !== null && isAhead(first.entry, entry)) return false;
+      if (first !== null && isAhead(first.item, entry)) return false;
     }
     return true;
   }
@@ -211,8 +219,8 @@ export class QueueTable {
     const isLone = entry.place?.sibling === null;
     for (let place = entry.place; place !== null; place = place.sibling) {
       let other = queueOf(place).firstAgainst(place);
-      while (other !== null && found.length < max && isAhead(other.entry, entry)) {
-        if (isLone || !found.includes(other.entry)) found.push(other.entry);
+      while (other !== null && found.length < max && isAhead(other.item, entry)) {
+        if (isLone || !found.includes(other.item)) found.push(other.item);
         other = nextAgainst(other, place);
       }
     }
@@ -228,10 +236,10 @@ export class QueueTable {
     for (let place = entry.place; place !== null; place = place.sibling) {
       const queue = queueOf(place);
       let last = queue.lastAskableAgainst(place);
-      while (last !== null && isBefore(entry, last.entry)) {
+      while (last !== null && isBefore(entry, last.item)) {
         found ??= [];
-        found.push(last.entry);
-        this.dropAskable(last.entry);
+        found.push(last.item);
+        this.dropAskable(last.item);
         last = queue.lastAskableAgainst(place);
       }
     }
@@ -289,8 +297,8 @@ export class QueueTable {
   }
 
   /** A round has ended on a resource with `token`. */
-  #end({ bucket, isExclusive }: Place<Entry>, queue: Queue<Entry>, token: Stamp): void {
-    this.#ended.raise(bucket, isExclusive ? 'exclusive' : 'shared', token);
+  #end({ isExclusive }: EntryPlace<Entry>, queue: EntryQueue<Entry>, token: Stamp): void {
+    this.#ended.raise(queue.bucket, isExclusive ? 'exclusive' : 'shared', token);
     queue.floorExclusive = greater(queue.floorExclusive, token);
     if (isExclusive) queue.floorShared = greater(queue.floorShared, token);
   }

@@ -4,9 +4,9 @@
 
 import { greater, noStamp } from '../model/clock.ts';
 import type { Stamp } from '../model/ids.ts';
-import { inListOrder, isAhead, isRanked } from '../queue/list-order.ts';
 import { nextAgainst, queueOf } from '../queue/queue.ts';
 import type { Entry } from './entry.ts';
+import { inListOrder, isAhead, isRanked } from './list-order.ts';
 
 /** Whether it waits for what it steals. */
 export function isStealing({ committedAt, patience }: Entry): boolean {
@@ -18,9 +18,9 @@ export function* thievesBehind(entry: Entry): IterableIterator<Entry> {
   for (let place = entry.place; place !== null; place = place.sibling) {
     let other = place.isExclusive ? place.nextExclusive : queueOf(place).firstAgainst(place);
     for (; other !== null; other = other.nextExclusive) {
-      if (isStealing(other.entry)) {
-        if (isAhead(entry, other.entry)) yield other.entry;
-      } else if (!isRanked(other.entry)) {
+      if (isStealing(other.item)) {
+        if (isAhead(entry, other.item)) yield other.item;
+      } else if (!isRanked(other.item)) {
         break;
       }
     }
@@ -48,8 +48,8 @@ export function heldFloor(thief: Entry): Stamp {
 function* aheadOf(entry: Entry): IterableIterator<Entry> {
   for (let place = entry.place; place !== null; place = place.sibling) {
     let other = queueOf(place).firstAgainst(place);
-    for (; other !== null && isAhead(other.entry, entry); other = nextAgainst(other, place)) {
-      yield other.entry;
+    for (; other !== null && isAhead(other.item, entry); other = nextAgainst(other, place)) {
+      yield other.item;
     }
   }
 }

@@ -42,11 +42,11 @@ import type {
 } from '../model/message.ts';
 import type { NodeOptions } from '../model/options.ts';
 import { conflicts, isBefore, isExclusive } from '../model/resources.ts';
-import { inListOrder, isRanked } from '../queue/list-order.ts';
 import { isContended, untoldAhead } from './contended.ts';
 import { DurableMark, type DurableMarkSnapshot } from './durable-mark.ts';
 import { Entry, type EntrySnapshot } from './entry.ts';
 import { HeldAhead, waitsForHeld } from './held-ahead.ts';
+import { inListOrder, isRanked } from './list-order.ts';
 import { Observers, type ObserversSnapshot } from './observers.ts';
 import { QueueTable, type QueueTableSnapshot } from './queue-table.ts';
 import { type Sender, Sessions, type SessionsSnapshot } from './sessions.ts';

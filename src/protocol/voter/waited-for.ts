@@ -5,9 +5,10 @@
  */
 
 import { isBefore } from '../model/resources.ts';
-import { isAhead, isRanked } from '../queue/list-order.ts';
 import { nextAgainst, type Place, type Queue, queueOf } from '../queue/queue.ts';
 import type { Entry } from './entry.ts';
+import type { EntryPlace } from './entry-queue.ts';
+import { isAhead, isRanked } from './list-order.ts';
 
 /** The most entries whose ways are looked into, and the most that are found. */
 const openedMax = 1_000;
@@ -40,18 +41,18 @@ export class WaitedFor {
     return this.#found;
   }
 
-  #look(place: Place<Entry>): void {
+  #look(place: EntryPlace<Entry>): void {
     const queue = queueOf(place);
     const upTo = place.isExclusive ? this.#all : this.#exclusive;
     const last = upTo.get(queue);
     let other = last === undefined ? queue.firstAgainst(place) : nextAgainst(last, place);
     // What is held keeps it waiting wherever it stands: others have voted for that (rule 4.5).
-    while (other !== null && (isRanked(other.entry) || isAhead(other.entry, place.entry))) {
-      this.#take(other.entry, place.entry);
+    while (other !== null && (isRanked(other.item) || isAhead(other.item, place.item))) {
+      this.#take(other.item, place.item);
       upTo.set(queue, other);
       if (this.#found.size >= foundMax || this.#seen.size > openedMax) return;
       // Who is not ranked, and stands here alone, waits for those seen already.
-      if (!this.#isDivided && queue.joint === 0 && !isRanked(other.entry)) return;
+      if (!this.#isDivided && queue.joint === 0 && !isRanked(other.item)) return;
       other = nextAgainst(other, place);
     }
   }
