@@ -1,5 +1,5 @@
 /**
- * The options under which peers run ws (see src/peer/runtime/websocket-transport.ts), for the bare services
+ * The options under which peers run ws (see src/peer/sockets/websocket-transport.ts), for the bare services
  * to run it under the same.
  */
 

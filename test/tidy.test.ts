@@ -53,9 +53,9 @@ describe('src', () => {
   test.each([
     ['fast-check', ['src/sim/commands/lock-commands.ts', 'src/sim/plans/plan-arbitrary.ts']],
     ['msgpackr', ['src/peer/codec/codec.ts']],
-    ['pino', ['src/peer/events/logging.ts']],
+    ['pino', ['src/peer/events/log.ts']],
     ['vitest', ['src/sim/vitest.ts']],
-    ['ws', ['src/peer/runtime/websocket-transport.ts']],
+    ['ws', ['src/peer/sockets/websocket-transport.ts']],
   ])('imports %s only in %j', (name, owners) => {
     const others = src.filter(({ path }) => !owners.includes(path));
     expect(importsOf(others, name)).toEqual(none);

@@ -7,7 +7,7 @@ import type { Peer } from './api/peer.ts';
 import { MeshPeer } from './mesh-peer.ts';
 import { resolveOptions } from './options/resolve-options.ts';
 import { NodeRuntime } from './runtime/node-runtime.ts';
-import { WebSocketTransport } from './runtime/websocket-transport.ts';
+import { WebSocketTransport } from './sockets/websocket-transport.ts';
 import { openSink } from './trace/trace-sinks.ts';
 import { Tracer } from './trace/tracer.ts';
 

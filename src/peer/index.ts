@@ -9,6 +9,7 @@ export type * from './api/election.ts';
 export * from './api/errors.ts';
 export type * from './api/events.ts';
 export type * from './api/lock.ts';
+export type * from './api/logger.ts';
 export type * from './api/options.ts';
 export type * from './api/peer.ts';
 export type * from './api/semaphore.ts';

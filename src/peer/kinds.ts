@@ -8,7 +8,7 @@ import type { Incarnations } from './core/core-supervisor.ts';
 import type { CampaignHost } from './elections/campaign.ts';
 import { Elections } from './elections/elections.ts';
 import { Singletons } from './elections/singleton.ts';
-import type { Log } from './events/logging.ts';
+import type { Log } from './events/log.ts';
 import { singletonWarning, type Warner } from './events/warnings.ts';
 import type { Acquisitions } from './locks/acquisitions.ts';
 import { type Holder, holderOf } from './locks/callback-scope.ts';

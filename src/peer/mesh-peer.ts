@@ -33,7 +33,7 @@ import { DurableState } from './core/durable-state.ts';
 import { describeStatus, publicState, type ViewSources, viewVoters } from './core/status.ts';
 import { drainIn, untilIdle } from './drain.ts';
 import { Emitter } from './events/emitter.ts';
-import { Log } from './events/logging.ts';
+import { Log } from './events/log.ts';
 import type { VoterView } from './events/missing-quorum.ts';
 import { Readiness } from './events/readiness.ts';
 import { unawaited } from './events/unawaited.ts';
@@ -62,7 +62,7 @@ import { Unreleased } from './locks/unreleased.ts';
 import { describeNames } from './options/call-checks.ts';
 import type { ResolvedOptions } from './options/resolve-options.ts';
 import type { Runtime } from './runtime/runtime.ts';
-import { isForServersOnly } from './runtime/secure-options.ts';
+import { isForServersOnly } from './sockets/secure-options.ts';
 
 export class MeshPeer implements Peer {
   readonly id: string;

@@ -9,7 +9,7 @@ import {
   type HandshakeStep,
   ListenerHandshake,
 } from '../../src/peer/handshake/handshake.ts';
-import type { MeshFingerprint } from '../../src/peer/links/link-types.ts';
+import type { MeshFingerprint } from '../../src/peer/options/resolve-mesh.ts';
 import { incarnation, type PeerId, peerId } from '../../src/protocol/model/ids.ts';
 
 export const a: PeerId = peerId('a');

@@ -3,9 +3,12 @@
  * Each peer is driven as the driver of a real one drives it: woken when it asks to be.
  */
 
-import type { LinkStatus, LinksOptions, MeshFingerprint } from '../../src/peer/links/link-types.ts';
-import { defaultLinkLimits, type Refusal } from '../../src/peer/links/link-types.ts';
+import type { LinksOptions } from '../../src/peer/links/links.ts';
 import { Links } from '../../src/peer/links/links.ts';
+import type { Refusal } from '../../src/peer/links/refusal-reports.ts';
+import type { LinkStatus } from '../../src/peer/links/remote.ts';
+import { defaultLinkLimits } from '../../src/peer/options/limits.ts';
+import type { MeshFingerprint } from '../../src/peer/options/resolve-mesh.ts';
 import type { Runtime } from '../../src/peer/runtime/runtime.ts';
 import { incarnation, type PeerId, peerId } from '../../src/protocol/model/ids.ts';
 import { microtasks } from '../../src/sim/world/drain.ts';

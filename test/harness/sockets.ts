@@ -7,7 +7,7 @@ import { createServer } from 'node:http';
 import { type AddressInfo, connect, type Socket } from 'node:net';
 import { setImmediate } from 'node:timers/promises';
 import type { Connection, Listener } from '../../src/peer/runtime/transport.ts';
-import type { WebSocketTransport } from '../../src/peer/runtime/websocket-transport.ts';
+import type { WebSocketTransport } from '../../src/peer/sockets/websocket-transport.ts';
 import { Recorder } from './transport-suite.ts';
 
 export const loopback: { readonly host: string; readonly port: number } = {

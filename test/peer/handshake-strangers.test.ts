@@ -34,8 +34,8 @@ describe('a replayed handshake', () => {
     const far = new ListenerHandshake(options('b'));
     const answer = arrayIn(far.receive(near.greeting).send);
     // A stranger that has the listener's proof sends it as if it were the dialler's.
-    const showing = encode([[], null]);
-    const forged = encode(['lockmesh', 'prove', showing, answer[3]]);
+    const proveBody = encode([[], null]);
+    const forged = encode(['lockmesh', 'prove', proveBody, answer[3]]);
     expect(far.receive(forged)).toMatchObject({ objection: { code: 'secret' } });
   });
 
@@ -70,7 +70,7 @@ describe('a stranger', () => {
       const near = new DiallerHandshake(options('a'), b);
       expect(near.receive(refuse(code, 9_999))).toMatchObject({
         state: 'refused',
-        believed: false,
+        authenticated: false,
         objection: { code: 'malformed', newest: null },
       });
     },
@@ -81,7 +81,7 @@ describe('a stranger', () => {
     const far = new ListenerHandshake(options('b'));
     far.receive(near.greeting);
     expect(far.receive(refuse('duplicate', 9_999))).toMatchObject({
-      believed: false,
+      authenticated: false,
       objection: { code: 'malformed', newest: null },
     });
   });

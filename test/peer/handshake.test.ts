@@ -4,9 +4,9 @@
 
 import { describe, expect, test } from 'vitest';
 import { encode } from '../../src/peer/codec/codec.ts';
-import { type Objection, parseShowing } from '../../src/peer/handshake/handshake-messages.ts';
+import { type Objection, parseProveBody } from '../../src/peer/handshake/handshake-messages.ts';
 import { findDissenter } from '../../src/peer/handshake/handshake-refusals.ts';
-import type { MeshFingerprint } from '../../src/peer/links/link-types.ts';
+import type { MeshFingerprint } from '../../src/peer/options/resolve-mesh.ts';
 import { incarnation, peerId } from '../../src/protocol/model/ids.ts';
 import { a, b, meet, mesh } from '../harness/handshake-meeting.ts';
 
@@ -58,7 +58,7 @@ describe('a handshake', () => {
           'upgrade the older one',
       },
     });
-    expect(dialler).toMatchObject({ ...reason, byUs: false, believed: false });
+    expect(dialler).toMatchObject({ ...reason, byUs: false, authenticated: false });
   });
 
   test.each<[string, readonly string[], readonly string[]]>([
@@ -67,7 +67,7 @@ describe('a handshake', () => {
     ['are missing there', ['one secret'], []],
   ])('fails when the secrets %s, and tells no more than that', (_, ours, theirs) => {
     const { dialler, listener, fromDialler } = meet({ secrets: ours }, { secrets: theirs });
-    const reason = { state: 'refused', objection: { code: 'secret' }, believed: false };
+    const reason = { state: 'refused', objection: { code: 'secret' }, authenticated: false };
     expect(dialler).toMatchObject({ ...reason, byUs: true });
     expect(listener).toMatchObject({ ...reason, byUs: false });
     expect(Buffer.concat(fromDialler).includes('10_000')).toBe(false);
@@ -86,7 +86,7 @@ describe('a handshake', () => {
   ])('fails when %s differs, naming it and both values on both sides', (_, change, values) => {
     const { dialler, listener } = meet({}, { mesh: { ...mesh, ...change } });
     const detail = `the option ${values}, but must be equal on all peers`;
-    const reason = { state: 'refused', believed: true, objection: { code: 'mesh', detail } };
+    const reason = { state: 'refused', authenticated: true, objection: { code: 'mesh', detail } };
     expect(listener).toMatchObject({ ...reason, byUs: true });
     expect(dialler).toMatchObject({ ...reason, byUs: false });
   });
@@ -120,7 +120,7 @@ describe('a handshake', () => {
     const { name, voters, quorum, leaseMs, maxClockDrift, members, replicas, allowSteal } = mesh;
     const numbers = [quorum, leaseMs, maxClockDrift];
     const shown = [[name, voters, ...numbers, members, replicas, allowSteal], null];
-    expect(parseShowing(encode(shown))).toMatchObject({ mesh, precedence: 'voting' });
+    expect(parseProveBody(encode(shown))).toMatchObject({ mesh, precedence: 'voting' });
   });
 
   test('carries the objection of either side to the other', () => {
@@ -129,7 +129,7 @@ describe('a handshake', () => {
       detail: 'Too old',
       newest: incarnation(3_000),
     };
-    const refused = { state: 'refused', believed: true, objection };
+    const refused = { state: 'refused', authenticated: true, objection };
     const byListener = meet({}, { admit: () => objection });
     expect(byListener.listener).toMatchObject({ ...refused, byUs: true });
     expect(byListener.dialler).toMatchObject({ ...refused, byUs: false });
@@ -160,7 +160,7 @@ describe('a handshake', () => {
     expect(dialler).toMatchObject({ byUs: false, objection: { code: 'wrong-peer', detail } });
   });
 
-  test('asks for admission only once the other side is believed', () => {
+  test('asks for admission only once the other side is authenticated', () => {
     let asked = 0;
     const admit = () => {
       asked++;

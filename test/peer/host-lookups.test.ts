@@ -1,7 +1,7 @@
 /** Look-ups of hosts leave threads to the application, also if no name server answers. */
 
 import { expect, test } from 'vitest';
-import { HostLookups } from '../../src/peer/runtime/host-lookups.ts';
+import { HostLookups } from '../../src/peer/sockets/host-lookups.ts';
 
 class NameServer {
   now = 0;

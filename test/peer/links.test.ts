@@ -3,7 +3,7 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { defaultLinkLimits } from '../../src/peer/links/link-types.ts';
+import { defaultLinkLimits } from '../../src/peer/options/limits.ts';
 import { peerId } from '../../src/protocol/model/ids.ts';
 import { LinksWorld, linkedTo, statusOf } from '../harness/links-world.ts';
 import { urlOf } from '../harness/manual-network.ts';

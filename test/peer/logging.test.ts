@@ -6,7 +6,8 @@ import { Writable } from 'node:stream';
 import { describe, expect, test, vi } from 'vitest';
 import { createLogger, transports } from 'winston';
 import type { PeerOptions } from '../../src/peer/api/options.ts';
-import { Log, RateLimit } from '../../src/peer/events/logging.ts';
+import { Log } from '../../src/peer/events/log.ts';
+import { RateLimit } from '../../src/peer/events/warnings.ts';
 import { resolveOptions } from '../../src/peer/options/resolve-options.ts';
 
 describe('Log', () => {

@@ -3,7 +3,7 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import type { Logger } from '../../src/peer/api/options.ts';
+import type { Logger } from '../../src/peer/api/logger.ts';
 import { urlOf } from '../harness/manual-network.ts';
 import { errorOf, warningsOf } from '../harness/waiting.ts';
 import { meshOfThree, onePeer, openPeer, voterOptions, World } from '../harness/world.ts';

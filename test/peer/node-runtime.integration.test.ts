@@ -12,7 +12,7 @@ import { runInNewContext } from 'node:vm';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { createPeer } from '../../src/peer/create-peer.ts';
 import { NodeRuntime } from '../../src/peer/runtime/node-runtime.ts';
-import { WebSocketTransport } from '../../src/peer/runtime/websocket-transport.ts';
+import { WebSocketTransport } from '../../src/peer/sockets/websocket-transport.ts';
 
 const runtime = new NodeRuntime({
   stateFile: null,

@@ -9,7 +9,7 @@ import { connect } from 'node:net';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
 import { createPeer } from '../../src/peer/create-peer.ts';
-import { WebSocketTransport } from '../../src/peer/runtime/websocket-transport.ts';
+import { WebSocketTransport } from '../../src/peer/sockets/websocket-transport.ts';
 import { Cleanups, deadUrl, failureOf, type Listening, portOf } from '../harness/sockets.ts';
 import { Recorder } from '../harness/transport-suite.ts';
 

@@ -9,8 +9,8 @@ import { setImmediate } from 'node:timers/promises';
 import { afterEach, describe, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { ConfigError } from '../../src/peer/api/errors.ts';
-import { isForServersOnly } from '../../src/peer/runtime/secure-options.ts';
-import { WebSocketTransport } from '../../src/peer/runtime/websocket-transport.ts';
+import { isForServersOnly } from '../../src/peer/sockets/secure-options.ts';
+import { WebSocketTransport } from '../../src/peer/sockets/websocket-transport.ts';
 import { Cleanups, failureOf, loopback, until, upgraded } from '../harness/sockets.ts';
 import { Recorder } from '../harness/transport-suite.ts';
 

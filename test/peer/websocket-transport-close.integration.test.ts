@@ -5,7 +5,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import type { Connection } from '../../src/peer/runtime/transport.ts';
-import { WebSocketTransport } from '../../src/peer/runtime/websocket-transport.ts';
+import { WebSocketTransport } from '../../src/peer/sockets/websocket-transport.ts';
 import { Recorder } from '../harness/transport-suite.ts';
 
 // In a file of its own, since files run apart: what other tests leave for Node to collect would

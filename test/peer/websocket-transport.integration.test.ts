@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { afterEach, describe, expect, test } from 'vitest';
 import { ConfigError } from '../../src/peer/api/errors.ts';
-import { WebSocketTransport } from '../../src/peer/runtime/websocket-transport.ts';
+import { WebSocketTransport } from '../../src/peer/sockets/websocket-transport.ts';
 import {
   Cleanups,
   deadUrl,

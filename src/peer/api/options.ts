@@ -5,6 +5,7 @@
 import type { Server as HttpServer } from 'node:http';
 import type { Server as HttpsServer } from 'node:https';
 import type { Writable } from 'node:stream';
+import type { Logger } from './logger.ts';
 import type { TraceListener } from './trace-record.ts';
 import type { QueryScope } from './web-locks.ts';
 
@@ -296,16 +297,4 @@ export interface PeerOptions {
    * @default this peer alone
    */
   readonly voters?: Readonly<Record<string, string>> | undefined;
-}
-
-/** What a peer needs of a logger. Those of pino, fastify and bunyan are of this shape. */
-export interface Logger {
-  /** Links that open and close, and other details that help to find a fault. */
-  debug(fields: object, message: string): void;
-  /** Changes in the state of the peer, such as `Ready`. */
-  info(fields: object, message: string): void;
-  /** What an operator should know. Each `warning` event is logged here. */
-  warn(fields: object, message: string): void;
-  /** Unexpected errors, such as a listener that throws, or a bug. */
-  error(fields: object, message: string): void;
 }

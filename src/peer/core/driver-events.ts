@@ -11,7 +11,7 @@ import type {
   UnlinkReason,
   VoterState,
 } from '../../protocol/model/output.ts';
-import type { Refusal } from '../links/link-types.ts';
+import type { Refusal } from '../links/refusal-reports.ts';
 
 /** Nothing after `close`; a crash is the last. */
 export interface DriverEvents {

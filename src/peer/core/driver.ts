@@ -21,8 +21,9 @@ import type { ClockAhead, Output, VoterState } from '../../protocol/model/output
 import type { Precedence } from '../../protocol/model/precedence.ts';
 import { Node, type NodeSizes } from '../../protocol/node.ts';
 import { encodeFrame, parseFrame } from '../codec/frame-codec.ts';
-import type { LinkStatus, LinksEvents } from '../links/link-types.ts';
+import type { LinksEvents } from '../links/links.ts';
 import { Links } from '../links/links.ts';
+import type { LinkStatus } from '../links/remote.ts';
 import type { ResolvedOptions } from '../options/resolve-options.ts';
 import { Alarm } from '../runtime/alarm.ts';
 import type { Runtime, WatchedCore } from '../runtime/runtime.ts';

@@ -9,7 +9,7 @@ import type { VoterState } from '../api/events.ts';
 import type { GroupsStatus, PeerStatus, VoterStatus } from '../api/status.ts';
 import type { VoterView } from '../events/missing-quorum.ts';
 import { describeMs } from '../events/missing-quorum.ts';
-import type { LinkStatus } from '../links/link-types.ts';
+import type { LinkStatus } from '../links/remote.ts';
 import type { ResolvedOptions } from '../options/resolve-options.ts';
 import type { Driver } from './driver.ts';
 import type { DurableState } from './durable-state.ts';

@@ -8,7 +8,7 @@ import { signalIn } from '../options/call-checks.ts';
 import type { ResolvedOptions } from '../options/resolve-options.ts';
 import { listen } from '../runtime/listen.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import type { Log } from './logging.ts';
+import type { Log } from './log.ts';
 import type { VoterView } from './missing-quorum.ts';
 import { describeMissing, describeMs } from './missing-quorum.ts';
 import { QuorumWatch } from './quorum-watch.ts';

@@ -4,10 +4,10 @@
  */
 
 import type { PeerWarning } from '../api/events.ts';
-import type { Refusal } from '../links/link-types.ts';
+import type { Refusal } from '../links/refusal-reports.ts';
 import { describeNames } from '../options/call-checks.ts';
 import type { Emitter } from './emitter.ts';
-import { type Log, RateLimit } from './logging.ts';
+import type { Log } from './log.ts';
 import type { VoterView } from './missing-quorum.ts';
 
 /** At most one warning of a kind about a peer in this time. */
@@ -48,6 +48,36 @@ export class Warner {
     this.warn({ ...warning, message: withSuppressed(warning.message, suppressed) });
   }
 }
+
+/** Lets through one thing of each kind per interval, and counts those it holds back. */
+export class RateLimit {
+  readonly #intervalMs: number;
+  readonly #kinds = new Map<string, { at: number; suppressed: number }>();
+
+  constructor(intervalMs: number) {
+    this.#intervalMs = intervalMs;
+  }
+
+  /**
+   * How many of the kind were held back since the last; `null` for one that is held back itself.
+   */
+  pass(kind: string, nowMs: number): number | null {
+    const last = this.#kinds.get(kind);
+    if (last !== undefined && nowMs - last.at < this.#intervalMs) {
+      last.suppressed++;
+      return null;
+    }
+    // The kind of longest ago makes room: its count is lost, its next one passes.
+    const oldest = this.#kinds.keys().next();
+    if (last !== undefined) this.#kinds.delete(kind);
+    else if (this.#kinds.size >= kindsMax && oldest.done !== true) this.#kinds.delete(oldest.value);
+    this.#kinds.set(kind, { at: nowMs, suppressed: 0 });
+    return last?.suppressed ?? 0;
+  }
+}
+
+/** Kinds that a rate limit remembers. */
+const kindsMax = 1_000;
 
 export function refusedWarning(refusal: Refusal): PeerWarning {
   const { byUs, code, detail, peer, remote, suppressed } = refusal;

@@ -19,7 +19,7 @@ import {
 import { type Precedence, precedences } from '../../protocol/model/precedence.ts';
 import type { VersionRange } from '../../protocol/wire/version.ts';
 import { decode, encode } from '../codec/codec.ts';
-import type { MeshFingerprint, RefusalCode } from '../links/link-types.ts';
+import type { MeshFingerprint } from '../options/resolve-mesh.ts';
 import { nonceBytes, proofBytes, secretsMax } from './authentication.ts';
 
 /** Who speaks, and a fresh challenge. */
@@ -29,6 +29,34 @@ export interface Greeting {
   readonly incarnation: Incarnation;
   readonly nonce: Uint8Array;
 }
+
+/**
+ * Why two peers do not link.
+ *
+ * - `secret`: the proof does not match any of our secrets.
+ * - `version`: no protocol version in common.
+ * - `malformed`: not this protocol, or a message that breaks it.
+ * - `timeout`: the handshake took too long.
+ * - `wrong-peer`: another peer than the one that should be at this address.
+ * - `mesh`: the mesh options differ; the detail names the field and both values.
+ * - `not-a-member`: neither of the two is a voter, or the mesh takes voters only.
+ * - `duplicate`: another process with this id is heard; the detail names both addresses.
+ * - `stale-incarnation`: a newer incarnation of it has been heard.
+ * - `crossing`: both dialled at once and the other connection stays. Normal, never reported.
+ * - `crowded`: more links or strangers than allowed.
+ */
+export type RefusalCode =
+  | 'secret'
+  | 'version'
+  | 'malformed'
+  | 'timeout'
+  | 'wrong-peer'
+  | 'mesh'
+  | 'not-a-member'
+  | 'duplicate'
+  | 'stale-incarnation'
+  | 'crossing'
+  | 'crowded';
 
 /** Why one side will not have the other. */
 export interface Objection {
@@ -48,7 +76,7 @@ export interface ShownOptions {
 }
 
 /** What the dialler shows once it believes the listener. */
-export interface Showing extends ShownOptions {
+export interface ProveBody extends ShownOptions {
   /** Where the dialler dials the voters (address-marks.ts). Earlier versions do not send this. */
   readonly addresses: Uint8Array;
   /** Set when the dialler refuses: the proof makes the refusal believable. */
@@ -117,12 +145,12 @@ export function parseGreeting(body: Uint8Array): Greeting | undefined {
   return { versions: { min, max }, id, incarnation: incarnation(started), nonce };
 }
 
-export function encodeShowing({ mesh, precedence, objection, addresses }: Showing): Uint8Array {
+export function encodeProveBody({ mesh, precedence, objection, addresses }: ProveBody): Uint8Array {
   const refusal = objection === null ? null : objectionFields(objection);
   return encode([meshFields(mesh), refusal, precedence, addresses]);
 }
 
-export function parseShowing(body: Uint8Array): Showing | undefined {
+export function parseProveBody(body: Uint8Array): ProveBody | undefined {
   const fields = parseArray(body);
   if (fields === undefined) return undefined;
   const [first, second, third, fourth] = fields;

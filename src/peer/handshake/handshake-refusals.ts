@@ -5,7 +5,8 @@
 
 import type { Incarnation, PeerId } from '../../protocol/model/ids.ts';
 import type { Precedence } from '../../protocol/model/precedence.ts';
-import type { MeshFingerprint, RefusalCode } from '../links/link-types.ts';
+import type { MeshFingerprint } from '../options/resolve-mesh.ts';
+import type { RefusalCode } from './handshake-messages.ts';
 import {
   type Envelope,
   encodeEnvelope,
@@ -25,7 +26,7 @@ export interface Refused {
   /** Who the other side says it is; `null` when it has not said. */
   readonly peer: PeerId | null;
   /** Whether that is proved. */
-  readonly believed: boolean;
+  readonly authenticated: boolean;
   /** Set if the other side is of this mesh, and runs with other mesh options. */
   readonly dissenter?: Dissenter;
 }
@@ -39,29 +40,42 @@ export interface Dissenter {
 }
 
 /** Refuses a side that has not proved who it is. */
-export function refuseStranger(code: RefusalCode, detail: string, peer: PeerId | null): Refused {
+export function refuseUnauthenticated(
+  code: RefusalCode,
+  detail: string,
+  peer: PeerId | null,
+): Refused {
   // Versions stand in every greeting anyway.
   const told = { code, detail: code === 'version' ? detail : '', newest: null };
   const objection = { code, detail, newest: null };
-  return { ...refusal(peer, objection), send: encodeRefusal(told), byUs: true, believed: false };
+  return {
+    ...refusal(peer, objection),
+    send: encodeRefusal(told),
+    byUs: true,
+    authenticated: false,
+  };
 }
 
 /** Refuses a peer that has proved who it is. */
 export function refusePeer(objection: Objection, peer: PeerId): Refused {
   const send = encodeRefusal(objection);
-  return { ...refusal(peer, objection), send, byUs: true, believed: true };
+  return { ...refusal(peer, objection), send, byUs: true, authenticated: true };
 }
 
 /** A peer that has proved who it is refuses us. */
 export function refusedByPeer(objection: Objection, peer: PeerId): Refused {
-  return { ...refusal(peer, objection), send: null, byUs: false, believed: true };
+  return { ...refusal(peer, objection), send: null, byUs: false, authenticated: true };
 }
 
 /** The other side refuses us, in an envelope of its own. */
-export function refusedBy(envelope: Envelope, peer: PeerId | null, believed: boolean): Refused {
+export function refusedBy(
+  envelope: Envelope,
+  peer: PeerId | null,
+  authenticated: boolean,
+): Refused {
   const told = parseObjection(envelope.body);
-  const objection = told === undefined ? unreadable : heeded(told, believed);
-  return { ...refusal(peer, objection), send: null, byUs: false, believed };
+  const objection = told === undefined ? unreadable : trustedPartOf(told, authenticated);
+  return { ...refusal(peer, objection), send: null, byUs: false, authenticated };
 }
 
 /** The first option of the mesh, by the name that users know, in which two peers differ. */
@@ -150,8 +164,8 @@ const saysVersion = 'The other side reports no common protocol version. Upgrade 
 /**
  * Any process can send a refusal. From an unauthenticated side, only a plausible code counts.
  */
-function heeded(told: Objection, believed: boolean): Objection {
-  if (believed && told.detail !== '') return told;
+function trustedPartOf(told: Objection, authenticated: boolean): Objection {
+  if (authenticated && told.detail !== '') return told;
   const { code } = told;
   switch (code) {
     case 'secret':

@@ -16,18 +16,19 @@
 import type { Incarnation, PeerId } from '../../protocol/model/ids.ts';
 import type { Precedence } from '../../protocol/model/precedence.ts';
 import { commonVersion, type VersionRange } from '../../protocol/wire/version.ts';
-import type { MeshFingerprint, RefusalCode } from '../links/link-types.ts';
+import type { MeshFingerprint } from '../options/resolve-mesh.ts';
 import { isElsewhere } from './address-marks.ts';
 import { hasProof, makeProofs } from './authentication.ts';
+import type { RefusalCode } from './handshake-messages.ts';
 import {
   type Envelope,
   encodeEnvelope,
   encodeGreeting,
-  encodeShowing,
+  encodeProveBody,
   type Objection,
   parseEnvelope,
   parseGreeting,
-  parseShowing,
+  parseProveBody,
 } from './handshake-messages.ts';
 import {
   type Dissenter,
@@ -39,11 +40,11 @@ import {
   refusedBy,
   refusedByPeer,
   refusePeer,
-  refuseStranger,
+  refuseUnauthenticated,
 } from './handshake-refusals.ts';
 
-/** The peer at the other end, believed. */
-export interface RemotePeer {
+/** The peer at the other end, authenticated. */
+export interface PeerIdentity {
   readonly id: PeerId;
   readonly incarnation: Incarnation;
   /** The version to speak. */
@@ -64,14 +65,14 @@ export interface HandshakeOptions {
   readonly versions: VersionRange;
   /** Unpredictable, never used before. */
   readonly nonce: Uint8Array;
-  /** Asked about a peer once it is believed: what speaks against a link to it, if anything. */
-  admit(peer: RemotePeer): Objection | null;
+  /** Asked about a peer once it is authenticated: what speaks against a link to it, if anything. */
+  admit(peer: PeerIdentity): Objection | null;
 }
 
 /** What one message led to. `send` goes first, `null` for nothing. */
 export type HandshakeStep =
   | { readonly state: 'open'; readonly send: Uint8Array | null }
-  | { readonly state: 'linked'; readonly send: Uint8Array | null; readonly peer: RemotePeer }
+  | { readonly state: 'linked'; readonly send: Uint8Array | null; readonly peer: PeerIdentity }
   | Refused;
 
 /** One side of a handshake. After `linked` or `refused` it takes no more messages. */
@@ -87,7 +88,7 @@ const domain = Buffer.from('lockmesh handshake');
 
 type DiallerState =
   | { readonly state: 'greeted' }
-  | { readonly state: 'proved'; readonly peer: RemotePeer };
+  | { readonly state: 'proved'; readonly peer: PeerIdentity };
 
 /** The side that dialled `expected`. */
 export class DiallerHandshake implements Handshake {
@@ -142,20 +143,20 @@ export class DiallerHandshake implements Handshake {
     return this.#prove(peer, envelope.body);
   }
 
-  #prove(peer: RemotePeer, theirs: Uint8Array): HandshakeStep {
+  #prove(peer: PeerIdentity, theirs: Uint8Array): HandshakeStep {
     const { addresses, mesh, secrets } = this.#options;
     const objection = this.#options.admit(peer);
     const precedence = this.#options.precedence();
-    const body = encodeShowing({ mesh, precedence, objection, addresses });
+    const body = encodeProveBody({ mesh, precedence, objection, addresses });
     const proofs = makeProofs(secrets, transcript('dialler', [this.#body, theirs, body]));
     const send = encodeEnvelope({ kind: 'prove', body, proofs });
     this.#state = { state: 'proved', peer };
     if (objection === null) return { state: 'open', send };
-    return { state: 'refused', send, objection, byUs: true, peer: peer.id, believed: true };
+    return { state: 'refused', send, objection, byUs: true, peer: peer.id, authenticated: true };
   }
 
   #refuse(code: RefusalCode, detail: string): Refused {
-    return refuseStranger(code, detail, this.peer);
+    return refuseUnauthenticated(code, detail, this.peer);
   }
 }
 
@@ -163,7 +164,7 @@ type ListenerState =
   | { readonly state: 'listening' }
   | {
       readonly state: 'answered';
-      readonly peer: RemotePeer;
+      readonly peer: PeerIdentity;
       /** Both greetings, as they went over the wire. */
       readonly bodies: readonly [Uint8Array, Uint8Array];
     };
@@ -190,22 +191,22 @@ export class ListenerHandshake implements Handshake {
     if (this.#state.state === 'answered' && envelope?.kind === 'prove') {
       return this.#onProve(envelope, this.#state.peer, this.#state.bodies);
     }
-    return refuseStranger('malformed', notOurs, this.peer);
+    return refuseUnauthenticated('malformed', notOurs, this.peer);
   }
 
   #onGreet(envelope: Envelope): HandshakeStep {
     const { id, secrets, versions } = this.#options;
     const theirs = parseGreeting(envelope.body);
     if (theirs === undefined) {
-      return refuseStranger('malformed', 'The greeting has invalid fields', null);
+      return refuseUnauthenticated('malformed', 'The greeting has invalid fields', null);
     }
     const version = commonVersion(versions, theirs.versions);
     if (version === undefined) {
-      return refuseStranger('version', describeVersions(this.#options, theirs), theirs.id);
+      return refuseUnauthenticated('version', describeVersions(this.#options, theirs), theirs.id);
     }
     if (theirs.id === id) {
       const detail = `The dialling peer also has the id ${id}. Check the ids and the urls`;
-      return refuseStranger('wrong-peer', detail, theirs.id);
+      return refuseUnauthenticated('wrong-peer', detail, theirs.id);
     }
     const body = encodeGreeting(this.#options);
     const proofs = makeProofs(secrets, transcript('listener', [envelope.body, body]));
@@ -217,22 +218,22 @@ export class ListenerHandshake implements Handshake {
 
   #onProve(
     envelope: Envelope,
-    peer: RemotePeer,
+    peer: PeerIdentity,
     bodies: readonly [Uint8Array, Uint8Array],
   ): HandshakeStep {
     const { addresses, admit, id, mesh, precedence, secrets } = this.#options;
     const heard = transcript('dialler', [...bodies, envelope.body]);
     if (!hasProof(secrets, heard, envelope.proofs)) {
-      return refuseStranger('secret', describeNoSecret(peer.id), peer.id);
+      return refuseUnauthenticated('secret', describeNoSecret(peer.id), peer.id);
     }
-    const showing = parseShowing(envelope.body);
-    if (showing === undefined) {
-      return refuseStranger('malformed', 'The proof has invalid fields', peer.id);
+    const proveBody = parseProveBody(envelope.body);
+    if (proveBody === undefined) {
+      return refuseUnauthenticated('malformed', 'The proof has invalid fields', peer.id);
     }
-    const { objection: theirs } = showing;
-    const difference = findMeshDifference({ id, mesh }, { id: peer.id, mesh: showing.mesh });
+    const { objection: theirs } = proveBody;
+    const difference = findMeshDifference({ id, mesh }, { id: peer.id, mesh: proveBody.mesh });
     if (difference !== null) {
-      const dissenter = findDissenter(mesh, peer, { ...difference, options: showing });
+      const dissenter = findDissenter(mesh, peer, { ...difference, options: proveBody });
       const options = { mesh, precedence: precedence() };
       const refused =
         theirs === null
@@ -240,7 +241,7 @@ export class ListenerHandshake implements Handshake {
           : refusedByPeer(theirs, peer.id);
       return withDissenter(refused, dissenter);
     }
-    const marks = [addresses, showing.addresses] as const;
+    const marks = [addresses, proveBody.addresses] as const;
     const applicant = { ...peer, isElsewhere: isElsewhere(mesh.voters, marks, [id, peer.id]) };
     const objection = admit(applicant);
     // What a peer of another service holds against us is of no account.

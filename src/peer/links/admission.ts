@@ -13,15 +13,15 @@
  */
 
 import type { PeerId } from '../../protocol/model/ids.ts';
-import type { RemotePeer } from '../handshake/handshake.ts';
+import type { PeerIdentity } from '../handshake/handshake.ts';
 import type { Objection } from '../handshake/handshake-messages.ts';
-import type { MeshFingerprint } from './link-types.ts';
-import type { Way } from './way.ts';
+import type { MeshFingerprint } from '../options/resolve-mesh.ts';
+import type { Remote } from './remote.ts';
 
 export interface Applicant {
-  readonly peer: RemotePeer;
+  readonly peer: PeerIdentity;
   /** The other end of the new connection. */
-  readonly remote: string;
+  readonly remoteAddress: string;
   /** Who dialled whom. */
   readonly dialledBy: 'us' | 'them';
 }
@@ -30,7 +30,7 @@ export interface Admission {
   readonly us: PeerId;
   readonly mesh: MeshFingerprint;
   /** What is remembered of the peer; `undefined` when it is new. */
-  readonly way: Way | undefined;
+  readonly remote: Remote | undefined;
   /** Whether another peer that is no voter can be taken. */
   readonly hasRoom: boolean;
   readonly nowMs: number;
@@ -44,17 +44,17 @@ const silencePerLease = 2 / 5 + 1 / 20;
 
 export function findObjection(applicant: Applicant, admission: Admission): Objection | null {
   const { peer, dialledBy } = applicant;
-  const { us, way } = admission;
-  const outside = findOutside(peer.id, admission);
+  const { us, remote } = admission;
+  const outside = checkMembership(peer.id, admission);
   if (outside !== null) return outside;
-  if (way === undefined) return null;
-  const conflict = findConflict(applicant, way, admission);
-  if (way.isElsewhere(peer)) {
+  if (remote === undefined) return null;
+  const conflict = findConflict(applicant, remote, admission);
+  if (remote.isElsewhere(peer)) {
     if (conflict !== null) return elsewhere(applicant, admission);
-    if (way.state.state !== 'up') return findHomeFirst(applicant, way, admission);
+    if (remote.state.state !== 'up') return preferExpected(applicant, remote, admission);
   }
   if (conflict !== null) return conflict;
-  const { state } = way;
+  const { state } = remote;
   // The smaller id's connection stays, once it stands: before, it may never come to be.
   if (state.state === 'dialling' && state.opened && dialledBy === 'them' && peer.id > us) {
     return crossing;
@@ -63,30 +63,38 @@ export function findObjection(applicant: Applicant, admission: Admission): Objec
 }
 
 /** What speaks against this process in favour of another one with its id. */
-function findConflict(applicant: Applicant, way: Way, admission: Admission): Objection | null {
+function findConflict(
+  applicant: Applicant,
+  remote: Remote,
+  admission: Admission,
+): Objection | null {
   const { peer } = applicant;
-  if (way.newest !== null && peer.incarnation < way.newest) {
+  if (remote.newest !== null && peer.incarnation < remote.newest) {
     const detail =
       `a newer start of ${peer.id} is known. Its clock was set back, or another process has ` +
       'its id';
-    return { code: 'stale-incarnation', detail, newest: way.newest };
+    return { code: 'stale-incarnation', detail, newest: remote.newest };
   }
-  const { state } = way;
+  const { state } = remote;
   if (state.state !== 'up' || state.incarnation === peer.incarnation) return null;
-  if (state.isElsewhere && !way.isElsewhere(peer)) return null;
+  if (state.isElsewhere && !remote.isElsewhere(peer)) return null;
   return findDuplicate(applicant, state.connection.remote, admission);
 }
 
 /** Lets this peer dial the voter where it expects it, before one from elsewhere takes its place. */
-function findHomeFirst(applicant: Applicant, way: Way, admission: Admission): Objection | null {
-  if (way.isFirstDial) return crossing;
+function preferExpected(
+  applicant: Applicant,
+  remote: Remote,
+  admission: Admission,
+): Objection | null {
+  if (remote.isFirstDial) return crossing;
   const { mesh, nowMs } = admission;
-  return nowMs - way.downSinceMs < mesh.leaseMs ? elsewhere(applicant, admission) : null;
+  return nowMs - remote.downSinceMs < mesh.leaseMs ? elsewhere(applicant, admission) : null;
 }
 
-function elsewhere({ peer, remote }: Applicant, { us }: Admission): Objection {
+function elsewhere({ peer, remoteAddress }: Applicant, { us }: Admission): Objection {
   const detail =
-    `${peer.id} at ${remote} has other addresses for the voters than ${us}. It may belong to ` +
+    `${peer.id} at ${remoteAddress} has other addresses for the voters than ${us}. It may belong to ` +
     'another service, or two processes have its id. Give each service its own mesh name or ' +
     'secret, and each process its own id';
   return { code: 'wrong-peer', detail, newest: null };
@@ -98,7 +106,7 @@ const crossing: Objection = {
   newest: null,
 };
 
-function findOutside(peer: PeerId, { us, mesh, way, hasRoom }: Admission): Objection | null {
+function checkMembership(peer: PeerId, { us, mesh, remote, hasRoom }: Admission): Objection | null {
   const { members, voters } = mesh;
   if (voters.includes(peer)) return null;
   if (!members) {
@@ -113,19 +121,20 @@ function findOutside(peer: PeerId, { us, mesh, way, hasRoom }: Admission): Objec
       'Members link only with voters. Check the urls in voters';
     return { code: 'not-a-member', detail, newest: null };
   }
-  if (way !== undefined || hasRoom) return null;
+  if (remote !== undefined || hasRoom) return null;
   const detail = `${us} has reached limits.membersMax. Raise this limit, or run fewer members`;
   return { code: 'crowded', detail, newest: null };
 }
 
 function findDuplicate(
-  { peer, remote }: Applicant,
-  olderRemote: string,
-  { mesh, nowMs, us, way }: Admission,
+  { peer, remoteAddress }: Applicant,
+  olderAddress: string,
+  { mesh, nowMs, us, remote }: Admission,
 ): Objection | null {
-  if (way === undefined || nowMs - way.heardAtMs >= mesh.leaseMs * silencePerLease) return null;
+  if (remote === undefined || nowMs - remote.heardAtMs >= mesh.leaseMs * silencePerLease)
+    return null;
   const detail =
-    `two processes use the id ${peer.id}. Peer ${us} hears them at ${olderRemote} and ` +
-    `${remote}. Give each process its own id`;
+    `two processes use the id ${peer.id}. Peer ${us} hears them at ${olderAddress} and ` +
+    `${remoteAddress}. Give each process its own id`;
   return { code: 'duplicate', detail, newest: null };
 }

@@ -5,18 +5,20 @@
  *
  * One link per pair. A peer is dialled when there is no link to it; when both dial at once, the
  * connection that the smaller id dialled stays (admission.ts). Whether a peer is waited for,
- * dialled or linked is the state of its way (way.ts). Accepted connections are strangers'
+ * dialled or linked is the state of its remote (way.ts). Accepted connections are inbound'
  * (strangers.ts), and dialled ones the dials' (dials.ts), until both ends have proved who they are.
  */
 
-import type { PeerId } from '../../protocol/model/ids.ts';
+import type { Incarnation, PeerId } from '../../protocol/model/ids.ts';
+import type { OptionsDiffer } from '../../protocol/model/input.ts';
+import type { Precedence } from '../../protocol/model/precedence.ts';
 import { protocolVersions } from '../../protocol/wire/version.ts';
 import { markAddresses } from '../handshake/address-marks.ts';
 import { nonceBytes } from '../handshake/authentication.ts';
 import {
   type HandshakeOptions,
   ListenerHandshake,
-  type RemotePeer,
+  type PeerIdentity,
 } from '../handshake/handshake.ts';
 import type { Objection } from '../handshake/handshake-messages.ts';
 import type { Refused } from '../handshake/handshake-refusals.ts';
@@ -24,14 +26,70 @@ import type { Runtime } from '../runtime/runtime.ts';
 import type { Connection, Listener } from '../runtime/transport.ts';
 import { type Applicant, findObjection } from './admission.ts';
 import { refusedRedialMsMax, type Setback } from './backoff.ts';
-import { Dials } from './dials.ts';
-import type { LinkStatus, LinksEvents, LinksOptions, Refusal } from './link-types.ts';
-import { fullBytes, handshakeTimeoutOf } from './link-types.ts';
+import { Inbound } from './inbound.ts';
+import { Outbound } from './outbound.ts';
+import type { Refusal } from './refusal-reports.ts';
 import { RefusalReports } from './refusal-reports.ts';
-import { Strangers } from './strangers.ts';
+import type { LinkStatus, Remote } from './remote.ts';
+import { Remotes, type RemotesOptions } from './remotes.ts';
 import { TrackedTransport } from './tracked-transport.ts';
-import type { Way } from './way.ts';
-import { Ways } from './ways.ts';
+
+export interface LinksOptions extends RemotesOptions {
+  /** Greater than that of every earlier start of this peer. */
+  readonly incarnation: Incarnation;
+  /** Whether this peer votes now; `null` if it is no voter. */
+  precedence(): Precedence | null;
+  /** Whether to accept connections, where the runtime's transport listens. */
+  readonly listens: boolean;
+  /** The mesh's secrets: each proves and is taken as proof, for rotation. At most 4; none: `[]`. */
+  readonly secrets: readonly string[];
+}
+
+/**
+ * What happens to the links. Called from the transport's callbacks and from `wake`, and never from
+ * within `send`, `drop`, `status` or `close`; never after `close`. For each peer `onUp` and
+ * `onDown` (or a `drop`) alternate.
+ */
+export interface LinksEvents {
+  /** A link stands and both ends have proved who they are. */
+  onUp(peer: PeerId, incarnation: Incarnation): void;
+  /** It broke or was replaced. Not called for one that `drop` or `refuse` closed. */
+  onDown(peer: PeerId, reason: string): void;
+  /** The bytes are the receiver's until it returns. */
+  onMessage(peer: PeerId, bytes: Uint8Array): void;
+  /** A handshake failed or a peer sent nonsense; for the log, already limited in rate. */
+  onRefused(refusal: Refusal): void;
+  /** A peer of this mesh was refused, or refused this one, because its mesh options differ. */
+  onDissenter(dissenter: Omit<OptionsDiffer, 'type'>, detail: string): void;
+  /**
+   * Another live process has our id: a peer has refused us for half a lease on end, and that
+   * process may have a quorum. Fatal.
+   */
+  onDuplicate(detail: string): void;
+  /** A peer has heard of a newer incarnation of us, so our wall clock was set back. */
+  onStale(newest: Incarnation): void;
+  /** A link that was full takes messages again. */
+  onDrained(): void;
+  /** `nextWakeMs` may have become sooner. */
+  onScheduled(): void;
+}
+
+/**
+ * A link with more bytes than this waiting to leave is full: the core keeps further messages until
+ * they have left, so that what is sent is fresh, and the operating system always has enough to do.
+ */
+export const fullBytes: number = 64 * 1024;
+
+/** The least that a handshake may take: a loaded machine needs some time for it. */
+const handshakeMsMin = 250;
+
+/**
+ * A connection that is silent in its handshake is given up after half a lease. Otherwise it would
+ * keep two peers apart for many short leases.
+ */
+function handshakeTimeoutOf({ limits, mesh }: LinksOptions): number {
+  return Math.min(limits.handshakeTimeoutMs, Math.max(handshakeMsMin, mesh.leaseMs / 2));
+}
 
 /** How long `close` lets what was sent leave before it cuts the connections. */
 const closeMs = 1_000;
@@ -41,9 +99,9 @@ export class Links {
   readonly #runtime: Runtime;
   readonly #events: LinksEvents;
   readonly #transport: TrackedTransport;
-  readonly #ways: Ways;
-  readonly #strangers: Strangers;
-  readonly #dials: Dials;
+  readonly #remotes: Remotes;
+  readonly #inbound: Inbound;
+  readonly #outbound: Outbound;
   readonly #addressMarks: Uint8Array;
   readonly #reports = new RefusalReports();
   /** Peers whose links are full. */
@@ -63,19 +121,20 @@ export class Links {
     this.#events = events;
     this.#transport = transport;
     this.#addressMarks = markAddresses(options.mesh.voters, options.addresses);
-    this.#ways = new Ways(options, runtime);
-    this.#strangers = new Strangers(strangersMax, {
+    this.#remotes = new Remotes(options, runtime);
+    this.#inbound = new Inbound(strangersMax, {
       onLinked: (connection, peer) => this.#onLinked(connection, peer),
-      onRefused: (connection, refused) => this.#onStrangerRefused(connection, refused),
+      onRefused: (connection, refused) => this.#onInboundRefused(connection, refused),
     });
     const handshakeOptions = (connection: Connection): HandshakeOptions =>
       this.#handshakeOptions(connection, 'us');
-    this.#dials = new Dials(
+    this.#outbound = new Outbound(
       { transport, handshakeTimeoutMs, handshakeOptions, now: () => runtime.monotonic() },
       {
         onLinked: (connection, peer) => this.#onLinked(connection, peer),
-        onRefused: (way, connection, refused) => this.#onDialRefused(way, connection, refused),
-        onFailed: (way, reason) => this.#onDialFailed(way, reason),
+        onRefused: (remote, connection, refused) =>
+          this.#onDialRefused(remote, connection, refused),
+        onFailed: (remote, reason) => this.#onDialFailed(remote, reason),
       },
     );
   }
@@ -109,7 +168,7 @@ export class Links {
    * before is closed.
    */
   send(peer: PeerId, bytes: Uint8Array): void {
-    const state = this.#ways.find(peer)?.state;
+    const state = this.#remotes.find(peer)?.state;
     if (state?.state !== 'up' || this.#isClosed) return;
     const { connection } = state;
     const most = this.#options.limits.backlogBytesMax;
@@ -131,7 +190,7 @@ export class Links {
    */
   refuse(peer: PeerId, detail: string): void {
     const remote = this.#drop(peer, 'refused', detail);
-    if (remote !== undefined) this.#reportNonsense(peer, remote, detail);
+    if (remote !== undefined) this.#reportMalformed(peer, remote, detail);
   }
 
   /** Does what has come due. Early and extra calls are harmless. */
@@ -141,24 +200,24 @@ export class Links {
       if (nowMs >= this.#cutAtMs) this.#transport.destroyAll('Peer closed');
       return;
     }
-    this.#strangers.wake(nowMs);
-    for (const way of this.#ways.voters()) {
-      if (this.#isClosed || way.wakeAtMs > nowMs) continue;
-      if (way.state.state === 'dialling') this.#dials.expire(way);
-      else this.#dials.start(way, nowMs);
+    this.#inbound.wake(nowMs);
+    for (const remote of this.#remotes.voters()) {
+      if (this.#isClosed || remote.wakeAtMs > nowMs) continue;
+      if (remote.state.state === 'dialling') this.#outbound.expire(remote);
+      else this.#outbound.start(remote, nowMs);
     }
   }
 
   /** The moment of the runtime's monotonic clock at which `wake` is next due. */
   nextWakeMs(): number | undefined {
     if (this.#cutAtMs !== undefined) return this.#transport.isIdle ? undefined : this.#cutAtMs;
-    const wakeAtMs = Math.min(this.#strangers.wakeAtMs, this.#ways.wakeAtMs);
+    const wakeAtMs = Math.min(this.#inbound.wakeAtMs, this.#remotes.wakeAtMs);
     return wakeAtMs === Number.POSITIVE_INFINITY ? undefined : wakeAtMs;
   }
 
-  /** How the ways to the other voters stand, then those to members. */
+  /** How the remotes to the other voters stand, then those to members. */
   status(): readonly LinkStatus[] {
-    return this.#ways.all().map((way) => way.status());
+    return this.#remotes.all().map((remote) => remote.status());
   }
 
   /**
@@ -168,8 +227,9 @@ export class Links {
   async close(): Promise<void> {
     if (this.#cutAtMs === undefined) {
       this.#cutAtMs = this.#runtime.monotonic() + closeMs;
-      for (const way of this.#ways.all()) way.close('Peer closed', this.#runtime.monotonic());
-      this.#strangers.destroy('Peer closed');
+      for (const remote of this.#remotes.all())
+        remote.close('Peer closed', this.#runtime.monotonic());
+      this.#inbound.destroy('Peer closed');
     }
     await this.#listener?.close();
     await this.#transport.idle();
@@ -186,43 +246,43 @@ export class Links {
     }
     const handshake = new ListenerHandshake(this.#handshakeOptions(connection, 'them'));
     const deadlineMs = this.#runtime.monotonic() + handshakeTimeoutOf(this.#options);
-    this.#strangers.add(connection, handshake, deadlineMs);
+    this.#inbound.add(connection, handshake, deadlineMs);
     this.#events.onScheduled();
   }
 
-  #onStrangerRefused(connection: Connection, refused: Refused): void {
+  #onInboundRefused(connection: Connection, refused: Refused): void {
     if (this.#isClosed) return;
     this.#report(connection, refused);
-    const way = refused.peer === null ? undefined : this.#ways.find(refused.peer);
-    if (way !== undefined) this.#heed(way, refused);
+    const remote = refused.peer === null ? undefined : this.#remotes.find(refused.peer);
+    if (remote !== undefined) this.#checkOwnIdentity(remote, refused);
   }
 
-  #onDialRefused(way: Way, connection: Connection, refused: Refused): void {
+  #onDialRefused(remote: Remote, connection: Connection, refused: Refused): void {
     if (this.#isClosed) return;
-    way.refused(refused, this.#runtime.monotonic());
+    remote.refused(refused, this.#runtime.monotonic());
     this.#report(connection, refused);
-    this.#heed(way, refused);
+    this.#checkOwnIdentity(remote, refused);
     this.#events.onScheduled();
   }
 
-  #onDialFailed(way: Way, reason: string): void {
+  #onDialFailed(remote: Remote, reason: string): void {
     if (this.#isClosed) return;
-    way.ended('failed', reason, this.#runtime.monotonic());
+    remote.ended('failed', reason, this.#runtime.monotonic());
     this.#events.onScheduled();
   }
 
-  #onLinked(connection: Connection, peer: RemotePeer): void {
+  #onLinked(connection: Connection, peer: PeerIdentity): void {
     if (this.#isClosed) return;
-    const way = this.#ways.take(peer.id);
-    const before = way.state;
-    way.linked(connection, peer, this.#runtime.monotonic());
+    const remote = this.#remotes.take(peer.id);
+    const before = remote.state;
+    remote.linked(connection, peer, this.#runtime.monotonic());
     this.#full.delete(peer.id);
-    this.#strangers.supersede(peer.id);
+    this.#inbound.supersede(peer.id);
     connection.attach({
       onOpen() {},
-      onMessage: (bytes) => this.#onMessage(way, connection, bytes),
-      onDrain: () => this.#onDrain(way, connection),
-      onClose: (reason, misused) => this.#onLinkClosed(way, connection, { reason, misused }),
+      onMessage: (bytes) => this.#onMessage(remote, connection, bytes),
+      onDrain: () => this.#onDrain(remote, connection),
+      onClose: (reason, misused) => this.#onLinkClosed(remote, connection, { reason, misused }),
     });
     if (before.state === 'dialling' && before.connection !== connection) {
       before.connection.destroy('Both peers dialled at once; the other connection stays');
@@ -232,42 +292,46 @@ export class Links {
       this.#events.onDown(peer.id, reason);
     }
     // The driver may have closed everything when it heard that the older link is down.
-    if (this.#isUp(way, connection)) this.#events.onUp(peer.id, peer.incarnation);
+    if (this.#isUp(remote, connection)) this.#events.onUp(peer.id, peer.incarnation);
     this.#events.onScheduled();
   }
 
-  #onMessage(way: Way, connection: Connection, bytes: Uint8Array): void {
-    if (!this.#isUp(way, connection)) return;
-    way.heard(this.#runtime.monotonic());
-    this.#events.onMessage(way.peer, bytes);
+  #onMessage(remote: Remote, connection: Connection, bytes: Uint8Array): void {
+    if (!this.#isUp(remote, connection)) return;
+    remote.heard(this.#runtime.monotonic());
+    this.#events.onMessage(remote.peer, bytes);
   }
 
-  #onDrain(way: Way, connection: Connection): void {
-    if (this.#isUp(way, connection) && this.#full.delete(way.peer)) this.#events.onDrained();
+  #onDrain(remote: Remote, connection: Connection): void {
+    if (this.#isUp(remote, connection) && this.#full.delete(remote.peer)) this.#events.onDrained();
   }
 
-  #onLinkClosed(way: Way, connection: Connection, end: { reason: string; misused: boolean }): void {
-    if (!this.#isUp(way, connection)) return;
+  #onLinkClosed(
+    remote: Remote,
+    connection: Connection,
+    end: { reason: string; misused: boolean },
+  ): void {
+    if (!this.#isUp(remote, connection)) return;
     const { reason, misused } = end;
-    this.#full.delete(way.peer);
-    way.ended(misused ? 'refused' : 'lost', reason, this.#runtime.monotonic());
-    if (misused) this.#reportNonsense(way.peer, connection.remote, reason);
-    this.#events.onDown(way.peer, reason);
+    this.#full.delete(remote.peer);
+    remote.ended(misused ? 'refused' : 'lost', reason, this.#runtime.monotonic());
+    if (misused) this.#reportMalformed(remote.peer, connection.remote, reason);
+    this.#events.onDown(remote.peer, reason);
     this.#events.onScheduled();
   }
 
   /** Whether that is the present link; what a former one still brings is ignored. */
-  #isUp(way: Way, connection: Connection): boolean {
-    return !this.#isClosed && way.state.state === 'up' && way.state.connection === connection;
+  #isUp(remote: Remote, connection: Connection): boolean {
+    return !this.#isClosed && remote.state.state === 'up' && remote.state.connection === connection;
   }
 
   /** The other end of the link that it closed; `undefined` when there was none. */
   #drop(peer: PeerId, setback: Setback, reason: string): string | undefined {
-    const way = this.#ways.find(peer);
-    if (way?.state.state !== 'up' || this.#isClosed) return undefined;
-    const { connection } = way.state;
+    const remote = this.#remotes.find(peer);
+    if (remote?.state.state !== 'up' || this.#isClosed) return undefined;
+    const { connection } = remote.state;
     this.#full.delete(peer);
-    way.ended(setback, reason, this.#runtime.monotonic());
+    remote.ended(setback, reason, this.#runtime.monotonic());
     connection.close(reason);
     return connection.remote;
   }
@@ -283,28 +347,28 @@ export class Links {
       secrets,
       versions: protocolVersions,
       nonce: this.#runtime.randomBytes(nonceBytes),
-      admit: (peer) => this.#admit({ peer, remote: connection.remote, dialledBy }),
+      admit: (peer) => this.#admit({ peer, remoteAddress: connection.remote, dialledBy }),
     };
   }
 
   #admit(applicant: Applicant): Objection | null {
-    const way = this.#ways.find(applicant.peer.id);
-    if (applicant.dialledBy === 'us') way?.answered(applicant.peer);
+    const remote = this.#remotes.find(applicant.peer.id);
+    if (applicant.dialledBy === 'us') remote?.answered(applicant.peer);
     return findObjection(applicant, {
       us: this.#options.id,
       mesh: this.#options.mesh,
-      way,
-      hasRoom: this.#ways.hasRoom,
+      remote,
+      hasRoom: this.#remotes.hasRoom,
       nowMs: this.#runtime.monotonic(),
     });
   }
 
   /** What a peer that we believe holds against us may be about more than this one handshake. */
-  #heed(way: Way, { objection, byUs, believed }: Refused): void {
+  #checkOwnIdentity(remote: Remote, { objection, byUs, authenticated }: Refused): void {
     const { code, detail, newest } = objection;
-    if (byUs || !believed || code === 'crossing') return;
-    const isDuplicate = way.refusedAsDuplicate(code, this.#runtime.monotonic());
-    if (isDuplicate && !this.#outweighs && !this.#toldDuplicate) {
+    if (byUs || !authenticated || code === 'crossing') return;
+    const isDuplicate = remote.refusedAsDuplicate(code, this.#runtime.monotonic());
+    if (isDuplicate && !this.#blocksOtherQuorum && !this.#toldDuplicate) {
       this.#toldDuplicate = true;
       this.#events.onDuplicate(detail);
     }
@@ -314,29 +378,29 @@ export class Links {
   }
 
   /** Whether the voters that are not linked are too few for a quorum of another process. */
-  get #outweighs(): boolean {
+  get #blocksOtherQuorum(): boolean {
     const { quorum, voters } = this.#options.mesh;
-    const linked = [...this.#ways.voters()].filter(({ state }) => state.state === 'up').length;
+    const linked = [...this.#remotes.voters()].filter(({ state }) => state.state === 'up').length;
     return linked > voters.length - quorum;
   }
 
-  #reportNonsense(peer: PeerId, remote: string, detail: string): void {
+  #reportMalformed(peer: PeerId, remote: string, detail: string): void {
     const refusal = { code: 'malformed', detail, peer, remote, byUs: true } as const;
     this.#reportTo(refusal, true);
   }
 
   #report({ remote }: Connection, refused: Refused): void {
-    const { objection, peer, byUs, believed, dissenter } = refused;
+    const { objection, peer, byUs, authenticated, dissenter } = refused;
     const { code, detail } = objection;
     if (dissenter !== undefined) {
       const againInMs = refusedRedialMsMax + 2 * handshakeTimeoutOf(this.#options);
       this.#events.onDissenter({ ...dissenter, againInMs }, detail);
     }
-    if (code !== 'crossing') this.#reportTo({ code, detail, peer, remote, byUs }, believed);
+    if (code !== 'crossing') this.#reportTo({ code, detail, peer, remote, byUs }, authenticated);
   }
 
-  #reportTo(refusal: Omit<Refusal, 'suppressed'>, believed: boolean): void {
-    const suppressed = this.#reports.take({ ...refusal, believed }, this.#runtime.monotonic());
+  #reportTo(refusal: Omit<Refusal, 'suppressed'>, authenticated: boolean): void {
+    const suppressed = this.#reports.take({ ...refusal, authenticated }, this.#runtime.monotonic());
     if (suppressed !== undefined) this.#events.onRefused({ ...refusal, suppressed });
   }
 }

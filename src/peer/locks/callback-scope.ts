@@ -3,7 +3,7 @@
  */
 
 import type { Lock } from '../api/lock.ts';
-import type { Log } from '../events/logging.ts';
+import type { Log } from '../events/log.ts';
 import { describeNames } from '../options/call-checks.ts';
 import { runHolding } from '../runtime/reentrancy.ts';
 import type { HeldLock, LockEnd } from './held-lock.ts';

@@ -5,7 +5,6 @@
 import { isIPv4 } from 'node:net';
 import { ConfigError } from '../api/errors.ts';
 import type { ListenAddress, ListenServer, TlsOptions } from '../api/options.ts';
-import type { SharedServer } from '../runtime/shared-server.ts';
 import {
   describeValue,
   isRecord,
@@ -14,6 +13,13 @@ import {
   recordOf,
   refuse,
 } from './option-checks.ts';
+
+/** A server that the application made, makes listen, and closes. */
+export interface SharedServer {
+  readonly server: ListenServer['server'];
+  /** Upgrades to other paths are left to the application. */
+  readonly path: string;
+}
 
 /** Where a peer listens, complete but for a host that means every address. */
 export type ResolvedListen = ListenAddress | SharedServer;

@@ -3,7 +3,7 @@
  */
 
 import { isPeerId, type PeerId } from '../../protocol/model/ids.ts';
-import type { MeshFingerprint } from '../links/link-types.ts';
+import type { MeshOptions } from '../../protocol/model/options.ts';
 import {
   booleanOf,
   describeValue,
@@ -12,6 +12,12 @@ import {
   type RawOptions,
   refuse,
 } from './option-checks.ts';
+
+/** What must be equal on all peers of a mesh, its name included; compared in the handshake. */
+export interface MeshFingerprint extends MeshOptions {
+  /** Tells meshes apart that share a network, and perhaps a secret. */
+  readonly name: string;
+}
 
 const defaults = Object.freeze({ leaseMs: 10_000, maxClockDrift: 0.01, mesh: 'lockmesh' });
 

@@ -6,14 +6,12 @@
 import { resolve } from 'node:path';
 import { Writable } from 'node:stream';
 import { isPeerId, type PeerId } from '../../protocol/model/ids.ts';
-import { defaultLimits, type Limits } from '../../protocol/model/options.ts';
 import { ConfigError } from '../api/errors.ts';
-import type { Logger, PeerOptions, TlsOptions } from '../api/options.ts';
+import type { Logger } from '../api/logger.ts';
+import type { PeerOptions, TlsOptions } from '../api/options.ts';
 import type { TraceListener } from '../api/trace-record.ts';
 import type { QueryScope } from '../api/web-locks.ts';
-import { fromWinston, isWinston } from '../events/logging.ts';
-import { defaultLinkLimits, type LinkLimits, type MeshFingerprint } from '../links/link-types.ts';
-import { defaultTraceLimits, type TraceLimits } from '../trace/trace-limits.ts';
+import { limitsOf, type ResolvedLimits } from './limits.ts';
 import {
   booleanOf,
   describeValue,
@@ -31,10 +29,10 @@ import {
   secretsOf,
   tlsOf,
 } from './resolve-access.ts';
-import { meshOf } from './resolve-mesh.ts';
+import { type MeshFingerprint, meshOf } from './resolve-mesh.ts';
 
 /** Complete and consistent options, in the words of the inside. */
-export interface ResolvedOptions {
+export interface ResolvedOptions extends ResolvedLimits {
   readonly id: PeerId;
   readonly mesh: MeshFingerprint;
   /** Where the other voters are dialled. */
@@ -55,11 +53,8 @@ export interface ResolvedOptions {
   readonly stateFile: string | null;
   /** `null` for the default one, `false` for silence. */
   readonly logger: Logger | false | null;
-  readonly limits: Limits;
-  readonly linkLimits: LinkLimits;
   /** `null` for none. */
   readonly trace: string | Writable | TraceListener | null;
-  readonly traceLimits: TraceLimits;
 }
 
 /** Complete: a missing or misspelled name does not compile, since it is made of `PeerOptions`. */
@@ -94,13 +89,6 @@ const defaults = Object.freeze({
   maxClockAheadMs: 3_600_000,
   prepareTimeoutMs: 2_000,
 });
-
-/** The limits that users set; how long a handshake may take is not among them. */
-const limitNames = Object.freeze(
-  [defaultLimits, defaultLinkLimits, defaultTraceLimits]
-    .flatMap((limits) => Object.keys(limits))
-    .filter((name) => name !== 'handshakeTimeoutMs'),
-);
 
 const votersMax = 32;
 
@@ -228,6 +216,22 @@ function loggerOf(raw: RawOptions): Logger | false | null {
   return refuse('logger', wanted, describeValue(logger));
 }
 
+/** Those of winston take the message first, and would lose it here. */
+function isWinston(logger: object): logger is WinstonLogger {
+  return 'configure' in logger && 'log' in logger && 'transports' in logger;
+}
+
+interface WinstonLogger {
+  log(entry: { readonly level: string; readonly message: string }): void;
+}
+
+function fromWinston(logger: WinstonLogger): Logger {
+  const at = (level: keyof Logger) => {
+    return (fields: object, message: string) => logger.log({ ...fields, level, message });
+  };
+  return { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') };
+}
+
 function isLogger(value: unknown): value is Logger {
   const levels = ['debug', 'info', 'warn', 'error'];
   return isRecord(value) && levels.every((level) => typeof value[level] === 'function');
@@ -242,28 +246,6 @@ function traceOf({ trace }: RawOptions): ResolvedOptions['trace'] {
 
 function isListener(value: unknown): value is TraceListener {
   return typeof value === 'function';
-}
-
-function limitsOf(raw: RawOptions): Pick<ResolvedOptions, 'limits' | 'linkLimits' | 'traceLimits'> {
-  const given = raw.limits === undefined ? {} : recordOf('limits', raw.limits, limitNames);
-  const checked: Record<string, number> = {};
-  for (const [name, value] of Object.entries(given)) {
-    if (value === undefined) continue;
-    const min = /bytesmax$/i.test(name) ? 65_536 : 1;
-    checked[name] = numberOf(`limits.${name}`, value, { min, max: 1_000_000_000, whole: true });
-  }
-  return {
-    limits: overlay(defaultLimits, checked),
-    linkLimits: overlay(defaultLinkLimits, checked),
-    traceLimits: overlay(defaultTraceLimits, checked),
-  };
-}
-
-/** `base` with the values of `given` in place of those of the same name. */
-function overlay<Values extends object>(base: Values, given: Record<string, number>): Values {
-  const names = Object.keys(base);
-  const known = Object.entries(given).filter(([name]) => names.includes(name));
-  return { ...base, ...Object.fromEntries(known) };
 }
 
 /** A peer votes and listens, or is a member of a mesh that takes members. */

@@ -5,7 +5,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { randomBytes } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
-import { lonePeers } from '../events/lone-peers.ts';
+import { lonePeers } from './lone-peers.ts';
 import { nodeTimers } from './node-timers.ts';
 import type { Collector, LonePeers, Runtime, StepWatcher, Storage, Timer } from './runtime.ts';
 import { StateFile } from './state-file.ts';

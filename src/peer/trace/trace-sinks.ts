@@ -10,7 +10,7 @@ import { stat } from 'node:fs/promises';
 import type { Writable } from 'node:stream';
 import { ConfigError } from '../api/errors.ts';
 import type { TraceListener, TraceRecord } from '../api/trace-record.ts';
-import type { TraceLimits } from './trace-limits.ts';
+import type { TraceLimits } from '../options/limits.ts';
 import type { TraceSink } from './tracer.ts';
 
 /**

@@ -7,18 +7,12 @@ import type { Server as HttpServer, IncomingMessage } from 'node:http';
 import type { Server as HttpsServer } from 'node:https';
 import type { Duplex } from 'node:stream';
 import { ConfigError } from '../api/errors.ts';
-import { nodeTimers } from './node-timers.ts';
-import type { Listener } from './transport.ts';
-import { type OnUpgrade, urlOf } from './upgrade-listener.ts';
+import type { SharedServer } from '../options/resolve-access.ts';
+import { nodeTimers } from '../runtime/node-timers.ts';
+import type { Listener } from '../runtime/transport.ts';
+import { type OnUpgrade, urlOf } from './own-port.ts';
 
 type Server = HttpServer | HttpsServer;
-
-/** A server that the application made, makes listen, and closes. */
-export interface SharedServer {
-  readonly server: Server;
-  /** Upgrades to other paths are left to the application. */
-  readonly path: string;
-}
 
 /** Newer versions of Node ask this before they take a request for an upgrade. */
 interface AskingServer {

@@ -1,5 +1,5 @@
 /**
- * The way to one other peer: what links.ts remembers of it, and in which of three states it is.
+ * The remote to one other peer: what links.ts remembers of it, and in which of three states it is.
  *
  *             dial due                 welcomed
  *     waiting ────────▶ dialling ─────────────────▶ up
@@ -10,13 +10,34 @@
  */
 
 import type { Incarnation, PeerId } from '../../protocol/model/ids.ts';
-import type { RemotePeer } from '../handshake/handshake.ts';
+import type { PeerIdentity } from '../handshake/handshake.ts';
+import type { RefusalCode } from '../handshake/handshake-messages.ts';
 import type { Refused } from '../handshake/handshake-refusals.ts';
 import type { Connection } from '../runtime/transport.ts';
 import { redialDelayMs, type Setback } from './backoff.ts';
-import type { LinkStatus, RefusalCode } from './link-types.ts';
 
-export type WayState =
+/** How the remote to one peer stands. `sinceMs` is a moment of the runtime's monotonic clock. */
+export type LinkStatus =
+  | {
+      readonly state: 'up';
+      readonly peer: PeerId;
+      readonly sinceMs: number;
+      readonly incarnation: Incarnation;
+      readonly remote: string;
+    }
+  | {
+      readonly state: 'down';
+      readonly peer: PeerId;
+      readonly sinceMs: number;
+      /** Where it is dialled; `null` when it is not. */
+      readonly address: string | null;
+      /** Failed dials, and links that broke at once, in a row. */
+      readonly attempts: number;
+      /** What became of the last one, or why the link went; `null` before the first. */
+      readonly lastError: string | null;
+    };
+
+export type RemoteState =
   | {
       readonly state: 'waiting';
       /** When to dial; Infinity for a peer that is never dialled. */
@@ -26,7 +47,7 @@ export type WayState =
       readonly state: 'dialling';
       readonly connection: Connection;
       readonly deadlineMs: number;
-      /** Whether the connection stands and the handshake is under way. */
+      /** Whether the connection stands and the handshake is under remote. */
       readonly opened: boolean;
     }
   | {
@@ -42,7 +63,7 @@ export type WayState =
  */
 const steadyMs = 1_000;
 
-export interface WayOptions {
+export interface RemoteOptions {
   readonly us: PeerId;
   readonly peer: PeerId;
   /** Where it listens; `null` when it is not to be dialled. */
@@ -52,13 +73,13 @@ export interface WayOptions {
   random(): number;
 }
 
-export class Way {
+export class Remote {
   readonly peer: PeerId;
   readonly address: string | null;
   readonly #us: PeerId;
   readonly #leaseMs: number;
   readonly #random: () => number;
-  #state: WayState;
+  #state: RemoteState;
   /** The newest incarnation that was ever linked, of those not elsewhere; `null` before. */
   #newest: Incarnation | null = null;
   /** The incarnation that answered the latest dial; `null` before the first answer. */
@@ -74,7 +95,7 @@ export class Way {
   /** Since when every answer of this peer was that we are a duplicate. */
   #duplicateSinceMs: number | null = null;
 
-  constructor(options: WayOptions) {
+  constructor(options: RemoteOptions) {
     this.peer = options.peer;
     this.address = options.address;
     this.#us = options.us;
@@ -84,7 +105,7 @@ export class Way {
     this.#state = { state: 'waiting', dialAtMs: this.#earliest(options.nowMs) };
   }
 
-  get state(): WayState {
+  get state(): RemoteState {
     return this.#state;
   }
 
@@ -105,7 +126,7 @@ export class Way {
     return this.address !== null && this.#failures === 0;
   }
 
-  /** When something is due on this way; Infinity when nothing is. */
+  /** When something is due on this remote; Infinity when nothing is. */
   get wakeAtMs(): number {
     switch (this.#state.state) {
       case 'waiting':
@@ -128,16 +149,16 @@ export class Way {
   }
 
   /** The peer has answered a dial, and proved who it is. */
-  answered({ incarnation }: RemotePeer): void {
+  answered({ incarnation }: PeerIdentity): void {
     this.#answered = incarnation;
   }
 
   /** Whether it is another process than the one that this peer expects or has dialled. */
-  isElsewhere({ incarnation, isElsewhere }: RemotePeer): boolean {
+  isElsewhere({ incarnation, isElsewhere }: PeerIdentity): boolean {
     return isElsewhere && this.address !== null && incarnation !== this.#answered;
   }
 
-  linked(connection: Connection, peer: RemotePeer, nowMs: number): void {
+  linked(connection: Connection, peer: PeerIdentity, nowMs: number): void {
     const { incarnation } = peer;
     const isElsewhere = this.isElsewhere(peer);
     this.#state = { state: 'up', connection, incarnation, isElsewhere, sinceMs: nowMs };
@@ -195,7 +216,7 @@ export class Way {
   }
 
   /**
-   * The peer, believed, refused us: whether it has done so as a duplicate for so long that what it
+   * The peer, authenticated, refused us: whether it has done so as a duplicate for so long that what it
    * hears cannot be the remains of our earlier run.
    */
   refusedAsDuplicate(code: RefusalCode, nowMs: number): boolean {

@@ -1,22 +1,32 @@
 /**
- * The ways to all other peers: one to each voter from the start, one to each member once it is
+ * The remotes to all other peers: one to each voter from the start, one to each member once it is
  * linked. Members without a link are remembered, for their newest incarnation, until there are too
  * many.
  */
 
 import type { PeerId } from '../../protocol/model/ids.ts';
+import type { LinkLimits } from '../options/limits.ts';
+import type { MeshFingerprint } from '../options/resolve-mesh.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import type { LinksOptions } from './link-types.ts';
-import { Way } from './way.ts';
 
-export class Ways {
-  readonly #options: LinksOptions;
+import { Remote } from './remote.ts';
+
+export interface RemotesOptions {
+  readonly id: PeerId;
+  readonly mesh: MeshFingerprint;
+  /** The url of each voter. A voter whose url is absent or `''` is accepted, but never dialled. */
+  readonly addresses: ReadonlyMap<PeerId, string>;
+  readonly limits: LinkLimits;
+}
+
+export class Remotes {
+  readonly #options: RemotesOptions;
   readonly #runtime: Runtime;
-  readonly #voters: ReadonlyMap<PeerId, Way>;
+  readonly #voters: ReadonlyMap<PeerId, Remote>;
   /** The one linked longest ago first. */
-  readonly #members = new Map<PeerId, Way>();
+  readonly #members = new Map<PeerId, Remote>();
 
-  constructor(options: LinksOptions, runtime: Runtime) {
+  constructor(options: RemotesOptions, runtime: Runtime) {
     this.#options = options;
     this.#runtime = runtime;
     const others = options.mesh.voters.filter((voter) => voter !== options.id);
@@ -26,7 +36,7 @@ export class Ways {
   /** When something is due on one of them; Infinity when nothing is. Members are never dialled. */
   get wakeAtMs(): number {
     let earliest = Number.POSITIVE_INFINITY;
-    for (const way of this.#voters.values()) earliest = Math.min(earliest, way.wakeAtMs);
+    for (const remote of this.#voters.values()) earliest = Math.min(earliest, remote.wakeAtMs);
     return earliest;
   }
 
@@ -37,32 +47,32 @@ export class Ways {
     );
   }
 
-  /** The voters' ways, then the members'. */
-  all(): readonly Way[] {
+  /** The voters' remotes, then the members'. */
+  all(): readonly Remote[] {
     return [...this.#voters.values(), ...this.#members.values()];
   }
 
-  voters(): Iterable<Way> {
+  voters(): Iterable<Remote> {
     return this.#voters.values();
   }
 
-  find(peer: PeerId): Way | undefined {
+  find(peer: PeerId): Remote | undefined {
     return this.#voters.get(peer) ?? this.#members.get(peer);
   }
 
-  /** The way to `peer`; a new one for a member that has none, for which there is room. */
-  take(peer: PeerId): Way {
+  /** The remote to `peer`; a new one for a member that has none, for which there is room. */
+  take(peer: PeerId): Remote {
     const voter = this.#voters.get(peer);
     if (voter !== undefined) return voter;
     const known = this.#members.get(peer);
-    const way = known ?? this.#make(peer);
+    const remote = known ?? this.#make(peer);
     const forgotten = this.#forgettable();
     if (known === undefined && forgotten !== undefined && this.#isFull) {
       this.#members.delete(forgotten);
     }
     this.#members.delete(peer);
-    this.#members.set(peer, way);
-    return way;
+    this.#members.set(peer, remote);
+    return remote;
   }
 
   get #isFull(): boolean {
@@ -74,10 +84,10 @@ export class Ways {
     return undefined;
   }
 
-  #make(peer: PeerId): Way {
+  #make(peer: PeerId): Remote {
     const { addresses, id, mesh } = this.#options;
     const address = addresses.get(peer) ?? '';
-    return new Way({
+    return new Remote({
       us: id,
       peer,
       address: address === '' || !mesh.voters.includes(peer) ? null : address,

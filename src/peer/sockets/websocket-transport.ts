@@ -12,11 +12,12 @@ import type { LookupFunction } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type ClientOptions, type ServerOptions, WebSocket, WebSocketServer } from 'ws';
 import type { ListenAddress, TlsOptions } from '../api/options.ts';
+import type { SharedServer } from '../options/resolve-access.ts';
+import type { Connection, ConnectionHandlers, Listener, Transport } from '../runtime/transport.ts';
 import { HostLookups } from './host-lookups.ts';
+import { authorityOf, listenOnPort, type OnUpgrade } from './own-port.ts';
 import { checkTls, secureOptions } from './secure-options.ts';
-import { listenOnServer, type SharedServer } from './shared-server.ts';
-import type { Connection, ConnectionHandlers, Listener, Transport } from './transport.ts';
-import { authorityOf, listenOnPort, type OnUpgrade } from './upgrade-listener.ts';
+import { listenOnServer } from './shared-server.ts';
 
 export interface WebSocketTransportOptions {
   /** Where to listen; absent for a peer that only dials. */

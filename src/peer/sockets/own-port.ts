@@ -12,9 +12,9 @@ import type { AddressInfo, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { ConfigError } from '../api/errors.ts';
 import type { TlsOptions } from '../api/options.ts';
-import { nodeTimers } from './node-timers.ts';
+import { nodeTimers } from '../runtime/node-timers.ts';
+import type { Listener } from '../runtime/transport.ts';
 import { checkTls, secureOptions } from './secure-options.ts';
-import type { Listener } from './transport.ts';
 
 export type OnUpgrade = (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
 
@@ -35,10 +35,10 @@ export interface OwnPort {
 /** Begins to listen on a port of our own. */
 export async function listenOnPort(options: OwnPort, onUpgrade: OnUpgrade): Promise<Listener> {
   const server = createOwnServer(options);
-  const strangers = new Strangers(options.strangersMax);
-  server.on('connection', (socket: Socket) => strangers.add(socket));
+  const pending = new PendingSockets(options.strangersMax);
+  server.on('connection', (socket: Socket) => pending.add(socket));
   server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
-    strangers.delete(request.socket);
+    pending.delete(request.socket);
     onUpgrade(request, socket, head);
   });
   // Plain requests keep their connection from counting as a stranger's no longer than others.
@@ -61,7 +61,7 @@ export async function listenOnPort(options: OwnPort, onUpgrade: OnUpgrade): Prom
     },
     async close(): Promise<void> {
       server.close();
-      strangers.destroy();
+      pending.destroy();
     },
   };
 }
@@ -172,7 +172,7 @@ export function authorityOf(host: string, port: number): string {
  * Connections that have not asked for their upgrade. Known by the other end's address, since with
  * TLS the socket that asks is not the one that was accepted.
  */
-class Strangers {
+class PendingSockets {
   readonly #max: number;
   readonly #sockets = new Map<string, Socket>();
 

@@ -8,7 +8,7 @@
 
 import { BroadcastChannel, threadId } from 'node:worker_threads';
 import { isRecord } from '../options/option-checks.ts';
-import type { LonePeers } from '../runtime/runtime.ts';
+import type { LonePeers } from './runtime.ts';
 
 const channelName = 'lockmesh: peers without voters';
 

@@ -1,0 +1,44 @@
+/**
+ * The log of a peer. It accepts any logger with pino's methods. The only file that imports pino.
+ */
+
+import pino from 'pino';
+import type { Logger } from '../api/logger.ts';
+
+type Level = keyof Logger;
+
+/** A peer's log: adds who speaks to every line, and is not disturbed by a logger that throws. */
+export class Log {
+  readonly #logger: Logger | undefined;
+  readonly #fields: object;
+
+  /** @param option as users give it; `null` for the default logger */
+  constructor(option: Logger | false | null, fields: object) {
+    this.#logger = option === false ? undefined : (option ?? defaultLogger());
+    this.#fields = fields;
+  }
+
+  write(level: Level, message: string, fields?: object): void {
+    try {
+      this.#logger?.[level]({ ...this.#fields, ...fields }, message);
+    } catch {
+      // There is nowhere left to say it, and the peer goes on without.
+    }
+  }
+}
+
+/** Made on first use: a peer with a logger of its own does not touch stderr. */
+let shared: Logger | undefined;
+
+function defaultLogger(): Logger {
+  shared ??= createDefaultLogger();
+  return shared;
+}
+
+/** Warnings and errors, to stderr: stdout is the application's. */
+function createDefaultLogger(): Logger {
+  const stderr = pino.destination(2);
+  // A closed or full stderr must not bring the application down.
+  stderr.on('error', () => {});
+  return pino({ name: 'lockmesh', level: 'warn' }, stderr);
+}

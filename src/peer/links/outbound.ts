@@ -1,0 +1,116 @@
+/**
+ * Outbound a peer and goes through the handshake as the side that dialled. The remote's state says
+ * whether a dial is still wanted: when the peer has linked by a connection of its own, what the
+ * dial still brings is ignored.
+ */
+
+import {
+  DiallerHandshake,
+  type HandshakeOptions,
+  type PeerIdentity,
+} from '../handshake/handshake.ts';
+import { type Refused, refuseUnauthenticated } from '../handshake/handshake-refusals.ts';
+import type { Connection, Transport } from '../runtime/transport.ts';
+import type { Remote } from './remote.ts';
+
+export interface OutboundEvents {
+  /** The connection's handlers are the receiver's from now on. */
+  onLinked(connection: Connection, peer: PeerIdentity): void;
+  /** One side refused the other. The remote is still `dialling`; the connection is closing. */
+  onRefused(remote: Remote, connection: Connection, refused: Refused): void;
+  /** There was no connection, or it broke. The remote is still `dialling`. */
+  onFailed(remote: Remote, reason: string): void;
+}
+
+export interface OutboundOptions {
+  readonly transport: Transport;
+  /** For the connection, and for the handshake on it. */
+  readonly handshakeTimeoutMs: number;
+  /** By the monotonic clock, in milliseconds. */
+  now(): number;
+  handshakeOptions(connection: Connection): HandshakeOptions;
+}
+
+export class Outbound {
+  readonly #options: OutboundOptions;
+  readonly #events: OutboundEvents;
+
+  constructor(options: OutboundOptions, events: OutboundEvents) {
+    this.#options = options;
+    this.#events = events;
+  }
+
+  /** Outbound the peer of a remote that is `waiting`. */
+  start(remote: Remote, nowMs: number): void {
+    const { address, peer } = remote;
+    if (address === null) return;
+    const connection = this.#options.transport.dial(address);
+    remote.dialled(connection, nowMs + this.#options.handshakeTimeoutMs);
+    const handshake = new DiallerHandshake(this.#options.handshakeOptions(connection), peer);
+    connection.attach({
+      onOpen: () => {
+        if (!isDialling(remote, connection)) return;
+        remote.opened(this.#options.now() + this.#options.handshakeTimeoutMs);
+        connection.send(handshake.greeting);
+      },
+      onMessage: (bytes) => {
+        if (isDialling(remote, connection))
+          this.#receive(remote, connection, handshake.receive(bytes));
+      },
+      onClose: (reason, misused) => {
+        if (isDialling(remote, connection)) this.#onClose(remote, connection, { reason, misused });
+      },
+    });
+  }
+
+  /** Ends a dial whose deadline has come. */
+  expire(remote: Remote): void {
+    const { state } = remote;
+    if (state.state !== 'dialling') return;
+    const { connection, opened } = state;
+    const detail = `${remote.address} did not answer within ${this.#options.handshakeTimeoutMs} ms`;
+    connection.destroy(detail);
+    // A connection that stands, and then says nothing, is worth a report; one that never stood is
+    // not.
+    if (opened) {
+      this.#events.onRefused(
+        remote,
+        connection,
+        refuseUnauthenticated('timeout', detail, remote.peer),
+      );
+    } else {
+      this.#events.onFailed(remote, detail);
+    }
+  }
+
+  #receive(
+    remote: Remote,
+    connection: Connection,
+    step: ReturnType<DiallerHandshake['receive']>,
+  ): void {
+    if (step.send !== null) connection.send(step.send);
+    if (step.state === 'linked') {
+      this.#events.onLinked(connection, step.peer);
+    } else if (step.state === 'refused') {
+      connection.close(step.objection.code);
+      this.#events.onRefused(remote, connection, step);
+    }
+  }
+
+  #onClose(
+    remote: Remote,
+    connection: Connection,
+    end: { reason: string; misused: boolean },
+  ): void {
+    if (end.misused) {
+      const refused = refuseUnauthenticated('malformed', end.reason, remote.peer);
+      this.#events.onRefused(remote, connection, refused);
+    } else {
+      this.#events.onFailed(remote, end.reason);
+    }
+  }
+}
+
+function isDialling(remote: Remote, connection: Connection): boolean {
+  return remote.state.state === 'dialling' && remote.state.connection === connection;
+}

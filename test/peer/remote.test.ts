@@ -1,0 +1,52 @@
+/**
+ * When a remote peer is dialled again.
+ */
+
+import { expect, test } from 'vitest';
+import {
+  type Refused,
+  refuseUnauthenticated,
+} from '../../src/peer/handshake/handshake-refusals.ts';
+import { Remote } from '../../src/peer/links/remote.ts';
+import { peerId } from '../../src/protocol/model/ids.ts';
+
+function refused(byUs: boolean): Refused {
+  return { ...refuseUnauthenticated('malformed', 'A frame of the link', peerId('b')), byUs };
+}
+
+/** To a peer that is dialled at `url`, with the longest waits. */
+function remoteOf(peer: string): Remote {
+  return new Remote({
+    us: peerId('a'),
+    peer: peerId(peer),
+    address: `ws://${peer}:1`,
+    leaseMs: 1_000,
+    nowMs: 0,
+    random: () => 0.999_999,
+  });
+}
+
+/** How long it waits from `nowMs` on. */
+function waitOf(remote: Remote, nowMs: number): number {
+  return Math.round(remote.wakeAtMs - nowMs);
+}
+
+test('a peer that was away for long and refuses once is dialled again as after one refusal', () => {
+  const remote = remoteOf('b');
+  for (let dial = 0; dial < 12; dial += 1) remote.ended('failed', 'Nobody answers', 0);
+  expect(waitOf(remote, 0)).toBe(1_000);
+  remote.refused(refused(false), 0);
+  expect(waitOf(remote, 0)).toBe(500);
+});
+
+test('a peer that goes on refusing is dialled ever less often', () => {
+  const remote = remoteOf('b');
+  const waits = Array.from({ length: 6 }, () => {
+    remote.refused(refused(true), 0);
+    return waitOf(remote, 0);
+  });
+  expect(waits).toEqual([500, 1_000, 2_000, 4_000, 8_000, 10_000]);
+  remote.ended('failed', 'Nobody answers', 0);
+  remote.refused(refused(true), 0);
+  expect(waitOf(remote, 0)).toBe(500);
+});
