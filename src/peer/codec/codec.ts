@@ -44,6 +44,13 @@ export function decodeAt(bytes: Uint8Array, at: number): Decoded {
   return reader.fault === undefined ? { ok: true, value } : { ok: false, error: reader.fault };
 }
 
+/** Returns `undefined` for invalid UTF-8, and for a byte order mark, which a decoder may drop. */
+export function decodeText(bytes: Uint8Array): string | undefined {
+  const isMarked = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf;
+  if (isMarked || !isUtf8(bytes)) return undefined;
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString();
+}
+
 /**
  * What follows a head byte: how many bytes of length or value (`width`), and what they mean.
  *
@@ -79,9 +86,6 @@ function headOf(byte: number): Head {
   if (byte <= 0xdd) return { kind: 'array', width: byte === 0xdc ? 2 : 4, count: 0 };
   return { kind: 'map', width: byte === 0xde ? 2 : 4, count: 0 };
 }
-
-/** Texts of up to so many bytes are put together here, which takes a third of the time. */
-const shortBytesMax = 64;
 
 /** Turns the bits of a float into its value. A view of the bytes themselves would cost more. */
 const bits = new DataView(new ArrayBuffer(8));
@@ -170,23 +174,11 @@ class Reader {
     return copy;
   }
 
-  #text(count: number): string {
+  #text(count: number): string | undefined {
     const from = this.#at;
-    const to = from + count;
-    this.#at = to;
-    let text = '';
-    let at = from;
-    for (; at < to && count <= shortBytesMax; at++) {
-      const byte = this.#bytes[at] ?? 0;
-      if (byte >= 0x80) break;
-      text += String.fromCharCode(byte);
-    }
-    if (at === to) return text;
-    const bytes = this.#bytes.subarray(from, to);
-    // A decoder would take a byte order mark for no part of the text.
-    const isMarked = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf;
-    if (isMarked || !isUtf8(bytes)) this.#refuse(`Bad text at byte ${from}`);
-    return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString();
+    this.#at += count;
+    const text = decodeText(this.#bytes.subarray(from, this.#at));
+    return text ?? this.#refuse(`Bad text at byte ${from}`);
   }
 
   /** The length of bytes or of a text, all of which is there; 0 after a fault. */

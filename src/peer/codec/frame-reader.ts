@@ -3,9 +3,8 @@
  * and arrays, and nothing else.
  */
 
-import { isUtf8 } from 'node:buffer';
 import type { FieldSource } from '../../protocol/wire/fields.ts';
-import { decodeAt } from './codec.ts';
+import { decodeAt, decodeText } from './codec.ts';
 
 /** Text of up to so many bytes is put together here if it is ASCII: most is, and it is faster. */
 const shortMax = 64;
@@ -167,12 +166,8 @@ export class FrameReader implements FieldSource {
 
   /** The text from `from` to where we are. */
   #utf8(name: string, from: number): string {
-    const bytes = this.#bytes.subarray(from, this.#at);
-    // A decoder would take a byte order mark for no part of the text.
-    const isMarked = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf;
-    if (!isMarked && isUtf8(bytes)) {
-      return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString();
-    }
+    const text = decodeText(this.#bytes.subarray(from, this.#at));
+    if (text !== undefined) return text;
     this.refuse(name, 'text', `bad text at byte ${from}`);
     return '';
   }

@@ -10,15 +10,12 @@ type Name = keyof PeerEvents;
 
 type All = { readonly [N in Name]: Listeners<PeerEvents[N]> };
 
-/** What is told of a listener's fault. */
-export type OnListenerFault = (name: Name, error: unknown) => void;
-
 export class Emitter {
   readonly #listeners: All;
   /** The events from before the application could listen, in order; `null` once it can. */
   #early: (() => void)[] | null = [];
 
-  constructor(onFault: OnListenerFault) {
+  constructor(onFault: (name: Name, error: unknown) => void) {
     const of = <N extends Name>(name: N): Listeners<PeerEvents[N]> => {
       return new Listeners(name, (error) => onFault(name, error));
     };
@@ -36,16 +33,16 @@ export class Emitter {
     if (!Object.hasOwn(this.#listeners, name)) {
       throw new TypeError(`Cannot listen: there is no event ${JSON.stringify(name)}`);
     }
-    this.#of(name).add(listener, once);
+    this.#listeners[name].add(listener, once);
   }
 
   remove<N extends Name>(name: N, listener: PeerListener<N>): void {
-    if (Object.hasOwn(this.#listeners, name)) this.#of(name).remove(listener);
+    if (Object.hasOwn(this.#listeners, name)) this.#listeners[name].remove(listener);
   }
 
   emit<N extends Name>(name: N, ...args: PeerEvents[N]): void {
-    if (this.#early === null) this.#of(name).call(...args);
-    else this.#early.push(() => this.#of(name).call(...args));
+    if (this.#early === null) this.#listeners[name].call(...args);
+    else this.#early.push(() => this.#listeners[name].call(...args));
   }
 
   /** From now on events are told as they happen; those that waited are told first. */
@@ -53,10 +50,5 @@ export class Emitter {
     const early = this.#early ?? [];
     this.#early = null;
     for (const tell of early) tell();
-  }
-
-  #of<N extends Name>(name: N): Listeners<PeerEvents[N]> {
-    const all: All = this.#listeners;
-    return all[name];
   }
 }

@@ -5,8 +5,6 @@
 import pino from 'pino';
 import type { Logger } from '../api/logger.ts';
 
-type Level = keyof Logger;
-
 /** A peer's log: adds who speaks to every line, and is not disturbed by a logger that throws. */
 export class Log {
   readonly #logger: Logger | undefined;
@@ -18,7 +16,7 @@ export class Log {
     this.#fields = fields;
   }
 
-  write(level: Level, message: string, fields?: object): void {
+  write(level: keyof Logger, message: string, fields?: object): void {
     try {
       this.#logger?.[level]({ ...this.#fields, ...fields }, message);
     } catch {
@@ -31,14 +29,11 @@ export class Log {
 let shared: Logger | undefined;
 
 function defaultLogger(): Logger {
-  shared ??= createDefaultLogger();
-  return shared;
-}
-
-/** Warnings and errors, to stderr: stdout is the application's. */
-function createDefaultLogger(): Logger {
+  if (shared !== undefined) return shared;
+  // The log goes to stderr, because stdout belongs to the application.
   const stderr = pino.destination(2);
   // A closed or full stderr must not bring the application down.
   stderr.on('error', () => {});
-  return pino({ name: 'lockmesh', level: 'warn' }, stderr);
+  shared = pino({ name: 'lockmesh', level: 'warn' }, stderr);
+  return shared;
 }

@@ -18,6 +18,7 @@ import { noQuorumWarning, type Warner } from './warnings.ts';
 interface Waiter {
   readonly resolve: () => void;
   readonly reject: (reason: unknown) => void;
+  readonly stopListening: ReturnType<typeof listen>;
 }
 
 /** What a peer needs to be ready. */
@@ -46,8 +47,8 @@ export class Readiness {
   readonly #watch: QuorumWatch;
   readonly #waiters = new Set<Waiter>();
   #needs: Needs;
-  #present = false;
-  #wasPresent = false;
+  #isReady = false;
+  #wasReady = false;
 
   constructor(setup: ReadinessSetup) {
     const { log, options, runtime, warner } = setup;
@@ -60,7 +61,7 @@ export class Readiness {
     this.#watch = new QuorumWatch(runtime, {
       onMissing: () => {
         const { quorum } = options.mesh;
-        const isFirst = !this.#wasPresent && !this.#awaitsServer;
+        const isFirst = !this.#wasReady && !this.#awaitsServer;
         const why = this.#whyNot();
         warner.warn(noQuorumWarning({ why, voters: setup.voters(), quorum, isFirst }));
       },
@@ -74,8 +75,8 @@ export class Readiness {
 
   /** `starting` until it was ready once. */
   get state(): 'starting' | 'ready' | 'unready' {
-    if (this.#present) return 'ready';
-    return this.#wasPresent ? 'unready' : 'starting';
+    if (this.#isReady) return 'ready';
+    return this.#wasReady ? 'unready' : 'starting';
   }
 
   /** @returns whether the peer has become ready, or no longer is */
@@ -83,18 +84,18 @@ export class Readiness {
     this.#needs = { ...this.#needs, ...changed };
     this.#watch.set(this.#needs.quorum);
     const { ownVote, quorum, stateFile } = this.#needs;
-    const present = quorum && ownVote && stateFile;
-    if (present === this.#present) return false;
-    this.#present = present;
-    this.#wasPresent ||= present;
-    if (present) this.#settle((waiter) => waiter.resolve());
+    const isReady = quorum && ownVote && stateFile;
+    if (isReady === this.#isReady) return false;
+    this.#isReady = isReady;
+    this.#wasReady ||= isReady;
+    if (isReady) this.#endWaiters((waiter) => waiter.resolve());
     return true;
   }
 
   /** It will not be ready any more. */
   fail(error: unknown): void {
     this.#watch.close();
-    this.#settle((waiter) => waiter.reject(error));
+    this.#endWaiters((waiter) => waiter.reject(error));
   }
 
   /**
@@ -106,30 +107,22 @@ export class Readiness {
   wait(options: unknown): Promise<void> {
     const signal = signalIn(options, 'wait until ready');
     if (signal?.aborted === true) return Promise.reject(signal.reason);
-    if (this.#present) return Promise.resolve();
+    if (this.#isReady) return Promise.resolve();
     return new Promise((resolve, reject) => {
       const stopListening = listen(signal, (reason) => {
         this.#waiters.delete(waiter);
         this.#explain(reason);
-        waiter.reject(reason);
+        stopListening?.();
+        reject(reason);
       });
-      const waiter: Waiter = {
-        resolve: () => {
-          stopListening?.();
-          resolve();
-        },
-        reject: (reason) => {
-          stopListening?.();
-          reject(reason);
-        },
-      };
+      const waiter: Waiter = { resolve, reject, stopListening };
       this.#waiters.add(waiter);
     });
   }
 
   /** Whether the application has not yet made the HTTP server listen that this peer shares. */
   get #awaitsServer(): boolean {
-    return !this.#wasPresent && this.#setup.url() === '';
+    return !this.#wasReady && this.#setup.url() === '';
   }
 
   #whyNot(): string {
@@ -153,9 +146,12 @@ export class Readiness {
     Object.defineProperty(reason, 'cause', { value, configurable: true, writable: true });
   }
 
-  #settle(how: (waiter: Waiter) => void): void {
+  #endWaiters(how: (waiter: Waiter) => void): void {
     const waiters = [...this.#waiters];
     this.#waiters.clear();
-    for (const waiter of waiters) how(waiter);
+    for (const waiter of waiters) {
+      waiter.stopListening?.();
+      how(waiter);
+    }
   }
 }

@@ -6,6 +6,7 @@
 import type { PeerWarning } from '../api/events.ts';
 import type { Refusal } from '../links/refusal-reports.ts';
 import { describeNames } from '../options/call-checks.ts';
+import { messageOf } from '../options/option-checks.ts';
 import type { Emitter } from './emitter.ts';
 import type { Log } from './log.ts';
 import type { VoterView } from './missing-quorum.ts';
@@ -149,24 +150,18 @@ export function reentrantWarning(name: string): PeerWarning {
 }
 
 export function singletonWarning(name: string, cause: unknown): PeerWarning {
-  const why = cause instanceof Error ? cause.message : String(cause);
+  const why = messageOf(cause);
   const message = `Singleton ${JSON.stringify(name)} failed, and will run again soon: ${why}`;
   return { type: 'singleton', message, cause };
 }
 
 export function stateFileWarning(cause: unknown): PeerWarning {
-  const why = cause instanceof Error ? cause.message : String(cause);
-  return {
-    type: 'state-file',
-    message:
-      `${why}. This voter retries every second, and casts no new votes until a write ` +
-      'succeeds.',
-    cause,
-  };
+  const effect = 'This voter retries every second, and casts no new votes until a write succeeds.';
+  return { type: 'state-file', message: `${messageOf(cause)}. ${effect}`, cause };
 }
 
 export function traceWarning(cause: unknown): PeerWarning {
-  const why = cause instanceof Error ? cause.message : String(cause);
+  const why = messageOf(cause);
   return { type: 'trace', message: `The trace of this peer is not complete: ${why}`, cause };
 }
 

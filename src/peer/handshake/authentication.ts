@@ -18,7 +18,8 @@ export const proofBytes = 32;
 
 /** One proof for each of our secrets. */
 export function makeProofs(secrets: readonly string[], transcript: Uint8Array): Uint8Array[] {
-  return keysOf(secrets).map((key) => prove(key, transcript));
+  const keys = secrets.length === 0 ? [''] : secrets.slice(0, secretsMax);
+  return keys.map((key) => createHmac('sha256', key).update(transcript).digest());
 }
 
 /** Whether one of `proofs` was made with one of our secrets. */
@@ -34,12 +35,4 @@ export function hasProof(
     }
   }
   return found;
-}
-
-function keysOf(secrets: readonly string[]): readonly string[] {
-  return secrets.length === 0 ? [''] : secrets.slice(0, secretsMax);
-}
-
-function prove(key: string, transcript: Uint8Array): Uint8Array {
-  return createHmac('sha256', key).update(transcript).digest();
 }

@@ -45,18 +45,21 @@ export interface Greeting {
  * - `crossing`: both dialled at once and the other connection stays. Normal, never reported.
  * - `crowded`: more links or strangers than allowed.
  */
-export type RefusalCode =
-  | 'secret'
-  | 'version'
-  | 'malformed'
-  | 'timeout'
-  | 'wrong-peer'
-  | 'mesh'
-  | 'not-a-member'
-  | 'duplicate'
-  | 'stale-incarnation'
-  | 'crossing'
-  | 'crowded';
+export type RefusalCode = (typeof refusalCodes)[number];
+
+const refusalCodes = [
+  'secret',
+  'version',
+  'malformed',
+  'timeout',
+  'wrong-peer',
+  'mesh',
+  'not-a-member',
+  'duplicate',
+  'stale-incarnation',
+  'crossing',
+  'crowded',
+] as const;
 
 /** Why one side will not have the other. */
 export interface Objection {
@@ -83,10 +86,10 @@ export interface ProveBody extends ShownOptions {
   readonly objection: Objection | null;
 }
 
-export type MessageKind = 'greet' | 'answer' | 'prove' | 'welcome' | 'refuse';
+const kinds = ['greet', 'answer', 'prove', 'welcome', 'refuse'] as const;
 
 export interface Envelope {
-  readonly kind: MessageKind;
+  readonly kind: (typeof kinds)[number];
   readonly body: Uint8Array;
   readonly proofs: readonly Uint8Array[];
 }
@@ -95,24 +98,9 @@ export interface Envelope {
 export const handshakeBytesMax: number = 16 * 1024;
 
 const magic = 'lockmesh';
-const kinds: readonly unknown[] = ['greet', 'answer', 'prove', 'welcome', 'refuse'];
 const detailLengthMax = 512;
 const nameLengthMax = 256;
 const votersMax = 256;
-
-const refusalCodes: readonly unknown[] = [
-  'secret',
-  'version',
-  'malformed',
-  'timeout',
-  'wrong-peer',
-  'mesh',
-  'not-a-member',
-  'duplicate',
-  'stale-incarnation',
-  'crossing',
-  'crowded',
-] satisfies readonly RefusalCode[];
 
 export function encodeEnvelope(envelope: Envelope): Uint8Array {
   return encode([magic, envelope.kind, envelope.body, envelope.proofs]);
@@ -121,10 +109,8 @@ export function encodeEnvelope(envelope: Envelope): Uint8Array {
 /** The envelope in `bytes`; `undefined` when there is none. */
 export function parseEnvelope(bytes: Uint8Array): Envelope | undefined {
   if (bytes.length > handshakeBytesMax) return undefined;
-  const decoded = decode(bytes);
-  if (!decoded.ok || !Array.isArray(decoded.value)) return undefined;
-  const [word, kind, body, proofs]: readonly unknown[] = decoded.value;
-  if (word !== magic || !isKind(kind) || !(body instanceof Uint8Array)) return undefined;
+  const [word, kind, body, proofs] = parseArray(bytes);
+  if (word !== magic || !isOneOf(kinds, kind) || !(body instanceof Uint8Array)) return undefined;
   if (!Array.isArray(proofs) || proofs.length > secretsMax || !proofs.every(isProof)) {
     return undefined;
   }
@@ -136,9 +122,7 @@ export function encodeGreeting({ versions, id, incarnation, nonce }: Greeting): 
 }
 
 export function parseGreeting(body: Uint8Array): Greeting | undefined {
-  const fields = parseArray(body);
-  if (fields === undefined) return undefined;
-  const [min, max, id, started, nonce] = fields;
+  const [min, max, id, started, nonce] = parseArray(body);
   if (!isCount(min) || !isCount(max) || !isPeerId(id)) return undefined;
   if (!isCount(started) || !(nonce instanceof Uint8Array)) return undefined;
   if (nonce.length !== nonceBytes) return undefined;
@@ -151,14 +135,12 @@ export function encodeProveBody({ mesh, precedence, objection, addresses }: Prov
 }
 
 export function parseProveBody(body: Uint8Array): ProveBody | undefined {
-  const fields = parseArray(body);
-  if (fields === undefined) return undefined;
-  const [first, second, third, fourth] = fields;
-  const options = parseShownOptions([first, third]);
+  const [mesh, refusal, precedence, marks] = parseArray(body);
+  const options = parseShownOptions([mesh, precedence]);
   if (options === undefined) return undefined;
-  const addresses = fourth instanceof Uint8Array ? fourth : new Uint8Array(0);
-  if (second === null) return { ...options, addresses, objection: null };
-  const objection = parseObjectionFields(second);
+  const addresses = marks instanceof Uint8Array ? marks : new Uint8Array(0);
+  if (refusal === null) return { ...options, addresses, objection: null };
+  const objection = parseObjectionFields(refusal);
   return objection === undefined ? undefined : { ...options, addresses, objection };
 }
 
@@ -181,7 +163,7 @@ function objectionFields({ code, detail, newest, options }: Objection): unknown 
 function parseObjectionFields(value: unknown): Objection | undefined {
   if (!Array.isArray(value)) return undefined;
   const [code, detail, newest, shown]: readonly unknown[] = value;
-  if (!isRefusalCode(code) || typeof detail !== 'string') return undefined;
+  if (!isOneOf(refusalCodes, code) || typeof detail !== 'string') return undefined;
   if (newest !== null && !isCount(newest)) return undefined;
   const options = Array.isArray(shown) ? parseShownOptions(shown) : undefined;
   return {
@@ -196,8 +178,7 @@ function parseShownOptions([shown, word]: readonly unknown[]): ShownOptions | un
   const mesh = parseMesh(shown);
   if (mesh === undefined) return undefined;
   // A peer that does not say whether it votes may do so.
-  const precedence = word === null ? null : precedences.find((known) => known === word);
-  return { mesh, precedence: precedence === undefined ? 'voting' : precedence };
+  return { mesh, precedence: word === null || isOneOf(precedences, word) ? word : 'voting' };
 }
 
 function meshFields(mesh: MeshFingerprint): unknown {
@@ -226,17 +207,14 @@ function parseMesh(value: unknown): MeshFingerprint | undefined {
   return { name, voters: all, quorum, leaseMs, maxClockDrift, members, replicas, allowSteal };
 }
 
-function parseArray(body: Uint8Array): readonly unknown[] | undefined {
+/** Returns no fields if `body` is not an array. */
+function parseArray(body: Uint8Array): readonly unknown[] {
   const decoded = decode(body);
-  return decoded.ok && Array.isArray(decoded.value) ? decoded.value : undefined;
+  return decoded.ok && Array.isArray(decoded.value) ? decoded.value : [];
 }
 
-function isKind(value: unknown): value is MessageKind {
-  return kinds.includes(value);
-}
-
-function isRefusalCode(value: unknown): value is RefusalCode {
-  return refusalCodes.includes(value);
+function isOneOf<T>(values: readonly T[], value: unknown): value is T {
+  return values.some((known) => known === value);
 }
 
 function isProof(value: unknown): value is Uint8Array {

@@ -46,25 +46,20 @@ export function refuseUnauthenticated(
   peer: PeerId | null,
 ): Refused {
   // Versions stand in every greeting anyway.
-  const told = { code, detail: code === 'version' ? detail : '', newest: null };
+  const send = encodeRefusal({ code, detail: code === 'version' ? detail : '', newest: null });
   const objection = { code, detail, newest: null };
-  return {
-    ...refusal(peer, objection),
-    send: encodeRefusal(told),
-    byUs: true,
-    authenticated: false,
-  };
+  return { state: 'refused', peer, objection, send, byUs: true, authenticated: false };
 }
 
 /** Refuses a peer that has proved who it is. */
 export function refusePeer(objection: Objection, peer: PeerId): Refused {
   const send = encodeRefusal(objection);
-  return { ...refusal(peer, objection), send, byUs: true, authenticated: true };
+  return { state: 'refused', peer, objection, send, byUs: true, authenticated: true };
 }
 
 /** A peer that has proved who it is refuses us. */
 export function refusedByPeer(objection: Objection, peer: PeerId): Refused {
-  return { ...refusal(peer, objection), send: null, byUs: false, authenticated: true };
+  return { state: 'refused', peer, objection, send: null, byUs: false, authenticated: true };
 }
 
 /** The other side refuses us, in an envelope of its own. */
@@ -73,13 +68,13 @@ export function refusedBy(
   peer: PeerId | null,
   authenticated: boolean,
 ): Refused {
-  const told = parseObjection(envelope.body);
-  const objection = told === undefined ? unreadable : trustedPartOf(told, authenticated);
-  return { ...refusal(peer, objection), send: null, byUs: false, authenticated };
+  const received = parseObjection(envelope.body);
+  const objection = received === undefined ? unreadable : trustedPartOf(received, authenticated);
+  return { state: 'refused', peer, objection, send: null, byUs: false, authenticated };
 }
 
 /** The first option of the mesh, by the name that users know, in which two peers differ. */
-export function findMeshDifference(ours: MeshMember, theirs: MeshMember): Objection | null {
+export function findMeshDifference(ours: PeerMesh, theirs: PeerMesh): Objection | null {
   for (const [field, read] of meshFields) {
     const here = read(ours.mesh);
     const there = read(theirs.mesh);
@@ -94,7 +89,7 @@ export function findMeshDifference(ours: MeshMember, theirs: MeshMember): Object
 /** What the other side is if it refused, or was refused, for its mesh options; else `null`. */
 export function findDissenter(
   ours: MeshFingerprint,
-  { id, incarnation }: { readonly id: PeerId; readonly incarnation: Incarnation },
+  { id, incarnation }: Pick<Greeting, 'id' | 'incarnation'>,
   { code, detail, options }: Pick<Objection, 'code' | 'detail' | 'options'>,
 ): Dissenter | null {
   if (code !== 'mesh') return null;
@@ -108,7 +103,7 @@ export function findDissenter(
 }
 
 /** A peer and the mesh options that it was given. */
-export interface MeshMember {
+export interface PeerMesh {
   readonly id: PeerId;
   readonly mesh: MeshFingerprint;
 }
@@ -141,13 +136,6 @@ const unreadable: Objection = {
   newest: null,
 };
 
-function refusal(
-  peer: PeerId | null,
-  objection: Objection,
-): Pick<Refused, 'state' | 'objection' | 'peer'> {
-  return { state: 'refused', objection, peer };
-}
-
 function encodeRefusal(objection: Objection): Uint8Array {
   return encodeEnvelope({ kind: 'refuse', body: encodeObjection(objection), proofs: [] });
 }
@@ -156,29 +144,19 @@ function describeVersion({ id, versions }: Pick<Greeting, 'id' | 'versions'>): s
   return `${id} speaks protocol versions ${versions.min} to ${versions.max}`;
 }
 
-const saysWrongPeer =
-  'The other side has the id of this peer, or expected another peer. Check the ids and the urls';
-const saysSecret = 'The other side reports that the secrets differ. Set the same secret on both';
-const saysVersion = 'The other side reports no common protocol version. Upgrade the older peer';
+const detailByCode: Partial<Record<RefusalCode, string>> = {
+  'wrong-peer':
+    'The other side has the id of this peer, or expected another peer. Check the ids and the urls',
+  secret: 'The other side reports that the secrets differ. Set the same secret on both',
+  version: 'The other side reports no common protocol version. Upgrade the older peer',
+};
 
 /**
  * Any process can send a refusal. From an unauthenticated side, only a plausible code counts.
  */
-function trustedPartOf(told: Objection, authenticated: boolean): Objection {
-  if (authenticated && told.detail !== '') return told;
-  const { code } = told;
-  switch (code) {
-    case 'secret':
-      return { code, detail: saysSecret, newest: null };
-    case 'version':
-      return { code, detail: saysVersion, newest: null };
-    case 'wrong-peer':
-      return { code, detail: saysWrongPeer, newest: null };
-    default:
-      return {
-        code: 'malformed',
-        detail: 'The other side gave no reason. See its log',
-        newest: null,
-      };
-  }
+function trustedPartOf(received: Objection, authenticated: boolean): Objection {
+  if (authenticated && received.detail !== '') return received;
+  const detail = detailByCode[received.code];
+  if (detail !== undefined) return { code: received.code, detail, newest: null };
+  return { code: 'malformed', detail: 'The other side gave no reason. See its log', newest: null };
 }

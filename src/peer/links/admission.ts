@@ -44,14 +44,18 @@ const silencePerLease = 2 / 5 + 1 / 20;
 
 export function findObjection(applicant: Applicant, admission: Admission): Objection | null {
   const { peer, dialledBy } = applicant;
-  const { us, remote } = admission;
+  const { mesh, nowMs, remote, us } = admission;
   const outside = checkMembership(peer.id, admission);
   if (outside !== null) return outside;
   if (remote === undefined) return null;
   const conflict = findConflict(applicant, remote, admission);
   if (remote.isElsewhere(peer)) {
     if (conflict !== null) return elsewhere(applicant, admission);
-    if (remote.state.state !== 'up') return preferExpected(applicant, remote, admission);
+    if (remote.state.state !== 'up') {
+      // Dial the expected address first, before a process from elsewhere takes the voter's place.
+      if (remote.isFirstDial) return crossing;
+      return nowMs - remote.downSinceMs < mesh.leaseMs ? elsewhere(applicant, admission) : null;
+    }
   }
   if (conflict !== null) return conflict;
   const { state } = remote;
@@ -68,7 +72,7 @@ function findConflict(
   remote: Remote,
   admission: Admission,
 ): Objection | null {
-  const { peer } = applicant;
+  const { peer, remoteAddress } = applicant;
   if (remote.newest !== null && peer.incarnation < remote.newest) {
     const detail =
       `a newer start of ${peer.id} is known. Its clock was set back, or another process has ` +
@@ -78,18 +82,13 @@ function findConflict(
   const { state } = remote;
   if (state.state !== 'up' || state.incarnation === peer.incarnation) return null;
   if (state.isElsewhere && !remote.isElsewhere(peer)) return null;
-  return findDuplicate(applicant, state.connection.remote, admission);
-}
-
-/** Lets this peer dial the voter where it expects it, before one from elsewhere takes its place. */
-function preferExpected(
-  applicant: Applicant,
-  remote: Remote,
-  admission: Admission,
-): Objection | null {
-  if (remote.isFirstDial) return crossing;
-  const { mesh, nowMs } = admission;
-  return nowMs - remote.downSinceMs < mesh.leaseMs ? elsewhere(applicant, admission) : null;
+  const { mesh, nowMs, us } = admission;
+  if (nowMs - remote.heardAtMs >= mesh.leaseMs * silencePerLease) return null;
+  const olderAddress = state.connection.remote;
+  const detail =
+    `two processes use the id ${peer.id}. Peer ${us} hears them at ${olderAddress} and ` +
+    `${remoteAddress}. Give each process its own id`;
+  return { code: 'duplicate', detail, newest: null };
 }
 
 function elsewhere({ peer, remoteAddress }: Applicant, { us }: Admission): Objection {
@@ -124,17 +123,4 @@ function checkMembership(peer: PeerId, { us, mesh, remote, hasRoom }: Admission)
   if (remote !== undefined || hasRoom) return null;
   const detail = `${us} has reached limits.membersMax. Raise this limit, or run fewer members`;
   return { code: 'crowded', detail, newest: null };
-}
-
-function findDuplicate(
-  { peer, remoteAddress }: Applicant,
-  olderAddress: string,
-  { mesh, nowMs, us, remote }: Admission,
-): Objection | null {
-  if (remote === undefined || nowMs - remote.heardAtMs >= mesh.leaseMs * silencePerLease)
-    return null;
-  const detail =
-    `two processes use the id ${peer.id}. Peer ${us} hears them at ${olderAddress} and ` +
-    `${remoteAddress}. Give each process its own id`;
-  return { code: 'duplicate', detail, newest: null };
 }

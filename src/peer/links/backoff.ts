@@ -40,7 +40,10 @@ export interface Redial {
 
 /** The wait, in milliseconds: from half of what it grew to, up to all of it. */
 export function redialDelayMs(redial: Redial): number {
-  return delayMs(waitsAfter(redial), redial);
+  if (redial.setback !== 'duplicate') return delayMs(waits[redial.setback], redial);
+  // Several dials must fit between the expiry of an old link and the fatal refusal (admission.ts).
+  const waitMs = Math.max(redial.leaseMs / 40, 5);
+  return delayMs({ firstMs: waitMs, maxMs: waitMs }, redial);
 }
 
 /** The same for what is no dial: how often it has failed in a row, and a number as in a redial. */
@@ -51,11 +54,4 @@ export function delayMs(
   const doublings = Math.min(Math.max(attempts - 1, 0), 16);
   const grown = Math.min(firstMs * 2 ** doublings, maxMs);
   return grown * (0.5 + random / 2);
-}
-
-function waitsAfter({ setback, leaseMs }: Redial): Waits {
-  if (setback !== 'duplicate') return waits[setback];
-  // Several tries must fit between what an old link may last and what is fatal (links.ts).
-  const wait = Math.max(leaseMs / 40, 5);
-  return { firstMs: wait, maxMs: wait };
 }

@@ -5,7 +5,7 @@
  */
 
 import type { PeerId } from '../../protocol/model/ids.ts';
-import type { HandshakeStep, ListenerHandshake, PeerIdentity } from '../handshake/handshake.ts';
+import type { ListenerHandshake, PeerIdentity } from '../handshake/handshake.ts';
 import { type Refused, refuseUnauthenticated } from '../handshake/handshake-refusals.ts';
 import type { Connection } from '../runtime/transport.ts';
 
@@ -82,11 +82,9 @@ export class Inbound {
   }
 
   #receive(client: Client, bytes: Uint8Array): void {
-    if (!client.refused) this.#apply(client, client.handshake.receive(bytes));
-  }
-
-  #apply(client: Client, step: HandshakeStep): void {
-    const { connection } = client;
+    const { connection, handshake, refused } = client;
+    if (refused) return;
+    const step = handshake.receive(bytes);
     if (step.send !== null) connection.send(step.send);
     if (step.state === 'linked') {
       this.#clients.delete(client);
@@ -102,7 +100,7 @@ export class Inbound {
     const { connection, handshake, refused } = client;
     this.#clients.delete(client);
     connection.destroy(detail);
-    if (!refused)
-      this.#events.onRefused(connection, refuseUnauthenticated(code, detail, handshake.peer));
+    if (refused) return;
+    this.#events.onRefused(connection, refuseUnauthenticated(code, detail, handshake.peer));
   }
 }

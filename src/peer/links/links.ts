@@ -78,7 +78,7 @@ export interface LinksEvents {
  * A link with more bytes than this waiting to leave is full: the core keeps further messages until
  * they have left, so that what is sent is fresh, and the operating system always has enough to do.
  */
-export const fullBytes: number = 64 * 1024;
+const fullBytes = 64 * 1024;
 
 /** The least that a handshake may take: a loaded machine needs some time for it. */
 const handshakeMsMin = 250;
@@ -113,30 +113,25 @@ export class Links {
   #toldStale = false;
 
   constructor(options: LinksOptions, runtime: Runtime, events: LinksEvents) {
-    const { strangersMax } = options.limits;
-    const handshakeTimeoutMs = handshakeTimeoutOf(options);
-    const transport = new TrackedTransport(runtime.transport);
     this.#options = options;
     this.#runtime = runtime;
     this.#events = events;
-    this.#transport = transport;
+    this.#transport = new TrackedTransport(runtime.transport);
     this.#addressMarks = markAddresses(options.mesh.voters, options.addresses);
     this.#remotes = new Remotes(options, runtime);
-    this.#inbound = new Inbound(strangersMax, {
+    this.#inbound = new Inbound(options.limits.strangersMax, {
       onLinked: (connection, peer) => this.#onLinked(connection, peer),
       onRefused: (connection, refused) => this.#onInboundRefused(connection, refused),
     });
-    const handshakeOptions = (connection: Connection): HandshakeOptions =>
-      this.#handshakeOptions(connection, 'us');
-    this.#outbound = new Outbound(
-      { transport, handshakeTimeoutMs, handshakeOptions, now: () => runtime.monotonic() },
-      {
-        onLinked: (connection, peer) => this.#onLinked(connection, peer),
-        onRefused: (remote, connection, refused) =>
-          this.#onDialRefused(remote, connection, refused),
-        onFailed: (remote, reason) => this.#onDialFailed(remote, reason),
-      },
-    );
+    this.#outbound = new Outbound({
+      transport: this.#transport,
+      handshakeTimeoutMs: handshakeTimeoutOf(options),
+      now: () => runtime.monotonic(),
+      handshakeOptions: (connection) => this.#handshakeOptions(connection, 'us'),
+      onLinked: (connection, peer) => this.#onLinked(connection, peer),
+      onRefused: (remote, connection, refused) => this.#onDialRefused(remote, connection, refused),
+      onFailed: (remote, reason) => this.#onDialFailed(remote, reason),
+    });
   }
 
   /** Where peers may dial this one; `null` while it does not listen. */
@@ -189,8 +184,8 @@ export class Links {
    * The same for a peer that sent what it should not: reported, and dialled after a longer while.
    */
   refuse(peer: PeerId, detail: string): void {
-    const remote = this.#drop(peer, 'refused', detail);
-    if (remote !== undefined) this.#reportMalformed(peer, remote, detail);
+    const address = this.#drop(peer, 'refused', detail);
+    if (address !== undefined) this.#reportMalformed(peer, address, detail);
   }
 
   /** Does what has come due. Early and extra calls are harmless. */
@@ -278,12 +273,7 @@ export class Links {
     remote.linked(connection, peer, this.#runtime.monotonic());
     this.#full.delete(peer.id);
     this.#inbound.supersede(peer.id);
-    connection.attach({
-      onOpen() {},
-      onMessage: (bytes) => this.#onMessage(remote, connection, bytes),
-      onDrain: () => this.#onDrain(remote, connection),
-      onClose: (reason, misused) => this.#onLinkClosed(remote, connection, { reason, misused }),
-    });
+    this.#attach(remote, connection);
     if (before.state === 'dialling' && before.connection !== connection) {
       before.connection.destroy('Both peers dialled at once; the other connection stays');
     } else if (before.state === 'up') {
@@ -296,33 +286,32 @@ export class Links {
     this.#events.onScheduled();
   }
 
-  #onMessage(remote: Remote, connection: Connection, bytes: Uint8Array): void {
-    if (!this.#isUp(remote, connection)) return;
-    remote.heard(this.#runtime.monotonic());
-    this.#events.onMessage(remote.peer, bytes);
-  }
-
-  #onDrain(remote: Remote, connection: Connection): void {
-    if (this.#isUp(remote, connection) && this.#full.delete(remote.peer)) this.#events.onDrained();
-  }
-
-  #onLinkClosed(
-    remote: Remote,
-    connection: Connection,
-    end: { reason: string; misused: boolean },
-  ): void {
-    if (!this.#isUp(remote, connection)) return;
-    const { reason, misused } = end;
-    this.#full.delete(remote.peer);
-    remote.ended(misused ? 'refused' : 'lost', reason, this.#runtime.monotonic());
-    if (misused) this.#reportMalformed(remote.peer, connection.remote, reason);
-    this.#events.onDown(remote.peer, reason);
-    this.#events.onScheduled();
+  #attach(remote: Remote, connection: Connection): void {
+    const { peer } = remote;
+    connection.attach({
+      onOpen() {},
+      onMessage: (bytes) => {
+        if (!this.#isUp(remote, connection)) return;
+        remote.heard(this.#runtime.monotonic());
+        this.#events.onMessage(peer, bytes);
+      },
+      onDrain: () => {
+        if (this.#isUp(remote, connection) && this.#full.delete(peer)) this.#events.onDrained();
+      },
+      onClose: (reason, misused) => {
+        if (!this.#isUp(remote, connection)) return;
+        this.#full.delete(peer);
+        remote.ended(misused ? 'refused' : 'lost', reason, this.#runtime.monotonic());
+        if (misused) this.#reportMalformed(peer, connection.remote, reason);
+        this.#events.onDown(peer, reason);
+        this.#events.onScheduled();
+      },
+    });
   }
 
   /** Whether that is the present link; what a former one still brings is ignored. */
-  #isUp(remote: Remote, connection: Connection): boolean {
-    return !this.#isClosed && remote.state.state === 'up' && remote.state.connection === connection;
+  #isUp({ state }: Remote, connection: Connection): boolean {
+    return !this.#isClosed && state.state === 'up' && state.connection === connection;
   }
 
   /** The other end of the link that it closed; `undefined` when there was none. */
@@ -385,8 +374,7 @@ export class Links {
   }
 
   #reportMalformed(peer: PeerId, remote: string, detail: string): void {
-    const refusal = { code: 'malformed', detail, peer, remote, byUs: true } as const;
-    this.#reportTo(refusal, true);
+    this.#reportLimited({ code: 'malformed', detail, peer, remote, byUs: true }, true);
   }
 
   #report({ remote }: Connection, refused: Refused): void {
@@ -396,10 +384,11 @@ export class Links {
       const againInMs = refusedRedialMsMax + 2 * handshakeTimeoutOf(this.#options);
       this.#events.onDissenter({ ...dissenter, againInMs }, detail);
     }
-    if (code !== 'crossing') this.#reportTo({ code, detail, peer, remote, byUs }, authenticated);
+    if (code !== 'crossing')
+      this.#reportLimited({ code, detail, peer, remote, byUs }, authenticated);
   }
 
-  #reportTo(refusal: Omit<Refusal, 'suppressed'>, authenticated: boolean): void {
+  #reportLimited(refusal: Omit<Refusal, 'suppressed'>, authenticated: boolean): void {
     const suppressed = this.#reports.take({ ...refusal, authenticated }, this.#runtime.monotonic());
     if (suppressed !== undefined) this.#events.onRefused({ ...refusal, suppressed });
   }

@@ -13,7 +13,13 @@ import { type Refused, refuseUnauthenticated } from '../handshake/handshake-refu
 import type { Connection, Transport } from '../runtime/transport.ts';
 import type { Remote } from './remote.ts';
 
-export interface OutboundEvents {
+export interface OutboundOptions {
+  readonly transport: Transport;
+  /** For the connection, and for the handshake on it. */
+  readonly handshakeTimeoutMs: number;
+  /** By the monotonic clock, in milliseconds. */
+  now(): number;
+  handshakeOptions(connection: Connection): HandshakeOptions;
   /** The connection's handlers are the receiver's from now on. */
   onLinked(connection: Connection, peer: PeerIdentity): void;
   /** One side refused the other. The remote is still `dialling`; the connection is closing. */
@@ -22,26 +28,16 @@ export interface OutboundEvents {
   onFailed(remote: Remote, reason: string): void;
 }
 
-export interface OutboundOptions {
-  readonly transport: Transport;
-  /** For the connection, and for the handshake on it. */
-  readonly handshakeTimeoutMs: number;
-  /** By the monotonic clock, in milliseconds. */
-  now(): number;
-  handshakeOptions(connection: Connection): HandshakeOptions;
-}
-
 export class Outbound {
   readonly #options: OutboundOptions;
-  readonly #events: OutboundEvents;
 
-  constructor(options: OutboundOptions, events: OutboundEvents) {
+  constructor(options: OutboundOptions) {
     this.#options = options;
-    this.#events = events;
   }
 
   /** Outbound the peer of a remote that is `waiting`. */
   start(remote: Remote, nowMs: number): void {
+    const { onFailed, onLinked, onRefused } = this.#options;
     const { address, peer } = remote;
     if (address === null) return;
     const connection = this.#options.transport.dial(address);
@@ -54,11 +50,20 @@ export class Outbound {
         connection.send(handshake.greeting);
       },
       onMessage: (bytes) => {
-        if (isDialling(remote, connection))
-          this.#receive(remote, connection, handshake.receive(bytes));
+        if (!isDialling(remote, connection)) return;
+        const step = handshake.receive(bytes);
+        if (step.send !== null) connection.send(step.send);
+        if (step.state === 'linked') {
+          onLinked(connection, step.peer);
+        } else if (step.state === 'refused') {
+          connection.close(step.objection.code);
+          onRefused(remote, connection, step);
+        }
       },
       onClose: (reason, misused) => {
-        if (isDialling(remote, connection)) this.#onClose(remote, connection, { reason, misused });
+        if (!isDialling(remote, connection)) return;
+        if (!misused) return onFailed(remote, reason);
+        onRefused(remote, connection, refuseUnauthenticated('malformed', reason, peer));
       },
     });
   }
@@ -72,42 +77,9 @@ export class Outbound {
     connection.destroy(detail);
     // A connection that stands, and then says nothing, is worth a report; one that never stood is
     // not.
-    if (opened) {
-      this.#events.onRefused(
-        remote,
-        connection,
-        refuseUnauthenticated('timeout', detail, remote.peer),
-      );
-    } else {
-      this.#events.onFailed(remote, detail);
-    }
-  }
-
-  #receive(
-    remote: Remote,
-    connection: Connection,
-    step: ReturnType<DiallerHandshake['receive']>,
-  ): void {
-    if (step.send !== null) connection.send(step.send);
-    if (step.state === 'linked') {
-      this.#events.onLinked(connection, step.peer);
-    } else if (step.state === 'refused') {
-      connection.close(step.objection.code);
-      this.#events.onRefused(remote, connection, step);
-    }
-  }
-
-  #onClose(
-    remote: Remote,
-    connection: Connection,
-    end: { reason: string; misused: boolean },
-  ): void {
-    if (end.misused) {
-      const refused = refuseUnauthenticated('malformed', end.reason, remote.peer);
-      this.#events.onRefused(remote, connection, refused);
-    } else {
-      this.#events.onFailed(remote, end.reason);
-    }
+    if (!opened) return this.#options.onFailed(remote, detail);
+    const refused = refuseUnauthenticated('timeout', detail, remote.peer);
+    this.#options.onRefused(remote, connection, refused);
   }
 }
 

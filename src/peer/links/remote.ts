@@ -76,9 +76,7 @@ export interface RemoteOptions {
 export class Remote {
   readonly peer: PeerId;
   readonly address: string | null;
-  readonly #us: PeerId;
-  readonly #leaseMs: number;
-  readonly #random: () => number;
+  readonly #options: RemoteOptions;
   #state: RemoteState;
   /** The newest incarnation that was ever linked, of those not elsewhere; `null` before. */
   #newest: Incarnation | null = null;
@@ -98,9 +96,7 @@ export class Remote {
   constructor(options: RemoteOptions) {
     this.peer = options.peer;
     this.address = options.address;
-    this.#us = options.us;
-    this.#leaseMs = options.leaseMs;
-    this.#random = options.random;
+    this.#options = options;
     this.#downSinceMs = options.nowMs;
     this.#state = { state: 'waiting', dialAtMs: this.#earliest(options.nowMs) };
   }
@@ -128,14 +124,9 @@ export class Remote {
 
   /** When something is due on this remote; Infinity when nothing is. */
   get wakeAtMs(): number {
-    switch (this.#state.state) {
-      case 'waiting':
-        return this.#state.dialAtMs;
-      case 'dialling':
-        return this.#state.deadlineMs;
-      default:
-        return Number.POSITIVE_INFINITY;
-    }
+    const { state } = this;
+    if (state.state === 'up') return Number.POSITIVE_INFINITY;
+    return state.state === 'waiting' ? state.dialAtMs : state.deadlineMs;
   }
 
   dialled(connection: Connection, deadlineMs: number): void {
@@ -174,11 +165,8 @@ export class Remote {
   /** One side refused the other when we dialled. */
   refused({ objection, byUs }: Refused, nowMs: number): void {
     const { code, detail } = objection;
-    this.ended(
-      setbackOf(code, byUs),
-      `${byUs ? 'this peer refused it' : 'it refused this peer'} (${code}): ${detail}`,
-      nowMs,
-    );
+    const who = byUs ? 'this peer refused it' : 'it refused this peer';
+    this.ended(setbackOf(code, byUs), `${who} (${code}): ${detail}`, nowMs);
   }
 
   /**
@@ -187,22 +175,13 @@ export class Remote {
   ended(setback: Setback | 'crossing', reason: string, nowMs: number): void {
     if (setback !== 'crossing') {
       this.#lastError = reason;
-      this.#count(setback, nowMs);
+      const wasSteady = this.#state.state === 'up' && nowMs - this.#state.sinceMs >= steadyMs;
+      this.#failures = wasSteady ? 0 : this.#failures + 1;
+      this.#refusals = setback === 'refused' ? this.#refusals + 1 : 0;
       if (setback === 'failed') this.#duplicateSinceMs = null;
     }
     if (this.#state.state === 'up') this.#downSinceMs = nowMs;
-    // Of two peers that lose their link at once, the smaller dials at once, so that they do not
-    // cross.
-    const wait =
-      this.#failures === 0 && setback === 'lost' && this.#us < this.peer
-        ? 0
-        : redialDelayMs({
-            setback: setback === 'crossing' ? 'failed' : setback,
-            attempts: this.#attempts(setback),
-            leaseMs: this.#leaseMs,
-            random: this.#random(),
-          });
-    this.#state = { state: 'waiting', dialAtMs: this.#earliest(nowMs + wait) };
+    this.#state = { state: 'waiting', dialAtMs: this.#earliest(nowMs + this.#delayMs(setback)) };
   }
 
   /** Ends what is there, an established link after what was sent on it, for good. */
@@ -225,7 +204,7 @@ export class Remote {
       return false;
     }
     this.#duplicateSinceMs ??= nowMs;
-    return nowMs - this.#duplicateSinceMs > this.#leaseMs / 2;
+    return nowMs - this.#duplicateSinceMs > this.#options.leaseMs / 2;
   }
 
   status(): LinkStatus {
@@ -244,16 +223,17 @@ export class Remote {
     };
   }
 
-  #count(setback: Setback, nowMs: number): void {
-    const wasSteady = this.#state.state === 'up' && nowMs - this.#state.sinceMs >= steadyMs;
-    this.#failures = wasSteady ? 0 : this.#failures + 1;
-    this.#refusals = setback === 'refused' ? this.#refusals + 1 : 0;
-  }
-
-  /** A peer that was away for long and refuses once has not refused for long. */
-  #attempts(setback: Setback | 'crossing'): number {
-    if (setback === 'crossing') return 1;
-    return setback === 'refused' ? this.#refusals : this.#failures;
+  #delayMs(setback: Setback | 'crossing'): number {
+    const { us, leaseMs } = this.#options;
+    // Both peers lose a link together. Only the smaller id dials at once, so dials do not cross.
+    if (this.#failures === 0 && setback === 'lost' && us < this.peer) return 0;
+    const random = this.#options.random();
+    if (setback === 'crossing') {
+      return redialDelayMs({ setback: 'failed', attempts: 1, leaseMs, random });
+    }
+    // A long outage must not lengthen the delay after the first refusal.
+    const attempts = setback === 'refused' ? this.#refusals : this.#failures;
+    return redialDelayMs({ setback, attempts, leaseMs, random });
   }
 
   #earliest(atMs: number): number {
@@ -262,15 +242,7 @@ export class Remote {
 }
 
 function setbackOf(code: RefusalCode, byUs: boolean): Setback | 'crossing' {
-  switch (code) {
-    case 'crossing':
-      return 'crossing';
-    case 'crowded':
-    case 'timeout':
-      return 'failed';
-    case 'duplicate':
-      return byUs ? 'refused' : 'duplicate';
-    default:
-      return 'refused';
-  }
+  if (code === 'crossing') return 'crossing';
+  if (code === 'crowded' || code === 'timeout') return 'failed';
+  return code === 'duplicate' && !byUs ? 'duplicate' : 'refused';
 }

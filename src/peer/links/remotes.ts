@@ -42,9 +42,7 @@ export class Remotes {
 
   /** Whether there is room for one more member. */
   get hasRoom(): boolean {
-    return (
-      this.#members.size < this.#options.limits.membersMax || this.#forgettable() !== undefined
-    );
+    return !this.#isFull || this.#forgettable() !== undefined;
   }
 
   /** The voters' remotes, then the members'. */

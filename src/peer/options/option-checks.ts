@@ -44,7 +44,8 @@ export function numberOf(
   return refuse(field, `${kind} ${range}`, describeValue(value));
 }
 
-export function booleanOf(field: string, value: unknown): boolean {
+/** An absent option is `false`. */
+export function booleanOf(field: string, value: unknown = false): boolean {
   return typeof value === 'boolean' ? value : refuse(field, 'true or false', describeValue(value));
 }
 
@@ -57,6 +58,11 @@ export function describeValue(value: unknown): string {
   if (typeof value === 'function') return 'a function';
   if (typeof value === 'object' && value !== null) return 'an object';
   return String(value);
+}
+
+/** The message of any thrown value. */
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
 }
 
 function unknownOption(field: string, name: string, known: readonly string[]): ConfigError {

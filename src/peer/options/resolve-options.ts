@@ -122,8 +122,7 @@ export function resolveOptions(options: unknown): ResolvedOptions {
   };
   requireRole(resolved);
   requireSchemes(urls, tls);
-  const insecure = raw.insecure === undefined ? false : booleanOf('insecure', raw.insecure);
-  requireProtection(resolved, insecure);
+  requireProtection(resolved, booleanOf('insecure', raw.insecure));
   return resolved;
 }
 
@@ -199,16 +198,14 @@ function queryScopeOf({ queryScope = 'local' }: RawOptions): QueryScope {
   return refuse('queryScope', "'local' or 'mesh'", describeValue(queryScope));
 }
 
-function stateFileOf(raw: RawOptions): string | null {
-  const path = raw.stateFile;
+function stateFileOf({ stateFile: path }: RawOptions): string | null {
   if (path === undefined) return null;
   // Absolute, because the program may change its folder.
   if (typeof path === 'string' && path !== '') return resolve(path);
   return refuse('stateFile', 'the path of a file', describeValue(path));
 }
 
-function loggerOf(raw: RawOptions): Logger | false | null {
-  const logger = raw.logger;
+function loggerOf({ logger }: RawOptions): Logger | false | null {
   if (logger === undefined) return null;
   if (isRecord(logger) && isWinston(logger)) return fromWinston(logger);
   if (logger === false || isLogger(logger)) return logger;

@@ -5,12 +5,4 @@
 
 import timers from 'node:timers';
 
-export const nodeTimers: Pick<
-  typeof timers,
-  | 'clearImmediate'
-  | 'clearInterval'
-  | 'clearTimeout'
-  | 'setImmediate'
-  | 'setInterval'
-  | 'setTimeout'
-> = { ...timers };
+export const nodeTimers: typeof timers = { ...timers };

@@ -9,6 +9,7 @@
 import { randomUUID } from 'node:crypto';
 import { mkdir, open, readdir, readFile, readlink, realpath, rename, rm } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join, sep } from 'node:path';
+import { messageOf } from '../options/option-checks.ts';
 import type { Storage } from './runtime.ts';
 
 /** The last user of each file in this process. Two at a time would undo each other's saves. */
@@ -162,6 +163,6 @@ function explain(error: unknown): string {
     case 'EROFS':
       return 'the file system is read-only';
     default:
-      return error instanceof Error ? error.message : String(error);
+      return messageOf(error);
   }
 }

@@ -12,6 +12,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { ConfigError } from '../api/errors.ts';
 import type { TlsOptions } from '../api/options.ts';
+import { messageOf } from '../options/option-checks.ts';
 import { nodeTimers } from '../runtime/node-timers.ts';
 import type { Listener } from '../runtime/transport.ts';
 import { checkTls, secureOptions } from './secure-options.ts';
@@ -23,7 +24,7 @@ export interface OwnPort {
   readonly host?: string | undefined;
   /** 0 takes any free one. */
   readonly port: number;
-  readonly tls?: TlsOptions;
+  readonly tls: TlsOptions | undefined;
   /** How long a connection may take until it asks for its upgrade, in milliseconds. */
   readonly handshakeTimeoutMs: number;
   /** How many connections may be on their way there; beyond it the oldest is cut. */
@@ -143,10 +144,6 @@ function explainListenError(error: NodeJS.ErrnoException, options: OwnPort): str
     default:
       return messageOf(error);
   }
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 /** Where the server listens; `''` before it does. */

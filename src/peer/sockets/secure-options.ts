@@ -6,6 +6,7 @@ import { X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
 import { ConfigError } from '../api/errors.ts';
 import type { TlsOptions } from '../api/options.ts';
+import { messageOf } from '../options/option-checks.ts';
 
 export function secureOptions({ ca, cert, key }: TlsOptions): SecureContextOptions {
   if (ca === undefined) return { cert, key };
@@ -17,13 +18,10 @@ export function checkTls(tls: TlsOptions): void {
   try {
     createSecureContext(secureOptions(tls));
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = messageOf(error);
     throw new ConfigError(
       `Cannot use tls: cert, key and ca must be PEM, and key must match cert. Node reports: ${why}`,
-      {
-        field: 'tls',
-        cause: error,
-      },
+      { field: 'tls', cause: error },
     );
   }
 }

@@ -42,7 +42,7 @@ const upgradesOf = new WeakMap<Server, Upgrades>();
 /** All peers on one server. */
 class Upgrades {
   readonly #server: Server;
-  readonly #takers = new Map<string, OnUpgrade>();
+  readonly #handlers = new Map<string, OnUpgrade>();
   readonly #sockets = new Set<Duplex>();
 
   constructor(server: Server) {
@@ -51,7 +51,7 @@ class Upgrades {
   }
 
   add(path: string, onUpgrade: OnUpgrade): void {
-    if (this.#takers.has(path)) {
+    if (this.#handlers.has(path)) {
       throw new ConfigError(
         `Cannot listen: another peer has the path ${path} of this HTTP server; give each peer a ` +
           'path of its own',
@@ -59,12 +59,12 @@ class Upgrades {
       );
     }
     // Node asks for a listener before it takes a request for an upgrade.
-    if (this.#takers.size === 0) this.#server.on('upgrade', takesUpgrades);
-    this.#takers.set(path, onUpgrade);
+    if (this.#handlers.size === 0) this.#server.on('upgrade', takesUpgrades);
+    this.#handlers.set(path, onUpgrade);
   }
 
   delete(path: string): void {
-    if (this.#takers.delete(path) && this.#takers.size === 0) {
+    if (this.#handlers.delete(path) && this.#handlers.size === 0) {
       this.#server.off('upgrade', takesUpgrades);
     }
   }
@@ -78,7 +78,7 @@ class Upgrades {
     const { close, emit, shouldUpgradeCallback } = server;
     if (shouldUpgradeCallback !== undefined) {
       server.shouldUpgradeCallback = (request) => {
-        if (this.#takerOf(request) !== undefined) return true;
+        if (this.#handlerOf(request) !== undefined) return true;
         return this.#hasOthers && Reflect.apply(shouldUpgradeCallback, server, [request]);
       };
     }
@@ -95,7 +95,7 @@ class Upgrades {
 
   /** @returns whether the upgrade is not for the application's listeners */
   #take(request: IncomingMessage, socket: Duplex, head: Buffer): boolean {
-    const onUpgrade = this.#takerOf(request);
+    const onUpgrade = this.#handlerOf(request);
     if (onUpgrade !== undefined) {
       this.#sockets.add(socket);
       socket.once('close', () => this.#sockets.delete(socket));
@@ -107,9 +107,9 @@ class Upgrades {
     return true;
   }
 
-  #takerOf(request: IncomingMessage): OnUpgrade | undefined {
+  #handlerOf(request: IncomingMessage): OnUpgrade | undefined {
     const isWebSocket = request.headers.upgrade?.toLowerCase() === 'websocket';
-    return isWebSocket ? this.#takers.get(pathOf(request)) : undefined;
+    return isWebSocket ? this.#handlers.get(pathOf(request)) : undefined;
   }
 
   /** Whether the application takes upgrades, too. */

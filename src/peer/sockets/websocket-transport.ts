@@ -7,11 +7,10 @@
  */
 
 import { lookup } from 'node:dns';
-import type { IncomingMessage } from 'node:http';
 import type { LookupFunction } from 'node:net';
-import type { Duplex } from 'node:stream';
 import { type ClientOptions, type ServerOptions, WebSocket, WebSocketServer } from 'ws';
 import type { ListenAddress, TlsOptions } from '../api/options.ts';
+import { messageOf } from '../options/option-checks.ts';
 import type { SharedServer } from '../options/resolve-access.ts';
 import type { Connection, ConnectionHandlers, Listener, Transport } from '../runtime/transport.ts';
 import { HostLookups } from './host-lookups.ts';
@@ -67,6 +66,8 @@ interface ConnectOptions {
   readonly autoSelectFamilyAttemptTimeout: number;
 }
 
+type OnConnection = (connection: Connection) => void;
+
 export class WebSocketTransport implements Transport {
   readonly #listen: WebSocketTransportOptions['listen'];
   #tls: TlsOptions | undefined;
@@ -79,7 +80,7 @@ export class WebSocketTransport implements Transport {
     this.#limits = { ...defaultWebSocketLimits, ...options.limits };
   }
 
-  async listen(onConnection: (connection: Connection) => void): Promise<Listener> {
+  async listen(onConnection: OnConnection): Promise<Listener> {
     const address = this.#listen;
     if (address === undefined) throw new TypeError('Cannot listen: no listen address was given');
     const serverOptions: ServerOptions & CloseTimeout = {
@@ -92,13 +93,9 @@ export class WebSocketTransport implements Transport {
         decide(!isPage, 403, isPage ? 'Web pages are refused (Origin)' : undefined);
       },
     };
-    const upgrader = new WebSocketServer(serverOptions);
-    const onUpgrade: OnUpgrade = (request, socket, head) => {
-      acceptUpgrade(upgrader, { request, socket, head }, onConnection);
-    };
+    const onUpgrade = acceptWith(new WebSocketServer(serverOptions), onConnection);
     if ('server' in address) return listenOnServer(address, onUpgrade);
-    const tls = this.#tls === undefined ? {} : { tls: this.#tls };
-    this.#listener = await listenOnPort({ ...address, ...tls, ...this.#limits }, onUpgrade);
+    this.#listener = await listenOnPort({ ...address, tls: this.#tls, ...this.#limits }, onUpgrade);
     return this.#listener;
   }
 
@@ -120,15 +117,11 @@ export class WebSocketTransport implements Transport {
     try {
       return new WebSocketConnection(new WebSocket(url, options), new URL(url).host);
     } catch (error) {
-      return new FailedConnection(url, `Cannot dial ${url}: ${messageOf(error)}`);
+      return new FailedConnection(url, `Cannot dial ${url}: ${reasonOf(error)}`);
     }
   }
 
-  #shared(): Pick<
-    ServerOptions,
-    'maxBufferedChunks' | 'maxFragments' | 'maxPayload' | 'perMessageDeflate'
-  > &
-    CloseTimeout {
+  #shared(): Pick<ServerOptions, keyof ServerOptions & keyof ClientOptions> & CloseTimeout {
     return {
       closeTimeout: this.#limits.closeTimeoutMs,
       // We never send fragments; a few are tolerated for the sake of proxies.
@@ -152,32 +145,20 @@ const findHost: LookupFunction = (host, { all }, callback) => {
   });
 };
 
-interface Upgrade {
-  readonly request: IncomingMessage;
-  readonly socket: Duplex;
-  readonly head: Buffer;
-}
-
-function acceptUpgrade(
-  upgrader: WebSocketServer,
-  upgrade: Upgrade,
-  onConnection: (connection: Connection) => void,
-): void {
-  const { remoteAddress, remotePort } = upgrade.request.socket;
-  const remote = authorityOf(remoteAddress ?? 'unknown', remotePort ?? 0);
-  try {
-    upgrader.handleUpgrade(upgrade.request, upgrade.socket, upgrade.head, (socket) => {
-      const connection = new WebSocketConnection(socket, remote);
-      try {
-        onConnection(connection);
-      } catch (error) {
-        connection.destroy(messageOf(error));
-      }
-    });
-  } catch {
-    // The application handed the same socket to two upgraders: it is of no use to either.
-    upgrade.socket.destroy();
-  }
+function acceptWith(upgrader: WebSocketServer, onConnection: OnConnection): OnUpgrade {
+  return (request, socket, head) => {
+    const { remoteAddress, remotePort } = request.socket;
+    const remote = authorityOf(remoteAddress ?? 'unknown', remotePort ?? 0);
+    try {
+      upgrader.handleUpgrade(request, socket, head, (webSocket) => {
+        const connection = new WebSocketConnection(webSocket, remote);
+        connection.guard(() => onConnection(connection));
+      });
+    } catch {
+      // The application passed this socket to two upgraders, so neither can use it.
+      socket.destroy();
+    }
+  };
 }
 
 class WebSocketConnection implements Connection {
@@ -191,17 +172,15 @@ class WebSocketConnection implements Connection {
   #misused = false;
   /** Whether the operating system has not taken all that was sent. */
   #isBehind = false;
-  /** One function for all messages: a new one for each would cost more than the call. */
-  readonly #onSent = (): void => this.#noteSent();
 
   constructor(socket: WebSocket, remote: string) {
     this.remote = remote;
     this.#socket = socket;
-    socket.on('open', () => this.#guard(() => this.#handlers.onOpen()));
+    socket.on('open', () => this.guard(() => this.#handlers.onOpen()));
     socket.on('message', (data, isBinary) => this.#onMessage(data, isBinary));
     socket.on('error', (error) => {
       this.#misused ||= isMisuse(error);
-      this.#reason ??= describeAnswer(messageOf(error));
+      this.#reason ??= describeAnswer(reasonOf(error));
     });
     socket.on('close', (code, reason) => this.#onClose(code, reason));
   }
@@ -222,11 +201,11 @@ class WebSocketConnection implements Connection {
   }
 
   /** Also called when a message could not be sent: the socket closes then, and reports it. */
-  #noteSent(): void {
+  readonly #onSent = (): void => {
     if (!this.#isBehind || this.#closing || this.#socket.bufferedAmount > 0) return;
     this.#isBehind = false;
-    this.#guard(() => this.#handlers.onDrain?.());
-  }
+    this.guard(() => this.#handlers.onDrain?.());
+  };
 
   close(reason: string): void {
     if (this.#closing) return;
@@ -243,11 +222,7 @@ class WebSocketConnection implements Connection {
 
   #onMessage(data: unknown, isBinary: boolean): void {
     if (this.#closing) return;
-    if (isBinary && Buffer.isBuffer(data)) this.#guard(() => this.#handlers.onMessage(data));
-    else this.#refuseText();
-  }
-
-  #refuseText(): void {
+    if (isBinary && Buffer.isBuffer(data)) return this.guard(() => this.#handlers.onMessage(data));
     this.#misused = true;
     this.destroy('The other end sent text');
   }
@@ -264,11 +239,11 @@ class WebSocketConnection implements Connection {
   }
 
   /** An exception in a handler ends this connection, and not the process. */
-  #guard(call: () => void): void {
+  guard(call: () => void): void {
     try {
       call();
     } catch (error) {
-      this.destroy(messageOf(error));
+      this.destroy(reasonOf(error));
     }
   }
 }
@@ -322,9 +297,9 @@ function closeReason(reason: string): string {
 }
 
 /** A dial to several addresses fails with several errors and no message of its own. */
-function messageOf(error: unknown): string {
+function reasonOf(error: unknown): string {
   if (error instanceof AggregateError && error.message === '') {
-    return error.errors.map(messageOf).join('; ');
+    return error.errors.map(reasonOf).join('; ');
   }
-  return error instanceof Error ? error.message : String(error);
+  return messageOf(error);
 }

@@ -11,6 +11,7 @@ import type { Writable } from 'node:stream';
 import { ConfigError } from '../api/errors.ts';
 import type { TraceListener, TraceRecord } from '../api/trace-record.ts';
 import type { TraceLimits } from '../options/limits.ts';
+import { messageOf } from '../options/option-checks.ts';
 import type { TraceSink } from './tracer.ts';
 
 /**
@@ -38,7 +39,7 @@ async function openFile(path: string, limits: TraceLimits): Promise<TraceSink> {
     return new StreamSink(file, limits, limits.traceFileBytesMax - size);
   } catch (error) {
     file.destroy();
-    const why = error instanceof Error ? error.message : String(error);
+    const why = messageOf(error);
     const message = `Cannot create peer: trace must be a file that can be written: ${why}`;
     throw new ConfigError(message, { field: 'trace', cause: error });
   }
@@ -92,14 +93,10 @@ class StreamSink implements TraceSink {
     // No character of a string takes more than 3 bytes, and most take one.
     this.#bytesLeft -= line.length;
     if (this.#bytesLeft < 0) {
-      this.#giveUp(
-        new RangeError('the file has reached limits.traceFileBytesMax, so tracing ends'),
-      );
-      return;
-    }
-    if (!this.#stream.writable)
-      this.#giveUp(this.#stream.errored ?? new Error('the stream has ended'));
-    else this.#stream.write(line);
+      const why = 'the file has reached limits.traceFileBytesMax, so tracing ends';
+      this.#giveUp(new RangeError(why));
+    } else if (this.#stream.writable) this.#stream.write(line);
+    else this.#giveUp(this.#stream.errored ?? new Error('the stream has ended'));
   }
 
   async close(): Promise<void> {
