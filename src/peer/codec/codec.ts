@@ -1,15 +1,13 @@
 /**
- * Values to bytes and back, for the handshake and the state file: MessagePack without its extension
- * types. Frames have a codec of their own (frame-codec.ts).
+ * MessagePack for the handshake and the state file. Frames use frame-codec.ts.
  *
- * msgpackr writes it. It is read here, since msgpackr has no option against extension types, inline
- * records and dates, which a stranger could use to have it build classes or functions. Only what is
- * plain is read: nil, booleans, numbers, strings, bytes, arrays, maps with string keys, nested at
- * most `depthMax` deep, every integer a safe one, every string valid UTF-8.
+ * msgpackr only writes. Its reader cannot disable extension types, records and dates, so a client
+ * could make it build classes or functions. Our reader accepts only plain values: nil, booleans,
+ * floats, safe integers, valid UTF-8, bytes, arrays, and maps with string keys.
  */
 
 import { isUtf8 } from 'node:buffer';
-// This entry leaves msgpackr's optional native string reader out: one behaviour on every machine.
+// This entry omits msgpackr's optional native code, so all machines behave alike.
 import { Packr } from 'msgpackr/pack';
 
 export type Decoded =
@@ -21,15 +19,12 @@ export const depthMax = 8;
 
 const packr = new Packr({ encodeUndefinedAsNil: true, useRecords: false, variableMapSize: true });
 
-/**
- * The bytes of a plain value (see the header). Strings must be well formed and not begin with a
- * byte order mark, or `decode` refuses them at the other end.
- */
+/** Encodes a plain value. Strings must be well formed, and not begin with a byte order mark. */
 export function encode(value: unknown): Uint8Array {
   return packr.encode(value);
 }
 
-/** The value of `bytes`, which are exactly one value's. Never throws; keeps nothing of `bytes`. */
+/** Decodes exactly one value. Never throws, and keeps no reference to `bytes`. */
 export function decode(bytes: Uint8Array): Decoded {
   const reader = new Reader(bytes, 0);
   const value = reader.value(0);
@@ -37,7 +32,7 @@ export function decode(bytes: Uint8Array): Decoded {
   return error === undefined ? { ok: true, value } : { ok: false, error };
 }
 
-/** The value that begins at a byte of `bytes`, whatever follows it. Never throws. */
+/** Decodes the value at offset `at`, and ignores the rest. Never throws. */
 export function decodeAt(bytes: Uint8Array, at: number): Decoded {
   const reader = new Reader(bytes, at);
   const value = reader.value(0);
@@ -90,13 +85,13 @@ function headOf(byte: number): Head {
 /** Turns the bits of a float into its value. A view of the bytes themselves would cost more. */
 const bits = new DataView(new ArrayBuffer(8));
 
-/** Reads in one pass. After a fault, what it returns is of no use. */
+/** Reads in one pass. After a fault, the returned values are meaningless. */
 class Reader {
-  /** The first thing that was wrong. */
+  /** The first error. */
   fault: string | undefined;
   readonly #bytes: Uint8Array;
   #at: number;
-  /** Items still to come on all levels: each takes a byte, so never more than bytes remain. */
+  /** Unread items on all levels. Each needs a byte, so they cannot outnumber the unread bytes. */
   #pending = 1;
 
   constructor(bytes: Uint8Array, at: number) {
@@ -104,7 +99,7 @@ class Reader {
     this.#at = at;
   }
 
-  /** What is wrong with what has not been read. */
+  /** Returns an error if bytes are left. */
   rest(): string | undefined {
     const left = this.#bytes.length - this.#at;
     return left === 0 ? undefined : `${left} bytes too many`;
@@ -157,7 +152,7 @@ class Reader {
       }
       items.push([this.value(depth), this.value(depth)]);
     }
-    // Whatever the keys are, these are properties of its own.
+    // This creates own properties, also for a key such as `__proto__`.
     return Object.fromEntries(items);
   }
 
@@ -181,7 +176,7 @@ class Reader {
     return text ?? this.#refuse(`Bad text at byte ${from}`);
   }
 
-  /** The length of bytes or of a text, all of which is there; 0 after a fault. */
+  /** The length of bytes or text; 0 and a fault if the input is too short. */
   #countBytes(head: Head): number {
     const count = this.#count(head);
     if (count <= this.#bytes.length - this.#at) return count;
@@ -189,7 +184,7 @@ class Reader {
     return 0;
   }
 
-  /** How many items an array or a map has, for which there are bytes; 0 after a fault. */
+  /** The number of items in an array or a map; 0 after a fault. */
   #countItems(head: Head, at: number, depth: number): number {
     const count = this.#count(head);
     this.#pending += head.kind === 'map' ? count * 2 : count;

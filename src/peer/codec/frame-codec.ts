@@ -1,6 +1,6 @@
 /**
- * Frames to bytes and back: MessagePack, written and read value by value, without the arrays of
- * arrays that a library goes by. bench.md has what either way costs.
+ * Encodes and parses frames as MessagePack, value by value, without intermediate arrays.
+ * docs/internals/bench.md compares this with msgpackr.
  */
 
 import type { Frame } from '../../protocol/model/message.ts';
@@ -8,7 +8,7 @@ import { type ParseResult, readFrame, writeFrame } from '../../protocol/wire/wir
 import { FrameReader } from './frame-reader.ts';
 import { FrameWriter } from './frame-writer.ts';
 
-// One of each for all frames: none outlives the call, and neither calls back.
+// All frames can share these, because each call finishes its frame and never calls back.
 const writer = new FrameWriter();
 const reader = new FrameReader();
 
@@ -18,7 +18,7 @@ export function encodeFrame(frame: Frame): Uint8Array {
   return writer.take();
 }
 
-/** The frame in `bytes`, which are exactly one frame's. Never throws; keeps nothing of `bytes`. */
+/** Parses exactly one frame. Never throws, and keeps no reference to `bytes`. */
 export function parseFrame(bytes: Uint8Array): ParseResult {
   reader.open(bytes);
   const parsed = readFrame(reader);

@@ -1,18 +1,17 @@
 /**
- * Reads the values of frames from MessagePack, in one pass and without a copy: whole numbers, text
- * and arrays, and nothing else.
+ * Reads the integers, strings and arrays of a frame from MessagePack, in one pass, without a copy.
  */
 
 import type { FieldSource } from '../../protocol/wire/fields.ts';
 import { decodeAt, decodeText } from './codec.ts';
 
-/** Text of up to so many bytes is put together here if it is ASCII: most is, and it is faster. */
+/** ASCII text up to this length is decoded in JavaScript, which is faster than `Buffer`. */
 const shortMax = 64;
 
-/** What is never in MessagePack; here it stands for the end of the bytes. */
+/** A head that MessagePack never uses. Here it marks the end of the input. */
 const unused = 0xc1;
 
-/** Heads of numbers that frames have no need of, and how many bytes follow. */
+/** The widths of the number formats that our writer never uses, by head. */
 const rareWidths: ReadonlyMap<number, number> = new Map([
   [0xca, 4],
   [0xcb, 8],
@@ -29,14 +28,13 @@ export class FrameReader implements FieldSource {
   #at = 0;
   #fault: string | undefined;
 
-  /** Begins anew. */
   open(bytes: Uint8Array): void {
     this.#bytes = bytes;
     this.#at = 0;
     this.#fault = undefined;
   }
 
-  /** Lets go of the bytes. @returns what was wrong with them, if anything */
+  /** Drops the reference to the bytes. Returns the first error, if any. */
   close(): string | undefined {
     const left = this.#bytes.length - this.#at;
     this.#bytes = nothing;
@@ -98,7 +96,7 @@ export class FrameReader implements FieldSource {
     return at < this.#bytes.length ? (this.#bytes[at] ?? unused) : unused;
   }
 
-  /** The whole number that begins with `head`, which is no number in itself; NaN if it is none. */
+  /** Reads an integer that follows its head; NaN for any other value. */
   #wide(head: number): number {
     switch (head) {
       case 0xcc:
@@ -114,7 +112,7 @@ export class FrameReader implements FieldSource {
     }
   }
 
-  /** The same, as other writers may spell it: as a float, or with a sign. */
+  /** Reads an integer that another writer encoded as a float, or with a sign. */
   #rare(head: number): number {
     const width = rareWidths.get(head);
     const found = width === undefined ? undefined : decodeAt(this.#bytes, this.#at);
@@ -139,7 +137,7 @@ export class FrameReader implements FieldSource {
     return value;
   }
 
-  /** Passes the head of a text. @returns its bytes; -1 if there is none */
+  /** Reads the head of a text. Returns the length in bytes, or -1 for any other value. */
   #textLength(): number {
     const head = this.#head();
     if (head >= 0xa0 && head <= 0xbf) {
@@ -149,7 +147,7 @@ export class FrameReader implements FieldSource {
     return this.#length(head === 0xd9 ? 1 : head === 0xda ? 2 : head === 0xdb ? 4 : 0);
   }
 
-  /** Passes the head of an array. @returns its length; -1 if there is none */
+  /** Reads the head of an array. Returns the length, or -1 for any other value. */
   #arrayLength(): number {
     const head = this.#head();
     if (head >= 0x90 && head <= 0x9f) {
@@ -164,7 +162,7 @@ export class FrameReader implements FieldSource {
     return Number.isNaN(length) ? -1 : length;
   }
 
-  /** The text from `from` to where we are. */
+  /** The text from `from` to the current offset. */
   #utf8(name: string, from: number): string {
     const text = decodeText(this.#bytes.subarray(from, this.#at));
     if (text !== undefined) return text;
@@ -179,7 +177,7 @@ export class FrameReader implements FieldSource {
   }
 }
 
-/** The text if it is ASCII. Made of few pieces: each costs as much as several characters. */
+/** Decodes ASCII only. Works in chunks, because a concatenation costs several characters. */
 function asciiText(bytes: Uint8Array, from: number, to: number): string | undefined {
   let text = '';
   let at = from;
@@ -211,13 +209,13 @@ function asciiText(bytes: Uint8Array, from: number, to: number): string | undefi
   return text;
 }
 
-/** The number in 4 bytes, the greatest first. */
+/** Big-endian. */
 function read32(bytes: Uint8Array, at: number): number {
   const high = ((bytes[at] ?? 0) << 8) | (bytes[at + 1] ?? 0);
   return high * 0x1_0000 + (((bytes[at + 2] ?? 0) << 8) | (bytes[at + 3] ?? 0));
 }
 
-/** Enough of a value to recognise it: strangers choose its size. */
+/** Describes a value briefly, because the sender controls its size. */
 function shape(value: unknown): string {
   if (Array.isArray(value)) return `an array of ${value.length}`;
   if (typeof value === 'string') return JSON.stringify(value.slice(0, 32));

@@ -1,17 +1,16 @@
 /**
- * Writes the values of frames as MessagePack. What one frame was written to is never written to
- * again, so that the sender need not copy it.
+ * Writes frames as MessagePack. A frame's memory is never reused, so the sender needs no copy.
  */
 
 import type { FieldSink } from '../../protocol/wire/field-sink.ts';
 
-/** How much memory is taken at once. Frames lie one after the other in it. */
+/** The size of one allocation, which consecutive frames share. */
 const slabBytes = 16 * 1_024;
 
 /** The most bytes of a number or of the head of an array or a text. */
 const headBytesMax = 9;
 
-/** Text of up to so many characters is written here if it is ASCII: most is, and it is faster. */
+/** ASCII text up to this length is encoded in JavaScript, which is faster than `Buffer`. */
 const shortMax = 64;
 
 const highUnit = 2 ** 32;
@@ -57,7 +56,7 @@ export class FrameWriter implements FieldSink {
     this.#head(this.#room(headBytesMax), length, arrayHeads);
   }
 
-  /** Whether it was written: nothing of it was, where it is not ASCII. */
+  /** Returns false, and keeps the offset, if `value` is not ASCII. */
   #ascii(slab: Buffer, value: string): boolean {
     const { length } = value;
     const start = this.#at + (length < 32 ? 1 : 2);
@@ -123,7 +122,7 @@ export class FrameWriter implements FieldSink {
   }
 }
 
-/** What begins a text or an array, by its length. */
+/** The head bytes of a text or an array, by the size of its length. */
 interface Heads {
   readonly short: number;
   readonly shortMax: number;
@@ -136,7 +135,7 @@ interface Heads {
 const textHeads: Heads = { short: 0xa0, shortMax: 31, bits8: 0xd9, bits16: 0xda, bits32: 0xdb };
 const arrayHeads: Heads = { short: 0x90, shortMax: 15, bits8: null, bits16: 0xdc, bits32: 0xdd };
 
-/** The lower 32 bits of a whole number, the greatest first. */
+/** Writes the lower 32 bits, big-endian. */
 function put32(bytes: Buffer, at: number, value: number): void {
   bytes[at] = value >>> 24;
   bytes[at + 1] = value >>> 16;

@@ -1,6 +1,5 @@
 /**
- * The events of a peer. A listener that throws, or whose promise rejects, is reported and disturbs
- * neither the peer nor the other listeners.
+ * The events of a peer. They are queued until the application can listen.
  */
 
 import type { PeerEvents, PeerListener } from '../api/events.ts';
@@ -12,7 +11,7 @@ type All = { readonly [N in Name]: Listeners<PeerEvents[N]> };
 
 export class Emitter {
   readonly #listeners: All;
-  /** The events from before the application could listen, in order; `null` once it can. */
+  /** The queued events; `null` after `open`. */
   #early: (() => void)[] | null = [];
 
   constructor(onFault: (name: Name, error: unknown) => void) {
@@ -45,7 +44,7 @@ export class Emitter {
     else this.#early.push(() => this.#listeners[name].call(...args));
   }
 
-  /** From now on events are told as they happen; those that waited are told first. */
+  /** Emits the queued events. Later events are emitted at once. */
   open(): void {
     const early = this.#early ?? [];
     this.#early = null;

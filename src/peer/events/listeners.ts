@@ -23,7 +23,7 @@ export class Listeners<Args extends readonly unknown[]> {
     this.#onFault = onFault;
   }
 
-  /** @throws `TypeError` for what is no function */
+  /** @throws `TypeError` if `listener` is not a function */
   add(listener: Listener<Args>, once: boolean): void {
     if (typeof listener !== 'function') {
       refuse(`listen for ${this.#event}`, 'the listener must be a function', listener);
@@ -31,7 +31,7 @@ export class Listeners<Args extends readonly unknown[]> {
     this.#entries = [...this.#entries, { listener, once }];
   }
 
-  /** Removes one, the last added, as Node's emitters do. */
+  /** Removes the latest registration of `listener`, as Node's emitters do. */
   remove(listener: Listener<Args>): void {
     const index = this.#entries.findLastIndex((entry) => entry.listener === listener);
     if (index >= 0) this.#entries = this.#entries.toSpliced(index, 1);

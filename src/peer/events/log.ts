@@ -5,12 +5,12 @@
 import pino from 'pino';
 import type { Logger } from '../api/logger.ts';
 
-/** A peer's log: adds who speaks to every line, and is not disturbed by a logger that throws. */
+/** Adds the peer's fields to every line, and ignores a logger that throws. */
 export class Log {
   readonly #logger: Logger | undefined;
   readonly #fields: object;
 
-  /** @param option as users give it; `null` for the default logger */
+  /** @param option the option `logger`; `null` for the default logger */
   constructor(option: Logger | false | null, fields: object) {
     this.#logger = option === false ? undefined : (option ?? defaultLogger());
     this.#fields = fields;
@@ -20,7 +20,7 @@ export class Log {
     try {
       this.#logger?.[level]({ ...this.#fields, ...fields }, message);
     } catch {
-      // There is nowhere left to say it, and the peer goes on without.
+      // A broken logger cannot report its own error, and must not stop the peer.
     }
   }
 }

@@ -1,6 +1,5 @@
 /**
- * Says why no quorum of voters votes: in the log, in the errors of calls, and to callers of
- * `ready()`, in the same words.
+ * Explains a missing quorum. The log, the errors of calls and `ready()` all use this text.
  */
 
 import type { VoterStatus } from '../api/status.ts';
@@ -8,9 +7,9 @@ import type { VoterStatus } from '../api/status.ts';
 /** A voter, and what keeps it from voting. */
 export interface Candidate {
   readonly id: string;
-  /** Why it does not vote; `null` if it does. */
+  /** Why the voter does not vote; `null` if it votes. */
   readonly why: string | null;
-  /** After how many milliseconds it votes by itself, at the latest; `null` if that is unknown. */
+  /** The longest time until the voter votes without intervention; `null` if unknown. */
   readonly votesInMs: number | null;
 }
 
@@ -20,7 +19,7 @@ export interface MissingQuorum {
   readonly voters: readonly Candidate[];
   /** Whether the mesh has the option `members`. */
   readonly hasMembers: boolean;
-  /** Whose voters they are, if not every voter decides on every name, e.g. `of "x"`. */
+  /** Names the group if not every voter decides on every name, for example `of "x"`. */
   readonly whose?: string;
 }
 
@@ -47,7 +46,7 @@ export function describeMissing({ hasMembers, needed, voters, whose = '' }: Miss
   return `${count}, ${needed} ${needed === 1 ? 'is' : 'are'} needed. ${check}`;
 }
 
-/** Whether it does not vote, and time alone does not change that. */
+/** Whether the voter does not vote, and waiting does not help. */
 function isMissing({ votesInMs, why }: Candidate): boolean {
   return why !== null && votesInMs === null;
 }

@@ -1,6 +1,6 @@
 /**
- * Tells an operator that no quorum of voters votes, and that one votes again. It depends on time
- * alone, and not on how many calls fail meanwhile: a service that retries does not fill its log.
+ * Decides when to log that the quorum is missing or has returned. Only time counts, not the number
+ * of failed calls, so a service that retries does not fill its log.
  */
 
 import { Alarm } from '../runtime/alarm.ts';
@@ -13,7 +13,7 @@ const firstAfterMs = 2_500;
 const intervalsMs = [60_000, 600_000, 3_600_000] as const;
 
 export interface QuorumEvents {
-  /** No quorum votes, for long enough to say so. */
+  /** The quorum has been missing for long enough to log it. */
   onMissing(): void;
   /** A quorum votes again, after `onMissing`. */
   onBack(missingForMs: number): void;
@@ -53,12 +53,11 @@ export class QuorumWatch {
     }
     this.#missingSinceMs = nowMs;
     this.#lines = 0;
-    // A quorum that comes and goes causes no more lines than one that is away.
+    // A flapping quorum causes no more lines than a missing quorum.
     this.#dueAtMs = Math.max(nowMs + firstAfterMs, this.#toldAtMs + intervalsMs[0]);
     this.#alarm.set(this.#dueAtMs);
   }
 
-  /** Nothing is told from now on. */
   close(): void {
     this.#isClosed = true;
     this.#alarm.cancel();

@@ -1,6 +1,6 @@
 /**
- * Whether a peer is ready, and the calls that wait for that. It is while a quorum of voters votes,
- * and this peer too if it is a voter: who restarts voters one after the other waits for `ready`.
+ * A peer is ready while a quorum of voters votes. A voter must also vote itself, because a rolling
+ * restart waits for `ready` before it stops the next voter.
  */
 
 import { votersForAll } from '../../protocol/model/groups.ts';
@@ -73,13 +73,13 @@ export class Readiness {
     });
   }
 
-  /** `starting` until it was ready once. */
+  /** `starting` until the peer is ready for the first time. */
   get state(): 'starting' | 'ready' | 'unready' {
     if (this.#isReady) return 'ready';
     return this.#wasReady ? 'unready' : 'starting';
   }
 
-  /** @returns whether the peer has become ready, or no longer is */
+  /** Returns whether the readiness changed. */
   set(changed: Partial<Needs>): boolean {
     this.#needs = { ...this.#needs, ...changed };
     this.#watch.set(this.#needs.quorum);
@@ -92,17 +92,16 @@ export class Readiness {
     return true;
   }
 
-  /** It will not be ready any more. */
+  /** Rejects all waiters, because the peer will never be ready again. */
   fail(error: unknown): void {
     this.#watch.close();
     this.#endWaiters((waiter) => waiter.reject(error));
   }
 
   /**
-   * Rejects with the reason of `options.signal`, to which it adds a cause, or with what `fail` is
-   * told.
+   * Rejects with the error of `fail`, or with the reason of `options.signal` and an added cause.
    *
-   * @throws `TypeError` for impossible options
+   * @throws `TypeError` for invalid options
    */
   wait(options: unknown): Promise<void> {
     const signal = signalIn(options, 'wait until ready');
@@ -120,7 +119,7 @@ export class Readiness {
     });
   }
 
-  /** Whether the application has not yet made the HTTP server listen that this peer shares. */
+  /** Whether the shared HTTP server does not listen yet. */
   get #awaitsServer(): boolean {
     return !this.#wasReady && this.#setup.url() === '';
   }
@@ -139,7 +138,7 @@ export class Readiness {
     });
   }
 
-  /** `AbortSignal.timeout()` makes an error that says nothing of the peer. Others stay as are. */
+  /** Adds a cause to the error of `AbortSignal.timeout()`, which does not mention the peer. */
   #explain(reason: unknown): void {
     if (!(reason instanceof DOMException) || Object.hasOwn(reason, 'cause')) return;
     const value = new Error(`Peer ${this.#setup.options.id} is not ready: ${this.#whyNot()}`);

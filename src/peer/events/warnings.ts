@@ -1,6 +1,6 @@
 /**
- * The wording of what a peer warns of. Strangers cannot fill the log: what they cause comes here
- * already limited in rate (links.ts), or is limited by `Warner`.
+ * The warnings of a peer. Unauthenticated clients cannot fill the log, because `RefusalReports` or
+ * `Warner` limits the rate of the warnings that they cause.
  */
 
 import type { PeerWarning } from '../api/events.ts';
@@ -14,7 +14,7 @@ import type { VoterView } from './missing-quorum.ts';
 /** At most one warning of a kind about a peer in this time. */
 const intervalMs = 10_000;
 
-/** Tells of a warning by log and event. */
+/** Logs and emits warnings. */
 export class Warner {
   readonly #log: Log;
   readonly #emitter: Emitter;
@@ -38,11 +38,7 @@ export class Warner {
     this.#emitter.emit('warning', warning);
   }
 
-  /**
-   * The same, for what may come again and again.
-   *
-   * @param about what the warning shares with those like it, besides its type
-   */
+  /** Like `warn`, with a rate limit for each pair of the warning's type and `about`. */
   warnSeldom(warning: PeerWarning, about: string = warning.peer ?? ''): void {
     const suppressed = this.#limit.pass(`${warning.type} ${about}`, this.#monotonic());
     if (suppressed === null) return;
@@ -50,7 +46,7 @@ export class Warner {
   }
 }
 
-/** Lets through one thing of each kind per interval, and counts those it holds back. */
+/** Passes one event of each kind per interval, and counts the suppressed events. */
 export class RateLimit {
   readonly #intervalMs: number;
   readonly #kinds = new Map<string, { at: number; suppressed: number }>();
@@ -59,16 +55,14 @@ export class RateLimit {
     this.#intervalMs = intervalMs;
   }
 
-  /**
-   * How many of the kind were held back since the last; `null` for one that is held back itself.
-   */
+  /** Returns how many events of the kind were suppressed, or `null` to suppress this event. */
   pass(kind: string, nowMs: number): number | null {
     const last = this.#kinds.get(kind);
     if (last !== undefined && nowMs - last.at < this.#intervalMs) {
       last.suppressed++;
       return null;
     }
-    // The kind of longest ago makes room: its count is lost, its next one passes.
+    // Evict the oldest kind. Its count is lost, and its next event passes.
     const oldest = this.#kinds.keys().next();
     if (last !== undefined) this.#kinds.delete(kind);
     else if (this.#kinds.size >= kindsMax && oldest.done !== true) this.#kinds.delete(oldest.value);
@@ -117,17 +111,17 @@ export function noQuorumWarning({ why, voters, quorum, isFirst }: MissingVoters)
   const others = voters.filter(({ self }) => !self);
   const isVoter = others.length < voters.length;
   const isAlone = others.length > 0 && others.every(({ reason }) => isNotStarted(reason));
-  // A voter is told by `givesWayWarning`.
+  // A voter gets this advice from `givesWayWarning`.
   const isOdd = !isVoter && others.some(({ reason }) => reason?.includes('(mesh)'));
   const advice = isOdd ? howToChange : isFirst && isVoter && isAlone ? startTogether : null;
   const hint = advice === null ? '' : ` ${advice}`;
-  // With `replicas`, those that vote can be a quorum for some names.
+  // With `replicas`, the remaining voters can be a quorum for some names.
   const isPartial = voters.filter(({ state }) => state === 'voting').length >= quorum;
   const effect = isPartial ? 'Some locks cannot be granted' : 'No lock can be granted';
   return { type: 'no-quorum', message: `${effect}: ${why}.${hint}` };
 }
 
-/** What a dial meets where no process listens: the address, or its name, does not exist yet. */
+/** Whether a dial failed because the listener, the host or its name does not exist yet. */
 function isNotStarted(reason: string | null): boolean {
   return reason !== null && /\b(EAI_AGAIN|ECONNREFUSED|EHOSTUNREACH|ENOTFOUND)\b/.test(reason);
 }

@@ -1,7 +1,6 @@
 /**
- * Tells two services apart that use one mesh name, one secret and the same ids: their voters are at
- * other addresses. A mark is four bytes for the address of one voter, so that a handshake has room
- * for all.
+ * Distinguishes two services with the same mesh name, secret and ids by their voters' addresses. A
+ * mark is a four-byte hash of one address, so that all marks fit into a handshake.
  */
 
 import { createHash } from 'node:crypto';
@@ -23,8 +22,8 @@ export function markAddresses(
 }
 
 /**
- * Whether two peers have different addresses for every voter but themselves. Peers of one mesh may
- * have, too: each can be in a network of its own, or addresses change in a rolling restart.
+ * Whether two peers have different addresses for all other voters. This can also happen within one
+ * mesh, if each peer has its own network, or if a rolling restart changes the addresses.
  */
 export function isElsewhere(
   voters: readonly PeerId[],

@@ -1,19 +1,16 @@
 /**
- * Proof that a peer knows a secret of the mesh, without sending it: an HMAC-SHA256 over everything
- * that the two said, which includes a fresh challenge from each, so that a proof is good for one
- * handshake, one role and one pair of peers. A mesh without a secret uses the empty key: the proof
- * then shows nothing but that both speak of the same things.
+ * Proves that a peer knows a secret, without sending it. A proof is an HMAC-SHA256 of the handshake
+ * so far, with a fresh challenge from each side. So it is valid for one handshake, role and pair of
+ * peers. Without a secret, the key is empty, and a proof shows only that both saw the same bytes.
  */
 
 import { createHmac, timingSafeEqual } from 'node:crypto';
 
-/** Secrets that may be in use at once, while one takes the place of another. */
+/** How many secrets may be in use during a rotation. */
 export const secretsMax = 4;
 
-/** Bytes of a challenge. */
 export const nonceBytes = 32;
 
-/** Bytes of a proof. */
 export const proofBytes = 32;
 
 /** One proof for each of our secrets. */

@@ -1,12 +1,9 @@
 /**
- * The messages of the handshake and their form on the wire:
+ * The messages of the handshake. On the wire, each is `['lockmesh', kind, body, proofs]`.
  *
- *     ['lockmesh', kind, body, proofs]
- *
- * The body is bytes, an encoded array by itself: proofs are made over exactly those bytes, so that
- * no two encoders need agree on how to write a value. This envelope and the first fields of a
- * greeting (versions, id) stay as they are in every version, or versions could not refuse each
- * other by name.
+ * The body is a separately encoded array. Proofs cover exactly its bytes, so encoders need not
+ * agree on how to write a value. The envelope and the first fields of a greeting (versions, id)
+ * must never change, so that any two versions can name each other in a refusal.
  */
 
 import {
@@ -22,7 +19,7 @@ import { decode, encode } from '../codec/codec.ts';
 import type { MeshFingerprint } from '../options/resolve-mesh.ts';
 import { nonceBytes, proofBytes, secretsMax } from './authentication.ts';
 
-/** Who speaks, and a fresh challenge. */
+/** The sender's identity, and a fresh challenge. */
 export interface Greeting {
   readonly versions: VersionRange;
   readonly id: PeerId;
@@ -40,10 +37,10 @@ export interface Greeting {
  * - `wrong-peer`: another peer than the one that should be at this address.
  * - `mesh`: the mesh options differ; the detail names the field and both values.
  * - `not-a-member`: neither of the two is a voter, or the mesh takes voters only.
- * - `duplicate`: another process with this id is heard; the detail names both addresses.
- * - `stale-incarnation`: a newer incarnation of it has been heard.
+ * - `duplicate`: another process with this id is linked; the detail names both addresses.
+ * - `stale-incarnation`: a newer incarnation of the peer is known.
  * - `crossing`: both dialled at once and the other connection stays. Normal, never reported.
- * - `crowded`: more links or strangers than allowed.
+ * - `crowded`: more members or unauthenticated clients than allowed.
  */
 export type RefusalCode = (typeof refusalCodes)[number];
 
@@ -61,11 +58,11 @@ const refusalCodes = [
   'crowded',
 ] as const;
 
-/** Why one side will not have the other. */
+/** Why one side refuses the other. */
 export interface Objection {
   readonly code: RefusalCode;
   readonly detail: string;
-  /** The newest incarnation heard, for `stale-incarnation`; `null` otherwise. */
+  /** The newest known incarnation, for `stale-incarnation`; `null` otherwise. */
   readonly newest: Incarnation | null;
   /** The mesh options of the listener, for `mesh`. Earlier versions do not send them. */
   readonly options?: ShownOptions;
@@ -78,11 +75,11 @@ export interface ShownOptions {
   readonly precedence: Precedence | null;
 }
 
-/** What the dialler shows once it believes the listener. */
+/** What the dialler sends after it has authenticated the listener. */
 export interface ProveBody extends ShownOptions {
   /** Where the dialler dials the voters (address-marks.ts). Earlier versions do not send this. */
   readonly addresses: Uint8Array;
-  /** Set when the dialler refuses: the proof makes the refusal believable. */
+  /** Set if the dialler refuses. The proof authenticates the refusal. */
   readonly objection: Objection | null;
 }
 
@@ -94,7 +91,6 @@ export interface Envelope {
   readonly proofs: readonly Uint8Array[];
 }
 
-/** Bytes of a handshake message. */
 export const handshakeBytesMax: number = 16 * 1024;
 
 const magic = 'lockmesh';
@@ -106,7 +102,7 @@ export function encodeEnvelope(envelope: Envelope): Uint8Array {
   return encode([magic, envelope.kind, envelope.body, envelope.proofs]);
 }
 
-/** The envelope in `bytes`; `undefined` when there is none. */
+/** Returns `undefined` for malformed bytes, as all parsers in this file do. */
 export function parseEnvelope(bytes: Uint8Array): Envelope | undefined {
   if (bytes.length > handshakeBytesMax) return undefined;
   const [word, kind, body, proofs] = parseArray(bytes);
@@ -177,7 +173,7 @@ function parseObjectionFields(value: unknown): Objection | undefined {
 function parseShownOptions([shown, word]: readonly unknown[]): ShownOptions | undefined {
   const mesh = parseMesh(shown);
   if (mesh === undefined) return undefined;
-  // A peer that does not say whether it votes may do so.
+  // If the peer does not say whether it votes, assume that it does.
   return { mesh, precedence: word === null || isOneOf(precedences, word) ? word : 'voting' };
 }
 
@@ -186,7 +182,7 @@ function meshFields(mesh: MeshFingerprint): unknown {
   return [name, voters, quorum, leaseMs, maxClockDrift, members, replicas, allowSteal];
 }
 
-/** Text of the other side's, fit for a log. */
+/** Makes received text safe for a log. */
 function printable(text: string): string {
   return text.slice(0, 2 * detailLengthMax).replaceAll(/\p{Cc}/gu, ' ');
 }

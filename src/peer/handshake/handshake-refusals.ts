@@ -23,9 +23,8 @@ export interface Refused {
   readonly objection: Objection;
   /** Whether this side refused. */
   readonly byUs: boolean;
-  /** Who the other side says it is; `null` when it has not said. */
+  /** The id that the other side gave; `null` if it gave none. */
   readonly peer: PeerId | null;
-  /** Whether that is proved. */
   readonly authenticated: boolean;
   /** Set if the other side is of this mesh, and runs with other mesh options. */
   readonly dissenter?: Dissenter;
@@ -39,30 +38,29 @@ export interface Dissenter {
   readonly precedence: Precedence | null;
 }
 
-/** Refuses a side that has not proved who it is. */
 export function refuseUnauthenticated(
   code: RefusalCode,
   detail: string,
   peer: PeerId | null,
 ): Refused {
-  // Versions stand in every greeting anyway.
+  // Only the versions are no secret, because every greeting contains them.
   const send = encodeRefusal({ code, detail: code === 'version' ? detail : '', newest: null });
   const objection = { code, detail, newest: null };
   return { state: 'refused', peer, objection, send, byUs: true, authenticated: false };
 }
 
-/** Refuses a peer that has proved who it is. */
+/** Refuses an authenticated peer. */
 export function refusePeer(objection: Objection, peer: PeerId): Refused {
   const send = encodeRefusal(objection);
   return { state: 'refused', peer, objection, send, byUs: true, authenticated: true };
 }
 
-/** A peer that has proved who it is refuses us. */
+/** An authenticated peer refuses us. */
 export function refusedByPeer(objection: Objection, peer: PeerId): Refused {
   return { state: 'refused', peer, objection, send: null, byUs: false, authenticated: true };
 }
 
-/** The other side refuses us, in an envelope of its own. */
+/** Reads a `refuse` message. */
 export function refusedBy(
   envelope: Envelope,
   peer: PeerId | null,
@@ -73,7 +71,7 @@ export function refusedBy(
   return { state: 'refused', peer, objection, send: null, byUs: false, authenticated };
 }
 
-/** The first option of the mesh, by the name that users know, in which two peers differ. */
+/** Names the first mesh option in which two peers differ. */
 export function findMeshDifference(ours: PeerMesh, theirs: PeerMesh): Objection | null {
   for (const [field, read] of meshFields) {
     const here = read(ours.mesh);
@@ -86,7 +84,7 @@ export function findMeshDifference(ours: PeerMesh, theirs: PeerMesh): Objection 
   return null;
 }
 
-/** What the other side is if it refused, or was refused, for its mesh options; else `null`. */
+/** Returns the other side if it has the same mesh name, but other mesh options. */
 export function findDissenter(
   ours: MeshFingerprint,
   { id, incarnation }: Pick<Greeting, 'id' | 'incarnation'>,
@@ -151,9 +149,7 @@ const detailByCode: Partial<Record<RefusalCode, string>> = {
   version: 'The other side reports no common protocol version. Upgrade the older peer',
 };
 
-/**
- * Any process can send a refusal. From an unauthenticated side, only a plausible code counts.
- */
+/** Any process can send a refusal. From an unauthenticated side, only a plausible code counts. */
 function trustedPartOf(received: Objection, authenticated: boolean): Objection {
   if (authenticated && received.detail !== '') return received;
   const detail = detailByCode[received.code];

@@ -1,6 +1,5 @@
 /**
- * How two peers come to believe each other, one message after the other. Pure: bytes in, a step
- * out; connections, time and the memory of other links are links.ts's.
+ * Mutual authentication of two peers. It is pure: bytes go in, and a step comes out.
  *
  *     dialler                          listener
  *        │ ── greet: versions, id, … ────▶ │
@@ -43,13 +42,13 @@ import {
   refuseUnauthenticated,
 } from './handshake-refusals.ts';
 
-/** The peer at the other end, authenticated. */
+/** The peer at the other end. */
 export interface PeerIdentity {
   readonly id: PeerId;
   readonly incarnation: Incarnation;
-  /** The version to speak. */
+  /** The protocol version that both sides use. */
   readonly version: number;
-  /** Whether it dialled us, and has other addresses for the voters (address-marks.ts). */
+  /** Whether the peer dialled us, and has other addresses for the voters (address-marks.ts). */
   readonly isElsewhere: boolean;
 }
 
@@ -65,11 +64,11 @@ export interface HandshakeOptions {
   readonly versions: VersionRange;
   /** Unpredictable, never used before. */
   readonly nonce: Uint8Array;
-  /** Asked about a peer once it is authenticated: what speaks against a link to it, if anything. */
+  /** Called once the peer is authenticated. Returns `null` to accept the link. */
   admit(peer: PeerIdentity): Objection | null;
 }
 
-/** What one message led to. `send` goes first, `null` for nothing. */
+/** The result of one message. The caller first sends `send`, unless it is `null`. */
 export type HandshakeStep =
   | { readonly state: 'open'; readonly send: Uint8Array | null }
   | { readonly state: 'linked'; readonly send: Uint8Array | null; readonly peer: PeerIdentity }
@@ -77,7 +76,7 @@ export type HandshakeStep =
 
 /** One side of a handshake. After `linked` or `refused` it takes no more messages. */
 export interface Handshake {
-  /** Who the other side says it is, proved or not; `null` before it has said. */
+  /** The id that the other side gave, perhaps unauthenticated; `null` before its greeting. */
   readonly peer: PeerId | null;
   receive(bytes: Uint8Array): HandshakeStep;
 }
@@ -244,7 +243,7 @@ export class ListenerHandshake implements Handshake {
     const marks = [addresses, proveBody.addresses] as const;
     const applicant = { ...peer, isElsewhere: isElsewhere(mesh.voters, marks, [id, peer.id]) };
     const objection = admit(applicant);
-    // What a peer of another service holds against us is of no account.
+    // Ignore the objection of a peer that belongs to another service.
     if (theirs !== null && objection?.code !== 'wrong-peer') return refusedByPeer(theirs, peer.id);
     if (objection !== null) return refusePeer(objection, peer.id);
     const send = encodeEnvelope({ kind: 'welcome', body: nothing, proofs: [] });
@@ -256,7 +255,7 @@ function withDissenter(refused: Refused, dissenter: Dissenter | null): Refused {
   return dissenter === null ? refused : { ...refused, dissenter };
 }
 
-/** What a proof is made over: unambiguous, since every part comes after its length. */
+/** The bytes that a proof covers. Each part has a length prefix, so the bytes are unambiguous. */
 function transcript(role: 'dialler' | 'listener', parts: readonly Uint8Array[]): Uint8Array {
   const chunks: Uint8Array[] = [];
   for (const part of [domain, Buffer.from(role), ...parts]) {

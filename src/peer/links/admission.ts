@@ -1,15 +1,14 @@
 /**
- * What speaks against a link to a peer that has proved who it is: asked by both sides of a
- * handshake before its last step.
+ * Decides whether to link to an authenticated peer. Both sides ask before their last message.
  *
- * Two live processes with one id: the second is refused while the first is heard. A voter that was
- * killed with its machine may seem alive for as long as its link could be silent, which is less
- * than the half lease after which being refused is fatal.
+ * If two processes have one id, the second is refused while the first still sends. A voter whose
+ * machine crashed seems alive for `silencePerLease`. That is less than the half lease after which a
+ * refusal is fatal for its successor.
  *
- * A voter of another service may dial this peer, which has the address that a voter there had. If
- * both services use one mesh name and one secret, only the addresses of the other voters differ. So
- * do those of some honest peers. So this peer dials that voter itself: a process that answers there
- * is the expected one. One from elsewhere is linked only if none has answered for a lease.
+ * A voter of another service may dial a reused address. If both services have the same mesh name
+ * and secret, only the addresses of the other voters differ: the voter is from "elsewhere". Valid
+ * peers can differ in the same way. So this peer dials the voter, and trusts the process that
+ * answers. A process from elsewhere is linked only if no process has answered for a lease.
  */
 
 import type { PeerId } from '../../protocol/model/ids.ts';
@@ -20,18 +19,16 @@ import type { Remote } from './remote.ts';
 
 export interface Applicant {
   readonly peer: PeerIdentity;
-  /** The other end of the new connection. */
   readonly remoteAddress: string;
-  /** Who dialled whom. */
   readonly dialledBy: 'us' | 'them';
 }
 
 export interface Admission {
   readonly us: PeerId;
   readonly mesh: MeshFingerprint;
-  /** What is remembered of the peer; `undefined` when it is new. */
+  /** `undefined` for an unknown member. */
   readonly remote: Remote | undefined;
-  /** Whether another peer that is no voter can be taken. */
+  /** Whether there is room for one more member. */
   readonly hasRoom: boolean;
   readonly nowMs: number;
 }
@@ -59,14 +56,14 @@ export function findObjection(applicant: Applicant, admission: Admission): Objec
   }
   if (conflict !== null) return conflict;
   const { state } = remote;
-  // The smaller id's connection stays, once it stands: before, it may never come to be.
+  // The dial of the smaller id wins, but only once it is open: it may never connect.
   if (state.state === 'dialling' && state.opened && dialledBy === 'them' && peer.id > us) {
     return crossing;
   }
   return null;
 }
 
-/** What speaks against this process in favour of another one with its id. */
+/** Objects if another process with the same id is newer, or still sends. */
 function findConflict(
   applicant: Applicant,
   remote: Remote,

@@ -1,16 +1,15 @@
 /**
- * How long to wait before something is tried again: to dial a peer, to campaign, to do work that
- * failed. Waits grow, so that a peer that is down costs little. They are jittered, so that peers
- * that fail together do not retry together.
+ * Delays before a retry of a dial, a campaign or failed work. Delays grow, so that a peer that is
+ * down costs little. They have jitter, so that peers that fail together do not retry together.
  */
 
 /**
  * Why the last link or dial ended.
  *
- * - `lost`, `failed`: the link broke, or a dial got no answer; the peer may be back any moment.
- * - `refused`: one side refuses the other; an operator must correct that first.
- * - `duplicate`: an earlier process with our id is heard there; it may only seem so for a part of a
- *   lease, after a crash, so this is tried often.
+ * - `lost`, `failed`: the link broke, or a dial got no answer. The peer may return at any time.
+ * - `refused`: one side refuses the other. An operator must correct the cause.
+ * - `duplicate`: the peer has a link to another process with our id. After a crash, this ends
+ *   within a part of a lease, so retries are frequent.
  */
 export type Setback = 'lost' | 'failed' | 'refused' | 'duplicate';
 
@@ -31,14 +30,13 @@ const waits: Readonly<Record<Exclude<Setback, 'duplicate'>, Waits>> = {
 
 export interface Redial {
   readonly setback: Setback;
-  /** How many dials have failed since the link last stood: 1 after the first. */
+  /** Failed dials since the last link: 1 after the first failure. */
   readonly attempts: number;
   readonly leaseMs: number;
   /** At least 0, less than 1. */
   readonly random: number;
 }
 
-/** The wait, in milliseconds: from half of what it grew to, up to all of it. */
 export function redialDelayMs(redial: Redial): number {
   if (redial.setback !== 'duplicate') return delayMs(waits[redial.setback], redial);
   // Several dials must fit between the expiry of an old link and the fatal refusal (admission.ts).
@@ -46,7 +44,7 @@ export function redialDelayMs(redial: Redial): number {
   return delayMs({ firstMs: waitMs, maxMs: waitMs }, redial);
 }
 
-/** The same for what is no dial: how often it has failed in a row, and a number as in a redial. */
+/** Doubles the delay with each attempt. Returns between half and all of that delay. */
 export function delayMs(
   { firstMs, maxMs }: Waits,
   { attempts, random }: Pick<Redial, 'attempts' | 'random'>,

@@ -1,7 +1,6 @@
 /**
- * Accepted connections whose other end has not proved who it is: bounded in number and in time.
- * Beyond the bound the oldest gives remote, since an honest peer is through within moments. One that
- * was refused counts until its connection is gone.
+ * Accepted connections in their handshake, limited in number and in time. At the limit, the oldest
+ * is closed, because a real peer finishes quickly. A refused client counts until it disconnects.
  */
 
 import type { PeerId } from '../../protocol/model/ids.ts';
@@ -10,7 +9,7 @@ import { type Refused, refuseUnauthenticated } from '../handshake/handshake-refu
 import type { Connection } from '../runtime/transport.ts';
 
 export interface InboundEvents {
-  /** Its handlers are the receiver's from now on. */
+  /** The receiver must attach its own handlers. */
   onLinked(connection: Connection, peer: PeerIdentity): void;
   onRefused(connection: Connection, refused: Refused): void;
 }
@@ -25,7 +24,7 @@ interface Client {
 export class Inbound {
   readonly #max: number;
   readonly #events: InboundEvents;
-  /** The oldest first, and so the one whose deadline comes first. */
+  /** Oldest first, which is also the order of the deadlines. */
   readonly #clients = new Set<Client>();
 
   constructor(max: number, events: InboundEvents) {
@@ -64,9 +63,8 @@ export class Inbound {
   }
 
   /**
-   * Cuts those that say they are `peer`, which has just linked by another connection. They began
-   * before it, so the peer itself has given them up; its last words on them may still be under remote,
-   * and would put a dead connection in the place of the live one.
+   * Closes the other handshakes of `peer`, which has just linked and has abandoned them. Otherwise,
+   * a late message could replace the live connection with a dead one.
    */
   supersede(peer: PeerId): void {
     for (const client of this.#clients) {

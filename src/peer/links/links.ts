@@ -1,12 +1,9 @@
 /**
- * Keeps one link to every other peer that it can: accepts, dials, authenticates, redials, replaces.
- * It knows nothing of locks, and holds no timer: its driver calls `wake` at the moment
- * `nextWakeMs`.
+ * Keeps one authenticated link to each reachable peer. It knows nothing about locks, and holds no
+ * timer: the driver calls `wake` at `nextWakeMs`.
  *
- * One link per pair. A peer is dialled when there is no link to it; when both dial at once, the
- * connection that the smaller id dialled stays (admission.ts). Whether a peer is waited for,
- * dialled or linked is the state of its remote (way.ts). Accepted connections are inbound'
- * (strangers.ts), and dialled ones the dials' (dials.ts), until both ends have proved who they are.
+ * `Inbound` and `Outbound` own a connection until its handshake ends. `Remote` holds the state of
+ * each peer. If two peers dial at once, the connection of the smaller id stays (admission.ts).
  */
 
 import type { Incarnation, PeerId } from '../../protocol/model/ids.ts';
@@ -39,34 +36,33 @@ export interface LinksOptions extends RemotesOptions {
   readonly incarnation: Incarnation;
   /** Whether this peer votes now; `null` if it is no voter. */
   precedence(): Precedence | null;
-  /** Whether to accept connections, where the runtime's transport listens. */
+  /** Whether to accept connections. */
   readonly listens: boolean;
-  /** The mesh's secrets: each proves and is taken as proof, for rotation. At most 4; none: `[]`. */
+  /** Up to 4 secrets. Each makes and verifies proofs, so that secrets can be rotated. */
   readonly secrets: readonly string[];
 }
 
 /**
- * What happens to the links. Called from the transport's callbacks and from `wake`, and never from
- * within `send`, `drop`, `status` or `close`; never after `close`. For each peer `onUp` and
- * `onDown` (or a `drop`) alternate.
+ * Events come from the transport's callbacks and from `wake`. None comes from `send`, `drop` or
+ * `status`, or after the call of `close`. For each peer, `onUp` alternates with `onDown` or `drop`.
  */
 export interface LinksEvents {
-  /** A link stands and both ends have proved who they are. */
+  /** A link is open, and both ends are authenticated. */
   onUp(peer: PeerId, incarnation: Incarnation): void;
-  /** It broke or was replaced. Not called for one that `drop` or `refuse` closed. */
+  /** The link broke or was replaced. Not called for `drop` or `refuse`. */
   onDown(peer: PeerId, reason: string): void;
-  /** The bytes are the receiver's until it returns. */
+  /** The bytes are valid only during the call. */
   onMessage(peer: PeerId, bytes: Uint8Array): void;
-  /** A handshake failed or a peer sent nonsense; for the log, already limited in rate. */
+  /** A handshake failed, or a peer sent a malformed message. Already rate-limited. */
   onRefused(refusal: Refusal): void;
   /** A peer of this mesh was refused, or refused this one, because its mesh options differ. */
   onDissenter(dissenter: Omit<OptionsDiffer, 'type'>, detail: string): void;
   /**
-   * Another live process has our id: a peer has refused us for half a lease on end, and that
-   * process may have a quorum. Fatal.
+   * Fatal: a peer has refused us as a duplicate for half a lease, and the other process with our id
+   * may have a quorum.
    */
   onDuplicate(detail: string): void;
-  /** A peer has heard of a newer incarnation of us, so our wall clock was set back. */
+  /** A peer knows a newer incarnation of this peer, so our wall clock was set back. */
   onStale(newest: Incarnation): void;
   /** A link that was full takes messages again. */
   onDrained(): void;
@@ -75,23 +71,20 @@ export interface LinksEvents {
 }
 
 /**
- * A link with more bytes than this waiting to leave is full: the core keeps further messages until
- * they have left, so that what is sent is fresh, and the operating system always has enough to do.
+ * A link with a larger backlog is full, and the core holds further messages back. So sent messages
+ * are fresh, and the operating system always has enough to send.
  */
 const fullBytes = 64 * 1024;
 
-/** The least that a handshake may take: a loaded machine needs some time for it. */
+/** The shortest handshake timeout. A loaded machine needs this time. */
 const handshakeMsMin = 250;
 
-/**
- * A connection that is silent in its handshake is given up after half a lease. Otherwise it would
- * keep two peers apart for many short leases.
- */
+/** At most half a lease, or a silent connection would separate two peers for many leases. */
 function handshakeTimeoutOf({ limits, mesh }: LinksOptions): number {
   return Math.min(limits.handshakeTimeoutMs, Math.max(handshakeMsMin, mesh.leaseMs / 2));
 }
 
-/** How long `close` lets what was sent leave before it cuts the connections. */
+/** How long `close` waits for unsent bytes before it destroys the connections. */
 const closeMs = 1_000;
 
 export class Links {
@@ -104,10 +97,9 @@ export class Links {
   readonly #outbound: Outbound;
   readonly #addressMarks: Uint8Array;
   readonly #reports = new RefusalReports();
-  /** Peers whose links are full. */
   readonly #full = new Set<PeerId>();
   #listener: Listener | undefined;
-  /** When `close` cuts what is left; `undefined` before `close`. */
+  /** When `close` destroys the remaining connections; `undefined` before `close`. */
   #cutAtMs: number | undefined;
   #toldDuplicate = false;
   #toldStale = false;
@@ -134,7 +126,7 @@ export class Links {
     });
   }
 
-  /** Where peers may dial this one; `null` while it does not listen. */
+  /** The url of this peer; `null` while it does not listen. */
   get url(): string | null {
     return this.#listener?.url ?? null;
   }
@@ -158,10 +150,7 @@ export class Links {
     return this.#full;
   }
 
-  /**
-   * Sends to a peer; lost when there is no link to it. A link that is too slow for what was sent
-   * before is closed.
-   */
+  /** Drops the bytes if the peer has no link. Closes a link whose backlog is too large. */
   send(peer: PeerId, bytes: Uint8Array): void {
     const state = this.#remotes.find(peer)?.state;
     if (state?.state !== 'up' || this.#isClosed) return;
@@ -175,20 +164,18 @@ export class Links {
     if (connection.backlog > Math.min(fullBytes, most)) this.#full.add(peer);
   }
 
-  /** Closes the link to a peer, if there is one, and dials anew after a while. */
+  /** Closes the link to a peer, if there is one, and redials after a delay. */
   drop(peer: PeerId, reason: string): void {
     this.#drop(peer, 'lost', reason);
   }
 
-  /**
-   * The same for a peer that sent what it should not: reported, and dialled after a longer while.
-   */
+  /** Like `drop`, after a malformed message. Reports the peer, and redials later. */
   refuse(peer: PeerId, detail: string): void {
     const address = this.#drop(peer, 'refused', detail);
     if (address !== undefined) this.#reportMalformed(peer, address, detail);
   }
 
-  /** Does what has come due. Early and extra calls are harmless. */
+  /** Runs the dials and timeouts that are due. Early and extra calls are harmless. */
   wake(): void {
     const nowMs = this.#runtime.monotonic();
     if (this.#cutAtMs !== undefined) {
@@ -203,21 +190,21 @@ export class Links {
     }
   }
 
-  /** The moment of the runtime's monotonic clock at which `wake` is next due. */
+  /** When `wake` is next due, on the monotonic clock. */
   nextWakeMs(): number | undefined {
     if (this.#cutAtMs !== undefined) return this.#transport.isIdle ? undefined : this.#cutAtMs;
     const wakeAtMs = Math.min(this.#inbound.wakeAtMs, this.#remotes.wakeAtMs);
     return wakeAtMs === Number.POSITIVE_INFINITY ? undefined : wakeAtMs;
   }
 
-  /** How the remotes to the other voters stand, then those to members. */
+  /** The state of the links to the other voters, then to members. */
   status(): readonly LinkStatus[] {
     return this.#remotes.all().map((remote) => remote.status());
   }
 
   /**
-   * Closes everything, after what was sent has left: at the latest when `wake` is called a second
-   * later, or when the transport gives up. No event comes after the call.
+   * Closes all connections after their unsent bytes have left. The wait ends at the latest when
+   * `wake` is called a second later, or when the transport gives up.
    */
   async close(): Promise<void> {
     if (this.#cutAtMs === undefined) {
@@ -281,7 +268,7 @@ export class Links {
       before.connection.close(reason);
       this.#events.onDown(peer.id, reason);
     }
-    // The driver may have closed everything when it heard that the older link is down.
+    // The driver may have called `close` within `onDown`.
     if (this.#isUp(remote, connection)) this.#events.onUp(peer.id, peer.incarnation);
     this.#events.onScheduled();
   }
@@ -309,12 +296,12 @@ export class Links {
     });
   }
 
-  /** Whether that is the present link; what a former one still brings is ignored. */
+  /** Whether `connection` is the current link. Events of an older link are ignored. */
   #isUp({ state }: Remote, connection: Connection): boolean {
     return !this.#isClosed && state.state === 'up' && state.connection === connection;
   }
 
-  /** The other end of the link that it closed; `undefined` when there was none. */
+  /** Returns the address of the closed link; `undefined` if there was no link. */
   #drop(peer: PeerId, setback: Setback, reason: string): string | undefined {
     const remote = this.#remotes.find(peer);
     if (remote?.state.state !== 'up' || this.#isClosed) return undefined;
@@ -352,7 +339,7 @@ export class Links {
     });
   }
 
-  /** What a peer that we believe holds against us may be about more than this one handshake. */
+  /** An authenticated refusal can show that this process is a duplicate, or is stale. */
   #checkOwnIdentity(remote: Remote, { objection, byUs, authenticated }: Refused): void {
     const { code, detail, newest } = objection;
     if (byUs || !authenticated || code === 'crossing') return;

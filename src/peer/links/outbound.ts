@@ -1,7 +1,6 @@
 /**
- * Outbound a peer and goes through the handshake as the side that dialled. The remote's state says
- * whether a dial is still wanted: when the peer has linked by a connection of its own, what the
- * dial still brings is ignored.
+ * Dials peers, and runs the dialler's side of the handshake. If the peer links through an inbound
+ * connection first, further events of the dial are ignored.
  */
 
 import {
@@ -15,12 +14,12 @@ import type { Remote } from './remote.ts';
 
 export interface OutboundOptions {
   readonly transport: Transport;
-  /** For the connection, and for the handshake on it. */
+  /** Applies once to connecting, and once to the handshake. */
   readonly handshakeTimeoutMs: number;
   /** By the monotonic clock, in milliseconds. */
   now(): number;
   handshakeOptions(connection: Connection): HandshakeOptions;
-  /** The connection's handlers are the receiver's from now on. */
+  /** The receiver must attach its own handlers. */
   onLinked(connection: Connection, peer: PeerIdentity): void;
   /** One side refused the other. The remote is still `dialling`; the connection is closing. */
   onRefused(remote: Remote, connection: Connection, refused: Refused): void;
@@ -75,8 +74,7 @@ export class Outbound {
     const { connection, opened } = state;
     const detail = `${remote.address} did not answer within ${this.#options.handshakeTimeoutMs} ms`;
     connection.destroy(detail);
-    // A connection that stands, and then says nothing, is worth a report; one that never stood is
-    // not.
+    // Only a connection that opened and then stayed silent is reported as a refusal.
     if (!opened) return this.#options.onFailed(remote, detail);
     const refused = refuseUnauthenticated('timeout', detail, remote.peer);
     this.#options.onRefused(remote, connection, refused);

@@ -1,7 +1,6 @@
 /**
- * Decides which refusals are reported: the first of each kind from each machine at once, later ones
- * at most once in `intervalMs`. Strangers as a whole have a budget on top, since they may come from
- * any number of addresses; what they send cannot crowd out what peers report.
+ * Limits reports of refusals to one in `intervalMs` for each kind and machine. Unauthenticated
+ * clients can use many addresses, so they also share one budget. They cannot crowd out peers.
  */
 
 import type { PeerId } from '../../protocol/model/ids.ts';
@@ -9,15 +8,15 @@ import type { RefusalCode } from '../handshake/handshake-messages.ts';
 
 export interface Refusal {
   readonly code: RefusalCode;
-  /** A sentence for people: what is, and what should be. */
+  /** A sentence for the log. */
   readonly detail: string;
-  /** Who it says it is, proved or not; `null` when it has not said. */
+  /** The id that the other side gave, perhaps unauthenticated; `null` if it gave none. */
   readonly peer: PeerId | null;
   /** The other end of the connection. */
   readonly remote: string;
   /** Whether we refused, or were refused. */
   readonly byUs: boolean;
-  /** How many like it were left out of the reports since the last. */
+  /** How many similar refusals were suppressed since the last report. */
   readonly suppressed: number;
 }
 
@@ -25,13 +24,12 @@ export interface ReportedRefusal {
   readonly code: RefusalCode;
   readonly remote: string;
   readonly byUs: boolean;
-  /** Whether the other side has proved who it is. */
   readonly authenticated: boolean;
 }
 
 export const intervalMs = 60_000;
 
-/** Reports about budgetUsed in one interval. */
+/** Reports about unauthenticated clients in one interval. */
 export const unauthenticatedReportsMax = 20;
 
 const kindsMax = 256;
@@ -42,16 +40,14 @@ interface Kind {
 }
 
 export class RefusalReports {
-  /** By machine, code and side; the one reported longest ago first. */
+  /** By machine, code and side, with the oldest report first. */
   readonly #kinds = new Map<string, Kind>();
-  /** The present interval of the budgetUsed' budget. */
+  /** The start of the budget's current interval. */
   #sinceMs = Number.NEGATIVE_INFINITY;
   #budgetUsed = 0;
   #overBudget = 0;
 
-  /**
-   * How many were left out since the last report of this kind; `undefined`: leave this one out too.
-   */
+  /** Returns how many similar refusals were suppressed, or `undefined` to suppress this one. */
   take(refusal: ReportedRefusal, nowMs: number): number | undefined {
     const key = `${machineOf(refusal.remote)} ${refusal.code} ${refusal.byUs} ${refusal.authenticated}`;
     const kind = this.#kinds.get(key);
@@ -83,7 +79,7 @@ export class RefusalReports {
   }
 }
 
-/** Each connection comes from another port. */
+/** Removes the port, which differs for each connection. */
 function machineOf(remote: string): string {
   const colon = remote.lastIndexOf(':');
   return colon === -1 ? remote : remote.slice(0, colon);

@@ -1,12 +1,12 @@
 /**
- * The remote to one other peer: what links.ts remembers of it, and in which of three states it is.
+ * The state of the link to one other peer.
  *
- *             dial due                 welcomed
- *     waiting ────────▶ dialling ─────────────────▶ up
- *        ▲  ▲──────────────┘ failed, refused         │
- *        │                                           │  ▲ the peer dialled us and proved itself:
- *        └───────────────────────────────────────────┘  │ from any state, in place of a dial or
- *                    lost, dropped                        an older link
+ *                 dial due                 welcomed
+ *         waiting ────────▶ dialling ─────────────────▶ up
+ *            ▲  ▲──────────────┘ failed, refused         │
+ *            └───────────────────────────────────────────┘ lost, dropped
+ *
+ * An authenticated inbound connection leads to `up` from any state. It replaces a dial or a link.
  */
 
 import type { Incarnation, PeerId } from '../../protocol/model/ids.ts';
@@ -16,7 +16,7 @@ import type { Refused } from '../handshake/handshake-refusals.ts';
 import type { Connection } from '../runtime/transport.ts';
 import { redialDelayMs, type Setback } from './backoff.ts';
 
-/** How the remote to one peer stands. `sinceMs` is a moment of the runtime's monotonic clock. */
+/** The link to one peer. `sinceMs` is on the monotonic clock. */
 export type LinkStatus =
   | {
       readonly state: 'up';
@@ -29,11 +29,11 @@ export type LinkStatus =
       readonly state: 'down';
       readonly peer: PeerId;
       readonly sinceMs: number;
-      /** Where it is dialled; `null` when it is not. */
+      /** `null` if the peer is never dialled. */
       readonly address: string | null;
-      /** Failed dials, and links that broke at once, in a row. */
+      /** Consecutive failed dials and short-lived links. */
       readonly attempts: number;
-      /** What became of the last one, or why the link went; `null` before the first. */
+      /** Why the last dial or link ended; `null` if none has ended. */
       readonly lastError: string | null;
     };
 
@@ -47,7 +47,7 @@ export type RemoteState =
       readonly state: 'dialling';
       readonly connection: Connection;
       readonly deadlineMs: number;
-      /** Whether the connection stands and the handshake is under remote. */
+      /** Whether the connection is open, and the handshake has begun. */
       readonly opened: boolean;
     }
   | {
@@ -58,15 +58,13 @@ export type RemoteState =
       readonly sinceMs: number;
     };
 
-/**
- * A link that lasted less is one more failure: a peer that drops us at once is not dialled at once.
- */
+/** A shorter link counts as a failure, so that redials back off if a peer drops us at once. */
 const steadyMs = 1_000;
 
 export interface RemoteOptions {
   readonly us: PeerId;
   readonly peer: PeerId;
-  /** Where it listens; `null` when it is not to be dialled. */
+  /** `null` if the peer is never dialled. */
   readonly address: string | null;
   readonly leaseMs: number;
   readonly nowMs: number;
@@ -78,7 +76,7 @@ export class Remote {
   readonly address: string | null;
   readonly #options: RemoteOptions;
   #state: RemoteState;
-  /** The newest incarnation that was ever linked, of those not elsewhere; `null` before. */
+  /** The newest incarnation ever linked, except those from elsewhere (admission.ts). */
   #newest: Incarnation | null = null;
   /** The incarnation that answered the latest dial; `null` before the first answer. */
   #answered: Incarnation | null = null;
@@ -87,10 +85,10 @@ export class Remote {
   #downSinceMs: number;
   /** Failed dials and short-lived links in a row. */
   #failures = 0;
-  /** Those of them, up to the last, that were refusals in a row. */
+  /** Consecutive refusals at the end of these failures. */
   #refusals = 0;
   #lastError: string | null = null;
-  /** Since when every answer of this peer was that we are a duplicate. */
+  /** Since when the peer has refused us only as a duplicate. */
   #duplicateSinceMs: number | null = null;
 
   constructor(options: RemoteOptions) {
@@ -122,7 +120,7 @@ export class Remote {
     return this.address !== null && this.#failures === 0;
   }
 
-  /** When something is due on this remote; Infinity when nothing is. */
+  /** When the next dial or timeout is due; Infinity if there is none. */
   get wakeAtMs(): number {
     const { state } = this;
     if (state.state === 'up') return Number.POSITIVE_INFINITY;
@@ -133,18 +131,18 @@ export class Remote {
     this.#state = { state: 'dialling', connection, deadlineMs, opened: false };
   }
 
-  /** The connection stands: the handshake on it has time of its own. */
+  /** The connection is open. The handshake gets its own deadline. */
   opened(deadlineMs: number): void {
     if (this.#state.state !== 'dialling') return;
     this.#state = { ...this.#state, opened: true, deadlineMs };
   }
 
-  /** The peer has answered a dial, and proved who it is. */
+  /** The peer has answered a dial, and is authenticated. */
   answered({ incarnation }: PeerIdentity): void {
     this.#answered = incarnation;
   }
 
-  /** Whether it is another process than the one that this peer expects or has dialled. */
+  /** Whether the process has other addresses for the voters, and did not answer our last dial. */
   isElsewhere({ incarnation, isElsewhere }: PeerIdentity): boolean {
     return isElsewhere && this.address !== null && incarnation !== this.#answered;
   }
@@ -169,9 +167,7 @@ export class Remote {
     this.ended(setbackOf(code, byUs), `${who} (${code}): ${detail}`, nowMs);
   }
 
-  /**
-   * The dial failed, or the link is gone. `crossing` counts for nothing: the peer is dialling us.
-   */
+  /** The dial or the link ended. `crossing` is no failure, because the peer is dialling us. */
   ended(setback: Setback | 'crossing', reason: string, nowMs: number): void {
     if (setback !== 'crossing') {
       this.#lastError = reason;
@@ -184,7 +180,7 @@ export class Remote {
     this.#state = { state: 'waiting', dialAtMs: this.#earliest(nowMs + this.#delayMs(setback)) };
   }
 
-  /** Ends what is there, an established link after what was sent on it, for good. */
+  /** Ends the dial or the link, and never redials. A link sends its backlog first. */
   close(reason: string, nowMs: number): void {
     const { state } = this;
     if (state.state === 'up') state.connection.close(reason);
@@ -195,8 +191,8 @@ export class Remote {
   }
 
   /**
-   * The peer, authenticated, refused us: whether it has done so as a duplicate for so long that what it
-   * hears cannot be the remains of our earlier run.
+   * Records an authenticated refusal. Returns whether the peer has called us a duplicate for so
+   * long that the cause cannot be a dead link of our previous process.
    */
   refusedAsDuplicate(code: RefusalCode, nowMs: number): boolean {
     if (code !== 'duplicate') {

@@ -1,7 +1,6 @@
 /**
- * The remotes to all other peers: one to each voter from the start, one to each member once it is
- * linked. Members without a link are remembered, for their newest incarnation, until there are too
- * many.
+ * All other peers: each voter from the start, and each member from its first link. An unlinked
+ * member is kept for its newest incarnation, until a new member needs the room.
  */
 
 import type { PeerId } from '../../protocol/model/ids.ts';
@@ -23,7 +22,7 @@ export class Remotes {
   readonly #options: RemotesOptions;
   readonly #runtime: Runtime;
   readonly #voters: ReadonlyMap<PeerId, Remote>;
-  /** The one linked longest ago first. */
+  /** In the order of their latest links, oldest first. */
   readonly #members = new Map<PeerId, Remote>();
 
   constructor(options: RemotesOptions, runtime: Runtime) {
@@ -33,7 +32,7 @@ export class Remotes {
     this.#voters = new Map(others.map((voter) => [voter, this.#make(voter)]));
   }
 
-  /** When something is due on one of them; Infinity when nothing is. Members are never dialled. */
+  /** When the next dial or timeout is due, or Infinity. Members are never dialled. */
   get wakeAtMs(): number {
     let earliest = Number.POSITIVE_INFINITY;
     for (const remote of this.#voters.values()) earliest = Math.min(earliest, remote.wakeAtMs);
@@ -45,7 +44,7 @@ export class Remotes {
     return !this.#isFull || this.#forgettable() !== undefined;
   }
 
-  /** The voters' remotes, then the members'. */
+  /** Voters first, then members. */
   all(): readonly Remote[] {
     return [...this.#voters.values(), ...this.#members.values()];
   }
@@ -58,7 +57,7 @@ export class Remotes {
     return this.#voters.get(peer) ?? this.#members.get(peer);
   }
 
-  /** The remote to `peer`; a new one for a member that has none, for which there is room. */
+  /** Finds `peer`, or adds it as a member. The caller has checked `hasRoom`. */
   take(peer: PeerId): Remote {
     const voter = this.#voters.get(peer);
     if (voter !== undefined) return voter;

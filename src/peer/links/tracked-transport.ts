@@ -1,6 +1,5 @@
 /**
- * A transport that knows which of its connections are not closed yet, so that closing can wait for
- * them, and be cut short.
+ * A transport that tracks its open connections, so that `Links.close` can await or destroy them.
  */
 
 import type { Connection, ConnectionHandlers, Listener, Transport } from '../runtime/transport.ts';

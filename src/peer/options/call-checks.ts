@@ -1,43 +1,42 @@
 /**
- * The small checks of what the calls of a peer are given. Each returns the value, typed, or refuses
- * it with a `TypeError` that says what cannot be done, what it was given and what it takes.
+ * Checks the arguments of a peer's methods. Each check returns the typed value, or throws a
+ * `TypeError` that names the action, the valid values and the received value.
  */
 
 import { nameBytesMax } from '../../protocol/model/resources.ts';
 import { describeValue, isRecord, nearest, type RawOptions } from './option-checks.ts';
 
-/** What is called a name, and by which call. */
+/** A kind of name: its limit, and the words for its errors. */
 export interface NameKind {
-  /** What cannot be done with another one, as after `Cannot`. */
+  /** The action, as it follows `Cannot` in a message. */
   readonly act: string;
   readonly what: string;
   /** The most bytes of UTF-8. */
   readonly bytesMax: number;
 }
 
-/** The name of a lock. */
 export const lockName: NameKind = Object.freeze({
   act: 'acquire',
   what: 'a name',
   bytesMax: nameBytesMax,
 });
 
-/** An object of which the members are known. */
+/** A kind of object: its valid keys, and the words for its errors. */
 export interface RecordKind {
   readonly act: string;
   /** @default 'options' */
   readonly what?: string;
   readonly known: readonly string[];
-  /** Members that belong in the options beside it. */
+  /** Keys that belong in the call's options instead. */
   readonly options?: readonly string[];
 }
 
 const none: RawOptions = Object.freeze({});
 
-/** A longer name is looked at by means that are faster for long ones. */
+/** For a longer name, the native checks are faster than a loop. */
 const plainMax = 128;
 
-/** A text that begins with it is not the same after a decoder has taken it for a mark. */
+/** A decoder may drop this character from the start of a text. */
 export const byteOrderMark = '\uFEFF';
 
 /** @throws `TypeError` always */
@@ -57,12 +56,12 @@ export function nameOf(name: unknown, { act, what, bytesMax }: NameKind = lockNa
   return refuse(act, `${what} must not begin with a byte order mark`, name);
 }
 
-/** The options of a call: without any but the known ones. */
+/** Like `recordOf`, but the options may be absent. */
 export function optionsOf(options: unknown, act: string, known: readonly string[]): RawOptions {
   return options === undefined ? none : recordOf(options, { act, known });
 }
 
-/** An object that has none but the known members. */
+/** Requires an object without unknown keys. */
 export function recordOf(value: unknown, kind: RecordKind): RawOptions {
   const { act, known, what = 'options' } = kind;
   if (!isRecord(value)) return refuse(act, `${what} must be an object`, value);
@@ -106,12 +105,12 @@ export function signalIn(options: unknown, act: string): AbortSignal | undefined
   return signalOf(optionsOf(options, act, ['signal']).signal, act);
 }
 
-/** By shape: test runners and bundlers bring globals of their own. */
+/** Checks the shape, because test runners and bundlers have their own globals. */
 function isAbortSignal(value: unknown): value is AbortSignal {
   return isRecord(value) && 'aborted' in value && typeof value.addEventListener === 'function';
 }
 
-/** Whether it is one of the many that need no closer look: short, and of ASCII alone. */
+/** The fast path: a short ASCII name needs no further check. */
 function isPlain(name: string): boolean {
   if (name.length < 1 || name.length > plainMax) return false;
   for (let index = 0; index < name.length; index++) {

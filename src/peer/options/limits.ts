@@ -1,17 +1,13 @@
 /**
- * How much of a trace may wait, and how much there may be.
+ * The option `limits`: its defaults and its checks.
  */
 
 import { defaultLimits, type Limits } from '../../protocol/model/options.ts';
 import { numberOf, type RawOptions, recordOf } from './option-checks.ts';
-/** A bound for everything that grows. */
 export interface LinkLimits {
-  /** Accepted connections that have not proved who they are; beyond it the oldest gives way. */
+  /** Unauthenticated inbound connections. Beyond this limit, the oldest is closed. */
   readonly strangersMax: number;
-  /**
-   * How long a connection may take from the dial, or its acceptance, to the end of the handshake,
-   * at most; half a lease if that is less, but 250 ms.
-   */
+  /** The longest handshake. Half a lease applies if that is shorter, but at least 250 ms. */
   readonly handshakeTimeoutMs: number;
   /** Bytes that may wait to leave on a link before it is closed as too slow. */
   readonly backlogBytesMax: number;
@@ -26,21 +22,19 @@ export const defaultLinkLimits: LinkLimits = Object.freeze({
   strangersMax: 64,
 });
 
-/** Bounds of a trace. */
 export interface TraceLimits {
   /** Bytes that may wait to be written. */
   readonly traceBacklogBytesMax: number;
-  /** Bytes of a file that was named by its path. */
+  /** Bytes of the file, if the option `trace` is a path. */
   readonly traceFileBytesMax: number;
 }
 
-/** The limits used unless the peer's options say otherwise. */
 export const defaultTraceLimits: TraceLimits = Object.freeze({
   traceBacklogBytesMax: 16_777_216,
   traceFileBytesMax: 1_000_000_000,
 });
 
-/** The limits that users set; how long a handshake may take is not among them. */
+/** Users can set all limits except the handshake timeout. */
 const limitNames = Object.freeze(
   [defaultLimits, defaultLinkLimits, defaultTraceLimits]
     .flatMap((limits) => Object.keys(limits))

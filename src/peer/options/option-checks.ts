@@ -1,14 +1,14 @@
 /**
- * The small checks that resolve-options.ts is made of. Each returns the value, typed, or refuses it
- * with a `ConfigError` that names the option, what it was given and what it takes.
+ * Basic checks for the options of `createPeer`. Each returns the typed value, or throws a
+ * `ConfigError` that names the option, the valid values and the received value.
  */
 
 import { ConfigError } from '../api/errors.ts';
 
-/** What an id is made of, for errors. */
+/** Describes a valid id in errors. */
 export const idWanted = '1 to 64 of A-Z a-z 0-9 _ . -';
 
-/** The options by name, before anything is known of their values. */
+/** Options with unchecked values. */
 export type RawOptions = Readonly<Record<string, unknown>>;
 
 /** @throws {ConfigError} always */
@@ -22,7 +22,7 @@ export function isRecord(value: unknown): value is RawOptions {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** `value` as an object that has none but the `known` members. */
+/** Requires an object without unknown keys. */
 export function recordOf(field: string, value: unknown, known: readonly string[]): RawOptions {
   if (!isRecord(value)) return refuse(field, 'an object', describeValue(value));
   for (const name of Object.keys(value)) {
@@ -31,7 +31,7 @@ export function recordOf(field: string, value: unknown, known: readonly string[]
   return value;
 }
 
-/** A number within bounds; `whole` ones only where that is said. */
+/** Requires a number within the bounds, and an integer if `whole` is set. */
 export function numberOf(
   field: string,
   value: unknown,
@@ -49,7 +49,7 @@ export function booleanOf(field: string, value: unknown = false): boolean {
   return typeof value === 'boolean' ? value : refuse(field, 'true or false', describeValue(value));
 }
 
-/** What was received, short enough for a message. Not for secrets. */
+/** Describes a value briefly for a message. Never pass a secret. */
 export function describeValue(value: unknown): string {
   if (typeof value === 'string') {
     return value.length > 60 ? `${JSON.stringify(value.slice(0, 60))}…` : JSON.stringify(value);
@@ -74,7 +74,7 @@ function unknownOption(field: string, name: string, known: readonly string[]): C
   return new ConfigError(message, { field: path });
 }
 
-/** The name that takes the fewest edits to reach, unless they are more than a third of it. */
+/** The most similar known name, unless more than a third of the letters differ. */
 export function nearest(name: string, known: readonly string[]): string | undefined {
   const ranked = known
     .map((candidate) => ({ candidate, edits: editDistance(name.toLowerCase(), candidate) }))

@@ -1,5 +1,5 @@
 /**
- * Checks the options that say who may reach a peer: where it listens, and what protects that.
+ * Checks the options that control access to a peer: `listen`, `tls` and `secret`.
  */
 
 import { isIPv4 } from 'node:net';
@@ -14,14 +14,14 @@ import {
   refuse,
 } from './option-checks.ts';
 
-/** A server that the application made, makes listen, and closes. */
+/** An HTTP server that the application creates, starts and closes. */
 export interface SharedServer {
   readonly server: ListenServer['server'];
   /** Upgrades to other paths are left to the application. */
   readonly path: string;
 }
 
-/** Where a peer listens, complete but for a host that means every address. */
+/** Where a peer listens. An absent host means all addresses. */
 export type ResolvedListen = ListenAddress | SharedServer;
 
 const secretsMax = 4;
@@ -54,12 +54,12 @@ function onServer(listen: RawOptions): SharedServer {
   return refuse('listen.path', wanted, describeValue(path));
 }
 
-/** Whether a url can end with it: no other path ever reaches the server. */
+/** Whether a url keeps `path` unchanged. No other path can reach the server. */
 function isPath(path: string): boolean {
   return path.startsWith('/') && new URL(`ws://a${path}`).pathname === path;
 }
 
-/** By shape: the application's may come from another realm, or be a framework's own. */
+/** Checks the shape, because the server may come from another realm or a framework. */
 function isServer(value: unknown): value is ListenServer['server'] {
   return isRecord(value) && typeof value.on === 'function' && typeof value.address === 'function';
 }
@@ -77,7 +77,7 @@ function authoritiesOf(value: unknown): readonly (string | Buffer)[] {
   return value.map((item, index) => pemOf(`tls.ca[${index}]`, item));
 }
 
-/** Says nothing of what it received: it may be a key. */
+/** Never shows the received text, which may be a private key. */
 function pemOf(field: string, value: unknown): string | Buffer {
   if (typeof value === 'string' && value.includes('-----BEGIN ')) return value;
   if (Buffer.isBuffer(value) && value.includes('-----BEGIN ')) return value;
@@ -119,14 +119,13 @@ export function requireProtection(options: Protected, insecure: boolean): void {
   throw new ConfigError(message, { field: 'secret' });
 }
 
-/** The options that bear on who may reach a peer. */
 interface Protected {
   readonly listen: ResolvedListen | null;
   readonly secrets: readonly string[];
   readonly tls: TlsOptions | null;
 }
 
-/** Where a server of the application's listens is not known here. */
+/** A shared server never counts as private, because its address is unknown here. */
 function isPrivate(listen: ResolvedListen): boolean {
   return 'port' in listen && listen.host !== undefined && isLoopback(listen.host);
 }

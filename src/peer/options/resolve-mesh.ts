@@ -13,7 +13,7 @@ import {
   refuse,
 } from './option-checks.ts';
 
-/** What must be equal on all peers of a mesh, its name included; compared in the handshake. */
+/** The options that must be equal on all peers. The handshake compares them. */
 export interface MeshFingerprint extends MeshOptions {
   /** Tells meshes apart that share a network, and perhaps a secret. */
   readonly name: string;
@@ -21,7 +21,7 @@ export interface MeshFingerprint extends MeshOptions {
 
 const defaults = Object.freeze({ leaseMs: 10_000, maxClockDrift: 0.01, mesh: 'lockmesh' });
 
-/** @throws {ConfigError} for the first that is not as it should be */
+/** @throws {ConfigError} for the first invalid option */
 export function meshOf(raw: RawOptions, voters: readonly PeerId[]): MeshFingerprint {
   const name = raw.mesh ?? defaults.mesh;
   const lease = raw.lease ?? defaults.leaseMs;
@@ -32,7 +32,7 @@ export function meshOf(raw: RawOptions, voters: readonly PeerId[]): MeshFingerpr
     leaseMs: numberOf('lease', lease, { min: 100, max: 3_600_000, whole: true }),
     maxClockDrift: numberOf('maxClockDrift', drift, { min: 0, max: 0.2 }),
     members: booleanOf('members', raw.members),
-    // A name is made like an id, so that it looks the same in every log and on the wire.
+    // A name follows the rules for ids, so it looks the same in every log and on the wire.
     name: isPeerId(name) ? name : refuse('mesh', idWanted, describeValue(name)),
     quorum: quorumOf(raw, replicas),
     replicas,

@@ -1,6 +1,5 @@
 /**
- * Checks what `createPeer` was given, in one place, and completes it with the defaults: the values
- * one by one, then how they go together.
+ * Checks the options of `createPeer`, first each value and then their relations, and adds defaults.
  */
 
 import { resolve } from 'node:path';
@@ -31,7 +30,7 @@ import {
 } from './resolve-access.ts';
 import { type MeshFingerprint, meshOf } from './resolve-mesh.ts';
 
-/** Complete and consistent options, in the words of the inside. */
+/** Complete and consistent options, under their internal names. */
 export interface ResolvedOptions extends ResolvedLimits {
   readonly id: PeerId;
   readonly mesh: MeshFingerprint;
@@ -44,7 +43,7 @@ export interface ResolvedOptions extends ResolvedLimits {
   readonly tls: TlsOptions | null;
   readonly prepareTimeoutMs: number;
   readonly lingerMs: number;
-  /** Of a query that does not say. */
+  /** The default scope of a query. */
   readonly queryScope: QueryScope;
   readonly maxClockAheadMs: number;
   /** Infinity for never. */
@@ -57,7 +56,7 @@ export interface ResolvedOptions extends ResolvedLimits {
   readonly trace: string | Writable | TraceListener | null;
 }
 
-/** Complete: a missing or misspelled name does not compile, since it is made of `PeerOptions`. */
+/** The type makes the compiler reject a missing or misspelled name. */
 const optionNames: Readonly<Record<keyof PeerOptions, true>> = Object.freeze({
   allowSteal: true,
   deadlockProbeAfter: true,
@@ -92,11 +91,7 @@ const defaults = Object.freeze({
 
 const votersMax = 32;
 
-/**
- * The options that a peer runs by.
- *
- * @throws {ConfigError} for the first option that is not as it should be
- */
+/** @throws {ConfigError} for the first invalid option */
 export function resolveOptions(options: unknown): ResolvedOptions {
   const raw = recordOf('options', options ?? {}, Object.keys(optionNames));
   const id = idOf(raw);
@@ -213,7 +208,7 @@ function loggerOf({ logger }: RawOptions): Logger | false | null {
   return refuse('logger', wanted, describeValue(logger));
 }
 
-/** Those of winston take the message first, and would lose it here. */
+/** A winston logger takes the message first, so it needs an adapter. */
 function isWinston(logger: object): logger is WinstonLogger {
   return 'configure' in logger && 'log' in logger && 'transports' in logger;
 }

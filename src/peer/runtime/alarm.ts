@@ -1,6 +1,6 @@
 /**
- * One timer that rings at a moment of the monotonic clock, or a little early or late. Its callback
- * checks the clock, and sets it again.
+ * One timer for a time on the monotonic clock. It may ring a little early or late, so the callback
+ * must check the clock and set the alarm again.
  */
 
 import type { Runtime, Timer } from './runtime.ts';
@@ -16,9 +16,8 @@ export class Alarm {
   }
 
   /**
-   * Rings at `at`, or before. A timer that is set for earlier is left as it is: it costs one idle
-   * wake-up, where setting it anew at each heartbeat would cost more. For nothing at all, none
-   * stays.
+   * Rings at `at` or before; `undefined` cancels. An earlier timer stays, because one idle wake-up
+   * costs less than a new timer at each heartbeat.
    */
   set(at: number | undefined): void {
     if (at === undefined) return this.cancel();

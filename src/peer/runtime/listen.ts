@@ -1,6 +1,6 @@
 /**
- * Abort signals that many listen to: Node warns of a leak from the eleventh listener on. An
- * application may give one signal to all its calls, or that of a lock to all its work.
+ * Abort signals with many listeners, without Node's leak warning at the eleventh. An application
+ * may pass one signal to all its calls, or a lock's signal to all its work.
  */
 
 import { setMaxListeners } from 'node:events';
@@ -13,11 +13,7 @@ interface Shared {
 
 const sharedBy = new WeakMap<AbortSignal, Shared>();
 
-/**
- * Listens for the abort of a call's signal, if it has one.
- *
- * @returns what ends it; `null` without a signal
- */
+/** Returns a function that stops listening; `null` if there is no signal. */
 export function listen(
   signal: AbortSignal | undefined,
   onAborted: (reason: unknown) => void,
@@ -44,7 +40,7 @@ function share(signal: AbortSignal): Shared {
   return shared;
 }
 
-/** The controller of a signal that an application is given. */
+/** A controller whose signal accepts any number of listeners. */
 export function createController(): AbortController {
   const controller = new AbortController();
   setMaxListeners(0, controller.signal);

@@ -15,11 +15,11 @@ const channelName = 'lockmesh: peers without voters';
 /** One clock for all threads of a process. */
 const { bigint: now } = process.hrtime;
 
-/** What peers tell each other, of copies of this module that may be of other versions. */
+/** A message on the channel. The sender may run another version of this module. */
 interface Note {
   readonly type: 'ask' | 'answer';
   readonly mesh: string;
-  /** When the newcomer came: names it, and tells who came before. */
+  /** When the newcomer joined. This identifies it, and orders the peers. */
   readonly at: bigint;
   readonly thread: number;
 }

@@ -1,5 +1,5 @@
 /**
- * The runtime of production: Node's clocks, timers, chance, disk and network.
+ * The production runtime: Node's clocks, timers, random numbers, disk and network.
  */
 
 import { AsyncLocalStorage } from 'node:async_hooks';
@@ -12,7 +12,7 @@ import { StateFile } from './state-file.ts';
 import type { Transport } from './transport.ts';
 
 export interface NodeRuntimeOptions {
-  /** Where to keep what must survive a restart; `null` to keep nothing. */
+  /** The path of the state file; `null` for none. */
   readonly stateFile: string | null;
   readonly transport: Transport;
   /** Sees every step of the core; `null` if the peer is not watched. */
@@ -23,7 +23,7 @@ export interface NodeRuntimeOptions {
 
 const { clearImmediate, clearInterval, clearTimeout, setImmediate, setInterval, setTimeout } =
   nodeTimers;
-/** Kept for the same reason: mocks must not reach a peer. */
+/** Captured at load, like the timers, so that mocks do not affect a peer. */
 const monotonicNow = performance.now.bind(performance);
 const wallNow = Date.now;
 const { random } = Math;
@@ -31,12 +31,12 @@ const { random } = Math;
 /** Calls a function outside the async context of the caller. */
 const runOutside = AsyncLocalStorage.snapshot();
 
-/** The longest that Node's timers take; longer ones would fire at once. */
+/** Node fires a timer with a longer delay at once. */
 const timerMsMax = 2 ** 31 - 1;
 
 const collected = new FinalizationRegistry<() => void>((onCollected) => onCollected());
 
-/** In a function of its own, so that what it returns does not lead to `target`. */
+/** A separate function, so that the returned closure does not retain `target`. */
 function derefOf<T extends object>(target: T): () => T | undefined {
   const reference = new WeakRef(target);
   return () => reference.deref();
@@ -95,7 +95,7 @@ export class NodeRuntime implements Runtime {
     const onTimeout = (): void => {
       immediate = setImmediate(callback);
     };
-    // A wake-up that comes early is harmless: it is set again.
+    // An early wake-up is harmless, because the caller sets the timer again.
     const timeout = runOutside(() => setTimeout(onTimeout, Math.min(ms, timerMsMax)));
     return {
       cancel: () => {

@@ -1,17 +1,17 @@
 /**
- * Knows, within a callback of `locks.request`, what that callback holds: there, and only there,
- * asking again for the same name can be told from two unrelated calls.
+ * Tracks which locks the current callback of `locks.request` holds. Only within such a callback can
+ * the peer distinguish a reentrant request from an unrelated call.
  */
 
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { ClaimId } from '../../protocol/model/ids.ts';
 import type { Resource } from '../../protocol/model/message.ts';
 
-/** A lock, as far as it matters to what its holder asks for next. */
+/** The part of a lock that matters for its holder's next request. */
 export interface HeldByCaller {
   readonly held: boolean;
   readonly resources: readonly Resource[];
-  /** The claim that it stands for, if `keeper` keeps it. */
+  /** The lock's claim, if the lock belongs to `keeper`. */
   claimOf(keeper: object): ClaimId | undefined;
 }
 
@@ -19,8 +19,8 @@ export interface HeldByCaller {
 interface Scope {
   readonly owner: object;
   /**
-   * `null` once the callback has settled. Work that it began and did not await keeps this scope,
-   * and must not keep the lock: the lock leads to the scope in which it was requested.
+   * `null` once the callback has settled. Unawaited work retains this scope. It must not retain the
+   * lock, because the lock retains the scope in which it was requested.
    */
   lock: HeldByCaller | null;
   outer: Scope | undefined;
@@ -55,15 +55,12 @@ function innermost(): Scope | undefined {
   return head.outer;
 }
 
-/**
- * Runs `callback` as the holder of nothing: a listener that a peer calls has nothing to do with the
- * callback within which it happens to be called.
- */
+/** Runs `callback` outside all scopes: a listener holds no lock of the code that triggered it. */
 export function runHoldingNothing<T>(callback: () => T): T {
   return scopes.run(undefined, callback);
 }
 
-/** What the callbacks around the caller hold of `owner`, the innermost first. */
+/** The locks of `owner` that the enclosing callbacks hold, innermost first. */
 export function locksAround(owner: object): readonly HeldByCaller[] {
   let scope = innermost();
   if (scope === undefined) return none;
@@ -76,7 +73,7 @@ export function locksAround(owner: object): readonly HeldByCaller[] {
 
 const none: readonly HeldByCaller[] = Object.freeze([]);
 
-/** The name, if any, that would wait for one of these: held by it, and not shared on both sides. */
+/** The first name in `resources` that conflicts with one of `locks`. */
 export function nameHeldBy(
   locks: readonly HeldByCaller[],
   resources: readonly Resource[],
@@ -92,7 +89,7 @@ export function nameHeldBy(
   return undefined;
 }
 
-/** Whether this is called within the running callback for which a lock is, or was, held. */
+/** Whether the caller runs within the callback of `lock`, even if the lock has ended. */
 export function isWithin(lock: HeldByCaller): boolean {
   for (let scope = innermost(); scope !== undefined; scope = scope.outer) {
     if (scope.lock === lock) return true;

@@ -1,6 +1,6 @@
 /**
- * Everything outside that a peer touches: time, chance, disk, network. Production gives it Node's
- * (node-runtime.ts), the simulator its own; nothing else in src/peer may reach for them.
+ * A peer's only access to time, random numbers, disk and network. Production uses node-runtime.ts.
+ * The simulator has its own implementation.
  */
 
 import type { ClaimId, Incarnation, PeerId } from '../../protocol/model/ids.ts';
@@ -16,13 +16,13 @@ export interface Runtime {
   readonly storage: Storage | null;
   /** Sees every step of the peer's core; `null` in production, unless it is traced. */
   readonly watcher: StepWatcher | null;
-  /** Tells what was garbage-collected; `null` if that must not change what happens. */
+  /** `null` if garbage collection must not affect the run. */
   readonly collector: Collector | null;
   /** The peers without `voters` in this process; `null` if this peer is not one of them. */
   readonly lonePeers: LonePeers | null;
   /** Milliseconds, with fractions, of a clock that never goes back. */
   monotonic(): number;
-  /** Milliseconds since 1970, as the machine believes. */
+  /** Milliseconds since 1970, by the machine's wall clock. */
   wall(): number;
   /** At least 0, less than 1. */
   random(): number;
@@ -30,9 +30,7 @@ export interface Runtime {
   randomBytes(size: number): Uint8Array;
   /** Calls back once after about `ms` milliseconds. The driver holds at most one. */
   setTimer(ms: number, callback: () => void): Timer;
-  /**
-   * Calls back once what is under way in this turn of the event loop, microtasks included, is done.
-   */
+  /** Calls back after the current turn of the event loop, including its microtasks. */
   endOfTurn(callback: () => void): void;
 }
 
@@ -40,10 +38,10 @@ export interface Timer {
   cancel(): void;
 }
 
-/** The garbage collector, as far as a program can see what it does. */
+/** Observes the garbage collector. */
 export interface Collector {
   /**
-   * Calls back some time after `target` was collected. The callback must not lead to `target`.
+   * Calls back some time after `target` was collected. The callback must not retain `target`.
    *
    * @returns a function that returns `target` until it is collected
    */
@@ -68,61 +66,54 @@ export interface LonePeers {
 export interface Storage {
   /** The bytes last saved; `undefined` when there are none. Rejects when they cannot be read. */
   load(): Promise<Uint8Array | undefined>;
-  /** Resolves once the bytes are durable; all of them or, after a crash, those before. */
+  /** Resolves once the bytes are durable. A crash leaves either the old or the new bytes. */
   save(bytes: Uint8Array): Promise<void>;
-  /** Saves nothing from now on: another peer of this process may use it. */
+  /** Ignores further saves, so that another peer of this process can use the storage. */
   close?(): void;
 }
 
-/**
- * Sees each step of a core when its outputs are known and not yet carried out. None of what it does
- * may call into the peer, or throw.
- */
+/** Sees each step before its outputs are performed. Must neither call the peer nor throw. */
 export interface StepWatcher {
-  /** Set by the peer: tells of what goes wrong with the watcher. */
+  /** Receives the watcher's errors. The peer sets it. */
   onTrouble?: (error: unknown) => void;
   onStart?(core: WatchedCore, start: CoreStart): void;
   onStep(core: WatchedCore, step: WatchedStep): void;
   onEnd?(core: WatchedCore, end: CoreEnd): void;
   /**
-   * The application asks for something, which a peer that is no longer open refuses at once. The
-   * peer goes on after what is returned.
+   * The application makes a call. The peer awaits the result before it continues. `isRefused` means
+   * that the peer is no longer open, and rejects the call.
    */
   onAsk?(ask: { readonly isRefused: boolean }): Promise<void> | undefined;
   /** The peer has closed, and waits until this resolves. Never rejects. */
   close?(): Promise<void>;
 }
 
-/** What a core was made of, and when. */
 export interface CoreStart {
   readonly options: NodeOptions;
   readonly time: Time;
 }
 
-/** How a core came to its end. */
 export interface CoreEnd {
   readonly time: Time;
-  /** The bug that ended it; `null` where it was closed. */
+  /** The bug that ended the core; `null` after a normal close. */
   readonly error: unknown;
-  /** The input in which the core threw it; `null` where it did not. */
+  /** The input that made the core throw, if any. */
   readonly input: Input | null;
 }
 
-/** One incarnation's core, as far as it may be looked at from outside. */
+/** A read-only view of one incarnation's core. */
 export interface WatchedCore {
   readonly peer: PeerId;
   readonly incarnation: Incarnation;
-  /** When it was made, by the monotonic clock. */
+  /** On the monotonic clock. */
   readonly startedMs: number;
-  /** How much it keeps at present. */
   readonly sizes: NodeSizes;
-  /** Whether a claim is held, by the clocks at the call: what `lock.held` reads. */
+  /** Whether a claim is held now. `lock.held` returns this value. */
   holds(claim: ClaimId): boolean;
-  /** For how many milliseconds it stays so if nothing more is heard; 0 if it is not held. */
+  /** How long the claim stays held without further messages; 0 if it is not held. */
   validForMs(claim: ClaimId): number;
 }
 
-/** What a core was told, when, and what it asks for. */
 export interface WatchedStep {
   readonly input: Input;
   readonly time: Time;

@@ -1,9 +1,6 @@
 /**
- * Storage in a file: whole or not at all, and durable once `save` has resolved.
- *
- * A save writes a new file beside the old one, forces it to disk, puts it in the old one's place
- * and forces the directory to disk: whenever the machine stops, one of the two is there, and
- * complete.
+ * Atomic, durable storage in a file. A save writes and syncs a new file, renames it over the old
+ * file, and syncs the folder. After a crash at any point, one of the two files is complete.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -67,7 +64,7 @@ export class StateFile implements Storage {
       const path = await follow(this.#path);
       const folder = dirname(path);
       await makeFolder(folder);
-      // A name of its own: the process before may still run, and save its state.
+      // The name is unique, because the previous process may still be saving its state.
       const fresh = `${path}.${randomUUID()}.new`;
       try {
         await writeDurably(fresh, bytes);
@@ -84,10 +81,10 @@ export class StateFile implements Storage {
 }
 
 /**
- * Where a path leads through symbolic links, also if nothing is there yet. The links are often all
- * that a container has of a volume: a file in the place of a link would not outlive the container.
+ * Resolves symbolic links, even if the target is missing. A container often reaches its volume
+ * through a link. A file that replaced the link would be lost with the container.
  *
- * @param stepsMax ends a circle that the system does not see, because a folder in it is missing
+ * @param stepsMax ends a cycle that the system cannot detect, because a folder in it is missing
  */
 async function follow(path: string, stepsMax = 256): Promise<string> {
   try {
@@ -103,7 +100,7 @@ async function follow(path: string, stepsMax = 256): Promise<string> {
   return await follow(isAbsolute(target) ? target : folder + sep + target, stepsMax - 1);
 }
 
-/** Removes what crashes have left. A process that still writes such a file tries again. */
+/** Removes temporary files that a crash left. A process that still writes one tries again. */
 async function removeHalfWritten(path: string): Promise<void> {
   const start = `${basename(path)}.`;
   for (const name of await readdir(dirname(path))) {

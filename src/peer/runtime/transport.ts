@@ -1,29 +1,22 @@
 /**
- * What the links need of a network: connections that carry whole messages in order, or break. The
- * WebSocket transport implements it for production; an in-memory one for tests and simulation.
- * Handshake, redial and authentication sit above it (handshake.ts, links.ts).
+ * The network below the links: connections that deliver whole messages in order, or break.
+ * Production uses WebSockets. Tests and the simulator use memory.
  */
 
 import type { TlsOptions } from '../api/options.ts';
 
-/** Opens and accepts connections. */
 export interface Transport {
   /**
-   * Starts accepting connections.
-   *
-   * @param onConnection called with each accepted connection, already open; attach handlers before
-   * returning
-   * @throws {ConfigError} when the address cannot be listened on, saying why and what to do
+   * @param onConnection receives each open connection, and must attach handlers before it returns
+   * @throws {ConfigError} if listening on the address fails
    */
   listen(onConnection: (connection: Connection) => void): Promise<Listener>;
-  /**
-   * Begins to open a connection; the outcome comes as `onOpen` or `onClose`, never synchronously.
-   */
+  /** The result arrives as `onOpen` or `onClose`, never synchronously. */
   dial(url: string): Connection;
   /**
-   * New connections use these certificates. Absent where there are none.
+   * Sets the certificates for new connections. Absent if the transport has no TLS.
    *
-   * @throws {ConfigError} when they cannot be used; the former ones stay
+   * @throws {ConfigError} if the certificates are invalid; the previous certificates stay
    */
   setSecureContext?(tls: TlsOptions): void;
 }
@@ -31,52 +24,46 @@ export interface Transport {
 export interface Listener {
   /** As in `Transport`, for the connections that are accepted; absent on a shared server. */
   setSecureContext?(tls: TlsOptions): void;
-  /**
-   * Where peers may dial, e.g. `ws://127.0.0.1:7400`; `''` while a shared server does not listen.
-   */
+  /** For example `ws://127.0.0.1:7400`; `''` while a shared server does not listen. */
   readonly url: string;
-  /** Stops accepting; connections that stand are left alone. */
+  /** Stops accepting. Open connections stay open. */
   close(): Promise<void>;
 }
 
 /**
- * One connection. Messages arrive whole, in order, once; or it closes. Handlers are never called
- * from within one of its methods, and after `close` or `destroy` only `onClose` is.
+ * Delivers each message whole, in order and once, or closes. No method calls a handler
+ * synchronously. After `close` or `destroy`, only `onClose` is called.
  */
 export interface Connection {
-  /** The other end, for people: `10.0.0.2:51234`. */
+  /** The address of the other end, for messages: `10.0.0.2:51234`. */
   readonly remote: string;
   /** Bytes accepted by `send` that have not left yet. */
   readonly backlog: number;
-  /** Takes the place of any handlers attached before. */
+  /** Replaces the previous handlers. */
   attach(handlers: ConnectionHandlers): void;
   /**
    * Never throws. If the connection is not open, the bytes are lost. After the call, neither the
    * sender nor the connection may change them.
    */
   send(bytes: Uint8Array): void;
-  /**
-   * Closes after what was sent; `onClose` follows, within a bounded time. The other end is told
-   * why.
-   */
+  /** Sends the backlog and the reason, then closes. `onClose` follows within a bounded time. */
   close(reason: string): void;
-  /** Closes at once; what was not sent is lost. `onClose` follows. */
+  /** Closes at once, and drops the backlog. `onClose` follows. */
   destroy(reason: string): void;
 }
 
 export interface ConnectionHandlers {
-  /** A dialled connection stands. Not called for accepted ones. */
+  /** A dialled connection has opened. Not called for accepted connections. */
   onOpen(): void;
-  /** The bytes are the receiver's to keep until it returns. */
+  /** The bytes are valid only during the call. */
   onMessage(bytes: Uint8Array): void;
   /** The backlog is 0 again, after it was greater at the end of a `send`. */
   onDrain?(): void;
   /**
-   * The connection is gone, or never stood; called once, last. The reason is for people: what
-   * `close` or `destroy` was given here, or what came from the other end or the network.
+   * The connection closed, or failed to open. Called once, as the last event.
    *
-   * @param misused whether it was closed because the other end broke the rules of the transport:
-   * sent a message that is too large, or of another kind
+   * @param reason text from `close`, `destroy`, the other end or the network
+   * @param misused whether the other end sent a message that is too large, or of the wrong kind
    */
   onClose(reason: string, misused: boolean): void;
 }

@@ -1,8 +1,8 @@
 /**
- * Looks up the hosts of voters for the whole process.
+ * Resolves the host names of voters for the whole process.
  *
- * Node runs two look-ups of a process at once. If no name server answers, a look-up takes many
- * seconds, and nothing can end it. Two of ours would hold up those of the application.
+ * Node runs at most two look-ups at once. If no name server answers, a look-up takes many seconds,
+ * and cannot be cancelled. Two slow look-ups of ours would block those of the application.
  */
 
 import type { LookupAddress } from 'node:dns';
@@ -18,10 +18,10 @@ const quickMs = 1_000;
 export class HostLookups {
   readonly #lookUp: LookUp;
   readonly #now: () => number;
-  /** Who waits for each host, in the order asked; the first of them run. */
+  /** The callbacks for each running or queued host, in the order of the requests. */
   readonly #answers = new Map<string, Answer[]>();
   readonly #running = new Set<string>();
-  /** Those whose last look-up was quick. */
+  /** Hosts whose last look-up was quick. */
   readonly #quick = new Set<string>();
 
   constructor(lookUp: LookUp, now: () => number) {

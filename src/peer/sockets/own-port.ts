@@ -1,9 +1,6 @@
 /**
- * Listens for HTTP upgrades on a port of the peer's own. What they become is
- * websocket-transport.ts's.
- *
- * Until a connection has asked for its upgrade it is a stranger's: bounded in number and time, and
- * cut when the listener closes.
+ * Listens for HTTP upgrades on the peer's own port. Sockets that have not requested an upgrade are
+ * limited in number and in time, and are destroyed when the listener closes.
  */
 
 import { createServer, type Server as HttpServer, type IncomingMessage } from 'node:http';
@@ -19,21 +16,19 @@ import { checkTls, secureOptions } from './secure-options.ts';
 
 export type OnUpgrade = (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
 
-/** A port of our own. */
 export interface OwnPort {
   readonly host?: string | undefined;
-  /** 0 takes any free one. */
+  /** 0 picks a free port. */
   readonly port: number;
   readonly tls: TlsOptions | undefined;
   /** How long a connection may take until it asks for its upgrade, in milliseconds. */
   readonly handshakeTimeoutMs: number;
-  /** How many connections may be on their way there; beyond it the oldest is cut. */
+  /** How many sockets may be pending. Beyond this limit, the oldest is destroyed. */
   readonly strangersMax: number;
   /** How long to wait for a port that is in use, in milliseconds. */
   readonly portTimeoutMs: number;
 }
 
-/** Begins to listen on a port of our own. */
 export async function listenOnPort(options: OwnPort, onUpgrade: OnUpgrade): Promise<Listener> {
   const server = createOwnServer(options);
   const pending = new PendingSockets(options.strangersMax);
@@ -42,7 +37,7 @@ export async function listenOnPort(options: OwnPort, onUpgrade: OnUpgrade): Prom
     pending.delete(request.socket);
     onUpgrade(request, socket, head);
   });
-  // Plain requests keep their connection from counting as a stranger's no longer than others.
+  // Close after a plain request, so that its socket does not stay pending.
   server.on('request', (_request, response) => {
     response.writeHead(426, {
       Connection: 'close, Upgrade',
@@ -52,8 +47,7 @@ export async function listenOnPort(options: OwnPort, onUpgrade: OnUpgrade): Prom
     response.end('Upgrade Required\n');
   });
   await open(server, options);
-  // What fails later is one connection that could not be accepted (too many open files, say): it is
-  // the dialling side that learns of it.
+  // A later error concerns one connection, for example EMFILE. The dialler notices the failure.
   server.on('error', () => {});
   return {
     url: urlOf(server, options.tls !== undefined, '/'),
@@ -87,7 +81,7 @@ function createOwnServer(options: OwnPort): HttpServer | HttpsServer {
   });
 }
 
-/** Process managers start the new process of an instance before the old one has gone. */
+/** Retries a port in use: process managers start a new process before the old one exits. */
 async function open(server: HttpServer | HttpsServer, options: OwnPort): Promise<void> {
   for (let waitedMs = 0; ; waitedMs += retryMs) {
     const error = await listenOnce(server, options);
@@ -102,7 +96,7 @@ async function open(server: HttpServer | HttpsServer, options: OwnPort): Promise
 /** From one attempt to listen on a port that is in use to the next. */
 const retryMs = 100;
 
-/** @returns why it cannot listen; `null` if it does */
+/** Resolves to the error, or to `null` once the server listens. */
 function listenOnce(
   server: HttpServer | HttpsServer,
   { host, port }: OwnPort,
@@ -154,7 +148,7 @@ export function urlOf(server: HttpServer | HttpsServer, secure: boolean, path: s
   return `${secure ? 'wss' : 'ws'}://${authority}${path === '/' ? '' : path}`;
 }
 
-/** A peer cannot dial the address that stands for all addresses. */
+/** A peer cannot dial a wildcard address. */
 function dialableHost(address: AddressInfo): string {
   return address.address === '::' || address.address === '0.0.0.0' ? 'localhost' : address.address;
 }
@@ -166,8 +160,8 @@ export function authorityOf(host: string, port: number): string {
 }
 
 /**
- * Connections that have not asked for their upgrade. Known by the other end's address, since with
- * TLS the socket that asks is not the one that was accepted.
+ * Sockets that have not requested an upgrade. The key is the client's address, because with TLS the
+ * request arrives on another socket object than the accepted one.
  */
 class PendingSockets {
   readonly #max: number;

@@ -1,5 +1,5 @@
 /**
- * The option `tls` as Node takes it, for accepted connections and for those that the peer opens.
+ * Converts and checks the option `tls`, for inbound and outbound connections.
  */
 
 import { X509Certificate } from 'node:crypto';

@@ -1,6 +1,6 @@
 /**
- * Takes a peer's connections from an HTTP server of the application's. Whatever else reaches that
- * server, the application gets as if no peer were there.
+ * Accepts a peer's connections on the application's HTTP server. All other requests reach the
+ * application unchanged.
  */
 
 import type { Server as HttpServer, IncomingMessage } from 'node:http';
@@ -14,7 +14,7 @@ import { type OnUpgrade, urlOf } from './own-port.ts';
 
 type Server = HttpServer | HttpsServer;
 
-/** Newer versions of Node ask this before they take a request for an upgrade. */
+/** Newer versions of Node call this to decide whether a request is an upgrade. */
 interface AskingServer {
   shouldUpgradeCallback?: (request: IncomingMessage) => boolean;
 }
@@ -22,7 +22,7 @@ interface AskingServer {
 /** From `server.close()` until our connections are cut: the peer may close in this time. */
 const graceMs = 1_000;
 
-/** Takes upgrades from a server of the application's, whether it listens yet or not. */
+/** Also works if the server does not listen yet. */
 export function listenOnServer({ server, path }: SharedServer, onUpgrade: OnUpgrade): Listener {
   const upgrades = upgradesOf.get(server) ?? new Upgrades(server);
   upgradesOf.set(server, upgrades);
@@ -58,7 +58,7 @@ class Upgrades {
         { field: 'listen.path' },
       );
     }
-    // Node asks for a listener before it takes a request for an upgrade.
+    // Node treats a request as an upgrade only if this event has a listener.
     if (this.#handlers.size === 0) this.#server.on('upgrade', takesUpgrades);
     this.#handlers.set(path, onUpgrade);
   }
@@ -70,8 +70,8 @@ class Upgrades {
   }
 
   /**
-   * Other listeners must not see the upgrades that we take: `new WebSocketServer({ server, path })`
-   * of ws, for one, answers those to other paths with an error. An event has no way to say so.
+   * Wraps `emit`, because a listener cannot hide an event from other listeners. For example, `new
+   * WebSocketServer({ server, path })` of ws would answer our upgrades with an error.
    */
   #intercept(): void {
     const server: Server & AskingServer = this.#server;
@@ -86,14 +86,14 @@ class Upgrades {
       if (event === 'upgrade' && this.#take(...(args as Parameters<OnUpgrade>))) return true;
       return Reflect.apply(emit, server, [event, ...args]);
     };
-    // An HTTP server ends once its last connection has, and links last.
+    // An HTTP server waits for its last connection, and a link never ends by itself.
     server.close = (callback) => {
       nodeTimers.setTimeout(() => this.#cut(), graceMs).unref();
       return Reflect.apply(close, server, [callback]);
     };
   }
 
-  /** @returns whether the upgrade is not for the application's listeners */
+  /** Returns false if the application's listeners must handle the upgrade. */
   #take(request: IncomingMessage, socket: Duplex, head: Buffer): boolean {
     const onUpgrade = this.#handlerOf(request);
     if (onUpgrade !== undefined) {
@@ -118,8 +118,8 @@ class Upgrades {
   }
 
   /**
-   * An upgrade without a handler is a plain request, as it is on a server without a peer. Older
-   * versions of Node do not ask, so the server gets the request again, as if it had just come.
+   * An upgrade without a handler is a plain request, as on a server without a peer. Older versions
+   * of Node lack `shouldUpgradeCallback`, so replay the request without its Upgrade header.
    */
   #handBack(
     { httpVersion, method, rawHeaders, url }: IncomingMessage,

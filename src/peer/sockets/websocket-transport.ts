@@ -1,9 +1,6 @@
 /**
- * Transport over WebSockets: one binary WebSocket message is one message. The only file that knows
- * ws.
- *
- * Every listener on a socket lives here, and none throws: what goes wrong becomes the reason of
- * `onClose`.
+ * The transport over binary WebSocket messages. The only file that imports ws. No socket listener
+ * throws: each error becomes the reason of `onClose`.
  */
 
 import { lookup } from 'node:dns';
@@ -21,18 +18,17 @@ import { listenOnServer } from './shared-server.ts';
 export interface WebSocketTransportOptions {
   /** Where to listen; absent for a peer that only dials. */
   readonly listen?: ListenAddress | SharedServer;
-  /** For `wss`: shown to whom we dial, and to who dials our own port. */
+  /** For `wss`, on outbound connections and on the peer's own port. */
   readonly tls?: TlsOptions;
   readonly limits?: Partial<WebSocketLimits>;
 }
 
-/** A bound for everything that the other end could make grow. */
+/** Limits on the time and memory that the other end can use. */
 export interface WebSocketLimits {
   /** How long the closing handshake may take before the socket is destroyed. */
   readonly closeTimeoutMs: number;
   /** How long TCP, TLS and the upgrade may take together. */
   readonly handshakeTimeoutMs: number;
-  /** Bytes of a message. */
   readonly messageBytesMax: number;
   /** How long to wait for a port that is in use. */
   readonly portTimeoutMs: number;
@@ -87,7 +83,7 @@ export class WebSocketTransport implements Transport {
       ...this.#shared(),
       clientTracking: false,
       noServer: true,
-      // Browsers always say where a page is from. None may join a mesh on its visitor's machine.
+      // Browsers always send Origin. A web page must not join a mesh on its visitor's machine.
       verifyClient: ({ req }, decide) => {
         const isPage = req.headers.origin !== undefined;
         decide(!isPage, 403, isPage ? 'Web pages are refused (Origin)' : undefined);
@@ -133,10 +129,10 @@ export class WebSocketTransport implements Transport {
   }
 }
 
-/** All peers of a process share its threads. */
+/** One for the process, because all peers share Node's thread pool. */
 const hostLookups = new HostLookups(lookup, () => performance.now());
 
-/** As `net.connect` wants it: one address, or all of them for `autoSelectFamily`. */
+/** Answers with one address, or with all addresses for `autoSelectFamily`. */
 const findHost: LookupFunction = (host, { all }, callback) => {
   hostLookups.find(host, (error, addresses) => {
     const [first] = addresses ?? [];
@@ -167,7 +163,7 @@ class WebSocketConnection implements Connection {
   #handlers: ConnectionHandlers = noHandlers;
   /** Why the connection closes, once known. The first reason stays: it causes the later ones. */
   #reason: string | undefined;
-  /** Whether our side has asked to close: nothing that comes later is of interest. */
+  /** Whether the connection is closing. Later messages are ignored. */
   #closing = false;
   #misused = false;
   /** Whether the operating system has not taken all that was sent. */
@@ -200,7 +196,7 @@ class WebSocketConnection implements Connection {
     this.#isBehind = this.#socket.bufferedAmount > 0;
   }
 
-  /** Also called when a message could not be sent: the socket closes then, and reports it. */
+  /** Shared by all sends, to save an allocation. After a failed send, the socket closes. */
   readonly #onSent = (): void => {
     if (!this.#isBehind || this.#closing || this.#socket.bufferedAmount > 0) return;
     this.#isBehind = false;
@@ -281,7 +277,7 @@ function describeClose(code: number, reason: Buffer): string {
   return code === 1006 ? 'Connection lost' : `Closed by the other end with code ${code}`;
 }
 
-/** The server refused the upgrade. So do the HTTP servers of others, and proxies. */
+/** Explains a refused upgrade, which usually comes from another HTTP server or a proxy. */
 function describeAnswer(message: string): string {
   const status = /^Unexpected server response: (\d+)$/.exec(message)?.[1];
   if (status === undefined) return message;
@@ -289,7 +285,7 @@ function describeAnswer(message: string): string {
   return `another service answers there with HTTP ${status}; check the ${what}`;
 }
 
-/** At most 123 bytes of UTF-8, as WebSocket takes. */
+/** WebSocket allows at most 123 bytes of UTF-8. */
 function closeReason(reason: string): string {
   let short = reason.slice(0, 123);
   while (Buffer.byteLength(short) > 123) short = short.slice(0, -1);

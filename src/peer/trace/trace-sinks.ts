@@ -1,7 +1,6 @@
 /**
- * Where the trace of a peer goes: a function of the application's, a stream of its, or a file. None
- * of them may hold the peer up or bring it down: what a sink cannot take is left out, which shows
- * in the sequence of the records.
+ * Writes a trace to a function, a stream or a file. A sink must never block or crash the peer. It
+ * drops the records that it cannot write, which leaves a gap in their sequence numbers.
  */
 
 import { once } from 'node:events';
@@ -14,11 +13,7 @@ import type { TraceLimits } from '../options/limits.ts';
 import { messageOf } from '../options/option-checks.ts';
 import type { TraceSink } from './tracer.ts';
 
-/**
- * The sink that an option asks for.
- *
- * @throws {ConfigError} when the file cannot be opened
- */
+/** @throws {ConfigError} if the file cannot be opened */
 export async function openSink(
   to: string | Writable | TraceListener,
   limits: TraceLimits,
@@ -34,7 +29,7 @@ async function openFile(path: string, limits: TraceLimits): Promise<TraceSink> {
   try {
     await once(file, 'open');
     const { size } = await stat(path);
-    // A line that an earlier process could not finish is ended, and marked by an empty one.
+    // End any unfinished line of an earlier process, and mark it with an empty line.
     if (size > 0) file.write('\n\n');
     return new StreamSink(file, limits, limits.traceFileBytesMax - size);
   } catch (error) {
@@ -66,12 +61,12 @@ class FunctionSink implements TraceSink {
   async close(): Promise<void> {}
 }
 
-/** Lines of JSON. A stream that fails is given up for good. */
+/** Writes lines of JSON, until the first error of the stream. */
 class StreamSink implements TraceSink {
   onTrouble: (error: unknown) => void = () => {};
   readonly #stream: Writable;
   readonly #backlogBytesMax: number;
-  /** Whether it is ours to end. */
+  /** Whether this sink opened the stream, and must end it. */
   readonly #isOwn: boolean;
   #bytesLeft: number;
   #isOpen = true;
@@ -90,7 +85,7 @@ class StreamSink implements TraceSink {
   take(record: TraceRecord): void {
     if (!this.#isOpen || this.#isFull()) return;
     const line = `${JSON.stringify(record)}\n`;
-    // No character of a string takes more than 3 bytes, and most take one.
+    // An estimate: most characters take one byte, and none takes more than 3.
     this.#bytesLeft -= line.length;
     if (this.#bytesLeft < 0) {
       const why = 'the file has reached limits.traceFileBytesMax, so tracing ends';

@@ -1,5 +1,5 @@
 /**
- * Makes a record of each step of the cores of one peer, and hands it to a sink.
+ * Records each step of a peer's cores in a sink.
  */
 
 import type { Time } from '../../protocol/model/input.ts';
@@ -12,22 +12,21 @@ import type {
   WatchedStep,
 } from '../runtime/runtime.ts';
 
-/** The form of the records; readers refuse others rather than guess. */
+/** The version of the record format. Readers reject other versions. */
 export const traceVersion = 1;
 
-/** Where records go. */
 export interface TraceSink {
   /** Receives the errors of the sink. The code that runs the peer sets it. */
   onTrouble: (error: unknown) => void;
   /** Never throws, and never waits. */
   take(record: TraceRecord): void;
-  /** No record follows. Resolves once all are where they should be; never rejects. */
+  /** Resolves once all records are written. Never rejects. */
   close(): Promise<void>;
 }
 
 export class Tracer implements StepWatcher {
   readonly #sink: TraceSink;
-  /** How many records each core has; cores that have ended are not among them. */
+  /** The number of records of each running core. */
   readonly #counts = new Map<WatchedCore, number>();
 
   constructor(sink: TraceSink) {
