@@ -1,12 +1,10 @@
 /**
- * The peer itself: joins claims, incarnations and events, and has the one life cycle of them all.
- *
- *     open ──close({ drain })──▶ draining ──▶ closing ──▶ closed
- *       └──close(), a bug, or another process with this id──▶ closing
+ * The peer: builds its parts, gives each public call to one of them, and closes them in order.
  */
 
+import { unreachable } from '../protocol/model/assert.ts';
 import type { Election, ElectOptions, LeaderWork } from './api/election.ts';
-import { ConfigError, type LockmeshError, PeerClosedError } from './api/errors.ts';
+import { ConfigError, type LockmeshError } from './api/errors.ts';
 import type { PeerEvents, PeerListener } from './api/events.ts';
 import type {
   AcquireAnyOptions,
@@ -28,10 +26,13 @@ import type {
 } from './api/singleton.ts';
 import type { PeerStatus } from './api/status.ts';
 import type { Locks, LocksSnapshot, QueryOptions } from './api/web-locks.ts';
-import { Incarnations, type IncarnationsEvents } from './core/core-supervisor.ts';
+import { CoreSupervisor, type SupervisorEvents } from './core/core-supervisor.ts';
+import type { MeshOutput } from './core/driver.ts';
 import { DurableState } from './core/durable-state.ts';
+import { Life } from './core/peer-context.ts';
 import { describeStatus, publicState, type ViewSources, viewVoters } from './core/status.ts';
-import { drainIn, untilIdle } from './drain.ts';
+import { Elections } from './elections/elections.ts';
+import { Singletons } from './elections/singleton.ts';
 import { Emitter } from './events/emitter.ts';
 import { Log } from './events/log.ts';
 import type { VoterView } from './events/missing-quorum.ts';
@@ -39,27 +40,18 @@ import { Readiness } from './events/readiness.ts';
 import { unawaited } from './events/unawaited.ts';
 import {
   certificateWarning,
-  clockAheadWarning,
-  givesWayWarning,
   lonePeersWarning,
-  reentrantWarning,
-  refusedWarning,
-  setBackWarning,
-  staleWarning,
-  stateFileWarning,
   traceWarning,
   twoVotersWarning,
   Warner,
 } from './events/warnings.ts';
-import { Kinds } from './kinds.ts';
-import { Acquisitions } from './locks/acquisitions.ts';
-import { hold } from './locks/callback-scope.ts';
-import { Calls } from './locks/calls.ts';
-import { Claims } from './locks/lock-manager.ts';
+import { LockManager } from './locks/lock-manager.ts';
+import { MeshLocks } from './locks/mesh-locks.ts';
 import { PermitLines } from './locks/permit-lines.ts';
+import { Queries } from './locks/queries.ts';
 import { MeshSemaphore } from './locks/semaphore.ts';
 import { Unreleased } from './locks/unreleased.ts';
-import { describeNames } from './options/call-checks.ts';
+import { optionsOf, refuse } from './options/call-checks.ts';
 import type { ResolvedOptions } from './options/resolve-options.ts';
 import type { Runtime } from './runtime/runtime.ts';
 import { isForServersOnly } from './sockets/secure-options.ts';
@@ -74,18 +66,16 @@ export class MeshPeer implements Peer {
   readonly #emitter: Emitter;
   readonly #warner: Warner;
   readonly #readiness: Readiness;
-  readonly #incarnations: Incarnations;
-  readonly #claims: Claims;
-  readonly #acquisitions: Acquisitions;
-  readonly #calls: Calls;
-  readonly #kinds: Kinds;
+  readonly #life = new Life();
+  readonly #core: CoreSupervisor;
+  readonly #manager: LockManager;
+  readonly #queries: Queries;
+  readonly #elections: Elections;
+  readonly #singletons: Singletons;
   readonly #permitLines: PermitLines;
   readonly #unreleased: Unreleased | null;
   /** Leaves the other peers without `voters`. */
   #leaveLonePeers: (() => void) | undefined;
-  #life: 'open' | 'draining' | 'closing' | 'closed' = 'open';
-  /** Why the peer closed by itself. */
-  #failure: LockmeshError | undefined;
   #closing: Promise<void> | undefined;
 
   private constructor(options: ResolvedOptions, runtime: Runtime, durable: DurableState) {
@@ -111,33 +101,23 @@ export class MeshPeer implements Peer {
     if (runtime.watcher) {
       runtime.watcher.onTrouble = (error) => this.#warner.warnSeldom(traceWarning(error));
     }
-    this.#incarnations = new Incarnations({ options, runtime, durable }, this.#coreEvents());
-    this.#claims = new Claims({
-      clocks: runtime,
-      driver: this.#incarnations,
+    const life = this.#life;
+    const context = { options, runtime, durable, life, log: this.#log, warner: this.#warner };
+    this.#core = new CoreSupervisor(context, this.#coreEvents());
+    const manager = new LockManager({
+      ...context,
+      core: this.#core,
+      voters,
       onLost: (lock, error) => this.#emitter.emit('lost', lock, error),
     });
+    this.#manager = manager;
     const { collector } = runtime;
-    this.#unreleased = collector && new Unreleased(this.#claims, collector, this.#warner);
-    this.#acquisitions = new Acquisitions({
-      ...{ options, runtime, claims: this.#claims, voters },
-      isOpen: () => this.#life === 'open',
-      isDraining: () => this.#life === 'draining',
-      closedError: (act) => this.#closedError(act),
-    });
-    this.#calls = new Calls({
-      ...{ owner: this, keeper: this.#claims, acquisitions: this.#acquisitions },
-      warnOfReentrant: (name) => this.#warner.warnSeldom(reentrantWarning(name)),
-    });
+    this.#unreleased = collector && new Unreleased(manager, collector, this.#warner);
     this.#permitLines = new PermitLines(runtime);
-    this.#kinds = new Kinds({
-      ...{ owner: this, options, runtime, log: this.#log, warner: this.#warner },
-      ...{ incarnations: this.#incarnations, claims: this.#claims },
-      ...{ acquisitions: this.#acquisitions, calls: this.#calls },
-      isOpen: () => this.#life === 'open',
-      closedError: (act) => this.#closedError(act),
-    });
-    this.locks = this.#kinds.locks;
+    this.#queries = new Queries(context, manager);
+    this.#elections = new Elections({ ...context, manager });
+    this.#singletons = new Singletons({ ...context, manager });
+    this.locks = new MeshLocks(manager, this.#queries, options.mesh.allowSteal);
   }
 
   /**
@@ -148,8 +128,8 @@ export class MeshPeer implements Peer {
   static async open(options: ResolvedOptions, runtime: Runtime): Promise<MeshPeer> {
     const peer = new MeshPeer(options, runtime, await DurableState.load(runtime.storage, options));
     try {
-      await peer.#incarnations.start();
-      if (peer.#failure !== undefined) throw peer.#failure;
+      await peer.#core.start();
+      if (peer.#life.failure !== undefined) throw peer.#life.failure;
     } catch (error) {
       await peer.close();
       throw error;
@@ -176,34 +156,36 @@ export class MeshPeer implements Peer {
   }
 
   get url(): string | null {
-    return this.#incarnations.driver.url;
+    return this.#core.driver.url;
   }
 
   acquire(request: LockRequest, options?: AcquireOptions): Promise<Lock> {
-    return this.#calls.acquire(request, options);
+    return this.#manager.acquire(request, options);
   }
 
   tryAcquire(request: LockRequest, options?: TryAcquireOptions): Promise<Lock | null> {
-    return this.#calls.tryAcquire(request, options);
+    return this.#manager.tryAcquire(request, options);
   }
 
   acquireAny(requests: Alternatives, options?: AcquireAnyOptions): Promise<Lock> {
-    return this.#calls.acquireAny(requests, options);
+    return this.#manager.acquireAny(requests, options);
   }
 
   tryAcquireAny(requests: Alternatives, options?: TryAcquireOptions): Promise<Lock | null> {
-    return this.#calls.tryAcquireAny(requests, options);
+    return this.#manager.tryAcquireAny(requests, options);
   }
 
   semaphore(name: string, permits: number): Semaphore {
-    return new MeshSemaphore(this.#calls, {
-      ...{ name, permits, lines: this.#permitLines },
-      hold: (lock, callback) => hold(this.#kinds.holder, lock, callback),
+    return new MeshSemaphore(this.#manager, {
+      name,
+      permits,
+      lines: this.#permitLines,
+      hold: (lock, callback) => this.#manager.scope.runAndRelease(lock, callback),
     });
   }
 
   elect(name: string, options?: ElectOptions): Election {
-    return this.#kinds.elections.elect(name, options);
+    return this.#elections.elect(name, options);
   }
 
   singleton<T>(name: string, work: (lock: Lock) => T, options: SingletonOptions): SingletonFire<T>;
@@ -217,15 +199,15 @@ export class MeshPeer implements Peer {
     work: ((lock: Lock) => unknown) | LeaderWork<unknown>,
     options: SingletonOptions | StandingSingletonOptions,
   ): SingletonFire<unknown> | RunningSingleton {
-    return this.#kinds.singletons.make(name, work, options);
+    return this.#singletons.make(name, work, options);
   }
 
   runCoordinator(): RunCoordinator {
-    return this.#kinds.singletons.runCoordinator();
+    return this.#singletons.runCoordinator();
   }
 
   query(options?: QueryOptions): Promise<LocksSnapshot> {
-    return this.#kinds.queries.query(options);
+    return this.#queries.query(options);
   }
 
   ready(options?: ReadyOptions): Promise<void> {
@@ -233,9 +215,11 @@ export class MeshPeer implements Peer {
   }
 
   async #untilReady(options: ReadyOptions | undefined): Promise<void> {
-    const pause = this.#runtime.watcher?.onAsk?.({ isRefused: this.#life !== 'open' });
+    const pause = this.#runtime.watcher?.onAsk?.({ isRefused: this.#life.state !== 'open' });
     if (pause !== undefined) await pause;
-    if (this.#life !== 'open') throw this.#failure ?? this.#closedError('Cannot wait until ready');
+    if (this.#life.state !== 'open') {
+      throw this.#life.failure ?? this.#life.closedError('Cannot wait until ready');
+    }
     await this.#readiness.wait(options);
   }
 
@@ -243,20 +227,23 @@ export class MeshPeer implements Peer {
     return describeStatus({
       ...this.#viewSources(),
       state: this.#state,
-      held: this.#claims.heldCount,
-      pending: this.#claims.waitingCount,
+      held: this.#manager.held.size,
+      pending: this.#manager.waitingCount,
     });
   }
 
   get #state(): PeerStatus['state'] {
-    if (this.#life === 'open') return this.#readiness.state;
-    return this.#life === 'draining' ? 'closing' : this.#life;
+    if (this.#life.state === 'open') return this.#readiness.state;
+    return this.#life.state === 'draining' ? 'closing' : this.#life.state;
   }
 
   close(options?: CloseOptions): Promise<void> {
     try {
-      const drainMs = drainIn(options);
-      this.#closing ??= this.#leave(drainMs);
+      const { drain = 0 } = optionsOf(options, 'close', ['drain']);
+      if (typeof drain !== 'number' || !(drain >= 0)) {
+        return refuse('close', 'drain must be 0 or more ms', drain);
+      }
+      this.#closing ??= this.#leave(drain);
       return this.#closing;
     } catch (error) {
       return Promise.reject(error);
@@ -285,55 +272,52 @@ export class MeshPeer implements Peer {
   #viewSources(): ViewSources {
     return {
       options: this.#options,
-      driver: this.#incarnations.driver,
+      driver: this.#core.driver,
       durable: this.#durable,
       nowMs: this.#runtime.monotonic(),
       wallMs: this.#runtime.wall(),
     };
   }
 
-  #coreEvents(): IncarnationsEvents {
+  #coreEvents(): SupervisorEvents {
     return {
-      onGranted: (claim, token) => this.#claims.onGranted(claim, token),
-      onFailed: (claim, failure) => this.#claims.onFailed(claim, failure),
-      onLost: (claim, reason) => this.#claims.onLost(claim, reason),
-      onWanted: (claim) => this.#claims.onWanted(claim),
-      onLooked: (looked) => this.#kinds.queries.onLooked(looked),
-      onLeader: (name, leader) => this.#kinds.elections.onLeader(name, leader),
-      onVoter: (voter, state) => {
-        this.#emitter.emit('voter', voter, publicState(state));
-        if (voter === this.id) this.#setReady({ ownVote: state === 'voting' });
-      },
-      onQuorum: (present) => this.#setReady({ quorum: present }),
-      onLink: (peer, change) => this.#log.write('debug', change, { other: peer }),
-      onRefused: (refusal) => this.#warner.warn(refusedWarning(refusal)),
-      onGivesWay: (detail) => this.#warner.warn(givesWayWarning(detail)),
-      onUnlink: (peer, reason) => {
-        this.#log.write('debug', `Link closed: ${reason}`, { other: peer });
-      },
-      onStateFile: (error) => this.#warner.warnSeldom(stateFileWarning(error)),
-      onClockAhead: (peer, aheadMs) => {
-        const allowedMs = this.#options.maxClockAheadMs;
-        this.#warner.warnSeldom(clockAheadWarning(peer, { aheadMs, allowedMs }));
-      },
-      onRestarting: (why) => {
-        this.#warner.warn(why === 'stale' ? staleWarning(this.id) : setBackWarning(why.aheadMs));
-        this.#claims.loseAll('restarted');
-        this.#kinds.elections.onRestarting();
+      onClaimOutput: (output) => this.#manager.onOutput(output),
+      onMeshOutput: (output) => this.#onMeshOutput(output),
+      onRestarting: () => {
+        this.#manager.loseAll('restarted');
+        this.#elections.onRestarting();
         this.#setReady({ quorum: false });
       },
       onRestarted: () => {
-        this.#claims.askAgain();
-        this.#kinds.onRestarted();
+        this.#manager.onRestarted();
+        this.#queries.onRestarted();
+        this.#elections.onRestarted();
       },
       onFatal: (error) => this.#fail(error),
     };
   }
 
+  #onMeshOutput(output: MeshOutput): void {
+    switch (output.type) {
+      case 'looked':
+        return this.#queries.onReply(output);
+      case 'leader':
+        return this.#elections.onLeader(output.name, output.leader);
+      case 'voter':
+        this.#emitter.emit('voter', output.voter, publicState(output.state));
+        if (output.voter === this.id) this.#setReady({ ownVote: output.state === 'voting' });
+        return;
+      case 'quorum':
+        return this.#setReady({ quorum: output.present });
+      default:
+        return unreachable(output);
+    }
+  }
+
   /** The state file cannot be written, or can again: this voter votes only while it can. */
   #onFault(): void {
     const canWrite = this.#durable.fault === null;
-    if (this.#incarnations.driver.voterState(this.#options.id) === 'voting') {
+    if (this.#core.driver.voterState(this.#options.id) === 'voting') {
       this.#emitter.emit('voter', this.id, canWrite ? 'voting' : 'recovering');
     }
     this.#setReady({ stateFile: canWrite });
@@ -348,41 +332,40 @@ export class MeshPeer implements Peer {
 
   /** The peer cannot go on: what it holds is lost, and its application is told. */
   #fail(error: LockmeshError): void {
-    if (this.#failure !== undefined || this.#life === 'closed') return;
-    this.#failure = error;
+    if (this.#life.failure !== undefined || this.#life.state === 'closed') return;
+    this.#life.failure = error;
     this.#log.write('error', error.message, { err: error });
-    this.#claims.loseAll('failed', error);
-    this.#claims.giveUp(error);
-    this.#kinds.close(() => error);
+    this.#manager.loseAll('failed', error);
+    this.#manager.rejectWaiting(error);
+    this.#endServices(() => error);
     this.#readiness.fail(error);
     this.#closing ??= this.#leave(0);
   }
 
   async #leave(drainMs: number): Promise<void> {
-    this.#life = drainMs > 0 ? 'draining' : 'closing';
+    this.#life.state = drainMs > 0 ? 'draining' : 'closing';
     this.#permitLines.close();
-    this.#readiness.fail(this.#closedError('Cannot wait until ready'));
-    if (drainMs === 0) this.#claims.giveUp(this.#closedError('Cannot acquire'));
-    this.#kinds.close((act) => this.#closedError(act));
-    this.#incarnations.retire();
-    if (drainMs > 0) await untilIdle(this.#claims, this.#runtime, drainMs);
-    this.#life = 'closing';
-    this.#claims.giveUp(this.#closedError('Cannot acquire'));
-    this.#claims.takeBack(({ names }) => this.#closedError(`Released ${describeNames(names)}`));
+    this.#readiness.fail(this.#life.closedError('Cannot wait until ready'));
+    if (drainMs === 0) this.#manager.rejectWaiting(this.#life.closedError('Cannot acquire'));
+    this.#endServices((act) => this.#life.closedError(act));
+    this.#core.driver.tell({ type: 'retire' });
+    if (drainMs > 0) await this.#manager.drain(drainMs);
+    this.#life.state = 'closing';
+    this.#manager.close();
     this.#unreleased?.close();
     this.#leaveLonePeers?.();
-    await this.#incarnations.close();
+    await this.#core.close();
     this.#runtime.storage?.close?.();
     await this.#runtime.watcher?.close?.();
-    this.#life = 'closed';
+    this.#life.state = 'closed';
     this.#log.write('info', 'Closed');
-    this.#emitter.emit('close', this.#failure);
+    this.#emitter.emit('close', this.#life.failure);
   }
 
-  #closedError(act: string): PeerClosedError {
-    const cause = this.#failure;
-    if (cause === undefined) return new PeerClosedError(`${act}: the peer was closed`);
-    const message = `${act}: the peer closed because of a fault. See error.cause`;
-    return new PeerClosedError(message, { cause });
+  /** Queries, elections and singletons end at once, even if the peer drains. */
+  #endServices(errorFor: (act: string) => LockmeshError): void {
+    this.#queries.close(errorFor('Cannot query'));
+    this.#elections.close(errorFor('Cannot lead'));
+    this.#singletons.close(errorFor('Cannot run'));
   }
 }

@@ -60,6 +60,18 @@ describe('one turn', () => {
   });
 });
 
+test('the outputs that a listener causes come after the earlier outputs', async () => {
+  const { world, peer } = await onePeer();
+  const events: string[] = [];
+  for (const name of ['x', 'y']) await peer.acquire(name, { maxHold: 100 });
+  const { contended } = await peer.acquire('z');
+  contended.addEventListener('abort', () => events.push('contended z'));
+  peer.once('lost', () => void peer.acquire('z'));
+  peer.on('lost', ({ name }) => void events.push(`lost ${name}`));
+  await world.advance(200);
+  expect(events).toEqual(['lost x', 'lost y', 'contended z']);
+});
+
 describe('more than a link takes at once', () => {
   const limits = { backlogBytesMax: 100_000 };
 

@@ -5,30 +5,17 @@
 
 import { expect, test } from 'vitest';
 import { PeerClosedError } from '../../src/peer/api/errors.ts';
-import { Claims } from '../../src/peer/locks/lock-manager.ts';
-import { acquireRequestOf, anyRequestsOf } from '../../src/peer/locks/lock-request.ts';
-import { type ClaimId, claimId, timeMs, wallMs } from '../../src/protocol/model/ids.ts';
+import type { LockManager } from '../../src/peer/locks/lock-manager.ts';
+import { type ClaimId, claimId, roundNumber, stamp } from '../../src/protocol/model/ids.ts';
+import { lockManagerOn } from '../harness/lock-manager.ts';
 
 /** Grants whatever is asked for and not yet released when anything is released. */
 class Core {
-  readonly time = { now: timeMs(1), wall: wallMs(1) };
   readonly open = new Set<ClaimId>();
   readonly #granted = new Set<ClaimId>();
-  readonly claims: Claims = new Claims({
-    clocks: { wall: () => 1 },
-    driver: {
-      time: this.time,
-      interruption: null,
-      acquire: (claim) => void this.open.add(claim),
-      release: (claim) => this.#release(claim),
-      heed() {},
-      sent: () => Promise.resolve(),
-      downgrade() {},
-      holds: () => true,
-      validForMs: () => 1,
-      settle() {},
-    },
-    onLost() {},
+  readonly manager: LockManager = lockManagerOn((input) => {
+    if (input.type === 'acquire') this.open.add(input.claim);
+    if (input.type === 'release') this.#release(input.claim);
   });
 
   #release(claim: ClaimId): void {
@@ -47,43 +34,44 @@ class Core {
     if (claim === undefined) expect.unreachable('a claim that was asked for');
     if (this.#granted.has(claim)) return;
     this.#granted.add(claim);
-    this.claims.onGranted(claim, token);
-  }
-
-  ask(names: readonly string[], signal?: AbortSignal): ReturnType<Claims['askAny']> {
-    return this.claims.askAny(anyRequestsOf(names, signal === undefined ? {} : { signal }));
+    this.manager.onOutput({
+      type: 'granted',
+      claim,
+      round: roundNumber(claim),
+      token: stamp(token),
+    });
   }
 }
 
 test('any of several that is given up rejects, and holds nothing', async () => {
   const core = new Core();
   const abort = new AbortController();
-  const asked = core.ask(['x', 'y', 'z'], abort.signal);
+  const asked = core.manager.acquireAny(['x', 'y', 'z'], { signal: abort.signal });
   const reason = new Error('It was given up');
   abort.abort(reason);
   await expect(asked).rejects.toBe(reason);
   expect([...core.open]).toEqual([]);
-  expect(core.claims).toMatchObject({ heldCount: 0, waitingCount: 0 });
+  expect(core.manager).toMatchObject({ held: { size: 0 }, waitingCount: 0 });
 });
 
 test('any of several that is granted holds one', async () => {
   const core = new Core();
-  const asked = core.ask(['x', 'y', 'z']);
+  const asked = core.manager.acquireAny(['x', 'y', 'z']);
   const [first] = core.open;
   core.grant(first, 1);
   await expect(asked).resolves.toMatchObject({ name: 'x' });
   expect([...core.open]).toEqual([first]);
-  expect(core.claims).toMatchObject({ heldCount: 1, waitingCount: 0 });
+  expect(core.manager).toMatchObject({ held: { size: 1 }, waitingCount: 0 });
 });
 
 test('when all is given up, nothing is granted', async () => {
   const core = new Core();
-  const asked = [core.ask(['x', 'y']), core.ask(['z'])];
+  const asked = [core.manager.acquireAny(['x', 'y']), core.manager.acquireAny(['z'])];
   const error = new PeerClosedError('The peer was closed');
-  core.claims.giveUp(error);
+  core.manager.rejectWaiting(error);
   for (const each of asked) await expect(each).rejects.toBe(error);
   expect([...core.open]).toEqual([]);
-  expect(core.claims).toMatchObject({ heldCount: 0, waitingCount: 0 });
+  expect(core.manager).toMatchObject({ held: { size: 0 }, waitingCount: 0 });
 });
 
 test('a grant for which no call waits is released', () => {
@@ -92,19 +80,18 @@ test('a grant for which no call waits is released', () => {
   core.open.add(unknown);
   core.grant(unknown, 1);
   expect([...core.open]).toEqual([]);
-  expect(core.claims).toMatchObject({ heldCount: 0, waitingCount: 0 });
+  expect(core.manager).toMatchObject({ held: { size: 0 }, waitingCount: 0 });
 });
 
 test('a core that ends grants nothing: the next core is asked for what waits', async () => {
   const core = new Core();
-  const request = acquireRequestOf('x', {}, false);
-  const asked = [core.claims.ask(request), core.claims.ask(request)];
+  const asked = [core.manager.acquire('x'), core.manager.acquire('x')];
   const [first, second] = core.open;
   core.grant(first, 1);
-  core.claims.loseAll('restarted');
-  expect(core.claims).toMatchObject({ heldCount: 0, waitingCount: 1 });
+  core.manager.loseAll('restarted');
+  expect(core.manager).toMatchObject({ held: { size: 0 }, waitingCount: 1 });
   core.restart();
-  core.claims.askAgain();
+  core.manager.onRestarted();
   expect([...core.open]).toEqual([second]);
   core.grant(second, 2);
   expect(await Promise.all(asked)).toMatchObject([{ token: 1 }, { token: 2 }]);

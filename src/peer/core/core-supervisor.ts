@@ -5,66 +5,43 @@
  */
 
 import { stampAt } from '../../protocol/model/clock.ts';
-import {
-  type ClaimId,
-  type Incarnation,
-  incarnation,
-  type LookNumber,
-  type PeerId,
-  stamp,
-  wallMs,
-} from '../../protocol/model/ids.ts';
-import type { Time } from '../../protocol/model/input.ts';
+import { type Incarnation, incarnation, wallMs } from '../../protocol/model/ids.ts';
 import { ConfigError, InternalError, type LockmeshError } from '../api/errors.ts';
-import type { ClaimsDriver } from '../locks/lock-manager.ts';
-import type { ClaimRequest } from '../locks/lock-request.ts';
-import type { ResolvedOptions } from '../options/resolve-options.ts';
-import type { Runtime } from '../runtime/runtime.ts';
+import type { PeerWarning } from '../api/events.ts';
+import { setBackWarning, staleWarning } from '../events/warnings.ts';
+import type { DriverEvents } from './driver.ts';
 import { Driver } from './driver.ts';
-import type { DriverEvents } from './driver-events.ts';
-import type { DurableState } from './durable-state.ts';
-import type { Interruption } from './interruptions.ts';
+import type { PeerContext } from './peer-context.ts';
 
-/** What is told besides what the driver tells. */
-export interface IncarnationsEvents
-  extends Omit<DriverEvents, 'onCrash' | 'onDuplicate' | 'onStale'> {
-  /** The present incarnation ends: nothing that it holds is held any more. */
-  onRestarting(why: RestartReason): void;
-  /** A new one has begun, and knows of no claim. */
-  onRestarted(): void;
-  /** None will follow. */
-  onFatal(error: LockmeshError): void;
+/** The way to the running core. Read `driver` for each use, because a restart replaces it. */
+export interface Core {
+  readonly driver: Pick<Driver, 'tell' | 'sent' | 'holds' | 'validForMs' | 'time' | 'interruption'>;
 }
 
-/** Others knew of a newer incarnation, or its clock was so many milliseconds too far ahead. */
-export type RestartReason = 'stale' | { readonly aheadMs: number };
-
-export interface IncarnationsSetup {
-  readonly options: ResolvedOptions;
-  readonly runtime: Runtime;
-  readonly durable: DurableState;
+export interface SupervisorEvents extends Pick<DriverEvents, 'onClaimOutput' | 'onMeshOutput'> {
+  /** The running core ends, and all its locks are lost. */
+  onRestarting(): void;
+  /** A new core runs, and has no claims. */
+  onRestarted(): void;
+  /** The peer cannot continue. */
+  onFatal(error: LockmeshError): void;
 }
 
 /** More than a hybrid clock can advance, by new tokens alone, before the end of a turn. */
 const turnMs = 60_000;
 
-export class Incarnations implements ClaimsDriver {
-  readonly #setup: IncarnationsSetup;
-  readonly #events: IncarnationsEvents;
-  #driver: Driver;
+export class CoreSupervisor implements Core {
+  readonly #context: PeerContext;
+  readonly #events: SupervisorEvents;
+  driver: Driver;
   /** The start or restart that is under way, or the last one. Never rejects. */
   #starting: Promise<void> = Promise.resolve();
   #closing: Promise<void> | undefined;
 
-  constructor(setup: IncarnationsSetup, events: IncarnationsEvents) {
-    this.#setup = setup;
+  constructor(context: PeerContext, events: SupervisorEvents) {
+    this.#context = context;
     this.#events = events;
-    this.#driver = this.#createDriver(firstIncarnation(setup));
-  }
-
-  /** The driver that runs; another one after a restart. */
-  get driver(): Driver {
-    return this.#driver;
+    this.driver = this.#createDriver(firstIncarnation(context));
   }
 
   /**
@@ -73,127 +50,51 @@ export class Incarnations implements ClaimsDriver {
    * @throws {ConfigError} when it cannot listen, or the state file cannot be written
    */
   async start(): Promise<void> {
-    const started = this.#begin(this.#driver);
+    const started = this.#begin(this.driver);
     this.#starting = started.catch(() => {});
     await started;
   }
 
-  /** Nothing lingers from now on. */
-  retire(): void {
-    this.#driver.tell({ type: 'retire' });
-  }
-
   /** Sends what waits, and closes all links. Never rejects. */
   close(): Promise<void> {
-    this.#closing ??= this.#starting.then(() => this.#driver.close());
+    this.#closing ??= this.#starting.then(() => this.driver.close());
     return this.#closing;
   }
 
-  get time(): Time {
-    return this.#driver.time;
-  }
-
-  get interruption(): Interruption | null {
-    return this.#driver.interruption;
-  }
-
-  acquire(claim: ClaimId, request: ClaimRequest): void {
-    const { resources, patience, timeoutMs, maxHoldMs, value = null } = request;
-    const { holding, isGuess, alternatives } = request;
-    const lingerMs = request.lingerMs ?? this.#setup.options.lingerMs;
-    this.#driver.tell({
-      type: 'acquire',
-      claim,
-      resources,
-      patience,
-      timeoutMs,
-      maxHoldMs,
-      lingerMs,
-      value,
-      ...(holding && { holding }),
-      ...(isGuess && { isGuess }),
-      ...(alternatives && { alternatives }),
-    });
-  }
-
-  release(claim: ClaimId): void {
-    this.#driver.tell({ type: 'release', claim });
-  }
-
-  sent(): Promise<void> {
-    return this.#driver.sent();
-  }
-
-  heed(claim: ClaimId): void {
-    this.#driver.tell({ type: 'heed', claim });
-  }
-
-  downgrade(claim: ClaimId): void {
-    this.#driver.tell({ type: 'downgrade', claim });
-  }
-
-  /** Its application is told who leads in an election, but for those with smaller tokens. */
-  observe(name: string, floor: number): void {
-    this.#driver.tell({ type: 'observe', name, floor: stamp(floor) });
-  }
-
-  unobserve(name: string): void {
-    this.#driver.tell({ type: 'unobserve', name });
-  }
-
-  holds(claim: ClaimId): boolean {
-    return this.#driver.holds(claim);
-  }
-
-  validForMs(claim: ClaimId): number {
-    return this.#driver.validForMs(claim);
-  }
-
-  look(look: LookNumber, name: string | null): void {
-    this.#driver.tell({ type: 'look', look, name });
-  }
-
-  settle(): void {
-    this.#driver.settle();
-  }
-
   #createDriver(of: Incarnation): Driver {
-    return new Driver(
-      { ...this.#setup, incarnation: of },
-      {
-        ...this.#events,
-        onDuplicate: (detail) => this.#events.onFatal(duplicateError(detail)),
-        onStale: (newest) => this.#startAnew(newest, 'stale'),
-        onClockAhead: (peer, aheadMs) => this.#onClockAhead(peer, aheadMs),
-        onCrash: (error) => this.#events.onFatal(crashError(error)),
-      },
-    );
+    return new Driver(this.#context, of, {
+      ...this.#events,
+      onDuplicate: (detail) => this.#events.onFatal(duplicateError(detail)),
+      onStale: (newest) => this.#restart(newest, staleWarning(this.#context.options.id)),
+      onClockAhead: (aheadMs) => this.#onClockAhead(aheadMs),
+      onCrash: (error) => this.#events.onFatal(crashError(error)),
+    });
   }
 
   /** Rule 7.6: if it is this peer's own clock, the next incarnation starts at the wall clock. */
-  #onClockAhead(peer: PeerId, aheadMs: number): void {
-    const { durable, options, runtime } = this.#setup;
-    if (peer !== options.id) return this.#events.onClockAhead(peer, aheadMs);
-    const old = this.#driver;
+  #onClockAhead(aheadMs: number): void {
+    const { durable, runtime } = this.#context;
+    const old = this.driver;
     // The core has more to say of this step: a new one must not be taken for it.
     runtime.endOfTurn(() => {
-      if (this.#driver !== old) return;
+      if (this.driver !== old) return;
       durable.setBack(stampAt(wallMs(Math.floor(runtime.wall()) + aheadMs + turnMs)));
-      this.#startAnew(old.incarnation, { aheadMs });
+      this.#restart(old.incarnation, setBackWarning(aheadMs));
     });
   }
 
-  #startAnew(newest: Incarnation, why: RestartReason): void {
+  #restart(newest: Incarnation, warning: PeerWarning): void {
     if (this.#closing !== undefined) return;
-    const old = this.#driver;
-    this.#events.onRestarting(why);
-    this.#driver = this.#createDriver(incarnation(newest + 1));
-    this.#starting = this.#restart(old, this.#driver);
+    const old = this.driver;
+    this.#context.warner.warn(warning);
+    this.#events.onRestarting();
+    this.driver = this.#createDriver(incarnation(newest + 1));
+    this.#starting = this.#handOver(old, this.driver);
     this.#events.onRestarted();
   }
 
   /** The old driver has the port that the new one will listen on. */
-  async #restart(old: Driver, next: Driver): Promise<void> {
+  async #handOver(old: Driver, next: Driver): Promise<void> {
     await old.close();
     try {
       if (this.#closing === undefined) await this.#begin(next);
@@ -203,7 +104,7 @@ export class Incarnations implements ClaimsDriver {
   }
 
   async #begin(driver: Driver): Promise<void> {
-    const { durable } = this.#setup;
+    const { durable } = this.#context;
     await durable.begin(driver.incarnation).catch((error: unknown) => {
       const why = error instanceof Error ? error.message : String(error);
       throw new ConfigError(`Cannot start peer: ${why}`, { field: 'stateFile', cause: error });
@@ -216,7 +117,7 @@ export class Incarnations implements ClaimsDriver {
  * Greater than that of every earlier start: by the state file for certain, else by the wall clock,
  * with some chance added for starts within one millisecond.
  */
-function firstIncarnation({ durable, runtime }: IncarnationsSetup): Incarnation {
+function firstIncarnation({ durable, runtime }: PeerContext): Incarnation {
   const byClock =
     stampAt(wallMs(Math.floor(runtime.wall()))) + Math.floor(runtime.random() * 4_096);
   return incarnation(Math.max(byClock, durable.incarnation + 1));

@@ -2,7 +2,7 @@
  * Runs one core for one incarnation: hands inputs to it, carries out what it asks, and owns the one
  * timer.
  *
- *     links, calls, timer ──▶ #step ──▶ node.step ──▶ outputs, in order ──▶ links, events
+ *     links, calls, timer ──▶ tell ──▶ node.step ──▶ outputs, in order ──▶ links, events
  *
  * All that happens in one turn of the event loop leaves at its end, one frame for each peer. A bug
  * of the core ends this driver and nothing else: `onCrash`, once, and then silence.
@@ -16,28 +16,40 @@ import {
   timeMs,
   wallMs,
 } from '../../protocol/model/ids.ts';
-import type { Call, Input, Time } from '../../protocol/model/input.ts';
+import type { Input, Time } from '../../protocol/model/input.ts';
 import type { ClockAhead, Output, VoterState } from '../../protocol/model/output.ts';
 import type { Precedence } from '../../protocol/model/precedence.ts';
 import { Node, type NodeSizes } from '../../protocol/node.ts';
 import { encodeFrame, parseFrame } from '../codec/frame-codec.ts';
+import {
+  clockAheadWarning,
+  givesWayWarning,
+  refusedWarning,
+  stateFileWarning,
+} from '../events/warnings.ts';
 import type { LinksEvents } from '../links/links.ts';
 import { Links } from '../links/links.ts';
 import type { LinkStatus } from '../links/remote.ts';
-import type { ResolvedOptions } from '../options/resolve-options.ts';
 import { Alarm } from '../runtime/alarm.ts';
 import type { Runtime, WatchedCore } from '../runtime/runtime.ts';
-import type { DriverEvents } from './driver-events.ts';
-import type { DurableState } from './durable-state.ts';
 import { type Interruption, Interruptions } from './interruptions.ts';
 import { MarkSaver } from './mark-saver.ts';
-import { OutputQueue } from './output-queue.ts';
+import type { PeerContext } from './peer-context.ts';
 
-export interface DriverSetup {
-  readonly options: ResolvedOptions;
-  readonly incarnation: Incarnation;
-  readonly runtime: Runtime;
-  readonly durable: DurableState;
+export type ClaimOutput = Extract<Output, { claim: ClaimId }>;
+export type MeshOutput = Extract<Output, { type: 'looked' | 'leader' | 'voter' | 'quorum' }>;
+
+/** The driver calls none of these after `close` or `onCrash`. */
+export interface DriverEvents {
+  onClaimOutput(output: ClaimOutput): void;
+  onMeshOutput(output: MeshOutput): void;
+  /** The hybrid clock of this peer is too far ahead of its wall clock. */
+  onClockAhead(aheadMs: number): void;
+  /** Another running process has the id of this peer. */
+  onDuplicate(detail: string): void;
+  /** Other peers know a newer incarnation of this peer. */
+  onStale(newest: Incarnation): void;
+  onCrash(error: unknown): void;
 }
 
 /** The releases of one turn, which leave at its end. */
@@ -55,13 +67,16 @@ export class Driver implements WatchedCore {
   readonly incarnation: Incarnation;
   /** By the monotonic clock. */
   readonly startedMs: number;
+  readonly #context: PeerContext;
   readonly #runtime: Runtime;
   readonly #events: DriverEvents;
   readonly #marks: MarkSaver;
   readonly #node: Node;
   readonly #links: Links;
   readonly #alarm: Alarm;
-  readonly #outputs: OutputQueue = new OutputQueue((output) => this.#perform(output));
+  /** The outputs of steps that listeners caused while earlier outputs were carried out. */
+  readonly #laterOutputs: Output[] = [];
+  #isCarryingOut = false;
   /** When the core was last told of anything. */
   #lastTime: Time;
   readonly #interruptions: Interruptions;
@@ -75,18 +90,20 @@ export class Driver implements WatchedCore {
   #hasEnded = false;
   #stepping: Input | null = null;
 
-  constructor({ options, incarnation, runtime, durable }: DriverSetup, events: DriverEvents) {
+  constructor(context: PeerContext, incarnation: Incarnation, events: DriverEvents) {
+    const { durable, options, runtime, warner } = context;
+    this.#context = context;
     this.peer = options.id;
     this.incarnation = incarnation;
     this.startedMs = runtime.monotonic();
     this.#runtime = runtime;
     this.#events = events;
     this.#marks = new MarkSaver(durable, runtime, {
-      onSaved: (mark) => this.#step({ type: 'persisted', mark }),
+      onSaved: (mark) => this.tell({ type: 'persisted', mark }),
       onFailed: (error) =>
         this.#guard(() => {
-          this.#events.onStateFile(error);
-          this.#touch();
+          warner.warnSeldom(stateFileWarning(error));
+          this.#openTurn();
         }),
     });
     this.#alarm = new Alarm(runtime, () => this.#onAlarm());
@@ -125,14 +142,20 @@ export class Driver implements WatchedCore {
    * @throws {ConfigError} when it cannot listen
    */
   async start(): Promise<void> {
-    this.#step({ type: 'wake' });
+    this.tell({ type: 'wake' });
     await this.#links.start();
-    this.#touch();
+    this.#openTurn();
   }
 
-  /** What the application asks for, or says. */
-  tell(input: Call): void {
-    this.#step(input);
+  /** Gives one input to the core, and carries out its outputs. */
+  tell(input: Input): void {
+    if (this.#hasEnded) return;
+    try {
+      this.#step(input);
+      this.#openTurn();
+    } catch (error) {
+      this.#crash(error);
+    }
     if (input.type !== 'release' || this.#hasEnded || !this.#node.unsent) return;
     this.#departure ??= startDeparture(this.#isBehind);
   }
@@ -164,11 +187,6 @@ export class Driver implements WatchedCore {
     return this.#hasEnded ? 0 : this.#node.validForMs(claim, this.#time());
   }
 
-  /** Tells what is due now, rather than when the timer rings. */
-  settle(): void {
-    this.#step({ type: 'wake' });
-  }
-
   voterState(voter: PeerId): VoterState {
     return this.#hasEnded ? 'unlinked' : this.#node.voterState(voter);
   }
@@ -181,7 +199,7 @@ export class Driver implements WatchedCore {
   async close(): Promise<void> {
     this.tell({ type: 'retire' });
     this.#guard(() => {
-      while (this.#node.unsent) this.#feed({ type: 'flush' });
+      while (this.#node.unsent) this.#step({ type: 'flush' });
     });
     this.#end(null);
     const closed = this.#links.close();
@@ -193,55 +211,45 @@ export class Driver implements WatchedCore {
   }
 
   #linksEvents(): LinksEvents {
+    const { log, warner } = this.#context;
     return {
       onUp: (peer, of) =>
         this.#guard(() => {
-          this.#events.onLink(peer, 'Linked');
-          this.#step({ type: 'link-up', peer, incarnation: of });
+          log.write('debug', 'Linked', { other: peer });
+          this.tell({ type: 'link-up', peer, incarnation: of });
         }),
       onDown: (peer, reason) =>
         this.#guard(() => {
-          this.#events.onLink(peer, `Link lost: ${reason}`);
-          this.#step({ type: 'link-down', peer });
+          log.write('debug', `Link lost: ${reason}`, { other: peer });
+          this.tell({ type: 'link-down', peer });
         }),
       onMessage: (peer, bytes) => this.#guard(() => this.#receive(peer, bytes)),
-      onRefused: (refusal) => this.#guard(() => this.#events.onRefused(refusal)),
+      onRefused: (refusal) => this.#guard(() => warner.warn(refusedWarning(refusal))),
       onDissenter: (dissenter, detail) =>
         this.#guard(() => {
           const before = this.givesWay;
-          this.#step({ type: 'options-differ', ...dissenter });
-          if (this.givesWay && !before) this.#events.onGivesWay(detail);
+          this.tell({ type: 'options-differ', ...dissenter });
+          if (this.givesWay && !before) warner.warn(givesWayWarning(detail));
         }),
       onDuplicate: (detail) => this.#guard(() => this.#events.onDuplicate(detail)),
       onStale: (newest) => this.#guard(() => this.#events.onStale(newest)),
-      onDrained: () => this.#guard(() => this.#touch()),
-      onScheduled: () => this.#guard(() => this.#touch()),
+      onDrained: () => this.#guard(() => this.#openTurn()),
+      onScheduled: () => this.#guard(() => this.#openTurn()),
     };
   }
 
   #receive(peer: PeerId, bytes: Uint8Array): void {
     const parsed = parseFrame(bytes);
     if (parsed.ok) {
-      this.#step({ type: 'frame', peer, frame: parsed.frame });
+      this.tell({ type: 'frame', peer, frame: parsed.frame });
       return;
     }
     this.#links.refuse(peer, parsed.error);
-    this.#step({ type: 'link-down', peer });
-  }
-
-  /** Hands one input to the core and carries out what comes of it. */
-  #step(input: Input): void {
-    if (this.#hasEnded) return;
-    try {
-      this.#feed(input);
-      this.#touch();
-    } catch (error) {
-      this.#crash(error);
-    }
+    this.tell({ type: 'link-down', peer });
   }
 
   /** @returns whether anything came of it */
-  #feed(input: Input): boolean {
+  #step(input: Input): boolean {
     const time = this.#time();
     this.#lastTime = time;
     this.#interruptions.note(time, this.#expectedAt);
@@ -249,35 +257,46 @@ export class Driver implements WatchedCore {
     const outputs = this.#node.step(input, time);
     this.#stepping = null;
     this.#runtime.watcher?.onStep(this, { input, time, outputs });
-    this.#outputs.carryOut(outputs);
+    if (outputs.length > 0) this.#carryOut(outputs);
     return outputs.length > 0;
+  }
+
+  /** Keeps the outputs in order, although a listener may call `tell` again. */
+  #carryOut(outputs: readonly Output[]): void {
+    if (this.#isCarryingOut) {
+      for (const output of outputs) this.#laterOutputs.push(output);
+      return;
+    }
+    this.#isCarryingOut = true;
+    try {
+      for (const output of outputs) this.#perform(output);
+      // The array may grow during this loop. `shift` would move all its items each time.
+      for (const output of this.#laterOutputs) this.#perform(output);
+    } finally {
+      this.#laterOutputs.length = 0;
+      this.#isCarryingOut = false;
+    }
   }
 
   #perform(output: Output): void {
     switch (output.type) {
       case 'granted':
-        return this.#events.onGranted(output.claim, output.token);
       case 'failed':
-        return this.#events.onFailed(output.claim, output.failure);
       case 'lost':
-        return this.#events.onLost(output.claim, output.reason);
       case 'wanted':
-        return this.#events.onWanted(output.claim);
+        return this.#events.onClaimOutput(output);
       case 'looked':
-        return this.#events.onLooked(output);
       case 'leader':
-        return this.#events.onLeader(output.name, output.leader);
+      case 'voter':
+      case 'quorum':
+        return this.#events.onMeshOutput(output);
       case 'frame':
         return this.#links.send(output.to, encodeFrame(output.frame));
       case 'unlink':
-        this.#events.onUnlink(output.peer, output.reason);
+        this.#context.log.write('debug', `Link closed: ${output.reason}`, { other: output.peer });
         return this.#links.drop(output.peer, output.reason);
       case 'clock-ahead':
         return this.#onClockAhead(output);
-      case 'voter':
-        return this.#events.onVoter(output.voter, output.state);
-      case 'quorum':
-        return this.#events.onQuorum(output.present);
       case 'persist':
         return this.#marks.save(output.mark);
       default:
@@ -287,13 +306,15 @@ export class Driver implements WatchedCore {
 
   /** The other end is told by how much; that the link is of no use comes next. */
   #onClockAhead({ peer, aheadMs }: ClockAhead): void {
+    if (peer === this.peer) return this.#events.onClockAhead(aheadMs);
     const detail = `clock of ${peer} is ${aheadMs} ms ahead of the wall clock of ${this.peer}`;
-    if (peer !== this.peer) this.#links.drop(peer, detail);
-    this.#events.onClockAhead(peer, aheadMs);
+    this.#links.drop(peer, detail);
+    const { options, warner } = this.#context;
+    warner.warnSeldom(clockAheadWarning(peer, { aheadMs, allowedMs: options.maxClockAheadMs }));
   }
 
   /** Something happened: at the end of this turn, what waits is sent and the timer is set. */
-  #touch(): void {
+  #openTurn(): void {
     if (this.#isTurnOpen || this.#hasEnded) return;
     this.#isTurnOpen = true;
     this.#expectedAt = this.#lastTime.now;
@@ -311,11 +332,11 @@ export class Driver implements WatchedCore {
   #flush(): void {
     if (!this.#node.unsent) return;
     const { full } = this.#links;
-    const hasSent = this.#feed({ type: 'flush', ...(full.size > 0 && { full: [...full] }) });
+    const hasSent = this.#step({ type: 'flush', ...(full.size > 0 && { full: [...full] }) });
     this.#isBehind = this.#node.unsent;
     // The rest leaves in later turns; if all its links are full, once they have drained.
     const goesOn = hasSent && this.#isBehind;
-    if (goesOn) this.#touch();
+    if (goesOn) this.#openTurn();
     if (!goesOn || this.#departure?.isBehind === true) this.#depart();
   }
 
@@ -333,7 +354,7 @@ export class Driver implements WatchedCore {
       this.#links.wake();
       this.#marks.wake();
     });
-    this.#step({ type: 'wake' });
+    this.tell({ type: 'wake' });
   }
 
   #nextWakeAt(): number | undefined {

@@ -173,9 +173,9 @@ function checksumOf({ incarnation, mark }: Content, owner: unknown): string {
 }
 
 function refuseContent(received: string): never {
-  const wanted = 'absent or a state file that this version of lockmesh can read';
+  const expected = 'absent or a state file that this version of lockmesh can read';
   const mend = 'Check the path. Delete a damaged state file only if the wall clocks are right';
-  return refuse('stateFile', wanted, `${received}. ${mend}`);
+  return refuse('stateFile', expected, `${received}. ${mend}`);
 }
 
 function isCount(value: unknown): value is number {

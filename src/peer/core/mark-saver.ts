@@ -21,7 +21,7 @@ export class MarkSaver {
   readonly #clock: { monotonic(): number };
   readonly #events: MarkSaverEvents;
   /** The greatest mark asked for that is not durable. */
-  #wanted: Stamp | undefined;
+  #unsaved: Stamp | undefined;
   #isSaving = false;
   #wakeAtMs: number | undefined;
 
@@ -37,24 +37,24 @@ export class MarkSaver {
   }
 
   save(mark: Stamp): void {
-    this.#wanted = mark;
+    this.#unsaved = mark;
     // A failure that waits for its next try goes on waiting.
-    if (!this.#isSaving && this.#wakeAtMs === undefined) void this.#saveWanted();
+    if (!this.#isSaving && this.#wakeAtMs === undefined) void this.#saveAll();
   }
 
   wake(): void {
     if (this.#wakeAtMs === undefined || this.#wakeAtMs > this.#clock.monotonic()) return;
     this.#wakeAtMs = undefined;
-    void this.#saveWanted();
+    void this.#saveAll();
   }
 
   /** Never rejects. */
-  async #saveWanted(): Promise<void> {
+  async #saveAll(): Promise<void> {
     this.#isSaving = true;
     try {
-      for (let mark = this.#wanted; mark !== undefined; mark = this.#wanted) {
+      for (let mark = this.#unsaved; mark !== undefined; mark = this.#unsaved) {
         await this.#durable.raise(mark);
-        if (this.#wanted === mark) this.#wanted = undefined;
+        if (this.#unsaved === mark) this.#unsaved = undefined;
         this.#events.onSaved(mark);
       }
     } catch (error) {

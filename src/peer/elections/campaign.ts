@@ -3,27 +3,24 @@
  *
  *     lead ──▶ waits for the lock ──▶ works ──returned, threw──▶ released
  *                   ▲      │            │
- *                   └pause─┘            └──lost, resigned, stopped: signal──▶ settled ──▶ released
+ *                   └pause─┘            └──lost, resigned, stopped: signal──▶ finished ──▶ released
  *
  * A work that releases its lock resigns.
  */
 
 import type { LeaderWork } from '../api/election.ts';
 import { NoQuorumError, OverloadedError } from '../api/errors.ts';
+import type { PeerContext } from '../core/peer-context.ts';
 import { delayMs, type Waits } from '../links/backoff.ts';
-import type { Holder } from '../locks/callback-scope.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
+import type { LockManager } from '../locks/lock-manager.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
 import { describeNames } from '../options/call-checks.ts';
 import { createController } from '../runtime/listen.ts';
 import { isWithin, runHolding, runHoldingNothing } from '../runtime/reentrancy.ts';
-import type { Runtime } from '../runtime/runtime.ts';
 
-/** What a campaign needs of its peer. */
-export interface CampaignHost {
-  readonly holder: Holder;
-  readonly runtime: Runtime;
-  obtain(claim: ClaimRequest): Promise<HeldLock>;
+export interface CampaignHost extends PeerContext {
+  readonly manager: LockManager;
 }
 
 /** What came of having led; `over`: not by the work; `released`: by the work, before its end. */
@@ -37,8 +34,8 @@ interface Term {
   readonly lock: HeldLock;
   /** Aborts when it is over before its work is. */
   readonly end: AbortController;
-  /** Resolves once its work has settled, and the lock is released. */
-  settled: Promise<unknown>;
+  /** Resolves once its work has finished, and the lock is released. */
+  finished: Promise<unknown>;
 }
 
 /** After a claim that failed: the mesh may be well again at any moment. */
@@ -74,24 +71,24 @@ export class Campaign {
     const { signal } = this.#stop;
     if (signal.aborted) abort(end, signal.reason);
     // What the work does at once is done by a leader.
-    const term: Term = { lock, end, settled: Promise.resolve() };
+    const term: Term = { lock, end, finished: Promise.resolve() };
     this.#term = term;
     const working = this.#work(lock, end.signal, work);
-    term.settled = working;
+    term.finished = working;
     const outcome = await working;
     this.#term = null;
     if (outcome.state === 'over' || outcome.state === 'released') signal.throwIfAborted();
     return outcome;
   }
 
-  /** Gives up what it leads, if it does. Resolves once the work has settled. */
+  /** Gives up what it leads, if it does. Resolves once the work has finished. */
   async endTerm(reason: unknown): Promise<void> {
     if (this.#term === null) return;
     abort(this.#term.end, reason);
-    await this.#term.settled;
+    await this.#term.finished;
   }
 
-  /** It leads no more: the work is told, and `lead` rejects once that has settled. */
+  /** It leads no more: the work is told, and `lead` rejects once that has finished. */
   stop(reason: unknown): void {
     abort(this.#stop, reason);
     if (this.#term !== null) abort(this.#term.end, reason);
@@ -118,7 +115,7 @@ export class Campaign {
   async #obtain(): Promise<HeldLock> {
     for (let attempts = 1; ; attempts++) {
       try {
-        return await this.#host.obtain(this.#claim);
+        return await this.#host.manager.obtain(this.#claim);
       } catch (error) {
         if (!(error instanceof NoQuorumError || error instanceof OverloadedError)) throw error;
       }
@@ -132,14 +129,14 @@ export class Campaign {
     signal: AbortSignal,
     work: LeaderWork<T>,
   ): Promise<Outcome<Awaited<T>>> {
-    const { holder } = this.#host;
+    const { scope } = this.#host.manager;
     try {
       if (signal.aborted) return over;
-      const value = await runHolding(holder.owner, lock, () => work(signal, lock));
+      const value = await runHolding(scope, lock, () => work(signal, lock));
       return signal.aborted ? overBy(lock) : { state: 'returned', value };
     } catch (error) {
       if (!signal.aborted) return { state: 'threw', error };
-      if (error !== signal.reason) holder.onLateFailure(lock, error);
+      if (error !== signal.reason) scope.onLateFailure(lock, error);
       return overBy(lock);
     } finally {
       // The work is done, so its signal need not abort any more.

@@ -3,9 +3,10 @@
  * tells.
  */
 
+import { stamp } from '../../protocol/model/ids.ts';
 import { isValue, valueBytesMax } from '../../protocol/model/resources.ts';
 import type { Election, ElectOptions, Leader } from '../api/election.ts';
-import { type LockmeshError, OverloadedError, type PeerClosedError } from '../api/errors.ts';
+import { type LockmeshError, OverloadedError } from '../api/errors.ts';
 import { acquireRequestOf } from '../locks/lock-request.ts';
 import {
   byteOrderMark,
@@ -18,22 +19,6 @@ import {
 import type { CampaignHost } from './campaign.ts';
 import { MeshElection } from './mesh-election.ts';
 
-/** What knows of leaders. */
-interface ElectionsDriver {
-  observe(name: string, floor: number): void;
-  unobserve(name: string): void;
-}
-
-export interface ElectionsSetup extends CampaignHost {
-  readonly driver: ElectionsDriver;
-  /** The most that may be observed at once. */
-  readonly electionsMax: number;
-  readonly isOpen: () => boolean;
-  readonly closedError: (act: string) => PeerClosedError;
-  /** A listener of an election failed. */
-  readonly onFault: (error: unknown) => void;
-}
-
 /** All that this peer's application does about one election. */
 interface Observed {
   readonly objects: Set<MeshElection>;
@@ -43,11 +28,11 @@ interface Observed {
 }
 
 export class Elections {
-  readonly #setup: ElectionsSetup;
+  readonly #host: CampaignHost;
   readonly #byName = new Map<string, Observed>();
 
-  constructor(setup: ElectionsSetup) {
-    this.#setup = setup;
+  constructor(host: CampaignHost) {
+    this.#host = host;
   }
 
   /** @throws as `peer.elect` */
@@ -55,11 +40,11 @@ export class Elections {
     const value = valueIn(options);
     const asked = acquireRequestOf(nameOf(name, { ...lockName, act }), { linger: 0 }, false);
     const claim = { ...asked, value };
-    const { closedError, isOpen } = this.#setup;
-    if (!isOpen()) throw closedError(`Cannot elect ${describeNames([name])}`);
+    const { life } = this.#host;
+    if (life.state !== 'open') throw life.closedError(`Cannot elect ${describeNames([name])}`);
     const observed = this.#observe(name);
     const election = new MeshElection({
-      ...this.#setup,
+      ...this.#host,
       claim,
       current: observed.current,
       onClosed: (closed) => this.#onClosed(closed),
@@ -86,7 +71,9 @@ export class Elections {
 
   /** The core is a new one, which observes nothing. */
   onRestarted(): void {
-    for (const [name, { floor }] of this.#byName) this.#setup.driver.observe(name, floor);
+    for (const [name, { floor }] of this.#byName) {
+      this.#host.manager.core.driver.tell({ type: 'observe', name, floor: stamp(floor) });
+    }
   }
 
   /** Runs reject with `error`. */
@@ -99,8 +86,8 @@ export class Elections {
   #observe(name: string): Observed {
     const known = this.#byName.get(name);
     if (known !== undefined) return known;
-    const { driver, electionsMax } = this.#setup;
-    if (this.#byName.size >= electionsMax) {
+    const { manager, options } = this.#host;
+    if (this.#byName.size >= options.limits.electionsMax) {
       const why =
         'this peer has reached limits.electionsMax. Close an election, or raise the limit';
       const message = `Cannot elect ${describeNames([name])}: ${why}`;
@@ -109,7 +96,7 @@ export class Elections {
     const observed: Observed = { objects: new Set(), current: null, floor: 0 };
     this.#byName.set(name, observed);
     // What is known at once is told at once.
-    driver.observe(name, 0);
+    manager.core.driver.tell({ type: 'observe', name, floor: stamp(0) });
     return observed;
   }
 
@@ -118,7 +105,7 @@ export class Elections {
     const observed = this.#byName.get(name);
     if (!observed?.objects.delete(election) || observed.objects.size > 0) return;
     this.#byName.delete(name);
-    this.#setup.driver.unobserve(name);
+    this.#host.manager.core.driver.tell({ type: 'unobserve', name });
   }
 }
 

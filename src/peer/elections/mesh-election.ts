@@ -25,8 +25,6 @@ export interface MeshElectionSetup extends CampaignHost {
   readonly current: Leader | null;
   /** It is closed, and no longer to be told who leads. */
   onClosed(election: MeshElection): void;
-  /** A listener failed. */
-  onFault(error: unknown): void;
 }
 
 export class MeshElection implements Election {
@@ -44,7 +42,9 @@ export class MeshElection implements Election {
     this.#setup = setup;
     this.name = setup.claim.resources[0]?.name ?? '';
     this.#current = setup.current;
-    this.#listeners = new Listeners('change', setup.onFault);
+    this.#listeners = new Listeners('change', (error) => {
+      setup.log.write('error', 'A listener for change failed', { err: error });
+    });
   }
 
   get current(): Leader | null {
@@ -63,13 +63,13 @@ export class MeshElection implements Election {
   }
 
   async #start<T>(work: LeaderWork<T>, options?: CampaignOptions): Promise<Awaited<T>> {
-    const { claim, holder } = this.#setup;
+    const { claim, manager } = this.#setup;
     if (typeof work !== 'function') refuse('run', 'the work must be a function', work);
     const signal = signalIn(options, 'run');
     signal?.throwIfAborted();
     if (this.#closedBy !== undefined) throw this.#invalid('is closed');
     if (this.#campaign !== null) throw this.#invalid('already has an active run() on this peer');
-    const held = nameHeldBy(locksAround(holder.owner), claim.resources);
+    const held = nameHeldBy(locksAround(manager.scope), claim.resources);
     if (held !== undefined) throw reentrantError(held);
     const campaign = new Campaign(this.#setup, claim);
     this.#campaign = campaign;

@@ -18,27 +18,21 @@ import type {
   UntimedFire,
 } from '../api/singleton.ts';
 import { unawaited } from '../events/unawaited.ts';
-import { runWhileHeld } from '../locks/callback-scope.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
-import { acquireRequestOf, type ClaimRequest, tryRequestOf } from '../locks/lock-request.ts';
+import { acquireRequestOf } from '../locks/lock-request.ts';
 import { lockName, type NameKind, nameOf, recordOf, refuse } from '../options/call-checks.ts';
 import { isRecord } from '../options/option-checks.ts';
 import { Alarm } from '../runtime/alarm.ts';
-import { type StandingHost, StandingSingleton } from './standing-singleton.ts';
-
-export interface SingletonsSetup extends StandingHost {
-  /** How long a fire is remembered if the call does not set `remember`. */
-  readonly rememberMs: number;
-  tryToObtain(claim: ClaimRequest): Promise<HeldLock | null>;
-}
+import type { CampaignHost } from './campaign.ts';
+import { StandingSingleton } from './standing-singleton.ts';
 
 export class Singletons {
-  readonly #setup: SingletonsSetup;
+  readonly #host: CampaignHost;
   readonly #standing = new Set<StandingSingleton>();
   #isClosed = false;
 
-  constructor(setup: SingletonsSetup) {
-    this.#setup = setup;
+  constructor(host: CampaignHost) {
+    this.#host = host;
   }
 
   /** @throws `TypeError` for an invalid name, function or option */
@@ -69,7 +63,7 @@ export class Singletons {
         const lock = await this.#take(name);
         if (lock === null) return false;
         running.set(key, lock);
-        new Win(this.#setup, lock, () => running.delete(key)).keepFor(ttlMs);
+        new Win(this.#host, lock, () => running.delete(key)).keepFor(ttlMs);
         return true;
       },
       onComplete: (key) => running.get(key)?.remember(),
@@ -82,7 +76,7 @@ export class Singletons {
     options: Pick<SingletonOptions, 'remember'>,
   ): SingletonFire<T> {
     const known = ['per', 'remember'];
-    const { remember = this.#setup.rememberMs } = recordOf(options, { act, known });
+    const { remember = this.#host.options.mesh.leaseMs } = recordOf(options, { act, known });
     if (typeof remember !== 'number' || !(remember >= 0)) {
       return refuse(act, 'remember must be 0 or more milliseconds', remember);
     }
@@ -124,7 +118,7 @@ export class Singletons {
     const unknown = given.map(([option]) => option).find((option) => option !== 'per');
     if (unknown !== undefined) refuse(act, "per: 'always' allows no other option", unknown);
     const claim = acquireRequestOf(nameOf(name, { ...lockName, act }), { linger: 0 }, false);
-    const standing = new StandingSingleton(this.#setup, claim, work);
+    const standing = new StandingSingleton(this.#host, claim, work);
     this.#standing.add(standing);
     void standing.ended.then(() => this.#standing.delete(standing));
     return standing;
@@ -133,18 +127,18 @@ export class Singletons {
   /** `null` if another instance has won it. */
   async #win(name: string): Promise<Win | null> {
     const lock = await this.#take(name);
-    return lock === null ? null : new Win(this.#setup, lock);
+    return lock === null ? null : new Win(this.#host, lock);
   }
 
   #take(name: string): Promise<HeldLock | null> {
     // What is kept after its release would be granted to this peer again.
-    return this.#setup.tryToObtain(tryRequestOf(name, { linger: 0 }));
+    return this.#host.manager.tryAcquire(name, { linger: 0 });
   }
 }
 
 /** A fire that this instance has won: its lock is held while work runs, and then remembered. */
 class Win {
-  readonly #setup: Pick<SingletonsSetup, 'holder' | 'runtime'>;
+  readonly #host: CampaignHost;
   readonly #lock: HeldLock;
   readonly #onOver: () => void;
   readonly #alarm: Alarm;
@@ -152,15 +146,11 @@ class Win {
   /** Until when it is remembered, by the monotonic clock. */
   #until = 0;
 
-  constructor(
-    setup: Pick<SingletonsSetup, 'holder' | 'runtime'>,
-    lock: HeldLock,
-    onOver: () => void = () => {},
-  ) {
-    this.#setup = setup;
+  constructor(host: CampaignHost, lock: HeldLock, onOver: () => void = () => {}) {
+    this.#host = host;
     this.#lock = lock;
     this.#onOver = onOver;
-    this.#alarm = new Alarm(setup.runtime, () => this.#keep());
+    this.#alarm = new Alarm(host.runtime, () => this.#keep());
     lock.whenEnded(() => {
       this.#alarm.cancel();
       onOver();
@@ -172,16 +162,16 @@ class Win {
   }
 
   keepFor(ms: number): void {
-    this.#until = this.#setup.runtime.monotonic() + ms;
+    this.#until = this.#host.runtime.monotonic() + ms;
     this.#keep();
   }
 
   async run<T>(work: (lock: Lock) => T, rememberMs: number): Promise<Awaited<T>> {
     this.#running += 1;
     this.#lock.reuse();
-    this.#until = this.#setup.runtime.monotonic() + rememberMs;
+    this.#until = this.#host.runtime.monotonic() + rememberMs;
     try {
-      return await runWhileHeld(this.#setup.holder, this.#lock, work);
+      return await this.#host.manager.scope.run(this.#lock, work);
     } finally {
       this.#running -= 1;
       if (this.#running === 0) {
@@ -193,7 +183,7 @@ class Win {
 
   #keep(): void {
     if (this.#running > 0 || !this.#lock.held) return;
-    if (this.#setup.runtime.monotonic() < this.#until) return this.#alarm.set(this.#until);
+    if (this.#host.runtime.monotonic() < this.#until) return this.#alarm.set(this.#until);
     this.#onOver();
     void this.#lock.release();
   }
@@ -227,8 +217,8 @@ function timeOf(fire: Fire | undefined): number | string | null {
   if (typeof at === 'string') return at;
   const ms = isDateLike(at) ? at.getTime() : at;
   if (typeof ms === 'number' && Number.isFinite(ms)) return ms;
-  const wanted = 'a date, a time in milliseconds, a text, or an object with a date';
-  return refuse('run', `the fire must be ${wanted}`, fire);
+  const expected = 'a date, a time in milliseconds, a text, or an object with a date';
+  return refuse('run', `the fire must be ${expected}`, fire);
 }
 
 function isUntimed(fire: Fire): fire is UntimedFire {

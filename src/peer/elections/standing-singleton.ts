@@ -4,42 +4,33 @@
 
 import type { LeaderWork } from '../api/election.ts';
 import type { RunningSingleton } from '../api/singleton.ts';
+import { singletonWarning } from '../events/warnings.ts';
 import type { Waits } from '../links/backoff.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
 import { describeNames } from '../options/call-checks.ts';
 import { runHoldingNothing } from '../runtime/reentrancy.ts';
 import { Campaign, type CampaignHost } from './campaign.ts';
 
-export interface StandingHost extends CampaignHost {
-  /** The work has failed, and is to run again. */
-  onFailed(name: string, error: unknown): void;
-}
-
 /** Between one run and the next, which may be on another instance by then. */
 const waits: Waits = { firstMs: 100, maxMs: 10_000 };
 
 export class StandingSingleton implements RunningSingleton {
   readonly name: string;
-  readonly #host: StandingHost;
+  readonly #host: CampaignHost;
   readonly #campaign: Campaign;
-  /** Never rejects. */
-  readonly #running: Promise<void>;
+  /** Resolves when the work has stopped for good on this instance. Never rejects. */
+  readonly ended: Promise<void>;
 
-  constructor(host: StandingHost, claim: ClaimRequest, work: LeaderWork<unknown>) {
+  constructor(host: CampaignHost, claim: ClaimRequest, work: LeaderWork<unknown>) {
     this.name = claim.resources[0]?.name ?? '';
     this.#host = host;
     this.#campaign = new Campaign(host, claim);
-    this.#running = runHoldingNothing(() => this.#run(work));
-  }
-
-  /** Resolves when it runs no more on this instance. */
-  get ended(): Promise<void> {
-    return this.#running;
+    this.ended = runHoldingNothing(() => this.#run(work));
   }
 
   async stop(): Promise<void> {
     this.end(new DOMException(`Stopped ${describeNames([this.name])}`, 'AbortError'));
-    if (!this.#campaign.isWithin) await this.#running;
+    if (!this.#campaign.isWithin) await this.ended;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -51,7 +42,7 @@ export class StandingSingleton implements RunningSingleton {
   }
 
   async #run(work: LeaderWork<unknown>): Promise<void> {
-    const { runtime } = this.#host;
+    const { runtime, warner } = this.#host;
     let startedAt = 0;
     const timed: LeaderWork<unknown> = (signal, lock) => {
       startedAt = runtime.monotonic();
@@ -62,7 +53,7 @@ export class StandingSingleton implements RunningSingleton {
       for (;;) {
         const outcome = await this.#campaign.lead(timed);
         if (outcome.state === 'over') continue;
-        if (outcome.state === 'threw') this.#host.onFailed(this.name, outcome.error);
+        if (outcome.state === 'threw') warner.warn(singletonWarning(this.name, outcome.error));
         const ranLong = runtime.monotonic() - startedAt >= waits.maxMs;
         attempts = ranLong ? 1 : attempts + 1;
         await this.#campaign.pause(waits, attempts);

@@ -1,66 +1,99 @@
 /**
- * Runs what a lock is for, for as long as it is held.
+ * Runs callbacks under the locks of one peer, and so knows which locks a caller holds. The core
+ * needs these locks to find deadlocks (rule 9.1).
  */
 
 import type { Lock } from '../api/lock.ts';
-import type { Log } from '../events/log.ts';
-import { describeNames } from '../options/call-checks.ts';
-import { runHolding } from '../runtime/reentrancy.ts';
-import type { HeldLock, LockEnd } from './held-lock.ts';
+import type { PeerContext } from '../core/peer-context.ts';
+import { reentrantWarning } from '../events/warnings.ts';
+import { describeNames, refuse } from '../options/call-checks.ts';
+import { describeValue } from '../options/option-checks.ts';
+import { type HeldByCaller, locksAround, nameHeldBy, runHolding } from '../runtime/reentrancy.ts';
+import { reentrantError } from './failures.ts';
+import { HeldLock, type LockEnd, type LockKeeper } from './held-lock.ts';
+import type { ClaimRequest } from './lock-request.ts';
 
-/** Who runs it. */
-export interface Holder {
-  /** The peer that grants the locks. Reentrancy is detected for each peer separately. */
-  readonly owner: { readonly id: string };
-  /** A callback failed after its lock had ended, when its caller no longer waited for it. */
-  onLateFailure(lock: Lock, error: unknown): void;
-}
+export class CallbackScope {
+  readonly #keeper: LockKeeper;
+  readonly #context: Pick<PeerContext, 'log' | 'warner'>;
 
-/** What fails late is logged. */
-export function holderOf(owner: Holder['owner'], log: Log): Holder {
-  return {
-    owner,
-    onLateFailure: (lock, error) => {
-      const names = describeNames(lock.names);
-      log.write('debug', `A callback failed after it lost ${names}`, { err: error });
-    },
-  };
-}
-
-/** As {@link runWhileHeld}, and then releases the lock. */
-export async function hold<T>(
-  holder: Holder,
-  lock: HeldLock,
-  callback: (lock: Lock) => T,
-): Promise<Awaited<T>> {
-  try {
-    return await runWhileHeld(holder, lock, callback);
-  } finally {
-    await lock.release();
+  constructor(keeper: LockKeeper, context: Pick<PeerContext, 'log' | 'warner'>) {
+    this.#keeper = keeper;
+    this.#context = context;
   }
-}
 
-/** Settles with the callback, or at the end of the lock if that comes first. Releases nothing. */
-export function runWhileHeld<T>(
-  { onLateFailure, owner }: Holder,
-  lock: HeldLock,
-  callback: (lock: Lock) => T,
-): Promise<Awaited<T>> {
-  return new Promise<Awaited<T>>((resolve, reject) => {
-    let end: LockEnd | undefined;
-    const stopListening = lock.whenEnded((error) => {
-      end = error;
-      reject(error);
+  async runAndRelease<T>(lock: HeldLock, callback: (lock: Lock) => T): Promise<Awaited<T>> {
+    try {
+      return await this.run(lock, callback);
+    } finally {
+      await lock.release();
+    }
+  }
+
+  /** Returns the result of the callback. Rejects at once if the lock ends before the callback. */
+  run<T>(lock: HeldLock, callback: (lock: Lock) => T): Promise<Awaited<T>> {
+    return new Promise<Awaited<T>>((resolve, reject) => {
+      let end: LockEnd | undefined;
+      const stopListening = lock.whenEnded((error) => {
+        end = error;
+        reject(error);
+      });
+      const onSuccess = (value: Awaited<T>): void => {
+        stopListening();
+        resolve(value);
+      };
+      const onFailure = (error: unknown): void => {
+        stopListening();
+        if (end === undefined) reject(error);
+        else if (error !== end) this.onLateFailure(lock, error);
+      };
+      runHolding(this, lock, () => callback(lock)).then(onSuccess, onFailure);
     });
-    const onSuccess = (value: Awaited<T>): void => {
-      stopListening();
-      resolve(value);
-    };
-    const onFailure = (error: unknown): void => {
-      stopListening();
-      if (end === undefined) reject(error);
-      else if (error !== end) onLateFailure(lock, error);
-    };
-    runHolding(owner, lock, () => callback(lock)).then(onSuccess, onFailure);
-  });
+  }
+
+  /** A callback failed after its lock had ended, so no caller waits for the error. */
+  onLateFailure(lock: Lock, error: unknown): void {
+    const message = `A callback failed after it lost ${describeNames(lock.names)}`;
+    this.#context.log.write('debug', message, { err: error });
+  }
+
+  /**
+   * Adds the caller's locks to a request. Without the option `holding`, these are the locks of the
+   * callbacks around the call. That is a guess: a queue, an event emitter or a server may run the
+   * caller in the async context of a callback that does not wait for the call.
+   *
+   * @throws `TypeError` for invalid locks in `holding`
+   * @throws {ReentrantError} if the request would wait for a lock in `holding`
+   */
+  withHolding(request: ClaimRequest, option?: unknown): ClaimRequest {
+    const isGuess = option === undefined;
+    const locks = isGuess ? locksAround(this) : this.#locksIn(option);
+    // A non-blocking claim cannot deadlock.
+    if (locks.length === 0 || request.patience === 'try') return request;
+    const held = locks.filter((lock) => lock.held);
+    const { isAny, patience, resources } = request;
+    // One free name ends a wait for any of several, unless the caller holds all the names.
+    if (isAny && resources.some((one) => nameHeldBy(held, [one]) === undefined)) return request;
+    for (const ofClaim of isAny ? resources.map((one) => [one]) : [resources]) {
+      const name = nameHeldBy(held, ofClaim);
+      if (name === undefined || patience === 'steal') continue;
+      if (!isGuess) throw reentrantError(name);
+      this.#context.warner.warnSeldom(reentrantWarning(name));
+    }
+    const holding = held.flatMap((lock) => lock.claimOf(this.#keeper) ?? []);
+    return { ...request, holding, ...(isGuess && { isGuess }) };
+  }
+
+  #locksIn(holding: unknown): readonly HeldByCaller[] {
+    if (!Array.isArray(holding)) {
+      return refuse('acquire', 'holding must be an array of locks', holding);
+    }
+    return holding.map((lock: unknown) => {
+      if (lock instanceof HeldLock && lock.claimOf(this.#keeper) !== undefined) return lock;
+      const received = lock instanceof HeldLock ? 'a lock of another peer' : describeValue(lock);
+      throw new TypeError(
+        `Cannot acquire: holding must be locks of this peer, received ${received}`,
+      );
+    });
+  }
 }

@@ -23,7 +23,7 @@ import type { Interruption } from '../core/interruptions.ts';
 import type { VoterView } from '../events/missing-quorum.ts';
 import { type Candidate, describeMissing, describeMs } from '../events/missing-quorum.ts';
 import { describeNames } from '../options/call-checks.ts';
-import { type ClaimRequest, describeWanted, namesOf } from './lock-request.ts';
+import { type ClaimRequest, describeRequest, namesOf } from './lock-request.ts';
 
 /** What the error says besides the failure itself. */
 export interface FailureContext {
@@ -45,7 +45,17 @@ export function isBusy(failure: Failure, quorum: number): boolean {
   // A voter names no claim ahead, and casts no vote all the same: it cannot vote.
   const isTaken = ahead > 0 || voters.some(({ answer }) => answer === 'busy');
   if (failure.reason === 'busy' && isTaken) return true;
-  return unheardGroup(failure.standing, quorum) === undefined;
+  return groupWithoutQuorum(failure.standing, quorum) === undefined;
+}
+
+/** The failure with the fewest claims ahead. It explains best why no alternative was granted. */
+export function nearestToGrant(failures: readonly Failure[]): Failure {
+  return failures.reduce((best, each) => (aheadOf(each) < aheadOf(best) ? each : best));
+}
+
+function aheadOf(failure: Failure): number {
+  const { reason } = failure;
+  return reason === 'timeout' || reason === 'busy' ? failure.standing.ahead : Infinity;
 }
 
 export function errorOf(failure: Failure, context: FailureContext): LockmeshError {
@@ -121,7 +131,7 @@ function guessedReentrantError(holds: readonly string[], request: ClaimRequest):
   const names = namesOf(request.resources);
   const held = holds.find((name) => names.includes(name)) ?? holds[0] ?? '';
   const message =
-    `Cannot acquire ${describeWanted(request)}: the call waited for one lease or longer within a ` +
+    `Cannot acquire ${describeRequest(request)}: the call waited for one lease or longer within a ` +
     `callback that holds ${describeNames([held])}. Use the lock object of the callback. If the ` +
     'callback does not wait for this call, set holding: [].';
   return new ReentrantError(message, { held });
@@ -129,15 +139,15 @@ function guessedReentrantError(holds: readonly string[], request: ClaimRequest):
 
 /** The way around ends at the claim that fails. */
 function deadlockError(
-  way: readonly Hop[],
+  hops: readonly Hop[],
   { request }: FailureContext,
 ): DeadlockError | ReentrantError {
-  const cycle = [...way.slice(-1), ...way.slice(0, -1)].map(({ peer, holds, wants }) => {
+  const cycle = [...hops.slice(-1), ...hops.slice(0, -1)].map(({ peer, holds, wants }) => {
     return { peer, holds, wants };
   });
   const held = cycle[0]?.holds ?? [];
   if (request.isGuess && cycle.length === 1) return guessedReentrantError(held, request);
-  const circle = cycle.map(({ peer, holds, wants }) => {
+  const waits = cycle.map(({ peer, holds, wants }) => {
     const held = holds.length === 0 ? '' : `holds ${describeNames(holds)} and `;
     return `${peer} ${held}waits for ${describeNames(wants)}`;
   });
@@ -146,37 +156,37 @@ function deadlockError(
       'this call, set holding: [].'
     : '';
   const message =
-    `Cannot acquire ${describeWanted(request)}: deadlock, ${circle.join('; ')}. Acquire all of ` +
+    `Cannot acquire ${describeRequest(request)}: deadlock, ${waits.join('; ')}. Acquire all of ` +
     `these locks in one call, or always in the same order.${guessed}`;
   return new DeadlockError(message, { names: namesOf(request.resources), cycle });
 }
 
-function noQuorumError(standing: WaitReport, context: FailureContext): NoQuorumError {
+function noQuorumError(report: WaitReport, context: FailureContext): NoQuorumError {
   const { request, quorum } = context;
   const names = namesOf(request.resources);
-  const asked = unheardGroup(standing, quorum) ?? standing.groups[0] ?? emptyGroup;
+  const asked = groupWithoutQuorum(report, quorum) ?? report.groups[0] ?? emptyGroup;
   const group: readonly string[] = asked.voters;
-  const voters = votersOf(standing, context).filter(({ voter }) => group.includes(voter));
-  const why = describeUnheard(asked, standing, context);
-  const message = `Cannot acquire ${describeWanted(request)}: ${why}`;
+  const voters = votersOf(report, context).filter(({ voter }) => group.includes(voter));
+  const why = describeNoQuorum(asked, report, context);
+  const message = `Cannot acquire ${describeRequest(request)}: ${why}`;
   return new NoQuorumError(message, { names, quorum, group, voters });
 }
 
-function timeoutError(standing: WaitReport, context: FailureContext): LockTimeoutError {
+function timeoutError(report: WaitReport, context: FailureContext): LockTimeoutError {
   const { request, quorum, wallMs } = context;
   const { timeoutMs } = request;
   const names = namesOf(request.resources);
-  const holders = standing.holders.map((holder) => holderOf(holder, wallMs));
-  const voters = votersOf(standing, context);
+  const holders = report.holders.map((holder) => holderOf(holder, wallMs));
+  const voters = votersOf(report, context);
   const within = timeoutMs > 0 ? `within ${timeoutMs} ms` : 'at once';
-  const reasons = [describeHolders(standing.holders), describeAhead(standing)].filter(Boolean);
-  if (isBehindOlder(standing)) reasons.push(behindOlder);
-  const unheard = unheardGroup(standing, quorum);
+  const reasons = [describeHolders(report.holders), describeAhead(report)].filter(Boolean);
+  if (isBehindOlder(report)) reasons.push(behindOlder);
+  const group = groupWithoutQuorum(report, quorum);
   const why = reasons.length === 0 ? '' : `, ${reasons.join(', ')}`;
-  const missing = unheard ? `. No quorum: ${describeUnheard(unheard, standing, context)}` : '';
-  const what = `Cannot acquire ${describeWanted(request)}`;
+  const missing = group ? `. No quorum: ${describeNoQuorum(group, report, context)}` : '';
+  const what = `Cannot acquire ${describeRequest(request)}`;
   const message = `${what}: not granted ${within}${why}${missing}`;
-  const { ahead } = standing;
+  const { ahead } = report;
   return new LockTimeoutError(message, { names, timeout: timeoutMs, holders, ahead, voters });
 }
 
@@ -191,7 +201,7 @@ function overloadedError(
         'limits.entriesMax or limits.waitersMax'
       : 'this peer has reached limits.claimsMax. Make fewer calls at once, or raise this limit';
   const by = reason === 'overloaded' ? 'voters' : 'peer';
-  return new OverloadedError(`Cannot acquire ${describeWanted(request)}: ${why}`, { names, by });
+  return new OverloadedError(`Cannot acquire ${describeRequest(request)}: ${why}`, { names, by });
 }
 
 const behindOlder = 'behind an older claim of this peer that waits for its first quorum of voters';
@@ -199,18 +209,18 @@ const behindOlder = 'behind an older claim of this peer that waits for its first
 const emptyGroup: GroupAsked = { names: [], voters: [], seen: true };
 
 /** What is no answer. */
-const unheard: readonly WaitReport['voters'][number]['answer'][] = [
+const noAnswer: readonly WaitReport['voters'][number]['answer'][] = [
   'silent',
   'unasked',
   'unlinked',
 ];
 
 /** The first group of the claim in which no quorum has voted yet, or else has answered. */
-function unheardGroup(standing: WaitReport, quorum: number): GroupAsked | undefined {
-  const { groups } = standing;
-  if (isBehindOlder(standing)) return undefined;
+function groupWithoutQuorum(report: WaitReport, quorum: number): GroupAsked | undefined {
+  const { groups } = report;
+  if (isBehindOlder(report)) return undefined;
   const unseen = groups.find(({ seen }) => !seen);
-  return unseen ?? groups.find((group) => answeredCount(standing, group) < quorum);
+  return unseen ?? groups.find((group) => answeredCount(report, group) < quorum);
 }
 
 /** Whether a quorum could be asked, but for an older claim of this peer that waits for its own. */
@@ -220,18 +230,18 @@ function isBehindOlder({ groups, voters }: WaitReport): boolean {
 
 function answeredCount({ ahead, voters }: WaitReport, group: GroupAsked): number {
   // With no claim ahead, a voter that has recorded the claim and does not vote cannot vote.
-  const heard = voters.filter(({ answer }) => {
-    return !unheard.includes(answer) && !(answer === 'queued' && ahead === 0);
+  const answered = voters.filter(({ answer }) => {
+    return !noAnswer.includes(answer) && !(answer === 'queued' && ahead === 0);
   });
-  return heard.filter(({ voter }) => group.voters.includes(voter)).length;
+  return answered.filter(({ voter }) => group.voters.includes(voter)).length;
 }
 
 /** Why a quorum of this group does not vote for the claim. */
-function describeUnheard(group: GroupAsked, standing: WaitReport, context: FailureContext): string {
+function describeNoQuorum(group: GroupAsked, report: WaitReport, context: FailureContext): string {
   const { hasMembers, isDivided, quorum, voters } = context;
   const candidates = voters
     .filter(({ id }) => group.voters.some((voter) => voter === id))
-    .map((view) => candidateOf(view, standing));
+    .map((view) => candidateOf(view, report));
   const whose = isDivided ? { whose: `of ${describeNames(group.names)}` } : {};
   return describeMissing({ needed: quorum, voters: candidates, hasMembers, ...whose });
 }
@@ -241,13 +251,13 @@ function candidateOf(view: VoterView, { ahead, voters }: WaitReport): Candidate 
   const answer = voters.find(({ voter }) => voter === view.id)?.answer;
   if (view.why !== null || answer === undefined) return view;
   if (answer === 'queued' && ahead > 0) return view;
-  return { ...view, why: unwilling[answer] ?? null };
+  return { ...view, why: noVoteBecause[answer] ?? null };
 }
 
 /** Why a voter casts no vote for a claim that waits for no other one, as far as peers can know. */
 const withheld = 'it recovers from a restart or cannot write its state file';
 
-const unwilling: { readonly [Answer in WaitReport['voters'][number]['answer']]?: string } = {
+const noVoteBecause: { readonly [Answer in WaitReport['voters'][number]['answer']]?: string } = {
   overloaded: 'it has reached a limit of claims',
   queued: withheld,
   silent: 'linked, but it has not answered',
@@ -258,10 +268,10 @@ function holderOf({ peer, heldForMs }: KnownHolder, wallMs: number): LockHolder 
   return { peer, since: heldForMs === null ? null : Math.round(wallMs - heldForMs) };
 }
 
-function votersOf(standing: WaitReport, { voters }: FailureContext): readonly VoterAnswer[] {
-  return standing.voters.map(({ voter, answer }) => {
+function votersOf(report: WaitReport, { voters }: FailureContext): readonly VoterAnswer[] {
+  return report.voters.map(({ voter, answer }) => {
     const view = voters.find(({ id }) => id === voter);
-    if (answer === 'queued' && standing.ahead === 0) {
+    if (answer === 'queued' && report.ahead === 0) {
       return { voter, answer, reason: (view?.self && view.reason) || withheld };
     }
     if (answer !== 'unlinked') return { voter, answer };

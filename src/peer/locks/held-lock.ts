@@ -11,29 +11,22 @@ import type { Resource } from '../../protocol/model/message.ts';
 import { sharedOnly } from '../../protocol/model/resources.ts';
 import type { LockLostError, PeerClosedError } from '../api/errors.ts';
 import type { Lock, LockMode } from '../api/lock.ts';
+import type { Core } from '../core/core-supervisor.ts';
 import { describeNames } from '../options/call-checks.ts';
 import { createController } from '../runtime/listen.ts';
 import { type HeldByCaller, runHoldingNothing } from '../runtime/reentrancy.ts';
 import { modeOfAll, namesOf } from './lock-request.ts';
 
-/** What keeps the claim that a lock stands for. */
+/** The part of the lock manager that a lock uses. */
 export interface LockKeeper {
-  /** Whether the claim is held, by the clock of this moment. */
-  holds(claim: ClaimId): boolean;
-  /** Until when it is held if nothing more is heard, in milliseconds since 1970. */
+  readonly core: Core;
+  /** When the claim is lost if no voter renews it, in milliseconds since 1970. */
   deadlineOf(claim: ClaimId): number;
-  /** The holder is done with it. */
   release(claim: ClaimId): void;
-  /** Resolves once the releases of this turn have been sent. */
-  sent(): Promise<void>;
-  /** The holder is to be told when others want it. */
-  heed(claim: ClaimId): void;
-  /** The holder shares it from now on. */
-  downgrade(claim: ClaimId): void;
-  /** A holder is done with what stays held. */
-  onRemembered(): void;
-  /** `holds` was false: what has been lost is to be told now rather than at the next wake-up. */
-  settle(claim: ClaimId): void;
+  /** Ends a drain if no call waits and no holder works. */
+  checkIdle(): void;
+  /** Ends a lock that has expired by the clock, without waiting for the timer. */
+  reportLoss(claim: ClaimId): void;
 }
 
 /** Why a lock ended without its holder's doing. */
@@ -48,18 +41,18 @@ const held: State = Object.freeze({ state: 'held' });
 const released: State = Object.freeze({ state: 'released' });
 
 /** What changes while a lock is held. The objects that stand for one lock share it. */
-export interface Tenure {
+export interface LockRecord {
   resources: readonly Resource[];
   state: State;
   /** Made on first use: it costs more than a lock does. */
   controller: AbortController | undefined;
-  wanted: AbortController | undefined;
+  contended: AbortController | undefined;
   /** Made on first use. */
   onEnds: Set<(error: LockEnd) => void> | undefined;
   /** Of one that leads. */
   onReleased: (() => void) | null;
   isRemembered: boolean;
-  looks: number;
+  scans: number;
 }
 
 export class HeldLock implements Lock, HeldByCaller {
@@ -69,7 +62,7 @@ export class HeldLock implements Lock, HeldByCaller {
   readonly token: number;
   readonly #claim: ClaimId;
   readonly #keeper: LockKeeper;
-  readonly #tenure: Tenure;
+  readonly #record: LockRecord;
   /** The lock object of the caller, if this one stands in for it. */
   #original: (() => HeldLock | undefined) | null = null;
 
@@ -80,85 +73,87 @@ export class HeldLock implements Lock, HeldByCaller {
     this.token = grant.token;
     this.#claim = grant.claim;
     this.#keeper = keeper;
-    this.#tenure = grant.tenure ?? {
+    this.#record = grant.record ?? {
       resources,
       state: held,
       controller: undefined,
-      wanted: undefined,
+      contended: undefined,
       onEnds: undefined,
       onReleased: null,
       isRemembered: false,
-      looks: 0,
+      scans: 0,
     };
   }
 
   get contended(): AbortSignal {
-    if (this.#tenure.wanted === undefined) {
-      this.#tenure.wanted = createController();
-      if (this.#tenure.state.state === 'held') this.#keeper.heed(this.#claim);
+    if (this.#record.contended === undefined) {
+      this.#record.contended = createController();
+      if (this.#record.state.state === 'held') {
+        this.#keeper.core.driver.tell({ type: 'heed', claim: this.#claim });
+      }
     }
-    return this.#tenure.wanted.signal;
+    return this.#record.contended.signal;
   }
 
   get deadline(): number {
-    return this.#tenure.state.state === 'held' ? this.#keeper.deadlineOf(this.#claim) : 0;
+    return this.#record.state.state === 'held' ? this.#keeper.deadlineOf(this.#claim) : 0;
   }
 
   get held(): boolean {
-    return this.#tenure.state.state === 'held' && this.#keeper.holds(this.#claim);
+    return this.#record.state.state === 'held' && this.#keeper.core.driver.holds(this.#claim);
   }
 
   /** Whether the work is done, and the lock is held only to keep other claims out for a while. */
   get isRemembered(): boolean {
-    return this.#tenure.isRemembered;
+    return this.#record.isRemembered;
   }
 
   /** Whether its holder is done with it. */
   get isReleased(): boolean {
-    return this.#tenure.state.state === 'released';
+    return this.#record.state.state === 'released';
   }
 
   get mode(): LockMode {
-    return modeOfAll(this.#tenure.resources);
+    return modeOfAll(this.#record.resources);
   }
 
   get resources(): readonly Resource[] {
-    return this.#tenure.resources;
+    return this.#record.resources;
   }
 
   get signal(): AbortSignal {
-    if (this.#tenure.controller === undefined) {
-      this.#tenure.controller = createController();
-      if (this.#tenure.state.state === 'ended')
-        this.#tenure.controller.abort(this.#tenure.state.error);
+    if (this.#record.controller === undefined) {
+      this.#record.controller = createController();
+      if (this.#record.state.state === 'ended')
+        this.#record.controller.abort(this.#record.state.error);
     }
-    return this.#tenure.controller.signal;
+    return this.#record.controller.signal;
   }
 
   async downgrade(): Promise<void> {
     this.throwIfLost();
-    if (this.#tenure.state.state !== 'held' || this.mode === 'shared') return;
-    if (this.#tenure.onReleased !== null) {
+    if (this.#record.state.state !== 'held' || this.mode === 'shared') return;
+    if (this.#record.onReleased !== null) {
       const why = 'the lock of a leader is always exclusive';
       const message = `Cannot downgrade ${describeNames(this.names)}: ${why}`;
       throw new DOMException(message, 'InvalidStateError');
     }
-    this.#tenure.resources = sharedOnly(this.#tenure.resources);
-    this.#keeper.downgrade(this.#claim);
+    this.#record.resources = sharedOnly(this.#record.resources);
+    this.#keeper.core.driver.tell({ type: 'downgrade', claim: this.#claim });
   }
 
   release(): Promise<void> {
-    if (this.#tenure.state.state === 'held') {
-      this.#tenure.state = released;
+    if (this.#record.state.state === 'held') {
+      this.#record.state = released;
       this.#keeper.release(this.#claim);
-      this.#tenure.onReleased?.();
+      this.#record.onReleased?.();
     }
-    return this.#keeper.sent();
+    return this.#keeper.core.driver.sent();
   }
 
   throwIfLost(): void {
-    if (this.#tenure.state.state === 'held' && !this.held) this.#keeper.settle(this.#claim);
-    if (this.#tenure.state.state === 'ended') throw this.#tenure.state.error;
+    if (this.#record.state.state === 'held' && !this.held) this.#keeper.reportLoss(this.#claim);
+    if (this.#record.state.state === 'ended') throw this.#record.state.error;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -166,18 +161,18 @@ export class HeldLock implements Lock, HeldByCaller {
   }
 
   /**
-   * Counts the looks for locks that their callers hold for long. The first look finds it new.
+   * Counts the scans for locks that their callers hold for long. The first look finds it new.
    *
-   * @returns how many looks have found it, this one included
+   * @returns how many scans have found it, this one included
    */
-  look(): number {
-    this.#tenure.looks += 1;
-    return this.#tenure.looks;
+  countScan(): number {
+    this.#record.scans += 1;
+    return this.#record.scans;
   }
 
   /** Whether a caller has to release it. If not, the peer does so by itself. */
   get isOfCaller(): boolean {
-    const { isRemembered, onEnds, onReleased } = this.#tenure;
+    const { isRemembered, onEnds, onReleased } = this.#record;
     return !isRemembered && !onEnds?.size && onReleased === null;
   }
 
@@ -189,8 +184,8 @@ export class HeldLock implements Lock, HeldByCaller {
    */
   standIn(original: () => HeldLock | undefined): HeldLock {
     const grant = { claim: this.#claim, token: this.token, at: this.acquiredAt };
-    const tenure = this.#tenure;
-    const other = new HeldLock(this.#keeper, tenure.resources, { ...grant, tenure });
+    const record = this.#record;
+    const other = new HeldLock(this.#keeper, record.resources, { ...grant, record });
     other.#original = original;
     return other;
   }
@@ -206,13 +201,13 @@ export class HeldLock implements Lock, HeldByCaller {
   }
 
   remember(): void {
-    this.#tenure.isRemembered = true;
-    this.#keeper.onRemembered();
+    this.#record.isRemembered = true;
+    this.#keeper.checkIdle();
   }
 
   /** Its holder works under it again, after `remember`. */
   reuse(): void {
-    this.#tenure.isRemembered = false;
+    this.#record.isRemembered = false;
   }
 
   /**
@@ -221,29 +216,29 @@ export class HeldLock implements Lock, HeldByCaller {
    * @returns removes the callback
    */
   whenEnded(callback: (error: LockEnd) => void): () => void {
-    const tenure = this.#tenure;
-    tenure.onEnds ??= new Set();
-    if (tenure.state.state === 'ended') callback(tenure.state.error);
-    else tenure.onEnds.add(callback);
-    return () => void tenure.onEnds?.delete(callback);
+    const record = this.#record;
+    record.onEnds ??= new Set();
+    if (record.state.state === 'ended') callback(record.state.error);
+    else record.onEnds.add(callback);
+    return () => void record.onEnds?.delete(callback);
   }
 
   /** It is held to lead: it is not to be shared, and calls back when it is released. */
   lead(onReleased: () => void): void {
-    this.#tenure.onReleased = onReleased;
+    this.#record.onReleased = onReleased;
   }
 
   /** Others want it. */
-  want(): void {
-    runHoldingNothing(() => this.#tenure.wanted?.abort());
+  onContended(): void {
+    runHoldingNothing(() => this.#record.contended?.abort());
   }
 
   /** Lost, or taken back by `close`. Does nothing to a lock that is not held. */
   end(error: LockEnd): void {
-    if (this.#tenure.state.state !== 'held') return;
-    this.#tenure.state = { state: 'ended', error };
-    runHoldingNothing(() => this.#tenure.controller?.abort(error));
-    for (const callback of this.#tenure.onEnds ?? []) callback(error);
+    if (this.#record.state.state !== 'held') return;
+    this.#record.state = { state: 'ended', error };
+    runHoldingNothing(() => this.#record.controller?.abort(error));
+    for (const callback of this.#record.onEnds ?? []) callback(error);
   }
 }
 
@@ -254,5 +249,5 @@ export interface Grant {
   /** In milliseconds since 1970. */
   readonly at: number;
   /** Of a lock for which there is an object already. */
-  readonly tenure?: Tenure;
+  readonly record?: LockRecord;
 }

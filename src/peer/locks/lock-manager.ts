@@ -1,369 +1,382 @@
 /**
- * What this peer's application waits for and holds: promises on one side, claims of the core on the
- * other.
+ * Turns the calls of an application into claims of the core, and the core's answers into locks or
+ * errors. A call with invalid arguments rejects, and never throws.
  *
- *     ask ──▶ waiting ──granted──▶ held ──released, lost, taken back──▶ gone
- *                └──failed, aborted, given up──▶ gone
+ *     call ──▶ waiting ──granted──▶ held ──released, lost, taken back──▶ gone
+ *                 └──failed, aborted, rejected──▶ gone
  */
 
 import { Table } from '../../protocol/collections/table.ts';
+import { unreachable } from '../../protocol/model/assert.ts';
 import { type ClaimId, claimId } from '../../protocol/model/ids.ts';
-import type { Time } from '../../protocol/model/input.ts';
+import type { Resource } from '../../protocol/model/message.ts';
 import type { Failure } from '../../protocol/model/output.ts';
-import type { LockLostError, LockmeshError, LostReason, PeerClosedError } from '../api/errors.ts';
-import type { Interruption } from '../core/interruptions.ts';
+import type { LockLostError, LockmeshError, LostReason } from '../api/errors.ts';
+import type { AcquireOptions } from '../api/lock.ts';
+import type { Core } from '../core/core-supervisor.ts';
+import type { ClaimOutput } from '../core/driver.ts';
+import type { PeerContext } from '../core/peer-context.ts';
+import type { VoterView } from '../events/missing-quorum.ts';
+import { describeNames } from '../options/call-checks.ts';
+import { Alarm } from '../runtime/alarm.ts';
 import { listen } from '../runtime/listen.ts';
-import { type Place, placeOfCall } from './call-site.ts';
-import { lostError } from './failures.ts';
+import { type CallSite, captureCallSite } from './call-site.ts';
+import { CallbackScope } from './callback-scope.ts';
+import { errorOf, isBusy, lostError, nearestToGrant } from './failures.ts';
 import { HeldLock, type LockKeeper } from './held-lock.ts';
-import type { ClaimRequest } from './lock-request.ts';
+import {
+  acquireRequestOf,
+  anyRequestOf,
+  type ClaimRequest,
+  describeRequest,
+  tryAnyRequestOf,
+  tryRequestOf,
+} from './lock-request.ts';
+import { isTraced, traceAcquire } from './tracing.ts';
 
-/** What the claims need of the core's driver. */
-export interface ClaimsDriver {
-  acquire(claim: ClaimId, request: ClaimRequest): void;
-  release(claim: ClaimId): void;
-  sent(): Promise<void>;
-  heed(claim: ClaimId): void;
-  downgrade(claim: ClaimId): void;
-  holds(claim: ClaimId): boolean;
-  validForMs(claim: ClaimId): number;
-  settle(): void;
-  /** The clocks, in whole milliseconds, as they were when the core was last told of anything. */
-  readonly time: Time;
-  /** What has ended leases lately although the network works; `null` if nothing has. */
-  readonly interruption: Interruption | null;
-}
-
-/** How a claim came out. */
-export type Outcome = HeldLock | Failure;
-
-/** How a call is answered. */
-interface Answer {
-  /** Where the call was made, if this peer records that. */
-  readonly place: Place | null;
-  readonly resolve: (outcome: Outcome) => void;
-  readonly reject: (reason: unknown) => void;
-}
-
-/** A call that has not been answered. */
-interface Waiting extends Answer {
-  readonly request: ClaimRequest;
-  /** By the monotonic clock. */
-  askedAt: number;
-  /** In milliseconds since 1970. */
-  since: number;
-  /** Of a call without a signal: `null`. */
-  readonly stopListening: (() => void) | null;
-}
-
-export interface ClaimsSetup {
-  readonly clocks: { wall(): number };
-  readonly driver: ClaimsDriver;
-  /** Told of each lock that was lost, once its signal has been aborted. */
+export interface LockManagerSetup extends Omit<PeerContext, 'durable'> {
+  readonly core: Core;
+  readonly voters: () => readonly VoterView[];
+  /** Called for each lost lock, after its signal has aborted. */
   readonly onLost: (lock: HeldLock, error: LockLostError) => void;
 }
 
-/** A lock that its caller has held for long. */
-export interface LongHeld {
-  readonly claim: ClaimId;
-  /** The lock object of the caller. */
-  readonly lock: HeldLock;
-  readonly place: Place | null;
+/** The first grant of a call, or the failures of all its claims. */
+type Outcome = HeldLock | readonly Failure[];
+
+/** A call has one claim. A call for any of several names has one claim for each name. */
+interface WaitingCall {
+  readonly request: ClaimRequest;
+  /** The id of the first claim. The ids of the other claims follow it without a gap. */
+  readonly first: ClaimId;
+  /** All claims of a call for any of several names; `null` for other calls. */
+  readonly alternatives: readonly ClaimId[] | null;
+  readonly callSite: CallSite | null;
+  readonly resolve: (outcome: Outcome) => void;
+  readonly reject: (reason: unknown) => void;
+  readonly stopListening: (() => void) | null;
+  failures: Failure[] | null;
+  isAnswered: boolean;
+  /** When the call was made, by the monotonic clock. */
+  askedAt: number;
+  /** The same moment, in milliseconds since 1970. */
+  since: number;
 }
 
-export class Claims implements LockKeeper {
-  readonly #clocks: ClaimsSetup['clocks'];
-  readonly #driver: ClaimsDriver;
-  readonly #onLost: ClaimsSetup['onLost'];
-  /** In the order asked for. */
-  readonly #waiting = new Table<ClaimId, Waiting>();
-  /** In the order granted. */
-  readonly #held = new Table<ClaimId, HeldLock>();
-  /** Where the held locks were acquired, if this peer records that. */
-  readonly #places = new Map<ClaimId, Place>();
-  /** Whether this peer records where calls are made. That costs as much as a call without it. */
-  recordsPlaces = false;
-  #last = 0;
-  /** Whether the core ends: the locks that it grants from now on would be lost without a word. */
+export class LockManager implements LockKeeper {
+  readonly core: Core;
+  readonly scope: CallbackScope;
+  /** In the order of the grants. `Unreleased` replaces the objects of long-held locks. */
+  readonly held: Table<ClaimId, HeldLock> = new Table();
+  /** `null` until a caller forgets a release, because a call site doubles the cost of a call. */
+  callSites: Map<ClaimId, CallSite> | null = null;
+  readonly #setup: LockManagerSetup;
+  /** The call of each undecided claim, in the order of the calls. */
+  readonly #waiting = new Table<ClaimId, WaitingCall>();
+  #nextClaim = 1;
+  /** A core that ends would never report the loss of a lock that it grants now. */
   #isCoreEnding = false;
   #onIdle: (() => void) | undefined;
 
-  constructor({ clocks, driver, onLost }: ClaimsSetup) {
-    this.#clocks = clocks;
-    this.#driver = driver;
-    this.#onLost = onLost;
-  }
-
-  get heldCount(): number {
-    return this.#held.size;
+  constructor(setup: LockManagerSetup) {
+    this.#setup = setup;
+    this.core = setup.core;
+    this.scope = new CallbackScope(this, setup);
   }
 
   get waitingCount(): number {
     return this.#waiting.size;
   }
 
-  held(): readonly HeldLock[] {
-    return [...this.#held.values()];
-  }
-
-  waiting(): readonly Pick<Waiting, 'request' | 'since'>[] {
-    return [...this.#waiting.values()];
-  }
-
-  /** Rejects with the reason of the request's signal, or with what `giveUp` is told. */
-  ask(request: ClaimRequest): Promise<Outcome> {
-    const { signal } = request;
-    if (signal?.aborted === true) return Promise.reject(signal.reason);
-    return new Promise((resolve, reject) => {
-      this.#ask(this.#nextClaim(), request, { place: this.#place(), resolve, reject });
+  waitingClaims(): readonly { resources: readonly Resource[]; since: number }[] {
+    return Array.from(this.#waiting, ([claim, call]) => {
+      return { resources: resourcesOf(claim, call), since: call.since };
     });
   }
 
-  /**
-   * Makes all these claims, which share one signal. Returns the first grant, or the failure of each
-   * claim. The caller never sees further grants. Rejects as `ask` does.
-   */
-  askAny(requests: readonly ClaimRequest[]): Promise<HeldLock | readonly Failure[]> {
-    const signal = requests[0]?.signal;
+  acquire(names: unknown, options?: AcquireOptions): Promise<HeldLock> {
+    try {
+      const request = acquireRequestOf(names, options, this.#setup.options.mesh.allowSteal);
+      return this.obtain(this.scope.withHolding(request, options?.holding));
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  tryAcquire(names: unknown, options?: unknown): Promise<HeldLock | null> {
+    try {
+      return this.obtain(tryRequestOf(names, options), true);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  acquireAny(names: unknown, options?: unknown, hasWaited = false): Promise<HeldLock> {
+    try {
+      return this.obtain(this.scope.withHolding({ ...anyRequestOf(names, options), hasWaited }));
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  tryAcquireAny(names: unknown, options?: unknown): Promise<HeldLock | null> {
+    try {
+      return this.obtain(tryAnyRequestOf(names, options), true);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  /** Every call goes this way, after its arguments were checked. */
+  obtain(request: ClaimRequest): Promise<HeldLock>;
+  obtain(request: ClaimRequest, nullIfBusy: boolean): Promise<HeldLock | null>;
+  obtain(request: ClaimRequest, nullIfBusy = false): Promise<HeldLock | null> {
+    if (!isTraced()) return this.#answer(request, nullIfBusy);
+    return traceAcquire(this.#setup.options.id, request, () => this.#answer(request, nullIfBusy));
+  }
+
+  /** Makes the error after an `await`, so that the error's stack shows the caller. */
+  async #answer(request: ClaimRequest, nullIfBusy: boolean): Promise<HeldLock | null> {
+    const { life, options, runtime, voters } = this.#setup;
+    const pause = runtime.watcher?.onAsk?.({ isRefused: life.state !== 'open' });
+    if (pause !== undefined) await pause;
+    const isAllowed = life.state === 'open' || (life.state === 'draining' && request.hasWaited);
+    if (!isAllowed) throw life.closedError(`Cannot acquire ${describeRequest(request)}`);
+    const outcome = unlessAborted(request, await this.#wait(request));
+    if (outcome instanceof HeldLock) return outcome;
+    const { members: hasMembers, quorum, replicas } = options.mesh;
+    const failure = nullIfBusy
+      ? outcome.find((each) => !isBusy(each, quorum))
+      : nearestToGrant(outcome);
+    if (failure === undefined) return null;
+    const isDivided = replicas < options.mesh.voters.length;
+    const wallMs = runtime.wall();
+    throw errorOf(failure, { request, quorum, hasMembers, isDivided, voters: voters(), wallMs });
+  }
+
+  #wait(request: ClaimRequest): Promise<Outcome> {
+    const { isAny, resources, signal } = request;
     if (signal?.aborted === true) return Promise.reject(signal.reason);
+    const first = claimId(this.#nextClaim);
+    const count = isAny ? resources.length : 1;
+    this.#nextClaim += count;
     return new Promise((resolve, reject) => {
-      const claims = requests.map(() => this.#nextClaim());
-      const failures: Failure[] = [];
-      let isOver = false;
-      const end = (): void => {
-        isOver = true;
-        stopListening?.();
-        this.#withdrawAll(claims);
+      const call: WaitingCall = {
+        request,
+        first,
+        alternatives: isAny ? resources.map((_, index) => claimId(first + index)) : null,
+        callSite: this.callSites && captureCallSite(),
+        resolve,
+        reject,
+        stopListening: listen(signal, (reason) => this.#abort(call, reason)),
+        failures: null,
+        isAnswered: false,
+        askedAt: 0,
+        since: 0,
       };
-      const answer: Answer = {
-        place: this.#place(),
-        resolve: (outcome) => {
-          const isGranted = outcome instanceof HeldLock;
-          if (!isGranted && failures.push(outcome) < requests.length) return;
-          end();
-          resolve(isGranted ? outcome : failures);
-        },
-        reject: (reason) => {
-          end();
-          reject(reason);
-        },
-      };
-      const stopListening = listen(signal, answer.reject);
-      for (const [at, claim] of claims.entries()) {
-        const request = requests[at];
-        if (request === undefined || isOver) return;
-        const oneOf = { ...request, signal: undefined, alternatives: claims };
-        this.#ask(claim, oneOf, answer);
+      // If the core grants a claim at once, the later alternatives are not needed.
+      for (let index = 0; index < count && !call.isAnswered; index++) {
+        const claim = claimId(first + index);
+        this.#waiting.set(claim, call);
+        this.#ask(claim, call, 0);
       }
+      // It takes time to read the clocks, and the driver has just read them.
+      const { now, wall } = this.core.driver.time;
+      call.askedAt = now;
+      call.since = wall;
     });
   }
 
-  #place(): Place | null {
-    return this.recordsPlaces ? placeOfCall() : null;
+  #ask(claim: ClaimId, call: WaitingCall, waitedMs: number): void {
+    const { options } = this.#setup;
+    const { alternatives, request } = call;
+    const { holding, isGuess, maxHoldMs, patience, value = null } = request;
+    // A non-blocking claim waits only for the voters' answers, even if this peer is not ready.
+    const timeoutMs = patience === 'try' ? options.prepareTimeoutMs : request.timeoutMs;
+    this.core.driver.tell({
+      type: 'acquire',
+      claim,
+      resources: resourcesOf(claim, call),
+      patience,
+      timeoutMs: Math.max(0, timeoutMs - waitedMs),
+      maxHoldMs,
+      lingerMs: request.lingerMs ?? options.lingerMs,
+      value,
+      ...(holding && { holding }),
+      ...(isGuess && { isGuess }),
+      ...(alternatives && { alternatives }),
+    });
   }
 
-  #nextClaim(): ClaimId {
-    this.#last += 1;
-    return claimId(this.#last);
+  onOutput(output: ClaimOutput): void {
+    switch (output.type) {
+      case 'granted':
+        return this.#grant(output.claim, output.token);
+      case 'failed':
+        return this.#fail(output.claim, output.failure);
+      case 'lost':
+        return this.#lose(output.claim, output.reason);
+      case 'wanted':
+        return this.held.get(output.claim)?.onContended();
+      default:
+        return unreachable(output);
+    }
   }
 
-  #ask(claim: ClaimId, request: ClaimRequest, answer: Answer): void {
-    const { signal } = request;
-    const stopListening = listen(signal, (reason) => this.#abandon(claim, reason));
-    const { place, resolve, reject } = answer;
-    const call = { request, askedAt: 0, since: 0, place, resolve, reject, stopListening };
-    this.#waiting.set(claim, call);
-    this.#driver.acquire(claim, request);
-    // To look at the clocks takes time: the driver has just done so.
-    const { now, wall } = this.#driver.time;
-    call.askedAt = now;
-    call.since = wall;
-  }
-
-  /** The core has granted a claim. If no call waits for the claim, the lock is released. */
-  onGranted(claim: ClaimId, token: number): void {
-    // The next core is asked for it again, or the call rejects.
+  #grant(claim: ClaimId, token: number): void {
+    // The next core gets the claim again, or the call rejects.
     if (this.#isCoreEnding) return;
-    const call = this.#takeWaiting(claim);
-    if (call === undefined) return this.#driver.release(claim);
-    const at = this.#driver.time.wall;
-    const lock = new HeldLock(this, call.request.resources, { claim, token, at });
-    if (call.place !== null) this.#places.set(claim, call.place);
-    this.#held.set(claim, lock);
+    const call = this.#waiting.delete(claim);
+    if (call === undefined) return this.core.driver.tell({ type: 'release', claim });
+    markAnswered(call);
+    const at = this.core.driver.time.wall;
+    const lock = new HeldLock(this, resourcesOf(claim, call), { claim, token, at });
+    if (call.callSite !== null) this.callSites?.set(claim, call.callSite);
+    this.held.set(claim, lock);
+    if (call.alternatives !== null) this.#withdraw(call.alternatives);
     call.resolve(lock);
   }
 
-  /** The core has given a claim up. */
-  onFailed(claim: ClaimId, failure: Failure): void {
-    this.#takeWaiting(claim)?.resolve(failure);
-    this.#tellIfIdle();
+  #fail(claim: ClaimId, failure: Failure): void {
+    const call = this.#waiting.delete(claim);
+    if (call === undefined) return;
+    call.failures ??= [];
+    call.failures.push(failure);
+    if (call.failures.length < (call.alternatives?.length ?? 1)) return;
+    markAnswered(call);
+    call.resolve(call.failures);
+    this.checkIdle();
   }
 
-  /** Others want what the core holds for a claim. */
-  onWanted(claim: ClaimId): void {
-    this.#held.get(claim)?.want();
-  }
-
-  /** The core has lost a claim. */
-  onLost(claim: ClaimId, reason: LostReason, cause?: unknown): void {
-    const lock = this.#held.get(claim);
+  #lose(claim: ClaimId, reason: LostReason, cause?: unknown): void {
+    const lock = this.held.get(claim);
     if (lock === undefined) return;
-    this.#drop(claim);
-    const error = lostError(lock, reason, { cause, interruption: this.#driver.interruption });
+    this.#forget(claim);
+    const error = lostError(lock, reason, { cause, interruption: this.core.driver.interruption });
     lock.end(error);
-    this.#onLost(lock.original, error);
+    this.#setup.onLost(lock.original, error);
   }
 
-  /**
-   * Lets the garbage collector take the lock objects of callers that were held at the last look,
-   * too. This peer keeps other objects for these locks. A lock costs nothing here if it is held for
-   * a shorter time.
-   *
-   * @param watch is given each of these lock objects, and returns what returns it until it is
-   * collected
-   */
-  letGoOfLongHeld(watch: (held: LongHeld) => () => HeldLock | undefined): void {
-    const longHeld: LongHeld[] = [];
-    for (const lock of this.#held.valuesFromLast()) {
-      const looks = lock.look();
-      // All locks before it were granted before, and have been found as often.
-      if (looks > 2) break;
-      const claim = lock.claimOf(this);
-      if (looks === 1 || claim === undefined || !lock.isOfCaller) continue;
-      longHeld.push({ claim, lock, place: this.#places.get(claim) ?? null });
-    }
-    for (const held of longHeld) {
-      this.#held.set(held.claim, held.lock.standIn(watch(held)));
-      this.#places.delete(held.claim);
-    }
+  release(claim: ClaimId): void {
+    this.#forget(claim);
+    this.core.driver.tell({ type: 'release', claim });
   }
 
-  /** The lock of a claim; `undefined` if it is not held. */
-  heldFor(claim: ClaimId): HeldLock | undefined {
-    return this.#held.get(claim);
+  deadlineOf(claim: ClaimId): number {
+    const validForMs = this.core.driver.validForMs(claim);
+    return validForMs > 0 ? Math.floor(this.#setup.runtime.wall() + validForMs) : 0;
   }
 
-  /** Every lock is lost, since the core ends. */
+  reportLoss(claim: ClaimId): void {
+    this.core.driver.tell({ type: 'wake' });
+    // The wake-up usually reports the loss. If not, `lock.held` must still stay false.
+    if (!this.held.has(claim) || this.core.driver.holds(claim)) return;
+    this.core.driver.tell({ type: 'release', claim });
+    this.#lose(claim, 'lease');
+  }
+
+  /** The core ends, so every lock is lost. */
   loseAll(reason: LostReason, cause?: unknown): void {
     this.#isCoreEnding = true;
-    for (const claim of [...this.#held.keys()]) {
-      this.onLost(claim, reason, cause);
-      this.#driver.release(claim);
+    for (const claim of [...this.held.keys()]) {
+      this.#lose(claim, reason, cause);
+      this.core.driver.tell({ type: 'release', claim });
     }
   }
 
-  /** Every lock is taken back from its holder. */
-  takeBack(errorFor: (lock: HeldLock) => PeerClosedError): void {
-    for (const [claim, lock] of [...this.#held]) {
+  /** Gives the waiting claims to the new core, in their order. */
+  onRestarted(): void {
+    this.#isCoreEnding = false;
+    const { now } = this.core.driver.time;
+    for (const [claim, call] of [...this.#waiting]) this.#ask(claim, call, now - call.askedAt);
+  }
+
+  rejectWaiting(error: LockmeshError): void {
+    // The newest claim ends first, because no other claim of this peer waits behind it.
+    for (const call of this.#withdraw([...this.#waiting.keys()].reverse())) call.reject(error);
+  }
+
+  /** Rejects the waiting calls, and takes every lock back from its holder. */
+  close(): void {
+    const { life } = this.#setup;
+    this.rejectWaiting(life.closedError('Cannot acquire'));
+    for (const [claim, lock] of [...this.held]) {
       // Abort the holder's signal first: the holder must stop before the next one may start.
-      lock.end(errorFor(lock));
-      // Voters know of what is remembered for a lease more, unless they are told otherwise.
-      if (lock.isRemembered) this.#drop(claim);
+      lock.end(life.closedError(`Released ${describeNames(lock.names)}`));
+      // Without a release, the voters keep a remembered lock for one more lease.
+      if (lock.isRemembered) this.#forget(claim);
       else this.release(claim);
     }
   }
 
-  /** Every call that waits rejects with `error`. */
-  giveUp(error: LockmeshError): void {
-    // The newest first: none stands behind it.
-    for (const { reject } of this.#withdrawAll([...this.#waiting.keys()].reverse())) reject(error);
+  /** Resolves once no call waits and no holder works, or after `ms`. A peer drains only once. */
+  drain(ms: number): Promise<void> {
+    const { runtime } = this.#setup;
+    const deadline = runtime.monotonic() + ms;
+    return new Promise((resolve) => {
+      const alarm = new Alarm(runtime, () => {
+        if (runtime.monotonic() >= deadline) resolve();
+        else alarm.set(deadline);
+      });
+      alarm.set(deadline);
+      this.#onIdle = () => {
+        alarm.cancel();
+        resolve();
+      };
+      this.checkIdle();
+    });
   }
 
-  /** The core is a new one, which knows of nothing: what waits is asked for again, in order. */
-  askAgain(): void {
-    this.#isCoreEnding = false;
-    const { now } = this.#driver.time;
-    for (const [claim, { request, askedAt }] of [...this.#waiting]) {
-      const timeoutMs = Math.max(0, Math.ceil(request.timeoutMs - (now - askedAt)));
-      this.#driver.acquire(claim, { ...request, timeoutMs });
-    }
-  }
-
-  /** Calls back once, when no call waits and no holder works; the last to ask only. */
-  whenIdle(callback: () => void): void {
-    this.#onIdle = callback;
-    this.#tellIfIdle();
-  }
-
-  onRemembered(): void {
-    this.#tellIfIdle();
-  }
-
-  #tellIfIdle(): void {
-    const onIdle = this.#onIdle;
-    if (onIdle === undefined || this.#waiting.size > 0) return;
-    for (const { isRemembered } of this.#held.values()) if (!isRemembered) return;
+  checkIdle(): void {
+    if (this.#onIdle === undefined || this.#waiting.size > 0) return;
+    for (const { isRemembered } of this.held.values()) if (!isRemembered) return;
+    this.#onIdle();
     this.#onIdle = undefined;
-    onIdle();
   }
 
-  holds(claim: ClaimId): boolean {
-    return this.#driver.holds(claim);
+  #abort(call: WaitingCall, reason: unknown): void {
+    markAnswered(call);
+    this.#withdraw(call.alternatives ?? [call.first]);
+    call.reject(reason);
   }
 
-  deadlineOf(claim: ClaimId): number {
-    const validForMs = this.#driver.validForMs(claim);
-    return validForMs > 0 ? Math.floor(this.#clocks.wall() + validForMs) : 0;
-  }
-
-  release(claim: ClaimId): void {
-    this.#drop(claim);
-    this.#driver.release(claim);
-  }
-
-  sent(): Promise<void> {
-    return this.#driver.sent();
-  }
-
-  heed(claim: ClaimId): void {
-    this.#driver.heed(claim);
-  }
-
-  downgrade(claim: ClaimId): void {
-    this.#driver.downgrade(claim);
-  }
-
-  settle(claim: ClaimId): void {
-    this.#driver.settle();
-    // The loss comes with the wake-up above; and what `held` has denied must not come back.
-    if (!this.#held.has(claim) || this.holds(claim)) return;
-    this.#driver.release(claim);
-    this.onLost(claim, 'lease');
-  }
-
-  #abandon(claim: ClaimId, reason: unknown): void {
-    this.#withdraw(claim)?.reject(reason);
-  }
-
-  /** The caller no longer waits for this claim. */
-  #withdraw(claim: ClaimId): Waiting | undefined {
-    const call = this.#takeWaiting(claim);
-    if (call !== undefined) this.#driver.release(claim);
-    this.#tellIfIdle();
-    return call;
-  }
-
-  /** Withdraws several claims. If that grants one of them, its caller does not see the grant. */
-  #withdrawAll(claims: readonly ClaimId[]): readonly Waiting[] {
-    const calls = new Map<ClaimId, Waiting>();
+  /** Forgets all these claims before it releases any, because a release may grant another claim. */
+  #withdraw(claims: readonly ClaimId[]): Iterable<WaitingCall> {
+    const calls = new Map<ClaimId, WaitingCall>();
     for (const claim of claims) {
-      const call = this.#takeWaiting(claim);
-      if (call !== undefined) calls.set(claim, call);
+      const call = this.#waiting.delete(claim);
+      if (call === undefined) continue;
+      markAnswered(call);
+      calls.set(claim, call);
     }
-    for (const claim of calls.keys()) this.#driver.release(claim);
-    this.#tellIfIdle();
-    return [...calls.values()];
+    for (const claim of calls.keys()) this.core.driver.tell({ type: 'release', claim });
+    this.checkIdle();
+    return calls.values();
   }
 
-  #takeWaiting(claim: ClaimId): Waiting | undefined {
-    const call = this.#waiting.delete(claim);
-    call?.stopListening?.();
-    return call;
+  #forget(claim: ClaimId): void {
+    this.held.delete(claim);
+    this.callSites?.delete(claim);
+    this.checkIdle();
   }
+}
 
-  #drop(claim: ClaimId): void {
-    this.#held.delete(claim);
-    if (this.#places.size > 0) this.#places.delete(claim);
-    this.#tellIfIdle();
-  }
+function resourcesOf(claim: ClaimId, { first, request }: WaitingCall): readonly Resource[] {
+  const index = claim - first;
+  return request.isAny ? request.resources.slice(index, index + 1) : request.resources;
+}
+
+function markAnswered(call: WaitingCall): void {
+  call.isAnswered = true;
+  call.stopListening?.();
+}
+
+/**
+ * The caller sees a grant some microtasks after it happened. If the call's signal has aborted in
+ * between, this releases the lock and throws the reason of the signal.
+ */
+export function unlessAborted<T>({ signal }: ClaimRequest, outcome: T): T {
+  if (signal?.aborted !== true) return outcome;
+  if (outcome instanceof HeldLock) void outcome.release();
+  throw signal.reason;
 }

@@ -33,15 +33,13 @@ export interface ClaimRequest {
   /** Whether one of the resources is enough; only for what is said of it. */
   readonly isAny?: true;
   /** Whether the call has waited in line at its peer, which finishes it while it drains. */
-  readonly isBegun?: true;
+  readonly hasWaited?: boolean;
   /** The value that observers see while the holder leads; absent outside of an election. */
   readonly value?: string;
   /** The claims that the caller holds meanwhile; absent for none. */
   readonly holding?: readonly ClaimId[];
   /** Whether `holding` is what the async context tells, and not what the caller says. */
   readonly isGuess?: true;
-  /** The claims of which one is enough, this one among them; absent where no other will do. */
-  readonly alternatives?: readonly ClaimId[];
 }
 
 /** What a call of `locks.request` asks for. */
@@ -133,7 +131,7 @@ export function webLocksRequestOf(name: unknown, options: unknown): WebLocksRequ
  *
  * @throws `TypeError`
  */
-export function anyRequestsOf(requests: unknown, options: unknown): readonly ClaimRequest[] {
+export function anyRequestOf(requests: unknown, options: unknown): ClaimRequest {
   const raw = optionsOf(options, act, anyOptions);
   return alternativesOf(requests, raw, timeoutOf(raw.timeout));
 }
@@ -143,12 +141,12 @@ export function anyRequestsOf(requests: unknown, options: unknown): readonly Cla
  *
  * @throws `TypeError`
  */
-export function tryAnyRequestsOf(requests: unknown, options: unknown): readonly ClaimRequest[] {
+export function tryAnyRequestOf(requests: unknown, options: unknown): ClaimRequest {
   return alternativesOf(requests, optionsOf(options, act, tryOptions), 0);
 }
 
 /** What a claim asks for, as the end of a sentence. */
-export function describeWanted({ isAny, resources }: ClaimRequest): string {
+export function describeRequest({ isAny, resources }: ClaimRequest): string {
   const names = describeNames(namesOf(resources));
   return isAny && resources.length > 1 ? `any of ${names}` : names;
 }
@@ -167,11 +165,7 @@ export function modeOfAll(resources: readonly Resource[]): Mode {
   return resources.some(({ mode }) => mode === 'exclusive') ? 'exclusive' : 'shared';
 }
 
-function alternativesOf(
-  requests: unknown,
-  raw: RawOptions,
-  timeoutMs: number,
-): readonly ClaimRequest[] {
+function alternativesOf(requests: unknown, raw: RawOptions, timeoutMs: number): ClaimRequest {
   if (!Array.isArray(requests)) {
     return refuse(act, 'the names to choose from must be an array', requests);
   }
@@ -182,8 +176,7 @@ function alternativesOf(
       requests.length,
     );
   }
-  const all = claimOf(requests, raw, timeoutMs);
-  return all.resources.map((resource) => ({ ...all, resources: [resource] }));
+  return { ...claimOf(requests, raw, timeoutMs), isAny: true };
 }
 
 function claimOf(request: unknown, raw: RawOptions, timeoutMs: number): ClaimRequest {

@@ -6,28 +6,24 @@ import type { Lock } from '../api/lock.ts';
 import type { Locks, LocksSnapshot, QueryOptions } from '../api/web-locks.ts';
 import { unawaited } from '../events/unawaited.ts';
 import { callbackOf } from '../options/call-checks.ts';
-import { unlessAborted } from './acquisitions.ts';
-import { type Holder, hold } from './callback-scope.ts';
-import type { Calls } from './calls.ts';
+import { type LockManager, unlessAborted } from './lock-manager.ts';
 import {
   type ClaimRequest,
   type WebLocksRequest,
   webLocksRequestOf,
   whyNotStolen,
 } from './lock-request.ts';
-
-/** What the callback form needs of its peer. */
-export interface LocksHost {
-  readonly holder: Holder;
-  readonly calls: Pick<Calls, 'allowsStealing' | 'obtain'>;
-  query(options: QueryOptions | undefined): Promise<LocksSnapshot>;
-}
+import type { Queries } from './queries.ts';
 
 export class MeshLocks implements Locks {
-  readonly #host: LocksHost;
+  readonly #manager: LockManager;
+  readonly #queries: Queries;
+  readonly #allowSteal: boolean;
 
-  constructor(host: LocksHost) {
-    this.#host = host;
+  constructor(manager: LockManager, queries: Queries, allowSteal: boolean) {
+    this.#manager = manager;
+    this.#queries = queries;
+    this.#allowSteal = allowSteal;
   }
 
   request<T>(name: string, first: unknown, second?: unknown): Promise<Awaited<T>> {
@@ -38,16 +34,16 @@ export class MeshLocks implements Locks {
     const { options, callback } = callbackOf<Lock | null, T>(first, second);
     const asked = webLocksRequestOf(name, options);
     refuseUnsupported(name, asked);
-    const { calls } = this.#host;
+    const { scope } = this.#manager;
     const { claim, ifAvailable, raw, steal } = asked;
-    const request = steal ? stealing(claim, calls.allowsStealing) : claim;
-    const how = { holding: raw.holding, orNull: ifAvailable };
-    const lock = unlessAborted(claim, await calls.obtain(request, how));
-    return lock === null ? await callback(null) : await hold(this.#host.holder, lock, callback);
+    const request = steal ? stealing(claim, this.#allowSteal) : claim;
+    const complete = scope.withHolding(request, raw.holding);
+    const lock = unlessAborted(claim, await this.#manager.obtain(complete, ifAvailable));
+    return lock === null ? await callback(null) : await scope.runAndRelease(lock, callback);
   }
 
   query(options?: QueryOptions): Promise<LocksSnapshot> {
-    return this.#host.query(options);
+    return this.#queries.query(options);
   }
 }
 

@@ -8,78 +8,70 @@ import type { RoundInfo } from '../../protocol/model/message.ts';
 import type { Looked } from '../../protocol/model/output.ts';
 import type { PeerClosedError } from '../api/errors.ts';
 import type { LockInfo, LocksSnapshot, QueryOptions, QueryScope } from '../api/web-locks.ts';
+import type { PeerContext } from '../core/peer-context.ts';
 import { lockName, nameOf, optionsOf, refuse } from '../options/call-checks.ts';
-import type { Runtime } from '../runtime/runtime.ts';
-import type { Claims } from './lock-manager.ts';
-
-export interface QueriesSetup {
-  /** Of this peer. */
-  readonly id: string;
-  readonly runtime: Pick<Runtime, 'wall'>;
-  readonly core: { look(look: LookNumber, name: string | null): void };
-  readonly claims: Pick<Claims, 'held' | 'waiting'>;
-  /** Of a query that does not say. */
-  readonly scope: QueryScope;
-  /** Why nothing can be asked any more; `undefined` while it can. */
-  closed(): PeerClosedError | undefined;
-}
+import type { LockManager } from './lock-manager.ts';
 
 /** A caller that waits for the answer to a query. */
-interface Asker {
-  readonly resolve: (looked: Looked) => void;
+interface Caller {
+  readonly resolve: (reply: Looked) => void;
   readonly reject: (error: unknown) => void;
 }
 
 /** A query that the voters have not answered yet. Later callers wait for the next query. */
 interface Open {
-  readonly look: LookNumber;
-  readonly askers: readonly Asker[];
-  readonly next: Asker[];
+  readonly id: LookNumber;
+  readonly callers: readonly Caller[];
+  readonly next: Caller[];
 }
 
 export class Queries {
-  readonly #setup: QueriesSetup;
+  readonly #context: PeerContext;
+  readonly #manager: LockManager;
   /** By the name that is asked about, or `null` for all: one at a time, since answers are large. */
   readonly #open = new Map<string | null, Open>();
   #last = 0;
 
-  constructor(setup: QueriesSetup) {
-    this.#setup = setup;
+  constructor(context: PeerContext, manager: LockManager) {
+    this.#context = context;
+    this.#manager = manager;
   }
 
   /** @throws `TypeError` for impossible options; {@link PeerClosedError} */
   async query(options: QueryOptions | undefined): Promise<LocksSnapshot> {
-    const { name, scope = this.#setup.scope } = checked(options);
+    const { name, scope = this.#context.options.queryScope } = checked(options);
     if (scope === 'local') return this.#local(name);
-    const error = this.#setup.closed();
-    if (error !== undefined) throw error;
-    return this.#snapshotOf(await this.#look(name), name);
+    const { life } = this.#context;
+    if (life.state !== 'open') throw life.closedError('Cannot query');
+    return this.#snapshotOf(await this.#enqueue(name), name);
   }
 
-  onLooked(looked: Looked): void {
-    for (const [name, { look, askers, next }] of this.#open) {
-      if (look !== looked.look) continue;
+  onReply(reply: Looked): void {
+    for (const [name, { id, callers, next }] of this.#open) {
+      if (id !== reply.look) continue;
       this.#open.delete(name);
-      for (const { resolve } of askers) resolve(looked);
+      for (const { resolve } of callers) resolve(reply);
       if (next.length > 0) this.#ask(name, next);
       return;
     }
   }
 
   /** The core is a new one, which knows of nothing. */
-  askAgain(): void {
-    for (const [name, { look }] of [...this.#open]) this.#setup.core.look(look, name);
-  }
-
-  giveUp(error: unknown): void {
-    const all = [...this.#open.values()];
-    this.#open.clear();
-    for (const { askers, next } of all) {
-      for (const { reject } of [...askers, ...next]) reject(error);
+  onRestarted(): void {
+    for (const [name, { id }] of [...this.#open]) {
+      this.#manager.core.driver.tell({ type: 'look', look: id, name });
     }
   }
 
-  #look(name: string | null): Promise<Looked> {
+  close(error: unknown): void {
+    const all = [...this.#open.values()];
+    this.#open.clear();
+    for (const { callers, next } of all) {
+      for (const { reject } of [...callers, ...next]) reject(error);
+    }
+  }
+
+  #enqueue(name: string | null): Promise<Looked> {
     return new Promise((resolve, reject) => {
       const open = this.#open.get(name);
       if (open === undefined) this.#ask(name, [{ resolve, reject }]);
@@ -87,30 +79,28 @@ export class Queries {
     });
   }
 
-  #ask(name: string | null, askers: readonly Asker[]): void {
+  #ask(name: string | null, callers: readonly Caller[]): void {
     this.#last += 1;
-    const look = lookNumber(this.#last);
-    this.#open.set(name, { look, askers, next: [] });
-    this.#setup.core.look(look, name);
+    const id = lookNumber(this.#last);
+    this.#open.set(name, { id, callers, next: [] });
+    this.#manager.core.driver.tell({ type: 'look', look: id, name });
   }
 
-  #local(wanted: string | null): LocksSnapshot {
-    const { claims, id: clientId } = this.#setup;
-    const isWanted = ({ name }: { readonly name: string }): boolean => {
-      return wanted === null || name === wanted;
+  #local(onlyName: string | null): LocksSnapshot {
+    const clientId = this.#context.options.id;
+    const matches = ({ name }: { readonly name: string }): boolean => {
+      return onlyName === null || name === onlyName;
     };
     return {
-      held: claims.held().flatMap(({ resources, acquiredAt, token }) =>
-        resources.filter(isWanted).map((resource): LockInfo => {
+      held: [...this.#manager.held.values()].flatMap(({ resources, acquiredAt, token }) =>
+        resources.filter(matches).map((resource): LockInfo => {
           return { ...resource, clientId, since: acquiredAt, token };
         }),
       ),
-      pending: claims
-        .waiting()
-        .flatMap(({ request, since }) =>
-          request.resources
-            .filter(isWanted)
-            .map((resource): LockInfo => ({ ...resource, clientId, since })),
+      pending: this.#manager
+        .waitingClaims()
+        .flatMap(({ resources, since }) =>
+          resources.filter(matches).map((resource): LockInfo => ({ ...resource, clientId, since })),
         ),
       unanswered: [],
       truncated: false,
@@ -121,18 +111,18 @@ export class Queries {
    * This peer knows its own claims for certain: voters may know too little of them, or too much.
    * Voters know where in line they wait.
    */
-  #snapshotOf({ sights, unanswered, isCut }: Looked, wanted: string | null): LocksSnapshot {
-    const wall = Math.floor(this.#setup.runtime.wall());
-    const own = this.#local(wanted);
+  #snapshotOf({ sights, unanswered, isCut }: Looked, onlyName: string | null): LocksSnapshot {
+    const wall = Math.floor(this.#context.runtime.wall());
+    const own = this.#local(onlyName);
     const ownWaiting = byName(own.pending);
     const { held } = own;
     const pending: LockInfo[] = [];
-    for (const sight of sights) {
-      const { heldForMs, peer: clientId, resources, token } = sight;
-      const since = sinceOf(sight, wall);
+    for (const round of sights) {
+      const { heldForMs, peer: clientId, resources, token } = round;
+      const since = sinceOf(round, wall);
       for (const resource of resources) {
-        if (wanted !== null && resource.name !== wanted) continue;
-        if (clientId !== this.#setup.id) {
+        if (onlyName !== null && resource.name !== onlyName) continue;
+        if (clientId !== this.#context.options.id) {
           if (heldForMs === null) pending.push({ ...resource, clientId, since });
           else held.push({ ...resource, clientId, since, token });
         } else if (heldForMs === null) {

@@ -10,7 +10,7 @@ import type { Permit, PermitOptions, Semaphore, TryPermitOptions } from '../api/
 import { unawaited } from '../events/unawaited.ts';
 import { callbackOf, type NameKind, nameOf, refuse } from '../options/call-checks.ts';
 import { describeValue, isRecord } from '../options/option-checks.ts';
-import { alternativesMax, anyRequestsOf } from './lock-request.ts';
+import { alternativesMax, anyRequestOf } from './lock-request.ts';
 import type { PermitLines } from './permit-lines.ts';
 
 /** The part of a peer that grants one of several locks. */
@@ -114,7 +114,7 @@ function checkOptions(
   names: readonly string[],
 ): asserts options is PermitOptions | undefined {
   refuseMode(options);
-  anyRequestsOf(names, options);
+  anyRequestOf(names, options);
 }
 
 /** Shared by all, a permit would be no bound. */

@@ -5,6 +5,7 @@
 
 import { tracingChannel } from 'node:diagnostics_channel';
 import type { AcquireTrace } from '../api/events.ts';
+import { type ClaimRequest, modeOfAll, namesOf } from './lock-request.ts';
 
 const acquiring = tracingChannel<AcquireTrace, AcquireTrace>('lockmesh:acquire');
 
@@ -20,7 +21,11 @@ export function isTraced(): boolean {
   );
 }
 
-/** Runs `acquire` under a trace. */
-export function traceAcquire<T>(trace: AcquireTrace, acquire: () => Promise<T>): Promise<T> {
+export function traceAcquire<T>(
+  peer: string,
+  { resources }: ClaimRequest,
+  acquire: () => Promise<T>,
+): Promise<T> {
+  const trace = { peer, names: namesOf(resources), mode: modeOfAll(resources) };
   return acquiring.tracePromise(acquire, trace);
 }

@@ -1,0 +1,39 @@
+/**
+ * The objects that all parts of one peer share. They outlive a restart of its core.
+ */
+
+import { type LockmeshError, PeerClosedError } from '../api/errors.ts';
+import type { Log } from '../events/log.ts';
+import type { Warner } from '../events/warnings.ts';
+import type { ResolvedOptions } from '../options/resolve-options.ts';
+import type { Runtime } from '../runtime/runtime.ts';
+import type { DurableState } from './durable-state.ts';
+
+export interface PeerContext {
+  readonly options: ResolvedOptions;
+  readonly runtime: Runtime;
+  readonly durable: DurableState;
+  readonly log: Log;
+  readonly warner: Warner;
+  readonly life: Readonly<Life>;
+}
+
+/**
+ * The life cycle of a peer. Only `MeshPeer` changes it.
+ *
+ *     open ──close({ drain })──▶ draining ──▶ closing ──▶ closed
+ *       └──close(), a bug, or another process with this id──▶ closing
+ */
+export class Life {
+  state: 'open' | 'draining' | 'closing' | 'closed' = 'open';
+  /** Why the peer closed by itself. */
+  failure: LockmeshError | undefined;
+
+  /** @param act the start of the message, such as `Cannot query` */
+  closedError(act: string): PeerClosedError {
+    const cause = this.failure;
+    if (cause === undefined) return new PeerClosedError(`${act}: the peer was closed`);
+    const message = `${act}: the peer closed because of a fault. See error.cause`;
+    return new PeerClosedError(message, { cause });
+  }
+}

@@ -1,0 +1,36 @@
+/**
+ * A lock manager for tests that play the core themselves.
+ */
+
+import type { Core } from '../../src/peer/core/core-supervisor.ts';
+import { Life } from '../../src/peer/core/peer-context.ts';
+import { Emitter } from '../../src/peer/events/emitter.ts';
+import { Log } from '../../src/peer/events/log.ts';
+import { Warner } from '../../src/peer/events/warnings.ts';
+import { LockManager } from '../../src/peer/locks/lock-manager.ts';
+import { resolveOptions } from '../../src/peer/options/resolve-options.ts';
+import { timeMs, wallMs } from '../../src/protocol/model/ids.ts';
+import { World } from './world.ts';
+
+/** @param tell receives the inputs for the core */
+export function lockManagerOn(tell: Core['driver']['tell']): LockManager {
+  const log = new Log(false, {});
+  const driver = {
+    tell,
+    time: { now: timeMs(1), wall: wallMs(1) },
+    interruption: null,
+    sent: () => Promise.resolve(),
+    holds: () => true,
+    validForMs: () => 1,
+  };
+  return new LockManager({
+    options: resolveOptions({}),
+    runtime: new World().runtime('local'),
+    log,
+    warner: new Warner(log, new Emitter(() => {}), () => 1),
+    life: new Life(),
+    core: { driver },
+    voters: () => [],
+    onLost: () => {},
+  });
+}
