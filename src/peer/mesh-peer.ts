@@ -74,7 +74,7 @@ export class MeshPeer implements Peer {
   readonly #singletons: Singletons;
   readonly #permitLines: PermitLines;
   readonly #unreleased: Unreleased | null;
-  /** Leaves the other peers without `voters`. */
+  /** Removes this peer from the list of peers that have no `voters`. */
   #leaveLonePeers: (() => void) | undefined;
   #closing: Promise<void> | undefined;
 
@@ -314,7 +314,7 @@ export class MeshPeer implements Peer {
     }
   }
 
-  /** The state file cannot be written, or can again: this voter votes only while it can. */
+  /** A voter votes only while it can write its state file. */
   #onFault(): void {
     const canWrite = this.#durable.fault === null;
     if (this.#core.driver.voterState(this.#options.id) === 'voting') {
@@ -330,7 +330,7 @@ export class MeshPeer implements Peer {
     this.#emitter.emit(isReady ? 'ready' : 'unready');
   }
 
-  /** The peer cannot go on: what it holds is lost, and its application is told. */
+  /** Closes the peer after a fault. All its locks are lost, and all its calls reject. */
   #fail(error: LockmeshError): void {
     if (this.#life.failure !== undefined || this.#life.state === 'closed') return;
     this.#life.failure = error;

@@ -1,6 +1,5 @@
 /**
- * What an application waits for, where time acts while it gives up: a claim is granted in the very
- * step in which another is withdrawn.
+ * The lock manager on a core that grants a claim in the same step in which another is withdrawn.
  */
 
 import { expect, test } from 'vitest';
@@ -9,7 +8,7 @@ import type { LockManager } from '../../src/peer/locks/lock-manager.ts';
 import { type ClaimId, claimId, roundNumber, stamp } from '../../src/protocol/model/ids.ts';
 import { lockManagerOn } from '../harness/lock-manager.ts';
 
-/** Grants whatever is asked for and not yet released when anything is released. */
+/** Each release grants all open claims. */
 class Core {
   readonly open = new Set<ClaimId>();
   readonly #granted = new Set<ClaimId>();
@@ -23,7 +22,7 @@ class Core {
     for (const other of this.open) this.grant(other, 1);
   }
 
-  /** The next one knows of nothing. */
+  /** A new core has no claims. */
   restart(): void {
     this.open.clear();
     this.#granted.clear();

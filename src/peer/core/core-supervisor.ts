@@ -1,7 +1,6 @@
 /**
- * Keeps one driver running: that of the present incarnation. When others have heard of a newer
- * incarnation of this peer than the one that runs, it makes way for a newer one still. So it does
- * when its hybrid clock is too far ahead (rule 7.6).
+ * Keeps one core running. Replaces the core with a newer incarnation if other peers know a later
+ * start of this peer, or if the hybrid clock is too far ahead (rule 7.6).
  */
 
 import { stampAt } from '../../protocol/model/clock.ts';
@@ -34,7 +33,7 @@ export class CoreSupervisor implements Core {
   readonly #context: PeerContext;
   readonly #events: SupervisorEvents;
   driver: Driver;
-  /** The start or restart that is under way, or the last one. Never rejects. */
+  /** The latest start or restart. Never rejects. */
   #starting: Promise<void> = Promise.resolve();
   #closing: Promise<void> | undefined;
 
@@ -45,7 +44,7 @@ export class CoreSupervisor implements Core {
   }
 
   /**
-   * Makes the incarnation durable, then shows it to others.
+   * Saves the incarnation before other peers can see it.
    *
    * @throws {ConfigError} when it cannot listen, or the state file cannot be written
    */
@@ -55,7 +54,7 @@ export class CoreSupervisor implements Core {
     await started;
   }
 
-  /** Sends what waits, and closes all links. Never rejects. */
+  /** Sends the waiting messages, and closes all links. Never rejects. */
   close(): Promise<void> {
     this.#closing ??= this.#starting.then(() => this.driver.close());
     return this.#closing;
@@ -71,11 +70,11 @@ export class CoreSupervisor implements Core {
     });
   }
 
-  /** Rule 7.6: if it is this peer's own clock, the next incarnation starts at the wall clock. */
+  /** The next incarnation starts at the wall clock (rule 7.6). */
   #onClockAhead(aheadMs: number): void {
     const { durable, runtime } = this.#context;
     const old = this.driver;
-    // The core has more to say of this step: a new one must not be taken for it.
+    // This step may have more outputs, which must not count as outputs of the new core.
     runtime.endOfTurn(() => {
       if (this.driver !== old) return;
       durable.setBack(stampAt(wallMs(Math.floor(runtime.wall()) + aheadMs + turnMs)));
@@ -114,8 +113,8 @@ export class CoreSupervisor implements Core {
 }
 
 /**
- * Greater than that of every earlier start: by the state file for certain, else by the wall clock,
- * with some chance added for starts within one millisecond.
+ * A number greater than that of every earlier start. A state file guarantees this. Without one, the
+ * wall clock decides, plus a random part for starts within one millisecond.
  */
 function firstIncarnation({ durable, runtime }: PeerContext): Incarnation {
   const byClock =

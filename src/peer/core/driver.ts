@@ -1,11 +1,10 @@
 /**
- * Runs one core for one incarnation: hands inputs to it, carries out what it asks, and owns the one
- * timer.
+ * Runs the core of one incarnation: gives it inputs, carries out its outputs, and owns the timer.
  *
  *     links, calls, timer ──▶ tell ──▶ node.step ──▶ outputs, in order ──▶ links, events
  *
- * All that happens in one turn of the event loop leaves at its end, one frame for each peer. A bug
- * of the core ends this driver and nothing else: `onCrash`, once, and then silence.
+ * The messages of one turn of the event loop are sent at its end, in one frame for each peer. A bug
+ * in the core ends only this driver, which then calls `onCrash` once.
  */
 
 import { unreachable } from '../../protocol/model/assert.ts';
@@ -56,7 +55,7 @@ export interface DriverEvents {
 interface Departure {
   readonly sent: Promise<void>;
   readonly resolve: () => void;
-  /** Whether other messages waited already. These may take long: the releases wait one turn. */
+  /** Whether older messages were waiting. They may take long, so `sent` waits only one turn. */
   readonly isBehind: boolean;
 }
 
@@ -77,7 +76,7 @@ export class Driver implements WatchedCore {
   /** The outputs of steps that listeners caused while earlier outputs were carried out. */
   readonly #laterOutputs: Output[] = [];
   #isCarryingOut = false;
-  /** When the core was last told of anything. */
+  /** The time of the latest step. */
   #lastTime: Time;
   readonly #interruptions: Interruptions;
   /** When this driver should run next, unless something happens before. */
@@ -126,7 +125,7 @@ export class Driver implements WatchedCore {
     );
   }
 
-  /** Where it listens, once started; `null` if it does not. */
+  /** The address of the listener; `null` before the start, or without a listener. */
   get url(): string | null {
     return this.#links.url;
   }
@@ -169,7 +168,7 @@ export class Driver implements WatchedCore {
     return this.#lastTime;
   }
 
-  /** What has ended leases lately although the network works; `null` if nothing has. */
+  /** A recent pause or clock jump that may have ended leases. */
   get interruption(): Interruption | null {
     return this.#interruptions.recent();
   }
@@ -182,7 +181,7 @@ export class Driver implements WatchedCore {
     return this.#node.sizes;
   }
 
-  /** How long it stays held if nothing more is heard, in milliseconds; 0 if it is not. */
+  /** How long the claim stays held if no voter renews it; 0 if the claim is not held. */
   validForMs(claim: ClaimId): number {
     return this.#hasEnded ? 0 : this.#node.validForMs(claim, this.#time());
   }
@@ -195,7 +194,7 @@ export class Driver implements WatchedCore {
     return this.#links.status();
   }
 
-  /** Sends what waits, tells no more, and closes all links. Never rejects. */
+  /** Sends the waiting messages, and closes all links. Never rejects. */
   async close(): Promise<void> {
     this.tell({ type: 'retire' });
     this.#guard(() => {
@@ -203,9 +202,9 @@ export class Driver implements WatchedCore {
     });
     this.#end(null);
     const closed = this.#links.close();
-    // Connections that do not close by themselves are cut in time.
+    // The timer cuts the connections that do not close by themselves.
     this.#alarm.set(this.#links.nextWakeMs());
-    // What closing meets has no more listeners: the sockets are gone either way.
+    // An error does not matter here, because the sockets are gone either way.
     await closed.catch(() => {});
     this.#alarm.cancel();
   }
@@ -248,7 +247,7 @@ export class Driver implements WatchedCore {
     this.tell({ type: 'link-down', peer });
   }
 
-  /** @returns whether anything came of it */
+  /** @returns whether the step had outputs */
   #step(input: Input): boolean {
     const time = this.#time();
     this.#lastTime = time;
@@ -304,7 +303,7 @@ export class Driver implements WatchedCore {
     }
   }
 
-  /** The other end is told by how much; that the link is of no use comes next. */
+  /** Closes the link before the core's `unlink` does, so that the reason names the difference. */
   #onClockAhead({ peer, aheadMs }: ClockAhead): void {
     if (peer === this.peer) return this.#events.onClockAhead(aheadMs);
     const detail = `clock of ${peer} is ${aheadMs} ms ahead of the wall clock of ${this.peer}`;
@@ -313,7 +312,7 @@ export class Driver implements WatchedCore {
     warner.warnSeldom(clockAheadWarning(peer, { aheadMs, allowedMs: options.maxClockAheadMs }));
   }
 
-  /** Something happened: at the end of this turn, what waits is sent and the timer is set. */
+  /** Sends the waiting messages and sets the timer, at the end of this turn. */
   #openTurn(): void {
     if (this.#isTurnOpen || this.#hasEnded) return;
     this.#isTurnOpen = true;
@@ -334,7 +333,7 @@ export class Driver implements WatchedCore {
     const { full } = this.#links;
     const hasSent = this.#step({ type: 'flush', ...(full.size > 0 && { full: [...full] }) });
     this.#isBehind = this.#node.unsent;
-    // The rest leaves in later turns; if all its links are full, once they have drained.
+    // Later turns send the remaining messages. Full links must drain first.
     const goesOn = hasSent && this.#isBehind;
     if (goesOn) this.#openTurn();
     if (!goesOn || this.#departure?.isBehind === true) this.#depart();
@@ -377,7 +376,7 @@ export class Driver implements WatchedCore {
     };
   }
 
-  /** Whatever throws below is a bug of ours: this driver ends, the host lives on. */
+  /** An exception in `act` is a bug in lockmesh. It ends this driver, and not the process. */
   #guard(act: () => void): void {
     if (this.#hasEnded) return;
     try {

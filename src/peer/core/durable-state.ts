@@ -1,6 +1,6 @@
 /**
- * What a peer remembers across restarts: its incarnation and, as a voter, the high-water mark of
- * its tokens (rule 7.5). Without storage it remembers nothing, and rests on the wall clock.
+ * The values that a peer keeps across restarts: its incarnation and, as a voter, the high-water
+ * mark of its tokens (rule 7.5). Without storage, the peer relies on the wall clock.
  */
 
 import { createHash } from 'node:crypto';
@@ -12,7 +12,7 @@ import { isRecord, refuse } from '../options/option-checks.ts';
 import type { ResolvedOptions } from '../options/resolve-options.ts';
 import type { Storage } from '../runtime/runtime.ts';
 
-/** The form of the content; another one is refused rather than guessed at. */
+/** The format of the file. A file of another format is refused. */
 const contentVersion = 1;
 
 export class DurableState {
@@ -34,16 +34,16 @@ export class DurableState {
   }
 
   /**
-   * Reads what an earlier start has left.
+   * Reads the state of the last start.
    *
-   * @throws {ConfigError} when it cannot be read, or is not ours: to start without it could let
-   * tokens go back
+   * @throws {ConfigError} if the file is unreadable or belongs to another peer. A start without the
+   * state could let tokens decrease
    */
   static async load(
     storage: Storage | null,
     { id, mesh }: Pick<ResolvedOptions, 'id' | 'mesh'>,
   ): Promise<DurableState> {
-    // This text is in files: with another one, they would be refused.
+    // Do not change this text: existing state files contain it.
     const owner = `peer ${id} of mesh ${mesh.name}`;
     if (storage === null) return new DurableState(storage, owner, nothing);
     try {
@@ -54,28 +54,28 @@ export class DurableState {
     }
   }
 
-  /** Of the last start; 0 when that is not known. */
+  /** The incarnation of the last start; 0 if unknown. */
   get incarnation(): Incarnation {
     return this.#incarnation;
   }
 
   /**
-   * The mark from which the next start goes on: the durable one, unless the clock was set back;
-   * `null` without storage.
+   * The first mark of the next core: the saved mark, unless the clock was set back. `null` without
+   * storage.
    */
   get mark(): Stamp | null {
     if (this.#storage === null) return null;
     return this.#setBackFrom === undefined ? this.#mark : noStamp;
   }
 
-  /** Where the hybrid clock stood when it was set back; `undefined` if it was not. */
+  /** The value of the hybrid clock before it was set back, if it was. */
   get setBackFrom(): Stamp | undefined {
     return this.#setBackFrom;
   }
 
   /**
-   * The next start in this process goes on from the wall clock (rule 7.6). The durable mark stays
-   * until a voter out of recovery asks for another: a crash before that forgets nothing.
+   * Makes the next core in this process start at the wall clock (rule 7.6). The saved mark stays
+   * until the recovered voter saves a new mark, so an earlier crash loses nothing.
    */
   setBack(from: Stamp): void {
     this.#setBackFrom = greater(greater(from, this.#mark), this.#setBackFrom ?? noStamp);
@@ -86,7 +86,7 @@ export class DurableState {
     return this.#fault;
   }
 
-  /** Makes a new start durable. Resolves once it is; rejects when it cannot be. */
+  /** Saves a new incarnation. */
   begin(next: Incarnation): Promise<void> {
     return this.#enqueue(async () => {
       await this.#save({ incarnation: next, mark: this.#mark });
@@ -94,7 +94,7 @@ export class DurableState {
     });
   }
 
-  /** Makes a greater mark durable. Resolves once it is; rejects when it cannot be. */
+  /** Saves a greater mark. */
   raise(mark: Stamp): Promise<void> {
     return this.#enqueue(async () => {
       await this.#save({ incarnation: this.#incarnation, mark });
@@ -103,7 +103,7 @@ export class DurableState {
     });
   }
 
-  /** One after another: each save writes both values, and must not bring back an older one. */
+  /** Runs one save at a time: each writes both values, and must not restore an older value. */
   #enqueue(change: () => Promise<void>): Promise<void> {
     const done = this.#last.then(change);
     this.#last = done.catch(() => {});
@@ -156,7 +156,7 @@ function contentOf(value: unknown, owner: string): Content {
   if (!isCount(value.incarnation) || !isCount(value.mark))
     return refuseContent('an unknown format');
   const content = { incarnation: incarnation(value.incarnation), mark: stamp(value.mark) };
-  // The first release wrote neither.
+  // The first release of lockmesh wrote neither field.
   if (value.owner === undefined && value.checksum === undefined) return content;
   if (value.checksum !== checksumOf(content, value.owner)) {
     return refuseContent('damaged content (wrong checksum)');
@@ -166,7 +166,7 @@ function contentOf(value: unknown, owner: string): Content {
   return refuse('stateFile', `the state file of ${owner}`, `that of ${value.owner}. ${mend}`);
 }
 
-/** Of a text, because the same values may have other bytes with another version of the codec. */
+/** Hashes text, because another version of the codec may encode the values differently. */
 function checksumOf({ incarnation, mark }: Content, owner: unknown): string {
   const text = JSON.stringify([incarnation, mark, owner]);
   return createHash('sha256').update(text).digest('base64');

@@ -1,6 +1,6 @@
 /**
- * What ends leases although the network works: a pause of this process, or a wall clock that jumps
- * ahead (rule 6.7). The errors of lost locks name it.
+ * Detects pauses of this process and forward jumps of the wall clock. Both end leases although the
+ * network works (rule 6.7). The error of a lost lock names the interruption.
  */
 
 import type { Time } from '../../protocol/model/input.ts';
@@ -40,8 +40,8 @@ export class Interruptions {
   }
 
   /**
-   * The latest one, if it can be why a lease ends now. It took half of that lease or more. If the
-   * lease lasts for longer than the other half, a voter has renewed it since, and then fell silent.
+   * The latest interruption, if it can explain a lease that expires now. It took half a lease or
+   * more. If over half a lease has passed since, a voter has renewed the lease in between.
    */
   recent(): Interruption | null {
     const latest = this.#latest;

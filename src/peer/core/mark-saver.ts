@@ -1,6 +1,6 @@
 /**
- * Makes the high-water marks that the core asks for durable, one save at a time, and tries again
- * where that fails: until it succeeds the core casts no vote that needs it.
+ * Saves the core's high-water marks, one at a time, and retries after a failure. The core casts no
+ * vote that needs an unsaved mark.
  */
 
 import type { Stamp } from '../../protocol/model/ids.ts';
@@ -9,18 +9,17 @@ import type { DurableState } from './durable-state.ts';
 /** Called back later, never from within `save` or `wake`. */
 export interface MarkSaverEvents {
   onSaved(mark: Stamp): void;
-  /** It is tried again at `wakeAtMs`. */
+  /** The next attempt is at `wakeAtMs`. */
   onFailed(error: unknown): void;
 }
 
-/** How long after a failure the next try is. */
 const tryAgainMs = 1_000;
 
 export class MarkSaver {
   readonly #durable: DurableState;
   readonly #clock: { monotonic(): number };
   readonly #events: MarkSaverEvents;
-  /** The greatest mark asked for that is not durable. */
+  /** The greatest mark that still has to be saved. */
   #unsaved: Stamp | undefined;
   #isSaving = false;
   #wakeAtMs: number | undefined;
@@ -38,7 +37,7 @@ export class MarkSaver {
 
   save(mark: Stamp): void {
     this.#unsaved = mark;
-    // A failure that waits for its next try goes on waiting.
+    // After a failure, the new mark waits for the next attempt.
     if (!this.#isSaving && this.#wakeAtMs === undefined) void this.#saveAll();
   }
 

@@ -1,5 +1,5 @@
 /**
- * A picture of a peer and its mesh at one moment, for people and for health checks.
+ * Describes the peer and its voters, for `peer.status()`, errors and warnings.
  */
 
 import { countGroups, groupsWithout } from '../../protocol/model/groups.ts';
@@ -17,7 +17,6 @@ import type { DurableState } from './durable-state.ts';
 /** The most groups without a quorum that a status names. */
 const withoutMax = 100;
 
-/** What a peer knows of the voters, and when. */
 export interface ViewSources {
   readonly options: ResolvedOptions;
   readonly driver: Driver;
@@ -26,7 +25,6 @@ export interface ViewSources {
   readonly wallMs: number;
 }
 
-/** What a status is made of. */
 export interface StatusSources extends ViewSources {
   readonly state: PeerStatus['state'];
   readonly held: number;
@@ -80,14 +78,14 @@ function whyNoVote(voter: VoterStatus, { driver, durable, wallMs }: ViewSources)
     : 'recovers from a restart';
 }
 
-/** How long a voter that recovers stays so at most (rule 7.3); `null` if time does not end it. */
+/** The longest remaining time of a recovery (rule 7.3); `null` if time alone does not end it. */
 function recoveryLeftMs(
   link: LinkStatus | undefined,
   { driver, durable, nowMs, options }: ViewSources,
 ): number | null {
-  // The voters that this one is linked to have the same options, and give way, too (rule 7.7).
+  // Linked voters have the same options as this voter, so they give way, too (rule 7.7).
   if (driver.givesWay) return null;
-  // Another voter began before it was linked.
+  // Another voter started no later than its link.
   const startedMs = link?.sinceMs ?? driver.startedMs;
   const leftMs = startedMs + options.mesh.leaseMs - nowMs;
   const isSelf = link === undefined;
@@ -141,10 +139,10 @@ function describeVoter(
   };
 }
 
-/** Why the way to a voter is not open. */
+/** Why a voter is unreachable. */
 function reasonOf(link: LinkStatus | undefined): string {
   if (link === undefined) return 'never linked';
-  // The link stands, and the voter has not yet greeted on it.
+  // The link is up, but the voter's greeting has not arrived.
   if (link.state === 'up') return 'just linked';
   return link.lastError ?? (link.address === null ? 'it has not connected' : 'dialling');
 }

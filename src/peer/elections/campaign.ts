@@ -1,11 +1,11 @@
 /**
- * Holds a lock again and again, and does some work while it is held: leads.
+ * Acquires the lock of an election, and runs the leader's work under it, one term at a time.
  *
  *     lead ──▶ waits for the lock ──▶ works ──returned, threw──▶ released
  *                   ▲      │            │
  *                   └pause─┘            └──lost, resigned, stopped: signal──▶ finished ──▶ released
  *
- * A work that releases its lock resigns.
+ * If the work releases the lock, the leader resigns.
  */
 
 import type { LeaderWork } from '../api/election.ts';
@@ -23,22 +23,22 @@ export interface CampaignHost extends PeerContext {
   readonly manager: LockManager;
 }
 
-/** What came of having led; `over`: not by the work; `released`: by the work, before its end. */
+/** How a term ended. `over`: lost, resigned or stopped. `released`: the work released the lock. */
 export type Outcome<T> =
   | { readonly state: 'returned'; readonly value: T }
   | { readonly state: 'threw'; readonly error: unknown }
   | { readonly state: 'over' | 'released' };
 
-/** One time of leading. */
+/** The time from a leader's grant to its release. */
 interface Term {
   readonly lock: HeldLock;
-  /** Aborts when it is over before its work is. */
+  /** Aborts if the term ends before the work. */
   readonly end: AbortController;
-  /** Resolves once its work has finished, and the lock is released. */
+  /** Resolves once the work has finished and the lock is released. */
   finished: Promise<unknown>;
 }
 
-/** After a claim that failed: the mesh may be well again at any moment. */
+/** The pauses after a failed claim are short, because the mesh may recover at any moment. */
 const waits: Waits = { firstMs: 50, maxMs: 1_000 };
 
 export class Campaign {
@@ -52,17 +52,17 @@ export class Campaign {
     this.#claim = { ...claim, signal: this.#stop.signal };
   }
 
-  /** Whether it leads now, by the clock. */
+  /** Whether this campaign holds the lock now, by the clock. */
   get leads(): boolean {
     return this.#term?.lock.held ?? false;
   }
 
-  /** Whether this is called by the work. */
+  /** Whether the caller is the leader's work. */
   get isWithin(): boolean {
     return this.#term !== null && isWithin(this.#term.lock);
   }
 
-  /** Leads once. Rejects with what `stop` is told, and when the peer takes no claims any more. */
+  /** Leads for one term. Rejects with the reason of `stop`, or if the peer has closed. */
   async lead<T>(work: LeaderWork<T>): Promise<Outcome<Awaited<T>>> {
     const lock = await this.#obtain();
     const end = createController();
@@ -70,7 +70,7 @@ export class Campaign {
     lock.lead(() => abort(end, resignedFrom(lock.name)));
     const { signal } = this.#stop;
     if (signal.aborted) abort(end, signal.reason);
-    // What the work does at once is done by a leader.
+    // Set the term first: `leads` must be true from the first line of the work.
     const term: Term = { lock, end, finished: Promise.resolve() };
     this.#term = term;
     const working = this.#work(lock, end.signal, work);
@@ -81,20 +81,20 @@ export class Campaign {
     return outcome;
   }
 
-  /** Gives up what it leads, if it does. Resolves once the work has finished. */
+  /** Ends the current term, if any. Resolves once the work has finished. */
   async endTerm(reason: unknown): Promise<void> {
     if (this.#term === null) return;
     abort(this.#term.end, reason);
     await this.#term.finished;
   }
 
-  /** It leads no more: the work is told, and `lead` rejects once that has finished. */
+  /** Aborts the work's signal. `lead` rejects once the work has finished. */
   stop(reason: unknown): void {
     abort(this.#stop, reason);
     if (this.#term !== null) abort(this.#term.end, reason);
   }
 
-  /** For about so long; rejects as soon as it is stopped. */
+  /** Waits longer after more attempts. Rejects as soon as the campaign stops. */
   pause(grown: Waits, attempts: number): Promise<void> {
     const { signal } = this.#stop;
     const { runtime } = this.#host;
@@ -146,17 +146,17 @@ export class Campaign {
   }
 }
 
-/** Why a term is over that the one who led has given up. */
+/** The abort reason for a leader that resigns. */
 export function resignedFrom(name: string): DOMException {
   return new DOMException(`Resigned from ${describeNames([name])}`, 'AbortError');
 }
 
-/** @returns `released` where the work gave up the lock, before or after it was told to end */
+/** `released` if the work released the lock, before or after its signal aborted. */
 function overBy({ isReleased }: HeldLock): Outcome<never> {
   return isReleased ? released : over;
 }
 
-/** A listener of the signal has nothing to do with the callback within which it is called. */
+/** The signal's listeners must not count as holders of the caller's locks. */
 function abort(controller: AbortController, reason: unknown): void {
   runHoldingNothing(() => controller.abort(reason));
 }

@@ -1,6 +1,5 @@
 /**
- * The elections that a peer takes part in: which of its election objects are told of what the core
- * tells.
+ * The elections that a peer observes. Reports each change of leader to their election objects.
  */
 
 import { stamp } from '../../protocol/model/ids.ts';
@@ -19,11 +18,11 @@ import {
 import type { CampaignHost } from './campaign.ts';
 import { MeshElection } from './mesh-election.ts';
 
-/** All that this peer's application does about one election. */
+/** One election, with all objects that `peer.elect` has returned for it. */
 interface Observed {
   readonly objects: Set<MeshElection>;
   current: Leader | null;
-  /** The greatest token of a leader that was told. */
+  /** The greatest token of a reported leader. */
   floor: number;
 }
 
@@ -53,13 +52,13 @@ export class Elections {
     return election;
   }
 
-  /** Another peer leads in an election, or none is known to. */
+  /** @param leader `null` if no leader is known */
   onLeader(name: string, leader: Leader | null): void {
     const observed = this.#byName.get(name);
     if (observed === undefined) return;
     observed.current = leader;
     if (leader !== null) observed.floor = leader.token;
-    for (const election of [...observed.objects]) election.show(leader);
+    for (const election of [...observed.objects]) election.onLeader(leader);
   }
 
   /** The core ends, so no leader is known. */
@@ -69,14 +68,14 @@ export class Elections {
     }
   }
 
-  /** The core is a new one, which observes nothing. */
+  /** Makes the new core observe the open elections. */
   onRestarted(): void {
     for (const [name, { floor }] of this.#byName) {
       this.#host.manager.core.driver.tell({ type: 'observe', name, floor: stamp(floor) });
     }
   }
 
-  /** Runs reject with `error`. */
+  /** Ends all election objects, and their runs. */
   close(error: LockmeshError): void {
     for (const { objects } of [...this.#byName.values()]) {
       for (const election of [...objects]) election.end(error);
@@ -95,7 +94,7 @@ export class Elections {
     }
     const observed: Observed = { objects: new Set(), current: null, floor: 0 };
     this.#byName.set(name, observed);
-    // What is known at once is told at once.
+    // The core may report a known leader during this call.
     manager.core.driver.tell({ type: 'observe', name, floor: stamp(0) });
     return observed;
   }

@@ -1,5 +1,5 @@
 /**
- * One election object of an application: campaigns where it is told to, and passes on who leads.
+ * The object that `peer.elect` returns. It reports the leader, and campaigns during `run`.
  */
 
 import type {
@@ -21,9 +21,7 @@ import { Campaign, type CampaignHost, resignedFrom } from './campaign.ts';
 
 export interface MeshElectionSetup extends CampaignHost {
   readonly claim: ClaimRequest;
-  /** The current leader. */
   readonly current: Leader | null;
-  /** It is closed, and no longer to be told who leads. */
   onClosed(election: MeshElection): void;
 }
 
@@ -35,7 +33,7 @@ export class MeshElection implements Election {
   #campaign: Campaign | null = null;
   /** The last run. Never rejects. */
   #running: Promise<unknown> = Promise.resolve();
-  /** Why it is closed; `undefined` while it is open. */
+  /** Why this object is closed; `undefined` while it is open. */
   #closedBy: unknown;
 
   constructor(setup: MeshElectionSetup) {
@@ -79,7 +77,7 @@ export class MeshElection implements Election {
       return await running;
     } catch (error) {
       if (this.#closedBy === undefined || !isClosedByProgram(error)) throw error;
-      // Types say what the work returns: as released, and true for work that returns nothing.
+      // The public type has no `undefined`. The cast is exact for work that returns nothing.
       return undefined as Awaited<T>;
     }
   }
@@ -116,14 +114,14 @@ export class MeshElection implements Election {
     return this;
   }
 
-  /** Another peer leads, or none is known to. */
-  show(leader: Leader | null): void {
+  /** @param leader `null` if no leader is known */
+  onLeader(leader: Leader | null): void {
     if (this.#closedBy !== undefined) return;
     this.#current = leader;
     this.#listeners.call(leader);
   }
 
-  /** It looks no more, and a run ends: with `reason`, unless the program closed the peer. */
+  /** Stops observing. An active run rejects with `reason`, unless the program closed the peer. */
   end(reason: DOMException | LockmeshError): void {
     if (this.#closedBy !== undefined) return;
     this.#closedBy = reason;
@@ -156,7 +154,7 @@ export class MeshElection implements Election {
   }
 }
 
-/** Whether the program closed the election, or its peer: no fault did. */
+/** Whether the program, and not a fault, closed the election or its peer. */
 function isByProgram(reason: unknown): boolean {
   return reason instanceof DOMException || isClosedByProgram(reason);
 }

@@ -46,7 +46,7 @@ export class Singletons {
       : this.#perFire(name, work, options);
   }
 
-  /** Ends what runs always; its signal aborts with `error`. New fires are refused. */
+  /** Aborts the work of standing singletons with `error`. New fires are refused. */
   close(error: LockmeshError): void {
     this.#isClosed = true;
     for (const standing of this.#standing) standing.end(error);
@@ -124,14 +124,14 @@ export class Singletons {
     return standing;
   }
 
-  /** `null` if another instance has won it. */
+  /** `null` if another instance has won the fire. */
   async #win(name: string): Promise<Win | null> {
     const lock = await this.#take(name);
     return lock === null ? null : new Win(this.#host, lock);
   }
 
   #take(name: string): Promise<HeldLock | null> {
-    // What is kept after its release would be granted to this peer again.
+    // A cached lock would be granted to this peer again.
     return this.#host.manager.tryAcquire(name, { linger: 0 });
   }
 }
@@ -143,7 +143,7 @@ class Win {
   readonly #onOver: () => void;
   readonly #alarm: Alarm;
   #running = 0;
-  /** Until when it is remembered, by the monotonic clock. */
+  /** Until when the fire is remembered, by the monotonic clock. */
   #until = 0;
 
   constructor(host: CampaignHost, lock: HeldLock, onOver: () => void = () => {}) {
@@ -191,7 +191,7 @@ class Win {
 
 const act = 'make a singleton';
 
-/** Any time, with its mark, has fewer. */
+/** Room in a lock's name for `@` and the time of a fire. */
 const fireBytesMax = 32;
 
 const firedName: NameKind = Object.freeze({
@@ -210,7 +210,7 @@ const cronKey: NameKind = Object.freeze({
   bytesMax: nameBytesMax - cron.length,
 });
 
-/** When it was due, in the name of its lock; `null` if that is not said. */
+/** The due time of a fire, for the name of its lock; `null` if the fire has no time. */
 function timeOf(fire: Fire | undefined): number | string | null {
   if (fire === undefined || isUntimed(fire)) return null;
   const at: unknown = isRecord(fire) && 'date' in fire ? fire.date : fire;
@@ -229,7 +229,7 @@ function isDateLike(value: unknown): value is DateLike {
   return isRecord(value) && typeof value.getTime === 'function';
 }
 
-/** Whether the work is to run always. @throws `TypeError` if that is not said */
+/** Whether `per` is `always`. @throws `TypeError` for an invalid `work` or `per` */
 function isStanding(work: unknown, options: unknown): work is LeaderWork<unknown> {
   if (typeof work !== 'function') refuse(act, 'the work must be a function', work);
   const per = isRecord(options) ? options.per : options;

@@ -11,7 +11,7 @@ import { describeNames } from '../options/call-checks.ts';
 import { runHoldingNothing } from '../runtime/reentrancy.ts';
 import { Campaign, type CampaignHost } from './campaign.ts';
 
-/** Between one run and the next, which may be on another instance by then. */
+/** The pauses between runs. Another instance may take over during a pause. */
 const waits: Waits = { firstMs: 100, maxMs: 10_000 };
 
 export class StandingSingleton implements RunningSingleton {
@@ -59,7 +59,7 @@ export class StandingSingleton implements RunningSingleton {
         await this.#campaign.pause(waits, attempts);
       }
     } catch {
-      // It was stopped, or the peer takes no more claims, and says why by itself.
+      // The singleton was stopped, or the peer has closed. The peer reports its own faults.
     }
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Where a program has made a call: the frames of the stack that are not of this library.
+ * Finds the application's frames in the stack of a call.
  */
 
 /** A stack that V8 formats when it is first read. Until then it may keep objects of the caller. */
@@ -10,7 +10,6 @@ export interface CallSite {
 /** Enough for the calls within this library, and a few around them. */
 const framesMax = 20;
 
-/** How many frames are told. */
 const shownMax = 3;
 
 export function captureCallSite(): CallSite {

@@ -1,6 +1,5 @@
 /**
- * Turns what the core says of a claim that failed, and what the links know of the voters, into the
- * error that the caller gets.
+ * Makes the errors for failed claims and lost locks, from the core's report and the voters' state.
  */
 
 import { unreachable } from '../../protocol/model/assert.ts';
@@ -25,7 +24,6 @@ import { type Candidate, describeMissing, describeMs } from '../events/missing-q
 import { describeNames } from '../options/call-checks.ts';
 import { type ClaimRequest, describeRequest, namesOf } from './lock-request.ts';
 
-/** What the error says besides the failure itself. */
 export interface FailureContext {
   readonly request: ClaimRequest;
   readonly quorum: number;
@@ -38,11 +36,11 @@ export interface FailureContext {
   readonly wallMs: number;
 }
 
-/** Whether the claim found the lock taken, rather than the mesh out of order. */
+/** Whether the claim failed because the lock is taken, and not because voters are missing. */
 export function isBusy(failure: Failure, quorum: number): boolean {
   if (failure.reason !== 'busy' && failure.reason !== 'timeout') return false;
   const { ahead, voters } = failure.standing;
-  // A voter names no claim ahead, and casts no vote all the same: it cannot vote.
+  // If a voter reports no claim ahead and still casts no vote, the voter cannot vote.
   const isTaken = ahead > 0 || voters.some(({ answer }) => answer === 'busy');
   if (failure.reason === 'busy' && isTaken) return true;
   return groupWithoutQuorum(failure.standing, quorum) === undefined;
@@ -62,7 +60,7 @@ export function errorOf(failure: Failure, context: FailureContext): LockmeshErro
   switch (failure.reason) {
     case 'busy':
     case 'timeout':
-      // A try that cannot tell whether it would have to wait: the mesh is out of order.
+      // Too few voters answered a non-blocking claim to know whether the lock is taken.
       return context.request.patience === 'try' && !isBusy(failure, context.quorum)
         ? noQuorumError(failure.standing, context)
         : timeoutError(failure.standing, context);
@@ -78,13 +76,11 @@ export function errorOf(failure: Failure, context: FailureContext): LockmeshErro
   }
 }
 
-/** What is behind a loss. */
 export interface LossContext {
   readonly cause?: unknown;
   readonly interruption?: Interruption | null;
 }
 
-/** The error that a lock ends with when it is lost. */
 export function lostError(
   lock: { readonly names: readonly string[]; readonly token: number },
   reason: LostReason,
@@ -126,18 +122,18 @@ export function reentrantError(name: string): ReentrantError {
   return new ReentrantError(message, { held: name });
 }
 
-/** The same, if only the callback around the call tells what the caller holds. */
+/** The error of a call for a lock that the callback around the call holds. */
 function guessedReentrantError(holds: readonly string[], request: ClaimRequest): ReentrantError {
   const names = namesOf(request.resources);
   const held = holds.find((name) => names.includes(name)) ?? holds[0] ?? '';
   const message =
-    `Cannot acquire ${describeRequest(request)}: the call waited for one lease or longer within a ` +
-    `callback that holds ${describeNames([held])}. Use the lock object of the callback. If the ` +
-    'callback does not wait for this call, set holding: [].';
+    `Cannot acquire ${describeRequest(request)}: the call waited for one lease or longer within ` +
+    `a callback that holds ${describeNames([held])}. Use the lock object of the callback. If ` +
+    'the callback does not wait for this call, set holding: [].';
   return new ReentrantError(message, { held });
 }
 
-/** The way around ends at the claim that fails. */
+/** The last hop is the failed claim. The error lists that claim first. */
 function deadlockError(
   hops: readonly Hop[],
   { request }: FailureContext,
@@ -208,14 +204,13 @@ const behindOlder = 'behind an older claim of this peer that waits for its first
 
 const emptyGroup: GroupAsked = { names: [], voters: [], seen: true };
 
-/** What is no answer. */
 const noAnswer: readonly WaitReport['voters'][number]['answer'][] = [
   'silent',
   'unasked',
   'unlinked',
 ];
 
-/** The first group of the claim in which no quorum has voted yet, or else has answered. */
+/** The first group that never had a quorum, or else the first in which no quorum has answered. */
 function groupWithoutQuorum(report: WaitReport, quorum: number): GroupAsked | undefined {
   const { groups } = report;
   if (isBehindOlder(report)) return undefined;
@@ -223,7 +218,7 @@ function groupWithoutQuorum(report: WaitReport, quorum: number): GroupAsked | un
   return unseen ?? groups.find((group) => answeredCount(report, group) < quorum);
 }
 
-/** Whether a quorum could be asked, but for an older claim of this peer that waits for its own. */
+/** Whether the claim is not sent because an older claim of this peer waits for a quorum. */
 function isBehindOlder({ groups, voters }: WaitReport): boolean {
   return groups.every(({ seen }) => seen) && voters.some(({ answer }) => answer === 'unasked');
 }
@@ -246,7 +241,7 @@ function describeNoQuorum(group: GroupAsked, report: WaitReport, context: Failur
   return describeMissing({ needed: quorum, voters: candidates, hasMembers, ...whose });
 }
 
-/** A voter that seems to vote may have kept its answer to this claim back. */
+/** Adds why a voter in the state `voting` has not voted for this claim. */
 function candidateOf(view: VoterView, { ahead, voters }: WaitReport): Candidate {
   const answer = voters.find(({ voter }) => voter === view.id)?.answer;
   if (view.why !== null || answer === undefined) return view;
@@ -254,7 +249,7 @@ function candidateOf(view: VoterView, { ahead, voters }: WaitReport): Candidate 
   return { ...view, why: noVoteBecause[answer] ?? null };
 }
 
-/** Why a voter casts no vote for a claim that waits for no other one, as far as peers can know. */
+/** Why a voter may cast no vote although no claim is ahead. */
 const withheld = 'it recovers from a restart or cannot write its state file';
 
 const noVoteBecause: { readonly [Answer in WaitReport['voters'][number]['answer']]?: string } = {

@@ -1,6 +1,6 @@
 /**
- * The lock that a holder has in hand. It knows its own end; whether it is still held is the core's
- * to say.
+ * The lock object that a caller gets. It records how the lock ended. Until then, the core decides
+ * whether the lock is held.
  *
  *     held ──release()──▶ released
  *      └──lost, or closed by the peer──▶ ended (signal aborted)
@@ -29,7 +29,7 @@ export interface LockKeeper {
   reportLoss(claim: ClaimId): void;
 }
 
-/** Why a lock ended without its holder's doing. */
+/** Why a lock ended before its holder released it. */
 export type LockEnd = LockLostError | PeerClosedError;
 
 type State =
@@ -40,16 +40,16 @@ type State =
 const held: State = Object.freeze({ state: 'held' });
 const released: State = Object.freeze({ state: 'released' });
 
-/** What changes while a lock is held. The objects that stand for one lock share it. */
+/** The changing state of a lock. The caller's lock object shares it with its stand-in. */
 export interface LockRecord {
   resources: readonly Resource[];
   state: State;
-  /** Made on first use: it costs more than a lock does. */
+  /** Made on first use, because a controller costs more than a lock. */
   controller: AbortController | undefined;
   contended: AbortController | undefined;
   /** Made on first use. */
   onEnds: Set<(error: LockEnd) => void> | undefined;
-  /** Of one that leads. */
+  /** Set only for the lock of a leader. */
   onReleased: (() => void) | null;
   isRemembered: boolean;
   scans: number;
@@ -63,7 +63,7 @@ export class HeldLock implements Lock, HeldByCaller {
   readonly #claim: ClaimId;
   readonly #keeper: LockKeeper;
   readonly #record: LockRecord;
-  /** The lock object of the caller, if this one stands in for it. */
+  /** Returns the caller's lock object, if this object is a stand-in. */
   #original: (() => HeldLock | undefined) | null = null;
 
   constructor(keeper: LockKeeper, resources: readonly Resource[], grant: Grant) {
@@ -108,7 +108,6 @@ export class HeldLock implements Lock, HeldByCaller {
     return this.#record.isRemembered;
   }
 
-  /** Whether its holder is done with it. */
   get isReleased(): boolean {
     return this.#record.state.state === 'released';
   }
@@ -160,25 +159,21 @@ export class HeldLock implements Lock, HeldByCaller {
     return this.release();
   }
 
-  /**
-   * Counts the scans for locks that their callers hold for long. The first look finds it new.
-   *
-   * @returns how many scans have found it, this one included
-   */
+  /** Returns how many scans of `Unreleased` have found this lock, including the current scan. */
   countScan(): number {
     this.#record.scans += 1;
     return this.#record.scans;
   }
 
-  /** Whether a caller has to release it. If not, the peer does so by itself. */
+  /** Whether the application must release this lock. The peer releases the other locks. */
   get isOfCaller(): boolean {
     const { isRemembered, onEnds, onReleased } = this.#record;
     return !isRemembered && !onEnds?.size && onReleased === null;
   }
 
   /**
-   * Another object for the same lock. If the peer keeps that one, and not this one, the garbage
-   * collector can take this one once the caller has dropped it.
+   * Makes a second object for this lock. The peer keeps only that stand-in, so the garbage
+   * collector can take the caller's object once the caller drops it.
    *
    * @param original returns this object until it is collected
    */
@@ -195,7 +190,7 @@ export class HeldLock implements Lock, HeldByCaller {
     return this.#original?.() ?? this;
   }
 
-  /** The claim that it stands for, if that is one of this keeper. */
+  /** The claim of this lock; `undefined` for the keeper of another peer. */
   claimOf(keeper: object): ClaimId | undefined {
     return keeper === this.#keeper ? this.#claim : undefined;
   }
@@ -205,7 +200,7 @@ export class HeldLock implements Lock, HeldByCaller {
     this.#keeper.checkIdle();
   }
 
-  /** Its holder works under it again, after `remember`. */
+  /** Undoes `remember`, because work runs under this lock again. */
   reuse(): void {
     this.#record.isRemembered = false;
   }
@@ -223,17 +218,16 @@ export class HeldLock implements Lock, HeldByCaller {
     return () => void record.onEnds?.delete(callback);
   }
 
-  /** It is held to lead: it is not to be shared, and calls back when it is released. */
+  /** Marks the lock of a leader, which cannot be downgraded. */
   lead(onReleased: () => void): void {
     this.#record.onReleased = onReleased;
   }
 
-  /** Others want it. */
   onContended(): void {
     runHoldingNothing(() => this.#record.contended?.abort());
   }
 
-  /** Lost, or taken back by `close`. Does nothing to a lock that is not held. */
+  /** Ends a held lock that was lost, or that `close` takes back. */
   end(error: LockEnd): void {
     if (this.#record.state.state !== 'held') return;
     this.#record.state = { state: 'ended', error };
@@ -242,12 +236,11 @@ export class HeldLock implements Lock, HeldByCaller {
   }
 }
 
-/** What is known of a grant when it comes. */
 export interface Grant {
   readonly claim: ClaimId;
   readonly token: number;
   /** In milliseconds since 1970. */
   readonly at: number;
-  /** Of a lock for which there is an object already. */
+  /** Set only for a stand-in. */
   readonly record?: LockRecord;
 }

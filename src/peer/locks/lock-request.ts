@@ -1,6 +1,6 @@
 /**
- * Checks what a call asks for: names, modes and how to wait. Everything refused here is a mistake
- * of the calling code, hence a `TypeError`.
+ * Checks the arguments of a call, and makes a request of them. An invalid argument is a mistake in
+ * the calling code, so these functions throw a `TypeError`.
  */
 
 import type { ClaimId } from '../../protocol/model/ids.ts';
@@ -17,37 +17,37 @@ import {
 } from '../options/call-checks.ts';
 import { describeValue, isRecord, type RawOptions } from '../options/option-checks.ts';
 
-/** What one call asks for, checked and complete. */
+/** The checked arguments of one call. */
 export interface ClaimRequest {
-  /** With distinct names, in the order asked for; never empty. */
+  /** One or more distinct names, in the caller's order. */
   readonly resources: readonly Resource[];
-  /** `try` does not wait for a holder; `steal` does until the holder has been told. */
+  /** `try` does not wait for a holder. `steal` waits until the holder knows of its loss. */
   readonly patience: Patience;
   /** Infinity without a bound. */
   readonly timeoutMs: number;
   /** Infinity without a bound. */
   readonly maxHoldMs: number;
-  /** 0 for none; Infinity without a bound; `null` for what the peer says. */
+  /** 0 for none; Infinity without a bound; `null` for the peer's option `linger`. */
   readonly lingerMs: number | null;
   readonly signal: AbortSignal | undefined;
-  /** Whether one of the resources is enough; only for what is said of it. */
+  /** Whether one resource is enough. The call then makes one claim for each resource. */
   readonly isAny?: true;
-  /** Whether the call has waited in line at its peer, which finishes it while it drains. */
+  /** Whether the call has waited in a semaphore's line. A draining peer still serves it. */
   readonly hasWaited?: boolean;
   /** The value that observers see while the holder leads; absent outside of an election. */
   readonly value?: string;
   /** The claims that the caller holds meanwhile; absent for none. */
   readonly holding?: readonly ClaimId[];
-  /** Whether `holding` is what the async context tells, and not what the caller says. */
+  /** Whether `holding` comes from the async context, and not from the caller's option. */
   readonly isGuess?: true;
 }
 
-/** What a call of `locks.request` asks for. */
+/** The checked arguments of `locks.request`. */
 export interface WebLocksRequest {
   readonly claim: ClaimRequest;
   readonly ifAvailable: boolean;
   readonly steal: boolean;
-  /** What was given, of which nothing is known. */
+  /** The options as the caller gave them. */
   readonly raw: RawOptions;
 }
 
@@ -56,10 +56,10 @@ const act = 'acquire';
 const tryOptions: readonly string[] = ['linger', 'maxHold', 'mode', 'signal'];
 const anyOptions: readonly string[] = [...tryOptions, 'timeout'];
 const acquireOptions: readonly string[] = ['holding', ...tryOptions, 'steal', 'timeout'];
-/** Each of them has an entry at every voter. */
+/** The most names of one `acquireAny`. Each name takes an entry at every voter. */
 export const alternativesMax = 32;
 
-/** What to do with more names than a claim may have. Peers cut the link to one that sends more. */
+/** Advice for a call with too many names. Other peers would close the link for such a claim. */
 const inBatches =
   'Use fewer names that each protect more, or sort the names and acquire up to ' +
   `${namesMax} in each call, and pass the earlier locks as holding`;
@@ -72,12 +72,7 @@ const namedLock: RecordKind = Object.freeze({
   options: acquireOptions,
 });
 
-/**
- * What a call of `acquire` asks for.
- *
- * @param allowSteal whether the mesh lets locks be stolen
- * @throws `TypeError`
- */
+/** Checks the arguments of `acquire`. */
 export function acquireRequestOf(
   request: unknown,
   options: unknown,
@@ -92,7 +87,7 @@ export function acquireRequestOf(
   throw new TypeError(`Cannot acquire: ${why}`);
 }
 
-/** What forbids that a claim steals; `null` if nothing does. */
+/** Why the claim must not steal; `null` if it may. */
 export function whyNotStolen(claim: ClaimRequest, allowSteal: boolean): string | null {
   if (!allowSteal) return 'steal needs a mesh with allowSteal: true on all its peers';
   if (claim.patience === 'try') {
@@ -102,20 +97,14 @@ export function whyNotStolen(claim: ClaimRequest, allowSteal: boolean): string |
   return "steal takes exclusive locks, received the mode 'shared'";
 }
 
-/**
- * What a call of `tryAcquire` asks for.
- *
- * @throws `TypeError`
- */
+/** Checks the arguments of `tryAcquire`. */
 export function tryRequestOf(request: unknown, options: unknown): ClaimRequest {
   return claimOf(request, optionsOf(options, act, tryOptions), 0);
 }
 
 /**
- * What a call of `locks.request` asks for, but for stealing. As in browsers, options that are
- * unknown pass, `null` is as good as none, and what is to be a boolean is made one.
- *
- * @throws `TypeError`
+ * Checks the arguments of `locks.request`, except `steal`. As in browsers, unknown options are
+ * ignored, `null` counts as no options, and flags are converted to booleans.
  */
 export function webLocksRequestOf(name: unknown, options: unknown): WebLocksRequest {
   const raw = options ?? {};
@@ -126,39 +115,30 @@ export function webLocksRequestOf(name: unknown, options: unknown): WebLocksRequ
   return { claim, ifAvailable, steal: Boolean(raw.steal), raw };
 }
 
-/**
- * What a call of `acquireAny` asks for: a claim for each of the names.
- *
- * @throws `TypeError`
- */
+/** Checks the arguments of `acquireAny`. */
 export function anyRequestOf(requests: unknown, options: unknown): ClaimRequest {
   const raw = optionsOf(options, act, anyOptions);
   return alternativesOf(requests, raw, timeoutOf(raw.timeout));
 }
 
-/**
- * What a call of `tryAcquireAny` asks for.
- *
- * @throws `TypeError`
- */
+/** Checks the arguments of `tryAcquireAny`. */
 export function tryAnyRequestOf(requests: unknown, options: unknown): ClaimRequest {
   return alternativesOf(requests, optionsOf(options, act, tryOptions), 0);
 }
 
-/** What a claim asks for, as the end of a sentence. */
+/** The requested names, for an error message. */
 export function describeRequest({ isAny, resources }: ClaimRequest): string {
   const names = describeNames(namesOf(resources));
   return isAny && resources.length > 1 ? `any of ${names}` : names;
 }
 
-/** The names of a claim, for messages and for the holder. */
 export function namesOf(resources: readonly Resource[]): readonly string[] {
   const [first] = resources;
   if (first !== undefined && resources.length === 1) return [first.name];
   return resources.map(({ name }) => name);
 }
 
-/** The mode of a claim as a whole. */
+/** `exclusive` if any resource is exclusive. */
 export function modeOfAll(resources: readonly Resource[]): Mode {
   const [first] = resources;
   if (first !== undefined && resources.length === 1) return first.mode;
@@ -238,7 +218,7 @@ function lingerOf(linger: unknown): number | null {
   return refuse(act, 'linger must be 0 or more milliseconds', linger);
 }
 
-/** The core counts whole milliseconds; what no clock will see the end of has none. */
+/** The core counts whole milliseconds. A time too long to count becomes Infinity. */
 function wholeMs(ms: number): number {
   return ms > Number.MAX_SAFE_INTEGER / 2 ? Number.POSITIVE_INFINITY : Math.ceil(ms);
 }

@@ -14,7 +14,7 @@ const askingMax = 4;
 
 interface Line {
   asking: number;
-  /** Each lets a waiting call ask, the first in line first. */
+  /** The functions that resume the waiting calls, in the order of the line. */
   readonly waiting: Set<() => void>;
 }
 
@@ -27,7 +27,7 @@ export class PermitLines {
     this.#clock = clock;
   }
 
-  /** The calls in line still get their turn. New ones ask at once, and their peer refuses them. */
+  /** The calls in line still get their turn. New calls skip the line, and the peer refuses them. */
   close(): void {
     this.#isClosed = true;
   }
@@ -86,7 +86,7 @@ export class PermitLines {
     });
   }
 
-  /** The next in line asks in place of one that is done. */
+  /** Gives the turn of a finished call to the next call in line. */
   #leave(semaphore: string, line: Line): void {
     const [next] = line.waiting;
     if (next !== undefined) return next();

@@ -1,12 +1,11 @@
 /**
- * Answers who holds what and who waits: of this peer's own claims, or of all that voters know.
+ * Lists holders and waiters for `peer.query`, of this peer or of the whole mesh.
  */
 
 import { aheadMs } from '../../protocol/model/clock.ts';
 import { type LookNumber, lookNumber, wallMs } from '../../protocol/model/ids.ts';
 import type { RoundInfo } from '../../protocol/model/message.ts';
 import type { Looked } from '../../protocol/model/output.ts';
-import type { PeerClosedError } from '../api/errors.ts';
 import type { LockInfo, LocksSnapshot, QueryOptions, QueryScope } from '../api/web-locks.ts';
 import type { PeerContext } from '../core/peer-context.ts';
 import { lockName, nameOf, optionsOf, refuse } from '../options/call-checks.ts';
@@ -28,7 +27,7 @@ interface Open {
 export class Queries {
   readonly #context: PeerContext;
   readonly #manager: LockManager;
-  /** By the name that is asked about, or `null` for all: one at a time, since answers are large. */
+  /** By name, or `null` for all names. Replies are large, so each name has one open query. */
   readonly #open = new Map<string | null, Open>();
   #last = 0;
 
@@ -37,7 +36,6 @@ export class Queries {
     this.#manager = manager;
   }
 
-  /** @throws `TypeError` for impossible options; {@link PeerClosedError} */
   async query(options: QueryOptions | undefined): Promise<LocksSnapshot> {
     const { name, scope = this.#context.options.queryScope } = checked(options);
     if (scope === 'local') return this.#local(name);
@@ -56,7 +54,7 @@ export class Queries {
     }
   }
 
-  /** The core is a new one, which knows of nothing. */
+  /** Repeats the open queries to the new core. */
   onRestarted(): void {
     for (const [name, { id }] of [...this.#open]) {
       this.#manager.core.driver.tell({ type: 'look', look: id, name });
@@ -108,8 +106,8 @@ export class Queries {
   }
 
   /**
-   * This peer knows its own claims for certain: voters may know too little of them, or too much.
-   * Voters know where in line they wait.
+   * Takes this peer's claims from its own tables, because the voters' knowledge may be outdated.
+   * The reply gives only their places in the queue.
    */
   #snapshotOf({ sights, unanswered, isCut }: Looked, onlyName: string | null): LocksSnapshot {
     const wall = Math.floor(this.#context.runtime.wall());

@@ -34,14 +34,14 @@ interface SemaphoreSetup<Granted extends Lock> {
   hold<T>(lock: Granted, callback: () => T): Promise<Awaited<T>>;
 }
 
-/** There is room behind it for the number of any permit. */
+/** The limit leaves room for the number of a permit after the name. */
 const semaphoreName: NameKind = Object.freeze({
   act: 'make a semaphore',
   what: 'its name',
   bytesMax: nameBytesMax - `#${alternativesMax - 1}`.length,
 });
 
-/** Each call asks all voters for each of the permits: that costs too much for more of them. */
+/** Advice for too many permits. Each call asks all voters for each permit, which is costly. */
 const severalSemaphores =
   'Make several semaphores with fewer permits, and choose one of them for each job';
 
@@ -50,7 +50,7 @@ export class MeshSemaphore<Granted extends Lock> implements Semaphore {
   readonly permits: number;
   readonly #granter: Granter<Granted>;
   readonly #hold: SemaphoreSetup<Granted>['hold'];
-  /** `null` for one whose calls all ask at once. */
+  /** `null` if all calls ask the voters at once. */
   readonly #lines: PermitLines | null;
   readonly #names: readonly string[];
 
@@ -117,7 +117,7 @@ function checkOptions(
   anyRequestOf(names, options);
 }
 
-/** Shared by all, a permit would be no bound. */
+/** A shared permit would not limit the number of holders. */
 function refuseMode(options: unknown): void {
   if (!isRecord(options) || options.mode === undefined) return;
   refuse('acquire', 'a permit is always exclusive, so remove mode', options.mode);
