@@ -18,7 +18,7 @@ import { defaultLimits, type Limits, type NodeOptions } from '../../protocol/mod
 import type { Failure, LeaderView, Output, WaitReport } from '../../protocol/model/output.ts';
 import { precedences } from '../../protocol/model/precedence.ts';
 import { isName, isValue } from '../../protocol/model/resources.ts';
-import { writeFrame } from '../../protocol/wire/wire.ts';
+import { writeFrame } from '../../protocol/wire/write-frame.ts';
 import * as read from './readers.ts';
 import type { RecordedEvent, RecordedStep, TraceFault, TraceViolation } from './trace-event.ts';
 

@@ -1,8 +1,10 @@
 /**
- * The numbers of messages on the wire (wire.ts), and how many values each has.
+ * The tags of messages. On the wire, a frame is nested arrays of integers and strings:
+ *
+ *     [sequence, stamp, echo, clock, [[tag, field, …], …]]
  */
 
-/** The number that stands for each message; never reused for another. */
+/** Never reuse a tag for another message. */
 export const tags = {
   hello: 1,
   settled: 2,
@@ -28,9 +30,7 @@ export const tags = {
   chase: 22,
 } as const;
 
-/** How many values each message has, its tag included: by tag. */
+/** The number of values in each message, including the tag. The index is the tag. */
 export const lengths: readonly number[] = Object.freeze([
   0, 4, 2, 1, 4, 8, 6, 4, 5, 3, 3, 3, 2, 3, 2, 3, 3, 4, 3, 3, 4, 7, 8,
 ]);
-
-export const tagMax: number = lengths.length - 1;
