@@ -12,24 +12,23 @@ import { type Stamp, stamp, type WallMs } from './ids.ts';
 const epochMs = 1_704_067_200_000;
 const countsPerMs = 4_096;
 
-/** Of so many stamps in a row each peer takes its own for tickets: as many as a mesh has voters. */
+/** The length of a run of stamps. Each voter takes tickets from its own slot of a run. */
 export const ticketSlots = 32;
 
 /**
- * How far ahead of the wall clock stamps are left to others (rule 5.1): further than a mark in a
- * state file may be, and hardly further than the time in which all peers start anew without one.
+ * Tickets use slots only while the clock is less than this ahead of the wall clock (rule 5.1). This
+ * exceeds the lead of a mark in a state file, and is about the time for all peers to restart.
  */
 export const ticketLeadMsMax = 2_000;
 
-/** How a peer takes tickets: see `takeTicket`. */
 export interface TicketPlace {
-  /** Which stamp of each run is its own: 0 to `ticketSlots` - 1. */
+  /** This peer's stamp in each run: 0 to `ticketSlots` - 1. */
   readonly slot: number;
-  /** How far ahead of the wall clock it may run by leaving stamps to others. */
+  /** How far the skipped stamps may move the clock ahead of the wall clock. */
   readonly leadMsMax: number;
 }
 
-/** The smallest stamp: smaller than any that a clock gives. */
+/** Smaller than every stamp that a clock gives. */
 export const noStamp: Stamp = stamp(0);
 
 /** The first stamp of the millisecond `wall`; `noStamp` before 2024. */
@@ -42,27 +41,23 @@ export function aheadMs(clock: Stamp, wall: WallMs): number {
   return Math.floor(clock / countsPerMs) + epochMs - wall;
 }
 
-/** The greater of two stamps. */
 export function greater(a: Stamp, b: Stamp): Stamp {
   return a > b ? a : b;
 }
 
-/** The least stamp that is greater. */
 export function nextStamp(after: Stamp): Stamp {
   return stamp(after + 1);
 }
 
-/** The stamp `count` further on. */
 export function stampsOn(from: Stamp, count: number): Stamp {
   return stamp(from + count);
 }
 
-/** The stamp `ms` milliseconds further on. */
 export function stampAfter(clock: Stamp, ms: number): Stamp {
   return stamp(clock + ms * countsPerMs);
 }
 
-/** One peer's clock: never goes back, and passes every stamp that it has seen. */
+/** Never decreases, and passes every stamp that it has seen. */
 export class HybridClock {
   #last: Stamp;
 
@@ -82,9 +77,8 @@ export class HybridClock {
   }
 
   /**
-   * A new stamp, as `tick` gives, but in this slot of a run of which it has seen nothing: no peer
-   * with another slot takes the same for a ticket. Far ahead of the wall clock any stamp will do:
-   * more than 128 runs in a millisecond would carry the clock away from it for ever.
+   * Like `tick`, but takes this peer's slot in a new run, so peers get different tickets. Far ahead
+   * of the wall clock, it only ticks: over 128 runs per millisecond would grow the lead forever.
    */
   takeTicket(wall: WallMs, { slot, leadMsMax }: TicketPlace): Stamp {
     const least = stampAt(wall);
@@ -94,12 +88,11 @@ export class HybridClock {
     return this.#last;
   }
 
-  /** Goes on from a snapshot, even from behind the wall clock: only a tick catches up with it. */
+  /** Continues from a snapshot. Only the next tick catches up with the wall clock. */
   restore(last: Stamp): void {
     this.#last = last;
   }
 
-  /** Takes note of another clock's stamp. */
   merge(seen: Stamp): void {
     this.#last = greater(this.#last, seen);
   }

@@ -1,7 +1,4 @@
-/**
- * FNV-1a, for tables and buckets: the same on every machine, and no defence against names that are
- * chosen to collide.
- */
+/** FNV-1a: equal on every machine. It does not resist names that are chosen to collide. */
 
 /** The hash of a text's UTF-16 units, as a signed number of 32 bits. */
 export function hashOfText(text: string): number {

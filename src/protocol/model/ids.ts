@@ -1,8 +1,4 @@
-/**
- * The identifiers and moments of the protocol, branded so that one cannot be taken for another.
- *
- * They are made here only: no other file of the core asserts a type.
- */
+/** Branded ids and times. No other file of the core may assert a type. */
 
 declare const brand: unique symbol;
 
@@ -12,7 +8,7 @@ export type Branded<Base, Name extends string> = Base & { readonly [brand]: Name
 /** Names a peer: 1 to 64 of `A-Z a-z 0-9 _ . -`. */
 export type PeerId = Branded<string, 'PeerId'>;
 
-/** Tells the starts of one peer apart: a safe integer, greater at each start. */
+/** Names one start of a peer: a safe integer, greater at each start. */
 export type Incarnation = Branded<number, 'Incarnation'>;
 
 /** Numbers the rounds of one incarnation of one peer from 1; never reused. */
@@ -21,10 +17,10 @@ export type RoundNumber = Branded<number, 'RoundNumber'>;
 /** Names a round for the whole mesh: `peer/incarnation/number`, the last two in base 36. */
 export type RoundId = Branded<string, 'RoundId'>;
 
-/** Names a call of this peer's application; chosen by the driver, unique in one incarnation. */
+/** Chosen by the driver, unique in one incarnation. */
 export type ClaimId = Branded<number, 'ClaimId'>;
 
-/** Names a look at what voters know; chosen by the driver, unique in one incarnation. */
+/** Names a query. Chosen by the driver, unique in one incarnation. */
 export type LookNumber = Branded<number, 'LookNumber'>;
 
 /** Numbers the sessions that one incarnation of a voter keeps; 0 means none. */
@@ -45,20 +41,18 @@ export type LeaseTimeMs = Branded<number, 'LeaseTimeMs'>;
 /** A moment of this peer's wall clock, in whole milliseconds since 1970. */
 export type WallMs = Branded<number, 'WallMs'>;
 
-/** The most characters in a peer's id. */
 export const peerIdLengthMax = 64;
 
 /** The most characters in either number of a round's id. */
 const spellingMax = 11;
 
-/** The most characters in a round's id. */
 export const roundIdLengthMax: number = peerIdLengthMax + 2 * (1 + spellingMax);
 
-/** What a character may be part of, by its code. */
+/** Flags for the parts of an id that allow a character. */
 const inPeerId = 1;
 const inSpelling = 2;
 
-/** The characters of ids by their codes: a table takes a fraction of the time of a pattern. */
+/** The flags by character code. A table is faster than a regular expression. */
 const characters: Uint8Array = new Uint8Array(128);
 for (const [text, uses] of [
   ['ABCDEFGHIJKLMNOPQRSTUVWXYZ_.-', inPeerId],
@@ -67,13 +61,11 @@ for (const [text, uses] of [
   for (const character of text) characters[character.charCodeAt(0)] = uses;
 }
 
-/** Whether `text` may name a peer. */
 export function isPeerId(text: unknown): text is PeerId {
   if (typeof text !== 'string') return false;
   return text.length <= peerIdLengthMax && runOf(inPeerId, text, 0) === text.length && text !== '';
 }
 
-/** Whether `text` may name a round. */
 export function isRoundId(text: unknown): text is RoundId {
   if (typeof text !== 'string' || text.length > roundIdLengthMax) return false;
   const first = runOf(inPeerId, text, 0);
@@ -91,7 +83,7 @@ export function isRoundId(text: unknown): text is RoundId {
 
 const slash = 47;
 
-/** How many characters from `from` on may be part of `use`. */
+/** Counts the consecutive characters that have the flag `use`. */
 function runOf(use: number, text: string, from: number): number {
   let at = from;
   while (at < text.length && ((characters[text.charCodeAt(at)] ?? 0) & use) !== 0) at++;
@@ -102,7 +94,7 @@ function isBetween(least: number, value: number, most: number): boolean {
   return least <= value && value <= most;
 }
 
-/** Takes `text` as a peer id; the caller has checked it. */
+/** The caller must have checked `text`. */
 export function peerId(text: string): PeerId {
   return text as PeerId;
 }
@@ -152,12 +144,11 @@ export function later<Moment extends TimeMs | LeaseTimeMs>(moment: Moment, ms: n
   return (moment + ms) as Moment;
 }
 
-/** The name of the round that `peer` numbered `number` in `incarnation`. */
 export function roundId(peer: PeerId, of: Incarnation, number: RoundNumber): RoundId {
   return `${peer}/${spellingOf(of)}/${number.toString(36)}` as RoundId;
 }
 
-/** Incarnations in base 36: to spell one takes longer than all the rest of a round's name. */
+/** Caches incarnations in base 36, because that conversion is the slowest part of `roundId`. */
 const spelled = new Map<Incarnation, string>();
 const spelledMax = 64;
 
@@ -170,7 +161,6 @@ function spellingOf(of: Incarnation): string {
   return spelling;
 }
 
-/** What a round's id is made of. */
 export function partsOf(id: RoundId): {
   readonly peer: PeerId;
   readonly incarnation: Incarnation;
@@ -184,7 +174,7 @@ export function partsOf(id: RoundId): {
   };
 }
 
-/** The peer whose round `id` is. */
+/** The coordinator of the round. */
 export function ownerOf(id: RoundId): PeerId {
   return id.slice(0, id.indexOf('/')) as PeerId;
 }

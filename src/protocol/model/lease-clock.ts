@@ -1,27 +1,22 @@
 /**
- * The clock on which a coordinator stamps its frames and counts its leases (rule 6.7): the
- * monotonic clock, plus each forward excess of the wall clock over it, added once. A monotonic
- * clock may stand still while the machine is suspended; the wall clock then shows what it missed. A
- * wall clock set back changes nothing; one set forward only ends leases early, which is safe.
- *
- *     wall − monotonic   ──┐   ┌── rises: a suspension, or a clock set forward → added
- *                          └───┘   falls: a clock set back → the reference follows, no more
+ * The clock for a coordinator's stamps and leases (rule 6.7): the monotonic clock, plus each gain
+ * of the wall clock over it. A gain shows the time that a suspended machine has missed. A wall
+ * clock that is set back changes nothing. A jump forward ends leases early, which is safe.
  */
 
 import { type LeaseTimeMs, leaseTimeMs } from './ids.ts';
 import type { Time } from './input.ts';
 
 export interface LeaseClock {
-  /** What the wall clock has gained in all. Never falls. */
+  /** The total gain of the wall clock. Never decreases. */
   readonly shiftMs: number;
-  /** The wall clock's lead over the monotonic clock that has been accounted for. */
+  /** The reference: the wall clock's lead over the monotonic clock that is already counted. */
   readonly leadMs: number;
 }
 
 /**
- * How far the wall clock's lead may fall before the reference follows. Readings of two clocks
- * jitter by a millisecond or so: following at once would add that jitter up. Until it follows, a
- * suspension this short goes unseen, so that limits are shortened by as much (coordinator.ts).
+ * How far the wall clock's lead may fall before the reference follows. Without this slack, the
+ * jitter of about 1 ms would add up. The slack can hide a suspension, so rule 6.4 subtracts it.
  */
 export const leadSlackMs = 20;
 
@@ -37,7 +32,6 @@ export function stepLeaseClock(clock: LeaseClock, time: Time): LeaseClock {
   return clock;
 }
 
-/** The moment that the lease clock shows. */
 export function leaseNow(clock: LeaseClock, time: Time): LeaseTimeMs {
   return leaseTimeMs(time.now + clock.shiftMs);
 }

@@ -1,10 +1,7 @@
 /**
- * What peers say to each other (protocol.md, section 3). Plain immutable data; the form on the
- * wire is wire.ts's.
- *
- * `round` is always the coordinator's own number for the round: the pair of peers that a link joins
- * makes it unique among the rounds of one incarnation, so that no peer can speak of another's
- * round.
+ * The messages between peers (protocol.md, section 3), as immutable data. `round` is always the
+ * coordinator's own number for the round. The link identifies the coordinator, so no peer can act
+ * on another peer's round.
  */
 
 import type {
@@ -21,42 +18,32 @@ import type {
 
 export type Mode = 'exclusive' | 'shared';
 
-/** A name that is locked, and how. */
 export interface Resource {
   readonly name: string;
   readonly mode: Mode;
 }
 
-/**
- * `wait`: until those ahead are done. `try`: fails where it would wait for a holder. `steal`: goes
- * before all that do not steal, and has whoever holds it lose it (rule 8.8); exclusive names only.
- */
+/** Behind a holder, a claim waits, fails (`try`), or steals (rule 8.8; exclusive names only). */
 export type Patience = 'wait' | 'try' | 'steal';
 
-/** A committed round that stands in the way, as a voter saw it. */
+/** A conflicting committed round, as a voter reports it. */
 export interface Holder {
   readonly peer: PeerId;
-  /** How long ago the voter heard of the grant, in milliseconds. */
+  /** The time since the voter learned of the grant. */
   readonly heldForMs: number;
 }
 
-/** "I am here, in this incarnation." First on every link, both ways; nothing else before it. */
+/** The first message on every link, in both directions. */
 export interface Hello {
   readonly type: 'hello';
   readonly incarnation: Incarnation;
-  /**
-   * The session that the sender, as a voter, keeps for the receiver; 0 if it is no voter. All that
-   * this link carries belongs to it (rule 6.1).
-   */
+  /** The receiver's session at the sender, for this whole link (rule 6.1). A member sends 0. */
   readonly session: SessionNumber;
   /** Whether the sender is a voter in recovery, which waits for SETTLED (rule 7.2). */
   readonly recovering: boolean;
 }
 
-/**
- * "Of my rounds numbered `first` to `last`, these live; the others have ended." Coordinator →
- * voter.
- */
+/** Lists the live rounds from `first` to `last`. The other rounds in that range have ended. */
 export interface Live {
   readonly type: 'live';
   readonly first: RoundNumber;
@@ -64,46 +51,40 @@ export interface Live {
   readonly rounds: readonly RoundNumber[];
 }
 
-/**
- * "That was all I have: nothing of mine counts a vote that you cast before this incarnation, but
- * the held claims that you have just been told of." Each peer → restarted voter.
- */
+/** All rounds are sent. Only the held rounds among them still count votes from before a restart. */
 export interface Settled {
   readonly type: 'settled';
   /** The restarted voter's incarnation. */
   readonly incarnation: Incarnation;
 }
 
-/** "I have left recovery and vote from now on." Voter → everyone. */
+/** The sender has left recovery, and votes from now on. */
 export interface Recovered {
   readonly type: 'recovered';
 }
 
-/** "Will you keep these for me?" Coordinator → every voter. */
+/** Requests a vote. */
 export interface Prepare {
   readonly type: 'prepare';
   readonly round: RoundNumber;
   readonly resources: readonly Resource[];
   readonly ticket: Stamp;
   readonly token: Stamp;
-  /** Whether the claim is held already: told again after a break. */
+  /** Whether the round is already granted, for example if it is sent again on a new link. */
   readonly committed: boolean;
   readonly patience: Patience;
-  /** How long the claim may be held, in milliseconds from the grant; Infinity without a bound. */
+  /** How long the claim may be held after its grant; Infinity for no limit. */
   readonly maxHoldMs: number;
   /**
-   * Whether the round may stay when its claim is released: CONTENDED is wanted (rule 8.3). Of one
-   * that steals, and is not held: whether a quorum has recorded it (rule 8.8).
+   * Whether the lock may be cached, so the voter must send CONTENDED (rule 8.3). For an undecided
+   * stealing round: whether a quorum has recorded the round (rule 8.8).
    */
   readonly lingers: boolean;
-  /** What its owner is to be known by as a leader; `null` where it leads nobody (rule 8.7). */
+  /** The leader's value in an election, or `null` (rule 8.7). */
   readonly value: string | null;
 }
 
-/**
- * "I keep them for you, with this token, once every round in `after` has ended." Voter →
- * coordinator.
- */
+/** Reserves the resources for the round and token, once every round in `after` has ended. */
 export interface Vote {
   readonly type: 'vote';
   readonly round: RoundNumber;
@@ -114,92 +95,87 @@ export interface Vote {
   readonly floor: Stamp;
 }
 
-/** "No." Voter → coordinator. Takes no vote back. */
+/** Refuses a round. An earlier vote for the round stays valid. */
 export interface Refuse {
   readonly type: 'refuse';
   readonly round: RoundNumber;
-  /** `busy`: a try that would wait. `overloaded`: the voter keeps as many entries as it may. */
+  /** `busy`: a non-blocking claim would wait. `overloaded`: the voter is full. */
   readonly reason: 'busy' | 'overloaded';
   readonly holders: readonly Holder[];
 }
 
-/** "Recorded, no vote yet." Voter → coordinator. */
+/** The voter has recorded the round, and does not vote for it yet. */
 export interface Queued {
   readonly type: 'queued';
   readonly round: RoundNumber;
   /** How many conflicting rounds stand ahead. */
   readonly ahead: number;
   readonly holders: readonly Holder[];
-  /** For one that steals: no held round ahead has a greater token (rule 8.8). Else 0. */
+  /** For a stealing round, no held round ahead has a greater token (rule 8.8). Otherwise 0. */
   readonly floor: Stamp;
 }
 
-/**
- * "One that goes before yours waits behind it: give my vote back if undecided." Voter →
- * coordinator.
- */
+/** Requests the vote of an undecided round back, for a round of higher priority. */
 export interface Inquire {
   readonly type: 'inquire';
   readonly round: RoundNumber;
   readonly generation: Generation;
 }
 
-/** "Somebody waits behind a round of yours that may linger." Voter → coordinator. */
+/** Another round waits behind a round that may be cached. */
 export interface Contended {
   readonly type: 'contended';
   readonly round: RoundNumber;
 }
 
-/** "Somebody steals what your round holds: end it." Voter → coordinator. */
+/** A stealing claim needs the resources of this round. */
 export interface Revoke {
   readonly type: 'revoke';
   readonly round: RoundNumber;
-  /** The registered token of the one that steals: what is held with a greater one came later. */
+  /** The stealing round's token. A lock with a greater token was granted later, and stays held. */
   readonly token: Stamp;
 }
 
-/** "Given back: put me behind." Coordinator → voter. */
+/** Returns a vote, so that the voter can move the round back in its queue. */
 export interface Yield {
   readonly type: 'yield';
   readonly round: RoundNumber;
   readonly generation: Generation;
 }
 
-/** "Decided: I hold." Coordinator → every voter. */
+/** The round is granted. */
 export interface Commit {
   readonly type: 'commit';
   readonly round: RoundNumber;
   readonly token: Stamp;
 }
 
-/** "Given up; it was never granted." Coordinator → every voter. */
+/** The round has ended, and was never granted. */
 export interface Abort {
   readonly type: 'abort';
   readonly round: RoundNumber;
 }
 
-/** "I held it, and that is over." Coordinator → every voter. */
+/** The round was granted, and has ended. */
 export interface Release {
   readonly type: 'release';
   readonly round: RoundNumber;
   readonly token: Stamp;
 }
 
-/**
- * "Tell me, too, when this round of yours ends." Coordinator → coordinator (rule 10.4).
- */
+/** Asks another coordinator for the RELEASE or ABORT of its round (rule 10.4). */
 export interface Watch {
   readonly type: 'watch';
-  /** In which the round was begun. */
+  /** The incarnation that began the round. */
   readonly incarnation: Incarnation;
   readonly round: RoundNumber;
 }
 
-/** "What do you keep, on this name or on all?" Any peer → voter (rule 10.5). */
+/** Queries the entries of a voter (rule 10.5). */
 export interface Look {
   readonly type: 'look';
   readonly look: LookNumber;
-  /** `null` for all. */
+  /** `null` for all names. */
   readonly name: string | null;
 }
 
@@ -208,28 +184,90 @@ export interface RoundInfo {
   readonly peer: PeerId;
   readonly incarnation: Incarnation;
   readonly round: RoundNumber;
-  /** Those on which the voter decides; of a look at one name that one alone. */
+  /** The resources that the voter decides on. A query for one name reports only that name. */
   readonly resources: readonly Resource[];
-  /** How long ago the voter heard of the grant, in milliseconds; `null` for one that waits. */
+  /** The time since the voter learned of the grant; `null` for a waiting round. */
   readonly heldForMs: number | null;
   readonly ticket: Stamp;
   readonly token: Stamp;
-  /** Whether it waits for what it steals (rule 8.8). */
+  /** Whether the round steals and still waits (rule 8.8). */
   readonly isStealing: boolean;
 }
 
-/** "These, among others that I name next." Voter → whoever looks. */
+/** One part of a voter's answer to a query. */
 export interface View {
   readonly type: 'view';
   readonly look: LookNumber;
   readonly sights: readonly RoundInfo[];
-  /** Whether it is the last about this look. */
   readonly isLast: boolean;
-  /** Whether there are more than the voter names. */
+  /** Whether the voter has more rounds than it reports. */
   readonly isCut: boolean;
 }
 
-/** What a coordinator says to a voter. */
+/** Starts or stops a voter's reports of an election's leader (rule 8.7). */
+export interface Observe {
+  readonly type: 'observe';
+  readonly name: string;
+  readonly isOn: boolean;
+}
+
+/** The leader of an election. */
+export interface Leading {
+  readonly peer: PeerId;
+  readonly value: string;
+}
+
+/** Reports the leader that the voter knows to an observer (rule 8.7). */
+export interface Leader {
+  readonly type: 'leader';
+  readonly name: string;
+  /** The leader's token. Without a leader: the token that is known to have ended, or 0. */
+  readonly token: Stamp;
+  readonly leader: Leading | null;
+}
+
+/** A claim on a probe's path. Each claim waits for the caller of the next claim (rule 9.3). */
+export interface Hop {
+  readonly peer: PeerId;
+  readonly incarnation: Incarnation;
+  /** The round of the claim that waits. */
+  readonly round: RoundNumber;
+  /** The round that the previous claim waits for: `round`, or a round that the caller holds. */
+  readonly via: RoundNumber;
+  /** The voter that found that the previous claim waits for `via`. */
+  readonly voter: PeerId;
+  /** Some names of `via`, or none if `via` is `round`. `wants` has some names of `round`. */
+  readonly holds: readonly string[];
+  readonly wants: readonly string[];
+}
+
+/** The state of a search for a cycle (rules 9.1 to 9.4). */
+export interface ProbePath {
+  /** The round that began the probe. `ticket` belongs to this round. */
+  readonly origin: RoundId;
+  readonly ticket: Stamp;
+  readonly attempt: number;
+  /** The path so far. If `passed` is less than its length, the probe is on its second lap. */
+  readonly path: readonly Hop[];
+  /** How many claims of the path have been passed. */
+  readonly passed: number;
+}
+
+/** Asks a voter to forward the probe to the rounds that this round waits for. */
+export interface Probe extends ProbePath {
+  readonly type: 'probe';
+  readonly round: RoundNumber;
+}
+
+/** Forwards a probe: its last claim waits for this round. */
+export interface Chase extends ProbePath {
+  readonly type: 'chase';
+  readonly round: RoundNumber;
+  /** Whether all resources of the round are shared at this voter. */
+  readonly isShared: boolean;
+}
+
+/** From a coordinator to a voter. */
 export type CoordinatorMessage =
   | Settled
   | Live
@@ -241,7 +279,7 @@ export type CoordinatorMessage =
   | Observe
   | Probe;
 
-/** What a voter says to a coordinator. */
+/** From a voter to a coordinator. */
 export type VoterMessage =
   | Vote
   | Refuse
@@ -255,13 +293,13 @@ export type VoterMessage =
 
 export type Message = Hello | Recovered | Watch | Look | CoordinatorMessage | VoterMessage;
 
-/** What travels at once on a link; `messages` may be empty: then it only renews the leases. */
+/** The unit that a link carries. A frame without messages only renews the leases. */
 export interface Frame {
   /** 1, 2, 3, … on each link; a gap or a repeat closes it (rule 3.2). */
   readonly sequence: number;
   /** The sender's lease clock. */
   readonly stamp: LeaseTimeMs;
-  /** The newest stamp that the sender has heard from the receiver; 0 before that. */
+  /** The newest `stamp` that the sender has received on this link, or 0. */
   readonly echo: LeaseTimeMs;
   /** The sender's hybrid clock. */
   readonly clock: Stamp;
@@ -290,67 +328,4 @@ export function latestStamp(message: Message): number {
     default:
       return 0;
   }
-}
-
-/** "Tell me who leads in this election"; or no more. Each peer → voter (rule 8.7). */
-export interface Observe {
-  readonly type: 'observe';
-  readonly name: string;
-  readonly isOn: boolean;
-}
-
-/** Whoever leads in an election, and what it wants to be known by. */
-export interface Leading {
-  readonly peer: PeerId;
-  readonly value: string;
-}
-
-/** "This one leads, as far as I know." Voter → whoever observes (rule 8.7). */
-export interface Leader {
-  readonly type: 'leader';
-  readonly name: string;
-  /** Of the leader; with nobody, that of one whose end was heard, or 0. */
-  readonly token: Stamp;
-  readonly leader: Leading | null;
-}
-
-/** One claim of a chain in which each waits for what the caller of the next holds (rule 9.3). */
-export interface Hop {
-  readonly peer: PeerId;
-  readonly incarnation: Incarnation;
-  /** The round of the claim that waits. */
-  readonly round: RoundNumber;
-  /** The round for which the one before waits: of what its caller holds, or its own. */
-  readonly via: RoundNumber;
-  /** Who has found that the one before waits for it. */
-  readonly voter: PeerId;
-  /** Some of the names of `via`, and of those that are waited for; none where `via` is its own. */
-  readonly holds: readonly string[];
-  readonly wants: readonly string[];
-}
-
-/** A search for a circle, on its way (rules 9.1 to 9.4). */
-export interface ProbePath {
-  /** The round that began it, and its ticket. */
-  readonly origin: RoundId;
-  readonly ticket: Stamp;
-  readonly attempt: number;
-  /** The way so far; or, where `passed` is less than its length, the way to be taken again. */
-  readonly path: readonly Hop[];
-  /** How many claims of the path have been passed. */
-  readonly passed: number;
-}
-
-/** "Whom does this round of mine wait for?" Coordinator → voter. */
-export interface Probe extends ProbePath {
-  readonly type: 'probe';
-  readonly round: RoundNumber;
-}
-
-/** "Somebody waits for this round of yours." Voter → coordinator. */
-export interface Chase extends ProbePath {
-  readonly type: 'chase';
-  readonly round: RoundNumber;
-  /** Whether the voter knows it as shared, on all that it decides on. */
-  readonly isShared: boolean;
 }

@@ -1,12 +1,10 @@
-/**
- * The options of the core: complete, checked by whoever makes a node (src/peer/api/options.ts), frozen.
- */
+/** The options of the core. The creator of a node completes, checks and freezes them. */
 
 import type { Incarnation, PeerId, Stamp } from './ids.ts';
 
-/** What must be equal on all peers of a mesh; compared in the handshake. */
+/** These options must be equal on all peers. The handshake compares them. */
 export interface MeshOptions {
-  /** Whether a claim may steal what another holds (rule 8.8). */
+  /** Whether stealing claims are allowed (rule 8.8). */
   readonly allowSteal: boolean;
   /** How long a silent peer keeps its votes and entries, in milliseconds (rule 6.1). */
   readonly leaseMs: number;
@@ -16,32 +14,25 @@ export interface MeshOptions {
   readonly members: boolean;
   /** How many votes decide: more than half of a resource's voters, at most all of them. */
   readonly quorum: number;
-  /** How many voters a resource has: as many as there are, or an odd number (rule 10.1). */
+  /** The size of a resource's group: all voters, or an odd number (rule 10.1). */
   readonly replicas: number;
   /** The configured voters, sorted, without repeats. */
   readonly voters: readonly PeerId[];
 }
 
-/** What one node is made of. */
 export interface NodeOptions extends MeshOptions {
   readonly id: PeerId;
   /** Greater than that of every earlier start of this peer. */
   readonly incarnation: Incarnation;
-  /** Fewer than a quorum answering for this long ends a claim (rule 5.6), in milliseconds. */
+  /** A claim fails if fewer than a quorum of voters answer for this long (rule 5.6). */
   readonly prepareTimeoutMs: number;
-  /** How long a claim waits whose caller holds others, before it looks for a circle (rule 9.1). */
+  /** How long a claim with `holding` waits before it probes for a cycle (rule 9.1). */
   readonly deadlockProbeMs: number;
   /** How far ahead of the wall clock hybrid clocks may be (rule 2.1), in milliseconds. */
   readonly maxClockAheadMs: number;
-  /**
-   * The high-water mark that the state file held at the start (rule 7.5); 0 for a new file, `null`
-   * for a node that keeps none.
-   */
+  /** The state file's mark at the start (rule 7.5): 0 for a new file, `null` without a file. */
   readonly durableMark: Stamp | null;
-  /**
-   * Where the hybrid clock of this peer stood before, if it was set back because it was too far
-   * ahead (rule 7.6).
-   */
+  /** The previous hybrid clock, if it was too far ahead and was set back (rule 7.6). */
   readonly setBackFrom?: Stamp;
   readonly limits: Limits;
 }
@@ -64,7 +55,6 @@ export interface Limits {
   readonly electionsMax: number;
 }
 
-/** The limits used unless the peer's options say otherwise. */
 export const defaultLimits: Limits = Object.freeze({
   claimsMax: 100_000,
   electionsMax: 10_000,

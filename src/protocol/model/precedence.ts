@@ -1,6 +1,4 @@
-/**
- * Which of two peers of one mesh votes if their mesh options differ (rule 7.7).
- */
+/** Decides which of two voters may vote if their mesh options differ (rule 7.7). */
 
 import type { Incarnation, PeerId } from './ids.ts';
 
@@ -10,14 +8,13 @@ export type Precedence = 'gives-way' | 'starting' | 'voting';
 /** From the least to the greatest. */
 export const precedences: readonly Precedence[] = ['gives-way', 'starting', 'voting'];
 
-/** A voter, as far as another one with different options must know it. */
 export interface Rival {
   readonly peer: PeerId;
   readonly incarnation: Incarnation;
   readonly precedence: Precedence;
 }
 
-/** Whether `ours` must not vote while `theirs` runs. Of two equal voters the later start waits. */
+/** Whether `ours` must not vote while `theirs` runs. In a tie, the later start waits. */
 export function mustGiveWay(ours: Rival, theirs: Rival): boolean {
   const ahead = precedences.indexOf(theirs.precedence) - precedences.indexOf(ours.precedence);
   if (ahead !== 0) return ahead > 0;

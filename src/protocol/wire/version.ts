@@ -18,7 +18,7 @@ export interface VersionRange {
 
 export const protocolVersions: VersionRange = Object.freeze({ min: 2, max: 2 });
 
-/** The highest version in both ranges; `undefined` when they do not meet. */
+/** The highest version in both ranges; `undefined` if they do not overlap. */
 export function commonVersion(ours: VersionRange, theirs: VersionRange): number | undefined {
   const highest = Math.min(ours.max, theirs.max);
   return highest >= Math.max(ours.min, theirs.min) ? highest : undefined;

@@ -1,7 +1,4 @@
-/**
- * Prints what the core takes, gives and keeps, for traces and logs: a line each, of `field=value`,
- * in the words of message.ts, input.ts and output.ts. Nothing else prints.
- */
+/** Formats the core's inputs, outputs and state for traces and logs, as lines of `field=value`. */
 
 import type { Ballot } from '../../protocol/coordinator/round.ts';
 import { unreachable } from '../../protocol/model/assert.ts';
@@ -35,7 +32,7 @@ export function describeStamp(stamp: Stamp): string {
   return `${ms}.${stamp - stampAfter(noStamp, ms)}`;
 }
 
-/** The names, an exclusive one bare. */
+/** Marks shared names. Exclusive names have no mark. */
 export function describeResources(resources: readonly Resource[]): string {
   return resources.map(({ name, mode }) => (mode === 'shared' ? `${name}:shared` : name)).join(' ');
 }
@@ -94,7 +91,7 @@ export function describeMessage(message: Message): string {
   }
 }
 
-/** A frame's head; its messages are lines of their own. */
+/** The header of a frame. Each message has its own line. */
 export function describeFrame(frame: Frame): string {
   const { sequence, stamp, echo, clock } = frame;
   return `frame sequence=${sequence} stamp=${stamp} echo=${echo} clock=${describeStamp(clock)}`;
