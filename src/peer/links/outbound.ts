@@ -34,7 +34,7 @@ export class Outbound {
     this.#options = options;
   }
 
-  /** Outbound the peer of a remote that is `waiting`. */
+  /** Dials a remote that is `waiting`. */
   start(remote: Remote, nowMs: number): void {
     const { onFailed, onLinked, onRefused } = this.#options;
     const { address, peer } = remote;
