@@ -154,6 +154,7 @@ export const anyMessage: fc.Arbitrary<Message> = fc.oneof(
   fc.record({ type: fc.constant('contended'), ...ofRound }),
   fc.record({ type: fc.constant('revoke'), ...ofRound, token: anyStamp }),
   fc.record({ type: fc.constant('release'), ...ofRound, token: anyStamp }),
+  fc.record({ type: fc.constant('watch'), ...ofRound, incarnation: fromOne.map(incarnation) }),
   anyProbe,
   anyChase,
   fc.record({
