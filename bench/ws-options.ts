@@ -1,6 +1,6 @@
 /**
- * The options under which peers run ws (see src/peer/sockets/websocket-transport.ts), for the bare services
- * to run it under the same.
+ * The options under which peers run ws (see src/peer/sockets/websocket-transport.ts), for the bare
+ * services to run it under the same.
  */
 
 import { once } from 'node:events';

@@ -90,9 +90,9 @@ function findConflict(
 
 function elsewhere({ peer, remoteAddress }: Applicant, { us }: Admission): Objection {
   const detail =
-    `${peer.id} at ${remoteAddress} has other addresses for the voters than ${us}. It may belong to ` +
-    'another service, or two processes have its id. Give each service its own mesh name or ' +
-    'secret, and each process its own id';
+    `${peer.id} at ${remoteAddress} has other addresses for the voters than ${us}. ` +
+    'It may belong to another service, or two processes have its id. ' +
+    'Give each service its own mesh name or secret, and each process its own id';
   return { code: 'wrong-peer', detail, newest: null };
 }
 

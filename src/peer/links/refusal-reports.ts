@@ -49,15 +49,16 @@ export class RefusalReports {
 
   /** Returns how many similar refusals were suppressed, or `undefined` to suppress this one. */
   take(refusal: ReportedRefusal, nowMs: number): number | undefined {
-    const key = `${machineOf(refusal.remote)} ${refusal.code} ${refusal.byUs} ${refusal.authenticated}`;
+    const { authenticated, byUs, code, remote } = refusal;
+    const key = `${machineOf(remote)} ${code} ${byUs} ${authenticated}`;
     const kind = this.#kinds.get(key);
     if (kind !== undefined && nowMs - kind.reportedAtMs < intervalMs) {
       kind.suppressed++;
       return undefined;
     }
-    if (!refusal.authenticated && !this.#takeFromBudget(nowMs)) return undefined;
-    const suppressed = (kind?.suppressed ?? 0) + (refusal.authenticated ? 0 : this.#overBudget);
-    if (!refusal.authenticated) this.#overBudget = 0;
+    if (!authenticated && !this.#takeFromBudget(nowMs)) return undefined;
+    const suppressed = (kind?.suppressed ?? 0) + (authenticated ? 0 : this.#overBudget);
+    if (!authenticated) this.#overBudget = 0;
     this.#kinds.delete(key);
     this.#kinds.set(key, { reportedAtMs: nowMs, suppressed: 0 });
     const [oldest] = this.#kinds.keys();
