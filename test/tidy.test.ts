@@ -61,6 +61,25 @@ describe('src', () => {
     expect(importsOf(others, name)).toEqual(none);
   });
 
+  test.each([
+    ['src/protocol', 'model collections queue voter coordinator links wire'],
+    [
+      'src/peer',
+      'api codec options runtime sockets trace handshake links events core locks elections',
+    ],
+  ])('a folder of %s imports only the folders before it: %s', (root, folders) => {
+    // The files at the top come last. Imports of types count, too.
+    const order = [...folders.split(' ').map((folder) => `${root}/${folder}`), root];
+    const rankOf = (path: string): number => order.indexOf(posix.dirname(path));
+    const wrong = sourcesIn(root).flatMap(({ path, text }) => {
+      if (rankOf(path) < 0) return [`${path} is in an unlisted folder`];
+      return (text.match(/(?<=(from|import) ')\.[^']+/g) ?? [])
+        .filter((target) => rankOf(posix.join(path, '..', target)) > rankOf(path))
+        .map((target) => `${path} imports ${target}`);
+    });
+    expect(wrong).toEqual(none);
+  });
+
   test('imports types by declarations, which the linter checks', () => {
     expect(matches(src, /\bimport\('[^']+'\)\.[A-Z]/)).toEqual(none);
   });
