@@ -44,7 +44,6 @@ const everything: readonly Source[] = [...src, ...outside, ...tests];
 const longFiles: ReadonlyMap<string, string> = new Map([
   ['src/protocol/coordinator/coordinator.ts', 'one machine: its moves are read together'],
   ['src/protocol/node.ts', 'the one place where inputs, rules and outputs meet'],
-  ['src/protocol/voter/voter.ts', 'one machine: its moves are read together'],
 ]);
 
 const none: readonly string[] = [];

@@ -5,7 +5,6 @@
 import fc from 'fast-check';
 import { expect } from 'vitest';
 import {
-  generation,
   incarnation,
   peerId,
   roundNumber,
@@ -16,9 +15,13 @@ import {
 } from '../../src/protocol/model/ids.ts';
 import type { Mode, Resource } from '../../src/protocol/model/message.ts';
 import { conflicts, isBefore, isExclusive } from '../../src/protocol/model/resources.ts';
+import { Answers } from '../../src/protocol/voter/answers.ts';
+import { conflictsBehind } from '../../src/protocol/voter/conflicts.ts';
 import type { EndedFloors } from '../../src/protocol/voter/ended-floors.ts';
 import { Entry } from '../../src/protocol/voter/entry.ts';
+import { Notices } from '../../src/protocol/voter/notices.ts';
 import { QueueTable } from '../../src/protocol/voter/queue-table.ts';
+import { nodeOptions } from './node-options.ts';
 
 const names = ['v', 'w', 'x', 'y', 'z'];
 export const now: TimeMs = timeMs(1);
@@ -82,6 +85,8 @@ export function entryOf(number: number, resources: readonly Resource[], of: numb
   return new Entry(origin, {
     round,
     resources,
+    type: 'prepare',
+    committed: false,
     patience: 'wait',
     maxHoldMs,
     lingers: false,
@@ -94,7 +99,7 @@ export function entryOf(number: number, resources: readonly Resource[], of: numb
 export class TablePair {
   readonly table: QueueTable;
   readonly lookAhead: number;
-  /** Those that are ranked, in this order; the others stand behind them by priority. */
+  /** The ranked entries in order. The others stand behind them by priority. */
   ranked: Entry[] = [];
   waiting: Entry[] = [];
   readonly ended: Ended[] = [];
@@ -102,7 +107,6 @@ export class TablePair {
   readonly endedBefore: Map<Entry, number> = new Map();
   readonly asked: Set<Entry> = new Set();
   #count = 0;
-  #rank = 0;
 
   constructor(idleResourcesMax: number = 1_000, lookAhead: number = 2) {
     this.table = new QueueTable({ idleResourcesMax, lookAhead });
@@ -133,14 +137,14 @@ export class TablePair {
     if (step.type === 'rank' && !isRanked) this.#rankNow(entry);
     if (step.type === 'commit') {
       entry.committedAt = now;
-      if (isRanked) this.table.dropAskable(entry);
-      else this.#rankNow(entry);
-      this.#checkBehind(entry, this.table.behind(entry), this.list);
+      if (!isRanked) this.#rankNow(entry);
+      this.#checkBehind(entry, conflictsBehind(entry, this.lookAhead), this.list);
     }
     if (step.type === 'unrank' && isRanked && entry.committedAt === null) {
       this.#take(entry);
       this.#checkBehind(entry, this.table.unrank(entry), before);
       this.asked.delete(entry);
+      entry.notices = 0;
       this.#wait(entry);
     }
     if (step.type === 'share' && entry.committedAt !== null) this.#share(entry);
@@ -152,7 +156,7 @@ export class TablePair {
     this.#checkBehind(entry, behind, before);
   }
 
-  /** It conflicts with fewer; those are found that it kept waiting before. */
+  /** A downgrade must return the entries that waited for the exclusive resources. */
   #share(entry: Entry): void {
     const resources = entry.resources.filter(isExclusive);
     const behind = this.table.share(entry);
@@ -168,26 +172,26 @@ export class TablePair {
   #rankNow(entry: Entry): void {
     this.#take(entry);
     this.ranked.push(entry);
-    this.#rank += 1;
-    this.table.rank(entry, generation(this.#rank));
+    this.table.rank(entry);
   }
 
-  /** One is not ranked: those ahead that should be behind it are found, once in their place. */
+  /** Adds an unranked entry. Each ranked entry with lower priority must get one INQUIRE. */
   #wait(entry: Entry): void {
     const inverted = this.ranked.filter((other) => {
       const isOpen = other.committedAt === null && !this.asked.has(other);
       return isOpen && conflicts(other.resources, entry.resources) && isBefore(entry, other);
     });
-    expect(this.table.takeInverted(entry)).toEqual(inverted);
-    for (const other of inverted) {
-      other.inquired = true;
-      this.asked.add(other);
-    }
+    const inquired: unknown[] = [];
+    const post = (to: unknown): number => inquired.push(to);
+    const answers = new Answers(nodeOptions(), this.table, { post, drop: () => [] });
+    new Notices(post, answers).inquireAhead(entry);
+    expect(inquired).toEqual(inverted);
+    for (const other of inverted) this.asked.add(other);
     this.waiting.push(entry);
     this.waiting.sort(byPriority);
   }
 
-  /** All that conflict with it and may be voted for, and no other that does not. */
+  /** `behind` must hold only conflicts, and all conflicts that may get a vote. */
   #checkBehind(entry: Entry, behind: readonly Entry[], before: readonly Entry[]): void {
     this.#checkFound(entry.resources, behind, before.slice(before.indexOf(entry) + 1));
   }
@@ -240,12 +244,11 @@ export class TablePair {
   }
 }
 
-/** What is gone keeps nobody alive that came after it. */
+/** A removed entry must keep no other entry alive. */
 function checkLeft(entry: Entry): void {
   for (let place = entry.place; place !== null; place = place.sibling) {
-    const { next, nextAskable, nextExclusive, previous, previousAskable, previousExclusive } =
-      place;
-    const others = [next, nextAskable, nextExclusive, previous, previousAskable, previousExclusive];
+    const { next, nextExclusive, previous, previousExclusive } = place;
+    const others = [next, nextExclusive, previous, previousExclusive];
     expect(others.filter((other) => other !== null)).toEqual([]);
   }
 }

@@ -12,12 +12,12 @@ import {
   timeMs,
 } from '../../src/protocol/index.ts';
 import type { Entry } from '../../src/protocol/voter/entry.ts';
-import type { Sender } from '../../src/protocol/voter/sessions.ts';
-import { type Answer, Voter } from '../../src/protocol/voter/voter.ts';
+import type { Post, Sender } from '../../src/protocol/voter/sessions.ts';
+import { Voter } from '../../src/protocol/voter/voter.ts';
 import { nodeOptions } from './node-options.ts';
 import { prepareOf, type Terms } from './samples.ts';
 
-type Said = Parameters<Answer>[1];
+type Said = Parameters<Post>[1];
 
 export const now: TimeMs = timeMs(1);
 
@@ -101,7 +101,7 @@ export class VoterRig {
 
   #countLooks(entry: Entry): void {
     // Every walk along a queue reads one of these fields of each entry.
-    for (const key of ['generation', 'ticket', 'token', 'said', 'committedAt'] as const) {
+    for (const key of ['generation', 'ticket', 'token', 'answer', 'committedAt'] as const) {
       let value: unknown = entry[key];
       Object.defineProperty(entry, key, {
         get: () => {

@@ -155,11 +155,11 @@ describe('a voter', () => {
     const { observers, said } = observersOf();
     const entries = [entryOf(5, 'p'), entryOf(7, 'q'), entryOf(6, 'r'), entryOf(9, null)] as const;
     observers.observe(m, 'x');
-    for (const entry of entries) observers.rise(entry);
-    observers.fall(entries[2], stamp(6));
+    for (const entry of entries) observers.onCommit(entry);
+    observers.onEnd(entries[2], stamp(6));
     observers.observe(n, 'x');
-    observers.fall(entries[1], stamp(7));
-    observers.fall(entries[0], null);
+    observers.onEnd(entries[1], stamp(7));
+    observers.onEnd(entries[0], null);
     expect(said).toEqual(['m x 0 -', 'm x 5 p', 'm x 7 q', 'n x 7 q', 'm x 7 -', 'n x 7 -']);
   });
 
@@ -171,7 +171,7 @@ describe('a voter', () => {
     observers.observe(m, 'z');
     expect([said.at(-1), observers.size]).toEqual(['m z 0 -', 2]);
     observers.forget(m.peer);
-    observers.rise(entryOf(5, 'p'));
+    observers.onCommit(entryOf(5, 'p'));
     expect([said.length, observers.size]).toEqual([4, 0]);
   });
 
@@ -179,12 +179,12 @@ describe('a voter', () => {
     const { observers } = observersOf();
     const entries = new Map([entryOf(5, 'p'), entryOf(7, 'q')].map((each) => [each.round, each]));
     observers.observe(m, 'x');
-    for (const entry of entries.values()) observers.rise(entry);
+    for (const entry of entries.values()) observers.onCommit(entry);
     const { observers: copy, said } = observersOf();
     copy.restore(structuredClone(observers.snapshot()), (_, round) => entries.get(round));
     expect(copy.snapshot()).toEqual(observers.snapshot());
     const later = entries.get(roundNumber(7));
-    if (later !== undefined) copy.fall(later, null);
+    if (later !== undefined) copy.onEnd(later, null);
     expect(said).toEqual(['m x 0 -']);
   });
 });

@@ -6,10 +6,16 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { stamp } from '../../src/protocol/model/ids.ts';
+import {
+  conflictsAhead,
+  isBlocked,
+  isFirst,
+  isFollowed,
+} from '../../src/protocol/voter/conflicts.ts';
 import { EndedFloors } from '../../src/protocol/voter/ended-floors.ts';
 import { Entry } from '../../src/protocol/voter/entry.ts';
-import { HeldAhead, waitsForHeld } from '../../src/protocol/voter/held-ahead.ts';
 import { QueueTable } from '../../src/protocol/voter/queue-table.ts';
+import { WaitGraph } from '../../src/protocol/voter/wait-graph.ts';
 import { anySteps, entryOf, now, TablePair } from '../harness/table-pair.ts';
 
 describe('QueueTable', () => {
@@ -19,24 +25,24 @@ describe('QueueTable', () => {
         const pair = new TablePair(1_000, max);
         for (const step of steps) pair.take(step);
         expect(pair.table.size).toBe(pair.list.length);
-        const ahead = new HeldAhead();
+        const ahead = new WaitGraph();
         for (const [index, entry] of pair.list.entries()) {
           const rivals = pair.ahead(entry);
-          expect(pair.table.ahead(entry, Number.POSITIVE_INFINITY)).toEqual(rivals);
-          expect(pair.table.ahead(entry, max)).toHaveLength(Math.min(max, rivals.length));
-          expect(pair.table.isFirst(entry)).toBe(rivals.length === 0);
+          expect(conflictsAhead(entry, Number.POSITIVE_INFINITY)).toEqual(rivals);
+          expect(conflictsAhead(entry, max)).toHaveLength(Math.min(max, rivals.length));
+          expect(isFirst(entry)).toBe(rivals.length === 0);
           if (pair.waiting.includes(entry)) {
-            expect(pair.table.isBlocked(entry)).toBe(pair.isBlocked(entry));
+            expect(isBlocked(entry)).toBe(pair.isBlocked(entry));
           }
-          expect(waitsForHeld(entry)).toBe(pair.waitsForHeld(entry));
+          expect(new WaitGraph().waitsForHolder(entry)).toBe(pair.waitsForHeld(entry));
           // In any order: what was seen for one is not looked at again for the next.
           const other = pair.list[(7 * index) % pair.list.length] ?? entry;
-          expect(ahead.keepsWaiting(other)).toBe(pair.waitsForHeld(other));
+          expect(ahead.waitsForHolder(other)).toBe(pair.waitsForHeld(other));
           const later = pair.list.slice(index + 1);
           const own = entry.resources.map(({ name }) => name);
           const isNamed = ({ resources }: Entry): boolean =>
             resources.some(({ name }) => own.includes(name));
-          expect(pair.table.isFollowed(entry)).toBe(later.some(isNamed));
+          expect(isFollowed(entry)).toBe(later.some(isNamed));
         }
       }),
     );
@@ -61,7 +67,7 @@ describe('QueueTable', () => {
         const pair = new TablePair(buckets);
         for (const step of steps) {
           pair.take(step);
-          expect(pair.table.trackedCount).toBeLessThanOrEqual(buckets);
+          expect(pair.table.ended.used).toBeLessThanOrEqual(buckets);
           for (const entry of pair.list) {
             const floor = pair.table.endedFloor(entry);
             const least = pair.floorFor(entry);
@@ -91,7 +97,7 @@ describe('QueueTable', () => {
           expect(copy.snapshot(now)).toEqual(entry.snapshot(now));
           expect(restored.endedFloor(copy)).toBe(pair.table.endedFloor(entry));
           const idsOf = (entries: readonly Entry[]): string[] => entries.map(({ id }) => id);
-          expect(idsOf(restored.ahead(copy, 100))).toEqual(idsOf(pair.ahead(entry)));
+          expect(idsOf(conflictsAhead(copy, 100))).toEqual(idsOf(pair.ahead(entry)));
         }
       }),
     );
@@ -102,7 +108,7 @@ describe('QueueTable', () => {
     const before = entryOf(1, [{ name: 'x', mode: 'shared' }], 1);
     const after = entryOf(2, [{ name: 'y', mode: 'shared' }], 2);
     table.add(before);
-    table.raiseFloor(stamp(50));
+    table.leastFloor = stamp(50);
     table.add(after);
     expect(table.endedFloor(before)).toBe(50);
     expect(table.endedFloor(after)).toBe(50);

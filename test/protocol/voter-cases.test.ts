@@ -90,7 +90,7 @@ describe('a YIELD', () => {
     const before = rig.said.length;
     rig.yield(1);
     expect(rig.said).toHaveLength(before);
-    expect(rig.entry(1)).toMatchObject({ generation, said: 'voted' });
+    expect(rig.entry(1)).toMatchObject({ generation, answer: 'voted' });
   });
 });
 

@@ -3,16 +3,17 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Resource } from '../../src/protocol/index.ts';
-import type { Entry } from '../../src/protocol/voter/entry.ts';
-import { waitsForHeld } from '../../src/protocol/voter/held-ahead.ts';
+import { type Entry, notice, wasSent } from '../../src/protocol/voter/entry.ts';
+import { WaitGraph } from '../../src/protocol/voter/wait-graph.ts';
 import { exclusively } from '../harness/samples.ts';
 import { VoterRig } from '../harness/voter-rig.ts';
 
 /** Tries that wait for a held round, and whose coordinators have not been told. */
 function untold({ voter }: VoterRig): Entry[] {
   return [...voter.entries()].filter((entry) => {
-    const isOpen = entry.patience === 'try' && entry.committedAt === null && !entry.refused;
-    return isOpen && waitsForHeld(entry);
+    const isOpen =
+      entry.patience === 'try' && entry.committedAt === null && !wasSent(entry, notice.refuse);
+    return isOpen && new WaitGraph().waitsForHolder(entry);
   });
 }
 
@@ -54,21 +55,21 @@ function take(rig: VoterRig, step: Step): void {
   if (entry === undefined) return;
   if (step.type === 'commit') rig.commit(entry.round);
   else if (step.type === 'end') rig[entry.committedAt === null ? 'abort' : 'release'](entry.round);
-  else if (entry.inquired) rig.yield(entry.round);
+  else if (wasSent(entry, notice.inquire)) rig.yield(entry.round);
 }
 
 test('a try is refused when a round ahead of it gives way to a held one', () => {
   const rig = new VoterRig({ lookAhead: 1 });
   rig.ask(1, { resources: exclusively('v', 'w'), ticket: 50 });
   rig.ask(2, { resources: exclusively('v'), ticket: 20 });
-  expect(rig.entry(1).inquired).toBe(true);
+  expect(wasSent(rig.entry(1), notice.inquire)).toBe(true);
   // Rounds 3 and 4 get no vote behind a round that is asked to give way.
   rig.ask(3, { resources: exclusively('w'), ticket: 60 });
   rig.ask(4, { resources: exclusively('w'), patience: 'try', ticket: 70 });
   rig.commit(2);
   // Round 5 takes the last place with a vote on v.
   rig.ask(5, { resources: exclusively('v'), ticket: 30 });
-  expect(rig.entry(4).refused).toBe(false);
+  expect(wasSent(rig.entry(4), notice.refuse)).toBe(false);
   rig.yield(1);
   expect(rig.told('refuse')).toContain(4);
 });

@@ -13,6 +13,7 @@ import {
   timeMs,
   type Vote,
 } from '../../src/protocol/index.ts';
+import { notice, wasSent } from '../../src/protocol/voter/entry.ts';
 import { Voter } from '../../src/protocol/voter/voter.ts';
 import { type NaiveEntry, type NaiveVote, NaiveVoter } from '../harness/naive-voter.ts';
 import { nodeOptions } from '../harness/node-options.ts';
@@ -198,8 +199,9 @@ class Pair {
     const kept = new Map([...this.voter.entries()].map((entry) => [entry.id, entry]));
     for (const entry of this.naive.entries) {
       const { id, inquired } = entry;
-      assert.equal(kept.get(id)?.inquired, inquired, id);
-      if (this.naive.isStolen(entry)) assert.ok(kept.get(id)?.revoked, id);
+      const actual = kept.get(id) ?? assert.fail(id);
+      assert.equal(wasSent(actual, notice.inquire), inquired, id);
+      if (this.naive.isStolen(entry)) assert.ok(wasSent(actual, notice.revoke), id);
     }
   }
 }

@@ -49,22 +49,26 @@ export class Queue<Item> {
   size = 0;
   first: Place<Item> | null = null;
   last: Place<Item> | null = null;
+  firstExclusive: Place<Item> | null = null;
   readonly #isAhead: (one: Item, other: Item) => boolean;
-  #firstExclusive: Place<Item> | null = null;
   #lastExclusive: Place<Item> | null = null;
   #lastRanked: Place<Item> | null = null;
   #lastRankedExclusive: Place<Item> | null = null;
   /** The place added last, or its predecessor. The next place often belongs near it. */
   #near: Place<Item> | null = null;
 
-  /** `isAhead` must put ranked items ahead of the others. It is never given two ranked items. */
+  /** `isAhead` must put ranked items ahead of the others. Only `add` calls it. */
   constructor(isAhead: (one: Item, other: Item) => boolean) {
     this.#isAhead = isAhead;
   }
 
+  *items(): IterableIterator<Item> {
+    for (let place = this.first; place !== null; place = place.next) yield place.item;
+  }
+
   /** The first place whose mode conflicts with `place`. It may be `place`, or stand behind it. */
   firstAgainst(place: Pick<Place<Item>, 'isExclusive'>): Place<Item> | null {
-    return place.isExclusive ? this.first : this.#firstExclusive;
+    return place.isExclusive ? this.first : this.firstExclusive;
   }
 
   /** Like `firstAgainst`, among the unranked places. */
@@ -129,7 +133,7 @@ export class Queue<Item> {
   #unlinkExclusive(place: Place<Item>): void {
     const { nextExclusive: after, previousExclusive: before } = place;
     if (this.#lastRankedExclusive === place) this.#lastRankedExclusive = before;
-    if (before === null) this.#firstExclusive = after;
+    if (before === null) this.firstExclusive = after;
     else before.nextExclusive = after;
     if (after === null) this.#lastExclusive = before;
     else after.previousExclusive = before;
@@ -173,10 +177,10 @@ export class Queue<Item> {
     if (next === null) this.last = place;
     else next.previous = place;
     if (!place.isExclusive) return;
-    const after = beforeExclusive === null ? this.#firstExclusive : beforeExclusive.nextExclusive;
+    const after = beforeExclusive === null ? this.firstExclusive : beforeExclusive.nextExclusive;
     place.previousExclusive = beforeExclusive;
     place.nextExclusive = after;
-    if (beforeExclusive === null) this.#firstExclusive = place;
+    if (beforeExclusive === null) this.firstExclusive = place;
     else beforeExclusive.nextExclusive = place;
     if (after === null) this.#lastExclusive = place;
     else after.previousExclusive = place;

@@ -1,7 +1,6 @@
 /**
- * The high-water mark of tokens that a state file covers (rule 7.5). A vote leaves only once a
- * durable mark covers its token; marks are written ahead in blocks, so that few votes wait for the
- * disk.
+ * The high-water mark of tokens that a state file covers (rule 7.5). A vote is sent only once a
+ * durable mark covers its token. Marks are written ahead in blocks, so few votes wait for the disk.
  */
 
 import { greater, noStamp, stampAfter } from '../model/clock.ts';
@@ -18,54 +17,50 @@ export interface DurableMarkSnapshot {
 }
 
 export class DurableMark {
-  /** Tokens up to here are covered; `null` where there is no state file. */
+  /** Tokens up to here are covered; `null` if there is no state file. */
   #durable: Stamp | null;
-  #asked: Stamp;
+  /** The greatest mark that should be made durable. */
+  asked: Stamp;
   /** The floor after recovery: no further mark is below it. */
   #floor: Stamp = noStamp;
 
   constructor(durable: Stamp | null) {
     this.#durable = durable;
-    this.#asked = durable ?? noStamp;
-  }
-
-  /** The greatest mark that should be made durable. */
-  get asked(): Stamp {
-    return this.#asked;
+    this.asked = durable ?? noStamp;
   }
 
   /**
-   * Recovery is over. A voter whose clock was set back replaces a greater mark with its first: that
-   * one must cover what others have shown, too (rule 7.6).
+   * Sets the floor after recovery. If the clock was set back, the next mark replaces a greater
+   * mark, so it must also cover the clocks of the other voters (rule 7.6).
    */
   startFrom(floor: Stamp): void {
     this.#floor = floor;
   }
 
-  /** Whether a vote for `token` may leave; asks for a further mark when it is near the last. */
+  /** Whether a vote for `token` may be sent. Asks for a new mark if the token is near the last. */
   covers(token: Stamp): boolean {
     if (this.#durable === null) return true;
-    if (stampAfter(token, blockMs / 2) > this.#asked) {
-      this.#asked = stampAfter(greater(token, this.#floor), blockMs);
+    if (stampAfter(token, blockMs / 2) > this.asked) {
+      this.asked = stampAfter(greater(token, this.#floor), blockMs);
     }
     return token <= this.#durable;
   }
 
-  /** @returns whether tokens are covered that were not before */
+  /** Returns whether the durable mark has increased. */
   raise(mark: Stamp): boolean {
     if (this.#durable === null || mark <= this.#durable) return false;
     this.#durable = mark;
-    this.#asked = greater(this.#asked, mark);
+    this.asked = greater(this.asked, mark);
     return true;
   }
 
   snapshot(): DurableMarkSnapshot {
-    return { durable: this.#durable, asked: this.#asked, floor: this.#floor };
+    return { durable: this.#durable, asked: this.asked, floor: this.#floor };
   }
 
   restore({ durable, asked, floor }: DurableMarkSnapshot): void {
     this.#floor = floor;
     this.#durable = durable;
-    this.#asked = asked;
+    this.asked = asked;
   }
 }

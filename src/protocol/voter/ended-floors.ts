@@ -1,8 +1,7 @@
 /**
- * What a claim must exceed by what has ended on its resources (rules 4.7, 4.8). It is kept in a
- * fixed number of buckets, by a hash of the name: so the memory is bounded, forgets nothing, and
- * costs no search for what is oldest. Names that share a bucket share a floor, which is never too
- * small for any of them.
+ * The greatest tokens of ended rounds (rules 4.7, 4.8). Names are hashed into a fixed number of
+ * buckets, so memory is bounded without eviction. Names in one bucket share a floor, which is never
+ * too small for any of them.
  */
 
 import { greater, noStamp } from '../model/clock.ts';
@@ -17,48 +16,42 @@ export interface EndedBucket {
   readonly exclusive: Stamp;
 }
 
-/** Buckets are made by so many, when the first token is kept in one of them. */
+/** Buckets are allocated in pages of this size, on first use. */
 const pageSize = 64;
 
 export class EndedFloors {
   readonly #count: number;
   /** Two floors for each bucket: for shared claims, and for exclusive ones. */
   readonly #pages = new Map<number, Stamp[]>();
-  #used = 0;
+  /** How many buckets hold a token. */
+  used = 0;
 
   constructor(count: number) {
     this.#count = count;
   }
 
-  /** How many buckets keep a token. */
-  get used(): number {
-    return this.#used;
-  }
-
-  /** The bucket of a name. */
   bucketOf(name: string): number {
     return (hashOfText(name) >>> 0) % this.#count;
   }
 
-  /** What a claim in this mode must exceed. */
+  /** The token that a claim in this mode must exceed. */
   floorOf(bucket: number, mode: Mode): Stamp {
     const page = this.#pages.get(Math.floor(bucket / pageSize));
     const at = 2 * (bucket % pageSize);
     return page?.[mode === 'shared' ? at : at + 1] ?? noStamp;
   }
 
-  /** A round in this mode has ended with `token`: shared ones bound exclusive ones only. */
+  /** A round in this mode has ended with `token`. A shared round bounds only exclusive claims. */
   raise(bucket: number, mode: Mode, token: Stamp): void {
     if (token === noStamp) return;
     const page = this.#pageOf(bucket);
     const shared = 2 * (bucket % pageSize);
     const exclusive = shared + 1;
-    if (page[exclusive] === noStamp) this.#used += 1;
+    if (page[exclusive] === noStamp) this.used += 1;
     page[exclusive] = greater(page[exclusive] ?? noStamp, token);
     if (mode === 'exclusive') page[shared] = greater(page[shared] ?? noStamp, token);
   }
 
-  /** By bucket. */
   snapshot(): EndedBucket[] {
     const kept: EndedBucket[] = [];
     for (const [number, page] of [...this.#pages].sort(([one], [other]) => one - other)) {
@@ -72,7 +65,6 @@ export class EndedFloors {
     return kept;
   }
 
-  /** Fills what is empty. */
   restore(snapshot: readonly EndedBucket[]): void {
     for (const { bucket, shared, exclusive } of snapshot) {
       this.raise(bucket, 'exclusive', shared);

@@ -1,6 +1,4 @@
-/**
- * What a voter keeps for a round that it has been asked about (protocol.md, section 4).
- */
+/** What a voter keeps for each round, and the order of these entries (protocol.md, section 4). */
 
 import { noStamp } from '../model/clock.ts';
 import {
@@ -14,91 +12,55 @@ import {
   roundId,
   type Stamp,
   type TimeMs,
-  timeMs,
 } from '../model/ids.ts';
 import type { Patience, Prepare, Resource } from '../model/message.ts';
-import type { EntryPlace } from './entry-queue.ts';
+import { isBefore } from '../model/resources.ts';
+import { Place, Queue } from '../queue/queue.ts';
 
-/** What the owner was last told about its place, in this generation. */
-export type Said = 'nothing' | 'queued' | 'voted';
+/** The last answer sent for an entry. `voted-after` is a vote that names rounds to wait for. */
+export type LastAnswer = 'nothing' | 'queued' | 'voted' | 'voted-after';
 
-/** Plain data: moments are relative to the time of the snapshot. */
-export interface EntrySnapshot {
-  readonly round: RoundNumber;
-  readonly peer: PeerId;
-  readonly incarnation: Incarnation;
-  readonly resources: readonly Resource[];
-  readonly ticket: Stamp;
-  readonly patience: Patience;
-  readonly maxHoldMs: number;
-  readonly lingers: boolean;
-  readonly value: string | null;
-  readonly token: Stamp;
-  readonly committedAt: TimeMs | null;
-  readonly generation: Generation;
-  readonly inquired: boolean;
-  readonly refused: boolean;
-  readonly contended: boolean;
-  readonly revoked: boolean;
-  readonly recordedBy: TimeMs | null;
-  readonly said: Said;
-  readonly saidAfter: boolean;
-  readonly saidFloor: Stamp;
-}
+/** The messages that a voter sends only once for an entry, as bits of `Entry.notices`. */
+export const notice = { inquire: 1, refuse: 2, contended: 4, revoke: 8 } as const;
 
-/** Whose entry it is. */
-interface Origin {
-  readonly peer: PeerId;
-  readonly incarnation: Incarnation;
-}
+/** The data of an entry. Times are relative to the time of the snapshot. */
+export interface EntrySnapshot
+  extends Readonly<Omit<Entry, 'id' | 'isKept' | 'place' | 'snapshot'>> {}
 
-/** Only voter.ts and queue-table.ts change one. */
 export class Entry {
   readonly round: RoundNumber;
   readonly peer: PeerId;
   readonly incarnation: Incarnation;
-  /** Shared ones only once its claim is downgraded (rule 8.9). */
+  /** A downgrade makes them all shared (rule 8.9). */
   resources: readonly Resource[];
   readonly ticket: Stamp;
   readonly patience: Patience;
   readonly maxHoldMs: number;
-  /** Whether it may be that nobody holds it any more, though it is committed (rule 8.2). */
+  /** Whether the committed round may be a cached lock, without a holder (rule 8.2). */
   lingers: boolean;
-  /** What its owner is known by where it leads; `null` where it does not (rule 8.7). */
+  /** The leader's value, if the round is for an election (rule 8.7). */
   readonly value: string | null;
-  /** The registered token: of several, the last (rule 8.1). */
+  /** The registered token. If the round has several, this is the last (rule 8.1). */
   token: Stamp;
-  /** When the commit was heard; `null` while undecided. */
+  /** `null` while the round is undecided. */
   committedAt: TimeMs | null = null;
-  /** Whether it stands in the list. */
-  isKept = false;
-  /** Where it stands, or last stood, on the first of its resources. */
-  place: EntryPlace<Entry> | null = null;
-  /**
-   * Names the vote given from this place, and ranks it: greater is further behind. 0 for one that
-   * has no vote, and is not held either; another after each YIELD.
-   */
+  /** Identifies the vote and ranks the entry: greater is further behind. 0 means unranked. */
   generation: Generation = generation(0);
-  /** Whether an INQUIRE for this generation has been sent. */
-  inquired = false;
-  /** Whether the owner has been told that its try would wait. */
-  refused = false;
-  /** Whether the owner has been told that somebody waits behind it (rule 8.3). */
-  contended = false;
-  /** Whether the owner has been told that somebody steals it (rule 8.8). */
-  revoked = false;
-  /**
-   * By when a quorum has surely recorded it, if it steals; `null` once that is known, and for all
-   * that do not steal (rule 8.8).
-   */
+  /** For a stealing claim: when to assume that a quorum has recorded it; then `null` (rule 8.8). */
   recordedBy: TimeMs | null = null;
-  said: Said = 'nothing';
-  /** Whether the last vote was cast after any, and its floor. */
-  saidAfter = false;
-  saidFloor: Stamp = noStamp;
+  /** The voter resets this to `nothing` when it must answer again. */
+  answer: LastAnswer = 'nothing';
+  answerFloor: Stamp = noStamp;
+  notices = 0;
+  /** Whether the entry is in its queues. A removed entry still has its places. */
+  isKept = false;
+  place: EntryPlace | null = null;
   #id: RoundId | null = null;
 
-  constructor({ peer, incarnation }: Origin, of: EntryTerms) {
+  constructor(
+    { peer, incarnation }: Pick<Entry, 'peer' | 'incarnation'>,
+    of: Prepare | EntrySnapshot,
+  ) {
     this.round = of.round;
     this.peer = peer;
     this.incarnation = incarnation;
@@ -111,57 +73,75 @@ export class Entry {
     this.token = of.token;
   }
 
-  /** Spelled when it is first asked for: few entries are ever named to others. */
+  /** Built on first use, because votes name few entries. */
   get id(): RoundId {
     this.#id ??= roundId(this.peer, this.incarnation, this.round);
     return this.#id;
   }
 
   snapshot(now: TimeMs): EntrySnapshot {
-    const { committedAt, recordedBy } = this;
-    return {
-      round: this.round,
-      peer: this.peer,
-      incarnation: this.incarnation,
-      resources: this.resources,
-      ticket: this.ticket,
-      patience: this.patience,
-      maxHoldMs: this.maxHoldMs,
-      lingers: this.lingers,
-      value: this.value,
-      token: this.token,
-      committedAt: committedAt === null ? null : timeMs(committedAt - now),
-      generation: this.generation,
-      inquired: this.inquired,
-      refused: this.refused,
-      contended: this.contended,
-      revoked: this.revoked,
-      recordedBy: recordedBy === null ? null : timeMs(recordedBy - now),
-      said: this.said,
-      saidAfter: this.saidAfter,
-      saidFloor: this.saidFloor,
-    };
+    const { isKept: _isKept, place: _place, ...data } = this;
+    return shiftTimes(data, -now);
   }
 
   static restore(saved: EntrySnapshot, now: TimeMs): Entry {
-    const entry = new Entry(saved, saved);
-    const { committedAt, recordedBy } = saved;
-    entry.committedAt = committedAt === null ? null : later(committedAt, now);
-    entry.generation = saved.generation;
-    entry.inquired = saved.inquired;
-    entry.refused = saved.refused;
-    entry.contended = saved.contended;
-    entry.revoked = saved.revoked;
-    entry.recordedBy = recordedBy === null ? null : later(recordedBy, now);
-    entry.said = saved.said;
-    entry.saidAfter = saved.saidAfter;
-    entry.saidFloor = saved.saidFloor;
-    return entry;
+    return Object.assign(new Entry(saved, saved), shiftTimes(saved, now));
   }
 }
 
-/** What a PREPARE says of a round for good, and its token. */
-type EntryTerms = Pick<
-  Prepare,
-  'round' | 'resources' | 'ticket' | 'token' | 'patience' | 'maxHoldMs' | 'lingers' | 'value'
->;
+/** A voter's queue for one resource. */
+export class EntryQueue extends Queue<Entry> {
+  /** How many of its entries are in other queues too. */
+  joint = 0;
+  /** Its non-blocking claims that the voter may still have to refuse. */
+  tries: Set<Entry> | null = null;
+  /** The resource's bucket in `EndedFloors`. */
+  bucket = 0;
+  /** The token that a claim of each mode must exceed (rules 4.7, 4.8). */
+  floorShared: Stamp = noStamp;
+  floorExclusive: Stamp = noStamp;
+}
+
+/** Only narrows the types. */
+export class EntryPlace extends Place<Entry> {
+  declare readonly sibling: EntryPlace | null;
+  declare queue: EntryQueue | null;
+}
+
+/** Whether the entry has a vote or is committed. No other entry passes it unless it yields. */
+export function isRanked(entry: Entry): boolean {
+  return entry.generation > 0;
+}
+
+export function isCommitted(entry: Entry): boolean {
+  return entry.committedAt !== null;
+}
+
+export function isStealing(entry: Entry): boolean {
+  return entry.patience === 'steal' && !isCommitted(entry);
+}
+
+export function wasSent(entry: EntrySnapshot, noticeBit: number): boolean {
+  return (entry.notices & noticeBit) !== 0;
+}
+
+/** The list order: ranked entries by generation, then the others by priority. */
+export function isAhead(one: Entry, other: Entry): boolean {
+  const rank = one.generation;
+  const otherRank = other.generation;
+  if (rank !== otherRank) return rank > 0 && (otherRank === 0 || rank < otherRank);
+  if (isBefore(one, other)) return true;
+  if (isBefore(other, one)) return false;
+  // Rounds of two incarnations of one peer may have the same ticket.
+  if (one.incarnation !== other.incarnation) return one.incarnation < other.incarnation;
+  return one.round < other.round;
+}
+
+export function inListOrder(entries: readonly Entry[]): readonly Entry[] {
+  return entries.length < 2 ? entries : entries.toSorted((a, b) => (isAhead(a, b) ? -1 : 1));
+}
+
+function shiftTimes(data: EntrySnapshot, byMs: number): EntrySnapshot {
+  const shift = (at: TimeMs | null): TimeMs | null => (at === null ? null : later(at, byMs));
+  return { ...data, committedAt: shift(data.committedAt), recordedBy: shift(data.recordedBy) };
+}

@@ -1,11 +1,8 @@
-/**
- * Whom a voter tells who leads in which election (rule 8.7): whoever owns the committed entry with
- * a value, as far as it has heard.
- */
+/** Reports the leader of an election to its observers: the committed entry's peer (rule 8.7). */
 
 import { Table } from '../collections/table.ts';
 import { noStamp } from '../model/clock.ts';
-import type { Incarnation, PeerId, RoundNumber, Stamp } from '../model/ids.ts';
+import type { PeerId, RoundNumber, Stamp } from '../model/ids.ts';
 import type { Leader } from '../model/message.ts';
 import type { Entry } from './entry.ts';
 import type { Sender } from './sessions.ts';
@@ -14,15 +11,12 @@ import type { Sender } from './sessions.ts';
 export interface ObserversSnapshot {
   /** The names that each peer observes, in the order asked. */
   readonly names: readonly (readonly [Sender, readonly string[]])[];
-  /** The entries that lead. */
   readonly leading: readonly LeadingEntry[];
 }
 
 /** Which entry leads in an election. */
-export interface LeadingEntry {
+export interface LeadingEntry extends Sender {
   readonly name: string;
-  readonly peer: PeerId;
-  readonly incarnation: Incarnation;
   readonly round: RoundNumber;
 }
 
@@ -37,7 +31,7 @@ export class Observers {
   readonly #post: (to: Sender, message: Leader) => void;
   readonly #observers = new Map<PeerId, Observer>();
   readonly #byName = new Table<string, Set<Observer>>();
-  /** Of several in one election the one with the greatest token: the others' time is over. */
+  /** The committed entry with the greatest token. A later grant proves that the others ended. */
   readonly #leading = new Table<string, Entry>();
 
   constructor(namesMax: number, post: (to: Sender, message: Leader) => void) {
@@ -52,12 +46,12 @@ export class Observers {
     return size;
   }
 
-  /** Answered at once; a peer that observes as many as it may is told nothing of another. */
+  /** Reports the current leader at once. Ignores a name beyond the limit of the peer. */
   observe(from: Sender, name: string): void {
     const observer = this.#observerFor(from);
     if (!observer.names.has(name) && observer.names.size >= this.#namesMax) return;
     this.#add(observer, name);
-    this.#post(from, wordOf(name, this.#leading.get(name)));
+    this.#post(from, leaderMessage(name, this.#leading.get(name)));
   }
 
   unobserve({ peer }: Sender, name: string): void {
@@ -65,31 +59,30 @@ export class Observers {
     if (observer?.names.delete(name)) this.#remove(observer, name);
   }
 
-  /** The link to a peer is gone. */
+  /** The link is gone. The peer sends OBSERVE again on its next link. */
   forget(peer: PeerId): void {
     const observer = this.#observers.get(peer);
     this.#observers.delete(peer);
     for (const name of observer?.names ?? []) if (observer) this.#remove(observer, name);
   }
 
-  /** An entry has been committed. */
-  rise(entry: Entry): void {
+  onCommit(entry: Entry): void {
     if (entry.value === null) return;
     for (const { name } of entry.resources) {
       const other = this.#leading.get(name);
       if (other !== undefined && other.token > entry.token) continue;
       this.#leading.set(name, entry);
-      this.#tell(name, wordOf(name, entry));
+      this.#broadcast(name, leaderMessage(name, entry));
     }
   }
 
-  /** An entry is gone: with `token` its owner has said that it ended, else that is not known. */
-  fall(entry: Entry, token: Stamp | null): void {
+  /** `token` is `null` if the coordinator has not confirmed the end. */
+  onEnd(entry: Entry, token: Stamp | null): void {
     if (entry.value === null || entry.committedAt === null) return;
     for (const { name } of entry.resources) {
       if (this.#leading.get(name) !== entry) continue;
       this.#leading.delete(name);
-      this.#tell(name, { type: 'leader', name, token: token ?? noStamp, leader: null });
+      this.#broadcast(name, { type: 'leader', name, token: token ?? noStamp, leader: null });
     }
   }
 
@@ -103,7 +96,6 @@ export class Observers {
     return { names, leading };
   }
 
-  /** Fills an empty one. */
   restore(
     { names, leading }: ObserversSnapshot,
     entryOf: (owner: Sender, round: RoundNumber) => Entry | undefined,
@@ -138,15 +130,12 @@ export class Observers {
     if (others?.size === 0) this.#byName.delete(name);
   }
 
-  #tell(name: string, message: Leader): void {
+  #broadcast(name: string, message: Leader): void {
     for (const { to } of this.#byName.get(name) ?? []) this.#post(to, message);
   }
 }
 
-function wordOf(name: string, entry: Entry | undefined): Leader {
-  const { peer, token, value } = entry ?? {};
-  if (peer === undefined || token === undefined || typeof value !== 'string') {
-    return { type: 'leader', name, token: noStamp, leader: null };
-  }
-  return { type: 'leader', name, token, leader: { peer, value } };
+function leaderMessage(name: string, entry: Entry | undefined): Leader {
+  const leader = entry && entry.value !== null ? { peer: entry.peer, value: entry.value } : null;
+  return { type: 'leader', name, token: entry?.token ?? noStamp, leader };
 }

@@ -1,122 +1,152 @@
 /**
- * When a restarted voter may vote again (rules 7.1, 7.3 and 7.4): when nobody counts a vote that it
- * forgot. Meanwhile its peer coordinates claims by the votes of others. Either every other voter
- * has said SETTLED to this incarnation, or one lease has passed. A voter whose clock was set back
- * waits for its witnesses instead (rule 7.6). A voter that gives way to others with different mesh
- * options waits longer (rule 7.7).
+ * Decides when a restarted voter may vote again: when no peer counts a vote that it forgot (rules
+ * 7.1, 7.3, 7.4). Either every other voter has sent SETTLED, or one lease has passed. Recovery
+ * takes longer if the clock was set back (rule 7.6) or the mesh options differ (rule 7.7).
  */
 
-import { later, type PeerId, type TimeMs, timeMs } from '../model/ids.ts';
+import { type HybridClock, stampAt } from '../model/clock.ts';
+import {
+  type LeaseTimeMs,
+  later,
+  type PeerId,
+  type Stamp,
+  type TimeMs,
+  timeMs,
+  type WallMs,
+} from '../model/ids.ts';
 import type { OptionsDiffer } from '../model/input.ts';
 import type { NodeOptions } from '../model/options.ts';
-import { type Testimony, Witnesses, type WitnessesSnapshot } from './witnesses.ts';
 
-/** Plain data: `endsInMs` is relative to the time of the snapshot. */
+/** Plain data. Times are relative to the time of the snapshot. */
 export interface RecoverySnapshot {
+  /** The other voters that have not sent SETTLED; `null` if SETTLED cannot end the recovery. */
   readonly unsettled: readonly PeerId[] | null;
-  readonly endsInMs: number;
-  /** `null` unless the clock was set back. */
-  readonly witnesses: WitnessesSnapshot | null;
-  /** The longest lease of this peer and of all with other mesh options, in milliseconds. */
+  readonly endsAt: TimeMs;
+  readonly setBack: SetBackSnapshot | null;
+  /** The longest lease of this peer and of all peers with other mesh options. */
   readonly longestLeaseMs: number;
-  /** The voters with other mesh options to which this one gives way. */
+  /** The voters with other mesh options to which this voter gives way. */
   readonly rivals: readonly PeerId[];
-  /** When it gives way no more; `null` if it does not. */
-  readonly givesWayForMs: number | null;
+  readonly givesWayUntil: TimeMs | null;
+}
+
+/**
+ * A voter whose clock was set back may have voted for tokens beyond its new clock. A quorum knows
+ * each granted token. So the voter waits for the clocks of enough voters to meet every quorum.
+ */
+export interface SetBackSnapshot {
+  /** The clock before it was set back. */
+  readonly from: Stamp;
+  readonly needed: number;
+  readonly received: readonly PeerId[];
+  /** The lease clock at the first frame after the lease; `null` until then. */
+  readonly since: LeaseTimeMs | null;
+}
+
+/** The sender of a frame and its echo, with the clocks of this peer. */
+interface FrameClocks {
+  readonly peer: PeerId;
+  readonly recovering: boolean;
+  readonly echo: LeaseTimeMs;
+  readonly lease: LeaseTimeMs;
+  readonly wall: WallMs;
+  readonly clock: HybridClock;
 }
 
 export class Recovery {
-  /**
-   * The other voters that have not said SETTLED. `null` where only the lease ends its recovery: in
-   * a mesh with non-voting members, since a voter cannot know them all, and where its vote alone
-   * decides, since then nobody else need have seen a token (rule 10.3).
-   */
-  #unsettled: Set<PeerId> | null;
-  #endsAt: TimeMs;
-  readonly #witnesses: Witnesses | null;
-  #longestLeaseMs: number;
-  readonly #rivals: Set<PeerId>;
-  #givesWayUntil: TimeMs | null;
+  readonly #state: { -readonly [Key in keyof RecoverySnapshot]: RecoverySnapshot[Key] };
 
-  private constructor(snapshot: RecoverySnapshot, now: TimeMs) {
-    const { unsettled, endsInMs, witnesses, longestLeaseMs, rivals, givesWayForMs } = snapshot;
-    this.#unsettled = unsettled === null ? null : new Set(unsettled);
-    this.#endsAt = later(now, endsInMs);
-    this.#witnesses = witnesses && new Witnesses(witnesses);
-    this.#longestLeaseMs = longestLeaseMs;
-    this.#rivals = new Set(rivals);
-    this.#givesWayUntil = givesWayForMs === null ? null : later(now, givesWayForMs);
+  private constructor(state: RecoverySnapshot) {
+    this.#state = state;
   }
 
   static start(options: NodeOptions, now: TimeMs): Recovery {
-    const { id, leaseMs, members, replicas, voters } = options;
+    const { id, leaseMs, members, quorum, replicas, setBackFrom: from, voters } = options;
+    // SETTLED is not enough in two cases. A voter cannot know all members. And if it decides alone,
+    // no other voter may know its last token (rule 10.3).
     const decidesAlone = replicas === 1 && voters.length > 1;
-    const unsettled = members || decidesAlone ? null : voters.filter((voter) => voter !== id);
-    const witnesses = Witnesses.start(options)?.snapshot() ?? null;
-    const alone = { longestLeaseMs: leaseMs, rivals: [], givesWayForMs: null };
-    return new Recovery({ unsettled, endsInMs: leaseMs, witnesses, ...alone }, now);
+    const needed = voters.length - quorum + 1;
+    return new Recovery({
+      unsettled: members || decidesAlone ? null : voters.filter((voter) => voter !== id),
+      endsAt: later(now, leaseMs),
+      setBack: from === undefined ? null : { from, needed, received: [], since: null },
+      longestLeaseMs: leaseMs,
+      rivals: [],
+      givesWayUntil: null,
+    });
   }
 
   /** The latest end of recovery; Infinity if only messages of other voters can end it. */
   get endsAt(): TimeMs {
-    if (this.#witnesses !== null) return timeMs(Number.POSITIVE_INFINITY);
-    return timeMs(Math.max(this.#endsAt, this.#givesWayUntil ?? 0));
+    if (this.#state.setBack !== null) return timeMs(Number.POSITIVE_INFINITY);
+    return timeMs(Math.max(this.#state.endsAt, this.#state.givesWayUntil ?? 0));
   }
 
   /** Whether this voter waits for voters with other mesh options (rule 7.7). */
   get givesWay(): boolean {
-    return this.#givesWayUntil !== null;
+    return this.#state.givesWayUntil !== null;
   }
 
   /** A peer with other mesh options may count votes that this voter forgot, for its own lease. */
   differ({ leaseMs }: OptionsDiffer): void {
-    const longerMs = Math.max(0, leaseMs - this.#longestLeaseMs);
-    this.#longestLeaseMs += longerMs;
-    this.#endsAt = later(this.#endsAt, longerMs);
-    // That peer is not linked, and cannot say SETTLED.
-    this.#unsettled = null;
+    const longerMs = Math.max(0, leaseMs - this.#state.longestLeaseMs);
+    this.#state.longestLeaseMs += longerMs;
+    this.#state.endsAt = later(this.#state.endsAt, longerMs);
+    // That peer is not linked, and cannot send SETTLED.
+    this.#state.unsettled = null;
   }
 
   /** This voter does not vote while `peer` runs with other mesh options. */
   giveWay({ peer, againInMs }: OptionsDiffer, now: TimeMs): void {
-    this.#rivals.add(peer);
-    this.#givesWayUntil = later(now, againInMs + this.#longestLeaseMs);
+    this.#state.rivals = [...new Set(this.#state.rivals).add(peer)];
+    this.#state.givesWayUntil = later(now, againInMs + this.#state.longestLeaseMs);
   }
 
-  /** `peer` has linked, and so has the same mesh options now. */
+  /** `peer` has linked, so it has the same mesh options now. */
   agree(peer: PeerId, now: TimeMs): void {
-    if (!this.#rivals.delete(peer) || this.#rivals.size > 0) return;
-    this.#givesWayUntil = later(now, this.#longestLeaseMs);
+    const state = this.#state;
+    if (!state.rivals.includes(peer)) return;
+    state.rivals = state.rivals.filter((rival) => rival !== peer);
+    if (state.rivals.length === 0) state.givesWayUntil = later(now, state.longestLeaseMs);
   }
 
-  /** A peer counts no vote of an earlier incarnation, but for the held claims it has told. */
+  /** `peer` counts no forgotten vote, except for the held claims that it has reported. */
   settle(peer: PeerId): void {
-    this.#unsettled?.delete(peer);
+    this.#state.unsettled &&= this.#state.unsettled.filter((voter) => voter !== peer);
   }
 
-  /** Another voter's frame has come: see rule 7.6. */
-  hear(testimony: Testimony, now: TimeMs): void {
-    if (now >= this.#endsAt) this.#witnesses?.hear(testimony);
+  /** Counts the frame of another voter, if it was sent after the lease (rule 7.6). */
+  hear({ peer, recovering, echo, lease, wall, clock }: FrameClocks, now: TimeMs): void {
+    if (this.#state.setBack === null || now < this.#state.endsAt) return;
+    let { from, needed, received, since } = this.#state.setBack;
+    if (stampAt(wall) >= from) {
+      // The wall clock has caught up, so it covers every earlier vote.
+      clock.merge(stampAt(wall));
+      needed = 0;
+    }
+    // A voter in recovery may have forgotten tokens too.
+    const counts = since !== null && echo >= since && !recovering;
+    if (counts && !received.includes(peer)) received = [...received, peer];
+    this.#state.setBack = { from, needed, received, since: since ?? lease };
   }
 
   isOver(now: TimeMs): boolean {
-    if (this.#givesWayUntil !== null && now < this.#givesWayUntil) return false;
-    if (this.#witnesses !== null) return this.#witnesses.areEnough;
-    return this.#unsettled?.size === 0 || now >= this.#endsAt;
+    const { endsAt, givesWayUntil, setBack, unsettled } = this.#state;
+    if (givesWayUntil !== null && now < givesWayUntil) return false;
+    if (setBack !== null) return setBack.received.length >= setBack.needed;
+    return unsettled?.length === 0 || now >= endsAt;
   }
 
   snapshot(now: TimeMs): RecoverySnapshot {
-    return {
-      unsettled: this.#unsettled === null ? null : [...this.#unsettled],
-      endsInMs: this.#endsAt - now,
-      witnesses: this.#witnesses?.snapshot() ?? null,
-      longestLeaseMs: this.#longestLeaseMs,
-      rivals: [...this.#rivals],
-      givesWayForMs: this.#givesWayUntil === null ? null : this.#givesWayUntil - now,
-    };
+    return shiftTimes(this.#state, -now);
   }
 
   static restore(snapshot: RecoverySnapshot, now: TimeMs): Recovery {
-    return new Recovery(snapshot, now);
+    return new Recovery(shiftTimes(snapshot, now));
   }
+}
+
+function shiftTimes(state: RecoverySnapshot, byMs: number): RecoverySnapshot {
+  const givesWayUntil = state.givesWayUntil === null ? null : later(state.givesWayUntil, byMs);
+  return { ...state, endsAt: later(state.endsAt, byMs), givesWayUntil };
 }

@@ -1,9 +1,8 @@
 /**
- * The sessions that a voter keeps: one lease for all that one incarnation of a coordinator asks of
- * it (rules 6.1, 6.3, 6.8), and the entries that hang on each. Time here is the monotonic clock's.
+ * A session is one lease for all entries of one incarnation of a coordinator (rules 6.1, 6.3, 6.8).
  *
  *     link-up ──▶ open ──▶ renewed by every frame ──▶ one lease of silence: expired
- *                  ▲ └── its link is gone: it goes on, and a new link finds it again
+ *                  ▲ └── the session outlives its link, and a new link continues it
  */
 
 import { Table } from '../collections/table.ts';
@@ -18,24 +17,28 @@ import {
   type TimeMs,
   timeMs,
 } from '../model/ids.ts';
+import type { VoterMessage } from '../model/message.ts';
 import type { Entry } from './entry.ts';
 
-/** Names one start of a peer. */
+/** One incarnation of a peer. */
 export interface Sender {
   readonly peer: PeerId;
   readonly incarnation: Incarnation;
 }
 
+/** Sends only to that incarnation, because another one reuses its round numbers (rule 4.9). */
+export type Post = (to: Sender, message: VoterMessage) => void;
+
 interface Session extends Sender {
   readonly number: SessionNumber;
-  /** When it expires, unless a frame comes before; Infinity for the voter's own peer. */
+  /** Infinity for the voter's own peer. */
   expiresAt: TimeMs;
   readonly entries: Table<RoundNumber, Entry>;
   /** The sorted numbers of its rounds, some of which may have ended; `null` until LIVE needs it. */
   numbers: readonly RoundNumber[] | null;
 }
 
-/** Plain data: moments are relative to the time of the snapshot. */
+/** Plain data. Times are relative to the time of the snapshot. */
 export interface SessionsSnapshot {
   readonly lastNumber: number;
   readonly sessions: readonly (Sender & {
@@ -46,9 +49,9 @@ export interface SessionsSnapshot {
 
 export class Sessions {
   readonly #leaseMs: number;
-  /** One for each incarnation; an older one's only waits for its expiry (rule 4.9). */
+  /** One session per incarnation. An older session only waits to expire (rule 4.9). */
   readonly #sessions = new Map<PeerId, Session[]>();
-  /** The one found last: messages of one sender come one after the other. */
+  /** The last session found, because messages of one sender arrive together. */
   #found: Session | undefined;
   #lastNumber = 0;
 
@@ -60,7 +63,7 @@ export class Sessions {
     return this.#all().length;
   }
 
-  /** Opens a session, or renews the one there is, so that it does not end while its link stands. */
+  /** Opens a session, or renews it for a new link. */
   open({ peer, incarnation }: Sender, expiresAt: TimeMs): SessionNumber {
     const known = this.#find(peer, incarnation);
     if (known !== undefined) {
@@ -73,13 +76,12 @@ export class Sessions {
     return number;
   }
 
-  /** A frame has come: the lease starts again (rule 6.3). */
+  /** Each frame restarts the lease (rule 6.3). */
   renew({ peer, incarnation }: Sender, now: TimeMs): void {
     const session = this.#find(peer, incarnation);
     if (session !== undefined) session.expiresAt = later(now, this.#leaseMs);
   }
 
-  /** The entries that hang on a session. */
   entriesOf(sender: Sender): Table<RoundNumber, Entry> {
     return this.#sessionOf(sender).entries;
   }
@@ -91,8 +93,8 @@ export class Sessions {
   }
 
   /**
-   * The entries with round numbers from `first` to `last`; they may be deleted meanwhile. A
-   * coordinator speaks of all its rounds in many ranges: the numbers are sorted once for all.
+   * The entries with round numbers from `first` to `last`. The caller may delete them.
+   * LIVE arrives in many ranges, so the sorted numbers are cached.
    */
   *entriesBetween(sender: Sender, first: number, last: number): IterableIterator<Entry> {
     const session = this.#sessionOf(sender);
@@ -110,19 +112,19 @@ export class Sessions {
     return this.#find(peer, incarnation)?.entries.get(round);
   }
 
-  /** All of them, in no particular order. */
+  /** In no particular order. */
   *entries(): IterableIterator<Entry> {
     for (const { entries } of this.#all()) yield* entries.values();
   }
 
-  /** When the first of them expires; Infinity when none will. */
+  /** Infinity if no session will expire. */
   firstExpiry(): TimeMs {
     let at = timeMs(Number.POSITIVE_INFINITY);
     for (const { expiresAt } of this.#all()) if (expiresAt < at) at = expiresAt;
     return at;
   }
 
-  /** Takes out those that have expired by now, and returns whose they were, with their entries. */
+  /** Removes the expired sessions. Returns their peers and their entries. */
   takeExpired(now: TimeMs): { readonly senders: readonly Sender[]; readonly entries: Entry[] } {
     const expired = this.#all().filter(({ expiresAt }) => expiresAt <= now);
     this.#found = undefined;
@@ -141,7 +143,7 @@ export class Sessions {
     return { lastNumber: this.#lastNumber, sessions };
   }
 
-  /** Takes the place of what there was; the entries are hung on again by the voter. */
+  /** Replaces all sessions. The voter adds the entries afterwards. */
   restore(snapshot: SessionsSnapshot, now: TimeMs): void {
     this.#sessions.clear();
     this.#found = undefined;
@@ -153,14 +155,12 @@ export class Sessions {
   }
 
   #all(): Session[] {
-    const all: Session[] = [];
-    for (const sessions of this.#sessions.values()) all.push(...sessions);
-    return all;
+    return [...this.#sessions.values()].flat();
   }
 
   #sessionOf({ peer, incarnation }: Sender): Session {
     const session = this.#find(peer, incarnation);
-    assert(session !== undefined, 'whoever is linked or keeps an entry has a session');
+    assert(session !== undefined, 'a peer with a link or an entry has a session');
     return session;
   }
 
@@ -172,9 +172,7 @@ export class Sessions {
   }
 
   #add(session: Session): void {
-    const others = this.#sessions.get(session.peer);
-    if (others === undefined) this.#sessions.set(session.peer, [session]);
-    else others.push(session);
+    this.#sessions.set(session.peer, [...(this.#sessions.get(session.peer) ?? []), session]);
   }
 }
 

@@ -1,21 +1,17 @@
-/**
- * What a voter tells of its entries to whoever looks (rule 10.5): so many at most, in messages of a
- * bounded size.
- */
+/** Lists a voter's entries for a query, in messages of bounded size (rule 10.5). */
 
 import type { TimeMs } from '../model/ids.ts';
 import type { Look, RoundInfo, View } from '../model/message.ts';
-import type { Entry } from './entry.ts';
-import { isStealing } from './stealing.ts';
+import { type Entry, isStealing } from './entry.ts';
 
-/** The most names that a voter tells of. */
+/** The most names in an answer. */
 const namesMax = 10_000;
 
-/** How many estimated bytes of entries make a message, and how many all of them. */
+/** The most estimated bytes in one message, and in the whole answer. */
 const viewBytesMax = 64 * 1_024;
 const allBytesMax = 4 * 1_024 * 1_024;
 
-/** The answer to a look: at least one message, the last of which says so. */
+/** Returns at least one message. */
 export function viewsOf(entries: Iterable<Entry>, asked: Look, now: TimeMs): readonly View[] {
   const batches: RoundInfo[][] = [];
   let names = 0;
@@ -23,9 +19,9 @@ export function viewsOf(entries: Iterable<Entry>, asked: Look, now: TimeMs): rea
   let room = 0;
   let isCut = false;
   for (const entry of entries) {
-    const sight = sightOf(entry, asked, now);
-    const more = bytesOfSight(sight);
-    names += sight.resources.length;
+    const info = infoOf(entry, asked, now);
+    const more = bytesOfSight(info);
+    names += info.resources.length;
     bytes += more;
     isCut = names > namesMax || bytes > allBytesMax;
     if (isCut) break;
@@ -33,7 +29,7 @@ export function viewsOf(entries: Iterable<Entry>, asked: Look, now: TimeMs): rea
       batches.push([]);
       room = viewBytesMax;
     }
-    batches.at(-1)?.push(sight);
+    batches.at(-1)?.push(info);
     room -= more;
   }
   if (batches.length === 0) batches.push([]);
@@ -43,12 +39,12 @@ export function viewsOf(entries: Iterable<Entry>, asked: Look, now: TimeMs): rea
   });
 }
 
-/** About how many bytes it takes in a message; rather too many. */
+/** An upper estimate of the encoded size. */
 export function bytesOfSight({ resources }: RoundInfo): number {
   return resources.reduce((sum, { name }) => sum + 3 * name.length + 6, 128);
 }
 
-function sightOf(entry: Entry, { name: wanted }: Look, now: TimeMs): RoundInfo {
+function infoOf(entry: Entry, { name: wanted }: Look, now: TimeMs): RoundInfo {
   const { committedAt, incarnation, peer, round, ticket, token } = entry;
   return {
     peer,

@@ -1,7 +1,6 @@
 /**
- * The voter: keeps entries for rounds, and votes for each once those ahead of it have ended
- * (protocol.md, sections 4, 6 and 7). It is told which session speaks; it answers through
- * `post`.
+ * The voter keeps an entry for each round, from PREPARE until the round ends (protocol.md, sections
+ * 4, 6 and 7). This file changes the entries. answers.ts and notices.ts send what follows.
  *
  *            PREPARE                 its turn          ranked
  *     (none) ───────▶ recorded: queued ───────▶ voted: after, floor
@@ -14,11 +13,8 @@
 import { assert } from '../model/assert.ts';
 import { greater, noStamp } from '../model/clock.ts';
 import {
-  type Generation,
-  generation,
   later,
   type PeerId,
-  type RoundId,
   type RoundNumber,
   type SessionNumber,
   type Stamp,
@@ -37,107 +33,83 @@ import type {
   Prepare,
   Probe,
   Release,
-  VoterMessage,
   Yield,
 } from '../model/message.ts';
 import type { NodeOptions } from '../model/options.ts';
 import { conflicts, isBefore, isExclusive } from '../model/resources.ts';
-import { isContended, untoldAhead } from './contended.ts';
-import { DurableMark, type DurableMarkSnapshot } from './durable-mark.ts';
-import { Entry, type EntrySnapshot } from './entry.ts';
-import { HeldAhead, waitsForHeld } from './held-ahead.ts';
-import { inListOrder, isRanked } from './list-order.ts';
+import { Answers, hasVote, holdersAhead, outdateVotes } from './answers.ts';
+import { isFirst } from './conflicts.ts';
+import type { DurableMarkSnapshot } from './durable-mark.ts';
+import {
+  Entry,
+  type EntrySnapshot,
+  inListOrder,
+  isCommitted,
+  isRanked,
+  isStealing,
+  notice,
+  wasSent,
+} from './entry.ts';
+import { Notices } from './notices.ts';
 import { Observers, type ObserversSnapshot } from './observers.ts';
 import { QueueTable, type QueueTableSnapshot } from './queue-table.ts';
-import { type Sender, Sessions, type SessionsSnapshot } from './sessions.ts';
-import { heldFloor, isStealing, thievesBehind, victimsOf } from './stealing.ts';
-import { Tries } from './tries.ts';
+import { type Post, type Sender, Sessions, type SessionsSnapshot } from './sessions.ts';
 import { viewsOf } from './views.ts';
-import { WaitedFor } from './waited-for.ts';
+import { WaitGraph } from './wait-graph.ts';
 
-/**
- * What a voter hands over to be sent: to that incarnation of a peer or to nobody, since another one
- * numbers its own rounds alike (rule 4.9).
- */
-export type Answer = (to: Sender, message: VoterMessage) => void;
-
-/** Plain data: moments are relative to the time of the snapshot. */
+/** Plain data. Times are relative to the time of the snapshot. */
 export interface VoterSnapshot {
   readonly sessions: SessionsSnapshot;
   readonly table: QueueTableSnapshot & { readonly entries: readonly EntrySnapshot[] };
   readonly mark: DurableMarkSnapshot;
   readonly observers: ObserversSnapshot;
-  readonly lastGeneration: number;
   readonly recovering: boolean;
 }
 
-/** The most holders that an answer names. */
-const holdersMax = 8;
-
-const nobody: readonly Sender[] = Object.freeze([]);
-
-const noRounds: readonly RoundId[] = Object.freeze([]);
-
-const noHolders: readonly Holder[] = Object.freeze([]);
-
-/** Among how many entries ahead they are looked for: those that hold stand in front. */
-const holdersSearchMax = 16;
+const noSenders: readonly Sender[] = Object.freeze([]);
 
 export class Voter {
+  /** Nothing expires before this time. `expire` updates it; a renewal does not. */
+  expiryAt: TimeMs = timeMs(Number.POSITIVE_INFINITY);
   readonly #options: NodeOptions;
-  readonly #post: Answer;
+  readonly #post: Post;
   readonly #table: QueueTable;
   readonly #sessions: Sessions;
-  readonly #mark: DurableMark;
   readonly #observers: Observers;
-  /** Undecided tries with somebody ahead. */
-  readonly #tries = new Tries();
-  /** Entries that may have come forward. */
-  readonly #toReview: Entry[] = [];
-  /** Entries that wait for the state file to cover their tokens. */
-  readonly #uncovered = new Set<Entry>();
-  /** Committed entries that may be held only so long. */
-  readonly #bounded = new Set<Entry>();
-  /** Those that steal, and that a quorum may not have recorded yet (rule 8.8). */
+  readonly #answers: Answers;
+  readonly #notices: Notices;
+  /** When each committed entry with `maxHold` expires (rule 6.6). */
+  readonly #holdDeadlines = new Map<Entry, TimeMs>();
+  /** Stealing claims that a quorum may not have recorded yet (rule 8.8). */
   readonly #unrecorded = new Set<Entry>();
-  /** Never later than the next expiry: a renewal leaves it, the next look mends it. */
-  #expiryAt: TimeMs = timeMs(Number.POSITIVE_INFINITY);
-  #lastGeneration = 0;
-  /** While true, it casts no vote whatever (rule 7.1). */
-  #recovering = true;
-  constructor(options: NodeOptions, post: Answer) {
+
+  constructor(options: NodeOptions, post: Post) {
     this.#options = options;
     this.#post = post;
     this.#table = new QueueTable(options.limits);
     this.#sessions = new Sessions(options.leaseMs);
-    this.#mark = new DurableMark(options.durableMark);
     this.#observers = new Observers(options.limits.electionsMax, post);
+    const drop = (entry: Entry): readonly Entry[] => this.#end(entry, null);
+    this.#answers = new Answers(options, this.#table, { post, drop });
+    this.#notices = new Notices(post, this.#answers);
   }
 
-  get recovering(): boolean {
-    return this.#recovering;
-  }
-
-  /** The greatest mark that should be made durable (rule 7.5). */
   get askedMark(): Stamp {
-    return this.#mark.asked;
+    return this.#answers.mark.asked;
   }
 
-  /** How many entries it keeps. */
   get size(): number {
     return this.#table.size;
   }
 
-  /** How many ended-tokens it keeps for resources without entries. */
   get trackedCount(): number {
-    return this.#table.trackedCount;
+    return this.#table.ended.used;
   }
 
   get sessionCount(): number {
     return this.#sessions.count;
   }
 
-  /** How many names it tells peers of. */
   get observedCount(): number {
     return this.#observers.size;
   }
@@ -150,39 +122,37 @@ export class Voter {
     return this.#sessions.entryOf(from, round);
   }
 
-  /** No session or bounded hold expires before this moment; Infinity when none will. */
-  get expiryAt(): TimeMs {
-    return this.#expiryAt;
+  holdersAhead(entry: Entry, now: TimeMs): Holder[] {
+    return holdersAhead(entry, now);
   }
 
-  /** Opens or renews the session of whoever is linked (rule 6.1). */
+  /** Opens or renews the session of a linked peer (rule 6.1). */
   openSession(from: Sender, expiresAt: TimeMs): SessionNumber {
-    if (expiresAt < this.#expiryAt) this.#expiryAt = expiresAt;
+    this.#expireBy(expiresAt);
     return this.#sessions.open(from, expiresAt);
   }
 
-  /** A frame has come (rule 6.3). */
   renew(from: Sender, now: TimeMs): void {
     this.#sessions.renew(from, now);
   }
 
-  /** Ends what has expired by now, and returns whose sessions ended (rules 4.6, 6.3). */
+  /** Ends the expired sessions and holds. Returns the peers of those sessions (rules 4.6, 6.3). */
   expire(now: TimeMs): readonly Sender[] {
-    if (now < this.#expiryAt) return nobody;
+    if (now < this.expiryAt) return noSenders;
     const { senders, entries } = this.#sessions.takeExpired(now);
-    for (const held of this.#bounded) {
-      if (this.#boundOf(held) > now || entries.includes(held)) continue;
+    for (const [held, deadline] of this.#holdDeadlines) {
+      if (deadline > now || entries.includes(held)) continue;
       this.#sessions.entriesOf(held).delete(held.round);
       entries.push(held);
     }
-    for (const thief of this.#unrecorded) {
-      if (thief.recordedBy !== null && thief.recordedBy <= now) this.#letSteal(thief);
+    for (const entry of this.#unrecorded) {
+      if (entry.recordedBy !== null && entry.recordedBy <= now) this.#startSteal(entry);
     }
-    for (const entry of entries) this.#observers.fall(entry, null);
+    for (const entry of entries) this.#observers.onEnd(entry, null);
     const behind = entries.map((entry) => this.#remove(entry, entry.token));
-    for (const others of behind) this.#takeBack(others);
-    for (const others of behind) this.#review(others, noStamp, now);
-    this.#expiryAt = this.#findExpiry();
+    for (const others of behind) outdateVotes(others);
+    for (const others of behind) this.#answers.review(others, noStamp, now);
+    this.#resetExpiry();
     return senders;
   }
 
@@ -202,33 +172,29 @@ export class Voter {
     }
     this.#sessions.add(entry);
     this.#table.add(entry);
-    this.#inquireAhead(entry);
+    this.#notices.inquireAhead(entry);
     if (message.committed) this.#commit(entry, now);
-    else this.#refuseBehind(entry, now);
-    if (isStealing(entry) && !message.lingers) this.#watchThief(entry, now);
-    this.#tellAhead(entry);
-    this.#answer(entry, now);
-    this.#watchTry(entry);
+    else this.#answers.refuseBehind(entry, now);
+    if (isStealing(entry) && !message.lingers) this.#delaySteal(entry, now);
+    this.#notices.notifyAhead(entry);
+    this.#answers.update(entry, now);
+    this.#answers.watchTry(entry);
   }
 
-  /**
-   * Rule 4.4. A generation other than the present one was given back already, and what is held is
-   * not given back: ignored.
-   */
-  onYield(from: Sender, { round, generation: given }: Yield, now: TimeMs): void {
+  /** Rule 4.4. Ignores a YIELD for an earlier generation, or for a committed round. */
+  onYield(from: Sender, { round, generation }: Yield, now: TimeMs): void {
     const entry = this.#sessions.entriesOf(from).get(round);
-    if (entry === undefined || entry.generation !== given) return;
-    if (entry.committedAt !== null) return;
+    if (entry === undefined || entry.generation !== generation || isCommitted(entry)) return;
     const behind = this.#table.unrank(entry);
-    entry.said = 'nothing';
-    entry.revoked = false;
-    this.#takeBack(behind);
-    this.#inquireAhead(entry);
-    this.#tellAhead(entry);
-    this.#review(behind, noStamp, now);
-    this.#answer(entry, now);
-    this.#watchTry(entry);
-    this.#refuseBehind(entry, now);
+    entry.answer = 'nothing';
+    entry.notices &= ~(notice.inquire | notice.revoke);
+    outdateVotes(behind);
+    this.#notices.inquireAhead(entry);
+    this.#notices.notifyAhead(entry);
+    this.#answers.review(behind, noStamp, now);
+    this.#answers.update(entry, now);
+    this.#answers.watchTry(entry);
+    this.#answers.refuseBehind(entry, now);
   }
 
   /** Rule 4.5. */
@@ -237,43 +203,41 @@ export class Voter {
     if (entry === undefined) return;
     if (token > entry.token) {
       entry.token = token;
-      if (entry.said === 'voted') entry.said = 'nothing';
+      if (hasVote(entry)) entry.answer = 'nothing';
     }
-    if (entry.contended && entry.lingers) {
-      // It is held, and stays no longer than that: tries behind it wait in vain (rule 8.3).
+    if (wasSent(entry, notice.contended) && entry.lingers) {
+      // This COMMIT answers CONTENDED: the lock has a holder (rule 8.3).
       entry.lingers = false;
-      this.#refuseBehind(entry, now);
+      this.#answers.refuseBehind(entry, now);
     }
-    // One that others have voted for may get its turn by this.
-    if (this.#commit(entry, now)) this.#answer(entry, now);
-    this.#review(this.#table.behind(entry), entry.token, now);
+    // The new rank may allow a vote.
+    if (this.#commit(entry, now)) this.#answers.update(entry, now);
+    this.#answers.reviewBehind(entry, entry.token, now);
   }
 
-  /**
-   * Rule 4.6: released, with its last token; or aborted, never granted, so that it bounds nobody.
-   */
+  /** Rule 4.6. An aborted round was never granted, so it raises no floor. */
   onEnd(from: Sender, message: Release | Abort, now: TimeMs): void {
     const entry = this.#sessions.entriesOf(from).get(message.round);
     if (entry === undefined) return;
     const token = message.type === 'release' ? greater(entry.token, message.token) : null;
-    this.#review(this.#end(entry, token), token ?? noStamp, now);
+    this.#answers.review(this.#end(entry, token), token ?? noStamp, now);
   }
 
-  /** Rule 4.6: what LIVE does not name has ended, and may have been held. */
+  /** Rule 4.6. A round that LIVE omits has ended, and may have been held. */
   onLive(from: Sender, { first, last, rounds }: Live, now: TimeMs): void {
     const live = new Set(rounds);
     for (const entry of this.#sessions.entriesBetween(from, first, last)) {
       if (live.has(entry.round)) continue;
       const behind = this.#end(entry, entry.token);
-      this.#takeBack(behind);
-      this.#review(behind, noStamp, now);
+      outdateVotes(behind);
+      this.#answers.review(behind, noStamp, now);
     }
   }
 
-  /** Rule 10.5: what it keeps at this moment. */
+  /** Rule 10.5. */
   onLook(from: Sender, asked: Look, now: TimeMs): void {
     const { name } = asked;
-    const entries = name === null ? this.entries() : (this.#table.queueOn(name)?.entries() ?? []);
+    const entries = name === null ? this.entries() : (this.#table.queues.get(name)?.items() ?? []);
     for (const view of viewsOf(entries, asked, now)) this.#post(from, view);
   }
 
@@ -283,428 +247,198 @@ export class Voter {
     else this.#observers.unobserve(from, name);
   }
 
-  /** Its link is gone: it says again, on the next, what it observes (rule 8.7). */
   forgetObserver(peer: PeerId): void {
     this.#observers.forget(peer);
   }
 
-  /** Rule 9.2: asks the owners of those that a round waits for to go on. */
-  onProbe(from: Sender, { type: _, round, ...pursuit }: Probe): void {
+  /** Rule 9.2. Forwards a deadlock probe to the rounds that block this round. */
+  onProbe(from: Sender, { type: _, round, ...probe }: Probe): void {
     const entry = this.#sessions.entryOf(from, round);
-    if (entry === undefined || entry.committedAt !== null) return;
+    if (entry === undefined || isCommitted(entry)) return;
     const { replicas, voters } = this.#options;
-    // Around once more, only the one that was found is looked for (rule 9.4).
-    const hop = pursuit.path[pursuit.passed];
-    for (const other of new WaitedFor(replicas < voters.length).of(entry)) {
+    // The second lap follows only the path that the first lap found (rule 9.4).
+    const hop = probe.path[probe.passed];
+    for (const other of new WaitGraph().blockersOf(entry, replicas < voters.length)) {
       if (hop !== undefined && !isVia(other, hop)) continue;
       const isShared = other.resources.every(({ mode }) => mode === 'shared');
-      this.#post(other, { type: 'chase', round: other.round, isShared, ...pursuit });
+      this.#post(other, { type: 'chase', round: other.round, isShared, ...probe });
     }
   }
 
-  /** The state file covers tokens up to `mark`: votes that waited for it go out (rule 7.5). */
+  /** Sends the votes that waited for the state file to cover `mark` (rule 7.5). */
   onPersisted(mark: Stamp, now: TimeMs): void {
-    if (!this.#mark.raise(mark)) return;
-    const waiting = [...this.#uncovered].sort(inListOrder);
-    this.#uncovered.clear();
-    for (const entry of waiting) if (entry.said !== 'voted') this.#answer(entry, now);
+    if (!this.#answers.mark.raise(mark)) return;
+    const waiting = inListOrder([...this.#answers.uncovered]);
+    this.#answers.uncovered.clear();
+    for (const entry of waiting) if (!hasVote(entry)) this.#answers.update(entry, now);
   }
 
-  /**
-   * Nobody counts a forgotten vote any more: it votes for all it has recorded (rules 7.3, 7.5).
-   * Only the committed are ranked by now, in the order heard.
-   */
+  /** Starts to vote (rules 7.3, 7.5). Until now, only committed entries were ranked. */
   leaveRecovery(floor: Stamp, now: TimeMs): void {
-    assert(this.#recovering, 'recovery is left once');
-    this.#recovering = false;
-    this.#table.raiseFloor(floor);
-    this.#mark.startFrom(floor);
-    for (const entry of this.#inOrder()) {
-      this.#answer(entry, now);
-      this.#watchTry(entry);
+    assert(this.#answers.recovering, 'recovery is left once');
+    this.#answers.recovering = false;
+    this.#table.leastFloor = floor;
+    this.#answers.mark.startFrom(floor);
+    for (const entry of inListOrder([...this.entries()])) {
+      this.#answers.update(entry, now);
+      this.#answers.watchTry(entry);
     }
   }
 
-  /** The committed rounds in the way of `entry`, for errors that say who holds. */
-  holdersAhead(entry: Entry, now: TimeMs): Holder[] {
-    const holders: Holder[] = [];
-    for (const other of this.#table.ahead(entry, holdersSearchMax)) {
-      if (other.committedAt === null) continue;
-      holders.push({ peer: other.peer, heldForMs: Math.max(0, now - other.committedAt) });
-      if (holders.length === holdersMax) break;
-    }
-    return holders;
-  }
-
-  /**
-   * Always answered, with the outstanding INQUIRE: what was said may have been lost with a link.
-   */
+  /** Repeats the answer and all notices, because they may have been lost with a link. */
   #prepareAgain(entry: Entry, message: Prepare, now: TimeMs): void {
     entry.token = greater(entry.token, message.token);
-    entry.said = 'nothing';
-    entry.refused = false;
-    entry.contended = false;
-    entry.revoked = false;
-    if (message.committed && isDowngrade(entry, message)) this.#share(entry, now);
-    // Held, and no longer than that: tries behind it wait in vain (rule 8.3).
+    entry.answer = 'nothing';
+    // Only a YIELD clears INQUIRE.
+    entry.notices &= notice.inquire;
+    if (message.committed && isDowngrade(entry, message)) this.#downgrade(entry, now);
+    // For a stealing claim, `lingers` means that a quorum has recorded it (rule 8.8).
     const lingers = message.lingers && !(isStealing(entry) && !message.committed);
-    const goesSurely = entry.lingers && !lingers && entry.committedAt !== null;
+    const hasHolderNow = entry.lingers && !lingers && isCommitted(entry);
     entry.lingers = lingers;
-    if (message.lingers && !lingers) this.#letSteal(entry);
+    if (message.lingers && !lingers) this.#startSteal(entry);
     if (message.committed) this.#commit(entry, now);
-    if (goesSurely) this.#refuseBehind(entry, now);
-    this.#tellIfContended(entry);
-    this.#tellIfStolen(entry, now);
-    this.#tellVictims(entry);
-    this.#answer(entry, now);
-    this.#watchTry(entry);
-    const isAsked = entry.inquired && entry.committedAt === null;
-    if (isAsked && this.#table.has(entry)) this.#inquire(entry);
-    if (!message.committed || !this.#table.has(entry)) return;
-    this.#review(this.#table.behind(entry), entry.token, now);
+    if (hasHolderNow) this.#answers.refuseBehind(entry, now);
+    this.#notices.notifyHolder(entry, now);
+    this.#notices.revokeAhead(entry);
+    this.#answers.update(entry, now);
+    this.#answers.watchTry(entry);
+    if (!entry.isKept) return;
+    if (wasSent(entry, notice.inquire) && !isCommitted(entry)) this.#notices.inquire(entry);
+    if (message.committed) this.#answers.reviewBehind(entry, entry.token, now);
   }
 
-  /** Rule 8.9. Of those behind it, those that do not conflict with it now need not wait for it. */
-  #share(entry: Entry, now: TimeMs): void {
+  /** Rule 8.9. The entries behind that no longer conflict get new votes. */
+  #downgrade(entry: Entry, now: TimeMs): void {
     const behind = this.#table.share(entry);
-    this.#takeBack(behind.filter(({ resources }) => !conflicts(resources, entry.resources)));
-    this.#review(behind, noStamp, now);
+    outdateVotes(behind.filter(({ resources }) => !conflicts(resources, entry.resources)));
+    this.#answers.review(behind, noStamp, now);
   }
 
-  /** @returns whether it is ranked by this, without a vote from here */
+  /** Returns whether the commit ranked the entry, because only other voters had voted for it. */
   #commit(entry: Entry, now: TimeMs): boolean {
-    if (entry.committedAt !== null) return false;
+    if (isCommitted(entry)) return false;
     entry.committedAt = now;
-    this.#tries.delete(entry);
-    this.#observers.rise(entry);
-    this.#bound(entry);
+    this.#answers.unwatchTry(entry);
+    this.#observers.onCommit(entry);
+    this.#limitHold(entry);
     const isUnvoted = !isRanked(entry);
-    if (isUnvoted) this.#table.rank(entry, this.#nextGeneration());
-    else this.#table.dropAskable(entry);
-    this.#tellIfContended(entry);
-    // What was said of an undecided one does not end what is held.
-    entry.revoked = false;
-    this.#tellIfStolen(entry, now);
-    this.#refuseBehind(entry, now);
+    if (isUnvoted) this.#table.rank(entry);
+    // A REVOKE for the undecided round does not end the held lock, so another is needed.
+    entry.notices &= ~notice.revoke;
+    this.#notices.notifyHolder(entry, now);
+    this.#answers.refuseBehind(entry, now);
     return isUnvoted;
   }
 
-  /** Where the mesh lets nobody steal, nobody does. A claim that steals does not linger. */
+  /** A stealing claim is never cached. Without `allowSteal`, it waits like any other claim. */
   #allowed(message: Prepare): Prepare {
     if (message.patience !== 'steal') return message;
     const lingers = message.lingers && message.committed;
     return { ...message, lingers, patience: this.#options.allowSteal ? 'steal' : 'wait' };
   }
 
-  /** Peers of the first version do not say when a quorum has recorded it: then time tells. */
-  #watchThief(thief: Entry, now: TimeMs): void {
-    thief.recordedBy ??= later(now, Math.ceil(this.#options.leaseMs / 2));
-    this.#unrecorded.add(thief);
-    if (thief.recordedBy < this.#expiryAt) this.#expiryAt = thief.recordedBy;
+  /** Older peers do not report that a quorum has recorded the claim, so half a lease must do. */
+  #delaySteal(entry: Entry, now: TimeMs): void {
+    entry.recordedBy ??= later(now, Math.ceil(this.#options.leaseMs / 2));
+    this.#unrecorded.add(entry);
+    this.#expireBy(entry.recordedBy);
   }
 
-  #letSteal(thief: Entry): void {
-    thief.recordedBy = null;
-    if (this.#unrecorded.delete(thief)) this.#tellVictims(thief);
+  #startSteal(entry: Entry): void {
+    entry.recordedBy = null;
+    if (this.#unrecorded.delete(entry)) this.#notices.revokeAhead(entry);
   }
 
-  /** An entry that is new, or has moved, stands behind what may linger, or what it steals. */
-  #tellAhead(entry: Entry): void {
-    for (const held of untoldAhead(entry)) this.#tellContended(held);
-    this.#tellVictims(entry);
+  /** The entry must outlast `maxHold` on the slowest clock that a holder may have (rule 6.6). */
+  #limitHold(entry: Entry): void {
+    if (entry.committedAt === null || entry.maxHoldMs === Number.POSITIVE_INFINITY) return;
+    const { maxClockDrift } = this.#options;
+    const boundMs = Math.ceil(entry.maxHoldMs / (1 - maxClockDrift)) + leadSlackMs + 1;
+    const deadline = later(entry.committedAt, boundMs);
+    this.#holdDeadlines.set(entry, deadline);
+    this.#expireBy(deadline);
   }
 
-  /** Rule 8.8. */
-  #tellVictims(thief: Entry): void {
-    if (!isStealing(thief) || thief.recordedBy !== null) return;
-    // Who waits for what is held hears of it first: else it would be granted for a moment.
-    for (const other of victimsOf(thief).toReversed()) {
-      const isDue = other.committedAt === null || thief.token > other.token;
-      if (isDue && !other.revoked) this.#revoke(other, thief);
-    }
-  }
-
-  /** Rule 8.8: what is held is wanted by one that steals it, and has a greater token, or will. */
-  #tellIfStolen(entry: Entry, now: TimeMs): void {
-    if (entry.committedAt === null || entry.revoked) return;
-    for (const thief of thievesBehind(entry)) {
-      if (thief.token > entry.token) {
-        if (thief.recordedBy !== null) continue;
-        this.#revoke(entry, thief);
-        return;
-      }
-      if (thief.said === 'queued' && entry.token > thief.saidFloor) {
-        thief.said = 'nothing';
-        this.#queued(thief, now);
-      }
-    }
-  }
-
-  #revoke(entry: Entry, { token }: Entry): void {
-    entry.revoked = true;
-    this.#post(entry, { type: 'revoke', round: entry.round, token });
-  }
-
-  /** Rule 8.3: what may linger is wanted by others. */
-  #tellIfContended(entry: Entry): void {
-    if (!entry.lingers || entry.committedAt === null || entry.contended) return;
-    if (isContended(entry)) this.#tellContended(entry);
-  }
-
-  #tellContended(entry: Entry): void {
-    entry.contended = true;
-    this.#post(entry, { type: 'contended', round: entry.round });
-  }
-
-  /** An entry that is new, moved, or held by now: tries behind it may have to wait (section 8). */
-  #refuseBehind(entry: Entry, now: TimeMs): void {
-    if (this.#recovering || !this.#table.isFollowed(entry)) return;
-    const tries = this.#tries.behind(entry);
-    if (tries.length === 0) return;
-    const ahead = new HeldAhead();
-    if (entry.committedAt === null && !ahead.keepsWaiting(entry)) return;
-    const waiting = tries.filter((other) => ahead.keepsWaiting(other));
-    // Whom one that is refused has kept waiting may wait no longer.
-    for (const other of waiting) {
-      if (this.#tries.has(other) && this.#wouldWait(other)) this.#refuse(other, now);
-    }
-  }
-
-  /** Bounds how long a committed entry stays, if its owner bounds its hold (rule 6.6). */
-  #bound(entry: Entry): void {
-    if (entry.maxHoldMs === Number.POSITIVE_INFINITY) return;
-    this.#bounded.add(entry);
-    const until = this.#boundOf(entry);
-    if (until < this.#expiryAt) this.#expiryAt = until;
-  }
-
-  /** Takes an entry out; `token`, if any, is what it ended with. @returns those behind it */
+  /** Ends a round, with its last token if it may have been held. Returns the entries behind. */
   #end(entry: Entry, token: Stamp | null): readonly Entry[] {
     this.#sessions.entriesOf(entry).delete(entry.round);
-    this.#observers.fall(entry, token);
+    this.#observers.onEnd(entry, token);
     return this.#remove(entry, token);
   }
 
   #remove(entry: Entry, token: Stamp | null): readonly Entry[] {
-    this.#tries.delete(entry);
-    this.#bounded.delete(entry);
+    this.#answers.unwatchTry(entry);
+    this.#holdDeadlines.delete(entry);
     this.#unrecorded.delete(entry);
-    this.#uncovered.delete(entry);
+    this.#answers.uncovered.delete(entry);
     return this.#table.remove(entry, token);
   }
 
   /**
-   * Looks again at those behind an entry that has been committed, has moved or is gone; `token` is
-   * what it counts with in their floors. A review may end further entries, and so on: they wait for
-   * their turn here, not on the stack.
-   */
-  #review(behind: readonly Entry[], token: Stamp, now: TimeMs): void {
-    if (behind.length === 0) return;
-    const isNested = this.#toReview.length > 0;
-    for (const entry of behind) if (this.#isMoved(entry, token)) this.#toReview.push(entry);
-    if (isNested) return;
-    for (const entry of this.#toReview) this.#answer(entry, now);
-    this.#toReview.length = 0;
-  }
-
-  /** Whether there may be something new to say, when only `token` can have raised its floor. */
-  #isMoved(entry: Entry, token: Stamp): boolean {
-    if (entry.said !== 'voted' || entry.patience === 'try' || token >= entry.token) return true;
-    return entry.saidAfter && this.#table.isFirst(entry);
-  }
-
-  /**
-   * One that stood ahead of these stands there no longer, and its owner has not said that it ended:
-   * that they need not wait for it, nobody but this voter tells them (rule 4.2).
-   */
-  #takeBack(behind: readonly Entry[]): void {
-    // Their votes named all that stood ahead.
-    for (const entry of behind) if (entry.said === 'voted') entry.said = 'nothing';
-  }
-
-  /** A try that may have to wait is looked at again whenever one ahead of it has to, or is held. */
-  #watchTry(entry: Entry): void {
-    if (entry.patience !== 'try' || entry.committedAt !== null) return;
-    if (!this.#table.has(entry) || (isRanked(entry) && this.#table.isFirst(entry))) return;
-    this.#tries.add(entry);
-  }
-
-  /** Says what the owner of `entry` should know by now and does not (rule 4.2). */
-  #answer(entry: Entry, now: TimeMs): void {
-    // A try further ahead in the same review may have been refused, and this one with it.
-    if (!this.#table.has(entry)) return;
-    if (this.#recovering) {
-      this.#queued(entry, now);
-      return;
-    }
-    if (!entry.refused && this.#wouldWait(entry)) {
-      this.#refuse(entry, now);
-      if (!isRanked(entry)) return;
-    }
-    const { lookAhead } = this.#options.limits;
-    if (isRanked(entry) || !this.#table.isBlocked(entry)) {
-      const ahead = this.#table.ahead(entry, lookAhead + 1);
-      if (ahead.length <= lookAhead && (isRanked(entry) || !makesWay(entry, ahead))) {
-        if (this.#mark.covers(entry.token)) {
-          this.#vote(entry, ahead, now);
-          return;
-        }
-        this.#uncovered.add(entry);
-      }
-    }
-    this.#queued(entry, now);
-  }
-
-  #vote(entry: Entry, ahead: readonly Entry[], now: TimeMs): void {
-    const { round, token } = entry;
-    let floor = this.#table.endedFloor(entry);
-    for (const other of ahead) {
-      if (other.committedAt !== null) floor = greater(floor, other.token);
-    }
-    // Of endings the owner hears from whoever ends; not that none is left, nor that it must raise
-    // its token. Nobody comes forward but by a YIELD of this entry, which makes `said` nothing.
-    if (entry.said === 'voted') {
-      const isFirst = ahead.length === 0 && entry.saidAfter;
-      const isTooLow = floor >= token && floor > entry.saidFloor;
-      if (!isFirst && !isTooLow) return;
-    }
-    const isFirstVote = !isRanked(entry);
-    if (isFirstVote) this.#table.rank(entry, this.#nextGeneration());
-    entry.said = 'voted';
-    entry.saidAfter = ahead.length > 0;
-    entry.saidFloor = floor;
-    const after = ahead.length > 0 ? ahead.map(({ id }) => id) : noRounds;
-    this.#post(entry, { type: 'vote', round, generation: entry.generation, token, after, floor });
-    // It may have been the turn of those behind it, but for it.
-    if (isFirstVote) this.#review(this.#table.behind(entry), noStamp, now);
-  }
-
-  #queued(entry: Entry, now: TimeMs): void {
-    if (entry.said !== 'nothing') return;
-    entry.said = 'queued';
-    entry.saidFloor = heldFloor(entry);
-    this.#post(entry, {
-      type: 'queued',
-      round: entry.round,
-      ahead: this.#table.waiters(entry.resources) - 1,
-      holders: this.holdersAhead(entry, now),
-      floor: entry.saidFloor,
-    });
-  }
-
-  /** Takes no vote back: an entry that has been voted for stays until its owner ends it. */
-  #refuse(entry: Entry, now: TimeMs): void {
-    entry.refused = true;
-    this.#tries.delete(entry);
-    const holders = this.holdersAhead(entry, now);
-    this.#post(entry, { type: 'refuse', round: entry.round, reason: 'busy', holders });
-    if (!isRanked(entry)) this.#review(this.#end(entry, null), noStamp, now);
-  }
-
-  /** Whether `entry` is a try behind a held round, or behind one that waits for a held round. */
-  #wouldWait(entry: Entry): boolean {
-    if (entry.patience !== 'try' || entry.committedAt !== null || this.#recovering) return false;
-    return !this.#table.isFirst(entry) && waitsForHeld(entry);
-  }
-
-  /** Rule 4.3: the undecided ahead of `entry` that should be behind it are asked to give way. */
-  #inquireAhead(entry: Entry): void {
-    for (const other of this.#table.takeInverted(entry)) this.#inquire(other);
-  }
-
-  #inquire(entry: Entry): void {
-    entry.inquired = true;
-    const { round, generation: given } = entry;
-    this.#post(entry, { type: 'inquire', round, generation: given });
-  }
-
-  /**
-   * On a full name, the last without a vote makes room for an entry that goes before it. So all
-   * voters keep the same ones, and these have a quorum. One that steals always finds room there.
-   *
-   * @returns whether there is room
+   * Returns whether `entry` fits (rule 4.1). It evicts the last entry of a full queue, if that is
+   * unranked and has lower priority. So all voters keep the same rounds, and these reach a quorum.
    */
   #makeRoom(entry: Entry, now: TimeMs): boolean {
     const { entriesMax, waitersMax } = this.#options.limits;
     const { size } = this.#table;
     if (size >= entriesMax) return false;
     if (size < waitersMax || isStealing(entry)) return true;
-    const full = entry.resources.flatMap(({ name }) => this.#table.lastOn(name, waitersMax) ?? []);
+    const full = entry.resources.flatMap(({ name }) => {
+      const queue = this.#table.queues.get(name);
+      return queue?.last && queue.size >= waitersMax ? queue.last.item : [];
+    });
     if (full.some((last) => isRanked(last) || !isBefore(entry, last))) return false;
     for (const last of new Set(full)) {
       this.#turnAway(last, now);
-      this.#review(this.#end(last, null), noStamp, now);
+      this.#answers.review(this.#end(last, null), noStamp, now);
     }
     return true;
   }
 
-  /** There is no room for an entry (rule 4.1). A try needs none to find its resources taken. */
+  /** Refuses an entry for lack of room. A non-blocking claim with a conflict is just `busy`. */
   #turnAway(entry: Entry, now: TimeMs): void {
-    const isTaken = entry.patience === 'try' && !this.#table.isFirst(entry);
-    this.#post(entry, {
-      type: 'refuse',
-      round: entry.round,
-      reason: isTaken ? 'busy' : 'overloaded',
-      holders: isTaken ? this.holdersAhead(entry, now) : noHolders,
-    });
+    const reason = entry.patience === 'try' && !isFirst(entry) ? 'busy' : 'overloaded';
+    const holders = reason === 'busy' ? holdersAhead(entry, now) : [];
+    this.#post(entry, { type: 'refuse', round: entry.round, reason, holders });
   }
 
-  #findExpiry(): TimeMs {
-    let at = this.#sessions.firstExpiry();
-    for (const entry of this.#bounded) {
-      const until = this.#boundOf(entry);
-      if (until < at) at = until;
-    }
-    for (const { recordedBy } of this.#unrecorded) {
-      if (recordedBy !== null && recordedBy < at) at = recordedBy;
-    }
-    return at;
+  #expireBy(at: TimeMs | null): void {
+    if (at !== null && at < this.expiryAt) this.expiryAt = at;
   }
 
-  #boundOf(entry: Entry): TimeMs {
-    assert(entry.committedAt !== null, 'only a committed entry has a bounded hold');
-    const { maxClockDrift } = this.#options;
-    const boundMs = Math.ceil(entry.maxHoldMs / (1 - maxClockDrift)) + leadSlackMs + 1;
-    return later(entry.committedAt, boundMs);
-  }
-
-  #nextGeneration(): Generation {
-    this.#lastGeneration += 1;
-    return generation(this.#lastGeneration);
-  }
-
-  #inOrder(): Entry[] {
-    return [...this.#sessions.entries()].sort(inListOrder);
+  #resetExpiry(): void {
+    this.expiryAt = this.#sessions.firstExpiry();
+    for (const deadline of this.#holdDeadlines.values()) this.#expireBy(deadline);
+    for (const { recordedBy } of this.#unrecorded) this.#expireBy(recordedBy);
   }
 
   snapshot(now: TimeMs): VoterSnapshot {
-    const entries = this.#inOrder().map((entry) => entry.snapshot(now));
+    const entries = inListOrder([...this.entries()]).map((entry) => entry.snapshot(now));
     return {
       sessions: this.#sessions.snapshot(now),
       table: { entries, ...this.#table.snapshot() },
-      mark: this.#mark.snapshot(),
+      mark: this.#answers.mark.snapshot(),
       observers: this.#observers.snapshot(),
-      lastGeneration: this.#lastGeneration,
-      recovering: this.#recovering,
+      recovering: this.#answers.recovering,
     };
   }
 
   restore(snapshot: VoterSnapshot, now: TimeMs): void {
     this.#sessions.restore(snapshot.sessions, now);
-    this.#recovering = snapshot.recovering;
+    this.#answers.recovering = snapshot.recovering;
     const entries = snapshot.table.entries.map((saved) => Entry.restore(saved, now));
     this.#table.restore(snapshot.table, entries);
     for (const entry of entries) {
       this.#sessions.add(entry);
-      if (entry.committedAt !== null) this.#bound(entry);
-      else if (!entry.refused) this.#watchTry(entry);
-      if (entry.said === 'queued') this.#uncovered.add(entry);
-      if (entry.recordedBy !== null) this.#watchThief(entry, now);
+      if (isCommitted(entry)) this.#limitHold(entry);
+      else if (!wasSent(entry, notice.refuse)) this.#answers.watchTry(entry);
+      if (entry.answer === 'queued') this.#answers.uncovered.add(entry);
+      if (entry.recordedBy !== null) this.#delaySteal(entry, now);
     }
-    this.#mark.restore(snapshot.mark);
+    this.#answers.mark.restore(snapshot.mark);
     this.#observers.restore(snapshot.observers, (owner, round) => this.entryOf(owner, round));
-    this.#lastGeneration = snapshot.lastGeneration;
-    this.#expiryAt = this.#findExpiry();
+    this.#resetExpiry();
   }
 }
 
@@ -712,18 +446,7 @@ function isVia({ peer, incarnation, round }: Entry, hop: Hop): boolean {
   return peer === hop.peer && incarnation === hop.incarnation && round === hop.via;
 }
 
-/**
- * Whether one of those ahead is to make way for others, and goes before `entry`: it would have to
- * be asked to make way for that one next.
- */
-function makesWay(entry: Entry, ahead: readonly Entry[]): boolean {
-  for (const other of ahead) {
-    if (other.inquired && other.committedAt === null && isBefore(other, entry)) return true;
-  }
-  return false;
-}
-
-/** Nobody is asked for more than before: what was shared stays so. */
+/** A PREPARE can make an exclusive entry shared, but never the reverse (rule 8.9). */
 function isDowngrade({ resources }: Entry, message: Prepare): boolean {
   return resources.some(isExclusive) && !message.resources.some(isExclusive);
 }

@@ -23,7 +23,7 @@ import type {
 } from '../../protocol/model/message.ts';
 import type { Failure, Output, WaitReport } from '../../protocol/model/output.ts';
 import type { NodeSnapshot } from '../../protocol/node.ts';
-import type { EntrySnapshot } from '../../protocol/voter/entry.ts';
+import { type EntrySnapshot, notice, wasSent } from '../../protocol/voter/entry.ts';
 
 /** A stamp as `milliseconds.counter` of its clock's epoch; `-` for none. */
 export function describeStamp(stamp: Stamp): string {
@@ -206,8 +206,10 @@ export function describeNode(snapshot: NodeSnapshot): string[] {
 }
 
 export function describeEntry(entry: EntrySnapshot): string {
-  const { resources, token, generation, committedAt, inquired } = entry;
-  const state = committedAt === null ? entry.said : 'committed';
+  const { resources, token, generation, committedAt } = entry;
+  const inquired = wasSent(entry, notice.inquire);
+  const answer = entry.answer === 'voted-after' ? 'voted' : entry.answer;
+  const state = committedAt === null ? answer : 'committed';
   const id = roundId(entry.peer, entry.incarnation, entry.round);
   const what = `${id} ${describeResources(resources)} ${state} token=${describeStamp(token)}`;
   return `entry ${what} generation=${generation}${inquired ? ' inquired' : ''}`;

@@ -1,0 +1,232 @@
+/** Answers each entry with VOTE, QUEUED or REFUSE, and again when that changes (rule 4.2). */
+
+import { greater, noStamp } from '../model/clock.ts';
+import type { RoundId, Stamp, TimeMs } from '../model/ids.ts';
+import type { Holder } from '../model/message.ts';
+import type { NodeOptions } from '../model/options.ts';
+import { isBefore } from '../model/resources.ts';
+import { queueOf } from '../queue/queue.ts';
+import {
+  conflictsAhead,
+  conflictsBehind,
+  isBlocked,
+  isFirst,
+  isFollowed,
+  rankedAhead,
+} from './conflicts.ts';
+import { DurableMark } from './durable-mark.ts';
+import { type Entry, isCommitted, isRanked, isStealing, notice, wasSent } from './entry.ts';
+import type { QueueTable } from './queue-table.ts';
+import type { Post } from './sessions.ts';
+import { WaitGraph } from './wait-graph.ts';
+
+/** The most holders that an answer names, and how many entries at the front it searches. */
+const holdersMax = 8;
+const holdersSearchMax = 16;
+
+const noRounds: readonly RoundId[] = Object.freeze([]);
+
+/** What `Answers` needs from its voter. */
+interface Host {
+  readonly post: Post;
+  /** Removes an entry that was never granted. Returns the entries behind it. */
+  readonly drop: (entry: Entry) => readonly Entry[];
+}
+
+export class Answers {
+  /** While true, every answer is QUEUED (rule 7.1). */
+  recovering = true;
+  readonly mark: DurableMark;
+  /** Entries whose votes wait for the state file (rule 7.5). */
+  readonly uncovered: Set<Entry> = new Set();
+  readonly #lookAhead: number;
+  readonly #table: QueueTable;
+  readonly #host: Host;
+  /** The `tries` of all queues. */
+  readonly #tries = new Set<Entry>();
+  readonly #toReview: Entry[] = [];
+
+  constructor(options: NodeOptions, table: QueueTable, host: Host) {
+    this.mark = new DurableMark(options.durableMark);
+    this.#lookAhead = options.limits.lookAhead;
+    this.#table = table;
+    this.#host = host;
+  }
+
+  /** Sends the answer that is due for `entry`, unless its coordinator has it already. */
+  update(entry: Entry, now: TimeMs): void {
+    // An earlier step of the same review may have refused and removed the entry.
+    if (!entry.isKept) return;
+    if (!wasSent(entry, notice.refuse) && this.#mustRefuse(entry)) {
+      this.#refuse(entry, now);
+      if (!isRanked(entry)) return;
+    }
+    if (!this.recovering && (isRanked(entry) || !isBlocked(entry))) {
+      const ahead = conflictsAhead(entry, this.#lookAhead + 1);
+      if (ahead.length <= this.#lookAhead && (isRanked(entry) || !awaitsYield(entry, ahead))) {
+        if (this.mark.covers(entry.token)) {
+          this.#vote(entry, ahead, now);
+          return;
+        }
+        this.uncovered.add(entry);
+      }
+    }
+    if (entry.answer === 'nothing') this.sendQueued(entry, now);
+  }
+
+  /**
+   * Updates the entries behind an entry that committed, moved or ended. `token` is what that entry
+   * adds to their floors. An update may start another review, so a work list replaces recursion.
+   */
+  review(behind: readonly Entry[], token: Stamp, now: TimeMs): void {
+    if (behind.length === 0) return;
+    const isNested = this.#toReview.length > 0;
+    for (const entry of behind) if (mayHaveChanged(entry, token)) this.#toReview.push(entry);
+    if (isNested) return;
+    for (const entry of this.#toReview) this.update(entry, now);
+    this.#toReview.length = 0;
+  }
+
+  reviewBehind(entry: Entry, token: Stamp, now: TimeMs): void {
+    this.review(conflictsBehind(entry, this.#lookAhead), token, now);
+  }
+
+  /** For a stealing claim, the floor is the greatest committed token ahead (rule 8.8). */
+  sendQueued(entry: Entry, now: TimeMs): void {
+    const floor = isStealing(entry) ? committedFloor(rankedAhead(entry, isCommitted)) : noStamp;
+    entry.answer = 'queued';
+    entry.answerFloor = floor;
+    let ahead = 0;
+    for (let place = entry.place; place !== null; place = place.sibling) {
+      ahead = Math.max(ahead, queueOf(place).size - 1);
+    }
+    const holders = holdersAhead(entry, now);
+    this.#host.post(entry, { type: 'queued', round: entry.round, ahead, holders, floor });
+  }
+
+  /** Remembers a non-blocking claim that `refuseBehind` may have to refuse later. */
+  watchTry(entry: Entry): void {
+    if (!isTrying(entry) || !entry.isKept || (isRanked(entry) && isFirst(entry))) return;
+    this.#tries.add(entry);
+    for (let place = entry.place; place !== null; place = place.sibling) {
+      const queue = queueOf(place);
+      queue.tries ??= new Set();
+      queue.tries.add(entry);
+    }
+  }
+
+  unwatchTry(entry: Entry): void {
+    if (!this.#tries.delete(entry)) return;
+    for (let place = entry.place; place !== null; place = place.sibling) {
+      queueOf(place).tries?.delete(entry);
+    }
+  }
+
+  /** `entry` is new, moved or held. Refuses the non-blocking claims that now wait (section 8). */
+  refuseBehind(entry: Entry, now: TimeMs): void {
+    if (this.recovering || this.#tries.size === 0 || !isFollowed(entry)) return;
+    const tries = this.#triesNear(entry);
+    if (tries.length === 0) return;
+    const graph = new WaitGraph();
+    if (!isCommitted(entry) && !graph.waitsForHolder(entry)) return;
+    for (const waiter of tries.filter((other) => graph.waitsForHolder(other))) {
+      // Check again: the claim may have waited only for a claim that this loop has refused.
+      if (this.#tries.has(waiter) && this.#mustRefuse(waiter)) this.#refuse(waiter, now);
+    }
+  }
+
+  /** The `tries` of the queues of `entry`, or all if another entry leads to further queues. */
+  #triesNear(entry: Entry): readonly Entry[] {
+    const itself = entry.resources.length > 1 ? 1 : 0;
+    const found: Entry[] = [];
+    for (let place = entry.place; place !== null; place = place.sibling) {
+      const { joint, tries } = queueOf(place);
+      if (joint > itself) return [...this.#tries];
+      if (tries !== null) found.push(...tries);
+    }
+    return found;
+  }
+
+  #mustRefuse(entry: Entry): boolean {
+    if (!isTrying(entry) || this.recovering || isFirst(entry)) return false;
+    return new WaitGraph().waitsForHolder(entry);
+  }
+
+  /** A refusal takes no vote back: a ranked entry stays until its coordinator ends it. */
+  #refuse(entry: Entry, now: TimeMs): void {
+    entry.notices |= notice.refuse;
+    this.unwatchTry(entry);
+    const holders = holdersAhead(entry, now);
+    this.#host.post(entry, { type: 'refuse', round: entry.round, reason: 'busy', holders });
+    if (!isRanked(entry)) this.review(this.#host.drop(entry), noStamp, now);
+  }
+
+  #vote(entry: Entry, ahead: readonly Entry[], now: TimeMs): void {
+    const { round, token } = entry;
+    const floor = greater(this.#table.endedFloor(entry), committedFloor(ahead));
+    // The coordinator receives each RELEASE and ABORT directly. So it needs a new vote only if no
+    // round is left ahead, or if it must raise its token.
+    if (hasVote(entry)) {
+      const becameFirst = ahead.length === 0 && entry.answer === 'voted-after';
+      const isTooLow = floor >= token && floor > entry.answerFloor;
+      if (!becameFirst && !isTooLow) return;
+    }
+    const isFirstVote = !isRanked(entry);
+    if (isFirstVote) this.#table.rank(entry);
+    entry.answer = ahead.length > 0 ? 'voted-after' : 'voted';
+    entry.answerFloor = floor;
+    const after = ahead.length > 0 ? ahead.map(({ id }) => id) : noRounds;
+    const { generation } = entry;
+    this.#host.post(entry, { type: 'vote', round, generation, token, after, floor });
+    // While the entry was unranked, it blocked the entries behind it.
+    if (isFirstVote) this.reviewBehind(entry, noStamp, now);
+  }
+}
+
+export function hasVote({ answer }: Entry): boolean {
+  return answer === 'voted' || answer === 'voted-after';
+}
+
+/**
+ * Makes the next update repeat these votes. If a round ahead leaves without RELEASE or ABORT, only
+ * a new vote stops their coordinators from waiting for it (rule 4.2).
+ */
+export function outdateVotes(entries: readonly Entry[]): void {
+  for (const entry of entries) if (hasVote(entry)) entry.answer = 'nothing';
+}
+
+/** The committed rounds ahead of `entry`, for errors that name the holders. */
+export function holdersAhead(entry: Entry, now: TimeMs): Holder[] {
+  const holders: Holder[] = [];
+  for (const other of conflictsAhead(entry, holdersSearchMax)) {
+    if (other.committedAt === null) continue;
+    holders.push({ peer: other.peer, heldForMs: Math.max(0, now - other.committedAt) });
+    if (holders.length === holdersMax) break;
+  }
+  return holders;
+}
+
+function isTrying(entry: Entry): boolean {
+  return entry.patience === 'try' && !isCommitted(entry);
+}
+
+function committedFloor(ahead: readonly Entry[]): Stamp {
+  let floor = noStamp;
+  for (const other of ahead) if (isCommitted(other)) floor = greater(floor, other.token);
+  return floor;
+}
+
+/** Whether a new answer may be due, given that only `token` can have raised the floor. */
+function mayHaveChanged(entry: Entry, token: Stamp): boolean {
+  if (!hasVote(entry) || entry.patience === 'try' || token >= entry.token) return true;
+  return entry.answer === 'voted-after' && isFirst(entry);
+}
+
+/** Whether an entry with higher priority is about to yield. `entry` would have to yield next. */
+function awaitsYield(entry: Entry, ahead: readonly Entry[]): boolean {
+  for (const other of ahead) {
+    const isYielding = wasSent(other, notice.inquire) && !isCommitted(other);
+    if (isYielding && isBefore(other, entry)) return true;
+  }
+  return false;
+}

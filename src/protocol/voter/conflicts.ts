@@ -1,0 +1,133 @@
+/** Finds the entries that conflict with an entry, along the queues of its resources. */
+
+import { nextAgainst, type Place, queueOf } from '../queue/queue.ts';
+import {
+  type Entry,
+  type EntryPlace,
+  inListOrder,
+  isAhead,
+  isRanked,
+  isStealing,
+} from './entry.ts';
+
+const none: readonly Entry[] = Object.freeze([]);
+
+/** Whether no conflicting entry is ahead. */
+export function isFirst(entry: Entry): boolean {
+  for (let place = entry.place; place !== null; place = place.sibling) {
+    const first = queueOf(place).firstAgainst(place);
+    if (first !== null && isAhead(first.item, entry)) return false;
+  }
+  return true;
+}
+
+/** Whether an unranked conflicting entry is ahead of this unranked entry (rule 4.2). */
+export function isBlocked(entry: Entry): boolean {
+  for (let place = entry.place; place !== null; place = place.sibling) {
+    const first = queueOf(place).firstUnrankedAgainst(place);
+    if (first !== null && first !== place && isAhead(first.item, entry)) return true;
+  }
+  return false;
+}
+
+/** Whether any entry, conflicting or not, is behind. */
+export function isFollowed(entry: Entry): boolean {
+  for (let place = entry.place; place !== null; place = place.sibling) {
+    if (place.next !== null) return true;
+  }
+  return false;
+}
+
+/** Whether a conflicting entry is behind (rule 8.3). */
+export function isContended(entry: Entry): boolean {
+  for (let place = entry.place; place !== null; place = place.sibling) {
+    if ((place.isExclusive ? place.next : exclusiveBehind(place)) !== null) return true;
+  }
+  return false;
+}
+
+/** At most `max` conflicting entries ahead, in list order. */
+export function conflictsAhead(entry: Entry, max: number): readonly Entry[] {
+  if (isFirst(entry)) return none;
+  const found: Entry[] = [];
+  const isLone = entry.place?.sibling === null;
+  for (let place = entry.place; place !== null; place = place.sibling) {
+    let other = queueOf(place).firstAgainst(place);
+    while (other !== null && found.length < max && isAhead(other.item, entry)) {
+      if (isLone || !found.includes(other.item)) found.push(other.item);
+      other = nextAgainst(other, place);
+    }
+  }
+  return isLone ? found : inListOrder(found);
+}
+
+/** The ranked conflicting entries ahead that pass `test`. Unranked waiters add no cost. */
+export function rankedAhead(
+  entry: Entry,
+  test: (other: Entry, entry: Entry) => boolean,
+): readonly Entry[] {
+  const rank = isRanked(entry) ? entry.generation : Number.POSITIVE_INFINITY;
+  let found: Set<Entry> | undefined;
+  for (let place = entry.place; place !== null; place = place.sibling) {
+    let other = queueOf(place).firstAgainst(place);
+    while (other !== null) {
+      const { generation } = other.item;
+      if (generation === 0 || generation >= rank) break;
+      if (test(other.item, entry)) found = (found ?? new Set<Entry>()).add(other.item);
+      other = nextAgainst(other, place);
+    }
+  }
+  return found === undefined ? none : [...found];
+}
+
+/** The stealing claims behind. They are exclusive, and first among the unranked (rule 8.8). */
+export function* stealingBehind(entry: Entry): IterableIterator<Entry> {
+  for (let place = entry.place; place !== null; place = place.sibling) {
+    for (let other = exclusiveBehind(place); other !== null; other = other.nextExclusive) {
+      if (isStealing(other.item)) yield other.item;
+      else if (!isRanked(other.item)) break;
+    }
+  }
+}
+
+/**
+ * The conflicting entries behind that are near enough to the front for a vote, in list order.
+ * This also works for an entry that has just been removed.
+ */
+export function conflictsBehind(entry: Entry, lookAhead: number): readonly Entry[] {
+  if (!isFollowed(entry)) return none;
+  const found: Entry[] = [];
+  for (let place = entry.place; place !== null; place = place.sibling) {
+    if (place.isExclusive) addBehindExclusive(place, lookAhead, found);
+    else addBehindShared(place, lookAhead, found);
+  }
+  return entry.place?.sibling === null ? found : inListOrder([...new Set(found)]);
+}
+
+/** Stops after the first exclusive entry that is unranked, or has `lookAhead` others ahead. */
+export function addBehindExclusive(place: EntryPlace, lookAhead: number, found: Entry[]): void {
+  let end = queueOf(place).firstExclusive;
+  for (let ahead = 0; ahead < lookAhead && end !== null && isRanked(end.item); ahead += 1) {
+    end = end.nextExclusive;
+  }
+  for (let other = place.next; other !== null; other = other.next) {
+    if (end !== null && isAhead(end.item, other.item)) return;
+    found.push(other.item);
+  }
+}
+
+function addBehindShared(place: EntryPlace, lookAhead: number, found: Entry[]): void {
+  let other = queueOf(place).first;
+  for (let ahead = 0; ahead <= lookAhead && other !== null; ahead += 1) {
+    if (other.isExclusive && isAhead(place.item, other.item)) found.push(other.item);
+    if (!isRanked(other.item)) return;
+    other = other.next;
+  }
+}
+
+function exclusiveBehind(place: EntryPlace): Place<Entry> | null {
+  if (place.isExclusive) return place.nextExclusive;
+  let other = queueOf(place).firstExclusive;
+  while (other !== null && isAhead(other.item, place.item)) other = other.nextExclusive;
+  return other;
+}

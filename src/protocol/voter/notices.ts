@@ -1,0 +1,87 @@
+/**
+ * Asks ranked rounds to make way for the rounds behind them.
+ *
+ *     INQUIRE    to an undecided round: yield the vote to a higher priority    rule 4.3
+ *     CONTENDED  to a committed round: release the lock if it is only cached   rule 8.3
+ *     REVOKE     to both kinds: give way to a stealing claim                   rule 8.8
+ *
+ * INQUIRE and YIELD prevent deadlock between partial quorums, as in Maekawa, "A √N algorithm for
+ * mutual exclusion in decentralized systems" (1985).
+ */
+
+import type { TimeMs } from '../model/ids.ts';
+import { isBefore } from '../model/resources.ts';
+import type { Answers } from './answers.ts';
+import { isContended, isFollowed, rankedAhead, stealingBehind } from './conflicts.ts';
+import { type Entry, inListOrder, isCommitted, isStealing, notice, wasSent } from './entry.ts';
+import type { Post } from './sessions.ts';
+
+export class Notices {
+  readonly #post: Post;
+  readonly #answers: Answers;
+
+  constructor(post: Post, answers: Answers) {
+    this.#post = post;
+    this.#answers = answers;
+  }
+
+  inquireAhead(entry: Entry): void {
+    for (const other of inListOrder(rankedAhead(entry, needsInquire))) this.inquire(other);
+  }
+
+  inquire(entry: Entry): void {
+    entry.notices |= notice.inquire;
+    this.#post(entry, { type: 'inquire', round: entry.round, generation: entry.generation });
+  }
+
+  /** Sends CONTENDED and REVOKE to the rounds ahead of an entry that is new or has yielded. */
+  notifyAhead(entry: Entry): void {
+    for (const holder of rankedAhead(entry, needsContended)) this.#sendContended(holder);
+    this.revokeAhead(entry);
+  }
+
+  revokeAhead(entry: Entry): void {
+    if (!isStealing(entry) || entry.recordedBy !== null) return;
+    // Revoke the waiters before the holder. Otherwise a waiter is granted for a moment.
+    const ahead = inListOrder(rankedAhead(entry, needsRevoke));
+    for (const other of ahead.toReversed()) this.#revoke(other, entry);
+  }
+
+  /** Sends CONTENDED and REVOKE to a committed round, for the entries behind it. */
+  notifyHolder(entry: Entry, now: TimeMs): void {
+    if (!isCommitted(entry) || !isFollowed(entry)) return;
+    if (needsContended(entry) && isContended(entry)) this.#sendContended(entry);
+    for (const stealing of stealingBehind(entry)) {
+      if (wasSent(entry, notice.revoke)) return;
+      if (stealing.token > entry.token) {
+        if (stealing.recordedBy === null) this.#revoke(entry, stealing);
+      } else if (stealing.answer === 'queued' && entry.token > stealing.answerFloor) {
+        // The new floor makes the stealing claim raise its token.
+        this.#answers.sendQueued(stealing, now);
+      }
+    }
+  }
+
+  #sendContended(entry: Entry): void {
+    entry.notices |= notice.contended;
+    this.#post(entry, { type: 'contended', round: entry.round });
+  }
+
+  #revoke(entry: Entry, { token }: Entry): void {
+    entry.notices |= notice.revoke;
+    this.#post(entry, { type: 'revoke', round: entry.round, token });
+  }
+}
+
+function needsInquire(entry: Entry, behind: Entry): boolean {
+  return !wasSent(entry, notice.inquire) && isBefore(behind, entry) && !isCommitted(entry);
+}
+
+function needsContended(entry: Entry): boolean {
+  return entry.lingers && isCommitted(entry) && !wasSent(entry, notice.contended);
+}
+
+function needsRevoke(entry: Entry, stealing: Entry): boolean {
+  if (isStealing(entry) || wasSent(entry, notice.revoke)) return false;
+  return !isCommitted(entry) || stealing.token > entry.token;
+}
