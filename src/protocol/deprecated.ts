@@ -1,5 +1,8 @@
 /** The earlier names of renamed types. */
 
+import type { VoterReply } from './coordinator/round.ts';
+import type { VoteLeasesSnapshot } from './coordinator/vote-leases.ts';
+import type { VoterGroups } from './model/groups.ts';
 import type { ProbePath, RoundInfo } from './model/message.ts';
 import type { WaitReport } from './model/output.ts';
 import type { LastAnswer } from './voter/entry.ts';
@@ -11,7 +14,9 @@ export type Pursuit = ProbePath;
 export type Sight = RoundInfo;
 /** @deprecated Use {@link WaitReport}. */
 export type Standing = WaitReport;
-/** @deprecated Use {@link LastAnswer}. */
-export type Said = Exclude<LastAnswer, 'voted-after'>;
-/** @deprecated Use {@link SetBackSnapshot}. */
-export type WitnessesSnapshot = SetBackSnapshot;
+/** @deprecated Use {@link VoterReply}. */
+export type Ballot = VoterReply;
+/** @deprecated Use {@link VoterGroups}. */
+export type Electorate = VoterGroups;
+/** @deprecated Use {@link VoteLeasesSnapshot}. */
+export type LedgerSnapshot = VoteLeasesSnapshot;

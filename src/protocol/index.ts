@@ -6,14 +6,14 @@
 
 export type { ClaimView, CoordinatorSnapshot } from './coordinator/coordinator.ts';
 export type { LeadersSnapshot, LeaderWord, ObservedElection } from './coordinator/leaders.ts';
-export type { LedgerSnapshot } from './coordinator/ledger.ts';
-export type { LookSnapshot } from './coordinator/looks.ts';
-export type { Ballot, CastVote, Phase, Round } from './coordinator/round.ts';
+export type { LookSnapshot } from './coordinator/queries.ts';
+export type { CastVote, Phase, Round, VoterReply } from './coordinator/round.ts';
 export type { RoundTableSnapshot } from './coordinator/round-table.ts';
+export type { VoteLeasesSnapshot } from './coordinator/vote-leases.ts';
 export type * from './deprecated.ts';
 export type { LinkSnapshot } from './links/link.ts';
 export { InvariantError } from './model/assert.ts';
-export type { Electorate, Group } from './model/groups.ts';
+export type { Group, VoterGroups } from './model/groups.ts';
 export * from './model/ids.ts';
 export * from './model/input.ts';
 export * from './model/message.ts';

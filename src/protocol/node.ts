@@ -9,14 +9,14 @@
  * `wake` not long after `nextWake()`. More of either is harmless.
  */
 
-import { Census } from './coordinator/census.ts';
 import {
   type ClaimView,
   Coordinator,
   type CoordinatorSnapshot,
 } from './coordinator/coordinator.ts';
 import { Leaders, type LeadersSnapshot } from './coordinator/leaders.ts';
-import { type LookSnapshot, Looks } from './coordinator/looks.ts';
+import { type LookSnapshot, Looks } from './coordinator/queries.ts';
+import { Census } from './coordinator/quorum.ts';
 import { ClockBound } from './links/clock-bound.ts';
 import { Link, type LinkSnapshot } from './links/link.ts';
 import { unreachable } from './model/assert.ts';

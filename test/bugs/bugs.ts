@@ -3,7 +3,7 @@
  *
  *     name-of-the-bug: check leases, rules 6.4 6.5
  *     One sentence that says what the mistake is.
- *     @ src/protocol/coordinator/ledger.ts
+ *     @ src/protocol/coordinator/vote-leases.ts
  *     - the code to find, which may be a part of a line
  *     + the code to put in its place, if any
  *

@@ -8,7 +8,7 @@ import type { Frame, Message, NodeSnapshot } from '../../src/protocol/index.ts';
 
 export function canonicalSnapshot(snapshot: NodeSnapshot): NodeSnapshot {
   const { coordinator, recovery, voter } = snapshot;
-  const { ledger, table } = coordinator;
+  const { leases, table } = coordinator;
   const links = snapshot.links.map((link) => ({
     ...link,
     sequenceSent: 0,
@@ -20,9 +20,7 @@ export function canonicalSnapshot(snapshot: NodeSnapshot): NodeSnapshot {
   );
   const rounds = table.rounds.map((round) => ({
     ...round,
-    ballots: round.ballots
-      .map(([id, ballot]) => [id, canonicalBallot(ballot)] as const)
-      .sort(byKey),
+    replies: round.replies.map(([id, reply]) => [id, canonicalReply(reply)] as const).sort(byKey),
   }));
   return {
     ...snapshot,
@@ -33,7 +31,7 @@ export function canonicalSnapshot(snapshot: NodeSnapshot): NodeSnapshot {
     voter: { ...voter, sessions: { ...voter.sessions, sessions } },
     coordinator: {
       ...coordinator,
-      ledger: ledger.toSorted((a, b) => compare(a.voter, b.voter)),
+      leases: leases.toSorted((a, b) => compare(a.voter, b.voter)),
       table: { ...table, endings: table.endings.toSorted(byKey), rounds },
     },
   };
@@ -42,7 +40,7 @@ export function canonicalSnapshot(snapshot: NodeSnapshot): NodeSnapshot {
 /** A text that is equal for two canonical snapshots only if the snapshots are equal. */
 export function keyOf(snapshot: NodeSnapshot): string {
   // JSON writes both Infinity and -Infinity as null, and a limit can be either.
-  const tenures = snapshot.coordinator.ledger.flatMap((voter) => voter.tenures);
+  const tenures = snapshot.coordinator.leases.flatMap((voter) => voter.tenures);
   return JSON.stringify([snapshot, tenures.map(({ limitInMs }) => limitInMs).join()]);
 }
 
@@ -57,9 +55,9 @@ function canonicalMessage(message: Message): Message {
 }
 
 export type Round = NodeSnapshot['coordinator']['table']['rounds'][number];
-type Ballot = Round['ballots'][number][1];
+type VoterReply = Round['replies'][number][1];
 
-function canonicalBallot({ answer, current, vote, yielded }: Ballot): Ballot {
+function canonicalReply({ answer, current, vote, yielded }: VoterReply): VoterReply {
   const sorted = vote && { ...vote, pending: vote.pending.toSorted() };
   return { answer, current, vote: sorted, yielded, ahead: 0, holders: [] };
 }

@@ -33,7 +33,7 @@ export function isReached(mesh: Mesh, goal: Goal): boolean {
     case 'recovered':
       return someCore(mesh, (core) => core.options.incarnation > 1 && !core.snapshot.recovery);
     case 'vote given back':
-      return someRound(mesh, ({ ballots }) => ballots.some(([, { yielded }]) => yielded > 0));
+      return someRound(mesh, ({ replies }) => replies.some(([, { yielded }]) => yielded > 0));
     case 'granted again':
       return someRound(mesh, ({ given }) => given > 1);
     default:

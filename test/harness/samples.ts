@@ -64,7 +64,7 @@ export function roundOf(number: number, changes: Partial<Round> = {}): Round {
     number: roundNumber(number),
     claim: claimId(number),
     resources: exclusively('x'),
-    electorate: { groups: [], seats: [] },
+    voters: { groups: [], indexes: [] },
     watchers: [],
     isRecorded: false,
     order: number,
@@ -85,7 +85,7 @@ export function roundOf(number: number, changes: Partial<Round> = {}): Round {
     alternatives: [],
     probeAt: forever,
     heed: 'unasked',
-    ballots: [],
+    replies: [],
     phase: { state: 'undecided', unansweredSince: null },
     ...changes,
   };

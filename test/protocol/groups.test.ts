@@ -20,18 +20,18 @@ function claim(...names: string[]): Resource[] {
 describe('Groups', () => {
   test('are all voters where there are as many replicas', () => {
     const groups = new Groups(nine, 9);
-    const { seats } = groups.groupOf('x');
-    expect(seats).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8]);
-    expect(groups.electorateOf(claim('x', 'y')).groups).toEqual([groups.groupOf('x')]);
+    const { indexes } = groups.groupOf('x');
+    expect(indexes).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8]);
+    expect(groups.groupsOf(claim('x', 'y')).groups).toEqual([groups.groupOf('x')]);
     expect(groups.resourcesAt(4, claim('x', 'y'))).toEqual(claim('x', 'y'));
   });
 
   test('are those that every peer has computed since the first version', () => {
     const groups = new Groups(nine, 3);
     const names = ['', 'x', 'orders/17', 'grüße', '\u{1f512}', 'x'.repeat(1_024)];
-    const seats = names.map((name) => groups.groupOf(name).seats);
+    const indexes = names.map((name) => groups.groupOf(name).indexes);
     // Computed by another program, from the formula in protocol.md.
-    expect(seats).toEqual([
+    expect(indexes).toEqual([
       [4, 5, 7],
       [0, 3, 4],
       [0, 2, 4],
@@ -48,11 +48,11 @@ describe('Groups', () => {
       fc.property(fc.string(), sizes.count, sizes.half, (name, count, half) => {
         const replicas = 1 + 2 * half;
         const voters = Array.from({ length: count + 1 }, (_, index) => peerId(`v${index}`));
-        const before = new Groups(voters.slice(0, count), replicas).groupOf(name).seats;
-        const after = new Groups(voters, replicas).groupOf(name).seats;
+        const before = new Groups(voters.slice(0, count), replicas).groupOf(name).indexes;
+        const after = new Groups(voters, replicas).groupOf(name).indexes;
         expect(new Set(before).size).toBe(replicas);
-        const left = before.filter((seat) => !after.includes(seat));
-        const come = after.filter((seat) => !before.includes(seat));
+        const left = before.filter((index) => !after.includes(index));
+        const come = after.filter((index) => !before.includes(index));
         expect(left.length).toBeLessThanOrEqual(1);
         expect(come).toEqual(left.length === 0 ? [] : [count]);
         changed += left.length;
@@ -66,9 +66,9 @@ describe('Groups', () => {
     const load = nine.map(() => 0);
     const counts = new Map<number, number>();
     for (let index = 0; index < 42_000; index++) {
-      const { mask, seats } = groups.groupOf(`order/${index}`);
+      const { mask, indexes } = groups.groupOf(`order/${index}`);
       counts.set(mask, (counts.get(mask) ?? 0) + 1);
-      for (const seat of seats) load[seat] = (load[seat] ?? 0) + 1;
+      for (const index of indexes) load[index] = (load[index] ?? 0) + 1;
     }
     expect(counts.size).toBe(84);
     for (const count of counts.values()) expect(Math.abs(count - 500)).toBeLessThan(125);
@@ -78,12 +78,12 @@ describe('Groups', () => {
   test('of a claim are each once, with all their voters, and tell each its own names', () => {
     const groups = new Groups(nine, 3);
     const names = Array.from({ length: 40 }, (_, index) => `n${index}`);
-    const { groups: all, seats } = groups.electorateOf(claim(...names));
+    const { groups: all, indexes } = groups.groupsOf(claim(...names));
     expect(new Set(all.map(({ mask }) => mask)).size).toBe(all.length);
-    expect(seats).toEqual(
-      [...new Set(all.flatMap((group) => group.seats))].toSorted((a, b) => a - b),
+    expect(indexes).toEqual(
+      [...new Set(all.flatMap((group) => group.indexes))].toSorted((a, b) => a - b),
     );
-    const told = seats.flatMap((seat) => groups.resourcesAt(seat, claim(...names)));
+    const told = indexes.flatMap((index) => groups.resourcesAt(index, claim(...names)));
     expect(told).toHaveLength(3 * names.length);
   });
 });
@@ -99,16 +99,16 @@ describe('with some voters away', () => {
     [1, 0],
   ])('%i of nine that vote are a quorum in %i groups of 84', (voting, quorate) => {
     expect(countGroups(mesh, voting)).toEqual({ all: 84, quorate });
-    const votes = nine.map((_, seat) => seat < voting);
+    const votes = nine.map((_, index) => index < voting);
     expect(groupsWithout(mesh, votes, 1_000)).toHaveLength(84 - quorate);
     expect(voting >= votersForAll(mesh)).toBe(quorate === 84);
   });
 
   test('the groups without a quorum are named, as many as are asked for', () => {
-    const votes = nine.map((_, seat) => seat > 1);
+    const votes = nine.map((_, index) => index > 1);
     const without = groupsWithout(mesh, votes, 3);
     const [a, b] = nine;
-    expect(without).toEqual([2, 3, 4].map((seat) => [a, b, nine[seat]]));
+    expect(without).toEqual([2, 3, 4].map((index) => [a, b, nine[index]]));
   });
 
   test('large numbers of groups are counted, not made', () => {

@@ -5,7 +5,7 @@
 
 import { describe, expect, test } from 'vitest';
 import { Losses } from '../../src/protocol/coordinator/losses.ts';
-import type { Ballot, Round } from '../../src/protocol/coordinator/round.ts';
+import type { Round, VoterReply } from '../../src/protocol/coordinator/round.ts';
 import {
   generation,
   incarnation,
@@ -17,11 +17,11 @@ import {
 import { Stream } from '../../src/sim/world/random.ts';
 import { roundOf } from '../harness/samples.ts';
 
-const seats = [0, 1, 2];
+const indexes = [0, 1, 2];
 
 /** Who may be asked: all in one group, or two groups of two. */
 const electorates = [
-  [seats],
+  [indexes],
   [
     [0, 1],
     [1, 2],
@@ -31,15 +31,18 @@ const electorates = [
     [0, 2],
   ],
 ].map((groups) => ({
-  groups: groups.map((of) => ({ mask: of.reduce((mask, seat) => mask + 2 ** seat, 0), seats: of })),
-  seats,
+  groups: groups.map((of) => ({
+    mask: of.reduce((mask, index) => mask + 2 ** index, 0),
+    indexes: of,
+  })),
+  indexes,
 }));
 
 class Lives {
   readonly #random: Stream;
   readonly #rounds: Round[] = [];
-  /** Until when the votes of each session count; the last of each seat is the present one. */
-  readonly #limits: number[][] = seats.map(() => [20]);
+  /** Until when the votes of each session count; the last of each index is the present one. */
+  readonly #limits: number[][] = indexes.map(() => [20]);
   readonly #losses: Losses;
   #last = 0;
   #lossAt = 0;
@@ -56,12 +59,12 @@ class Lives {
   }
 
   /** The second latest limit of the group where that is soonest, or the end of its longest hold. */
-  validUntil({ ballots, electorate, phase }: Round): LeaseTimeMs {
-    const untils = electorate.groups.map((group) => {
-      const limits = group.seats.flatMap((seat) => {
-        const { vote = null } = ballots[seat] ?? {};
+  validUntil({ replies, voters, phase }: Round): LeaseTimeMs {
+    const untils = voters.groups.map((group) => {
+      const limits = group.indexes.flatMap((index) => {
+        const { vote = null } = replies[index] ?? {};
         if (vote === null || vote.pending.length > 0) return [];
-        return [this.#limits[seat]?.[vote.session] ?? 0];
+        return [this.#limits[index]?.[vote.session] ?? 0];
       });
       return limits.sort((one, other) => other - one)[1] ?? Number.NEGATIVE_INFINITY;
     });
@@ -86,7 +89,7 @@ class Lives {
 
   #ask(): void {
     this.#last += 1;
-    this.#rounds.push(roundOf(this.#last, { electorate: this.#random.pick(electorates) }));
+    this.#rounds.push(roundOf(this.#last, { voters: this.#random.pick(electorates) }));
   }
 
   /** By two votes of the present sessions, if these count. */
@@ -94,7 +97,8 @@ class Lives {
     const round = this.#any(({ phase }) => phase.state === 'undecided');
     if (round === undefined) return;
     const without = this.#random.below(4);
-    for (const seat of seats) if (seat !== without) round.ballots[seat] = this.#ballotAt(seat);
+    for (const index of indexes)
+      if (index !== without) round.replies[index] = this.#ballotAt(index);
     const isBounded = this.#random.below(4) === 0;
     const bound = isBounded ? this.now + 1 + this.#random.below(30) : Number.POSITIVE_INFINITY;
     round.phase = { state: 'held', maxHoldUntil: leaseTimeMs(bound) };
@@ -107,8 +111,8 @@ class Lives {
   #vote(): void {
     const round = this.#any(({ phase }) => phase.state === 'held');
     if (round === undefined) return;
-    const seat = this.#random.below(seats.length);
-    round.ballots[seat] = this.#random.below(3) === 0 ? undefined : this.#ballotAt(seat);
+    const index = this.#random.below(indexes.length);
+    round.replies[index] = this.#random.below(3) === 0 ? undefined : this.#ballotAt(index);
     this.#losses.reconsider(round);
     const until = this.validUntil(round);
     if (until <= this.now) this.#end(round);
@@ -117,7 +121,7 @@ class Lives {
 
   /** One session goes on, or another begins. */
   #renew(): void {
-    const limits = this.#limits[this.#random.below(seats.length)] ?? [];
+    const limits = this.#limits[this.#random.below(indexes.length)] ?? [];
     const limit = this.now + 10 + this.#random.below(20);
     if (this.#random.below(5) === 0) limits.push(limit);
     else limits[limits.length - 1] = Math.max(limit, limits.at(-1) ?? 0);
@@ -151,8 +155,8 @@ class Lives {
     round.phase = { state: 'over' };
   }
 
-  #ballotAt(seat: number): Ballot {
-    const session = sessionNumber((this.#limits[seat]?.length ?? 1) - 1);
+  #ballotAt(index: number): VoterReply {
+    const session = sessionNumber((this.#limits[index]?.length ?? 1) - 1);
     const vote = {
       incarnation: incarnation(1),
       session,

@@ -2,7 +2,6 @@
 
 import { describe, expect, test } from 'vitest';
 import {
-  type Ballot,
   type CastVote,
   isAnswered,
   isUnconditional,
@@ -10,6 +9,7 @@ import {
   refusal,
   renewed,
   tally,
+  type VoterReply,
   withoutPending,
 } from '../../src/protocol/coordinator/round.ts';
 import type { Group } from '../../src/protocol/model/groups.ts';
@@ -54,7 +54,7 @@ type Case = keyof typeof votes;
 
 const cases = Object.keys(votes) as Case[];
 
-function ballot(changes: Partial<Ballot> = {}): Ballot {
+function reply(changes: Partial<VoterReply> = {}): VoterReply {
   return {
     answer: 'voted',
     current: true,
@@ -66,11 +66,11 @@ function ballot(changes: Partial<Ballot> = {}): Ballot {
   };
 }
 
-const all: readonly Group[] = [{ mask: 0b111, seats: [0, 1, 2] }];
+const all: readonly Group[] = [{ mask: 0b111, indexes: [0, 1, 2] }];
 
-function roundWith(ballots: readonly Ballot[], groups: readonly Group[] = all): Round {
-  const electorate = { groups, seats: [...ballots.keys()] };
-  return roundOf(1, { electorate, token, ballots: [...ballots] });
+function roundWith(replies: readonly VoterReply[], groups: readonly Group[] = all): Round {
+  const voters = { groups, indexes: [...replies.keys()] };
+  return roundOf(1, { voters, token, replies: [...replies] });
 }
 
 const counts = (_: number, { session }: CastVote): boolean => session === 1;
@@ -88,8 +88,8 @@ describe('tally()', () => {
       for (const b of cases) {
         for (const c of cases) {
           const states = [a, b, c];
-          const ballots = states.map((state) => ballot({ vote: votes[state] }));
-          const result = tally(roundWith(ballots), quorum, counts);
+          const replies = states.map((state) => reply({ vote: votes[state] }));
+          const result = tally(roundWith(replies), quorum, counts);
           expect(result, states.join(', ')).toBe(expected(states, quorum));
         }
       }
@@ -116,9 +116,9 @@ describe('withoutPending()', () => {
 });
 
 test('refusal() and isAnswered() count what was said on present links', () => {
-  const busy = ballot({ answer: 'busy' });
-  const full = ballot({ answer: 'overloaded' });
-  const late = ballot({ answer: 'queued', current: false });
+  const busy = reply({ answer: 'busy' });
+  const full = reply({ answer: 'overloaded' });
+  const late = reply({ answer: 'queued', current: false });
   expect(refusal(roundWith([busy, full, late]), 2)).toBe('busy');
   expect(refusal(roundWith([full, full, late]), 2)).toBe('overloaded');
   expect(refusal(roundWith([busy, late, late]), 2)).toBeNull();
@@ -129,13 +129,13 @@ test('refusal() and isAnswered() count what was said on present links', () => {
 
 describe('of two groups, of which one voter is in both', () => {
   const two: readonly Group[] = [
-    { mask: 0b00111, seats: [0, 1, 2] },
-    { mask: 0b11100, seats: [2, 3, 4] },
+    { mask: 0b00111, indexes: [0, 1, 2] },
+    { mask: 0b11100, indexes: [2, 3, 4] },
   ];
-  const good = ballot({ vote: vote() });
-  const high = ballot({ vote: vote({ floor: token }) });
-  const busy = ballot({ answer: 'busy' });
-  const none = ballot({ current: false });
+  const good = reply({ vote: vote() });
+  const high = reply({ vote: vote({ floor: token }) });
+  const busy = reply({ answer: 'busy' });
+  const none = reply({ current: false });
 
   test.each([
     ['a quorum in each', [good, none, good, good, none], 'granted'],
@@ -143,8 +143,8 @@ describe('of two groups, of which one voter is in both', () => {
     ['a quorum in one alone', [good, good, good, none, none], 'short'],
     ['more votes than two quorums, in one', [good, good, none, good, none], 'short'],
     ['too low a token in one', [good, good, none, good, high], 'token-too-low'],
-  ])('%s', (_, ballots, result) => {
-    expect(tally(roundWith(ballots, two), 2, counts)).toBe(result);
+  ])('%s', (_, replies, result) => {
+    expect(tally(roundWith(replies, two), 2, counts)).toBe(result);
   });
 
   test('one that refuses is enough', () => {

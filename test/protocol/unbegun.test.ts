@@ -8,11 +8,11 @@ import { acquire, at } from '../harness/samples.ts';
 
 const voters = ['a', 'b', 'c'].map((id) => peerId(id));
 
-/** A name on which the voter at `seat` decides alone. */
-function nameOf(seat: number): string {
+/** A name on which the voter at `index` decides alone. */
+function nameOf(index: number): string {
   const groups = new Groups(voters, 1);
   const names = Array.from({ length: 100 }, (_, index) => `n${index}`);
-  return names.find((name) => groups.groupOf(name).seats.includes(seat)) ?? '';
+  return names.find((name) => groups.groupOf(name).indexes.includes(index)) ?? '';
 }
 
 test('a try waits for no older claim without a quorum, and fails where it has none', () => {

@@ -1,7 +1,7 @@
 /**
  * The coordinator: runs this peer's rounds, decides them, and knows how long each claim is held
  * (protocol.md, sections 5 and 6). Its rounds are in round-table.ts, the state of one in
- * round.ts, the leases of its votes in ledger.ts.
+ * round.ts, the leases of its votes in leases.ts.
  */
 
 import { Table } from '../collections/table.ts';
@@ -16,7 +16,7 @@ import {
   ticketLeadMsMax,
   ticketSlots,
 } from '../model/clock.ts';
-import { type Group, Groups, hasSeat } from '../model/groups.ts';
+import { type Group, Groups, hasVoter } from '../model/groups.ts';
 import { hashOfText } from '../model/hash.ts';
 import {
   type ClaimId,
@@ -59,11 +59,9 @@ import { Begun } from './begun.ts';
 import { Deadlocks } from './deadlocks.ts';
 import { Followers } from './followers.ts';
 import type { Leaders } from './leaders.ts';
-import { Ledger, type LedgerSnapshot, type SessionOf } from './ledger.ts';
 import { liveOf } from './live.ts';
 import { Losses } from './losses.ts';
 import {
-  type Ballot,
   type CastVote,
   firstToken,
   hasOthersAhead,
@@ -77,11 +75,13 @@ import {
   refusal,
   renewed,
   tally,
+  type VoterReply,
   withoutPending,
 } from './round.ts';
 import { RoundTable, type RoundTableSnapshot } from './round-table.ts';
-import { describeStanding } from './standing.ts';
+import { type SessionOf, VoteLeases, type VoteLeasesSnapshot } from './vote-leases.ts';
 import { VotersSeen } from './voters-seen.ts';
+import { describeStanding } from './wait-report.ts';
 
 /** One moment on each of the clocks that a coordinator uses. */
 export interface Moment extends Instant {
@@ -120,7 +120,7 @@ export interface CoordinatorSnapshot {
   readonly table: RoundTableSnapshot;
   /** The rounds that follow another, each with the one that it follows, in the order asked. */
   readonly followers: readonly (readonly [follower: RoundNumber, leader: RoundNumber])[];
-  readonly ledger: LedgerSnapshot;
+  readonly leases: VoteLeasesSnapshot;
   /** The voters that have been seen voting, sorted. */
   readonly seen: readonly PeerId[];
   readonly isRetired: boolean;
@@ -141,20 +141,20 @@ const spanMax = 4_096;
 export class Coordinator {
   readonly #options: NodeOptions;
   readonly #around: Surroundings;
-  readonly #ledger: Ledger;
+  readonly #leases: VoteLeases;
   readonly #groups: Groups;
   readonly #table: RoundTable;
   readonly #losses: Losses;
   readonly #followers = new Followers();
   readonly #deadlocks: Deadlocks;
-  /** The place of each voter in the voter set, and so of its ballot in a round. */
-  readonly #seats: ReadonlyMap<PeerId, number>;
+  /** The place of each voter in the voter set, and so of its reply in a round. */
+  readonly #indexes: ReadonlyMap<PeerId, number>;
   /** Keeps this peer's tickets apart from those of all voters, and of most members (rule 5.1). */
   readonly #tickets: TicketPlace;
   /** How many tokens a round that may linger has at first (rule 8.1). */
   readonly #spanAtFirst: number;
   /** What is copied: an array that grows takes more room than there are voters. */
-  readonly #noBallots: readonly (Ballot | undefined)[];
+  readonly #noReplies: readonly (VoterReply | undefined)[];
   /** Where limits are put in order: one for all, since each look needs it. */
   readonly #limits: LeaseTimeMs[] = [];
   /** Undecided rounds that may have become decidable in this step. */
@@ -181,7 +181,7 @@ export class Coordinator {
   constructor(options: NodeOptions, around: Surroundings) {
     this.#options = options;
     this.#around = around;
-    this.#ledger = new Ledger(options);
+    this.#leases = new VoteLeases(options);
     this.#groups = new Groups(options.voters, options.replicas);
     this.#table = new RoundTable(options, this.#groups);
     this.#seen = new VotersSeen(options);
@@ -195,11 +195,11 @@ export class Coordinator {
       byClaim: (claim) => this.#table.byClaim(claim),
       post: around.post,
     });
-    this.#noBallots = options.voters.map(() => undefined);
-    this.#seats = new Map(options.voters.map((voter, seat) => [voter, seat]));
-    const seat = this.#seats.get(options.id);
+    this.#noReplies = options.voters.map(() => undefined);
+    this.#indexes = new Map(options.voters.map((voter, index) => [voter, index]));
+    const index = this.#indexes.get(options.id);
     const width = Math.floor(ticketSlots / options.voters.length);
-    const slot = seat === undefined ? (hashOfText(options.id) >>> 0) % ticketSlots : seat * width;
+    const slot = index === undefined ? (hashOfText(options.id) >>> 0) % ticketSlots : index * width;
     const leadMsMax = Math.min(ticketLeadMsMax, Math.floor(options.maxClockAheadMs / 2));
     // Where one vote decides, nobody else may have seen a token: it is to be near the wall clock.
     this.#tickets = { slot, leadMsMax: options.replicas === 1 ? 0 : leadMsMax };
@@ -343,7 +343,7 @@ export class Coordinator {
       order: this.#table.nextOrder(),
       claim,
       resources,
-      electorate: this.#groups.electorateOf(resources),
+      voters: this.#groups.groupsOf(resources),
       begun: false,
       ticket: noStamp,
       patience,
@@ -361,7 +361,7 @@ export class Coordinator {
       value,
       contended: false,
       heed: 'unasked',
-      ballots: this.#noBallots.slice(),
+      replies: this.#noReplies.slice(),
       isRecorded: false,
       watchers: nobody,
       phase: answeredPhase,
@@ -473,10 +473,10 @@ export class Coordinator {
 
   /** What its votes wait for is in its way no longer. */
   #pass(round: Round, other: RoundId, token: Stamp): void {
-    for (const [seat, ballot] of round.ballots.entries()) {
-      if (!ballot?.vote?.pending.includes(other)) continue;
-      const vote = withoutPending(ballot.vote, other, token);
-      this.#table.setBallot(round, seat, { ...ballot, vote });
+    for (const [index, reply] of round.replies.entries()) {
+      if (!reply?.vote?.pending.includes(other)) continue;
+      const vote = withoutPending(reply.vote, other, token);
+      this.#table.setReply(round, index, { ...reply, vote });
     }
     this.#changed.push(round);
   }
@@ -502,35 +502,35 @@ export class Coordinator {
 
   /** A voter in another session has expired or forgotten what it said (rules 6.5, 7.2). */
   onSession(voter: PeerId, session: SessionOf, at: Moment): void {
-    if (!this.#ledger.enter(voter, session, at.lease)) return;
-    const seat = this.#seatOf(voter);
+    if (!this.#leases.enter(voter, session, at.lease)) return;
+    const index = this.#seatOf(voter);
     for (const round of this.#table.rounds()) {
-      const ballot = round.ballots[seat];
-      if (ballot === undefined) continue;
-      const vote = isCommitted(round) ? ballot.vote : null;
+      const reply = round.replies[index];
+      if (reply === undefined) continue;
+      const vote = isCommitted(round) ? reply.vote : null;
       // Generations start again with a new incarnation: what was given back is of the older one.
-      const before = { ...ballot, vote, yielded: generation(0), current: false };
-      this.#table.setBallot(round, seat, before);
+      const before = { ...reply, vote, yielded: generation(0), current: false };
+      this.#table.setReply(round, index, before);
     }
   }
 
   /** A voter has echoed a stamp of this peer in its present session (rule 6.4). */
   onEcho(voter: PeerId, echo: LeaseTimeMs, at: Moment): void {
-    if (!this.#ledger.renew(voter, echo, at.lease)) return;
+    if (!this.#leases.renew(voter, echo, at.lease)) return;
     for (const round of this.#table.rounds()) this.#changed.push(round);
     this.#settle(at);
   }
 
   /** Tells a voter all that it should know, once it has greeted (rule 3.4). */
   tellAll(voter: PeerId, at: Moment): void {
-    const seat = this.#seatOf(voter);
-    const rounds = this.#table.roundsAt(seat);
+    const index = this.#seatOf(voter);
+    const rounds = this.#table.roundsAt(index);
     const numbers = rounds.map(({ number }) => number);
     for (const live of liveOf(numbers, this.#table.lastNumber)) this.#around.post(voter, live);
-    for (const { number, ballots } of rounds) {
-      const ballot = ballots[seat];
-      if (ballot === undefined || ballot.vote !== null || ballot.yielded === 0) continue;
-      this.#around.post(voter, { type: 'yield', round: number, generation: ballot.yielded });
+    for (const { number, replies } of rounds) {
+      const reply = replies[index];
+      if (reply === undefined || reply.vote !== null || reply.yielded === 0) continue;
+      this.#around.post(voter, { type: 'yield', round: number, generation: reply.yielded });
     }
     const begun = rounds.filter((round) => round.begun);
     // Committed ones first: a voter in recovery keeps that order (rule 7.2).
@@ -541,11 +541,11 @@ export class Coordinator {
 
   /** The link to a voter is gone, or new: it has not answered there, though its votes stand. */
   onUnlinked(voter: PeerId, at: Moment): void {
-    const seat = this.#seatOf(voter);
+    const index = this.#seatOf(voter);
     for (const round of this.#table.rounds()) {
-      const ballot = round.ballots[seat];
-      if (ballot?.current !== true) continue;
-      this.#table.setBallot(round, seat, { ...ballot, current: false });
+      const reply = round.replies[index];
+      if (reply?.current !== true) continue;
+      this.#table.setReply(round, index, { ...reply, current: false });
       this.#watchAnswers(round, at);
     }
   }
@@ -566,10 +566,10 @@ export class Coordinator {
   onVote(voter: PeerId, message: Vote, at: Moment): void {
     const round = this.#table.byNumber(message.round);
     if (round === undefined) return;
-    const seat = this.#seatOf(voter);
-    const before = round.ballots[seat] ?? noBallot;
+    const index = this.#seatOf(voter);
+    const before = round.replies[index] ?? noReply;
     if (message.generation <= before.yielded) return;
-    const present = this.#ledger.presentOf(voter);
+    const present = this.#leases.presentOf(voter);
     assert(present !== undefined, 'a voter greets before it votes');
     const cast: CastVote = {
       incarnation: present.incarnation,
@@ -581,7 +581,7 @@ export class Coordinator {
     };
     const vote = this.#table.settled(renewed(cast, before.vote));
     this.#watch(round, vote);
-    this.#table.setBallot(round, seat, voted(before, vote));
+    this.#table.setReply(round, index, voted(before, vote));
     this.#watchAnswers(round, at);
     if (!isUnconditional(vote)) this.#failTries(round, at);
     if (isCommitted(round)) {
@@ -601,11 +601,11 @@ export class Coordinator {
     const round = this.#table.byNumber(message.round);
     if (round === undefined) return;
     const { ahead, holders, floor } = message;
-    const seat = this.#seatOf(voter);
-    const before = round.ballots[seat] ?? noBallot;
+    const index = this.#seatOf(voter);
+    const before = round.replies[index] ?? noReply;
     const answer = answerAfter(before, 'queued');
-    const ballot: Ballot = { ...before, answer, current: true, ahead, holders };
-    this.#table.setBallot(round, seat, ballot);
+    const reply: VoterReply = { ...before, answer, current: true, ahead, holders };
+    this.#table.setReply(round, index, reply);
     this.#watchAnswers(round, at);
     if (ahead > 0) this.#failTries(round, at);
     // One that steals does so from none whose token is greater (rule 8.8).
@@ -620,15 +620,15 @@ export class Coordinator {
     const round = this.#table.byNumber(message.round);
     if (round === undefined) return;
     const { reason, holders } = message;
-    const seat = this.#seatOf(voter);
-    const before = round.ballots[seat] ?? noBallot;
+    const index = this.#seatOf(voter);
+    const before = round.replies[index] ?? noReply;
     const ahead = holders.length;
-    const ballot: Ballot = { ...before, answer: reason, current: true, ahead, holders };
-    this.#table.setBallot(round, seat, ballot);
+    const reply: VoterReply = { ...before, answer: reason, current: true, ahead, holders };
+    this.#table.setReply(round, index, reply);
     this.#watchAnswers(round, at);
     if (isCommitted(round)) {
       // It was said before the grant was heard, and the COMMIT found no entry (rule 5.2).
-      if (isDropped(ballot)) this.#prepare(round, voter);
+      if (isDropped(reply)) this.#prepare(round, voter);
       return;
     }
     const why = refusal(round, this.#options.quorum);
@@ -651,10 +651,10 @@ export class Coordinator {
   /** There may be room by now (rule 5.6). */
   #askAgain(): void {
     for (const round of this.#turnedAway.values()) {
-      for (const seat of round.electorate.seats) {
-        const ballot = round.ballots[seat];
-        const isTurnedAway = ballot?.answer === 'overloaded' && isDropped(ballot);
-        if (isTurnedAway) this.#prepare(round, this.#voterAt(seat));
+      for (const index of round.voters.indexes) {
+        const reply = round.replies[index];
+        const isTurnedAway = reply?.answer === 'overloaded' && isDropped(reply);
+        if (isTurnedAway) this.#prepare(round, this.#voterAt(index));
       }
     }
     this.#turnedAway.clear();
@@ -665,26 +665,26 @@ export class Coordinator {
   onInquire(voter: PeerId, number: RoundNumber, asked: Generation): void {
     const round = this.#table.byNumber(number);
     if (round === undefined || isCommitted(round)) return;
-    const seat = this.#seatOf(voter);
-    const before = round.ballots[seat] ?? noBallot;
+    const index = this.#seatOf(voter);
+    const before = round.replies[index] ?? noReply;
     // Behind a newer vote: an answer to an older question, given already.
     if (before.yielded > asked || (before.vote?.generation ?? 0) > asked) return;
     const answer = answerAfter(before, 'yielded');
-    const ballot: Ballot = { ...before, answer, current: true, vote: null, yielded: asked };
-    this.#table.setBallot(round, seat, ballot);
+    const reply: VoterReply = { ...before, answer, current: true, vote: null, yielded: asked };
+    this.#table.setReply(round, index, reply);
     this.#around.post(voter, { type: 'yield', round: number, generation: asked });
   }
 
   /** Gives all votes back, without being asked for each. */
   #giveBack(round: Round): void {
-    for (const seat of round.electorate.seats) {
-      const before = round.ballots[seat];
+    for (const index of round.voters.indexes) {
+      const before = round.replies[index];
       if (!before?.vote) continue;
       const { generation: yielded } = before.vote;
       const answer = answerAfter(before, 'yielded');
-      this.#table.setBallot(round, seat, { ...before, answer, vote: null, yielded });
+      this.#table.setReply(round, index, { ...before, answer, vote: null, yielded });
       const message = { type: 'yield', round: round.number, generation: yielded } as const;
-      this.#around.post(this.#voterAt(seat), message);
+      this.#around.post(this.#voterAt(index), message);
     }
   }
 
@@ -777,7 +777,7 @@ export class Coordinator {
     return {
       table: this.#table.snapshot(at),
       followers: this.#followers.snapshot(this.#table.rounds()),
-      ledger: this.#ledger.snapshot(at.lease),
+      leases: this.#leases.snapshot(at.lease),
       seen: this.#seen.snapshot(),
       isRetired: this.#isRetired,
       answeredAt: timeMs(this.#isAnswering() ? this.#answeredAt - at.listened : never),
@@ -793,7 +793,7 @@ export class Coordinator {
       assert(round !== undefined && leader !== undefined, 'who follows is there, and is followed');
       this.#followers.add(leader, round);
     }
-    this.#ledger.restore(snapshot.ledger, at.lease);
+    this.#leases.restore(snapshot.leases, at.lease);
     this.#seen.restore(snapshot.seen);
     this.#isRetired = snapshot.isRetired;
     this.#answeredAt = later(at.listened, snapshot.answeredAt);
@@ -804,7 +804,7 @@ export class Coordinator {
       if (isUnanswered(round.phase)) unanswered.push(round);
       if (isBound(round)) this.#deadlocks.add(round);
       if (round.patience === 'steal' && !round.begun) this.#thieves.push(round);
-      if (round.ballots.some((ballot) => ballot?.answer === 'overloaded')) {
+      if (round.replies.some((reply) => reply?.answer === 'overloaded')) {
         this.#askLater(round, at);
       }
     }
@@ -878,7 +878,8 @@ export class Coordinator {
   /** Rules 5.2 and 5.3. */
   #decide(round: Round, at: Moment): void {
     if (round.phase.state !== 'undecided') return;
-    const counts = (seat: number, vote: CastVote): boolean => this.#limitAt(seat, vote) > at.lease;
+    const counts = (index: number, vote: CastVote): boolean =>
+      this.#limitAt(index, vote) > at.lease;
     const result = tally(round, this.#options.quorum, counts);
     if (result === 'short' || this.#table.byName.hasOlderUndecided(round, this.#keepsPlace)) return;
     if (result === 'token-too-low') this.#raise(round);
@@ -890,11 +891,11 @@ export class Coordinator {
     round.given = 1;
     const { number, claim, token } = round;
     const commit: Commit = { type: 'commit', round: number, token };
-    for (const seat of round.electorate.seats) {
-      const voter = this.#voterAt(seat);
-      const ballot = round.ballots[seat];
+    for (const index of round.voters.indexes) {
+      const voter = this.#voterAt(index);
+      const reply = round.replies[index];
       // Where there is no entry to commit, one is asked for: its vote is good for holding.
-      if (ballot !== undefined && isDropped(ballot)) this.#prepare(round, voter);
+      if (reply !== undefined && isDropped(reply)) this.#prepare(round, voter);
       else this.#around.post(voter, commit);
     }
     this.#lossAt = leaseTimeMs(Math.min(this.#lossAt, this.#validUntil(round)));
@@ -952,8 +953,8 @@ export class Coordinator {
   /** The least token above every floor heard, told to all voters (rule 5.3). */
   #raise(round: Round, floor: Stamp = noStamp): void {
     let token = greater(round.token, floor);
-    for (const ballot of round.ballots) {
-      if (ballot?.vote) token = greater(token, ballot.vote.floor);
+    for (const reply of round.replies) {
+      if (reply?.vote) token = greater(token, reply.vote.floor);
     }
     round.token = nextStamp(token);
     // Others want it, too: more than one token would not be used.
@@ -963,11 +964,11 @@ export class Coordinator {
   }
 
   #prepareAtAll(round: Round): void {
-    if (round.electorate.groups.length === 1) {
+    if (round.voters.groups.length === 1) {
       this.#postToAll(round, prepareOf(round, round.resources));
       return;
     }
-    for (const seat of round.electorate.seats) this.#prepare(round, this.#voterAt(seat));
+    for (const index of round.voters.indexes) this.#prepare(round, this.#voterAt(index));
   }
 
   #prepare(round: Round, voter: PeerId): void {
@@ -977,7 +978,7 @@ export class Coordinator {
 
   /** One object for all: nobody changes a message. */
   #postToAll(round: Round, message: CoordinatorMessage): void {
-    for (const seat of round.electorate.seats) this.#around.post(this.#voterAt(seat), message);
+    for (const index of round.voters.indexes) this.#around.post(this.#voterAt(index), message);
   }
 
   /**
@@ -994,9 +995,9 @@ export class Coordinator {
   }
 
   /** Whether this peer votes on all that the round is on, and so hears of all that conflict. */
-  #isToldOf({ electorate }: Round): boolean {
-    const seat = this.#seats.get(this.#options.id);
-    return seat !== undefined && electorate.groups.every((group) => hasSeat(group, seat));
+  #isToldOf({ voters }: Round): boolean {
+    const index = this.#indexes.get(this.#options.id);
+    return index !== undefined && voters.groups.every((group) => hasVoter(group, index));
   }
 
   /** RELEASE of what was held, ABORT of what was not; of what has not begun nobody knows. */
@@ -1105,46 +1106,46 @@ export class Coordinator {
     const { phase } = round;
     assert(isCommitted(round), 'only what is committed is valid');
     let until = phase.state === 'held' ? phase.maxHoldUntil : Number.POSITIVE_INFINITY;
-    for (const group of round.electorate.groups) {
+    for (const group of round.voters.groups) {
       until = Math.min(until, this.#groupUntil(round, group));
     }
     return leaseTimeMs(until);
   }
 
-  #groupUntil(round: Round, { seats }: Group): number {
+  #groupUntil(round: Round, { indexes }: Group): number {
     const limits = this.#limits;
     let count = 0;
-    for (const seat of seats) {
-      const vote = round.ballots[seat]?.vote ?? null;
+    for (const index of indexes) {
+      const vote = round.replies[index]?.vote ?? null;
       if (vote === null || !isUnconditional(vote)) continue;
-      insertLatestFirst(limits, this.#limitAt(seat, vote), count);
+      insertLatestFirst(limits, this.#limitAt(index, vote), count);
       count += 1;
     }
-    const needed = seats.length - this.#options.quorum + 1;
+    const needed = indexes.length - this.#options.quorum + 1;
     return count < needed ? Number.NEGATIVE_INFINITY : (limits[needed - 1] ?? 0);
   }
 
   #seatOf(voter: PeerId): number {
-    const seat = this.#seats.get(voter);
-    assert(seat !== undefined, 'only voters have ballots');
-    return seat;
+    const index = this.#indexes.get(voter);
+    assert(index !== undefined, 'only voters have replies');
+    return index;
   }
 
-  #voterAt(seat: number): PeerId {
-    const voter = this.#options.voters[seat];
-    assert(voter !== undefined, 'each seat is of a voter');
+  #voterAt(index: number): PeerId {
+    const voter = this.#options.voters[index];
+    assert(voter !== undefined, 'each index is of a voter');
     return voter;
   }
 
   /** Whether a peer is one of the voters of a round. */
-  #isAsked({ electorate }: Round, peer: PeerId): boolean {
-    const seat = this.#seats.get(peer);
-    return seat !== undefined && electorate.seats.includes(seat);
+  #isAsked({ voters }: Round, peer: PeerId): boolean {
+    const index = this.#indexes.get(peer);
+    return index !== undefined && voters.indexes.includes(index);
   }
 
-  /** When the vote of the voter at this seat stops to count. */
-  #limitAt(seat: number, vote: CastVote): LeaseTimeMs {
-    return this.#ledger.limitOf(this.#voterAt(seat), vote);
+  /** When the vote of the voter at this index stops to count. */
+  #limitAt(index: number, vote: CastVote): LeaseTimeMs {
+    return this.#leases.limitOf(this.#voterAt(index), vote);
   }
 
   #standing(round: Round, at: Moment): WaitReport {
@@ -1201,14 +1202,17 @@ function insertLatestFirst(limits: LeaseTimeMs[], limit: LeaseTimeMs, count: num
   limits[index] = limit;
 }
 
-function voted(before: Ballot, vote: CastVote): Ballot {
+function voted(before: VoterReply, vote: CastVote): VoterReply {
   const answer = answerAfter(before, 'voted');
   const { yielded } = before;
   return { answer, current: true, vote, yielded, ahead: vote.pending.length, holders: noHolders };
 }
 
 /** Nothing said on the same link takes a refusal back: a try that would wait has failed there. */
-function answerAfter({ answer, current }: Ballot, next: Ballot['answer']): Ballot['answer'] {
+function answerAfter(
+  { answer, current }: VoterReply,
+  next: VoterReply['answer'],
+): VoterReply['answer'] {
   return current && answer === 'busy' ? answer : next;
 }
 
@@ -1235,7 +1239,7 @@ const answeredPhase: Phase = Object.freeze({ state: 'undecided', unansweredSince
 const overPhase: Phase = Object.freeze({ state: 'over' });
 
 /** What an unheard voter has said. */
-const noBallot: Ballot = {
+const noReply: VoterReply = {
   answer: 'queued',
   current: false,
   vote: null,

@@ -23,7 +23,7 @@ import {
 } from '../model/ids.ts';
 import type { Chase, Hop, Probe, ProbePath } from '../model/message.ts';
 import type { NodeOptions } from '../model/options.ts';
-import { type Ballot, isDropped, type Round } from './round.ts';
+import { isDropped, type Round, type VoterReply } from './round.ts';
 
 /** The longest circle that is found, in claims. */
 export const hopsMax = 32;
@@ -196,7 +196,7 @@ export class Deadlocks {
       );
     }
     // On the names of one group, its voters have looked behind it themselves.
-    return isWaiting(target) && target.electorate.groups.length > 1 ? [target] : nobody;
+    return isWaiting(target) && target.voters.groups.length > 1 ? [target] : nobody;
   }
 
   #isFirst({ number }: Round, first: Parts): boolean {
@@ -224,9 +224,9 @@ export class Deadlocks {
 
   /** One voter in each of its groups, and one more at each attempt: few know all (rule 9.1). */
   #ask(round: Round, pursuit: ProbePath): void {
-    const voters = round.electorate.groups.flatMap((group) => {
-      const known = group.seats.filter((seat) => isKept(round.ballots[seat]));
-      const ids = known.flatMap((seat) => this.#setup.options.voters[seat] ?? []);
+    const voters = round.voters.groups.flatMap((group) => {
+      const known = group.indexes.filter((index) => isKept(round.replies[index]));
+      const ids = known.flatMap((index) => this.#setup.options.voters[index] ?? []);
       const ordered = ids.toSorted((one, other) => this.#farness(one) - this.#farness(other));
       return ordered.slice(0, pursuit.attempt + 1);
     });
@@ -271,8 +271,8 @@ function isShared({ resources }: Round): boolean {
   return resources.every(({ mode }) => mode === 'shared');
 }
 
-function isKept(ballot: Ballot | undefined): boolean {
-  return ballot?.current === true && !isDropped(ballot);
+function isKept(reply: VoterReply | undefined): boolean {
+  return reply?.current === true && !isDropped(reply);
 }
 
 function namesOf({ resources }: Round): readonly string[] {

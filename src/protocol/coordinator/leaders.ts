@@ -179,8 +179,8 @@ export class Leaders {
   }
 
   #votersOf(name: string): readonly PeerId[] {
-    const { seats } = this.#groups.groupOf(name);
-    return this.#voters.filter((_, seat) => seats.includes(seat));
+    const { indexes } = this.#groups.groupOf(name);
+    return this.#voters.filter((_, index) => indexes.includes(index));
   }
 }
 

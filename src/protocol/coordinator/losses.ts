@@ -149,12 +149,12 @@ export class Losses {
 }
 
 /** Whether both are of the same groups, and their effective votes of the same sessions. */
-function isLike({ ballots, electorate }: Round, other: Round): boolean {
-  if (ballots.length !== other.ballots.length) return false;
-  if (!areSame(electorate.groups, other.electorate.groups)) return false;
-  for (let seat = 0; seat < ballots.length; seat++) {
-    const one = effectiveAt(ballots, seat);
-    const same = effectiveAt(other.ballots, seat);
+function isLike({ replies, voters }: Round, other: Round): boolean {
+  if (replies.length !== other.replies.length) return false;
+  if (!areSame(voters.groups, other.voters.groups)) return false;
+  for (let index = 0; index < replies.length; index++) {
+    const one = effectiveAt(replies, index);
+    const same = effectiveAt(other.replies, index);
     if (one?.session !== same?.session || one?.incarnation !== same?.incarnation) return false;
   }
   return true;
@@ -165,22 +165,22 @@ function areSame(some: readonly Group[], others: readonly Group[]): boolean {
   return some.length === others.length && some.every(({ mask }, at) => mask === others[at]?.mask);
 }
 
-function effectiveAt(ballots: Round['ballots'], seat: number): CastVote | undefined {
-  const vote = ballots[seat]?.vote ?? undefined;
+function effectiveAt(replies: Round['replies'], index: number): CastVote | undefined {
+  const vote = replies[index]?.vote ?? undefined;
   return vote !== undefined && isUnconditional(vote) ? vote : undefined;
 }
 
 /** Names its groups, and the sessions of its effective votes. */
-function keyOf({ ballots, electorate }: Round): string {
-  let key = `${electorate.groups.map(({ mask }) => mask).join('+')} `;
-  for (let seat = 0; seat < ballots.length; seat++) {
-    const vote = effectiveAt(ballots, seat);
-    if (vote !== undefined) key += `${seat}:${vote.incarnation}:${vote.session} `;
+function keyOf({ replies, voters }: Round): string {
+  let key = `${voters.groups.map(({ mask }) => mask).join('+')} `;
+  for (let index = 0; index < replies.length; index++) {
+    const vote = effectiveAt(replies, index);
+    if (vote !== undefined) key += `${index}:${vote.incarnation}:${vote.session} `;
   }
   return key;
 }
 
 function sampleOf(round: Round): Round {
   const maxHoldUntil = leaseTimeMs(Number.POSITIVE_INFINITY);
-  return { ...round, ballots: round.ballots.slice(), phase: { state: 'held', maxHoldUntil } };
+  return { ...round, replies: round.replies.slice(), phase: { state: 'held', maxHoldUntil } };
 }

@@ -21,13 +21,13 @@ import {
 import type { NodeOptions } from '../model/options.ts';
 import { Lingering } from './lingering.ts';
 import {
-  type Ballot,
   type CastVote,
   type Instant,
   noRounds,
   type Round,
   seated,
   shifted,
+  type VoterReply,
   waitsFor,
   withoutPending,
 } from './round.ts';
@@ -35,8 +35,8 @@ import { RoundsByName } from './rounds-by-name.ts';
 
 /** Plain data: moments are relative to the time of the snapshot. */
 export interface RoundTableSnapshot {
-  readonly rounds: readonly (Omit<Round, 'ballots' | 'electorate'> & {
-    readonly ballots: readonly (readonly [PeerId, Ballot])[];
+  readonly rounds: readonly (Omit<Round, 'replies' | 'voters'> & {
+    readonly replies: readonly (readonly [PeerId, VoterReply])[];
   })[];
   readonly endings: readonly (readonly [RoundId, Stamp | null])[];
   readonly lastNumber: number;
@@ -176,7 +176,7 @@ export class RoundTable {
     this.#lingering.remove(round);
     const hasOthers = this.byName.remove(round);
     if (this.#awaiting.size > 0) {
-      for (const ballot of round.ballots) this.#unawaitAll(round, ballot?.vote ?? null);
+      for (const reply of round.replies) this.#unawaitAll(round, reply?.vote ?? null);
     }
     this.#dropStaleDues();
     return hasOthers;
@@ -197,11 +197,11 @@ export class RoundTable {
   }
 
   /** Replaces what a voter has said. */
-  setBallot(round: Round, seat: number, ballot: Ballot): void {
-    const before = round.ballots[seat]?.vote ?? null;
-    round.ballots[seat] = ballot;
-    if (ballot.vote === before) return;
-    this.#await(round, ballot.vote);
+  setReply(round: Round, index: number, reply: VoterReply): void {
+    const before = round.replies[index]?.vote ?? null;
+    round.replies[index] = reply;
+    if (reply.vote === before) return;
+    this.#await(round, reply.vote);
     for (const id of before?.pending ?? noRounds) {
       if (!waitsFor(round, id)) this.#unawait(round, id);
     }
@@ -232,19 +232,19 @@ export class RoundTable {
     const waiting = this.#awaiting.delete(id);
     if (waiting === undefined) return nothing;
     for (const round of waiting) {
-      for (const [seat, ballot] of round.ballots.entries()) {
-        if (!ballot?.vote?.pending.includes(id)) continue;
-        const { answer, current, yielded, ahead, holders } = ballot;
-        const vote = withoutPending(ballot.vote, id, token);
-        round.ballots[seat] = { answer, current, vote, yielded, ahead, holders };
+      for (const [index, reply] of round.replies.entries()) {
+        if (!reply?.vote?.pending.includes(id)) continue;
+        const { answer, current, yielded, ahead, holders } = reply;
+        const vote = withoutPending(reply.vote, id, token);
+        round.replies[index] = { answer, current, vote, yielded, ahead, holders };
       }
     }
     return waiting;
   }
 
-  /** Those that the voter at this seat decides on, in the order asked. */
-  roundsAt(seat: number): Round[] {
-    return [...this.#rounds.values()].filter(({ electorate }) => electorate.seats.includes(seat));
+  /** Those that the voter at this index decides on, in the order asked. */
+  roundsAt(index: number): Round[] {
+    return [...this.#rounds.values()].filter(({ voters }) => voters.indexes.includes(index));
   }
 
   /** Whether or not it has ended; 0 before the first. */
@@ -268,7 +268,7 @@ export class RoundTable {
       ...{ lingerMs: round.lingerMs, value: round.value },
       contended: round.contended,
       heed: round.heed,
-      ballots: seated(this.#voters, round.ballots),
+      replies: seated(this.#voters, round.replies),
       isRecorded: round.isRecorded,
       watchers: round.watchers,
       phase: shifted(round.phase, {
@@ -287,15 +287,15 @@ export class RoundTable {
     for (const saved of snapshot.rounds) {
       const round: Round = {
         ...saved,
-        electorate: this.#groups.electorateOf(saved.resources),
+        voters: this.#groups.groupsOf(saved.resources),
         waitUntil: later(saved.patience === 'try' ? listened : now, saved.waitUntil),
         probeAt: later(now, saved.probeAt),
         phase: shifted(saved.phase, at),
-        ballots: [],
+        replies: [],
       };
-      for (const [voter, ballot] of saved.ballots) {
-        round.ballots[this.#voters.indexOf(voter)] = ballot;
-        this.#await(round, ballot.vote);
+      for (const [voter, reply] of saved.replies) {
+        round.replies[this.#voters.indexOf(voter)] = reply;
+        this.#await(round, reply.vote);
       }
       this.#put(round);
     }

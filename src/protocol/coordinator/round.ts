@@ -14,7 +14,7 @@
  */
 
 import { greater, stampsOn } from '../model/clock.ts';
-import type { Electorate } from '../model/groups.ts';
+import type { VoterGroups } from '../model/groups.ts';
 import {
   type ClaimId,
   type Generation,
@@ -47,7 +47,7 @@ export interface Round {
   /** Shared ones only once its claim is downgraded (rule 8.9). */
   resources: readonly Resource[];
   /** Whom it asks: the voters of its resources. */
-  readonly electorate: Electorate;
+  readonly voters: VoterGroups;
   /** Whether the voters are asked: not before a quorum was seen (5.1), nor as a follower (8.5). */
   begun: boolean;
   /** Taken when it begins, as the token is; no stamp until then (rule 5.1). */
@@ -80,7 +80,7 @@ export interface Round {
   /** Whether others are known to want it: then it does not linger (rules 8.3, 8.4). */
   contended: boolean;
   /** One for each voter that has been heard on this round, in the order of the voter set. */
-  readonly ballots: (Ballot | undefined)[];
+  readonly replies: (VoterReply | undefined)[];
   /** Whether it steals, and a quorum has recorded it (rule 8.8). */
   isRecorded: boolean;
   /** Peers that wait for its end, and would not be told of it as voters (rule 10.4). */
@@ -111,7 +111,7 @@ export type Phase =
   | { readonly state: 'over' };
 
 /** What one voter has said of a round. */
-export interface Ballot {
+export interface VoterReply {
   readonly answer: 'yielded' | 'voted' | 'queued' | 'busy' | 'overloaded';
   /** Whether it said so on its present link, in its present session. */
   readonly current: boolean;
@@ -159,17 +159,17 @@ export type Tally = 'short' | 'token-too-low' | 'granted';
 export function tally(
   round: Round,
   quorum: number,
-  counts: (seat: number, vote: CastVote) => boolean,
+  counts: (index: number, vote: CastVote) => boolean,
 ): Tally {
   const first = firstToken(round);
   let isGranted = true;
-  for (const { seats } of round.electorate.groups) {
+  for (const { indexes } of round.voters.groups) {
     let effective = 0;
     let above = 0;
-    for (const seat of seats) {
-      const vote = round.ballots[seat]?.vote ?? null;
+    for (const index of indexes) {
+      const vote = round.replies[index]?.vote ?? null;
       if (vote === null || !isUnconditional(vote) || vote.token !== round.token) continue;
-      if (!counts(seat, vote)) continue;
+      if (!counts(index, vote)) continue;
       effective += 1;
       if (vote.floor < first) above += 1;
     }
@@ -194,17 +194,17 @@ export function isCommitted({ phase }: Pick<Round, 'phase'>): boolean {
  * left there: `overloaded` if all of those are full.
  */
 export function refusal(round: Round, quorum: number): 'busy' | 'overloaded' | null {
-  for (const { seats } of round.electorate.groups) {
+  for (const { indexes } of round.voters.groups) {
     let all = 0;
     let overloaded = 0;
-    for (const seat of seats) {
-      const ballot = round.ballots[seat];
-      if (!ballot?.current) continue;
-      const { answer } = ballot;
+    for (const index of indexes) {
+      const reply = round.replies[index];
+      if (!reply?.current) continue;
+      const { answer } = reply;
       if (answer === 'busy' || answer === 'overloaded') all += 1;
       if (answer === 'overloaded') overloaded += 1;
     }
-    if (all > seats.length - quorum) return overloaded === all ? 'overloaded' : 'busy';
+    if (all > indexes.length - quorum) return overloaded === all ? 'overloaded' : 'busy';
   }
   return null;
 }
@@ -214,11 +214,11 @@ export function refusal(round: Round, quorum: number): 'busy' | 'overloaded' | n
  * full has not recorded the round, and will say no more of it.
  */
 export function isAnswered(round: Round, quorum: number): boolean {
-  for (const { seats } of round.electorate.groups) {
+  for (const { indexes } of round.voters.groups) {
     let count = 0;
-    for (const seat of seats) {
-      const ballot = round.ballots[seat];
-      if (ballot?.current && ballot.answer !== 'overloaded') count += 1;
+    for (const index of indexes) {
+      const reply = round.replies[index];
+      if (reply?.current && reply.answer !== 'overloaded') count += 1;
     }
     if (count < quorum) return false;
   }
@@ -226,17 +226,17 @@ export function isAnswered(round: Round, quorum: number): boolean {
 }
 
 /** How many rounds stand ahead at a voter: it does not say of each ending how many are left. */
-export function aheadAt({ ahead, answer, vote }: Ballot): number {
+export function aheadAt({ ahead, answer, vote }: VoterReply): number {
   return answer === 'voted' && vote !== null ? vote.pending.length : ahead;
 }
 
 /** Whether others stand ahead at some voter, as far as known. */
-export function hasOthersAhead({ ballots }: Round): boolean {
-  return ballots.some((ballot) => ballot !== undefined && aheadAt(ballot) > 0);
+export function hasOthersAhead({ replies }: Round): boolean {
+  return replies.some((reply) => reply !== undefined && aheadAt(reply) > 0);
 }
 
 /** Whether a voter keeps no entry for the round: it refused, and had not voted. */
-export function isDropped({ answer, vote }: Ballot): boolean {
+export function isDropped({ answer, vote }: VoterReply): boolean {
   return vote === null && (answer === 'busy' || answer === 'overloaded');
 }
 
@@ -270,14 +270,17 @@ export function shifted(phase: Phase, { now, lease, listened }: Instant): Phase 
 }
 
 /** Whether a vote for it waits for that round to end. */
-export function waitsFor({ ballots }: Round, id: RoundId): boolean {
-  return ballots.some((ballot) => ballot?.vote?.pending.includes(id));
+export function waitsFor({ replies }: Round, id: RoundId): boolean {
+  return replies.some((reply) => reply?.vote?.pending.includes(id));
 }
 
 /** What each voter has said, with its name. */
-export function seated(voters: readonly PeerId[], ballots: Round['ballots']): [PeerId, Ballot][] {
-  return voters.flatMap((voter, seat): [PeerId, Ballot][] => {
-    const ballot = ballots[seat];
-    return ballot === undefined ? [] : [[voter, ballot]];
+export function seated(
+  voters: readonly PeerId[],
+  replies: Round['replies'],
+): [PeerId, VoterReply][] {
+  return voters.flatMap((voter, index): [PeerId, VoterReply][] => {
+    const reply = replies[index];
+    return reply === undefined ? [] : [[voter, reply]];
   });
 }

@@ -3,7 +3,7 @@
  * group of a round, it does not begin it (rule 5.1).
  */
 
-import { type Electorate, type Group, votersForAll } from '../model/groups.ts';
+import { type Group, type VoterGroups, votersForAll } from '../model/groups.ts';
 import type { PeerId } from '../model/ids.ts';
 import type { NodeOptions } from '../model/options.ts';
 
@@ -25,27 +25,27 @@ export class VotersSeen {
     return this.#seen.size === this.#voters.length;
   }
 
-  quorumOf({ electorate }: { readonly electorate: Electorate }): boolean {
+  quorumOf({ voters }: { readonly voters: VoterGroups }): boolean {
     if (this.isAll) return true;
-    return electorate.groups.every((group) => this.quorumIn(group));
+    return voters.groups.every((group) => this.quorumIn(group));
   }
 
-  quorumIn({ seats }: Group): boolean {
-    return seats.filter((seat) => this.#seen.has(seat)).length >= this.#quorum;
+  quorumIn({ indexes }: Group): boolean {
+    return indexes.filter((index) => this.#seen.has(index)).length >= this.#quorum;
   }
 
   add(isVoting: (voter: PeerId) => boolean): void {
-    const seats = [...this.#voters.keys()];
-    const seen = seats.filter((seat) => {
-      const voter = this.#voters[seat];
-      return this.#seen.has(seat) || (voter !== undefined && isVoting(voter));
+    const indexes = [...this.#voters.keys()];
+    const seen = indexes.filter((index) => {
+      const voter = this.#voters[index];
+      return this.#seen.has(index) || (voter !== undefined && isVoting(voter));
     });
-    this.#seen = new Set(seen.length >= this.#enough ? seats : seen);
+    this.#seen = new Set(seen.length >= this.#enough ? indexes : seen);
   }
 
   /** In the order of the voter set. */
   snapshot(): readonly PeerId[] {
-    return this.#voters.filter((_, seat) => this.#seen.has(seat));
+    return this.#voters.filter((_, index) => this.#seen.has(index));
   }
 
   restore(seen: readonly PeerId[]): void {

@@ -13,24 +13,24 @@ export interface Group {
   /** A bit for each of them. */
   readonly mask: number;
   /** In the order of the voter set. */
-  readonly seats: readonly number[];
+  readonly indexes: readonly number[];
 }
 
 /** Whom a round asks. */
-export interface Electorate {
+export interface VoterGroups {
   /** Those of its resources, each once: it needs a quorum in every one of them (rule 10.2). */
   readonly groups: readonly Group[];
   /** All voters of its groups, in the order of the voter set. */
-  readonly seats: readonly number[];
+  readonly indexes: readonly number[];
 }
 
 export class Groups {
   readonly #voters: readonly PeerId[];
   readonly #replicas: number;
-  /** By seat. */
+  /** By index. */
   readonly #hashes: readonly number[];
   /** Where every voter decides on everything. */
-  readonly #whole: Electorate | null;
+  readonly #whole: VoterGroups | null;
   /** Where weights are put in order: one for all. */
   readonly #weights: number[] = [];
   readonly #chosen: number[] = [];
@@ -39,12 +39,12 @@ export class Groups {
     this.#voters = voters;
     this.#replicas = replicas;
     this.#hashes = voters.map(hashOfText);
-    const seats = voters.map((_, seat) => seat);
-    const whole = { mask: maskOf(seats), seats };
-    this.#whole = replicas >= voters.length ? { groups: [whole], seats } : null;
+    const indexes = voters.map((_, index) => index);
+    const whole = { mask: maskOf(indexes), indexes };
+    this.#whole = replicas >= voters.length ? { groups: [whole], indexes } : null;
   }
 
-  electorateOf(resources: readonly Resource[]): Electorate {
+  groupsOf(resources: readonly Resource[]): VoterGroups {
     if (this.#whole !== null) return this.#whole;
     const groups: Group[] = [];
     let mask = 0;
@@ -56,19 +56,19 @@ export class Groups {
     }
     const [first] = groups;
     const isOne = first !== undefined && groups.length === 1;
-    return { groups, seats: isOne ? first.seats : seatsOf(mask) };
+    return { groups, indexes: isOne ? first.indexes : indexesOf(mask) };
   }
 
-  /** The resources on which the voter at `seat` decides. */
-  resourcesAt(seat: number, resources: readonly Resource[]): readonly Resource[] {
+  /** The resources on which the voter at `index` decides. */
+  resourcesAt(index: number, resources: readonly Resource[]): readonly Resource[] {
     if (this.#whole !== null) return resources;
-    return resources.filter(({ name }) => hasSeat(this.groupOf(name), seat));
+    return resources.filter(({ name }) => hasVoter(this.groupOf(name), index));
   }
 
   /** Who decides on a name. */
   votersOf(name: string): readonly PeerId[] {
     const group = this.groupOf(name);
-    return this.#voters.filter((_, seat) => hasSeat(group, seat));
+    return this.#voters.filter((_, index) => hasVoter(group, index));
   }
 
   groupOf(name: string): Group {
@@ -78,8 +78,8 @@ export class Groups {
     const weights = this.#weights;
     const chosen = this.#chosen;
     let count = 0;
-    for (let seat = 0; seat < this.#hashes.length; seat++) {
-      const weight = mixed(hash ^ (this.#hashes[seat] ?? 0));
+    for (let index = 0; index < this.#hashes.length; index++) {
+      const weight = mixed(hash ^ (this.#hashes[index] ?? 0));
       // Of equal weights the one met first stays ahead: the smaller id.
       let at = Math.min(count, this.#replicas);
       for (; at > 0 && (weights[at - 1] ?? 0) < weight; at--) {
@@ -87,16 +87,16 @@ export class Groups {
         chosen[at] = chosen[at - 1] ?? 0;
       }
       weights[at] = weight;
-      chosen[at] = seat;
+      chosen[at] = index;
       count += 1;
     }
     const mask = maskOf(chosen.slice(0, this.#replicas));
-    return { mask, seats: seatsOf(mask) };
+    return { mask, indexes: indexesOf(mask) };
   }
 }
 
-export function hasSeat({ mask }: Group, seat: number): boolean {
-  return ((mask >>> seat) & 1) === 1;
+export function hasVoter({ mask }: Group, index: number): boolean {
+  return ((mask >>> index) & 1) === 1;
 }
 
 /** How a mesh is divided. */
@@ -139,13 +139,13 @@ export function groupsWithout(
     // No group that begins with a quorum of votes is without one.
     if (found.length === max || voting >= quorum) return;
     if (chosen.length === replicas) {
-      found.push(voters.filter((_, seat) => chosen.includes(seat)));
+      found.push(voters.filter((_, index) => chosen.includes(index)));
       return;
     }
     const last = voters.length - (replicas - chosen.length);
-    for (let seat = from; seat <= last; seat++) {
-      chosen.push(seat);
-      choose(seat + 1, voting + (votes[seat] === true ? 1 : 0));
+    for (let index = from; index <= last; index++) {
+      chosen.push(index);
+      choose(index + 1, voting + (votes[index] === true ? 1 : 0));
       chosen.pop();
     }
   };
@@ -161,16 +161,16 @@ function choose(all: number, count: number): number {
   return Math.round(ways);
 }
 
-function maskOf(seats: readonly number[]): number {
+function maskOf(indexes: readonly number[]): number {
   let mask = 0;
-  for (const seat of seats) mask |= 1 << seat;
+  for (const index of indexes) mask |= 1 << index;
   return mask;
 }
 
-function seatsOf(mask: number): readonly number[] {
-  const seats: number[] = [];
-  for (let seat = 0; seat < 32; seat++) if (((mask >>> seat) & 1) === 1) seats.push(seat);
-  return seats;
+function indexesOf(mask: number): readonly number[] {
+  const indexes: number[] = [];
+  for (let index = 0; index < 32; index++) if (((mask >>> index) & 1) === 1) indexes.push(index);
+  return indexes;
 }
 
 /** Every bit of the result depends on every bit given: the end of MurmurHash3 (Appleby, 2011). */

@@ -1,6 +1,6 @@
 /** Formats the core's inputs, outputs and state for traces and logs, as lines of `field=value`. */
 
-import type { Ballot } from '../../protocol/coordinator/round.ts';
+import type { VoterReply } from '../../protocol/coordinator/round.ts';
 import { unreachable } from '../../protocol/model/assert.ts';
 import { aheadMs, noStamp, stampAfter } from '../../protocol/model/clock.ts';
 import { roundId, type Stamp, wallMs } from '../../protocol/model/ids.ts';
@@ -197,8 +197,8 @@ export function describeNode(snapshot: NodeSnapshot): string[] {
   const rivals = recovery?.rivals.map((peer) => `, gives way to ${peer}`) ?? [];
   const lines: string[] = recovery === null ? [] : [`in recovery${rivals.join('')}`];
   for (const entry of voter.table.entries) lines.push(describeEntry(entry));
-  for (const { number, resources, token, phase, ballots } of coordinator.table.rounds) {
-    const votes = ballots.map(([peer, ballot]) => `${peer}:${describeBallot(ballot)}`).join(' ');
+  for (const { number, resources, token, phase, replies } of coordinator.table.rounds) {
+    const votes = replies.map(([peer, reply]) => `${peer}:${describeReply(reply)}`).join(' ');
     const what = `${describeResources(resources)} ${phase.state}`;
     lines.push(`round ${number} ${what} token=${describeStamp(token)} votes ${votes || 'none'}`);
   }
@@ -215,7 +215,7 @@ export function describeEntry(entry: EntrySnapshot): string {
   return `entry ${what} generation=${generation}${inquired ? ' inquired' : ''}`;
 }
 
-function describeBallot({ answer, vote, yielded }: Ballot): string {
+function describeReply({ answer, vote, yielded }: VoterReply): string {
   if (vote === null && answer === 'voted') return 'forgotten';
   if (vote === null) return yielded > 0 ? `${answer}(${yielded})` : answer;
   if (vote.pending.length === 0) return `yes(${vote.generation})`;

@@ -2,11 +2,11 @@
  * How a claim stood when it failed: what each voter had said, who held, how many were ahead.
  */
 
-import { type Group, hasSeat } from '../model/groups.ts';
+import { type Group, hasVoter } from '../model/groups.ts';
 import { ownerOf, type PeerId } from '../model/ids.ts';
 import type { Holder } from '../model/message.ts';
 import type { KnownHolder, VoterAnswer, WaitReport } from '../model/output.ts';
-import { aheadAt, type Ballot, isCommitted, isUnconditional, type Round } from './round.ts';
+import { aheadAt, isCommitted, isUnconditional, type Round, type VoterReply } from './round.ts';
 
 /** What is known beside the round itself. */
 interface Known {
@@ -25,21 +25,21 @@ interface Known {
 
 /** @param round of the claim, or that which it follows */
 export function describeStanding(round: Round, known: Known): WaitReport {
-  const { groups, seats } = round.electorate;
-  const voters = known.voters.flatMap((voter, seat): VoterAnswer[] => {
-    if (!seats.includes(seat)) return [];
+  const { groups, indexes } = round.voters;
+  const voters = known.voters.flatMap((voter, index): VoterAnswer[] => {
+    if (!indexes.includes(index)) return [];
     if (!known.isLinked(voter)) return [{ voter, answer: 'unlinked' }];
-    const ballot = round.ballots[seat];
-    return [{ voter, answer: known.hasBegun ? answerOf(ballot) : 'unasked' }];
+    const reply = round.replies[index];
+    return [{ voter, answer: known.hasBegun ? answerOf(reply) : 'unasked' }];
   });
   const asked = groups.map((group) => ({
     names: known.namesOf(group),
-    voters: known.voters.filter((_, seat) => hasSeat(group, seat)),
+    voters: known.voters.filter((_, index) => hasVoter(group, index)),
     seen: known.isSeen(group),
   }));
   let ahead = known.seen.length;
-  for (const ballot of round.ballots) {
-    if (ballot !== undefined) ahead = Math.max(ahead, aheadAt(ballot));
+  for (const reply of round.replies) {
+    if (reply !== undefined) ahead = Math.max(ahead, aheadAt(reply));
   }
   const { follows } = known;
   const holders = holdersOf(round, known.seen);
@@ -50,9 +50,9 @@ export function describeStanding(round: Round, known: Known): WaitReport {
   return { voters, groups: asked, holders, ahead };
 }
 
-function answerOf(ballot: Ballot | undefined): VoterAnswer['answer'] {
-  if (ballot === undefined || !ballot.current) return 'silent';
-  const { answer, vote } = ballot;
+function answerOf(reply: VoterReply | undefined): VoterAnswer['answer'] {
+  if (reply === undefined || !reply.current) return 'silent';
+  const { answer, vote } = reply;
   if (answer === 'busy' || answer === 'overloaded') return answer;
   if (vote === null) return 'queued';
   return isUnconditional(vote) ? 'yes' : 'behind';
@@ -61,14 +61,14 @@ function answerOf(ballot: Ballot | undefined): VoterAnswer['answer'] {
 /** The holders that some voter named with their time; else the owners of the rounds waited for. */
 function holdersOf(round: Round, seen: readonly Holder[]): KnownHolder[] {
   const known = new Map<PeerId, KnownHolder>();
-  const named = [...seen, ...round.ballots.flatMap((ballot) => ballot?.holders ?? [])];
+  const named = [...seen, ...round.replies.flatMap((reply) => reply?.holders ?? [])];
   for (const { peer, heldForMs } of named) {
     const before = known.get(peer)?.heldForMs ?? 0;
     known.set(peer, { peer, heldForMs: Math.max(before, heldForMs) });
   }
   if (known.size > 0) return [...known.values()];
-  for (const ballot of round.ballots) {
-    for (const id of ballot?.vote?.pending ?? []) {
+  for (const reply of round.replies) {
+    for (const id of reply?.vote?.pending ?? []) {
       known.set(ownerOf(id), { peer: ownerOf(id), heldForMs: null });
       break;
     }

@@ -2,8 +2,8 @@
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { countMs, Ledger, type SessionOf } from '../../src/protocol/coordinator/ledger.ts';
 import type { CastVote } from '../../src/protocol/coordinator/round.ts';
+import { countMs, type SessionOf, VoteLeases } from '../../src/protocol/coordinator/vote-leases.ts';
 import {
   generation,
   incarnation,
@@ -39,75 +39,75 @@ describe('countMs()', () => {
   });
 });
 
-describe('Ledger', () => {
+describe('VoteLeases', () => {
   test('counts a vote for as long after the newest stamp that was echoed', () => {
-    const ledger = new Ledger(options);
+    const leases = new VoteLeases(options);
     const first = session(1, 1);
-    ledger.enter(b, first, at(0));
-    expect(ledger.limitOf(b, voteOf(first))).toBe(Number.NEGATIVE_INFINITY);
-    ledger.renew(b, at(1_000), at(1_100));
-    expect(ledger.limitOf(b, voteOf(first))).toBe(1_000 + counted);
-    ledger.renew(b, at(500), at(1_200));
-    expect(ledger.limitOf(b, voteOf(first))).toBe(1_000 + counted);
+    leases.enter(b, first, at(0));
+    expect(leases.limitOf(b, voteOf(first))).toBe(Number.NEGATIVE_INFINITY);
+    leases.renew(b, at(1_000), at(1_100));
+    expect(leases.limitOf(b, voteOf(first))).toBe(1_000 + counted);
+    leases.renew(b, at(500), at(1_200));
+    expect(leases.limitOf(b, voteOf(first))).toBe(1_000 + counted);
   });
 
   test('counts its own vote without end', () => {
-    const ledger = new Ledger(options);
+    const leases = new VoteLeases(options);
     const own = session(1, 1);
-    ledger.enter(options.id, own, at(0));
-    expect(ledger.limitOf(options.id, voteOf(own))).toBe(Number.POSITIVE_INFINITY);
+    leases.enter(options.id, own, at(0));
+    expect(leases.limitOf(options.id, voteOf(own))).toBe(Number.POSITIVE_INFINITY);
   });
 
   test.each([
     ['session', session(1, 2)],
     ['incarnation', session(2, 1)],
   ])('lets no newer %s move the limit of an older vote', (_, newer) => {
-    const ledger = new Ledger(options);
+    const leases = new VoteLeases(options);
     const first = session(1, 1);
-    ledger.enter(b, first, at(0));
-    ledger.renew(b, at(1_000), at(1_000));
-    expect(ledger.enter(b, newer, at(2_000))).toBe(true);
-    ledger.renew(b, at(2_000), at(2_000));
-    expect(ledger.limitOf(b, voteOf(first))).toBe(1_000 + counted);
-    expect(ledger.limitOf(b, voteOf(newer))).toBe(2_000 + counted);
+    leases.enter(b, first, at(0));
+    leases.renew(b, at(1_000), at(1_000));
+    expect(leases.enter(b, newer, at(2_000))).toBe(true);
+    leases.renew(b, at(2_000), at(2_000));
+    expect(leases.limitOf(b, voteOf(first))).toBe(1_000 + counted);
+    expect(leases.limitOf(b, voteOf(newer))).toBe(2_000 + counted);
   });
 
   test('revives no vote whose session ended after its limit', () => {
-    const ledger = new Ledger(options);
+    const leases = new VoteLeases(options);
     const first = session(1, 1);
     const late = at(1_000 + counted);
-    ledger.enter(b, first, at(0));
-    ledger.renew(b, at(1_000), at(1_000));
-    ledger.enter(b, session(1, 2), late);
-    ledger.renew(b, late, late);
-    expect(ledger.limitOf(b, voteOf(first))).toBeLessThanOrEqual(late);
+    leases.enter(b, first, at(0));
+    leases.renew(b, at(1_000), at(1_000));
+    leases.enter(b, session(1, 2), late);
+    leases.renew(b, late, late);
+    expect(leases.limitOf(b, voteOf(first))).toBeLessThanOrEqual(late);
   });
 
   test('says when votes count again that had stopped', () => {
-    const ledger = new Ledger(options);
-    ledger.enter(b, session(1, 1), at(0));
-    expect(ledger.renew(b, at(1_000), at(1_000))).toBe(true);
-    expect(ledger.renew(b, at(2_000), at(2_000))).toBe(false);
-    expect(ledger.renew(b, at(15_000), at(15_000))).toBe(true);
+    const leases = new VoteLeases(options);
+    leases.enter(b, session(1, 1), at(0));
+    expect(leases.renew(b, at(1_000), at(1_000))).toBe(true);
+    expect(leases.renew(b, at(2_000), at(2_000))).toBe(false);
+    expect(leases.renew(b, at(15_000), at(15_000))).toBe(true);
   });
 
   test('is the same after a snapshot, at another time', () => {
     const anyStep = fc.record({ of: fc.integer({ min: 1, max: 3 }), echo: fc.nat(20_000) });
     fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 10 }), fc.nat(1_000_000), (steps, shift) => {
-        const ledger = new Ledger(options);
+        const leases = new VoteLeases(options);
         let now = 0;
         for (const { of, echo } of steps) {
           now = Math.max(now, echo);
-          ledger.enter(b, session(of, of), at(now));
-          ledger.renew(b, at(echo), at(now));
+          leases.enter(b, session(of, of), at(now));
+          leases.renew(b, at(echo), at(now));
         }
-        const restored = new Ledger(options);
-        restored.restore(ledger.snapshot(at(now)), at(now + shift));
-        expect(restored.presentOf(b)).toEqual(movedBy(ledger.presentOf(b), shift));
+        const restored = new VoteLeases(options);
+        restored.restore(leases.snapshot(at(now)), at(now + shift));
+        expect(restored.presentOf(b)).toEqual(movedBy(leases.presentOf(b), shift));
         for (const of of [1, 2, 3]) {
           const vote = voteOf(session(of, of));
-          expect(restored.limitOf(b, vote)).toBe(ledger.limitOf(b, vote) + shift);
+          expect(restored.limitOf(b, vote)).toBe(leases.limitOf(b, vote) + shift);
         }
       }),
     );

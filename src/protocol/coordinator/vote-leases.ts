@@ -23,19 +23,19 @@ export interface SessionOf {
 }
 
 /** A session of a voter, as its coordinator knows it. */
-interface Tenure extends SessionOf {
+interface SessionLease extends SessionOf {
   /** Votes of this session count before this moment. */
   limit: LeaseTimeMs;
 }
 
 interface VoterTenures {
-  present: Tenure;
+  present: SessionLease;
   /** Earlier ones that held claims may still count. */
-  past: readonly Tenure[];
+  past: readonly SessionLease[];
 }
 
 /** Plain data: limits are relative to the time of the snapshot. */
-export type LedgerSnapshot = readonly {
+export type VoteLeasesSnapshot = readonly {
   readonly voter: PeerId;
   readonly tenures: readonly {
     readonly incarnation: Incarnation;
@@ -44,7 +44,7 @@ export type LedgerSnapshot = readonly {
   }[];
 }[];
 
-export class Ledger {
+export class VoteLeases {
   readonly #self: PeerId;
   /** How long after the stamp that was echoed a vote still counts. */
   readonly #countMs: number;
@@ -98,13 +98,13 @@ export class Ledger {
   /** When a vote stops to count. */
   limitOf(voter: PeerId, vote: CastVote): LeaseTimeMs {
     const known = this.#voters.get(voter);
-    const isOf = ({ incarnation, session }: Tenure): boolean =>
+    const isOf = ({ incarnation, session }: SessionLease): boolean =>
       incarnation === vote.incarnation && session === vote.session;
     if (known !== undefined && isOf(known.present)) return known.present.limit;
     return known?.past.find(isOf)?.limit ?? leaseTimeMs(Number.NEGATIVE_INFINITY);
   }
 
-  snapshot(now: LeaseTimeMs): LedgerSnapshot {
+  snapshot(now: LeaseTimeMs): VoteLeasesSnapshot {
     return [...this.#voters].map(([voter, { present, past }]) => ({
       voter,
       tenures: [present, ...past].map(({ incarnation, session, limit }) => ({
@@ -115,7 +115,7 @@ export class Ledger {
     }));
   }
 
-  restore(snapshot: LedgerSnapshot, now: LeaseTimeMs): void {
+  restore(snapshot: VoteLeasesSnapshot, now: LeaseTimeMs): void {
     this.#voters.clear();
     for (const { voter, tenures } of snapshot) {
       const [present, ...past] = tenures.map(({ incarnation, session, limitInMs }) => ({
