@@ -1,6 +1,9 @@
 /** The earlier names of renamed types. */
 
+import type { LeaderReport } from './coordinator/leaders.ts';
+import type { QuerySnapshot } from './coordinator/queries.ts';
 import type { VoterReply } from './coordinator/round.ts';
+import type { RoundsSnapshot } from './coordinator/rounds.ts';
 import type { VoteLeasesSnapshot } from './coordinator/vote-leases.ts';
 import type { VoterGroups } from './model/groups.ts';
 import type { ProbePath, RoundInfo } from './model/message.ts';
@@ -20,3 +23,9 @@ export type Ballot = VoterReply;
 export type Electorate = VoterGroups;
 /** @deprecated Use {@link VoteLeasesSnapshot}. */
 export type LedgerSnapshot = VoteLeasesSnapshot;
+/** @deprecated Use {@link LeaderReport}. */
+export type LeaderWord = LeaderReport;
+/** @deprecated Use {@link QuerySnapshot}. */
+export type LookSnapshot = QuerySnapshot;
+/** @deprecated Use {@link RoundsSnapshot}. */
+export type RoundTableSnapshot = RoundsSnapshot;

@@ -4,12 +4,14 @@
  * @module
  */
 
+export type { ClaimData, ClaimState } from './coordinator/claim.ts';
 export type { ClaimView, CoordinatorSnapshot } from './coordinator/coordinator.ts';
-export type { LeadersSnapshot, LeaderWord, ObservedElection } from './coordinator/leaders.ts';
-export type { LookSnapshot } from './coordinator/queries.ts';
+export type { LeaderReport, LeadersSnapshot, ObservedElection } from './coordinator/leaders.ts';
+export type { QuerySnapshot } from './coordinator/queries.ts';
 export type { CastVote, Phase, Round, VoterReply } from './coordinator/round.ts';
-export type { RoundTableSnapshot } from './coordinator/round-table.ts';
-export type { VoteLeasesSnapshot } from './coordinator/vote-leases.ts';
+export type { RoundsSnapshot } from './coordinator/rounds.ts';
+export type { UnansweredSnapshot } from './coordinator/unanswered.ts';
+export type { SessionLease, VoteLeasesSnapshot } from './coordinator/vote-leases.ts';
 export type * from './deprecated.ts';
 export type { LinkSnapshot } from './links/link.ts';
 export { InvariantError } from './model/assert.ts';

@@ -42,7 +42,7 @@ function inSequence(event: Event, node: Node, time: Time): Event {
   const { input } = event;
   if (input?.type !== 'frame') return event;
   const link = node.snapshot(time).links.find(({ peer }) => peer === input.peer);
-  const sequence = (link?.sequenceHeard ?? 0) + 1;
+  const sequence = (link?.sequenceReceived ?? 0) + 1;
   return { input: { ...input, frame: { ...input.frame, sequence } } };
 }
 

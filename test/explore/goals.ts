@@ -2,9 +2,9 @@
  * The situations that a scope can demand to reach. A search that misses them has shown little.
  */
 
+import type { Round } from '../../src/protocol/index.ts';
 import { unreachable } from '../../src/protocol/model/assert.ts';
 import type { Status } from './callers.ts';
-import type { Round } from './canonical.ts';
 import type { Core } from './cores.ts';
 import type { Mesh } from './mesh.ts';
 import type { Goal } from './scope.ts';
@@ -33,7 +33,7 @@ export function isReached(mesh: Mesh, goal: Goal): boolean {
     case 'recovered':
       return someCore(mesh, (core) => core.options.incarnation > 1 && !core.snapshot.recovery);
     case 'vote given back':
-      return someRound(mesh, ({ replies }) => replies.some(([, { yielded }]) => yielded > 0));
+      return someRound(mesh, ({ replies }) => replies.some((reply) => Boolean(reply?.yielded)));
     case 'granted again':
       return someRound(mesh, ({ given }) => given > 1);
     default:
@@ -50,5 +50,5 @@ function someCore(mesh: Mesh, matches: (core: Core) => boolean): boolean {
 }
 
 function someRound(mesh: Mesh, matches: (round: Round) => boolean): boolean {
-  return someCore(mesh, ({ snapshot }) => snapshot.coordinator.table.rounds.some(matches));
+  return someCore(mesh, ({ snapshot }) => snapshot.coordinator.rounds.some(matches));
 }

@@ -4,6 +4,7 @@ import type { Round } from '../../src/protocol/coordinator/round.ts';
 import {
   type Acquire,
   claimId,
+  leaseTimeMs,
   type Prepare,
   type Resource,
   roundNumber,
@@ -12,6 +13,7 @@ import {
   timeMs,
   wallMs,
 } from '../../src/protocol/index.ts';
+import type { Now } from '../../src/protocol/model/now.ts';
 
 const forever = timeMs(Number.POSITIVE_INFINITY);
 
@@ -59,6 +61,10 @@ export function prepareOf(number: number, { ticket = number, ...terms }: Terms =
 }
 
 /** An undecided round for x that has begun. */
+export function nowOf(ms: number): Now {
+  return { ...at(ms), lease: leaseTimeMs(ms), listened: timeMs(ms) };
+}
+
 export function roundOf(number: number, changes: Partial<Round> = {}): Round {
   return {
     number: roundNumber(number),
@@ -67,26 +73,17 @@ export function roundOf(number: number, changes: Partial<Round> = {}): Round {
     voters: { groups: [], indexes: [] },
     watchers: [],
     isRecorded: false,
-    order: number,
-    begun: true,
     ticket: stamp(number),
     token: stamp(number),
     patience: 'wait',
     maxHoldMs: forever,
-    waitUntil: forever,
     span: 1,
     given: 0,
-    lingerMs: 0,
     value: null,
-    contended: false,
-    holding: [],
-    isGuess: false,
-    probes: 0,
-    alternatives: [],
-    probeAt: forever,
-    heed: 'unasked',
+    wantsContended: false,
+    isContended: false,
     replies: [],
-    phase: { state: 'undecided', unansweredSince: null },
+    phase: { state: 'undecided' },
     ...changes,
   };
 }

@@ -297,7 +297,7 @@ export class TraceMesh {
   }
 
   tellState(member: Member): void {
-    const lines = describeNode(member.node.snapshot(this.#timeOf(member)));
+    const lines = describeNode(member.node.snapshot(this.#timeOf(member)), member.options.voters);
     for (const line of lines) this.print(`${member.id}: ${line}`);
   }
 

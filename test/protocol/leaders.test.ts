@@ -3,9 +3,11 @@
  */
 
 import { describe, expect, test } from 'vitest';
+import type { Host } from '../../src/protocol/coordinator/host.ts';
 import { Leaders } from '../../src/protocol/coordinator/leaders.ts';
 import {
   type Leader,
+  type LeaderChanged,
   type Observe,
   type PeerId,
   peerId,
@@ -13,10 +15,11 @@ import {
   stamp,
   timeMs,
 } from '../../src/protocol/index.ts';
+import { Groups } from '../../src/protocol/model/groups.ts';
 import { Entry } from '../../src/protocol/voter/entry.ts';
 import { Observers } from '../../src/protocol/voter/observers.ts';
 import { nodeOptions } from '../harness/node-options.ts';
-import { prepareOf } from '../harness/samples.ts';
+import { nowOf, prepareOf } from '../harness/samples.ts';
 import { senderOf } from '../harness/voter-rig.ts';
 
 const leaseMs = 1_000;
@@ -24,6 +27,8 @@ const leaseMs = 1_000;
 /** An observer of `x`, and what the voters a, b and c tell it. */
 class Room {
   readonly said: (Observe & { readonly to: PeerId })[] = [];
+  readonly #at = nowOf(0);
+  readonly #changes: LeaderChanged[] = [];
   leaders: Leaders;
 
   constructor(floor = 0) {
@@ -32,8 +37,19 @@ class Room {
   }
 
   #create(): Leaders {
-    const mesh = nodeOptions({ leaseMs, members: true });
-    return new Leaders(mesh, (to, message) => this.said.push({ to, ...message }));
+    const options = nodeOptions({ id: peerId('m'), leaseMs, members: true });
+    return new Leaders({
+      options,
+      at: this.#at,
+      groups: new Groups(options.voters, options.replicas),
+      post: (to, message) => void this.said.push({ to, ...(message as Observe) }),
+      emit: (output) => void this.#changes.push(output as LeaderChanged),
+    } as Host);
+  }
+
+  at(ms: number): Leaders {
+    Object.assign(this.#at, nowOf(ms));
+    return this.leaders;
   }
 
   /** What the voter says; who leads then, if that has changed. */
@@ -47,14 +63,15 @@ class Room {
   }
 
   take(): string | null | undefined {
-    const [change] = this.leaders.take();
+    this.leaders.emitChanges();
+    const change = this.#changes.pop();
     return change === undefined ? undefined : (change.leader?.peer ?? null);
   }
 
   restore(now: number): void {
     const snapshot = this.leaders.snapshot(timeMs(now));
     this.leaders = this.#create();
-    this.leaders.restore(structuredClone(snapshot), timeMs(now));
+    this.at(now).restore(structuredClone(snapshot));
   }
 }
 
@@ -94,27 +111,35 @@ describe('an observer', () => {
   test('lets the word of a voter count for a lease after its link', () => {
     const room = new Room();
     room.hear('a', 5, 'p');
-    room.leaders.onUnlinked(peerId('a'), timeMs(100));
-    room.leaders.onUnlinked(peerId('a'), timeMs(600));
+    room.at(100).onUnlinked(peerId('a'));
+    room.at(600).onUnlinked(peerId('a'));
     expect(room.leaders.dueAt).toBe(1_100);
     room.restore(700);
-    room.leaders.advance(timeMs(1_099));
+    room.at(1_099).advance();
     expect(room.take()).toBe(undefined);
-    room.leaders.advance(timeMs(1_100));
+    room.at(1_100).advance();
     expect(room.take()).toBe(null);
     expect(room.leaders.dueAt).toBe(Number.POSITIVE_INFINITY);
-    room.leaders.tellAll(peerId('a'));
+    room.leaders.resend(peerId('a'));
     expect(room.said.at(-1)).toMatchObject({ to: 'a', name: 'x', isOn: true });
   });
 
   test('knows of the claims of its own peer', () => {
     const room = new Room();
-    room.leaders.lead('x', stamp(5), { peer: peerId('m'), value: '' });
+    room.leaders.onLeader(null, {
+      name: 'x',
+      token: stamp(5),
+      leader: { peer: peerId('m'), value: '' },
+    });
     expect(room.take()).toBe('m');
     room.hear('a', 5, 'm');
-    room.leaders.end('x', stamp(5));
+    room.leaders.onLeader(null, { name: 'x', token: stamp(5), leader: null });
     expect(room.take()).toBe(null);
-    room.leaders.lead('y', stamp(6), { peer: peerId('m'), value: '' });
+    room.leaders.onLeader(null, {
+      name: 'y',
+      token: stamp(6),
+      leader: { peer: peerId('m'), value: '' },
+    });
     expect(room.take()).toBe(undefined);
   });
 

@@ -5,15 +5,13 @@ import {
   type Frame,
   generation,
   incarnation,
-  leaseTimeMs,
   type Message,
   peerId,
   roundNumber,
   stamp,
-  timeMs,
 } from '../../src/protocol/index.ts';
 import { Link } from '../../src/protocol/links/link.ts';
-import { prepareOf } from '../harness/samples.ts';
+import { nowOf, prepareOf } from '../harness/samples.ts';
 
 const round = roundNumber(1);
 const token = stamp(5);
@@ -27,7 +25,7 @@ function vote(of: number, after: Extract<Message, { type: 'vote' }>['after']): M
 }
 
 function newLink(): Link {
-  return new Link(peerId('b'), incarnation(1), { now: timeMs(0), listened: timeMs(0) });
+  return new Link(peerId('b'), incarnation(1), nowOf(0));
 }
 
 /** What leaves when these are queued in one turn. */
@@ -38,8 +36,7 @@ function left(...messages: readonly Message[]): readonly Message[] {
 }
 
 function frameOf(link: Link, now = 0): Frame {
-  const head = { stamp: leaseTimeMs(now + 1), echo: leaseTimeMs(0), clock: token };
-  return link.takeFrame(head, timeMs(now));
+  return link.takeFrame(token, nowOf(now + 1));
 }
 
 /** So many rounds, with long names. */

@@ -3,12 +3,11 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { CastVote } from '../../src/protocol/coordinator/round.ts';
-import { countMs, type SessionOf, VoteLeases } from '../../src/protocol/coordinator/vote-leases.ts';
+import { countMs, type SessionId, VoteLeases } from '../../src/protocol/coordinator/vote-leases.ts';
 import {
   generation,
   incarnation,
   leaseTimeMs,
-  peerId,
   sessionNumber,
   stamp,
 } from '../../src/protocol/model/ids.ts';
@@ -17,14 +16,14 @@ import { nodeOptions } from '../harness/node-options.ts';
 
 const options = nodeOptions({ leaseMs: 10_000 });
 const counted = countMs(options);
-const b = peerId('b');
+const b = 1;
 const at = leaseTimeMs;
 
-function session(of: number, number: number): SessionOf {
+function session(of: number, number: number): SessionId {
   return { incarnation: incarnation(of), session: sessionNumber(number) };
 }
 
-function voteOf(of: SessionOf): CastVote {
+function voteOf(of: SessionId): CastVote {
   const token = stamp(5);
   return { ...of, generation: generation(1), token, pending: [], floor: stamp(0) };
 }
@@ -54,8 +53,8 @@ describe('VoteLeases', () => {
   test('counts its own vote without end', () => {
     const leases = new VoteLeases(options);
     const own = session(1, 1);
-    leases.enter(options.id, own, at(0));
-    expect(leases.limitOf(options.id, voteOf(own))).toBe(Number.POSITIVE_INFINITY);
+    leases.enter(0, own, at(0));
+    expect(leases.limitOf(0, voteOf(own))).toBe(Number.POSITIVE_INFINITY);
   });
 
   test.each([
@@ -104,7 +103,7 @@ describe('VoteLeases', () => {
         }
         const restored = new VoteLeases(options);
         restored.restore(leases.snapshot(at(now)), at(now + shift));
-        expect(restored.presentOf(b)).toEqual(movedBy(leases.presentOf(b), shift));
+        expect(restored.currentOf(b)).toEqual(movedBy(leases.currentOf(b), shift));
         for (const of of [1, 2, 3]) {
           const vote = voteOf(session(of, of));
           expect(restored.limitOf(b, vote)).toBe(leases.limitOf(b, vote) + shift);
@@ -115,6 +114,6 @@ describe('VoteLeases', () => {
 });
 
 /** A session's limit is a moment, too. */
-function movedBy(of: (SessionOf & { limit?: number }) | undefined, ms: number): unknown {
+function movedBy(of: (SessionId & { limit?: number }) | undefined, ms: number): unknown {
   return of?.limit === undefined ? of : { ...of, limit: of.limit + ms };
 }

@@ -2,7 +2,6 @@
  * Describes the peer and its voters, for `peer.status()`, errors and warnings.
  */
 
-import { countGroups, groupsWithout } from '../../protocol/model/groups.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { VoterState as CoreVoterState } from '../../protocol/model/output.ts';
 import type { VoterState } from '../api/events.ts';
@@ -13,6 +12,7 @@ import type { LinkStatus } from '../links/remote.ts';
 import type { ResolvedOptions } from '../options/resolve-options.ts';
 import type { Driver } from './driver.ts';
 import type { DurableState } from './durable-state.ts';
+import { countGroups, groupsWithout } from './group-counts.ts';
 
 /** The most groups without a quorum that a status names. */
 const withoutMax = 100;

@@ -1,96 +1,89 @@
 /**
- * The earliest of many moments, as a binary heap. Items are not taken out when their moment is put
- * off or no longer matters: the owner looks at each one that comes due, and hands it in again.
- * Those of one moment come in the order in which they were handed in, so that it makes no
- * difference how often somebody has asked for the next.
+ * Items by their deadlines, in a binary heap. Equal deadlines keep the order of insertion. The
+ * owner removes nothing: the heap drops the items that are no longer pending.
  */
 
-import { type TimeMs, timeMs } from '../model/ids.ts';
-
-/** An item and its moment. */
-export interface Due<Item> {
-  readonly at: TimeMs;
+interface Deadline<Item> {
+  readonly at: number;
+  readonly order: number;
   readonly item: Item;
 }
 
-/** An item in the heap; the later it was handed in, the greater its `order`. */
-interface Placed<Item> extends Due<Item> {
-  readonly order: number;
-}
+/** A smaller heap is not worth a sweep. */
+const sweepMin = 1_000;
 
 export class Deadlines<Item> {
-  readonly #heap: Placed<Item>[] = [];
-  #count = 0;
+  readonly #isPending: (item: Item) => boolean;
+  #heap: Deadline<Item>[] = [];
+  #lastOrder = 0;
+  #sweepSize = sweepMin;
 
+  /** @param isPending once it is false for an item, it must stay false */
+  constructor(isPending: (item: Item) => boolean) {
+    this.#isPending = isPending;
+  }
+
+  /** Includes the items that have not been dropped yet. */
   get size(): number {
     return this.#heap.length;
   }
 
-  /** The earliest moment of an item that matters; Infinity when there is none. */
-  nextAt(matters: (item: Item) => boolean): TimeMs {
-    for (let first = this.#heap[0]; first !== undefined; first = this.#heap[0]) {
-      if (matters(first.item)) return first.at;
-      this.takeDue(first.at);
-    }
-    return timeMs(Number.POSITIVE_INFINITY);
+  /** The earliest deadline; Infinity if there is none. */
+  nextAt(): number {
+    return this.#first()?.at ?? Infinity;
   }
 
-  add(at: TimeMs, item: Item): void {
-    this.#count += 1;
-    this.#insert({ at, item, order: this.#count });
-  }
-
-  /** Takes out the earliest item if its moment has come. */
-  takeDue(now: TimeMs): Due<Item> | undefined {
-    const first = this.#heap[0];
+  /** Removes the earliest item if its deadline has come. */
+  takeDue(now: number): Item | undefined {
+    const first = this.#first();
     if (first === undefined || first.at > now) return undefined;
-    const last = this.#heap.pop();
-    if (last !== undefined && last !== first) this.#sink(last);
-    return first;
+    this.#removeFirst();
+    return first.item;
   }
 
-  /** Forgets the items that no longer matter. */
-  keep(matters: (item: Item) => boolean): void {
-    const kept = this.#heap.filter((due) => matters(due.item));
-    this.#heap.length = 0;
-    for (const due of kept) this.#insert(due);
-  }
-
-  #insert(due: Placed<Item>): void {
+  add(at: number, item: Item): void {
+    if (this.#heap.length >= this.#sweepSize) {
+      // A sorted array is a heap.
+      this.#heap = this.#heap.filter((other) => this.#isPending(other.item)).sort(compare);
+      this.#sweepSize = 2 * this.#heap.length + sweepMin;
+    }
     const heap = this.#heap;
+    const added = { at, order: ++this.#lastOrder, item };
     let index = heap.length;
-    heap.push(due);
-    while (index > 0) {
-      const parentIndex = (index - 1) >> 1;
-      const parent = heap[parentIndex];
-      if (parent === undefined || isBefore(parent, due)) break;
+    for (; index > 0; index = (index - 1) >> 1) {
+      const parent = heap[(index - 1) >> 1];
+      if (parent === undefined || compare(parent, added) < 0) break;
       heap[index] = parent;
-      index = parentIndex;
     }
-    heap[index] = due;
+    heap[index] = added;
   }
 
-  /** Puts `due` at the top, and lets it down to its place. */
-  #sink(due: Placed<Item>): void {
-    const heap = this.#heap;
-    let index = 0;
-    for (;;) {
-      let childIndex = 2 * index + 1;
-      let child = heap[childIndex];
-      if (child === undefined) break;
-      const right = heap[childIndex + 1];
-      if (right !== undefined && isBefore(right, child)) {
-        childIndex += 1;
-        child = right;
-      }
-      if (isBefore(due, child)) break;
-      heap[index] = child;
-      index = childIndex;
+  #first(): Deadline<Item> | undefined {
+    while (this.#heap.length > 0) {
+      const first = this.#heap[0];
+      if (first !== undefined && this.#isPending(first.item)) return first;
+      this.#removeFirst();
     }
-    heap[index] = due;
+    return undefined;
+  }
+
+  /** The last item sinks from the top to its place. */
+  #removeFirst(): void {
+    const heap = this.#heap;
+    const last = heap.pop();
+    if (last === undefined || heap.length === 0) return;
+    let index = 0;
+    for (let left = heap[1]; left !== undefined; left = heap[2 * index + 1]) {
+      const right = heap[2 * index + 2];
+      const child = right !== undefined && compare(right, left) < 0 ? right : left;
+      if (compare(last, child) < 0) break;
+      heap[index] = child;
+      index = 2 * index + (child === left ? 1 : 2);
+    }
+    heap[index] = last;
   }
 }
 
-function isBefore(one: Placed<unknown>, other: Placed<unknown>): boolean {
-  return one.at < other.at || (one.at === other.at && one.order < other.order);
+function compare(one: Deadline<unknown>, other: Deadline<unknown>): number {
+  return one.at === other.at ? one.order - other.order : one.at - other.at;
 }

@@ -1,13 +1,12 @@
 /**
- * A map in the order of insertion, for what comes and goes all the time. `Map` would do, but for
- * this: when one has filled its room it moves into a new one, and the old room, of no more use to
- * anybody, goes on to point at the new one. Once an old room has been promoted to where V8 keeps
- * what lives long, it keeps all later ones alive with whatever stood in them, until the next full
- * collection: so each collection of young objects copies megabytes of dead rounds.
+ * A map in the order of insertion, for keys that come and go all the time. A `Map` is slower here
+ * (23 µs for an acquire and release, against 13). When V8 replaces the storage of a `Map`, the old
+ * storage points at the new one. Once an old storage is in the old generation, it keeps all later
+ * ones alive, so each minor collection copies megabytes of dead rounds.
  *
  *     buckets[hash & mask] ─▶ slot ─chained─▶ slot         first ⇄ slot ⇄ slot ⇄ last
  *
- * What is taken out points at nothing.
+ * A deleted slot points at nothing. So do not delete during an iteration.
  */
 
 import { hashOfText } from '../model/hash.ts';
@@ -61,7 +60,7 @@ export class Table<Key extends number | string, Value> {
     this.#size += 1;
   }
 
-  /** @returns what was taken out; `undefined` if nothing was there */
+  /** @returns the deleted value */
   delete(key: Key): Value | undefined {
     const hash = hashOf(key);
     const at = hash & (this.#buckets.length - 1);
@@ -86,32 +85,34 @@ export class Table<Key extends number | string, Value> {
     return slot.value;
   }
 
-  /** Takes everything out. */
   clear(): void {
-    while (this.#first !== null) this.delete(this.#first.key);
+    this.keepNewest(0);
   }
 
-  /** The key that was put in first of those that are there. */
+  keepNewest(count: number): void {
+    while (this.#first !== null && this.#size > count) this.delete(this.#first.key);
+  }
+
+  firstValue(): Value | undefined {
+    return this.#first?.value;
+  }
+
   firstKey(): Key | undefined {
     return this.#first?.key;
   }
 
-  /** In the order of insertion. Nothing may be taken out meanwhile. */
   *keys(): IterableIterator<Key> {
     for (let slot = this.#first; slot !== null; slot = slot.next) yield slot.key;
   }
 
-  /** In the order of insertion. Nothing may be taken out meanwhile. */
   *values(): IterableIterator<Value> {
     for (let slot = this.#first; slot !== null; slot = slot.next) yield slot.value;
   }
 
-  /** The last put in comes first. Nothing may be taken out meanwhile. */
   *valuesFromLast(): IterableIterator<Value> {
     for (let slot = this.#last; slot !== null; slot = slot.previous) yield slot.value;
   }
 
-  /** In the order of insertion. Nothing may be taken out meanwhile. */
   *[Symbol.iterator](): IterableIterator<[Key, Value]> {
     for (let slot = this.#first; slot !== null; slot = slot.next) yield [slot.key, slot.value];
   }

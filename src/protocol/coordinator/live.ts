@@ -1,14 +1,12 @@
-/**
- * LIVE: which of a coordinator's rounds have not ended, in parts of a size that fits a frame.
- */
+/** Splits the list of a coordinator's rounds into LIVE messages that fit a frame (rule 3.4). */
 
 import { type RoundNumber, roundNumber } from '../model/ids.ts';
 import type { Live } from '../model/message.ts';
 
-/** How many rounds one LIVE names at most: as many as a peer accepts. */
+/** A peer accepts no more rounds in one LIVE. */
 const liveMax = 10_000;
 
-/** All numbers up to `lastNumber`, a range at a time; `numbers`, ascending, are those that live. */
+/** The messages cover all numbers up to `lastNumber`. `numbers` must be sorted. */
 export function liveOf(numbers: readonly RoundNumber[], lastNumber: number): Live[] {
   const parts: Live[] = [];
   let first = 1;

@@ -1,52 +1,66 @@
-/**
- * What has been told of the voters' states, and of whether a quorum votes for every resource: so
- * that a change is told once.
- */
+/** Which voters vote now, and which have voted at some time since this peer started (rule 5.1). */
 
+import { type Group, votersForAll } from '../model/groups.ts';
 import type { PeerId } from '../model/ids.ts';
-import type { Output, VoterState } from '../model/output.ts';
+import type { Resource } from '../model/message.ts';
+import type { VoterState } from '../model/output.ts';
+import type { Host } from './host.ts';
 
-export class Census {
-  readonly #enough: number;
-  readonly #states = new Map<PeerId, VoterState>();
+/** Both lists are by the index of the voter. */
+export interface QuorumSnapshot {
+  readonly states: readonly VoterState[];
+  /** `null` once each group has had a quorum. */
+  readonly seen: readonly boolean[] | null;
+}
 
-  /** `enough`: of how many voters every group has a quorum. */
-  constructor(voters: readonly PeerId[], enough: number) {
-    this.#enough = enough;
-    for (const voter of voters) this.#states.set(voter, 'unlinked');
+export class Quorum {
+  readonly #host: Host;
+  #states: QuorumSnapshot['states'] = [];
+  #seen: QuorumSnapshot['seen'] = [];
+
+  constructor(host: Host) {
+    this.#host = host;
   }
 
-  /** As last told; `unlinked` for a peer that is no voter. */
+  /** The state that was last reported. */
   stateOf(voter: PeerId): VoterState {
-    return this.#states.get(voter) ?? 'unlinked';
+    return this.#states[this.#host.groups.indexOf(voter)] ?? 'unlinked';
   }
 
-  get hasQuorum(): boolean {
-    let voting = 0;
-    for (const state of this.#states.values()) if (state === 'voting') voting += 1;
-    return voting >= this.#enough;
+  wasSeenFor(resources: readonly Resource[]): boolean {
+    if (this.#seen === null) return true;
+    return this.#host.groups.groupsOf(resources).groups.every((group) => this.wasSeenIn(group));
   }
 
-  /** Takes the voters' present states, and returns what is to be told. */
-  take(stateOf: (voter: PeerId) => VoterState): Output[] {
-    const changes: Output[] = [];
-    const before = this.hasQuorum;
-    for (const [voter, known] of this.#states) {
+  wasSeenIn({ indexes }: Group): boolean {
+    const seen = indexes.filter((index) => this.#seen === null || this.#seen[index]);
+    return seen.length >= this.#host.options.quorum;
+  }
+
+  /** Reports each change once. @returns whether a group may have its first quorum now */
+  update(): boolean {
+    const { emit, options, stateOf } = this.#host;
+    const areEnough = (votes: boolean[]) => votes.filter(Boolean).length >= votersForAll(options);
+    const before = areEnough(this.#states.map((state) => state === 'voting'));
+    this.#states = options.voters.map((voter) => {
       const state = stateOf(voter);
-      if (state === known) continue;
-      this.#states.set(voter, state);
-      changes.push({ type: 'voter', voter, state });
-    }
-    const present = this.hasQuorum;
-    if (present !== before) changes.push({ type: 'quorum', present });
-    return changes;
+      if (state !== this.stateOf(voter)) emit({ type: 'voter', voter, state });
+      return state;
+    });
+    const votes = this.#states.map((state) => state === 'voting');
+    if (areEnough(votes) !== before) emit({ type: 'quorum', present: !before });
+    if (this.#seen === null) return false;
+    const seen = votes.map((isVoting, index) => isVoting || this.#seen?.[index] === true);
+    this.#seen = areEnough(seen) ? null : seen;
+    return true;
   }
 
-  snapshot(): readonly (readonly [PeerId, VoterState])[] {
-    return [...this.#states];
+  snapshot(): QuorumSnapshot {
+    return { states: this.#states, seen: this.#seen };
   }
 
-  restore(states: readonly (readonly [PeerId, VoterState])[]): void {
-    for (const [voter, state] of states) this.#states.set(voter, state);
+  restore({ states, seen }: QuorumSnapshot): void {
+    this.#states = states;
+    this.#seen = seen;
   }
 }

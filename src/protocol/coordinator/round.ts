@@ -1,125 +1,68 @@
 /**
- * One round: a claim's run for the votes of a quorum, and what each voter has said of it
- * (protocol.md, section 5). Here are its data and what follows from them alone; coordinator.ts
- * moves it.
+ * A round: what the voters know of a claim, and what each has replied (section 5).
  *
- *                 q votes effective and counting,
- *                 token above their floors
- *     undecided ────────────────────────────────▶ held ──▶ released · lost (RELEASE)
- *         │  │                                    │  ▲
- *         │  │                           released ▼  │ next claim, next token
- *         │  │                                 lingering ──▶ wanted · over · lost (RELEASE)
- *         │  └── the same, token too low: raised
- *         └──▶ given up: caller, wait limit, no quorum, refused (ABORT)
+ *     PREPARE ─▶ undecided ──a quorum of votes: COMMIT──▶ committed ──RELEASE──▶ ended
+ *                    └──────────────────ABORT───────────────────────────────────▶ ended
  */
 
 import { greater, stampsOn } from '../model/clock.ts';
 import type { VoterGroups } from '../model/groups.ts';
-import {
-  type ClaimId,
-  type Generation,
-  type Incarnation,
-  type LeaseTimeMs,
-  later,
-  type PeerId,
-  type RoundId,
-  type RoundNumber,
-  type SessionNumber,
-  type Stamp,
-  type TimeMs,
+import type {
+  ClaimId,
+  Generation,
+  Incarnation,
+  LeaseTimeMs,
+  PeerId,
+  RoundId,
+  RoundNumber,
+  SessionNumber,
+  Stamp,
 } from '../model/ids.ts';
-import type { Holder, Patience, Resource } from '../model/message.ts';
-
-/** One moment on the clocks that rounds go by. */
-export interface Instant {
-  readonly now: TimeMs;
-  readonly lease: LeaseTimeMs;
-  /** `now`, less the time in which this peer could hear no other (rule 5.7). */
-  readonly listened: TimeMs;
-}
+import type { Holder, Patience, Prepare, Resource } from '../model/message.ts';
 
 export interface Round {
   readonly number: RoundNumber;
-  /** Its place in the line of its peer's rounds: as asked, unless others have passed it (10.3). */
-  order: number;
-  /** For which it was last granted, or is to be. */
+  /** The claim that has this round now. A committed round can change hands (rule 8.2). */
   claim: ClaimId;
-  /** Shared ones only once its claim is downgraded (rule 8.9). */
-  resources: readonly Resource[];
-  /** Whom it asks: the voters of its resources. */
-  readonly voters: VoterGroups;
-  /** Whether the voters are asked: not before a quorum was seen (5.1), nor as a follower (8.5). */
-  begun: boolean;
-  /** Taken when it begins, as the token is; no stamp until then (rule 5.1). */
-  ticket: Stamp;
-  readonly patience: Patience;
-  /** What its caller held when it asked, and how often it has looked for a circle (rule 9.1). */
-  readonly holding: readonly ClaimId[];
-  /** Whether that is a guess, which may be wrong (rule 9.5). */
-  readonly isGuess: boolean;
-  probes: number;
-  /** When it looks next; Infinity for never. */
-  probeAt: TimeMs;
-  /** The claims of which one is enough, its own among them; none where no other will do. */
-  readonly alternatives: readonly ClaimId[];
-  readonly maxHoldMs: number;
-  /** When waiting ends; Infinity without a bound. Of a try by the time listened (rule 5.7). */
-  readonly waitUntil: TimeMs;
-  /** What the voters know: of several tokens, the last (rule 8.1). */
-  token: Stamp;
-  /** How many tokens it has, one for each grant; `token` is the last of them. */
-  span: number;
-  /** How many of them have been given. */
-  given: number;
-  /** How long it may stay when its claim is released, in milliseconds (rule 8.2). */
-  lingerMs: number;
-  /** What its owner is known by where it leads; `null` where it does not (rule 8.7). */
-  readonly value: string | null;
-  /** Whether its holder wants to be told that others want it, or has been (rule 8.6). */
-  heed: 'unasked' | 'asked' | 'told';
-  /** Whether others are known to want it: then it does not linger (rules 8.3, 8.4). */
-  contended: boolean;
-  /** One for each voter that has been heard on this round, in the order of the voter set. */
-  readonly replies: (VoterReply | undefined)[];
-  /** Whether it steals, and a quorum has recorded it (rule 8.8). */
-  isRecorded: boolean;
-  /** Peers that wait for its end, and would not be told of it as voters (rule 10.4). */
-  watchers: readonly PeerId[];
   phase: Phase;
+  resources: readonly Resource[];
+  readonly voters: VoterGroups;
+  readonly patience: Patience;
+  readonly maxHoldMs: number;
+  /** The value of a leader; `null` outside elections (rule 8.7). */
+  readonly value: string | null;
+  readonly ticket: Stamp;
+  /** The last of the round's `span` tokens (rule 8.1). */
+  token: Stamp;
+  span: number;
+  /** How many of the tokens have been granted. */
+  given: number;
+  /** Whether voters must report waiters, because the lock may be cached or is watched (8.3, 8.6). */
+  wantsContended: boolean;
+  /** Whether a waiter is known. Then the lock is not cached. */
+  isContended: boolean;
+  /** Whether the round steals, and a quorum has recorded it (rule 8.8). */
+  isRecorded: boolean;
+  /** By the index of the voter. */
+  readonly replies: (VoterReply | undefined)[];
+  /** The peers that have sent WATCH (rule 10.4). */
+  watchers: readonly PeerId[];
 }
 
 export type Phase =
-  | {
-      readonly state: 'undecided';
-      /**
-       * Since when fewer than a quorum have answered, by the time listened; `null` while enough
-       * have (rules 5.6, 5.7).
-       */
-      readonly unansweredSince: TimeMs | null;
-    }
-  | {
-      readonly state: 'held';
-      /** The end of its longest hold; Infinity without a bound. */
-      readonly maxHoldUntil: LeaseTimeMs;
-    }
-  | {
-      /** Its claim has been released, and it waits for the next one (rule 8.2). */
-      readonly state: 'lingering';
-      readonly until: TimeMs;
-    }
-  /** It has ended, and is in no table. */
-  | { readonly state: 'over' };
+  | { readonly state: 'undecided' | 'ended' }
+  | { readonly state: 'committed'; readonly maxHoldUntil: LeaseTimeMs };
 
-/** What one voter has said of a round. */
+/** What one voter has replied to a round. */
 export interface VoterReply {
-  readonly answer: 'yielded' | 'voted' | 'queued' | 'busy' | 'overloaded';
-  /** Whether it said so on its present link, in its present session. */
-  readonly current: boolean;
-  readonly vote: CastVote | null;
-  /** Votes up to this generation have been given back; 0 for none. */
-  readonly yielded: Generation;
-  readonly ahead: number;
-  readonly holders: readonly Holder[];
+  answer: 'yielded' | 'voted' | 'queued' | 'busy' | 'overloaded';
+  /** Whether the answer came on the current link, in the current session. */
+  current: boolean;
+  vote: CastVote | null;
+  /** The votes up to this generation have been given back. */
+  yielded: Generation;
+  ahead: number;
+  holders: readonly Holder[];
 }
 
 export interface CastVote {
@@ -127,21 +70,49 @@ export interface CastVote {
   readonly session: SessionNumber;
   readonly generation: Generation;
   readonly token: Stamp;
-  /** The rounds in `after` that are not known to have ended: empty makes it effective. */
+  /** The rounds in `after` that are not known to have ended. */
   readonly pending: readonly RoundId[];
-  /** The voter's floor, and the tokens of those in `after` that are known to have ended. */
+  /** The greatest of the voter's floor and the tokens of the ended rounds in `after`. */
   readonly floor: Stamp;
 }
 
-/** What an effective vote waits for. */
-export const noRounds: readonly RoundId[] = Object.freeze([]);
+export function isCommitted({ phase }: Round): boolean {
+  return phase.state === 'committed';
+}
 
-/** Whether a vote no longer waits for another round to end. */
+export function firstToken({ token, span }: Round): Stamp {
+  return stampsOn(token, 1 - span);
+}
+
+/** The token of the latest grant, or of the first if there was none. */
+export function grantedToken(round: Round): Stamp {
+  return stampsOn(firstToken(round), Math.max(0, round.given - 1));
+}
+
+export function prepareOf(round: Round, resources: readonly Resource[]): Prepare {
+  const { number, ticket, token, patience, maxHoldMs, value } = round;
+  const committed = isCommitted(round);
+  const lingers = (round.wantsContended && !round.isContended) || (round.isRecorded && !committed);
+  return {
+    type: 'prepare',
+    round: number,
+    resources,
+    ticket,
+    token,
+    committed,
+    patience,
+    maxHoldMs,
+    lingers,
+    value,
+  };
+}
+
+/** Whether a vote waits for no other round. */
 export function isUnconditional(vote: CastVote): boolean {
   return vote.pending.length === 0;
 }
 
-/** The vote, now that `ended` is known to have ended, with `token` if it was held. */
+/** The vote after the end of another round. `token` is `null` if that round was never granted. */
 export function withoutPending(vote: CastVote, ended: RoundId, token: Stamp | null): CastVote {
   const pending = vote.pending.filter((id) => id !== ended);
   const { incarnation, session, generation, token: own } = vote;
@@ -149,18 +120,22 @@ export function withoutPending(vote: CastVote, ended: RoundId, token: Stamp | nu
   return { incarnation, session, generation, token: own, pending, floor };
 }
 
-/** What the votes that count amount to (rules 5.2 and 5.3). */
-export type Tally = 'short' | 'token-too-low' | 'granted';
+/** A newer vote of the same generation never waits again for an ended round (rule 5.2). */
+export function renewed(vote: CastVote, before: CastVote | null): CastVote {
+  const { incarnation, session, generation, token } = vote;
+  if (before?.generation !== generation) return vote;
+  if (before.session !== session || before.incarnation !== incarnation) return vote;
+  const pending = vote.pending.filter((id) => before.pending.includes(id));
+  const floor = greater(vote.floor, before.floor);
+  return { incarnation, session, generation, token, pending, floor };
+}
 
-/**
- * Counts the effective votes of an undecided round in each of its groups, of which `counts` says
- * which still count.
- */
+/** Counts the effective votes in each group. `counts` rejects expired votes (rules 5.2, 5.3). */
 export function tally(
   round: Round,
   quorum: number,
   counts: (index: number, vote: CastVote) => boolean,
-): Tally {
+): 'short' | 'token-too-low' | 'granted' {
   const first = firstToken(round);
   let isGranted = true;
   for (const { indexes } of round.voters.groups) {
@@ -179,40 +154,18 @@ export function tally(
   return isGranted ? 'granted' : 'token-too-low';
 }
 
-/** The first of its tokens: the one that it is granted with (rule 8.1). */
-export function firstToken({ token, span }: Pick<Round, 'token' | 'span'>): Stamp {
-  return stampsOn(token, 1 - span);
-}
-
-/** Whether the voters keep it as a committed one: it is held, or lingers. */
-export function isCommitted({ phase }: Pick<Round, 'phase'>): boolean {
-  return phase.state === 'held' || phase.state === 'lingering';
-}
-
-/**
- * Whether so many voters of one of its groups have refused on their present links that no quorum is
- * left there: `overloaded` if all of those are full.
- */
-export function refusal(round: Round, quorum: number): 'busy' | 'overloaded' | null {
-  for (const { indexes } of round.voters.groups) {
-    let all = 0;
-    let overloaded = 0;
-    for (const index of indexes) {
-      const reply = round.replies[index];
-      if (!reply?.current) continue;
-      const { answer } = reply;
-      if (answer === 'busy' || answer === 'overloaded') all += 1;
-      if (answer === 'overloaded') overloaded += 1;
-    }
-    if (all > indexes.length - quorum) return overloaded === all ? 'overloaded' : 'busy';
+/** Why the refusals in one group leave no quorum; `null` if each group can still have one. */
+export function refusal({ voters, replies }: Round, quorum: number): 'busy' | 'overloaded' | null {
+  for (const { indexes } of voters.groups) {
+    const answers = indexes.map((index) => replies[index]?.current && replies[index].answer);
+    const refusals = answers.filter((answer) => answer === 'busy' || answer === 'overloaded');
+    if (refusals.length <= indexes.length - quorum) continue;
+    return refusals.includes('busy') ? 'busy' : 'overloaded';
   }
   return null;
 }
 
-/**
- * Whether so many voters of each of its groups have answered on their present links. One that is
- * full has not recorded the round, and will say no more of it.
- */
+/** Whether a quorum in each group has answered. An overloaded voter does not count (rule 5.6). */
 export function isAnswered(round: Round, quorum: number): boolean {
   for (const { indexes } of round.voters.groups) {
     let count = 0;
@@ -225,62 +178,17 @@ export function isAnswered(round: Round, quorum: number): boolean {
   return true;
 }
 
-/** How many rounds stand ahead at a voter: it does not say of each ending how many are left. */
-export function aheadAt({ ahead, answer, vote }: VoterReply): number {
-  return answer === 'voted' && vote !== null ? vote.pending.length : ahead;
+/** How many rounds are known to be ahead at a voter. */
+export function aheadAt(reply: VoterReply | undefined): number {
+  if (reply === undefined) return 0;
+  return reply.answer === 'voted' && reply.vote !== null ? reply.vote.pending.length : reply.ahead;
 }
 
-/** Whether others stand ahead at some voter, as far as known. */
 export function hasOthersAhead({ replies }: Round): boolean {
-  return replies.some((reply) => reply !== undefined && aheadAt(reply) > 0);
+  return replies.some((reply) => aheadAt(reply) > 0);
 }
 
-/** Whether a voter keeps no entry for the round: it refused, and had not voted. */
-export function isDropped({ answer, vote }: VoterReply): boolean {
-  return vote === null && (answer === 'busy' || answer === 'overloaded');
-}
-
-/**
- * A newer vote of the same generation waits for no more than the one before: an ending that is
- * known stays known, though it may no longer be remembered (rule 5.2).
- */
-export function renewed(vote: CastVote, before: CastVote | null): CastVote {
-  const isSame =
-    before?.generation === vote.generation &&
-    before.session === vote.session &&
-    before.incarnation === vote.incarnation;
-  if (!isSame) return vote;
-  const { incarnation, session, generation, token } = vote;
-  const pending = vote.pending.filter((id) => before.pending.includes(id));
-  const floor = greater(vote.floor, before.floor);
-  return { incarnation, session, generation, token, pending, floor };
-}
-
-/** The phase, with its moments moved on by as much on each clock. */
-export function shifted(phase: Phase, { now, lease, listened }: Instant): Phase {
-  if (phase.state === 'held') {
-    return { state: 'held', maxHoldUntil: later(phase.maxHoldUntil, lease) };
-  }
-  if (phase.state === 'lingering') {
-    return { state: 'lingering', until: later(phase.until, now) };
-  }
-  if (phase.state === 'over' || phase.unansweredSince === null) return phase;
-  const { unansweredSince } = phase;
-  return { state: 'undecided', unansweredSince: later(unansweredSince, listened) };
-}
-
-/** Whether a vote for it waits for that round to end. */
-export function waitsFor({ replies }: Round, id: RoundId): boolean {
-  return replies.some((reply) => reply?.vote?.pending.includes(id));
-}
-
-/** What each voter has said, with its name. */
-export function seated(
-  voters: readonly PeerId[],
-  replies: Round['replies'],
-): [PeerId, VoterReply][] {
-  return voters.flatMap((voter, index): [PeerId, VoterReply][] => {
-    const reply = replies[index];
-    return reply === undefined ? [] : [[voter, reply]];
-  });
+/** Whether a voter has no entry for the round, because it refused before any vote. */
+export function isDropped(reply: VoterReply | undefined): boolean {
+  return reply?.vote === null && (reply.answer === 'busy' || reply.answer === 'overloaded');
 }

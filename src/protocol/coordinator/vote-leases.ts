@@ -1,143 +1,120 @@
 /**
- * Until when each voter's votes count, on this coordinator's lease clock (rules 6.1 to 6.5): one
- * limit for a voter's present session, moved by every echo, and for sessions that ended the limit
- * that they had.
+ * Until when votes count, and so until when a committed round is valid (rules 6.4 to 6.6). All
+ * votes of one session share one limit, which each echo extends. Times are on the lease clock.
  */
 
-import {
-  type Incarnation,
-  type LeaseTimeMs,
-  later,
-  leaseTimeMs,
-  type PeerId,
-  type SessionNumber,
-} from '../model/ids.ts';
+import type { Incarnation, SessionNumber } from '../model/ids.ts';
 import { leadSlackMs } from '../model/lease-clock.ts';
 import type { NodeOptions } from '../model/options.ts';
-import type { CastVote } from './round.ts';
+import { isUnconditional, type Round } from './round.ts';
 
-/** Names a session for good. */
-export interface SessionOf {
+export interface SessionId {
   readonly incarnation: Incarnation;
   readonly session: SessionNumber;
 }
 
-/** A session of a voter, as its coordinator knows it. */
-interface SessionLease extends SessionOf {
-  /** Votes of this session count before this moment. */
-  limit: LeaseTimeMs;
+export interface SessionLease extends SessionId {
+  /** The votes of this session count before this time. */
+  limit: number;
 }
 
-interface VoterTenures {
-  present: SessionLease;
-  /** Earlier ones that held claims may still count. */
-  past: readonly SessionLease[];
-}
+/** By the index of the voter: its current session, then earlier ones that may still count. */
+export type VoteLeasesSnapshot = readonly (readonly SessionLease[])[];
 
-/** Plain data: limits are relative to the time of the snapshot. */
-export type VoteLeasesSnapshot = readonly {
-  readonly voter: PeerId;
-  readonly tenures: readonly {
-    readonly incarnation: Incarnation;
-    readonly session: SessionNumber;
-    readonly limitInMs: number;
-  }[];
-}[];
+/** How late a timer on a busy machine is expected to fire. */
+const timerSlackMsMax = 50;
 
 export class VoteLeases {
-  readonly #self: PeerId;
-  /** How long after the stamp that was echoed a vote still counts. */
+  readonly #options: NodeOptions;
   readonly #countMs: number;
-  readonly #voters = new Map<PeerId, VoterTenures>();
+  #sessions: SessionLease[][];
+  /** Reused, because each read of `lock.held` sorts limits. */
+  readonly #limits: number[] = [];
 
   constructor(options: NodeOptions) {
-    this.#self = options.id;
+    this.#options = options;
     this.#countMs = countMs(options);
+    this.#sessions = options.voters.map(() => []);
   }
 
-  /** The session that a voter's newest link belongs to. */
-  presentOf(voter: PeerId): SessionOf | undefined {
-    return this.#voters.get(voter)?.present;
+  currentOf(index: number): SessionLease | undefined {
+    return this.#sessions[index]?.[0];
   }
 
-  /**
-   * Notes the session that a voter is in. A new one neither revives nor extends the votes of those
-   * before it (rule 6.5).
-   *
-   * @returns whether it is another than before
-   */
-  enter(voter: PeerId, of: SessionOf, now: LeaseTimeMs): boolean {
-    const { incarnation, session } = of;
-    const known = this.#voters.get(voter);
-    const before = known?.present;
+  /** @returns whether the session is new. It extends no vote of an earlier one (rule 6.5). */
+  enter(index: number, { incarnation, session }: SessionId, now: number): boolean {
+    const before = this.currentOf(index);
     if (before?.incarnation === incarnation && before.session === session) return false;
-    const earlier = known === undefined ? [] : [known.present, ...known.past];
-    const past = earlier.filter((tenure) => tenure.limit > now);
-    // Its own vote never runs out: nobody can have passed it unseen.
-    const limit = voter === this.#self ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY;
-    const present = { incarnation, session, limit: leaseTimeMs(limit) };
-    this.#voters.set(voter, { present, past });
+    const earlier = this.#sessions[index]?.filter(({ limit }) => limit > now) ?? [];
+    // This peer's own vote never expires.
+    const limit = this.#options.voters[index] === this.#options.id ? Infinity : -Infinity;
+    this.#sessions[index] = [{ incarnation, session, limit }, ...earlier];
     return true;
   }
 
-  /**
-   * A stamp of this peer's was echoed in the voter's present session.
-   *
-   * @returns whether votes of that session count again that did not
-   */
-  renew(voter: PeerId, echo: LeaseTimeMs, now: LeaseTimeMs): boolean {
-    const present = this.#voters.get(voter)?.present;
-    if (present === undefined || echo === 0) return false;
-    const limit = later(echo, this.#countMs);
-    if (limit <= present.limit) return false;
-    const revived = present.limit <= now && limit > now;
-    present.limit = limit;
-    return revived;
+  /** @returns whether the echo makes expired votes count again */
+  renew(index: number, echo: number, now: number): boolean {
+    const current = this.currentOf(index);
+    const limit = echo + this.#countMs;
+    if (current === undefined || echo === 0 || limit <= current.limit) return false;
+    const isRevived = current.limit <= now && limit > now;
+    current.limit = limit;
+    return isRevived;
   }
 
-  /** When a vote stops to count. */
-  limitOf(voter: PeerId, vote: CastVote): LeaseTimeMs {
-    const known = this.#voters.get(voter);
-    const isOf = ({ incarnation, session }: SessionLease): boolean =>
-      incarnation === vote.incarnation && session === vote.session;
-    if (known !== undefined && isOf(known.present)) return known.present.limit;
-    return known?.past.find(isOf)?.limit ?? leaseTimeMs(Number.NEGATIVE_INFINITY);
-  }
-
-  snapshot(now: LeaseTimeMs): VoteLeasesSnapshot {
-    return [...this.#voters].map(([voter, { present, past }]) => ({
-      voter,
-      tenures: [present, ...past].map(({ incarnation, session, limit }) => ({
-        incarnation,
-        session,
-        limitInMs: limit - now,
-      })),
-    }));
-  }
-
-  restore(snapshot: VoteLeasesSnapshot, now: LeaseTimeMs): void {
-    this.#voters.clear();
-    for (const { voter, tenures } of snapshot) {
-      const [present, ...past] = tenures.map(({ incarnation, session, limitInMs }) => ({
-        incarnation,
-        session,
-        limit: later(now, limitInMs),
-      }));
-      if (present !== undefined) this.#voters.set(voter, { present, past });
+  limitOf(index: number, vote: SessionId): number {
+    for (const { incarnation, session, limit } of this.#sessions[index] ?? []) {
+      if (incarnation === vote.incarnation && session === vote.session) return limit;
     }
+    return -Infinity;
+  }
+
+  /** The limits of all sessions. A round can lose its votes only at one of these times. */
+  limits(): number[] {
+    return this.#sessions.flat().map(({ limit }) => limit);
+  }
+
+  /** The (N − q + 1)-th latest limit in the weakest group, or the end of `maxHold` (rule 6.6). */
+  validUntil({ phase, replies, voters }: Round): number {
+    if (phase.state !== 'committed') return -Infinity;
+    let until: number = phase.maxHoldUntil;
+    for (const { indexes } of voters.groups) {
+      let count = 0;
+      for (const index of indexes) {
+        const vote = replies[index]?.vote;
+        const limit = vote && isUnconditional(vote) ? this.limitOf(index, vote) : -Infinity;
+        insertLatestFirst(this.#limits, limit, count++);
+      }
+      until = Math.min(until, this.#limits[count - this.#options.quorum] ?? -Infinity);
+    }
+    return until;
+  }
+
+  snapshot(now: number): VoteLeasesSnapshot {
+    return shifted(this.#sessions, -now);
+  }
+
+  restore(snapshot: VoteLeasesSnapshot, now: number): void {
+    this.#sessions = shifted(snapshot, now);
   }
 }
 
 /**
- * How long a vote counts after the stamp that its voter echoed: the lease, less what two clocks may
- * drift apart in it, a suspension too short to be seen, and the lateness of a timer that tells the
- * loss (rule 6.4).
+ * How long a vote counts after the echoed stamp: one lease, less the drift of two clocks, an
+ * unnoticed suspension, and the delay of the timer that reports the loss (rule 6.4).
  */
-export function countMs(options: NodeOptions): number {
-  const { leaseMs, maxClockDrift } = options;
+export function countMs({ leaseMs, maxClockDrift }: NodeOptions): number {
   const timerSlackMs = Math.min(timerSlackMsMax, leaseMs / 20);
   return Math.floor(leaseMs * (1 - maxClockDrift) - leadSlackMs - timerSlackMs);
 }
 
-/** How late a timer on a busy machine is expected to fire. */
-const timerSlackMsMax = 50;
+/** One step of an insertion sort, among the first `count` limits. */
+function insertLatestFirst(limits: number[], limit: number, count: number): void {
+  let at = count;
+  for (; at > 0 && (limits[at - 1] ?? limit) < limit; at--) limits[at] = limits[at - 1] ?? limit;
+  limits[at] = limit;
+}
+
+function shifted(sessions: VoteLeasesSnapshot, ms: number): SessionLease[][] {
+  return sessions.map((ofVoter) => ofVoter.map((lease) => ({ ...lease, limit: lease.limit + ms })));
+}

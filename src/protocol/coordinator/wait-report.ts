@@ -1,77 +1,58 @@
-/**
- * How a claim stood when it failed: what each voter had said, who held, how many were ahead.
- */
+/** Explains a failed claim: each voter's answer, the holders, and the number of claims ahead. */
 
-import { type Group, hasVoter } from '../model/groups.ts';
 import { ownerOf, type PeerId } from '../model/ids.ts';
 import type { Holder } from '../model/message.ts';
 import type { KnownHolder, VoterAnswer, WaitReport } from '../model/output.ts';
-import { aheadAt, isCommitted, isUnconditional, type Round, type VoterReply } from './round.ts';
+import { type Claim, followerOf } from './claim.ts';
+import type { Host } from './host.ts';
+import type { Quorum } from './quorum.ts';
+import { aheadAt, isUnconditional, type Round, type VoterReply } from './round.ts';
 
-/** What is known beside the round itself. */
-interface Known {
-  /** Whether the voters have been asked: before it begins nobody is (rules 5.1, 8.5). */
-  readonly hasBegun: boolean;
-  readonly voters: readonly PeerId[];
-  readonly isLinked: (voter: PeerId) => boolean;
-  readonly isSeen: (group: Group) => boolean;
-  /** The names of the round on which a group decides. */
-  readonly namesOf: (group: Group) => readonly string[];
-  /** The holders that this peer's own voter sees ahead. */
-  readonly seen: readonly Holder[];
-  /** Where the claim itself stands among those that follow the round, if it does (rule 8.5). */
-  readonly follows: { readonly peer: PeerId; readonly place: number } | undefined;
+/** A follower gets the answers to the round that it follows. */
+export function waitReportOf(claim: Claim, host: Host, quorum: Quorum): WaitReport {
+  const head = claim.follows?.line.head ?? claim;
+  const replies = head.round?.replies ?? [];
+  const asked = host.groups.groupsOf(claim.resources);
+  const voters = asked.indexes.map((index): VoterAnswer => {
+    const voter = host.groups.voterAt(index);
+    if (host.stateOf(voter) === 'unlinked') return { voter, answer: 'unlinked' };
+    return { voter, answer: head.round === null ? 'unasked' : answerOf(replies[index]) };
+  });
+  const names = claim.resources.map(({ name }) => name);
+  const groups = asked.groups.map((group) => ({
+    names: names.filter((name) => host.groups.groupOf(name).mask === group.mask),
+    voters: group.indexes.map((index) => host.groups.voterAt(index)),
+    seen: quorum.wasSeenIn(group),
+  }));
+  const local = host.holdersAhead(head.number);
+  const holders = holdersOf(replies, local);
+  if (head.state === 'held') holders.push({ peer: host.options.id, heldForMs: null });
+  const ahead = Math.max(local.length, ...Array.from(replies, aheadAt)) + aheadInLine(claim);
+  return { voters, groups, holders, ahead };
 }
 
-/** @param round of the claim, or that which it follows */
-export function describeStanding(round: Round, known: Known): WaitReport {
-  const { groups, indexes } = round.voters;
-  const voters = known.voters.flatMap((voter, index): VoterAnswer[] => {
-    if (!indexes.includes(index)) return [];
-    if (!known.isLinked(voter)) return [{ voter, answer: 'unlinked' }];
-    const reply = round.replies[index];
-    return [{ voter, answer: known.hasBegun ? answerOf(reply) : 'unasked' }];
-  });
-  const asked = groups.map((group) => ({
-    names: known.namesOf(group),
-    voters: known.voters.filter((_, index) => hasVoter(group, index)),
-    seen: known.isSeen(group),
-  }));
-  let ahead = known.seen.length;
-  for (const reply of round.replies) {
-    if (reply !== undefined) ahead = Math.max(ahead, aheadAt(reply));
-  }
-  const { follows } = known;
-  const holders = holdersOf(round, known.seen);
-  if (follows !== undefined) {
-    ahead += 1 + follows.place;
-    if (isCommitted(round)) holders.push({ peer: follows.peer, heldForMs: null });
-  }
-  return { voters, groups: asked, holders, ahead };
+/** An estimate without a walk along the line. It is too high if followers ahead have given up. */
+function aheadInLine({ follows, place }: Claim): number {
+  if (follows === null) return 0;
+  const first = followerOf(follows.line.head)?.follows ?? follows;
+  return Math.min(1 + follows.index - first.index, (place?.queue?.size ?? 0) - 1);
 }
 
 function answerOf(reply: VoterReply | undefined): VoterAnswer['answer'] {
-  if (reply === undefined || !reply.current) return 'silent';
+  if (!reply?.current) return 'silent';
   const { answer, vote } = reply;
   if (answer === 'busy' || answer === 'overloaded') return answer;
   if (vote === null) return 'queued';
   return isUnconditional(vote) ? 'yes' : 'behind';
 }
 
-/** The holders that some voter named with their time; else the owners of the rounds waited for. */
-function holdersOf(round: Round, seen: readonly Holder[]): KnownHolder[] {
+/** The holders that voters have named. If there are none, the peers that the votes wait for. */
+function holdersOf(replies: Round['replies'], local: readonly Holder[]): KnownHolder[] {
   const known = new Map<PeerId, KnownHolder>();
-  const named = [...seen, ...round.replies.flatMap((reply) => reply?.holders ?? [])];
-  for (const { peer, heldForMs } of named) {
-    const before = known.get(peer)?.heldForMs ?? 0;
-    known.set(peer, { peer, heldForMs: Math.max(before, heldForMs) });
+  for (const { peer, heldForMs } of local.concat(replies.flatMap((it) => it?.holders ?? []))) {
+    known.set(peer, { peer, heldForMs: Math.max(known.get(peer)?.heldForMs ?? 0, heldForMs) });
   }
   if (known.size > 0) return [...known.values()];
-  for (const reply of round.replies) {
-    for (const id of reply?.vote?.pending ?? []) {
-      known.set(ownerOf(id), { peer: ownerOf(id), heldForMs: null });
-      break;
-    }
-  }
-  return [...known.values()];
+  const peers = replies.flatMap((reply) => reply?.vote?.pending[0] ?? []).map(ownerOf);
+  return [...new Set(peers)].map((peer) => ({ peer, heldForMs: null }));
 }

@@ -19,7 +19,7 @@ export interface ClocksSeen {
 
 export class ClockBound {
   readonly #options: NodeOptions;
-  /** What the last frame of each voter showed, those of refused links included. */
+  /** The clock in the last frame of each voter, even if that frame closed the link. */
   readonly #shown = new Map<PeerId, Stamp>();
 
   constructor(options: NodeOptions) {
@@ -27,9 +27,9 @@ export class ClockBound {
   }
 
   /**
-   * Notes what a frame shows, and finds the clock that is too far ahead: the sender's, or that of
-   * this peer itself. This peer's own is judged once the clocks of so many voters are within the
-   * bound that no token beyond it can have been granted (rule 7.6).
+   * Finds a clock that is too far ahead: the sender's, or this peer's own. It blames its own only
+   * if N − q + 1 voters are within the bound, because then no token beyond the bound can have been
+   * granted (rule 7.6).
    */
   judge({ peer, theirs, ours, wall }: ClocksSeen): ClockAhead | undefined {
     const { id, maxClockAheadMs, quorum, voters } = this.#options;

@@ -1,37 +1,37 @@
 /**
- * Which voters decide on a resource: all of them, or of many those whose weight for its name is
- * greatest (rule 10.1; rendezvous hashing, Thaler and Ravishankar, "Using name-based mappings to
+ * Which voters decide on a resource: the `replicas` voters with the greatest weight for its
+ * name (rule 10.1; rendezvous hashing, Thaler and Ravishankar, "Using name-based mappings to
  * increase hit rates", 1998, section 2).
  */
 
+import { assert } from './assert.ts';
 import { hashOfText } from './hash.ts';
 import type { PeerId } from './ids.ts';
 import type { Resource } from './message.ts';
+import type { MeshOptions } from './options.ts';
 
-/** The voters of a resource, by their places in the voter set. */
+/** The voters of a resource, by their indexes in `options.voters`. */
 export interface Group {
-  /** A bit for each of them. */
+  /** One bit for each index. */
   readonly mask: number;
-  /** In the order of the voter set. */
   readonly indexes: readonly number[];
 }
 
-/** Whom a round asks. */
+/** The voters of a round. */
 export interface VoterGroups {
-  /** Those of its resources, each once: it needs a quorum in every one of them (rule 10.2). */
+  /** The round needs a quorum in each group (rule 10.2). */
   readonly groups: readonly Group[];
-  /** All voters of its groups, in the order of the voter set. */
+  /** The voters of all groups, sorted. */
   readonly indexes: readonly number[];
 }
 
 export class Groups {
   readonly #voters: readonly PeerId[];
   readonly #replicas: number;
-  /** By index. */
   readonly #hashes: readonly number[];
-  /** Where every voter decides on everything. */
+  /** `null` unless each voter decides on all names. */
   readonly #whole: VoterGroups | null;
-  /** Where weights are put in order: one for all. */
+  /** Reused for sorting, so that a claim allocates less. */
   readonly #weights: number[] = [];
   readonly #chosen: number[] = [];
 
@@ -42,6 +42,17 @@ export class Groups {
     const indexes = voters.map((_, index) => index);
     const whole = { mask: maskOf(indexes), indexes };
     this.#whole = replicas >= voters.length ? { groups: [whole], indexes } : null;
+  }
+
+  /** -1 for a peer that is no voter. */
+  indexOf(peer: PeerId): number {
+    return this.#voters.indexOf(peer);
+  }
+
+  voterAt(index: number): PeerId {
+    const voter = this.#voters[index];
+    assert(voter !== undefined, 'each index belongs to a voter');
+    return voter;
   }
 
   groupsOf(resources: readonly Resource[]): VoterGroups {
@@ -65,10 +76,8 @@ export class Groups {
     return resources.filter(({ name }) => hasVoter(this.groupOf(name), index));
   }
 
-  /** Who decides on a name. */
   votersOf(name: string): readonly PeerId[] {
-    const group = this.groupOf(name);
-    return this.#voters.filter((_, index) => hasVoter(group, index));
+    return this.groupOf(name).indexes.map((index) => this.voterAt(index));
   }
 
   groupOf(name: string): Group {
@@ -77,18 +86,16 @@ export class Groups {
     const hash = hashOfText(name);
     const weights = this.#weights;
     const chosen = this.#chosen;
-    let count = 0;
     for (let index = 0; index < this.#hashes.length; index++) {
       const weight = mixed(hash ^ (this.#hashes[index] ?? 0));
-      // Of equal weights the one met first stays ahead: the smaller id.
-      let at = Math.min(count, this.#replicas);
+      // If weights are equal, the smaller id stays ahead.
+      let at = Math.min(index, this.#replicas);
       for (; at > 0 && (weights[at - 1] ?? 0) < weight; at--) {
         weights[at] = weights[at - 1] ?? 0;
         chosen[at] = chosen[at - 1] ?? 0;
       }
       weights[at] = weight;
       chosen[at] = index;
-      count += 1;
     }
     const mask = maskOf(chosen.slice(0, this.#replicas));
     return { mask, indexes: indexesOf(mask) };
@@ -99,66 +106,11 @@ export function hasVoter({ mask }: Group, index: number): boolean {
   return ((mask >>> index) & 1) === 1;
 }
 
-/** How a mesh is divided. */
-interface Division {
-  readonly voters: readonly PeerId[];
-  readonly replicas: number;
-  /** How many votes decide in a group. */
-  readonly quorum: number;
-}
+export type Division = Pick<MeshOptions, 'voters' | 'replicas' | 'quorum'>;
 
-/** Of how many voters every group has a quorum, whichever they are (rule 10.3). */
+/** If any so many voters vote, each group has a quorum (rule 10.3). */
 export function votersForAll({ voters, replicas, quorum }: Division): number {
   return voters.length - replicas + quorum;
-}
-
-/** How many groups there are in all, and in how many of them a quorum votes. */
-export interface GroupCount {
-  readonly all: number;
-  readonly quorate: number;
-}
-
-/** Counts the groups, where so many voters vote. */
-export function countGroups({ voters, replicas, quorum }: Division, voting: number): GroupCount {
-  let quorate = 0;
-  for (let votes = quorum; votes <= replicas; votes++) {
-    quorate += choose(voting, votes) * choose(voters.length - voting, replicas - votes);
-  }
-  return { all: choose(voters.length, replicas), quorate };
-}
-
-/** The first groups in which no quorum votes, at most `max`, each in the order of the voter set. */
-export function groupsWithout(
-  { voters, replicas, quorum }: Division,
-  votes: readonly boolean[],
-  max: number,
-): readonly (readonly PeerId[])[] {
-  const found: PeerId[][] = [];
-  const chosen: number[] = [];
-  const choose = (from: number, voting: number): void => {
-    // No group that begins with a quorum of votes is without one.
-    if (found.length === max || voting >= quorum) return;
-    if (chosen.length === replicas) {
-      found.push(voters.filter((_, index) => chosen.includes(index)));
-      return;
-    }
-    const last = voters.length - (replicas - chosen.length);
-    for (let index = from; index <= last; index++) {
-      chosen.push(index);
-      choose(index + 1, voting + (votes[index] === true ? 1 : 0));
-      chosen.pop();
-    }
-  };
-  choose(0, 0);
-  return found;
-}
-
-/** In how many ways `count` can be taken out of `all`. */
-function choose(all: number, count: number): number {
-  if (count < 0 || count > all) return 0;
-  let ways = 1;
-  for (let taken = 1; taken <= count; taken++) ways = (ways * (all - count + taken)) / taken;
-  return Math.round(ways);
 }
 
 function maskOf(indexes: readonly number[]): number {

@@ -69,3 +69,7 @@ function utf8Bytes(text: string): number {
   }
   return bytes;
 }
+
+/** The most claims in the path of a deadlock probe, and the most names of each (rule 9.3). */
+export const hopsMax = 32;
+export const hopNamesMax = 4;

@@ -5,7 +5,6 @@
  * of `readFrame` check `fault`. A peer that follows the protocol never causes a fault.
  */
 
-import { hopNamesMax, hopsMax } from '../coordinator/deadlocks.ts';
 import * as ids from '../model/ids.ts';
 import type {
   Frame,
@@ -16,7 +15,15 @@ import type {
   Resource,
   RoundInfo,
 } from '../model/message.ts';
-import { isExclusive, isName, nameBytesMax, namesMax, valueBytesMax } from '../model/resources.ts';
+import {
+  hopNamesMax,
+  hopsMax,
+  isExclusive,
+  isName,
+  nameBytesMax,
+  namesMax,
+  valueBytesMax,
+} from '../model/resources.ts';
 import { lengths, tags } from './tags.ts';
 
 /** Gives the values of a frame in order, and never throws. `name` is for the text of a fault. */

@@ -192,15 +192,20 @@ export function describeFailure(failure: Failure): string {
 }
 
 /** What a node keeps: as a voter its list in order, as a coordinator its rounds. */
-export function describeNode(snapshot: NodeSnapshot): string[] {
+export function describeNode(snapshot: NodeSnapshot, voters: readonly string[]): string[] {
   const { voter, coordinator, recovery } = snapshot;
   const rivals = recovery?.rivals.map((peer) => `, gives way to ${peer}`) ?? [];
   const lines: string[] = recovery === null ? [] : [`in recovery${rivals.join('')}`];
   for (const entry of voter.table.entries) lines.push(describeEntry(entry));
-  for (const { number, resources, token, phase, replies } of coordinator.table.rounds) {
-    const votes = replies.map(([peer, reply]) => `${peer}:${describeReply(reply)}`).join(' ');
-    const what = `${describeResources(resources)} ${phase.state}`;
-    lines.push(`round ${number} ${what} token=${describeStamp(token)} votes ${votes || 'none'}`);
+  for (const { number, resources, state } of coordinator.claims) {
+    const round = coordinator.rounds.find((other) => other.number === number);
+    const what = `round ${number} ${describeResources(resources)} ${state}`;
+    const votes = voters.flatMap((voter, index) => {
+      const reply = round?.replies[index];
+      return reply === undefined ? [] : `${voter}:${describeReply(reply)}`;
+    });
+    const token = describeStamp(round?.token ?? noStamp);
+    lines.push(`${what} token=${token} votes ${votes.join(' ') || 'none'}`);
   }
   return lines;
 }

@@ -1,0 +1,53 @@
+/** Counts the voter groups that have a quorum, for `status()` (rule 10.1). */
+
+import type { Division } from '../../protocol/model/groups.ts';
+import type { PeerId } from '../../protocol/model/ids.ts';
+
+/** How many groups there are in all, and in how many of them a quorum votes. */
+export interface GroupCount {
+  readonly all: number;
+  readonly quorate: number;
+}
+
+/** @param voting how many voters vote */
+export function countGroups({ voters, replicas, quorum }: Division, voting: number): GroupCount {
+  let quorate = 0;
+  for (let votes = quorum; votes <= replicas; votes++) {
+    quorate += choose(voting, votes) * choose(voters.length - voting, replicas - votes);
+  }
+  return { all: choose(voters.length, replicas), quorate };
+}
+
+/** The first groups in which no quorum votes, at most `max`, each in the order of the voter set. */
+export function groupsWithout(
+  { voters, replicas, quorum }: Division,
+  votes: readonly boolean[],
+  max: number,
+): readonly (readonly PeerId[])[] {
+  const found: PeerId[][] = [];
+  const chosen: number[] = [];
+  const choose = (from: number, voting: number): void => {
+    // Each group that begins with these voters has a quorum.
+    if (found.length === max || voting >= quorum) return;
+    if (chosen.length === replicas) {
+      found.push(voters.filter((_, index) => chosen.includes(index)));
+      return;
+    }
+    const last = voters.length - (replicas - chosen.length);
+    for (let index = from; index <= last; index++) {
+      chosen.push(index);
+      choose(index + 1, voting + (votes[index] === true ? 1 : 0));
+      chosen.pop();
+    }
+  };
+  choose(0, 0);
+  return found;
+}
+
+/** In how many ways `count` can be taken out of `all`. */
+function choose(all: number, count: number): number {
+  if (count < 0 || count > all) return 0;
+  let ways = 1;
+  for (let taken = 1; taken <= count; taken++) ways = (ways * (all - count + taken)) / taken;
+  return Math.round(ways);
+}

@@ -1,0 +1,154 @@
+/**
+ * The claims of this peer, in one queue for each name. The order is that of a voter (section 4):
+ *
+ *     ranked: cached, held │ stealing │ all others, in the order asked
+ */
+
+import { Table } from '../collections/table.ts';
+import type { Resource } from '../model/message.ts';
+import { sharedOnly } from '../model/resources.ts';
+import { nextAgainst, Place, Queue, queueOf } from '../queue/queue.ts';
+import { type Claim, type ClaimData, isWaiting } from './claim.ts';
+
+const none: readonly Claim[] = Object.freeze([]);
+
+export class ClaimQueues {
+  readonly #queues = new Table<string, Queue<Claim>>();
+  #lastOrder = 0;
+
+  /** Puts a claim at the end of its part of each queue. */
+  add(claim: Claim): void {
+    claim.order = ++this.#lastOrder;
+    for (const resource of claim.resources) {
+      const queue = this.#queues.get(resource.name) ?? new Queue<Claim>(isAhead);
+      if (queue.size === 0) this.#queues.set(resource.name, queue);
+      claim.place = new Place(claim, resource, claim.place);
+      queue.add(claim.place);
+    }
+  }
+
+  /** Moves a granted claim ahead of all waiters, and a cached claim to the very front. */
+  rank(claim: Claim): void {
+    claim.order = ++this.#lastOrder;
+    for (let place = claim.place; place !== null; place = place.sibling) {
+      if (claim.state === 'cached') queueOf(place).rankFirst(place);
+      else queueOf(place).rank(place);
+    }
+  }
+
+  share(claim: Claim): void {
+    claim.resources = sharedOnly(claim.resources);
+    for (let place = claim.place; place !== null; place = place.sibling) {
+      if (place.isExclusive) queueOf(place).share(place);
+    }
+  }
+
+  /** @returns whether other claims remain on one of the names */
+  remove(claim: Claim): boolean {
+    let hasOthers = false;
+    for (let place = claim.place; place !== null; place = place.sibling) {
+      const queue = queueOf(place);
+      queue.remove(place);
+      place.leave();
+      if (queue.size === 0) this.#queues.delete(place.name);
+      else hasOthers = true;
+    }
+    claim.place = null;
+    return hasOthers;
+  }
+
+  /** The cached claim on exactly these resources. */
+  cachedFor(resources: readonly Resource[]): Claim | undefined {
+    let place = this.#queues.get(resources[0]?.name ?? '')?.first;
+    for (; place?.item.state === 'cached'; place = place.next) {
+      if (areEqual(place.item.resources, resources)) return place.item;
+    }
+    return undefined;
+  }
+}
+
+export function inQueueOrder(one: ClaimData, other: ClaimData): number {
+  return partOf(one) - partOf(other) || one.order - other.order;
+}
+
+function isAhead(one: Claim, other: Claim): boolean {
+  return inQueueOrder(one, other) < 0;
+}
+
+function partOf(claim: ClaimData): number {
+  if (!isWaiting(claim)) return 0;
+  return claim.state === 'asking' && claim.request.patience === 'steal' ? 1 : 2;
+}
+
+/** The claim directly ahead on all names, if both claims have the same names, all exclusive. */
+export function equalAhead(claim: Claim): Claim | undefined {
+  const ahead = claim.place?.previous?.item;
+  for (let place = claim.place; place !== null; place = place.sibling) {
+    if (!place.isExclusive || place.previous?.item !== ahead) return undefined;
+  }
+  return ahead && areEqual(ahead.resources, claim.resources) ? ahead : undefined;
+}
+
+/** The held and cached claims that conflict with a waiting claim, once for each common name. */
+export function holdersAgainst(claim: Claim): readonly Claim[] {
+  let found: Claim[] | undefined;
+  for (let place = claim.place; place !== null; place = place.sibling) {
+    let other = queueOf(place).firstAgainst(place);
+    for (; other !== null && !isWaiting(other.item); other = nextAgainst(other, place)) {
+      found ??= [];
+      found.push(other.item);
+    }
+  }
+  return found ?? none;
+}
+
+/** Whether a waiting claim conflicts with a held claim, and does not follow it. */
+export function hasRival(held: Claim): boolean {
+  for (let place = held.place; place !== null; place = place.sibling) {
+    const first = queueOf(place).firstUnrankedAgainst(place);
+    if (first !== null && first.item.state !== 'following') return true;
+  }
+  return false;
+}
+
+/** Whether a conflicting claim waits ahead. With `counts`, only the claims that it accepts. */
+export function hasWaiterAhead(claim: Claim, counts?: (waiter: Claim) => boolean): boolean {
+  for (let place = claim.place; place !== null; place = place.sibling) {
+    let other = queueOf(place).firstUnrankedAgainst(place);
+    for (; other !== null && isAhead(other.item, claim); other = nextAgainst(other, place)) {
+      if (counts === undefined || counts(other.item)) return true;
+    }
+  }
+  return false;
+}
+
+/** The claims that may have no waiter ahead once `claim` stops waiting. */
+export function nextInLine(claim: Claim): readonly Claim[] {
+  let found: Claim[] | undefined;
+  for (let place = claim.place; place !== null; place = place.sibling) {
+    let other = place.isExclusive ? place.next : queueOf(place).firstUnrankedAgainst(place);
+    for (; other !== null; other = other.isExclusive ? null : other.next) {
+      found ??= [];
+      found.push(other.item);
+    }
+  }
+  return found ?? none;
+}
+
+/** All claims behind a claim on any of its names, the last first. */
+export function allBehind(claim: Claim): readonly Claim[] {
+  const found = new Set<Claim>();
+  for (let place = claim.place; place !== null; place = place.sibling) {
+    for (let other = place.next; other !== null; other = other.next) found.add(other.item);
+  }
+  return [...found].sort(inQueueOrder).reverse();
+}
+
+function areEqual(some: readonly Resource[], others: readonly Resource[]): boolean {
+  if (some.length !== others.length) return false;
+  return some.every(({ name, mode }, index) => {
+    const other = others[index];
+    if (other?.name === name) return other.mode === mode;
+    return others.some((each) => each.name === name && each.mode === mode);
+  });
+}

@@ -1,0 +1,440 @@
+/**
+ * Moves the claims of this peer through their states (claim.ts). It decides when a claim needs a
+ * round, and when a round goes to the next claim without a message (sections 5 and 8).
+ */
+
+import { Deadlines } from '../collections/deadlines.ts';
+import { Table } from '../collections/table.ts';
+import { assert } from '../model/assert.ts';
+import { type ClaimId, later, type RoundNumber, type TimeMs, timeMs } from '../model/ids.ts';
+import type { Acquire } from '../model/input.ts';
+import type { Now } from '../model/now.ts';
+import type { Failure, Lost } from '../model/output.ts';
+import { isExclusive } from '../model/resources.ts';
+import {
+  type Claim,
+  type ClaimData,
+  followerOf,
+  followersOf,
+  isWaiting,
+  roundOf,
+} from './claim.ts';
+import {
+  ClaimQueues,
+  equalAhead,
+  hasRival,
+  hasWaiterAhead,
+  holdersAgainst,
+  inQueueOrder,
+  nextInLine,
+} from './claim-queues.ts';
+import { Deadlocks } from './deadlocks.ts';
+import type { Host } from './host.ts';
+import type { Leaders } from './leaders.ts';
+import type { Quorum } from './quorum.ts';
+import { grantedToken, hasOthersAhead, isAnswered, type Round } from './round.ts';
+import type { Rounds } from './rounds.ts';
+import { waitReportOf } from './wait-report.ts';
+
+export interface ClaimsSnapshot {
+  readonly claims: readonly ClaimData[];
+  readonly isRetired: boolean;
+  readonly probesPassed: readonly (readonly [string, number])[];
+}
+
+type WaitFailure = Extract<Failure, { standing: unknown }>['reason'];
+
+const noClaims: readonly ClaimId[] = Object.freeze([]);
+
+export class Claims {
+  readonly deadlocks: Deadlocks;
+  readonly #host: Host;
+  readonly #rounds: Rounds;
+  readonly #quorum: Quorum;
+  readonly #leaders: Leaders;
+  readonly #byId = new Table<ClaimId, Claim>();
+  readonly #queues = new ClaimQueues();
+  readonly #timeouts = new Deadlines<Claim>(isWaiting);
+  /** By the time listened (rule 5.7). */
+  readonly #tryTimeouts = new Deadlines<Claim>(isWaiting);
+  readonly #cache = new Deadlines<Claim>(({ state }) => state === 'cached');
+  #deferred: Claim[] = [];
+  /** A closing peer caches no lock (rule 8.4). */
+  #isRetired = false;
+
+  constructor(host: Host, parts: { rounds: Rounds; quorum: Quorum; leaders: Leaders }) {
+    this.#host = host;
+    this.#rounds = parts.rounds;
+    this.#quorum = parts.quorum;
+    this.#leaders = parts.leaders;
+    this.deadlocks = new Deadlocks(host, (id) => this.held(id) !== undefined);
+  }
+
+  get size(): number {
+    return this.#byId.size;
+  }
+
+  /** In the order asked. */
+  all(): Claim[] {
+    return [...this.#byId.values()];
+  }
+
+  held(id: ClaimId): Claim | undefined {
+    const claim = this.#byId.get(id);
+    return claim?.state === 'held' ? claim : undefined;
+  }
+
+  of(round: Round): Claim {
+    const claim = this.#byId.get(round.claim);
+    assert(claim !== undefined, 'a round ends with its claim');
+    return claim;
+  }
+
+  /** When the next deadline comes. `deafMs` is how far the time listened is behind. */
+  nextDueAt(deafMs: number): number {
+    const waitsUntil = Math.min(this.#timeouts.nextAt(), this.#tryTimeouts.nextAt() + deafMs);
+    return Math.min(waitsUntil, this.#cache.nextAt(), this.deadlocks.nextDueAt());
+  }
+
+  acquire(request: Acquire): void {
+    const { claim: id, lingerMs, maxHoldMs, resources, value } = request;
+    assert(!this.#byId.has(id), 'a claim is asked for once');
+    assert(value === null || lingerMs === 0, 'the lock of a leader is not cached');
+    // Voters learn of `maxHold` and of a leader's value only from a new round (rules 6.6, 8.7).
+    const canReuse = maxHoldMs === Infinity && value === null;
+    const cached = canReuse ? this.#queues.cachedFor(resources) : undefined;
+    if (cached !== undefined && hasTokenLeft(cached)) {
+      const claim = this.#create(request, cached.number);
+      this.#queues.add(claim);
+      return this.#handOver(cached, claim);
+    }
+    const { claimsMax } = this.#host.options.limits;
+    const dropped = cached ?? (this.size < claimsMax ? undefined : this.#cache.takeDue(Infinity));
+    if (dropped !== undefined) this.end(dropped);
+    if (this.size >= claimsMax) {
+      return this.#host.emit({ type: 'failed', claim: id, failure: { reason: 'claims-max' } });
+    }
+    const claim = this.#create(request, this.#rounds.reserveNumber());
+    this.#startTimers(claim);
+    this.admit(claim, cached?.round?.span);
+  }
+
+  #create(request: Acquire, number: RoundNumber): Claim {
+    const { at, options } = this.#host;
+    const { patience, timeoutMs } = request;
+    const isTry = patience === 'try';
+    const probes = this.deadlocks.firstAttempt(request);
+    const claim: Claim = {
+      request,
+      resources: request.resources,
+      number,
+      state: 'no-quorum',
+      order: 0,
+      deadline: isTry
+        ? later(at.listened, Math.min(timeoutMs, options.prepareTimeoutMs))
+        : later(at.now, timeoutMs),
+      lingerMs: request.maxHoldMs === Infinity && patience !== 'steal' ? request.lingerMs : 0,
+      contended: 'unwatched',
+      holding: isTry ? noClaims : (request.holding?.filter((id) => this.held(id)) ?? noClaims),
+      probes,
+      probeAt: later(at.now, (probes + 1) * options.deadlockProbeMs),
+      round: null,
+      place: null,
+      follows: null,
+    };
+    this.#byId.set(request.claim, claim);
+    return claim;
+  }
+
+  #startTimers(claim: Claim): void {
+    const timeouts = claim.request.patience === 'try' ? this.#tryTimeouts : this.#timeouts;
+    if (claim.deadline !== Infinity) timeouts.add(claim.deadline, claim);
+    this.deadlocks.add(claim);
+  }
+
+  /**
+   * Queues a claim if its names have a quorum. Until then younger claims may pass it (rule 10.3).
+   *
+   * @param usedSpan how many tokens the last round on these resources has used up (rule 8.1)
+   */
+  admit(claim: Claim, usedSpan = 0): void {
+    if (!this.#quorum.wasSeenFor(claim.resources)) return;
+    this.#queues.add(claim);
+    // A claim that holds other locks needs a round, or no voter could see a deadlock (rule 9.1).
+    const ahead = claim.lingerMs > 0 && claim.holding.length === 0 ? equalAhead(claim) : undefined;
+    if (ahead !== undefined && this.#canPassOn(ahead)) {
+      const head = this.#follow(claim, ahead);
+      this.#reportContended(head);
+      return this.failBlockedTries(head);
+    }
+    // The followers ahead need earlier tickets than this claim (rule 8.5).
+    for (let place = claim.place; place !== null; place = place.sibling) {
+      const head = place.previous?.item.follows?.line.head;
+      if (head !== undefined) for (const follower of followersOf(head)) this.#begin(follower);
+    }
+    for (const holder of holdersAgainst(claim)) this.contend(holder);
+    if (claim.request.patience !== 'steal') return this.#begin(claim, usedSpan);
+    claim.state = 'deferred';
+    this.#deferred.push(claim);
+  }
+
+  /** Whether the claim's round may go to another claim of this peer (rules 8.2, 8.4). */
+  #canPassOn({ lingerMs, round }: Claim): boolean {
+    return lingerMs > 0 && !round?.isContended && !this.#isRetired;
+  }
+
+  /** @returns the claim that has the round */
+  #follow(claim: Claim, ahead: Claim): Claim {
+    const { line, index } = ahead.follows ?? { line: { head: ahead, tries: new Set() }, index: 0 };
+    claim.state = 'following';
+    claim.follows = { line, index: index + 1 };
+    if (claim.request.patience === 'try') line.tries.add(claim);
+    return line.head;
+  }
+
+  /** Gives a claim a round. A first follower becomes the head of its line. */
+  #setRound(claim: Claim, round: Round): void {
+    claim.round = round;
+    claim.number = round.number;
+    if (claim.follows === null) return;
+    claim.follows.line.head = claim;
+    claim.follows.line.tries.delete(claim);
+    claim.follows = null;
+  }
+
+  #begin(claim: Claim, usedSpan = 0): void {
+    claim.state = 'asking';
+    this.#setRound(claim, this.#rounds.begin(claim, usedSpan));
+  }
+
+  /** A stealing claim begins once no older claim of this peer is about to be granted (rule 8.8). */
+  beginDeferred(): void {
+    if (this.#deferred.length === 0) return;
+    for (const claim of this.#deferred) {
+      if (claim.state !== 'deferred' || hasWaiterAhead(claim, isUnopposed)) continue;
+      this.#queues.remove(claim);
+      this.#begin(claim);
+      this.#queues.add(claim);
+    }
+    this.#deferred = this.#deferred.filter(({ state }) => state === 'deferred');
+  }
+
+  /** Gives a claim the next token of its committed round. */
+  grant(claim: Claim): void {
+    const { alternatives = noClaims, claim: id } = claim.request;
+    const round = roundOf(claim);
+    this.#stopWaiting(claim);
+    claim.state = 'held';
+    this.#queues.rank(claim);
+    round.given += 1;
+    this.#host.emit({
+      type: 'granted',
+      claim: id,
+      round: round.number,
+      token: grantedToken(round),
+    });
+    // The other alternatives end in this step, so that none is granted or makes a try fail.
+    for (const other of alternatives) if (!this.held(other)) this.release(other);
+    this.#leaders.onOwnRound(round);
+    if (hasRival(claim)) round.isContended = true;
+    this.failBlockedTries(claim);
+  }
+
+  /** Releases a held claim, or gives up a waiting claim (rule 5.5). */
+  release(id: ClaimId): void {
+    const claim = this.#byId.get(id);
+    if (claim === undefined || claim.state === 'cached') return;
+    if (claim.state !== 'held' || !this.#canPassOn(claim)) return this.end(claim);
+    const next = followerOf(claim);
+    if (next === undefined) {
+      claim.state = 'cached';
+      claim.deadline = later(this.#host.at.now, claim.lingerMs);
+      this.#queues.rank(claim);
+      this.#cache.add(claim.deadline, claim);
+    } else if (hasTokenLeft(claim)) this.#handOver(claim, next);
+    else this.end(claim, roundOf(claim).span);
+  }
+
+  /** Grants `next` on the round of a released claim, without a message (rules 8.2, 8.5). */
+  #handOver(released: Claim, next: Claim): void {
+    const round = roundOf(released);
+    this.#remove(released);
+    round.claim = next.request.claim;
+    round.wantsContended = next.lingerMs > 0;
+    this.#setRound(next, round);
+    this.grant(next);
+  }
+
+  /** Ends a claim and its round. Its first follower begins a round for the others (rule 8.5). */
+  end(claim: Claim, usedSpan = 0): void {
+    const { round } = claim;
+    const next = followerOf(claim);
+    if (isWaiting(claim)) this.#stopWaiting(claim);
+    const hasOthers = this.#remove(claim);
+    if (round === null) return;
+    this.#rounds.end(round, hasOthers);
+    if (round.given > 0) this.#leaders.onOwnRound(round);
+    if (next !== undefined) this.#begin(next, usedSpan);
+  }
+
+  #stopWaiting(claim: Claim): void {
+    this.deadlocks.remove(claim);
+    claim.follows?.line.tries.delete(claim);
+    for (const { round } of nextInLine(claim)) if (round !== null) this.#rounds.changed.push(round);
+  }
+
+  /** @returns whether other claims remain on one of the names */
+  #remove(claim: Claim): boolean {
+    claim.state = 'ended';
+    this.#byId.delete(claim.request.claim);
+    return this.#queues.remove(claim);
+  }
+
+  lose(claim: Claim, reason: Lost['reason']): void {
+    if (claim.state === 'held')
+      this.#host.emit({ type: 'lost', claim: claim.request.claim, reason });
+    this.end(claim);
+  }
+
+  /** Fails a claim, and the followers that would get the same answer from the voters (rule 8.5). */
+  fail(claim: Claim, reason: WaitFailure): void {
+    let failed = [claim];
+    if (claim.state === 'asking' && reason !== 'timeout') {
+      failed = failed.concat(reason === 'busy' ? triesBehind(claim) : followersOf(claim));
+    }
+    for (const each of failed) {
+      const standing = waitReportOf(each, this.#host, this.#quorum);
+      this.#host.emit({ type: 'failed', claim: each.request.claim, failure: { reason, standing } });
+    }
+    // The last ends first, so that no follower begins a round.
+    for (const each of failed.reverse()) this.end(each);
+  }
+
+  /** Fails the non-blocking followers of a claim that is held, or waits for others (rule 8.5). */
+  failBlockedTries(head: Claim): void {
+    if (followerOf(head) === undefined) return;
+    if (head.state !== 'held' && !hasOthersAhead(roundOf(head))) return;
+    for (const follower of triesBehind(head)) this.fail(follower, 'busy');
+  }
+
+  /** Another claim waits for this held or cached lock (rules 8.3, 8.4). */
+  contend(claim: Claim): void {
+    if (claim.state === 'cached') this.end(claim);
+    if (claim.state !== 'held') return;
+    roundOf(claim).isContended = true;
+    this.#reportContended(claim);
+    const next = followerOf(claim);
+    if (next !== undefined) this.#begin(next);
+  }
+
+  /** The holder has read the signal `contended` (rule 8.6). */
+  watchContended(id: ClaimId): void {
+    const claim = this.held(id);
+    if (claim?.contended !== 'unwatched') return;
+    const round = roundOf(claim);
+    claim.contended = 'watched';
+    if (round.isContended || followerOf(claim)) return this.#reportContended(claim);
+    if (round.wantsContended) return;
+    round.wantsContended = true;
+    this.#rounds.prepare(round);
+  }
+
+  #reportContended(claim: Claim): void {
+    if (claim.contended !== 'watched') return;
+    claim.contended = 'reported';
+    this.#host.emit({ type: 'wanted', claim: claim.request.claim });
+  }
+
+  /** Rule 8.9. */
+  downgrade(id: ClaimId): void {
+    const claim = this.held(id);
+    if (claim === undefined || !claim.resources.some(isExclusive)) return;
+    assert(claim.request.value === null, 'the lock of a leader is not shared');
+    const round = roundOf(claim);
+    const next = followerOf(claim);
+    this.#queues.share(claim);
+    claim.lingerMs = 0;
+    round.wantsContended = claim.contended === 'watched';
+    // The waiters of other peers may be readers. Voters report those that still conflict.
+    round.isContended = next !== undefined || hasRival(claim);
+    this.#rounds.share(round);
+    if (next !== undefined) this.#begin(next);
+  }
+
+  retire(): void {
+    this.#isRetired = true;
+    this.expireCache(Infinity);
+  }
+
+  expireCache(now: number): void {
+    for (let due = this.#cache.takeDue(now); due; due = this.#cache.takeDue(now)) this.end(due);
+  }
+
+  /** Fails the claims that have waited for as long as they may. */
+  expireWaits(): void {
+    const { at, options } = this.#host;
+    for (;;) {
+      const claim = this.#timeouts.takeDue(at.now) ?? this.#tryTimeouts.takeDue(at.listened);
+      if (claim === undefined) return;
+      const { round } = claim.follows?.line.head ?? claim;
+      if (claim.request.patience !== 'try') this.fail(claim, 'timeout');
+      else this.fail(claim, round && isAnswered(round, options.quorum) ? 'busy' : 'no-quorum');
+    }
+  }
+
+  snapshot(at: Now): ClaimsSnapshot {
+    // Only the relative order matters, so equal states get equal snapshots.
+    const orders = new Map(
+      this.all()
+        .sort(inQueueOrder)
+        .map((claim, order) => [claim, order]),
+    );
+    const claims = this.all().map((claim) => {
+      const { round: _round, place: _place, follows: _follows, ...data } = claim;
+      return { ...shifted(data, at, -1), order: orders.get(claim) ?? 0 };
+    });
+    return { claims, isRetired: this.#isRetired, probesPassed: this.deadlocks.snapshot() };
+  }
+
+  restore({ claims, isRetired, probesPassed }: ClaimsSnapshot): void {
+    this.#isRetired = isRetired;
+    this.deadlocks.restore(probesPassed);
+    for (const data of claims) {
+      const round = this.#rounds.get(data.number) ?? null;
+      const claim = { ...shifted(data, this.#host.at, 1), round, place: null, follows: null };
+      this.#byId.set(claim.request.claim, claim);
+      if (isWaiting(claim)) this.#startTimers(claim);
+    }
+    for (const claim of this.all().sort(inQueueOrder)) {
+      const { state } = claim;
+      if (state !== 'no-quorum') this.#queues.add(claim);
+      const ahead = claim.place?.previous?.item;
+      if (state === 'following' && ahead !== undefined) this.#follow(claim, ahead);
+      if (state === 'deferred') this.#deferred.push(claim);
+      if (state === 'cached') this.#cache.add(claim.deadline, claim);
+      if (!isWaiting(claim)) this.#queues.rank(claim);
+    }
+  }
+}
+
+function hasTokenLeft(claim: Claim): boolean {
+  const { given, span } = roundOf(claim);
+  return given < span;
+}
+
+function isUnopposed({ round }: Claim): boolean {
+  return round === null || !hasOthersAhead(round);
+}
+
+function triesBehind(head: Claim): Claim[] {
+  return [...(followerOf(head)?.follows?.line.tries ?? [])];
+}
+
+/** Makes the times of a claim relative (-1) or absolute (1). Times without an effect become 0. */
+function shifted(claim: ClaimData, { now, listened }: Now, sign: 1 | -1): ClaimData {
+  const waits = isWaiting(claim);
+  const clock: TimeMs = waits && claim.request.patience === 'try' ? listened : now;
+  const deadline = timeMs(claim.state === 'held' ? 0 : claim.deadline + sign * clock);
+  const probeAt = timeMs(waits && claim.holding.length > 0 ? claim.probeAt + sign * now : 0);
+  return { ...claim, deadline, probeAt };
+}

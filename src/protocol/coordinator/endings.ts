@@ -1,0 +1,65 @@
+/** Makes conditional votes effective when the rounds that they wait for end (rule 5.2). */
+
+import { Table } from '../collections/table.ts';
+import type { RoundId, Stamp } from '../model/ids.ts';
+import { type CastVote, type Round, type VoterReply, withoutPending } from './round.ts';
+
+const none: readonly never[] = Object.freeze([]);
+
+export class Endings {
+  /** The latest endings, for votes that arrive after them. The token is `null` after an ABORT. */
+  readonly known: Table<RoundId, Stamp | null> = new Table();
+  /** The rounds of this peer, by the round that one of their votes waits for. */
+  readonly awaited: Table<RoundId, Set<Round>> = new Table();
+  readonly #knownMax: number;
+
+  constructor(knownMax: number) {
+    this.#knownMax = knownMax;
+  }
+
+  withoutEnded(vote: CastVote): CastVote {
+    let result = vote;
+    for (const id of vote.pending) {
+      const token = this.known.get(id);
+      if (token !== undefined) result = withoutPending(result, id, token);
+    }
+    return result;
+  }
+
+  setVote(round: Round, reply: VoterReply, vote: CastVote | null): void {
+    const before = reply.vote?.pending ?? none;
+    reply.vote = vote;
+    for (const id of vote?.pending ?? none) {
+      const waiting = this.awaited.get(id);
+      if (waiting === undefined) this.awaited.set(id, new Set<Round>().add(round));
+      else waiting.add(round);
+    }
+    for (const id of before) {
+      if (round.replies.some((other) => other?.vote?.pending.includes(id))) continue;
+      this.#stopAwaiting(round, id);
+    }
+  }
+
+  /** @returns the rounds that waited for this ending */
+  add(id: RoundId, token: Stamp | null): Iterable<Round> {
+    this.known.set(id, token);
+    this.known.keepNewest(this.#knownMax);
+    const waiting = this.awaited.delete(id) ?? none;
+    for (const round of waiting) this.pass(round, id, token);
+    return waiting;
+  }
+
+  /** The votes of `round` no longer wait for `other`. */
+  pass(round: Round, other: RoundId, token: Stamp | null): void {
+    for (const reply of round.replies) {
+      if (reply?.vote?.pending.includes(other))
+        reply.vote = withoutPending(reply.vote, other, token);
+    }
+    this.#stopAwaiting(round, other);
+  }
+
+  #stopAwaiting(round: Round, other: RoundId): void {
+    const waiting = this.awaited.get(other);
+    if (waiting?.delete(round) && waiting.size === 0) this.awaited.delete(other);
+  }
+}

@@ -1,0 +1,23 @@
+/** What the parts of a coordinator need from their node. */
+
+import type { HybridClock } from '../model/clock.ts';
+import type { Groups } from '../model/groups.ts';
+import type { PeerId, RoundNumber } from '../model/ids.ts';
+import type { Holder, Message } from '../model/message.ts';
+import type { Now } from '../model/now.ts';
+import type { NodeOptions } from '../model/options.ts';
+import type { Output, VoterState } from '../model/output.ts';
+
+export interface Host {
+  readonly options: NodeOptions;
+  readonly groups: Groups;
+  readonly clock: HybridClock;
+  /** The time of the current step. The node updates this object. */
+  readonly at: Now;
+  /** Sends a message, or drops it if the peer is not linked. */
+  readonly post: (to: PeerId, message: Message) => void;
+  readonly emit: (output: Output) => void;
+  readonly stateOf: (voter: PeerId) => VoterState;
+  /** The holders that this peer's own voter has ahead of a round. */
+  readonly holdersAhead: (round: RoundNumber) => readonly Holder[];
+}

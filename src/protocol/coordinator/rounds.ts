@@ -1,0 +1,470 @@
+/**
+ * Runs the two-phase commit of this peer's rounds with the voters (sections 5 and 6). It knows
+ * nothing of callers, their order or their timeouts.
+ */
+
+import { Deadlines } from '../collections/deadlines.ts';
+import { Table } from '../collections/table.ts';
+import { assert } from '../model/assert.ts';
+import {
+  greater,
+  nextStamp,
+  noStamp,
+  stampsOn,
+  type TicketPlace,
+  ticketLeadMsMax,
+  ticketSlots,
+} from '../model/clock.ts';
+import { hasVoter } from '../model/groups.ts';
+import { hashOfText } from '../model/hash.ts';
+import {
+  type Generation,
+  generation,
+  later,
+  type PeerId,
+  partsOf,
+  type RoundId,
+  type RoundNumber,
+  roundId,
+  roundNumber,
+  type Stamp,
+} from '../model/ids.ts';
+import type { Message, Queued, Refuse, Vote } from '../model/message.ts';
+import type { Now } from '../model/now.ts';
+import type { NodeOptions } from '../model/options.ts';
+import { conflicts, sharedOnly } from '../model/resources.ts';
+import type { ClaimData } from './claim.ts';
+import { Endings } from './endings.ts';
+import type { Host } from './host.ts';
+import { liveOf } from './live.ts';
+import {
+  type CastVote,
+  firstToken,
+  isAnswered,
+  isCommitted,
+  isDropped,
+  isUnconditional,
+  type Phase,
+  prepareOf,
+  type Round,
+  refusal,
+  renewed,
+  type VoterReply,
+} from './round.ts';
+import { Unanswered, type UnansweredSnapshot } from './unanswered.ts';
+import { type SessionId, VoteLeases, type VoteLeasesSnapshot } from './vote-leases.ts';
+
+export interface RoundsSnapshot {
+  readonly rounds: readonly Round[];
+  readonly lastNumber: number;
+  readonly endings: readonly (readonly [RoundId, Stamp | null])[];
+  readonly leases: VoteLeasesSnapshot;
+  readonly unanswered: UnansweredSnapshot;
+}
+
+/** The span grows by this factor when its tokens are used up, to one millisecond of stamps (8.1). */
+const spanGrowth = 16;
+const spanMax = 4_096;
+
+const none: readonly never[] = Object.freeze([]);
+const undecided: Phase = Object.freeze({ state: 'undecided' });
+const ended: Phase = Object.freeze({ state: 'ended' });
+
+export class Rounds {
+  /** The rounds that may have become decidable in this step. The coordinator empties the list. */
+  readonly changed: Round[] = [];
+  readonly leases: VoteLeases;
+  readonly endings: Endings;
+  readonly unanswered: Unanswered;
+  readonly #host: Host;
+  readonly #tickets: TicketPlace;
+  readonly #byNumber = new Table<RoundNumber, Round>();
+  #lastNumber = 0;
+  readonly #maxHolds = new Deadlines<Round>(isCommitted);
+  /** No round is lost before this time on the lease clock. A renewal does not update it. */
+  lossAt: number = Infinity;
+  /** When overloaded voters are asked again (rule 5.6). */
+  retryAt: number = Infinity;
+
+  constructor(host: Host) {
+    this.#host = host;
+    this.#tickets = ticketPlaceOf(host.options);
+    this.leases = new VoteLeases(host.options);
+    this.endings = new Endings(host.options.limits.endingsMax);
+    this.unanswered = new Unanswered(host.options.prepareTimeoutMs);
+  }
+
+  get(number: RoundNumber): Round | undefined {
+    return this.#byNumber.get(number);
+  }
+
+  reserveNumber(): RoundNumber {
+    return roundNumber(++this.#lastNumber);
+  }
+
+  /** Rule 5.1. A lock that may be cached gets several tokens (rule 8.1). */
+  begin({ request, number, lingerMs }: ClaimData, usedSpan: number): Round {
+    const { at, clock, groups, options } = this.#host;
+    const grown = Math.min(usedSpan * spanGrowth, spanMax);
+    const span = lingerMs > 0 ? Math.max(2, slotsPerVoter(options), grown) : 1;
+    const ticket = clock.takeTicket(at.wall, this.#tickets);
+    const round: Round = {
+      number,
+      claim: request.claim,
+      phase: undecided,
+      resources: request.resources,
+      voters: groups.groupsOf(request.resources),
+      patience: request.patience,
+      maxHoldMs: request.maxHoldMs,
+      value: request.value,
+      ticket,
+      token: stampsOn(ticket, span - 1),
+      span,
+      given: 0,
+      wantsContended: lingerMs > 0,
+      isContended: false,
+      isRecorded: false,
+      replies: new Array(options.voters.length),
+      watchers: none,
+    };
+    clock.merge(round.token);
+    this.#byNumber.set(number, round);
+    this.unanswered.add(number, at.listened);
+    this.prepare(round);
+    return round;
+  }
+
+  /** Sends PREPARE to all voters of a round. */
+  prepare(round: Round): void {
+    if (round.voters.groups.length === 1) this.#postToAll(round, prepareOf(round, round.resources));
+    else for (const index of round.voters.indexes) this.#prepareAt(round, index);
+  }
+
+  /** Takes the least token above all known floors (rule 5.3). */
+  raise(round: Round, floor: Stamp = noStamp): void {
+    let token = greater(round.token, floor);
+    for (const reply of round.replies) token = greater(token, reply?.vote?.floor ?? noStamp);
+    round.token = nextStamp(token);
+    // The lock is contended, so further tokens would not be used.
+    round.span = 1;
+    this.#host.clock.merge(round.token);
+    this.prepare(round);
+  }
+
+  /** Rule 5.2. A voter that has dropped the entry gets PREPARE: its vote helps to keep the lock. */
+  commit(round: Round): void {
+    round.phase = { state: 'committed', maxHoldUntil: later(this.#host.at.lease, round.maxHoldMs) };
+    this.unanswered.delete(round.number);
+    this.#watchValidity(round);
+    const commit: Message = { type: 'commit', round: round.number, token: round.token };
+    for (const index of round.voters.indexes) {
+      if (isDropped(round.replies[index])) this.#prepareAt(round, index);
+      else this.#post(index, commit);
+    }
+  }
+
+  /** Rule 8.9. The readers of this peer need no new vote to pass the round. */
+  share(round: Round): void {
+    round.resources = sharedOnly(round.resources);
+    this.prepare(round);
+    const id = this.#idOf(round);
+    for (const waiting of this.endings.awaited.get(id) ?? none) {
+      if (conflicts(waiting.resources, round.resources)) continue;
+      this.endings.pass(waiting, id, round.token);
+      this.changed.push(waiting);
+    }
+  }
+
+  /**
+   * Sends RELEASE if the round is committed, and ABORT otherwise (rule 5.5).
+   *
+   * @param mayBeAwaited whether this peer has other claims on the same names
+   */
+  end(round: Round, mayBeAwaited: boolean): void {
+    const { number, voters } = round;
+    const token = isCommitted(round) ? round.token : null;
+    round.phase = ended;
+    this.#byNumber.delete(number);
+    this.unanswered.delete(number);
+    if (this.endings.awaited.size > 0) {
+      for (const reply of round.replies) if (reply) this.endings.setVote(round, reply, null);
+    }
+    const message: Message =
+      token === null ? { type: 'abort', round: number } : { type: 'release', round: number, token };
+    this.#postToAll(round, message);
+    for (const peer of round.watchers) {
+      if (!voters.indexes.includes(this.#host.groups.indexOf(peer))) this.#host.post(peer, message);
+    }
+    if (mayBeAwaited) this.onEnded(this.#idOf(round), token);
+  }
+
+  onEnded(id: RoundId, token: Stamp | null): void {
+    for (const round of this.endings.add(id, token)) this.changed.push(round);
+  }
+
+  onVote(round: Round, index: number, message: Vote): void {
+    const { generation, token, after: pending, floor } = message;
+    if (generation <= (round.replies[index]?.yielded ?? 0)) return;
+    const current = this.leases.currentOf(index);
+    assert(current !== undefined, 'a voter sends HELLO before it votes');
+    const { incarnation, session } = current;
+    const cast = { incarnation, session, generation, token, pending, floor };
+    const reply = setAnswer(round, index, 'voted');
+    const vote = this.endings.withoutEnded(renewed(cast, reply.vote));
+    if (!isUnconditional(vote)) this.#watchEndings(round, vote);
+    this.endings.setVote(round, reply, vote);
+    reply.ahead = vote.pending.length;
+    reply.holders = none;
+    if (isCommitted(round)) return;
+    this.#countAnswers(round);
+    // Raise while other rounds are ahead, so that the round trip costs no time later (rule 5.3).
+    if (!isUnconditional(vote) && vote.floor >= firstToken(round)) this.raise(round);
+    this.changed.push(round);
+  }
+
+  /** Sends WATCH for endings that this peer would not receive as a voter (rule 10.4). */
+  #watchEndings({ voters }: Round, { pending }: CastVote): void {
+    const { groups, options, post } = this.#host;
+    const own = groups.indexOf(options.id);
+    if (own >= 0 && voters.groups.every((group) => hasVoter(group, own))) return;
+    for (const id of pending) {
+      const { peer, incarnation, number } = partsOf(id);
+      if (peer === options.id || this.endings.awaited.has(id)) continue;
+      post(peer, { type: 'watch', incarnation, round: number });
+    }
+  }
+
+  onWatch(peer: PeerId, number: RoundNumber): void {
+    const round = this.get(number);
+    if (round === undefined || round.watchers.includes(peer)) return;
+    round.watchers = [...round.watchers, peer];
+  }
+
+  onQueued(round: Round, index: number, { ahead, holders, floor }: Queued): void {
+    const reply = setAnswer(round, index, 'queued');
+    reply.ahead = ahead;
+    reply.holders = holders;
+    if (isCommitted(round)) return;
+    this.#countAnswers(round);
+    // A stealing round needs a greater token than the holder (rule 8.8).
+    if (floor >= firstToken(round)) this.raise(round, floor);
+  }
+
+  /** @returns why the round can no longer get a quorum; `null` if it can */
+  onRefuse(round: Round, index: number, { reason, holders }: Refuse): Refuse['reason'] | null {
+    const reply = setAnswer(round, index, reason);
+    reply.ahead = holders.length;
+    reply.holders = holders;
+    if (isCommitted(round)) {
+      // The refusal has crossed the COMMIT, which found no entry (rule 5.2).
+      if (isDropped(reply)) this.#prepareAt(round, index);
+      return null;
+    }
+    this.#countAnswers(round);
+    const why = refusal(round, this.#host.options.quorum);
+    if (why !== null) this.unanswered.answer(round.number, this.#host.at.listened);
+    else if (reason === 'overloaded') this.#retryLater();
+    return why;
+  }
+
+  #retryLater(): void {
+    const { at, options } = this.#host;
+    this.retryAt = Math.min(this.retryAt, at.now + options.prepareTimeoutMs);
+  }
+
+  retryOverloaded(): void {
+    this.retryAt = Infinity;
+    for (const round of this.#byNumber.values()) {
+      for (const index of round.voters.indexes) {
+        const reply = round.replies[index];
+        if (reply?.answer === 'overloaded' && isDropped(reply)) this.#prepareAt(round, index);
+      }
+    }
+  }
+
+  /** Rule 5.4. An INQUIRE for an older generation has been answered before. */
+  onInquire(round: Round, index: number, asked: Generation): void {
+    const reply = round.replies[index];
+    const latest = Math.max(reply?.yielded ?? 0, reply?.vote?.generation ?? 0);
+    if (isCommitted(round) || latest > asked) return;
+    setAnswer(round, index, 'yielded');
+    this.#yield(round, index, asked);
+  }
+
+  /** Gives all votes back, so that a stealing claim can pass (rule 8.8). */
+  yieldAll(round: Round): void {
+    for (const index of round.voters.indexes) {
+      const vote = round.replies[index]?.vote;
+      if (vote) this.#yield(round, index, vote.generation);
+    }
+  }
+
+  #yield(round: Round, index: number, given: Generation): void {
+    const reply = round.replies[index];
+    assert(reply !== undefined, 'only a voter that has replied gets a vote back');
+    if (reply.answer !== 'busy') reply.answer = 'yielded';
+    reply.yielded = given;
+    this.endings.setVote(round, reply, null);
+    this.#post(index, { type: 'yield', round: round.number, generation: given });
+  }
+
+  /** Starts or stops the time in which a quorum must answer an undecided round (rule 5.6). */
+  #countAnswers(round: Round): void {
+    const { at, options } = this.#host;
+    if (!isAnswered(round, options.quorum)) return this.unanswered.add(round.number, at.listened);
+    this.unanswered.answer(round.number, at.listened);
+    if (round.patience !== 'steal' || round.isRecorded) return;
+    // The stealing round can win, so voters may send REVOKE to the holder (rule 8.8).
+    round.isRecorded = true;
+    this.prepare(round);
+  }
+
+  /** In a new session, a voter has forgotten its votes and their generations (rules 6.5, 7.2). */
+  onSession(index: number, session: SessionId): void {
+    if (!this.leases.enter(index, session, this.#host.at.lease)) return;
+    for (const round of this.#byNumber.values()) {
+      const reply = round.replies[index];
+      if (reply === undefined) continue;
+      reply.yielded = generation(0);
+      if (!isCommitted(round)) this.endings.setVote(round, reply, null);
+    }
+  }
+
+  /** Sends all rounds on a new link, in the order of rule 3.4. */
+  resend(index: number): void {
+    const rounds = [...this.#byNumber.values()]
+      .filter(({ voters }) => voters.indexes.includes(index))
+      .sort((one, other) => one.number - other.number);
+    const numbers = rounds.map(({ number }) => number);
+    for (const live of liveOf(numbers, this.#lastNumber)) this.#post(index, live);
+    for (const { number, replies } of rounds) {
+      const reply = replies[index];
+      if (reply?.vote !== null || reply.yielded === 0) continue;
+      this.#post(index, { type: 'yield', round: number, generation: reply.yielded });
+    }
+    // A voter in recovery keeps this order (rule 7.2).
+    for (const round of rounds) if (isCommitted(round)) this.#prepareAt(round, index);
+    for (const round of rounds) if (!isCommitted(round)) this.#prepareAt(round, index);
+  }
+
+  /** The voter's answers no longer count for rule 5.6. Its votes count until their limit. */
+  onUnlinked(index: number): void {
+    for (const round of this.#byNumber.values()) {
+      const reply = round.replies[index];
+      if (!reply?.current) continue;
+      reply.current = false;
+      if (!isCommitted(round)) this.#countAnswers(round);
+    }
+  }
+
+  /** Rule 6.4. */
+  onEcho(index: number, echo: number): void {
+    if (!this.leases.renew(index, echo, this.#host.at.lease)) return;
+    for (const round of this.#byNumber.values()) this.changed.push(round);
+  }
+
+  /** Whether a committed round is still valid. If so, `lossAt` covers it from now on. */
+  checkValid(round: Round): boolean {
+    const until = this.leases.validUntil(round);
+    if (until <= this.#host.at.lease) return false;
+    this.lossAt = Math.min(this.lossAt, until);
+    return true;
+  }
+
+  /** The rounds that have become invalid. It reads all rounds only if a session has expired. */
+  takeLost(): Iterable<Round> {
+    const { lease } = this.#host.at;
+    const limits = this.leases.limits();
+    const lost = new Set<Round>();
+    if (limits.some((limit) => this.lossAt <= limit && limit <= lease)) {
+      for (const round of this.#byNumber.values()) {
+        if (isCommitted(round) && !this.checkValid(round)) lost.add(round);
+      }
+    }
+    const holds = this.#maxHolds;
+    for (let due = holds.takeDue(lease); due; due = holds.takeDue(lease)) lost.add(due);
+    const coming = this.#byNumber.size > lost.size ? limits.filter((limit) => limit > lease) : none;
+    this.lossAt = Math.min(holds.nextAt(), ...coming);
+    return lost;
+  }
+
+  #watchValidity(round: Round): void {
+    if (round.phase.state !== 'committed') return;
+    this.lossAt = Math.min(this.lossAt, this.leases.validUntil(round));
+    if (round.maxHoldMs !== Infinity) this.#maxHolds.add(round.phase.maxHoldUntil, round);
+  }
+
+  #prepareAt(round: Round, index: number): void {
+    this.#post(index, prepareOf(round, this.#host.groups.resourcesAt(index, round.resources)));
+  }
+
+  #postToAll({ voters }: Round, message: Message): void {
+    for (const index of voters.indexes) this.#post(index, message);
+  }
+
+  #post(index: number, message: Message): void {
+    this.#host.post(this.#host.groups.voterAt(index), message);
+  }
+
+  #idOf({ number }: Round): RoundId {
+    return roundId(this.#host.options.id, this.#host.options.incarnation, number);
+  }
+
+  snapshot({ lease, listened }: Now): RoundsSnapshot {
+    return {
+      rounds: [...this.#byNumber.values()].map((round) => copyOf(round, -lease)),
+      lastNumber: this.#lastNumber,
+      endings: [...this.endings.known],
+      leases: this.leases.snapshot(lease),
+      unanswered: this.unanswered.snapshot(listened),
+    };
+  }
+
+  restore(snapshot: RoundsSnapshot): void {
+    const { lease, listened } = this.#host.at;
+    this.#lastNumber = snapshot.lastNumber;
+    this.leases.restore(snapshot.leases, lease);
+    this.unanswered.restore(snapshot.unanswered, listened);
+    for (const [id, token] of snapshot.endings) this.endings.add(id, token);
+    for (const round of snapshot.rounds.map((saved) => copyOf(saved, lease))) {
+      this.#byNumber.set(round.number, round);
+      this.#watchValidity(round);
+      for (const reply of round.replies) {
+        if (reply) this.endings.setVote(round, reply, reply.vote);
+        if (reply?.answer === 'overloaded') this.#retryLater();
+      }
+    }
+  }
+}
+
+/** On one link, only another refusal replaces `busy`: the try has failed at that voter. */
+function setAnswer({ replies }: Round, index: number, answer: VoterReply['answer']): VoterReply {
+  const yielded = generation(0);
+  replies[index] ??= { answer, current: true, vote: null, yielded, ahead: 0, holders: none };
+  const reply = replies[index];
+  if (!reply.current || reply.answer !== 'busy' || answer === 'overloaded') reply.answer = answer;
+  reply.current = true;
+  return reply;
+}
+
+/** Keeps this peer's tickets apart from those of all voters, and of most members (rule 5.1). */
+function ticketPlaceOf(options: NodeOptions): TicketPlace {
+  const { id, maxClockAheadMs, replicas, voters } = options;
+  const index = voters.indexOf(id);
+  const slot = index < 0 ? (hashOfText(id) >>> 0) % ticketSlots : index * slotsPerVoter(options);
+  // If one vote decides, no other voter knows the token. So it must stay near the wall clock.
+  if (replicas === 1) return { slot, leadMsMax: 0 };
+  return { slot, leadMsMax: Math.min(ticketLeadMsMax, Math.floor(maxClockAheadMs / 2)) };
+}
+
+function slotsPerVoter({ voters }: NodeOptions): number {
+  return Math.floor(ticketSlots / voters.length);
+}
+
+/** A copy whose time is shifted, and which shares nothing that changes. */
+function copyOf(round: Round, shiftMs: number): Round {
+  const { phase } = round;
+  const copy = { ...round, replies: Array.from(round.replies, (reply) => reply && { ...reply }) };
+  if (phase.state !== 'committed') return copy;
+  return { ...copy, phase: { ...phase, maxHoldUntil: later(phase.maxHoldUntil, shiftMs) } };
+}

@@ -1,0 +1,180 @@
+/**
+ * The links of a node. It gathers messages into one frame for each link and turn, checks arriving
+ * frames, and gives up links that are silent or broken (section 3, rule 6.2).
+ */
+
+import type { HybridClock } from '../model/clock.ts';
+import type { PeerId } from '../model/ids.ts';
+import type { LinkUp } from '../model/input.ts';
+import { type Frame, type Hello, latestStamp, type Message } from '../model/message.ts';
+import type { Now } from '../model/now.ts';
+import type { NodeOptions } from '../model/options.ts';
+import type { Output, UnlinkReason } from '../model/output.ts';
+import { ClockBound } from './clock-bound.ts';
+import { Link, type LinkSnapshot } from './link.ts';
+
+interface LinksHost {
+  readonly options: NodeOptions;
+  readonly clock: HybridClock;
+  readonly at: Now;
+  readonly emit: (output: Output) => void;
+}
+
+export interface LinksSnapshot {
+  readonly links: readonly LinkSnapshot[];
+  readonly unsent: readonly PeerId[];
+  readonly isHeldBack: boolean;
+}
+
+export class Links {
+  readonly byPeer: Map<PeerId, Link> = new Map();
+  /** No link needs `keepAlive` before this time. A frame does not update it. */
+  dueAt: number = Infinity;
+  /** Whether all unsent messages wait for full connections (rule 3.6). */
+  isHeldBack = false;
+  readonly #host: LinksHost;
+  readonly #onRemoved: (peer: PeerId) => void;
+  readonly #clockBound: ClockBound;
+  /** The links that need a frame at the end of the turn. */
+  #unsent: Link[] = [];
+
+  constructor(host: LinksHost, onRemoved: (peer: PeerId) => void) {
+    this.#host = host;
+    this.#onRemoved = onRemoved;
+    this.#clockBound = new ClockBound(host.options);
+  }
+
+  get hasUnsent(): boolean {
+    return this.#unsent.length > 0;
+  }
+
+  /** HELLO is the first message on a link (rule 3.1). */
+  add(remote: LinkUp, hello: Hello): void {
+    const link = new Link(remote.peer, remote.incarnation, this.#host.at);
+    link.sentRecovering = hello.recovering;
+    this.byPeer.set(link.peer, link);
+    this.#queue(link, hello);
+    this.#updateDueAt();
+  }
+
+  remove(peer: PeerId): void {
+    if (!this.byPeer.delete(peer)) return;
+    this.#unsent = this.#unsent.filter((link) => link.peer !== peer);
+    this.#onRemoved(peer);
+  }
+
+  /** Removes a link, and asks the driver to close its connection. */
+  close(peer: PeerId, reason: UnlinkReason): void {
+    this.remove(peer);
+    this.#host.emit({ type: 'unlink', peer, reason });
+  }
+
+  /** Drops the message unless the peer has sent HELLO. A new link gets the full state (3.4). */
+  post(to: PeerId, message: Message): void {
+    const link = this.byPeer.get(to);
+    if (link?.greeted) this.#queue(link, message);
+  }
+
+  #queue(link: Link, message: Message): void {
+    if (!link.hasUnsent) this.#unsent.push(link);
+    this.isHeldBack = false;
+    link.queue(message);
+  }
+
+  /** @returns the frame's link; `undefined` if the link is gone, or the frame has closed it */
+  receive(peer: PeerId, frame: Frame): Link | undefined {
+    const link = this.byPeer.get(peer);
+    if (link === undefined) return undefined;
+    const fault = this.#faultOf(link, frame);
+    if (fault !== undefined) {
+      this.close(peer, fault);
+      return undefined;
+    }
+    this.#host.clock.merge(frame.clock);
+    link.receive(frame, this.#host.at.listened);
+    return link;
+  }
+
+  #faultOf(link: Link, frame: Frame): UnlinkReason | undefined {
+    if (frame.sequence !== link.sequenceReceived + 1) return 'sequence';
+    const { at, clock, emit } = this.#host;
+    const { peer } = link;
+    const clocks = { peer, theirs: frame.clock, ours: clock.last, wall: at.wall };
+    const ahead = this.#clockBound.judge(clocks);
+    if (ahead !== undefined) emit(ahead);
+    if (ahead?.peer === peer) return 'clock-ahead';
+    if (frame.echo > at.lease) return 'echo';
+    let mustGreet = !link.greeted;
+    for (const message of frame.messages) {
+      const isHello = message.type === 'hello';
+      if (isHello !== mustGreet) return 'hello';
+      mustGreet = false;
+      if (isHello && message.incarnation !== link.incarnation) return 'hello';
+      // A peer's clock has passed each stamp that the peer sends.
+      if (latestStamp(message) > frame.clock) return 'stamp';
+    }
+    return mustGreet ? 'hello' : undefined;
+  }
+
+  /** Sends an empty frame at the end of the turn if the peer needs a newer echo (rule 6.2). */
+  echo(link: Link): void {
+    if (!link.hasUnsent && link.owesEcho(this.#host.options.leaseMs)) this.#unsent.push(link);
+  }
+
+  /** Rule 3.6. */
+  flush(full: readonly PeerId[] = []): void {
+    const { leaseMs, limits } = this.#host.options;
+    for (const link of this.#unsent) {
+      // The full state on a new link takes fewer messages.
+      if (link.unsentCount > limits.claimsMax + limits.entriesMax) this.close(link.peer, 'slow');
+    }
+    const links = this.#unsent;
+    for (const link of links) link.isFull = full.includes(link.peer);
+    for (const link of links) if (link.isUrgent && !link.isFull) this.#send(link);
+    for (const link of links) {
+      if ((link.hasUnsent && !link.isFull) || link.owesEcho(leaseMs)) this.#send(link);
+    }
+    this.#unsent = links.filter(({ hasUnsent }) => hasUnsent);
+    this.isHeldBack = this.hasUnsent && this.#unsent.every(({ isFull }) => isFull);
+  }
+
+  /** Closes silent links, and sends a frame on idle links (rule 6.2). */
+  keepAlive(): void {
+    const { at, options } = this.#host;
+    if (at.now < this.dueAt) return;
+    for (const link of this.byPeer.values()) {
+      if (link.silentAt(options.leaseMs) <= at.listened) this.close(link.peer, 'silent');
+      else if (link.keepAliveAt(options.leaseMs) <= at.now) {
+        this.#send(link);
+        if (!link.hasUnsent) this.#unsent = this.#unsent.filter((other) => other !== link);
+      }
+    }
+    this.#updateDueAt();
+  }
+
+  #updateDueAt(): void {
+    const { at, options } = this.#host;
+    this.dueAt = Infinity;
+    for (const link of this.byPeer.values()) {
+      const silentAt = link.silentAt(options.leaseMs) + at.now - at.listened;
+      this.dueAt = Math.min(this.dueAt, link.keepAliveAt(options.leaseMs), silentAt);
+    }
+  }
+
+  #send(link: Link): void {
+    const { at, clock, emit } = this.#host;
+    emit({ type: 'frame', to: link.peer, frame: link.takeFrame(clock.last, at) });
+  }
+
+  snapshot(at: Now): LinksSnapshot {
+    const links = [...this.byPeer.values()].map((link) => link.snapshot(at));
+    return { links, unsent: this.#unsent.map(({ peer }) => peer), isHeldBack: this.isHeldBack };
+  }
+
+  restore({ links, unsent, isHeldBack }: LinksSnapshot): void {
+    for (const saved of links) this.byPeer.set(saved.peer, Link.restore(saved, this.#host.at));
+    this.#unsent = unsent.flatMap((peer) => this.byPeer.get(peer) ?? []);
+    this.isHeldBack = isHeldBack;
+    this.#updateDueAt();
+  }
+}

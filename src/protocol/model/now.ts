@@ -1,0 +1,11 @@
+/** One moment on each clock of a node. */
+
+import type { LeaseTimeMs, TimeMs } from './ids.ts';
+import type { Time } from './input.ts';
+
+export interface Now extends Time {
+  /** The lease clock (rule 6.7). */
+  readonly lease: LeaseTimeMs;
+  /** `now`, less the time in which this peer could not receive messages (rule 5.7). */
+  readonly listened: TimeMs;
+}

@@ -1,0 +1,74 @@
+/** The order of one peer's claims, and its cached locks, in a mesh of one (rules 5.2, 8.2, 8.5). */
+
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { type Acquire, claimId, defaultLimits, Node, peerId } from '../../src/protocol/index.ts';
+import { conflicts } from '../../src/protocol/model/resources.ts';
+import { nodeOptions } from '../harness/node-options.ts';
+import { acquire, at } from '../harness/samples.ts';
+
+function loneNode(limits = defaultLimits): Node {
+  const node = new Node(
+    nodeOptions({ voters: [peerId('a')], quorum: 1, replicas: 1 }, limits),
+    at(0),
+  );
+  node.step({ type: 'wake' }, at(0));
+  return node;
+}
+
+/** Takes and releases a lock. @returns the number of its round */
+function use(node: Node, request: Acquire, ms = 0): number | undefined {
+  const granted = node.step(request, at(ms)).find((output) => output.type === 'granted');
+  node.step({ type: 'release', claim: request.claim }, at(ms));
+  return granted?.round;
+}
+
+test('a claim is held exactly if no older claim conflicts with it', () => {
+  const mode = fc.constantFrom('exclusive', 'exclusive', 'shared');
+  const resources = fc.uniqueArray(fc.record({ name: fc.constantFrom('x', 'x', 'y'), mode }), {
+    minLength: 1,
+    selector: ({ name }) => name,
+  });
+  const step = fc.oneof(
+    fc.record({ resources, lingerMs: fc.constantFrom(0, 100, 100) }),
+    fc.record({ type: fc.constantFrom('release', 'release', 'downgrade'), index: fc.nat(2) }),
+  );
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 150, size: 'max' }), (steps) => {
+      const node = loneNode();
+      for (const [number, step] of steps.entries()) {
+        if ('type' in step) {
+          const claim = node.claims()[step.index]?.claim ?? claimId(0);
+          node.step({ type: step.type, claim }, at(0));
+        } else node.step({ ...acquire(number + 1), ...step }, at(0));
+        const claims = node.claims();
+        const isFree = claims.map((claim, index) =>
+          claims.slice(0, index).every((older) => !conflicts(older.resources, claim.resources)),
+        );
+        expect(claims.map(({ state }) => state === 'held')).toEqual(isFree);
+      }
+    }),
+  );
+});
+
+test('a lock stays cached for `linger` after its last release', () => {
+  const node = loneNode();
+  const rounds = [0, 99, 198, 298].map((ms) =>
+    use(node, { ...acquire(ms, 'x'), lingerMs: 100 }, ms),
+  );
+  expect(rounds).toEqual([1, 1, 1, 2]);
+});
+
+test('a cached shared lock without tokens is replaced by one new round', () => {
+  const node = loneNode();
+  const resources = [{ name: 'x', mode: 'shared' }] as const;
+  for (let id = 1; id < 100; id++) use(node, { ...acquire(id), resources, lingerMs: 100 });
+  expect(node.sizes).toMatchObject({ rounds: 1, entries: 1 });
+});
+
+test('at `claimsMax`, the cached lock that would expire first makes room', () => {
+  const node = loneNode({ ...defaultLimits, claimsMax: 2 });
+  use(node, { ...acquire(1, 'x'), lingerMs: Infinity });
+  use(node, { ...acquire(2, 'y'), lingerMs: 100 });
+  expect(['z', 'x', 'y'].map((name, id) => use(node, acquire(id + 3, name)))).toEqual([3, 1, 4]);
+});
