@@ -29,3 +29,7 @@ export type LeaderWord = LeaderReport;
 export type LookSnapshot = QuerySnapshot;
 /** @deprecated Use {@link RoundsSnapshot}. */
 export type RoundTableSnapshot = RoundsSnapshot;
+/** @deprecated Use {@link LastAnswer}. */
+export type Said = Exclude<LastAnswer, 'voted-after'>;
+/** @deprecated Use {@link SetBackSnapshot}. */
+export type WitnessesSnapshot = SetBackSnapshot;

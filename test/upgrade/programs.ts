@@ -6,6 +6,7 @@
 
 import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import ts from 'typescript';
 import { projectRoot } from '../project-root.ts';
 import { compilerFile, run } from './released.ts';
 
@@ -68,6 +69,13 @@ function writeExports(folder: string): void {
     const program = `export { ${exportsIn(folder, list).join(', ')} } from '${module}';`;
     writeFileSync(join(folder, 'exports', list.replace('.txt', '.ts')), program);
   }
+  const core = join(folder, '../src/protocol/index.ts');
+  const compiled = ts.createProgram([core], { noLib: true, types: [] });
+  const checker = compiled.getTypeChecker();
+  const module = checker.getSymbolAtLocation(compiled.getSourceFile(core) as ts.SourceFile);
+  const names = checker.getExportsOfModule(module as ts.Symbol).map(({ name }) => name);
+  const program = `export { ${names.join(', ')} } from 'lockmesh/protocol';`;
+  writeFileSync(join(folder, 'exports/protocol.ts'), program);
 }
 
 /** Writes a program that compiles only if today's exports can replace the released ones. */
