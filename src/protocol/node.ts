@@ -35,6 +35,7 @@ import type { Now } from './model/now.ts';
 import type { NodeOptions } from './model/options.ts';
 import type { Output, VoterState } from './model/output.ts';
 import { mustGiveWay, type Precedence } from './model/precedence.ts';
+import { holdersAhead } from './voter/answers.ts';
 import { Recovery, type RecoverySnapshot } from './voter/recovery.ts';
 import type { Sender } from './voter/sessions.ts';
 import { Voter, type VoterSnapshot } from './voter/voter.ts';
@@ -121,8 +122,8 @@ export class Node {
       emit: (output) => this.#outputs.push(output),
       stateOf: (voter) => this.#stateOf(voter),
       holdersAhead: (round) => {
-        const entry = this.#voter.entryOf(this.#self, round);
-        return entry === undefined ? [] : this.#voter.holdersAhead(entry, this.#at.now);
+        const entry = this.#voter.sessions.entryOf(this.#self, round);
+        return entry === undefined ? [] : holdersAhead(entry, this.#at.now);
       },
     };
     this.#links = new Links(host, (peer) => this.#onUnlinked(peer));
@@ -211,14 +212,14 @@ export class Node {
   get sizes(): NodeSizes {
     const { claims, leaders, rounds } = this.#coordinator;
     return {
-      entries: this.#voter.size,
-      tracked: this.#voter.trackedCount,
-      sessions: this.#voter.sessionCount,
+      entries: this.#voter.table.size,
+      tracked: this.#voter.table.ended.used,
+      sessions: this.#voter.sessions.count,
       rounds: claims.size,
       endings: rounds.endings.known.size,
       awaiting: rounds.endings.awaited.size,
       elections: leaders.size,
-      observed: this.#voter.observedCount,
+      observed: this.#voter.observers.size,
     };
   }
 
@@ -275,12 +276,12 @@ export class Node {
     const { echo, messages } = frame;
     const [first] = messages;
     const index = this.#options.voters.indexOf(peer);
-    if (this.#isVoter) this.#voter.renew(link, this.#at.now);
+    if (this.#isVoter) this.#voter.sessions.renew(link, this.#at.now);
     // HELLO comes before the echo, because it names the session that the echo renews.
     if (first?.type === 'hello') this.#onHello(link, first);
     else if (index >= 0 && this.#recovery !== null) {
       const clocks = { ...this.#at, peer, recovering: link.recovering, echo, clock: this.#clock };
-      this.#recovery.hear(clocks, this.#at.now);
+      this.#recovery.onFrame(clocks, this.#at.now);
     }
     if (index >= 0) this.#coordinator.rounds.onEcho(index, echo);
     this.#coordinator.decideChanged();
@@ -372,7 +373,7 @@ export class Node {
 
   #onUnlinked(peer: PeerId): void {
     this.#statesChanged = true;
-    this.#voter.forgetObserver(peer);
+    this.#voter.observers.forget(peer);
     if (this.#options.voters.includes(peer)) this.#coordinator.onUnlinked(peer);
   }
 

@@ -46,7 +46,7 @@ export class VoterRig {
 
   /** The rounds that the voter keeps. */
   get kept(): number[] {
-    return [...this.voter.entries()].map(({ round }) => round);
+    return [...this.voter.sessions.entries()].map(({ round }) => round);
   }
 
   /** The round of each answer of this type, in order. */
@@ -62,12 +62,14 @@ export class VoterRig {
     const from = senderOf(peer);
     this.#senders.set(round, from);
     this.voter.onPrepare(from, prepareOf(round, terms), now);
-    const entry = this.voter.entryOf(from, roundNumber(round));
+    const entry = this.voter.sessions.entryOf(from, roundNumber(round));
     if (entry !== undefined) this.#countLooks(entry);
   }
 
   entry(round: number): Entry {
-    return this.voter.entryOf(this.#from(round), roundNumber(round)) ?? assert.fail('no entry');
+    return (
+      this.voter.sessions.entryOf(this.#from(round), roundNumber(round)) ?? assert.fail('no entry')
+    );
   }
 
   commit(number: number): void {

@@ -20,7 +20,7 @@ function voterWith(rounds: readonly number[]): Voter {
 }
 
 function keptBy(voter: Voter): readonly number[] {
-  return [...voter.entries()].map(({ round }) => round).sort((one, other) => one - other);
+  return [...voter.sessions.entries()].map(({ round }) => round).sort((one, other) => one - other);
 }
 
 afterEach(() => {

@@ -30,9 +30,9 @@ test('a bounded hold is kept until it is over by the slowest clock that a holder
   rig.ask(1, { committed: true, maxHoldMs });
   const heldMs = maxHoldMs / (1 - maxClockDrift);
   rig.voter.expire(timeMs(now + heldMs));
-  expect(rig.voter.size).toBe(1);
+  expect(rig.voter.table.size).toBe(1);
   rig.voter.expire(timeMs(now + heldMs + 100));
-  expect(rig.voter.size).toBe(0);
+  expect(rig.voter.table.size).toBe(0);
 });
 
 describe('a full voter', () => {

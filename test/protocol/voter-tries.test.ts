@@ -10,7 +10,7 @@ import { VoterRig } from '../harness/voter-rig.ts';
 
 /** Tries that wait for a held round, and whose coordinators have not been told. */
 function untold({ voter }: VoterRig): Entry[] {
-  return [...voter.entries()].filter((entry) => {
+  return [...voter.sessions.entries()].filter((entry) => {
     const isOpen =
       entry.patience === 'try' && entry.committedAt === null && !wasSent(entry, notice.refuse);
     return isOpen && new WaitGraph().waitsForHolder(entry);
@@ -50,7 +50,7 @@ function take(rig: VoterRig, step: Step): void {
     rig.ask(rig.next, { ...step, type: 'prepare' });
     return;
   }
-  const entries = [...rig.voter.entries()];
+  const entries = [...rig.voter.sessions.entries()];
   const entry = entries[step.place % Math.max(1, entries.length)];
   if (entry === undefined) return;
   if (step.type === 'commit') rig.commit(entry.round);

@@ -106,7 +106,7 @@ class Pair {
   #takeFor(entry: NaiveEntry, step: Extract<Step, { place: number }>): void {
     const from = senderOf(entry.peer);
     const { round } = entry;
-    const kept = [...this.voter.entries()].find(({ id }) => id === entry.id);
+    const kept = [...this.voter.sessions.entries()].find(({ id }) => id === entry.id);
     switch (step.type) {
       case 'raise':
         entry.token = stamp(entry.token + step.by);
@@ -182,7 +182,7 @@ class Pair {
 
   /** Whether the owners know what they should; plainly asserted, since it is asked so often. */
   check(): void {
-    assert.equal(this.voter.size, this.naive.entries.length);
+    assert.equal(this.voter.table.size, this.naive.entries.length);
     for (const entry of this.naive.entries) {
       const answer = this.naive.answerTo(entry);
       const said = this.said.get(entry.id);
@@ -196,7 +196,7 @@ class Pair {
       if (answer.floorMin >= entry.token) assert.ok(said.floor >= answer.floorMin);
       assert.ok(said.floor <= answer.floorMax, `${said.floor} <= ${answer.floorMax}`);
     }
-    const kept = new Map([...this.voter.entries()].map((entry) => [entry.id, entry]));
+    const kept = new Map([...this.voter.sessions.entries()].map((entry) => [entry.id, entry]));
     for (const entry of this.naive.entries) {
       const { id, inquired } = entry;
       const actual = kept.get(id) ?? assert.fail(id);

@@ -116,7 +116,7 @@ export class Recovery {
   }
 
   /** Counts the frame of another voter, if it was sent after the lease (rule 7.6). */
-  hear({ peer, recovering, echo, lease, wall, clock }: FrameClocks, now: TimeMs): void {
+  onFrame({ peer, recovering, echo, lease, wall, clock }: FrameClocks, now: TimeMs): void {
     if (this.#state.setBack === null || now < this.#state.endsAt) return;
     let { from, needed, received, since } = this.#state.setBack;
     if (stampAt(wall) >= from) {

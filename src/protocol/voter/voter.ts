@@ -12,20 +12,11 @@
 
 import { assert } from '../model/assert.ts';
 import { greater, noStamp } from '../model/clock.ts';
-import {
-  later,
-  type PeerId,
-  type RoundNumber,
-  type SessionNumber,
-  type Stamp,
-  type TimeMs,
-  timeMs,
-} from '../model/ids.ts';
+import { later, type SessionNumber, type Stamp, type TimeMs, timeMs } from '../model/ids.ts';
 import { leadSlackMs } from '../model/lease-clock.ts';
 import type {
   Abort,
   Commit,
-  Holder,
   Hop,
   Live,
   Look,
@@ -71,11 +62,11 @@ const noSenders: readonly Sender[] = Object.freeze([]);
 export class Voter {
   /** Nothing expires before this time. `expire` updates it; a renewal does not. */
   expiryAt: TimeMs = timeMs(Number.POSITIVE_INFINITY);
+  readonly table: QueueTable;
+  readonly sessions: Sessions;
+  readonly observers: Observers;
   readonly #options: NodeOptions;
   readonly #post: Post;
-  readonly #table: QueueTable;
-  readonly #sessions: Sessions;
-  readonly #observers: Observers;
   readonly #answers: Answers;
   readonly #notices: Notices;
   /** When each committed entry with `maxHold` expires (rule 6.6). */
@@ -86,11 +77,11 @@ export class Voter {
   constructor(options: NodeOptions, post: Post) {
     this.#options = options;
     this.#post = post;
-    this.#table = new QueueTable(options.limits);
-    this.#sessions = new Sessions(options.leaseMs);
-    this.#observers = new Observers(options.limits.electionsMax, post);
+    this.table = new QueueTable(options.limits);
+    this.sessions = new Sessions(options.leaseMs);
+    this.observers = new Observers(options.limits.electionsMax, post);
     const drop = (entry: Entry): readonly Entry[] => this.#end(entry, null);
-    this.#answers = new Answers(options, this.#table, { post, drop });
+    this.#answers = new Answers(options, this.table, { post, drop });
     this.#notices = new Notices(post, this.#answers);
   }
 
@@ -98,57 +89,25 @@ export class Voter {
     return this.#answers.mark.asked;
   }
 
-  get size(): number {
-    return this.#table.size;
-  }
-
-  get trackedCount(): number {
-    return this.#table.ended.used;
-  }
-
-  get sessionCount(): number {
-    return this.#sessions.count;
-  }
-
-  get observedCount(): number {
-    return this.#observers.size;
-  }
-
-  entries(): IterableIterator<Entry> {
-    return this.#sessions.entries();
-  }
-
-  entryOf(from: Sender, round: RoundNumber): Entry | undefined {
-    return this.#sessions.entryOf(from, round);
-  }
-
-  holdersAhead(entry: Entry, now: TimeMs): Holder[] {
-    return holdersAhead(entry, now);
-  }
-
   /** Opens or renews the session of a linked peer (rule 6.1). */
   openSession(from: Sender, expiresAt: TimeMs): SessionNumber {
     this.#expireBy(expiresAt);
-    return this.#sessions.open(from, expiresAt);
-  }
-
-  renew(from: Sender, now: TimeMs): void {
-    this.#sessions.renew(from, now);
+    return this.sessions.open(from, expiresAt);
   }
 
   /** Ends the expired sessions and holds. Returns the peers of those sessions (rules 4.6, 6.3). */
   expire(now: TimeMs): readonly Sender[] {
     if (now < this.expiryAt) return noSenders;
-    const { senders, entries } = this.#sessions.takeExpired(now);
+    const { senders, entries } = this.sessions.takeExpired(now);
     for (const [held, deadline] of this.#holdDeadlines) {
-      if (deadline > now || entries.includes(held)) continue;
-      this.#sessions.entriesOf(held).delete(held.round);
+      if (deadline > now || this.sessions.entryOf(held, held.round) !== held) continue;
+      this.sessions.entriesOf(held).delete(held.round);
       entries.push(held);
     }
     for (const entry of this.#unrecorded) {
       if (entry.recordedBy !== null && entry.recordedBy <= now) this.#startSteal(entry);
     }
-    for (const entry of entries) this.#observers.onEnd(entry, null);
+    for (const entry of entries) this.observers.onEnd(entry, null);
     const behind = entries.map((entry) => this.#remove(entry, entry.token));
     for (const others of behind) outdateVotes(others);
     for (const others of behind) this.#answers.review(others, noStamp, now);
@@ -158,20 +117,20 @@ export class Voter {
 
   /** Rule 4.1. */
   onPrepare(from: Sender, message: Prepare, now: TimeMs): void {
-    const known = this.#sessions.entriesOf(from).get(message.round);
+    const known = this.sessions.entriesOf(from).get(message.round);
     if (known !== undefined) {
       this.#prepareAgain(known, message, now);
       return;
     }
     const entry = new Entry(from, this.#allowed(message));
     if (!message.committed && !this.#makeRoom(entry, now)) {
-      this.#table.add(entry);
+      this.table.add(entry);
       this.#turnAway(entry, now);
-      this.#table.remove(entry, null);
+      this.table.remove(entry, null);
       return;
     }
-    this.#sessions.add(entry);
-    this.#table.add(entry);
+    this.sessions.add(entry);
+    this.table.add(entry);
     this.#notices.inquireAhead(entry);
     if (message.committed) this.#commit(entry, now);
     else this.#answers.refuseBehind(entry, now);
@@ -183,9 +142,9 @@ export class Voter {
 
   /** Rule 4.4. Ignores a YIELD for an earlier generation, or for a committed round. */
   onYield(from: Sender, { round, generation }: Yield, now: TimeMs): void {
-    const entry = this.#sessions.entriesOf(from).get(round);
+    const entry = this.sessions.entriesOf(from).get(round);
     if (entry === undefined || entry.generation !== generation || isCommitted(entry)) return;
-    const behind = this.#table.unrank(entry);
+    const behind = this.table.unrank(entry);
     entry.answer = 'nothing';
     entry.notices &= ~(notice.inquire | notice.revoke);
     outdateVotes(behind);
@@ -199,7 +158,7 @@ export class Voter {
 
   /** Rule 4.5. */
   onCommit(from: Sender, { round, token }: Commit, now: TimeMs): void {
-    const entry = this.#sessions.entriesOf(from).get(round);
+    const entry = this.sessions.entriesOf(from).get(round);
     if (entry === undefined) return;
     if (token > entry.token) {
       entry.token = token;
@@ -217,7 +176,7 @@ export class Voter {
 
   /** Rule 4.6. An aborted round was never granted, so it raises no floor. */
   onEnd(from: Sender, message: Release | Abort, now: TimeMs): void {
-    const entry = this.#sessions.entriesOf(from).get(message.round);
+    const entry = this.sessions.entriesOf(from).get(message.round);
     if (entry === undefined) return;
     const token = message.type === 'release' ? greater(entry.token, message.token) : null;
     this.#answers.review(this.#end(entry, token), token ?? noStamp, now);
@@ -226,7 +185,7 @@ export class Voter {
   /** Rule 4.6. A round that LIVE omits has ended, and may have been held. */
   onLive(from: Sender, { first, last, rounds }: Live, now: TimeMs): void {
     const live = new Set(rounds);
-    for (const entry of this.#sessions.entriesBetween(from, first, last)) {
+    for (const entry of this.sessions.entriesBetween(from, first, last)) {
       if (live.has(entry.round)) continue;
       const behind = this.#end(entry, entry.token);
       outdateVotes(behind);
@@ -237,23 +196,20 @@ export class Voter {
   /** Rule 10.5. */
   onLook(from: Sender, asked: Look, now: TimeMs): void {
     const { name } = asked;
-    const entries = name === null ? this.entries() : (this.#table.queues.get(name)?.items() ?? []);
+    const entries =
+      name === null ? this.sessions.entries() : (this.table.queues.get(name)?.items() ?? []);
     for (const view of viewsOf(entries, asked, now)) this.#post(from, view);
   }
 
   /** Rule 8.7. */
   onObserve(from: Sender, { name, isOn }: Observe): void {
-    if (isOn) this.#observers.observe(from, name);
-    else this.#observers.unobserve(from, name);
-  }
-
-  forgetObserver(peer: PeerId): void {
-    this.#observers.forget(peer);
+    if (isOn) this.observers.observe(from, name);
+    else this.observers.unobserve(from, name);
   }
 
   /** Rule 9.2. Forwards a deadlock probe to the rounds that block this round. */
   onProbe(from: Sender, { type: _, round, ...probe }: Probe): void {
-    const entry = this.#sessions.entryOf(from, round);
+    const entry = this.sessions.entryOf(from, round);
     if (entry === undefined || isCommitted(entry)) return;
     const { replicas, voters } = this.#options;
     // The second lap follows only the path that the first lap found (rule 9.4).
@@ -277,9 +233,9 @@ export class Voter {
   leaveRecovery(floor: Stamp, now: TimeMs): void {
     assert(this.#answers.recovering, 'recovery is left once');
     this.#answers.recovering = false;
-    this.#table.leastFloor = floor;
+    this.table.leastFloor = floor;
     this.#answers.mark.startFrom(floor);
-    for (const entry of inListOrder([...this.entries()])) {
+    for (const entry of inListOrder([...this.sessions.entries()])) {
       this.#answers.update(entry, now);
       this.#answers.watchTry(entry);
     }
@@ -310,7 +266,7 @@ export class Voter {
 
   /** Rule 8.9. The entries behind that no longer conflict get new votes. */
   #downgrade(entry: Entry, now: TimeMs): void {
-    const behind = this.#table.share(entry);
+    const behind = this.table.share(entry);
     outdateVotes(behind.filter(({ resources }) => !conflicts(resources, entry.resources)));
     this.#answers.review(behind, noStamp, now);
   }
@@ -320,10 +276,10 @@ export class Voter {
     if (isCommitted(entry)) return false;
     entry.committedAt = now;
     this.#answers.unwatchTry(entry);
-    this.#observers.onCommit(entry);
+    this.observers.onCommit(entry);
     this.#limitHold(entry);
     const isUnvoted = !isRanked(entry);
-    if (isUnvoted) this.#table.rank(entry);
+    if (isUnvoted) this.table.rank(entry);
     // A REVOKE for the undecided round does not end the held lock, so another is needed.
     entry.notices &= ~notice.revoke;
     this.#notices.notifyHolder(entry, now);
@@ -362,8 +318,8 @@ export class Voter {
 
   /** Ends a round, with its last token if it may have been held. Returns the entries behind. */
   #end(entry: Entry, token: Stamp | null): readonly Entry[] {
-    this.#sessions.entriesOf(entry).delete(entry.round);
-    this.#observers.onEnd(entry, token);
+    this.sessions.entriesOf(entry).delete(entry.round);
+    this.observers.onEnd(entry, token);
     return this.#remove(entry, token);
   }
 
@@ -372,7 +328,7 @@ export class Voter {
     this.#holdDeadlines.delete(entry);
     this.#unrecorded.delete(entry);
     this.#answers.uncovered.delete(entry);
-    return this.#table.remove(entry, token);
+    return this.table.remove(entry, token);
   }
 
   /**
@@ -381,11 +337,11 @@ export class Voter {
    */
   #makeRoom(entry: Entry, now: TimeMs): boolean {
     const { entriesMax, waitersMax } = this.#options.limits;
-    const { size } = this.#table;
+    const { size } = this.table;
     if (size >= entriesMax) return false;
     if (size < waitersMax || isStealing(entry)) return true;
     const full = entry.resources.flatMap(({ name }) => {
-      const queue = this.#table.queues.get(name);
+      const queue = this.table.queues.get(name);
       return queue?.last && queue.size >= waitersMax ? queue.last.item : [];
     });
     if (full.some((last) => isRanked(last) || !isBefore(entry, last))) return false;
@@ -408,36 +364,38 @@ export class Voter {
   }
 
   #resetExpiry(): void {
-    this.expiryAt = this.#sessions.firstExpiry();
+    this.expiryAt = this.sessions.firstExpiry();
     for (const deadline of this.#holdDeadlines.values()) this.#expireBy(deadline);
     for (const { recordedBy } of this.#unrecorded) this.#expireBy(recordedBy);
   }
 
   snapshot(now: TimeMs): VoterSnapshot {
-    const entries = inListOrder([...this.entries()]).map((entry) => entry.snapshot(now));
+    const entries = inListOrder([...this.sessions.entries()]).map((entry) => entry.snapshot(now));
     return {
-      sessions: this.#sessions.snapshot(now),
-      table: { entries, ...this.#table.snapshot() },
+      sessions: this.sessions.snapshot(now),
+      table: { entries, ...this.table.snapshot() },
       mark: this.#answers.mark.snapshot(),
-      observers: this.#observers.snapshot(),
+      observers: this.observers.snapshot(),
       recovering: this.#answers.recovering,
     };
   }
 
   restore(snapshot: VoterSnapshot, now: TimeMs): void {
-    this.#sessions.restore(snapshot.sessions, now);
+    this.sessions.restore(snapshot.sessions, now);
     this.#answers.recovering = snapshot.recovering;
     const entries = snapshot.table.entries.map((saved) => Entry.restore(saved, now));
-    this.#table.restore(snapshot.table, entries);
+    this.table.restore(snapshot.table, entries);
     for (const entry of entries) {
-      this.#sessions.add(entry);
+      this.sessions.add(entry);
       if (isCommitted(entry)) this.#limitHold(entry);
       else if (!wasSent(entry, notice.refuse)) this.#answers.watchTry(entry);
       if (entry.answer === 'queued') this.#answers.uncovered.add(entry);
       if (entry.recordedBy !== null) this.#delaySteal(entry, now);
     }
     this.#answers.mark.restore(snapshot.mark);
-    this.#observers.restore(snapshot.observers, (owner, round) => this.entryOf(owner, round));
+    this.observers.restore(snapshot.observers, (owner, round) =>
+      this.sessions.entryOf(owner, round),
+    );
     this.#resetExpiry();
   }
 }
