@@ -12,8 +12,8 @@ import type {
   WatchedStep,
 } from '../runtime/runtime.ts';
 
-/** The version of the record format. Readers reject other versions. */
-export const traceVersion = 1;
+/** Raise this if the format changes, or if the core answers an input in another way. */
+export const traceVersion = 2;
 
 export interface TraceSink {
   /** Receives the errors of the sink. The code that runs the peer sets it. */

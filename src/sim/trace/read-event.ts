@@ -201,7 +201,13 @@ export function readEvent(value: unknown): RecordedEvent {
     return { ...head, type, error, input: field('input', nullable(input)) };
   }
   const version = field('version', whole());
-  if (version !== traceVersion) return read.reject('version', String(traceVersion), version);
+  if (version !== traceVersion) {
+    const reader =
+      version === 1 ? 'the lockmesh that wrote it (7da2199 to 8969fbd)' : 'a later lockmesh';
+    throw new read.InvalidValue(
+      `version must be ${traceVersion}, received ${version}. Read this trace with ${reader}`,
+    );
+  }
   const options = field('options', readOptions);
   if (options.id === head.peer && options.incarnation === head.incarnation) {
     return { ...head, type, version, options };

@@ -146,6 +146,11 @@ describe('what is no trace', () => {
     expect(reading).toThrow(message);
   });
 
+  test('may be of an earlier version: the error names the commits that read it', () => {
+    const text = start().replace('"version":2', '"version":1');
+    expect(() => readTrace(text)).toThrow(/received 1\. Read this trace with .*7da2199/);
+  });
+
   test('is refused also deep in a frame', () => {
     const text = formatTrace(trace).replace(
       '"type":"vote","round":1,',
