@@ -40,12 +40,6 @@ const outside = sourcesIn('examples', 'bench');
 const tests = sourcesIn('test');
 const everything: readonly Source[] = [...src, ...outside, ...tests];
 
-/** Files over the limit of lines, each with the reason why it is still one thing. */
-const longFiles: ReadonlyMap<string, string> = new Map([
-  ['src/protocol/coordinator/coordinator.ts', 'one machine: its moves are read together'],
-  ['src/protocol/node.ts', 'the one place where inputs, rules and outputs meet'],
-]);
-
 const none: readonly string[] = [];
 
 describe('src', () => {
@@ -97,8 +91,8 @@ describe('budgets', () => {
     expect(matches(everything, /(?<=^.{100}).+/)).toEqual(none);
   });
 
-  test('a file has at most 500 lines, unless it says here why', () => {
-    expect(longOnes(everything, 500)).toEqual([...longFiles.keys()].toSorted());
+  test('a file has at most 500 lines', () => {
+    expect(longOnes(everything, 500)).toEqual(none);
   });
 
   test('a function has at most 70 lines', () => {

@@ -37,7 +37,7 @@ export interface Round {
   span: number;
   /** How many of the tokens have been granted. */
   given: number;
-  /** Whether voters must report waiters, because the lock may be cached or is watched (8.3, 8.6). */
+  /** Whether voters must report waiters: the lock may be cached or is watched (8.3, 8.6). */
   wantsContended: boolean;
   /** Whether a waiter is known. Then the lock is not cached. */
   isContended: boolean;

@@ -62,7 +62,7 @@ export interface RoundsSnapshot {
   readonly unanswered: UnansweredSnapshot;
 }
 
-/** The span grows by this factor when its tokens are used up, to one millisecond of stamps (8.1). */
+/** A used-up span grows by this factor, up to one millisecond of stamps (rule 8.1). */
 const spanGrowth = 16;
 const spanMax = 4_096;
 
