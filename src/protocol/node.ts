@@ -15,7 +15,7 @@ import {
 } from './coordinator/coordinator.ts';
 import type { Host } from './coordinator/host.ts';
 import type { Link } from './links/link.ts';
-import { Links, type LinksSnapshot } from './links/links.ts';
+import { type LinksSnapshot, LinkTable } from './links/link-table.ts';
 import { greater, HybridClock, noStamp, stampAt } from './model/clock.ts';
 import { Groups } from './model/groups.ts';
 import {
@@ -90,7 +90,7 @@ export class Node {
   readonly #at: { -readonly [Clock in keyof Now]: Now[Clock] };
   /** The total time in which this peer could not receive messages (rule 5.7). */
   #deafMs = 0;
-  readonly #links: Links;
+  readonly #links: LinkTable;
   readonly #coordinator: Coordinator;
   readonly #voter: Voter;
   /** `null` after recovery, and for a member. */
@@ -126,7 +126,7 @@ export class Node {
         return entry === undefined ? [] : holdersAhead(entry, this.#at.now);
       },
     };
-    this.#links = new Links(host, (peer) => this.#onUnlinked(peer));
+    this.#links = new LinkTable(host, (peer) => this.#onUnlinked(peer));
     this.#coordinator = new Coordinator(host);
     // Another incarnation would take the voter's answer for one to its own round (rule 4.9).
     this.#voter = new Voter(options, (to, message) => {
@@ -285,20 +285,13 @@ export class Node {
     }
     if (index >= 0) this.#coordinator.rounds.onEcho(index, echo);
     this.#coordinator.decideChanged();
-    this.#receive(link, messages);
+    for (const message of messages) this.#route(link, message);
     this.#links.echo(link);
-  }
-
-  #receive(from: Sender, messages: readonly Message[]): void {
-    for (const message of messages) {
-      this.#route(from, message);
-      this.#coordinator.decideChanged();
-    }
   }
 
   /** Each message may add more to the list. */
   #receiveOwn(): void {
-    this.#receive(this.#self, this.#local);
+    for (const message of this.#local) this.#route(this.#self, message);
     while (this.#local.length > 0) this.#local.pop();
   }
 
@@ -313,8 +306,9 @@ export class Node {
       case 'release':
       case 'abort':
         voter?.onEnd(from, message, now);
-        if (from !== this.#self) this.#coordinator.onEnded(from, message);
-        return;
+        if (from === this.#self) return;
+        this.#coordinator.onEnded(from, message);
+        return this.#coordinator.decideChanged();
       case 'yield':
         return voter?.onYield(from, message, now);
       case 'live':
@@ -337,7 +331,8 @@ export class Node {
       case 'hello':
         return;
       default:
-        return this.#coordinator.onVoterMessage(from.peer, message);
+        this.#coordinator.onVoterMessage(from.peer, message);
+        return this.#coordinator.decideChanged();
     }
   }
 
@@ -357,10 +352,10 @@ export class Node {
     this.#statesChanged = true;
     if (this.#options.voters.includes(peer)) {
       // If this voter gives way, voters that start later must wait too (rule 7.7).
-      const isSettled = recovering && !this.#recovery?.givesWay;
+      const mustSendSettled = recovering && !this.#recovery?.givesWay;
       // SETTLED comes after all rounds (rule 3.4).
       this.#coordinator.onLinked(peer, { incarnation, session });
-      if (isSettled) this.#links.post(peer, { type: 'settled', incarnation });
+      if (mustSendSettled) this.#links.post(peer, { type: 'settled', incarnation });
     }
     if (link.sentRecovering && !this.#recovery) this.#links.post(peer, { type: 'recovered' });
   }

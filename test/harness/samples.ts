@@ -80,7 +80,7 @@ export function roundOf(number: number, changes: Partial<Round> = {}): Round {
     span: 1,
     given: 0,
     value: null,
-    wantsContended: false,
+    asksForWaiters: false,
     isContended: false,
     replies: [],
     phase: { state: 'undecided' },

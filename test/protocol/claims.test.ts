@@ -72,3 +72,13 @@ test('at `claimsMax`, the cached lock that would expire first makes room', () =>
   use(node, { ...acquire(2, 'y'), lingerMs: 100 });
   expect(['z', 'x', 'y'].map((name, id) => use(node, acquire(id + 3, name)))).toEqual([3, 1, 4]);
 });
+
+test('a follower does not count the followers ahead that have given up', () => {
+  const node = loneNode();
+  for (let id = 1; id <= 20; id++) {
+    node.step({ ...acquire(id, 'x'), lingerMs: 100, timeoutMs: id === 10 ? 5 : Infinity }, at(0));
+  }
+  for (let id = 3; id < 10; id++) node.step({ type: 'release', claim: claimId(id) }, at(0));
+  const outputs = node.step({ type: 'wake' }, at(5));
+  expect(outputs).toMatchObject([{ claim: 10, failure: { standing: { ahead: 2 } } }]);
+});

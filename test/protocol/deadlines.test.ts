@@ -31,3 +31,12 @@ test('ended items do not pile up behind a pending one', () => {
   expect(deadlines.size).toBeLessThan(1_100);
   expect([1, 2, 3].map(() => deadlines.takeDue(Infinity))).toEqual([0, 10_000, 20_000]);
 });
+
+test('ended items are dropped although no further item is added', () => {
+  let isOver = false;
+  const deadlines = new Deadlines<number>((item) => item === 0 || !isOver);
+  for (let item = 0; item < 5_000; item++) deadlines.add(item, item);
+  isOver = true;
+  for (let step = 0; step < 7_000; step++) deadlines.nextAt();
+  expect(deadlines.size).toBe(1);
+});

@@ -16,7 +16,7 @@ export class Deadlines<Item> {
   readonly #isPending: (item: Item) => boolean;
   #heap: Deadline<Item>[] = [];
   #lastOrder = 0;
-  #sweepSize = sweepMin;
+  #callsUntilSweep = 0;
 
   /** @param isPending once it is false for an item, it must stay false */
   constructor(isPending: (item: Item) => boolean) {
@@ -30,6 +30,7 @@ export class Deadlines<Item> {
 
   /** The earliest deadline; Infinity if there is none. */
   nextAt(): number {
+    this.#sweep();
     return this.#first()?.at ?? Infinity;
   }
 
@@ -42,11 +43,7 @@ export class Deadlines<Item> {
   }
 
   add(at: number, item: Item): void {
-    if (this.#heap.length >= this.#sweepSize) {
-      // A sorted array is a heap.
-      this.#heap = this.#heap.filter((other) => this.#isPending(other.item)).sort(compare);
-      this.#sweepSize = 2 * this.#heap.length + sweepMin;
-    }
+    this.#sweep();
     const heap = this.#heap;
     const added = { at, order: ++this.#lastOrder, item };
     let index = heap.length;
@@ -56,6 +53,15 @@ export class Deadlines<Item> {
       heap[index] = parent;
     }
     heap[index] = added;
+  }
+
+  /** Drops the items that wait behind a pending one. Each call pays for about one item. */
+  #sweep(): void {
+    if (this.#heap.length < sweepMin || --this.#callsUntilSweep > 0) return;
+    const pending = this.#heap.filter(({ item }) => this.#isPending(item));
+    // A sorted array is a heap.
+    if (2 * pending.length < this.#heap.length) this.#heap = pending.sort(compare);
+    this.#callsUntilSweep = this.#heap.length;
   }
 
   #first(): Deadline<Item> | undefined {

@@ -1,7 +1,7 @@
 /**
  * A claim: what one call has asked for. Voters know only its round.
  *
- *     no-quorum ─▶ following, deferred ─▶ asking ─▶ held ─▶ cached ─▶ ended
+ *     parked ─▶ following, deferred ─▶ asking ─▶ held ─▶ cached ─▶ ended
  *
  * A claim may skip states, and never returns to an earlier one.
  */
@@ -15,7 +15,7 @@ import type { Round } from './round.ts';
 
 export type ClaimState =
   /** This peer has not yet seen a quorum for the names. The claim is in no queue (rule 5.1). */
-  | 'no-quorum'
+  | 'parked'
   /** The claim waits to take over the round of the claim ahead (rule 8.5). */
   | 'following'
   /** The claim steals, and lets an older claim of this peer be granted first (rule 8.8). */
@@ -46,7 +46,7 @@ export interface ClaimData {
   /** The locks that the caller holds while this claim waits (rule 9.1). */
   readonly holding: readonly ClaimId[];
   /** The attempt of the next deadlock probe, and its time. */
-  probes: number;
+  nextAttempt: number;
   probeAt: TimeMs;
 }
 
@@ -55,8 +55,8 @@ export interface Claim extends ClaimData {
   round: Round | null;
   /** The claim's place on one of its names. The other places are its siblings. */
   place: Place<Claim> | null;
-  /** `null` unless the claim follows. Each follower's index is one more than that of the last. */
-  follows: { readonly line: Line; readonly index: number } | null;
+  /** `null` unless the claim follows. */
+  follows: Line | null;
 }
 
 /** What the followers of one round share. They are at the end of their queues, behind `head`. */

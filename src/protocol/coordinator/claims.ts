@@ -55,7 +55,7 @@ export class Claims {
   readonly #byId = new Table<ClaimId, Claim>();
   readonly #queues = new ClaimQueues();
   readonly #timeouts = new Deadlines<Claim>(isWaiting);
-  /** By the time listened (rule 5.7). */
+  /** These deadlines leave out the pauses of this process (rule 5.7). */
   readonly #tryTimeouts = new Deadlines<Claim>(isWaiting);
   readonly #cache = new Deadlines<Claim>(({ state }) => state === 'cached');
   #deferred: Claim[] = [];
@@ -106,7 +106,7 @@ export class Claims {
     if (cached !== undefined && hasTokenLeft(cached)) {
       const claim = this.#create(request, cached.number);
       this.#queues.add(claim);
-      return this.#handOver(cached, claim);
+      return this.#reuseRound(cached, claim);
     }
     const { claimsMax } = this.#host.options.limits;
     const dropped = cached ?? (this.size < claimsMax ? undefined : this.#cache.takeDue(Infinity));
@@ -123,12 +123,12 @@ export class Claims {
     const { at, options } = this.#host;
     const { patience, timeoutMs } = request;
     const isTry = patience === 'try';
-    const probes = this.deadlocks.firstAttempt(request);
+    const nextAttempt = this.deadlocks.firstAttempt(request);
     const claim: Claim = {
       request,
       resources: request.resources,
       number,
-      state: 'no-quorum',
+      state: 'parked',
       order: 0,
       deadline: isTry
         ? later(at.listened, Math.min(timeoutMs, options.prepareTimeoutMs))
@@ -136,8 +136,8 @@ export class Claims {
       lingerMs: request.maxHoldMs === Infinity && patience !== 'steal' ? request.lingerMs : 0,
       contended: 'unwatched',
       holding: isTry ? noClaims : (request.holding?.filter((id) => this.held(id)) ?? noClaims),
-      probes,
-      probeAt: later(at.now, (probes + 1) * options.deadlockProbeMs),
+      nextAttempt,
+      probeAt: later(at.now, (nextAttempt + 1) * options.deadlockProbeMs),
       round: null,
       place: null,
       follows: null,
@@ -169,7 +169,7 @@ export class Claims {
     }
     // The followers ahead need earlier tickets than this claim (rule 8.5).
     for (let place = claim.place; place !== null; place = place.sibling) {
-      const head = place.previous?.item.follows?.line.head;
+      const head = place.previous?.item.follows?.head;
       if (head !== undefined) for (const follower of followersOf(head)) this.#begin(follower);
     }
     for (const holder of holdersAgainst(claim)) this.contend(holder);
@@ -185,9 +185,9 @@ export class Claims {
 
   /** @returns the claim that has the round */
   #follow(claim: Claim, ahead: Claim): Claim {
-    const { line, index } = ahead.follows ?? { line: { head: ahead, tries: new Set() }, index: 0 };
+    const line = ahead.follows ?? { head: ahead, tries: new Set() };
     claim.state = 'following';
-    claim.follows = { line, index: index + 1 };
+    claim.follows = line;
     if (claim.request.patience === 'try') line.tries.add(claim);
     return line.head;
   }
@@ -197,8 +197,8 @@ export class Claims {
     claim.round = round;
     claim.number = round.number;
     if (claim.follows === null) return;
-    claim.follows.line.head = claim;
-    claim.follows.line.tries.delete(claim);
+    claim.follows.head = claim;
+    claim.follows.tries.delete(claim);
     claim.follows = null;
   }
 
@@ -211,7 +211,7 @@ export class Claims {
   beginDeferred(): void {
     if (this.#deferred.length === 0) return;
     for (const claim of this.#deferred) {
-      if (claim.state !== 'deferred' || hasWaiterAhead(claim, isUnopposed)) continue;
+      if (claim.state !== 'deferred' || hasWaiterAhead(claim, mayBeGrantedSoon)) continue;
       this.#queues.remove(claim);
       this.#begin(claim);
       this.#queues.add(claim);
@@ -251,16 +251,16 @@ export class Claims {
       claim.deadline = later(this.#host.at.now, claim.lingerMs);
       this.#queues.rank(claim);
       this.#cache.add(claim.deadline, claim);
-    } else if (hasTokenLeft(claim)) this.#handOver(claim, next);
+    } else if (hasTokenLeft(claim)) this.#reuseRound(claim, next);
     else this.end(claim, roundOf(claim).span);
   }
 
   /** Grants `next` on the round of a released claim, without a message (rules 8.2, 8.5). */
-  #handOver(released: Claim, next: Claim): void {
+  #reuseRound(released: Claim, next: Claim): void {
     const round = roundOf(released);
     this.#remove(released);
     round.claim = next.request.claim;
-    round.wantsContended = next.lingerMs > 0;
+    round.asksForWaiters = next.lingerMs > 0;
     this.#setRound(next, round);
     this.grant(next);
   }
@@ -279,7 +279,7 @@ export class Claims {
 
   #stopWaiting(claim: Claim): void {
     this.deadlocks.remove(claim);
-    claim.follows?.line.tries.delete(claim);
+    claim.follows?.tries.delete(claim);
     for (const { round } of nextInLine(claim)) if (round !== null) this.#rounds.changed.push(round);
   }
 
@@ -334,8 +334,8 @@ export class Claims {
     const round = roundOf(claim);
     claim.contended = 'watched';
     if (round.isContended || followerOf(claim)) return this.#reportContended(claim);
-    if (round.wantsContended) return;
-    round.wantsContended = true;
+    if (round.asksForWaiters) return;
+    round.asksForWaiters = true;
     this.#rounds.prepare(round);
   }
 
@@ -354,7 +354,7 @@ export class Claims {
     const next = followerOf(claim);
     this.#queues.share(claim);
     claim.lingerMs = 0;
-    round.wantsContended = claim.contended === 'watched';
+    round.asksForWaiters = claim.contended === 'watched';
     // The waiters of other peers may be readers. Voters report those that still conflict.
     round.isContended = next !== undefined || hasRival(claim);
     this.#rounds.share(round);
@@ -376,7 +376,7 @@ export class Claims {
     for (;;) {
       const claim = this.#timeouts.takeDue(at.now) ?? this.#tryTimeouts.takeDue(at.listened);
       if (claim === undefined) return;
-      const { round } = claim.follows?.line.head ?? claim;
+      const { round } = claim.follows?.head ?? claim;
       if (claim.request.patience !== 'try') this.fail(claim, 'timeout');
       else this.fail(claim, round && isAnswered(round, options.quorum) ? 'busy' : 'no-quorum');
     }
@@ -407,7 +407,7 @@ export class Claims {
     }
     for (const claim of this.all().sort(inQueueOrder)) {
       const { state } = claim;
-      if (state !== 'no-quorum') this.#queues.add(claim);
+      if (state !== 'parked') this.#queues.add(claim);
       const ahead = claim.place?.previous?.item;
       if (state === 'following' && ahead !== undefined) this.#follow(claim, ahead);
       if (state === 'deferred') this.#deferred.push(claim);
@@ -422,12 +422,12 @@ function hasTokenLeft(claim: Claim): boolean {
   return given < span;
 }
 
-function isUnopposed({ round }: Claim): boolean {
+function mayBeGrantedSoon({ round }: Claim): boolean {
   return round === null || !hasOthersAhead(round);
 }
 
 function triesBehind(head: Claim): Claim[] {
-  return [...(followerOf(head)?.follows?.line.tries ?? [])];
+  return [...(followerOf(head)?.follows?.tries ?? [])];
 }
 
 /** Makes the times of a claim relative (-1) or absolute (1). Times without an effect become 0. */

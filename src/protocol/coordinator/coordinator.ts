@@ -90,7 +90,7 @@ export class Coordinator {
     switch (message.type) {
       case 'vote':
         this.rounds.onVote(round, index, message);
-        if (isCommitted(round) && !this.rounds.checkValid(round)) return this.#lose(round);
+        if (isCommitted(round) && !this.rounds.scheduleLossIfValid(round)) return this.#lose(round);
         return this.claims.failBlockedTries(claim);
       case 'queued':
         this.rounds.onQueued(round, index, message);
@@ -195,8 +195,7 @@ export class Coordinator {
   /** The state of a voter may have changed. The first quorum lets claims begin (rule 5.1). */
   onVoterStates(): void {
     if (!this.quorum.update()) return;
-    for (const claim of this.claims.all())
-      if (claim.state === 'no-quorum') this.claims.admit(claim);
+    for (const claim of this.claims.all()) if (claim.state === 'parked') this.claims.admit(claim);
     this.decideChanged();
   }
 

@@ -70,7 +70,7 @@ export class Deadlocks {
       this.#due.add(claim.probeAt, claim);
       if (claim.round === null || !claim.holding.some(this.#isHeld)) continue;
       const { ticket } = claim.round;
-      const attempt = claim.probes++;
+      const attempt = claim.nextAttempt++;
       this.#probe(claim, { origin: this.#idOf(claim), ticket, attempt, path: [], passed: 0 });
     }
   }

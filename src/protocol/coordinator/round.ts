@@ -38,7 +38,7 @@ export interface Round {
   /** How many of the tokens have been granted. */
   given: number;
   /** Whether voters must report waiters: the lock may be cached or is watched (8.3, 8.6). */
-  wantsContended: boolean;
+  asksForWaiters: boolean;
   /** Whether a waiter is known. Then the lock is not cached. */
   isContended: boolean;
   /** Whether the round steals, and a quorum has recorded it (rule 8.8). */
@@ -92,7 +92,8 @@ export function grantedToken(round: Round): Stamp {
 export function prepareOf(round: Round, resources: readonly Resource[]): Prepare {
   const { number, ticket, token, patience, maxHoldMs, value } = round;
   const committed = isCommitted(round);
-  const lingers = (round.wantsContended && !round.isContended) || (round.isRecorded && !committed);
+  // On the wire, this one flag asks for CONTENDED, or allows REVOKE (rules 8.3, 8.8).
+  const lingers = (round.asksForWaiters && !round.isContended) || (round.isRecorded && !committed);
   return {
     type: 'prepare',
     round: number,

@@ -121,7 +121,7 @@ export class Rounds {
       token: stampsOn(ticket, span - 1),
       span,
       given: 0,
-      wantsContended: lingerMs > 0,
+      asksForWaiters: lingerMs > 0,
       isContended: false,
       isRecorded: false,
       replies: new Array(options.voters.length),
@@ -136,8 +136,12 @@ export class Rounds {
 
   /** Sends PREPARE to all voters of a round. */
   prepare(round: Round): void {
-    if (round.voters.groups.length === 1) this.#postToAll(round, prepareOf(round, round.resources));
-    else for (const index of round.voters.indexes) this.#prepareAt(round, index);
+    const { groups, indexes } = round.voters;
+    const message = prepareOf(round, round.resources);
+    for (const index of indexes) {
+      if (groups.length === 1) this.#post(index, message);
+      else this.#prepareAt(round, index);
+    }
   }
 
   /** Takes the least token above all known floors (rule 5.3). */
@@ -155,7 +159,7 @@ export class Rounds {
   commit(round: Round): void {
     round.phase = { state: 'committed', maxHoldUntil: later(this.#host.at.lease, round.maxHoldMs) };
     this.unanswered.delete(round.number);
-    this.#watchValidity(round);
+    this.#scheduleLoss(round);
     const commit: Message = { type: 'commit', round: round.number, token: round.token };
     for (const index of round.voters.indexes) {
       if (isDropped(round.replies[index])) this.#prepareAt(round, index);
@@ -191,7 +195,7 @@ export class Rounds {
     }
     const message: Message =
       token === null ? { type: 'abort', round: number } : { type: 'release', round: number, token };
-    this.#postToAll(round, message);
+    for (const index of voters.indexes) this.#post(index, message);
     for (const peer of round.watchers) {
       if (!voters.indexes.includes(this.#host.groups.indexOf(peer))) this.#host.post(peer, message);
     }
@@ -364,7 +368,7 @@ export class Rounds {
   }
 
   /** Whether a committed round is still valid. If so, `lossAt` covers it from now on. */
-  checkValid(round: Round): boolean {
+  scheduleLossIfValid(round: Round): boolean {
     const until = this.leases.validUntil(round);
     if (until <= this.#host.at.lease) return false;
     this.lossAt = Math.min(this.lossAt, until);
@@ -378,7 +382,7 @@ export class Rounds {
     const lost = new Set<Round>();
     if (limits.some((limit) => this.lossAt <= limit && limit <= lease)) {
       for (const round of this.#byNumber.values()) {
-        if (isCommitted(round) && !this.checkValid(round)) lost.add(round);
+        if (isCommitted(round) && !this.scheduleLossIfValid(round)) lost.add(round);
       }
     }
     const holds = this.#maxHolds;
@@ -388,7 +392,7 @@ export class Rounds {
     return lost;
   }
 
-  #watchValidity(round: Round): void {
+  #scheduleLoss(round: Round): void {
     if (round.phase.state !== 'committed') return;
     this.lossAt = Math.min(this.lossAt, this.leases.validUntil(round));
     if (round.maxHoldMs !== Infinity) this.#maxHolds.add(round.phase.maxHoldUntil, round);
@@ -396,10 +400,6 @@ export class Rounds {
 
   #prepareAt(round: Round, index: number): void {
     this.#post(index, prepareOf(round, this.#host.groups.resourcesAt(index, round.resources)));
-  }
-
-  #postToAll({ voters }: Round, message: Message): void {
-    for (const index of voters.indexes) this.#post(index, message);
   }
 
   #post(index: number, message: Message): void {
@@ -428,7 +428,7 @@ export class Rounds {
     for (const [id, token] of snapshot.endings) this.endings.add(id, token);
     for (const round of snapshot.rounds.map((saved) => copyOf(saved, lease))) {
       this.#byNumber.set(round.number, round);
-      this.#watchValidity(round);
+      this.#scheduleLoss(round);
       for (const reply of round.replies) {
         if (reply) this.endings.setVote(round, reply, reply.vote);
         if (reply?.answer === 'overloaded') this.#retryLater();

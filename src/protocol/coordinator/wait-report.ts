@@ -3,14 +3,18 @@
 import { ownerOf, type PeerId } from '../model/ids.ts';
 import type { Holder } from '../model/message.ts';
 import type { KnownHolder, VoterAnswer, WaitReport } from '../model/output.ts';
-import { type Claim, followerOf } from './claim.ts';
+import { queueOf } from '../queue/queue.ts';
+import type { Claim } from './claim.ts';
 import type { Host } from './host.ts';
 import type { Quorum } from './quorum.ts';
 import { aheadAt, isUnconditional, type Round, type VoterReply } from './round.ts';
 
+/** Thousands of followers may fail together, so each must take few steps. */
+const walkMax = 256;
+
 /** A follower gets the answers to the round that it follows. */
 export function waitReportOf(claim: Claim, host: Host, quorum: Quorum): WaitReport {
-  const head = claim.follows?.line.head ?? claim;
+  const head = claim.follows?.head ?? claim;
   const replies = head.round?.replies ?? [];
   const asked = host.groups.groupsOf(claim.resources);
   const voters = asked.indexes.map((index): VoterAnswer => {
@@ -31,11 +35,13 @@ export function waitReportOf(claim: Claim, host: Host, quorum: Quorum): WaitRepo
   return { voters, groups, holders, ahead };
 }
 
-/** An estimate without a walk along the line. It is too high if followers ahead have given up. */
-function aheadInLine({ follows, place }: Claim): number {
-  if (follows === null) return 0;
-  const first = followerOf(follows.line.head)?.follows ?? follows;
-  return Math.min(1 + follows.index - first.index, (place?.queue?.size ?? 0) - 1);
+/** The head and the followers ahead. Far back, it counts the whole queue, as voters do. */
+function aheadInLine({ place: own }: Claim): number {
+  let count = 0;
+  for (let place = own; place?.item.state === 'following'; place = place.previous) {
+    if (++count > walkMax) return queueOf(place).size - 1;
+  }
+  return count;
 }
 
 function answerOf(reply: VoterReply | undefined): VoterAnswer['answer'] {

@@ -26,7 +26,7 @@ export interface LinksSnapshot {
   readonly isHeldBack: boolean;
 }
 
-export class Links {
+export class LinkTable {
   readonly byPeer: Map<PeerId, Link> = new Map();
   /** No link needs `keepAlive` before this time. A frame does not update it. */
   dueAt: number = Infinity;
@@ -76,7 +76,7 @@ export class Links {
   }
 
   #queue(link: Link, message: Message): void {
-    if (!link.hasUnsent) this.#unsent.push(link);
+    if (!link.hasUnsent && !this.#unsent.includes(link)) this.#unsent.push(link);
     this.isHeldBack = false;
     link.queue(message);
   }
@@ -118,7 +118,8 @@ export class Links {
 
   /** Sends an empty frame at the end of the turn if the peer needs a newer echo (rule 6.2). */
   echo(link: Link): void {
-    if (!link.hasUnsent && link.owesEcho(this.#host.options.leaseMs)) this.#unsent.push(link);
+    const isOwed = link.owesEcho(this.#host.options.leaseMs);
+    if (isOwed && !this.#unsent.includes(link)) this.#unsent.push(link);
   }
 
   /** Rule 3.6. */
