@@ -34,8 +34,7 @@ import { importsOf, longFunctions, longOnes, matches, suspensions } from './tidy
 
 const protocolSources = sourcesIn('src/protocol');
 const peerSources = sourcesIn('src/peer');
-const simSources = sourcesIn('src/sim');
-const src: readonly Source[] = [...protocolSources, ...peerSources, ...simSources];
+const src = sourcesIn('src');
 const outside = sourcesIn('examples', 'bench');
 const tests = sourcesIn('test');
 const everything: readonly Source[] = [...src, ...outside, ...tests];
@@ -159,6 +158,7 @@ describe('the rules of the protocol', () => {
 describe('the public face', () => {
   const faces = [
     ['src/peer/index.ts', 'exports.txt'],
+    ['src/env/index.ts', 'exports-env.txt'],
     ['src/sim/index.ts', 'exports-sim.txt'],
     ['src/sim/fast-check.ts', 'exports-sim-fast-check.txt'],
     ['src/sim/vitest.ts', 'exports-sim-vitest.txt'],

@@ -35,7 +35,7 @@ export const defaultTraceLimits: TraceLimits = Object.freeze({
 });
 
 /** Users can set all limits except the handshake timeout. */
-const limitNames = Object.freeze(
+export const limitNames: readonly string[] = Object.freeze(
   [defaultLimits, defaultLinkLimits, defaultTraceLimits]
     .flatMap((limits) => Object.keys(limits))
     .filter((name) => name !== 'handshakeTimeoutMs'),

@@ -89,7 +89,7 @@ const defaults = Object.freeze({
   prepareTimeoutMs: 2_000,
 });
 
-const votersMax = 32;
+export const votersMax = 32;
 
 /** @throws {ConfigError} for the first invalid option */
 export function resolveOptions(options: unknown): ResolvedOptions {

@@ -1,0 +1,8 @@
+/**
+ * The options of a peer, from environment variables. docs/options.md lists the variables.
+ *
+ * @module
+ */
+
+export { optionsFromEnv } from './options-from-env.ts';
+export type { Environment } from './variables.ts';
