@@ -16,6 +16,7 @@ const dir = 'dist/package';
 const entries = {
   index: 'src/peer/index.ts',
   env: 'src/env/index.ts',
+  health: 'src/health/index.ts',
   protocol: 'src/protocol/index.ts',
   sim: 'src/sim/index.ts',
   'fast-check': 'src/sim/fast-check.ts',

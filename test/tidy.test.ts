@@ -159,6 +159,7 @@ describe('the public face', () => {
   const faces = [
     ['src/peer/index.ts', 'exports.txt'],
     ['src/env/index.ts', 'exports-env.txt'],
+    ['src/health/index.ts', 'exports-health.txt'],
     ['src/sim/index.ts', 'exports-sim.txt'],
     ['src/sim/fast-check.ts', 'exports-sim-fast-check.txt'],
     ['src/sim/vitest.ts', 'exports-sim-vitest.txt'],

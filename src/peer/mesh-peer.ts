@@ -24,13 +24,19 @@ import type {
   SingletonOptions,
   StandingSingletonOptions,
 } from './api/singleton.ts';
-import type { PeerStatus } from './api/status.ts';
+import type { PeerHealth, PeerStatus } from './api/status.ts';
 import type { Locks, LocksSnapshot, QueryOptions } from './api/web-locks.ts';
 import { CoreSupervisor, type SupervisorEvents } from './core/core-supervisor.ts';
 import type { MeshOutput } from './core/driver.ts';
 import { DurableState } from './core/durable-state.ts';
 import { Life } from './core/peer-context.ts';
-import { describeStatus, publicState, type ViewSources, viewVoters } from './core/status.ts';
+import {
+  describeHealth,
+  describeStatus,
+  publicState,
+  type ViewSources,
+  viewVoters,
+} from './core/status.ts';
 import { Elections } from './elections/elections.ts';
 import { Singletons } from './elections/singleton.ts';
 import { Emitter } from './events/emitter.ts';
@@ -230,6 +236,11 @@ export class MeshPeer implements Peer {
       held: this.#manager.held.size,
       pending: this.#manager.waitingCount,
     });
+  }
+
+  health(): PeerHealth {
+    if (this.#life.failure === undefined) return describeHealth(this.#state, this.#viewSources());
+    return { live: false, ready: false, message: 'a fault closed the peer' };
   }
 
   get #state(): PeerStatus['state'] {

@@ -21,7 +21,7 @@ import type {
   SingletonOptions,
   StandingSingletonOptions,
 } from './singleton.ts';
-import type { PeerStatus } from './status.ts';
+import type { PeerHealth, PeerStatus } from './status.ts';
 import type { Locks, LocksSnapshot, QueryOptions } from './web-locks.ts';
 
 /** Options of `close()`. */
@@ -180,6 +180,9 @@ export interface Peer extends AsyncDisposable {
 
   /** Describes the state of the peer, and of its mesh as seen from here. */
   status(): PeerStatus;
+
+  /** Says whether the peer is live and ready. `lockmesh/health` answers HTTP probes with it. */
+  health(): PeerHealth;
 
   /**
    * Uses other certificates, e.g. renewed ones, for all new connections. Open links continue.

@@ -64,3 +64,13 @@ export interface PeerStatus {
   /** How many calls wait for a lock. */
   readonly pending: number;
 }
+
+/** What `peer.health()` returns. It names no lock, peer or address. */
+export interface PeerHealth {
+  /** `false` only if a fault has closed the peer: restart the process. A quorum does not count. */
+  readonly live: boolean;
+  /** Whether the peer is open, a quorum votes, and this peer votes, too, if it is a voter. */
+  readonly ready: boolean;
+  /** For people: `ready`, or a reason such as `1 of 3 voters vote, 2 must`. */
+  readonly message: string;
+}

@@ -2,10 +2,11 @@
  * Describes the peer and its voters, for `peer.status()`, errors and warnings.
  */
 
+import { votersForAll } from '../../protocol/model/groups.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { VoterState as CoreVoterState } from '../../protocol/model/output.ts';
 import type { VoterState } from '../api/events.ts';
-import type { GroupsStatus, PeerStatus, VoterStatus } from '../api/status.ts';
+import type { GroupsStatus, PeerHealth, PeerStatus, VoterStatus } from '../api/status.ts';
 import type { VoterView } from '../events/missing-quorum.ts';
 import { describeMs } from '../events/missing-quorum.ts';
 import type { LinkStatus } from '../links/remote.ts';
@@ -49,6 +50,19 @@ export function describeStatus(sources: StatusSources): PeerStatus {
     held,
     pending,
   };
+}
+
+export function describeHealth(state: PeerStatus['state'], sources: ViewSources): PeerHealth {
+  const message = state === 'starting' || state === 'unready' ? whyUnready(sources) : state;
+  return { live: true, ready: state === 'ready', message };
+}
+
+function whyUnready(sources: ViewSources): string {
+  const { mesh } = sources.options;
+  const voting = mesh.voters.filter((id) => stateOf(id, sources) === 'voting').length;
+  const needed = votersForAll(mesh);
+  if (voting >= needed) return 'this voter does not vote';
+  return `${voting} of ${mesh.voters.length} voters vote, ${needed} must`;
 }
 
 /** All voters, sorted by id. */

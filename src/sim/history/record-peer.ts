@@ -14,7 +14,7 @@ import type { TlsOptions } from '../../peer/api/options.ts';
 import type { CloseOptions, Peer, ReadyOptions } from '../../peer/api/peer.ts';
 import type { Semaphore } from '../../peer/api/semaphore.ts';
 import type { RunCoordinator } from '../../peer/api/singleton.ts';
-import type { PeerStatus } from '../../peer/api/status.ts';
+import type { PeerHealth, PeerStatus } from '../../peer/api/status.ts';
 import type {
   LockRequestOptions,
   Locks,
@@ -120,6 +120,10 @@ class RecordedPeer implements Peer {
 
   ready(options?: ReadyOptions): Promise<void> {
     return this.#peer.ready(options);
+  }
+
+  health(): PeerHealth {
+    return this.#peer.health();
   }
 
   status(): PeerStatus {
