@@ -9,9 +9,9 @@ import { promisify } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { filesIn, root, textOf } from './tidy/sources.ts';
 
-/** The programs baselines, demo and service are longer. */
+/** The programs baselines and service are longer. */
 const examples = filesIn('examples', '.ts').filter(
-  (path) => !/\/(baselines|demo|service)\//.test(path),
+  (path) => !/\/(baselines|service)\//.test(path),
 );
 
 describe('the examples', () => {

@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { freePorts } from '../demo/children.ts';
+import { freePorts } from './free-ports.ts';
 import { Clients } from './clients.ts';
 import { Instance, killAll } from './instance.ts';
 import { createDatabase } from './store.ts';

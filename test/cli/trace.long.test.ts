@@ -12,7 +12,7 @@ const write = (name: string, text: string): void => writeFileSync(join(cwd, name
 const read = (name: string): string => readFileSync(join(cwd, name), 'utf8');
 
 function run(args: string) {
-  const argv = [resolve('dist/test/trace/main.js'), ...args.split(' ')];
+  const argv = [resolve('dist/src/cli/trace.js'), ...args.split(' ')];
   const { status, stdout, stderr } = spawnSync(process.execPath, argv, { cwd, input: read('a') });
   return { status, output: `${stdout}${stderr}` };
 }

@@ -3,10 +3,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { parseArgs } from 'node:util';
-import * as sim from '../../src/sim/index.ts';
-import { mergeTraces } from '../../src/sim/trace/merge.ts';
-import { readRecords } from '../../src/sim/trace/read-trace.ts';
-import { isOfPeer } from '../../src/sim/trace/trace-event.ts';
+import * as sim from '../sim/index.ts';
+import { mergeTraces } from '../sim/trace/merge.ts';
+import { readRecords } from '../sim/trace/read-trace.ts';
+import { isOfPeer } from '../sim/trace/trace-event.ts';
 
 const usage = `\
 Usage: npm run trace -- FILE … [--json] [flags]       (the FILE - is the standard input)
