@@ -6,7 +6,7 @@
  * msgpackr is built in: of the package itself, users would also get an install script.
  */
 
-import { readFileSync } from 'node:fs';
+import { chmodSync, readFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { build } from 'rolldown';
 import { dts } from 'rolldown-plugin-dts';
@@ -35,7 +35,7 @@ const ofSimulator = /^src\/sim\/(?!(adapter-core|index)\.)/;
 const common = {
   platform: 'node',
   checks: { pluginTimings: false },
-  external: ['fast-check', 'pino', 'vitest', 'ws'],
+  external: ['commander', 'fast-check', 'pino', 'vitest', 'ws'],
   transform: { target: 'node20.19' },
 };
 
@@ -87,7 +87,7 @@ const commonjs = { dir, entryFileNames: '[name].cjs', chunkFileNames: '[name].cj
 await build([
   {
     ...common,
-    input: entries,
+    input: { ...entries, cli: 'src/cli/main.ts' },
     plugins: [licence],
     output: { ...commonjs, format: 'cjs', ...parts() },
   },
@@ -105,3 +105,6 @@ await build([
     output: { dir, entryFileNames: '[name].mjs', chunkFileNames: '[name].mjs' },
   },
 ]);
+
+// In a clone, npx sets this mode only at its first run.
+chmodSync(`${dir}/cli.cjs`, 0o755);

@@ -1,4 +1,4 @@
-/** What `npm run trace` prints and writes, and its exit codes. */
+/** What `lockmesh trace` prints and writes, and its exit codes. */
 
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -12,7 +12,7 @@ const write = (name: string, text: string): void => writeFileSync(join(cwd, name
 const read = (name: string): string => readFileSync(join(cwd, name), 'utf8');
 
 function run(args: string) {
-  const argv = [resolve('dist/src/cli/trace.js'), ...args.split(' ')];
+  const argv = [resolve('dist/package/cli.cjs'), 'trace', ...args.split(' ')];
   const { status, stdout, stderr } = spawnSync(process.execPath, argv, { cwd, input: read('a') });
   return { status, output: `${stdout}${stderr}` };
 }
@@ -38,9 +38,11 @@ test.each([
   ['a b --json', 1, '{"verdict":"illegal"'],
   ['a b --budget 0', 3, 'the search used up its budget'],
   ['malformed', 2, 'malformed: Cannot read history: line 2'],
+  ['changed', 1, 'replay: '],
+  ['missing', 2, 'no such file'],
   ['empty', 2, 'no records'],
-  ['a --html page', 2, '--html needs a trace\nUsage:'],
-  ['trace --skew soon', 2, '--skew must be a whole number'],
+  ['a --html page', 2, '--html needs a trace. See:'],
+  ['trace --skew soon', 2, 'Give a whole number'],
 ])('%s exits with %i', (args, status, text) => {
   expect(run(args)).toEqual({ status, output: expect.stringContaining(text) });
 });

@@ -6,23 +6,24 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { fileURLToPath } from 'node:url';
 
 /** A process, with the news that it sends and the orders that it takes. */
 export class Child<News, Order extends object> {
   readonly #process: ChildProcess;
   #mayExit = false;
 
-  constructor(script: string, argument: string, onNews: (news: News) => void) {
-    const file = fileURLToPath(new URL(`./${script}.js`, import.meta.url));
-    this.#process = fork(file, [argument]);
+  constructor(role: 'register' | 'worker', setup: string, onNews: (news: News) => void) {
+    // Other users can read the arguments of a process, so the setup goes into its environment.
+    const env = { ...process.env, DEMO_SETUP: setup };
+    const stdio = ['ignore', process.stderr, process.stderr, 'ipc'] as const;
+    this.#process = fork(process.argv[1] ?? '', [`demo-${role}`], { env, stdio: [...stdio] });
     this.#process.on('message', (news) => onNews(news as News));
     this.#process.once('exit', (code, signal) => {
       running.delete(this.#process);
-      if (!this.#mayExit) fail(new Error(`${script} ended with ${signal ?? `code ${code}`}`));
+      if (!this.#mayExit) fail(new Error(`a ${role} ended with ${signal ?? `code ${code}`}`));
     });
-    this.#process.once('error', fail);
-    running.add(this.#process);
+    this.#process.on('error', (error) => fail(error));
+    if (this.#process.pid !== undefined) running.add(this.#process);
   }
 
   get pid(): number {
@@ -61,7 +62,17 @@ trouble.catch(() => {}); // code that awaits `trouble` still gets the error
 
 /** Kills what is still running. SIGKILL ends a stopped process too. */
 export function killAll(): void {
-  for (const child of running) child.kill('SIGKILL');
+  fail = () => {};
+  // The register goes last, because a worker without a register prints an error.
+  for (const child of [...running].reverse()) child.kill('SIGKILL');
+}
+
+/** Kills what is still running, and waits until all processes are gone. */
+export async function endAll(): Promise<void> {
+  while (running.size > 0) {
+    killAll();
+    await Promise.all([...running].map((child) => new Promise((end) => child.once('exit', end))));
+  }
 }
 
 /**

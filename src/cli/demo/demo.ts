@@ -1,41 +1,62 @@
 /**
- * `npm run demo`: three peers take turns at one lock. The holder is killed, paused beyond its
+ * `lockmesh demo`: three peers take turns at one lock. The holder is killed, paused beyond its
  * lease, and stopped cleanly. The exit code is 0 only if the register, a separate process, saw no
  * overlap and no decreasing token.
- *
- * `--verbose` shows what the peers log.
  */
 
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { killAll } from './children.ts';
+import { Failure, messageOf } from '../failure.ts';
+import type { OutputFlags } from '../output.ts';
+import { endAll, killAll } from './children.ts';
 import { moment } from './messages.ts';
-import { bad, chapter, duration, good, say, table, title } from './screen.ts';
+import { bad, chapter, duration, good, say, switchToJson, table, title } from './screen.ts';
 import { type Id, ids, lease, Stage } from './stage.ts';
 
-const writesWanted = 50;
+export interface DemoFlags extends OutputFlags {
+  readonly once?: true;
+  readonly verbose?: true;
+}
+
 const startedAt = moment();
-const logFile = join(mkdtempSync(join(tmpdir(), 'lockmesh-demo-')), 'register.log');
+const storyMsMax = 90_000;
 
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-  process.once(signal, () => process.exit(130));
+export async function demo(flags: DemoFlags): Promise<void> {
+  if (flags.json) switchToJson();
+  process.once('exit', killAll);
+  const interrupted = new Promise((resolve) => {
+    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, resolve);
+  });
+  void interrupted.then(endAll).then(() => process.exit());
+  const stage = new Stage({
+    logFile: join(mkdtempSync(join(tmpdir(), 'lockmesh-demo-')), 'register.log'),
+    verbose: flags.verbose === true,
+    pagePort: null,
+  });
+  process.exitCode = 130; // until there is a verdict
+  try {
+    await play(stage);
+  } catch (error) {
+    const what = `The demo failed: ${messageOf(error)}`;
+    throw new Failure('failed', what, 'Run it again with --verbose.');
+  } finally {
+    await endAll();
+  }
 }
-process.once('exit', killAll);
-const watchdog = setTimeout(() => {
-  console.error('The demo did not end within 40 seconds');
-  process.exit(1);
-}, 39_000);
 
-try {
-  process.exitCode = (await run(new Stage(logFile, process.argv.includes('--verbose')))) ? 0 : 1;
-} catch (error) {
-  console.error(`\nThe demo failed: ${error instanceof Error ? error.message : error}`);
-  process.exitCode = 1;
+async function play(stage: Stage): Promise<void> {
+  const watchdog = sleep(storyMsMax, null, { ref: false }).then(() => {
+    throw new Error(`there is no verdict after ${storyMsMax / 1_000} s`);
+  });
+  const isSafe = await Promise.race([run(stage), watchdog]);
+  process.exitCode = isSafe ? 0 : 1;
 }
-clearTimeout(watchdog);
-killAll();
+
+function writesWanted(stage: Stage): number {
+  return stage.options.pagePort === null ? 50 : 1;
+}
 
 async function run(stage: Stage): Promise<boolean> {
   title(`lockmesh: three peers, one lock, no server. The lease is ${lease / 1_000} s`);
@@ -47,14 +68,14 @@ async function run(stage: Stage): Promise<boolean> {
   await takeTurns(stage);
   await killHolder(stage, 'b');
   const wokeWell = await pauseHolder(stage, 'c');
-  await stopHolder(stage, 'a');
-  return (await judge(stage)) && wokeWell;
+  await stopHolder(stage, 'b');
+  return judge(stage, wokeWell);
 }
 
 async function takeTurns(stage: Stage): Promise<void> {
   chapter('1  They take turns');
   stage.show(8);
-  await stage.untilWritten(writesWanted);
+  await stage.untilWritten(writesWanted(stage));
   say('register', `writes: ${stage.writesLine()}`);
 }
 
@@ -72,7 +93,7 @@ async function killHolder(stage: Stage, id: Id): Promise<void> {
   await stage.start(id);
   const pid = stage.worker(id).pid;
   say(id, `started again as process ${pid}, ready after ${duration(moment() - restartedAt)}`);
-  await stage.untilWritten(writesWanted, [id]);
+  await stage.untilWritten(writesWanted(stage), [id]);
   say('register', `writes by the present processes: ${stage.writesLine()}`);
 }
 
@@ -113,20 +134,18 @@ async function stopHolder(stage: Stage, id: Id): Promise<void> {
   await stopped;
 }
 
-async function judge(stage: Stage): Promise<boolean> {
+async function judge(stage: Stage, wokeWell: boolean): Promise<boolean> {
   chapter('What the register saw');
-  await Promise.all(ids.map((id) => stage.worker(id).end('SIGTERM')));
   const { visitors, troubles } = await stage.report();
-  await stage.endRegister();
   const rows = visitors
     .toSorted((one, other) => one.who.localeCompare(other.who) || one.pid - other.pid)
     .map(({ who, pid, entered, wrote, refused }) => [who, pid, entered, wrote, refused]);
   table([['peer', 'process', 'entered', 'wrote', 'refused'], ...rows]);
-  const enough = visitors.every(({ wrote }) => wrote >= writesWanted);
+  const enough = visitors.every(({ wrote }) => wrote >= writesWanted(stage));
   const refused = visitors.reduce((sum, visitor) => sum + visitor.refused, 0);
-  say('register', `every enter and leave: ${logFile}`);
-  if (!enough) say('register', bad(`a process wrote fewer than ${writesWanted} times`));
-  const isSafe = troubles === 0 && enough && refused === 1;
+  say('register', `every enter and leave: ${stage.options.logFile}`);
+  if (!enough) say('register', bad(`a process wrote fewer than ${writesWanted(stage)} times`));
+  const isSafe = troubles === 0 && enough && refused === 1 && wokeWell;
   const seen = troubles === 0 ? good('no overlap, no token went back') : bad('see TROUBLE above');
   say('register', `${seen}; late writes refused: ${refused}`);
   title(`${isSafe ? 'Safe' : 'NOT SAFE'}, in ${duration(moment() - startedAt)}`);

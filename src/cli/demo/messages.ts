@@ -3,7 +3,7 @@
  * clock, in milliseconds, which all its processes share.
  */
 
-/** How a worker is started: its only argument, as JSON. */
+/** How a worker is started: the variable `DEMO_SETUP`, as JSON. */
 export interface WorkerSetup {
   readonly id: string;
   readonly voters: Readonly<Record<string, string>>;
@@ -12,6 +12,10 @@ export interface WorkerSetup {
   readonly lease: number;
   readonly secret: string;
   readonly verbose: boolean;
+  /** Whether a person watches the page. Then turns are slow, and there are more locks. */
+  readonly isWatched: boolean;
+  /** `null` if this worker serves no page. */
+  readonly pagePort: number | null;
 }
 
 /** Main → worker: stay inside at the next grant, until you are killed, paused or stopped. */

@@ -15,34 +15,51 @@ import {
 } from './messages.ts';
 import { RegisterBook } from './register-book.ts';
 
-const logFile = createWriteStream(process.argv[2] ?? 'register.log');
+const logFile = createWriteStream(process.env.DEMO_SETUP ?? 'register.log');
 const book = new RegisterBook((what) => {
   log('TROUBLE', what);
   tell({ type: 'trouble', what });
 });
 
-const server = createServer(serve).listen(0, '127.0.0.1', () => {
-  const { port } = server.address() as AddressInfo;
-  tell({ type: 'listening', port });
-});
+let paused: Visitor | undefined;
 
-process.on('message', (order: RegisterOrder) => {
-  if (order.type === 'paused') {
-    book.pause(order.who);
-    log('paused', order.who);
-    return;
+export function runRegister(): void {
+  if (!process.connected) exit();
+  const server = createServer(serve).listen(0, '127.0.0.1', () => {
+    const { port } = server.address() as AddressInfo;
+    tell({ type: 'listening', port });
+  });
+
+  process.on('message', (order: RegisterOrder) => {
+    if (order.type === 'paused') {
+      book.pause(order.who);
+      paused = book.visitors.findLast(({ who }) => who === order.who);
+      log('paused', order.who);
+      return;
+    }
+    logFile.end(() =>
+      tell({ type: 'report', visitors: book.visitors, troubles: book.troubles.length }),
+    );
+  });
+  process.on('disconnect', exit);
+  process.on('SIGINT', () => {}); // Ctrl-C reaches every process of the terminal: main decides
+}
+
+/** If main was killed, a paused worker must run again to notice that, and to end. */
+function exit(): void {
+  try {
+    if (paused !== undefined) process.kill(paused.pid, 'SIGCONT');
+  } finally {
+    process.exit();
   }
-  logFile.end(() =>
-    tell({ type: 'report', visitors: book.visitors, troubles: book.troubles.length }),
-  );
-});
-process.on('disconnect', () => process.exit());
-process.on('SIGINT', () => {}); // Ctrl-C reaches every process of the terminal: main decides
+}
 
 function serve(socket: Socket): void {
   let visitor: Visitor | null = null;
   socket.setNoDelay(true);
-  createInterface({ input: socket }).on('line', (line) => {
+  const lines = createInterface({ input: socket });
+  lines.on('error', () => {}); // repeats the errors of the socket
+  lines.on('line', (line) => {
     const request: RegisterRequest = JSON.parse(line);
     if (request.type === 'hello') visitor = book.greet(request.who, request.pid);
     const answer = visitor === null || request.type === 'hello' || answerTo(visitor, request);
@@ -72,6 +89,7 @@ function answerTo(
     else log('refused write', who, token);
     return written;
   }
+  if (visitor === paused) paused = undefined;
   book.leave(visitor, token, request.held);
   log(request.held ? 'leave' : 'leave, lock lost before', who, token);
   tell({ type: 'left', who, at: moment() });
@@ -79,10 +97,11 @@ function answerTo(
 }
 
 function log(what: string, who: string, token?: number): void {
+  if (logFile.writableEnded) return; // the workers continue after the report
   const suffix = token === undefined ? '' : ` token ${token}`;
   logFile.write(`${new Date().toISOString()} ${what}: ${who}${suffix}\n`);
 }
 
 function tell(news: RegisterNews): void {
-  if (process.connected) process.send?.(news);
+  if (process.connected) process.send?.(news, () => {});
 }

@@ -3,11 +3,18 @@
  * line at the bottom. Plain text where the output is not a terminal.
  */
 
-const isTerminal = process.stdout.isTTY === true;
+import { hasColour, isScreen, printJson } from '../output.ts';
+
 const colours: Readonly<Record<string, number>> = { a: 36, b: 33, c: 35, register: 34 };
 const startedAt = performance.now();
 let liveShownAt = 0;
 let isLive = false;
+let isJson = false;
+
+/** From now on, prints one object for each event, and no headings. */
+export function switchToJson(): void {
+  isJson = true;
+}
 
 export function title(text: string): void {
   print(`\n${styled(text, 1)}\n`);
@@ -19,13 +26,14 @@ export function chapter(text: string): void {
 
 /** One thing that happened: when, to whom, what. */
 export function say(who: string, text: string): void {
+  if (isJson) return printJson({ at: Date.now(), who, text });
   const seconds = ((performance.now() - startedAt) / 1_000).toFixed(2).padStart(6);
   print(`${styled(`${seconds} s`, 2)}  ${styled(who.padEnd(9), colours[who] ?? 1)} ${text}`);
 }
 
 /** Replaces the live line; on a terminal only, and not more often than eyes can follow. */
 export function live(who: string, text: string): void {
-  if (!isTerminal || performance.now() - liveShownAt < 40) return;
+  if (isJson || !isScreen() || performance.now() - liveShownAt < 40) return;
   liveShownAt = performance.now();
   process.stdout.write(`\r\x1b[2K          ${styled(who.padEnd(9), colours[who] ?? 1)} ${text}`);
   isLive = true;
@@ -60,10 +68,11 @@ function aligned(cell: string | number, width: number): string {
 }
 
 function print(line: string): void {
+  if (isJson) return;
   process.stdout.write(`${isLive ? '\r\x1b[2K' : ''}${line}\n`);
   isLive = false;
 }
 
 function styled(text: string, code: number): string {
-  return isTerminal ? `\x1b[${code}m${text}\x1b[0m` : text;
+  return hasColour() && !isJson ? `\x1b[${code}m${text}\x1b[0m` : text;
 }

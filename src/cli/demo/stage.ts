@@ -22,12 +22,19 @@ export type Id = (typeof ids)[number];
 type News = (RegisterNews | WorkerNews) & { readonly from: string; readonly seenAt: number };
 type NewsOf<Type extends News['type']> = Extract<News, { readonly type: Type }>;
 
+export interface StageOptions {
+  readonly logFile: string;
+  readonly verbose: boolean;
+  /** Where worker `a` serves the page. 0: any free port. `null`: no page. */
+  readonly pagePort: number | null;
+}
+
 export class Stage {
   readonly #register: Child<RegisterNews, RegisterOrder>;
   readonly #workers = new Map<Id, Child<WorkerNews, WorkerOrder>>();
   readonly #watchers = new Set<(news: News) => void>();
-  readonly #verbose: boolean;
-  readonly #secret = randomUUID();
+  readonly options: StageOptions;
+  readonly secret: string = randomUUID();
   /** Writes by process. */
   readonly #wrote = new Map<number, number>();
   #registerPort = 0;
@@ -35,9 +42,9 @@ export class Stage {
   /** How many more grants are shown with a line of their own. */
   #linesLeft = 0;
 
-  constructor(logFile: string, verbose: boolean) {
-    this.#verbose = verbose;
-    this.#register = new Child('register', logFile, (news) => this.#hear('register', news));
+  constructor(options: StageOptions) {
+    this.options = options;
+    this.#register = new Child('register', options.logFile, (news) => this.#hear('register', news));
   }
 
   get registerPid(): number {
@@ -63,8 +70,10 @@ export class Stage {
       lease,
       port: this.#ports[ids.indexOf(id)] ?? 0,
       registerPort: this.#registerPort,
-      secret: this.#secret,
-      verbose: this.#verbose,
+      secret: this.secret,
+      verbose: this.options.verbose,
+      isWatched: this.options.pagePort !== null,
+      pagePort: id === 'a' ? this.options.pagePort : null,
       voters: Object.fromEntries(ids.map((each, index) => [each, urls[index] ?? ''])),
     };
     const ready = this.next('ready', (news) => news.from === id);
@@ -104,10 +113,6 @@ export class Stage {
   report(): Promise<NewsOf<'report'>> {
     this.#register.order({ type: 'report' });
     return this.next('report');
-  }
-
-  endRegister(): Promise<void> {
-    return this.#register.end('SIGKILL');
   }
 
   /** The next news of a type; rejects when a process ends that should not. */

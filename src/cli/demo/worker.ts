@@ -4,7 +4,9 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createPeer, type Lock, LockmeshError } from 'lockmesh';
+import { LockmeshError } from '../../peer/api/errors.ts';
+import { createPeer } from '../../peer/create-peer.ts';
+import type { Lock, Peer } from '../../peer/index.ts';
 import {
   moment,
   type Waking,
@@ -14,48 +16,54 @@ import {
 } from './messages.ts';
 import { RegisterClient } from './register-client.ts';
 
-const setup: WorkerSetup = JSON.parse(process.argv[2] ?? '');
+const setup: WorkerSetup = JSON.parse(process.env.DEMO_SETUP ?? '');
 const { id, voters, port, lease, secret } = setup;
 
 const stopping = new AbortController();
 let shouldStay = false;
-process.on('SIGTERM', () => stopping.abort());
-process.on('SIGINT', () => {}); // Ctrl-C reaches every process of the terminal: main decides
-process.on('disconnect', () => process.exit());
-process.on('message', (_order: WorkerOrder) => {
-  shouldStay = true;
-});
 
-const register = await RegisterClient.connect(setup.registerPort, id);
-const peer = await createPeer({
-  id,
-  voters,
-  lease,
-  secret,
-  listen: { host: '127.0.0.1', port },
-  prepareTimeout: lease / 3,
-  ...(setup.verbose ? {} : { logger: false as const }),
-});
-await peer.ready();
-tell({ type: 'ready' });
+export async function runWorker(): Promise<void> {
+  if (!process.connected) return;
+  process.on('SIGTERM', () => stopping.abort());
+  process.on('SIGINT', () => {}); // Ctrl-C reaches every process of the terminal: main decides
+  process.on('disconnect', () => process.exit());
+  process.on('message', (_order: WorkerOrder) => {
+    shouldStay = true;
+  });
 
-try {
-  while (!stopping.signal.aborted) await visit();
-} catch (error) {
-  if (error !== stopping.signal.reason) throw error;
+  const register = await RegisterClient.connect(setup.registerPort, id);
+  const peer = await createPeer({
+    id,
+    voters,
+    lease,
+    mesh: 'demo',
+    allowSteal: true,
+    secret,
+    listen: { host: '127.0.0.1', port },
+    prepareTimeout: lease / 3,
+    ...(setup.verbose ? {} : { logger: false as const }),
+  });
+  await peer.ready();
+  tell({ type: 'ready' });
+
+  try {
+    while (!stopping.signal.aborted) await visit(peer, register);
+  } catch (error) {
+    if (error !== stopping.signal.reason) throw error;
+  }
+  await peer.close(); // releases what is held: the next one has it at once
+  register.close();
+  process.disconnect?.();
 }
-await peer.close(); // releases what is held: the next one has it at once
-register.close();
-process.disconnect?.();
 
 /** Takes the lock, enters the register, writes, leaves, and gives the lock back. */
-async function visit(): Promise<void> {
+async function visit(peer: Peer, register: RegisterClient): Promise<void> {
   const lock = await peer.acquire('the register', { signal: stopping.signal });
   const { token } = lock;
   await register.ask({ type: 'enter', token });
   await register.ask({ type: 'write', token, value: `written by ${id}` });
-  await sleep(5);
-  if (shouldStay) await stayInside(lock);
+  await sleep(setup.isWatched ? 700 : 5);
+  if (shouldStay) await stayInside(lock, register);
   await register.ask({ type: 'leave', token, held: lock.held });
   if (stopping.signal.aborted) return; // shows that close() gives the lock back by itself
   await lock.release();
@@ -63,7 +71,7 @@ async function visit(): Promise<void> {
 }
 
 /** Stays until SIGTERM, or until a pause is over; looks at the clock to notice one. */
-async function stayInside(lock: Lock): Promise<void> {
+async function stayInside(lock: Lock, register: RegisterClient): Promise<void> {
   shouldStay = false;
   tell({ type: 'staying', token: lock.token });
   const abort = new Promise<number>((resolve) => {
@@ -72,13 +80,17 @@ async function stayInside(lock: Lock): Promise<void> {
   for (let last = moment(); !stopping.signal.aborted; last = moment()) {
     await sleep(10);
     if (moment() - last > 1_000) {
-      tell({ type: 'woke', ...(await lookAround(lock, abort)) });
+      tell({ type: 'woke', ...(await lookAround(lock, register, abort)) });
       return;
     }
   }
 }
 
-async function lookAround(lock: Lock, abort: Promise<number>): Promise<Waking> {
+async function lookAround(
+  lock: Lock,
+  register: RegisterClient,
+  abort: Promise<number>,
+): Promise<Waking> {
   const at = moment();
   const { held, token } = lock;
   // Deliberately wrong: writes although the lock is lost. This is what the fence is for.
@@ -90,5 +102,5 @@ async function lookAround(lock: Lock, abort: Promise<number>): Promise<Waking> {
 }
 
 function tell(news: WorkerNews): void {
-  if (process.connected) process.send?.(news);
+  if (process.connected) process.send?.(news, () => {});
 }

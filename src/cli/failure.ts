@@ -1,0 +1,31 @@
+/** Why a command has no answer: one line on stderr, and an exit code. */
+
+import { type OutputFlags, print, printJson } from './output.ts';
+
+const exitCodes = { 'not-taken': 1, usage: 2, refused: 3, unreachable: 3, failed: 3 } as const;
+
+export class Failure extends Error {
+  readonly code: keyof typeof exitCodes;
+  /** The next step, as a sentence. */
+  readonly mend: string;
+
+  constructor(code: Failure['code'], what: string, mend: string) {
+    super(/[.?]$/.test(what) ? what : `${what}.`);
+    this.code = code;
+    this.mend = mend;
+  }
+}
+
+export function printFailure(error: unknown, flags: OutputFlags): void {
+  const { code, message, mend } =
+    error instanceof Failure
+      ? error
+      : new Failure('failed', `The command failed: ${messageOf(error)}`, 'Run it again.');
+  process.exitCode = exitCodes[code];
+  print([`${message} ${mend}`], process.stderr);
+  if (flags.json) printJson({ error: { code, what: message, mend } });
+}
+
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

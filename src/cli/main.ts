@@ -1,0 +1,29 @@
+#!/usr/bin/env node
+/** The program behind `npx lockmesh`. */
+
+import { CommanderError } from 'commander';
+import { createProgram } from './commands.ts';
+import { Failure, printFailure } from './failure.ts';
+import { exitWhenOutputFails } from './output.ts';
+
+const args = process.argv.slice(2);
+
+exitWhenOutputFails();
+createProgram().parseAsync(args, { from: 'user' }).catch(fail);
+
+function fail(error: unknown): void {
+  // The parser may have stopped before it came to `--json`.
+  const isJson = args.find((arg) => arg === '--json' || arg === '--') === '--json';
+  const flags = isJson ? { json: isJson } : {};
+  if (!(error instanceof CommanderError)) printFailure(error, flags);
+  else if (error.exitCode === 0) process.exitCode = 0;
+  else if (error.code === 'commander.help') process.exitCode = 2;
+  else printFailure(new Failure('usage', sentenceOf(error), 'See: npx lockmesh --help'), flags);
+}
+
+function sentenceOf({ message }: CommanderError): string {
+  return message
+    .replace(/^error: (.)/, (_, first: string) => first.toUpperCase())
+    .replace(/^(Unknown option '[^=]*)=.*'/s, "$1'") // the value may be a secret
+    .replace(/\n\((Did you mean .*)\)$/, '. $1');
+}
