@@ -1,0 +1,44 @@
+/** Makes an OpenTelemetry span for each wait for a lock, as a child of the caller's span. */
+
+import { channel } from 'node:diagnostics_channel';
+import { type Span, SpanStatusCode, type Tracer } from '@opentelemetry/api';
+import type { AcquireTrace, Lock } from 'lockmesh';
+
+/** Node adds the result or the error of a call to its message. */
+type Call = AcquireTrace & { result?: Lock | null; error?: unknown };
+
+const started = channel('tracing:lockmesh:acquire:start');
+const settled = channel('tracing:lockmesh:acquire:asyncEnd');
+
+/** Traces all peers of this thread. Returns a function that stops the tracing. */
+export function traceLocks(tracer: Tracer): () => void {
+  const spans = new WeakMap<Call, Span>();
+
+  function onStarted(message: unknown): void {
+    const call = message as Call;
+    const attributes = {
+      'lockmesh.peer': call.peer,
+      'lockmesh.names': [...call.names],
+      'lockmesh.mode': call.mode,
+    };
+    spans.set(call, tracer.startSpan('lockmesh.acquire', { attributes }));
+  }
+
+  function onSettled(message: unknown): void {
+    const call = message as Call;
+    const span = spans.get(call);
+    if (span === undefined) return;
+    span.setAttribute('lockmesh.granted', Boolean(call.result));
+    if (call.result) span.setAttribute('lockmesh.token', call.result.token);
+    if ('error' in call) span.setStatus({ code: SpanStatusCode.ERROR });
+    if (call.error instanceof Error) span.recordException(call.error);
+    span.end();
+  }
+
+  started.subscribe(onStarted);
+  settled.subscribe(onSettled);
+  return () => {
+    started.unsubscribe(onStarted);
+    settled.unsubscribe(onSettled);
+  };
+}
