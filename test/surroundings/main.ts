@@ -7,6 +7,7 @@
  */
 
 import { withCompose } from './compose.ts';
+import { inFastify, inNest } from './frameworks.ts';
 import { onKubernetes } from './kubernetes.ts';
 import { withNameServer } from './name-server.ts';
 import { behindNginx } from './nginx.ts';
@@ -18,6 +19,8 @@ const checks = {
   'PM2 reloads a peer on a fixed port, and runs the three voters of its recipe': underPm2,
   'the manifests fit the schema of Kubernetes, and their pods start and update': onKubernetes,
   'Compose reads its file, and its voters survive a new secret and a lost disk': withCompose,
+  'the recipe for Fastify takes locks, and finishes its requests at a stop': inFastify,
+  'the recipe for NestJS compiles, and does the same': inNest,
   'systemd accepts its unit': underSystemd,
   'dead names hold up no look-up, and a slow address is reached': withNameServer,
 } as const;
