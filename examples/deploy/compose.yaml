@@ -1,8 +1,8 @@
 x-environment: &environment
-  VOTERS: a=ws://a:7400,b=ws://b:7400,c=ws://c:7400
-  PEER_PORT: '7400'
-  MESH_SECRET: ${MESH_SECRET:?Set MESH_SECRET}
-  STATE_FILE: /var/lib/billing/state
+  LOCKMESH_VOTERS: a=ws://a:7400,b=ws://b:7400,c=ws://c:7400
+  LOCKMESH_LISTEN_PORT: '7400'
+  LOCKMESH_SECRET: ${LOCKMESH_SECRET:?Set LOCKMESH_SECRET}
+  LOCKMESH_STATE_FILE: /var/lib/billing/state
 
 x-voter: &voter
   build: .
@@ -19,17 +19,17 @@ x-voter: &voter
 services:
   a:
     <<: *voter
-    environment: { <<: *environment, PEER_ID: a }
+    environment: { <<: *environment, LOCKMESH_ID: a }
     ports: ['127.0.0.1:3001:3000']
     volumes: ['state-a:/var/lib/billing']
   b:
     <<: *voter
-    environment: { <<: *environment, PEER_ID: b }
+    environment: { <<: *environment, LOCKMESH_ID: b }
     ports: ['127.0.0.1:3002:3000']
     volumes: ['state-b:/var/lib/billing']
   c:
     <<: *voter
-    environment: { <<: *environment, PEER_ID: c }
+    environment: { <<: *environment, LOCKMESH_ID: c }
     ports: ['127.0.0.1:3003:3000']
     volumes: ['state-c:/var/lib/billing']
 

@@ -1,21 +1,24 @@
 const instances = [
-  { PEER_ID: 'a', PORT: 3001, PEER_PORT: 7401 },
-  { PEER_ID: 'b', PORT: 3002, PEER_PORT: 7402 },
-  { PEER_ID: 'c', PORT: 3003, PEER_PORT: 7403 },
+  { LOCKMESH_ID: 'a', PORT: 3001, LOCKMESH_LISTEN_PORT: 7401 },
+  { LOCKMESH_ID: 'b', PORT: 3002, LOCKMESH_LISTEN_PORT: 7402 },
+  { LOCKMESH_ID: 'c', PORT: 3003, LOCKMESH_LISTEN_PORT: 7403 },
 ];
-const voters = instances.map(({ PEER_ID, PEER_PORT }) => `${PEER_ID}=ws://127.0.0.1:${PEER_PORT}`);
+const voters = instances.map((one) => {
+  return `${one.LOCKMESH_ID}=ws://127.0.0.1:${one.LOCKMESH_LISTEN_PORT}`;
+});
 
 module.exports = {
   apps: instances.map((instance) => ({
-    name: `billing-${instance.PEER_ID}`,
+    name: `billing-${instance.LOCKMESH_ID}`,
     script: 'server.mjs',
     kill_timeout: 30_000,
     env: {
       ...instance,
       HOST: '127.0.0.1',
-      VOTERS: voters.join(','),
-      MESH_SECRET: process.env.MESH_SECRET,
-      STATE_FILE: `state/${instance.PEER_ID}`,
+      LOCKMESH_LISTEN_HOST: '127.0.0.1',
+      LOCKMESH_VOTERS: voters.join(','),
+      LOCKMESH_SECRET: process.env.LOCKMESH_SECRET,
+      LOCKMESH_STATE_FILE: `state/${instance.LOCKMESH_ID}`,
     },
   })),
 };

@@ -19,7 +19,7 @@ spec:
             - configMapRef: { name: billing }
             - secretRef: { name: billing }
           env:
-            - name: PEER_ID
+            - name: LOCKMESH_ID
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
           livenessProbe:

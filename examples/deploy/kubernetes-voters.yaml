@@ -1,14 +1,14 @@
-# Three voters. They need the Secret `billing`, with the key MESH_SECRET.
+# Three voters. They need the Secret `billing`, with the key LOCKMESH_SECRET.
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: billing
 data:
-  MEMBERS: 'true' # 'false' if you do not use kubernetes-members.yaml
-  VOTERS: >-
-    billing-0=ws://billing-0.billing-peers:7400,
-    billing-1=ws://billing-1.billing-peers:7400,
-    billing-2=ws://billing-2.billing-peers:7400
+  LOCKMESH_MEMBERS: 'true' # 'false' if you do not use kubernetes-members.yaml
+  LOCKMESH_STATEFULSET_NAME: billing
+  LOCKMESH_STATEFULSET_SERVICE: billing-peers
+  LOCKMESH_STATEFULSET_SIZE: '3'
+  LOCKMESH_STATEFULSET_PORT: '7400'
 ---
 apiVersion: v1
 kind: Service
@@ -69,11 +69,10 @@ spec:
             - configMapRef: { name: billing }
             - secretRef: { name: billing }
           env:
-            - name: PEER_ID
+            - name: LOCKMESH_ID
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
-            - { name: PEER_PORT, value: '7400' }
-            - { name: STATE_FILE, value: /var/lib/billing/state }
+            - { name: LOCKMESH_STATE_FILE, value: /var/lib/billing/state }
           volumeMounts:
             - { name: state, mountPath: /var/lib/billing }
           livenessProbe:

@@ -1,22 +1,10 @@
 import { createServer } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createPeer } from 'lockmesh';
+import { optionsFromEnv } from 'lockmesh/env';
+import { healthHandler } from 'lockmesh/health';
 
-const { env } = process;
-for (const name of ['PEER_ID', 'VOTERS', 'MESH_SECRET']) {
-  if (!env[name]) throw new Error(`Set the environment variable ${name}`);
-}
-
-const peer = await createPeer({
-  mesh: 'billing', // the name of your service
-  id: env.PEER_ID,
-  voters: Object.fromEntries(env.VOTERS.split(',').map((voter) => voter.trim().split('='))),
-  listen: env.PEER_PORT ? { host: env.HOST, port: Number(env.PEER_PORT) } : undefined,
-  secret: env.MESH_SECRET.split(','),
-  members: env.MEMBERS === 'true',
-  lease: Number(env.LEASE_MS ?? 10_000),
-  stateFile: env.STATE_FILE,
-});
+const peer = await createPeer(optionsFromEnv({ mesh: 'billing' })); // the name of your service
 peer.on('close', (error) => {
   if (!error) return;
   console.error(error);
@@ -24,11 +12,6 @@ peer.on('close', (error) => {
 });
 
 async function answer({ method, url }) {
-  if (url === '/livez') return [200, 'live'];
-  if (url === '/readyz') {
-    const { state } = peer.status();
-    return [state === 'ready' ? 200 : 503, state];
-  }
   if (method !== 'POST' || url !== '/pay') return [404, 'not found'];
   return peer.locks.request('invoice:42', { timeout: 5_000 }, async ({ signal, token }) => {
     await sleep(100, undefined, { signal }); // your work
@@ -36,15 +19,20 @@ async function answer({ method, url }) {
   });
 }
 
-const server = createServer(async (request, response) => {
+async function serve(request, response) {
   const [status, text] = await answer(request).catch((error) => {
     console.error(error.message);
     return [503, 'try again later'];
   });
   if (!server.listening) response.setHeader('Connection', 'close');
   response.writeHead(status).end(`${text}\n`);
+}
+
+const health = healthHandler(peer); // answers /livez and /readyz
+const server = createServer((request, response) => {
+  health(request, response, () => serve(request, response));
 });
-server.listen({ host: env.HOST, port: Number(env.PORT ?? 3000) });
+server.listen({ host: process.env.HOST, port: Number(process.env.PORT ?? 3000) });
 
 function stop() {
   // The server closes first, because its requests still need locks.

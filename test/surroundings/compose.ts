@@ -26,14 +26,14 @@ export function withCompose(): Promise<void> {
     for (const voter of voters) voter.start();
     for (const voter of voters) await answers(`${voter.origin}/readyz`);
 
-    for (const MESH_SECRET of [`${secret},the second secret`, 'the second secret']) {
+    for (const LOCKMESH_SECRET of [`${secret},the second secret`, 'the second secret']) {
       for (const voter of voters) {
         // When the first request is answered, the others still wait for the lock or hold it.
         const payments = [1, 2, 3].map(() => pay(voter.origin));
         await Promise.race(payments);
         const [tokens] = await Promise.all([Promise.all(payments), voter.stop()]);
         if (voter === voters[0]) rmSync(voter.disk, { recursive: true });
-        voter.start({ MESH_SECRET });
+        voter.start({ LOCKMESH_SECRET });
         await answers(`${voter.origin}/readyz`);
         assert.ok((await pay(voter.origin)) > Math.max(...tokens));
       }

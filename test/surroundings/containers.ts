@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
+import { optionsFromEnv } from '../../src/env/index.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { type Environment, type Recipes, terminate } from './recipes.ts';
 
@@ -27,23 +28,26 @@ export async function containersOf<T extends Declared>(
   declared: readonly T[],
 ): Promise<readonly (T & Container)[]> {
   const ports = await freePorts(2 * declared.length);
-  const urls = declared.map(({ env, host }) => `ws://${host}:${env.PEER_PORT}`);
+  const urls = declared.map(({ env, host }) => `ws://${host}:${portOf(env)}`);
   const toLoopback = (url: string): string => {
     assert.ok(urls.includes(url), `No container listens at ${url}`);
     return `ws://127.0.0.1:${ports[urls.indexOf(url)]}`;
   };
   return declared.map((container, at) => {
-    const { PEER_PORT, STATE_FILE, VOTERS = '' } = container.env;
+    const { listen, stateFile, voters = {} } = optionsFromEnv({}, container.env);
     const disk = join(recipes.folder, container.host);
-    const isKept = container.mounts.some((mount) => STATE_FILE?.startsWith(`${mount}/`));
-    assert.ok(!PEER_PORT || isKept, `${container.host} has no state file on a volume`);
+    const isKept = container.mounts.some((mount) => stateFile?.startsWith(`${mount}/`));
+    assert.ok(!listen || isKept, `${container.host} has no state file on a volume`);
+    // The names of pods do not resolve here, so a list replaces the StatefulSet.
+    const kept = Object.entries(container.env).filter(([name]) => !name.includes('STATEFULSET'));
+    const list = Object.entries(voters).map(([id, url]) => `${id}=${toLoopback(url)}`);
     const env = {
-      ...container.env,
-      ...(PEER_PORT && { PEER_PORT: `${ports[at]}` }),
-      ...(STATE_FILE && { STATE_FILE: join(disk, STATE_FILE) }),
+      ...Object.fromEntries(kept),
+      ...(listen && { LOCKMESH_LISTEN_HOST: '127.0.0.1', LOCKMESH_LISTEN_PORT: `${ports[at]}` }),
+      ...(stateFile && { LOCKMESH_STATE_FILE: join(disk, stateFile) }),
+      LOCKMESH_VOTERS: list.join(),
       HOST: '127.0.0.1',
       PORT: `${ports[declared.length + at]}`,
-      VOTERS: VOTERS.replaceAll(/(?<==)[^,]+/g, toLoopback),
     };
     let child: ChildProcess;
     return {
@@ -56,4 +60,9 @@ export async function containersOf<T extends Declared>(
       stop: () => terminate(child),
     };
   });
+}
+
+function portOf(env: Environment): number | null {
+  const { listen } = optionsFromEnv({}, env);
+  return listen !== undefined && 'port' in listen ? listen.port : null;
 }

@@ -38,7 +38,7 @@ interface Pod extends Declared {
 }
 
 /** With members, each start of a voter takes a lease. */
-const shortLease = { LEASE_MS: '2000' };
+const shortLease = { LOCKMESH_LEASE: '2000' };
 
 export function onKubernetes(): Promise<void> {
   return Recipes.use(['kubernetes-models@5.1.0', 'yaml@2.9.1'], async (recipes) => {
@@ -51,7 +51,7 @@ export function onKubernetes(): Promise<void> {
     const wrong = text
       .replace('periodSeconds: 2', 'periodSecs: 2')
       .replace('Policy: Parallel', 'Policy: Together')
-      .replace("value: '7400'", 'value: 7400');
+      .replace("PORT: '7400'", 'PORT: 7400');
     const errors = schemaErrors(recipes, parse(wrong));
     for (const error of [/periodSecs/, /Together/, /'number' is not/]) assert.match(errors, error);
 
@@ -120,7 +120,7 @@ function podsOf(manifests: readonly Manifest[], { metadata, spec }: Manifest): r
   const shared = container.envFrom.map(({ configMapRef }) => {
     return configMapRef
       ? find(manifests, 'ConfigMap', configMapRef.name).data
-      : { MESH_SECRET: secret };
+      : { LOCKMESH_SECRET: secret };
   });
   return Array.from({ length: spec.replicas }, (_, at) => {
     const pod = `${metadata.name}-${at}`;

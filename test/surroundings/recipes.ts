@@ -58,7 +58,7 @@ export class Recipes {
 
   /** Runs a tool to its end. Rejects unless it ends with 0. */
   run(command: string, ...args: readonly string[]): Promise<{ stdout: string; stderr: string }> {
-    const env = { ...process.env, MESH_SECRET: secret, PM2_HOME: join(this.folder, 'home') };
+    const env = { ...process.env, LOCKMESH_SECRET: secret, PM2_HOME: join(this.folder, 'home') };
     return promisify(execFile)(command, args, { cwd: this.folder, env });
   }
 
