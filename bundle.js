@@ -17,6 +17,7 @@ const entries = {
   index: 'src/peer/index.ts',
   env: 'src/env/index.ts',
   health: 'src/health/index.ts',
+  metrics: 'src/metrics/index.ts',
   protocol: 'src/protocol/index.ts',
   sim: 'src/sim/index.ts',
   'fast-check': 'src/sim/fast-check.ts',
@@ -35,7 +36,7 @@ const ofSimulator = /^src\/sim\/(?!(adapter-core|index)\.)/;
 const common = {
   platform: 'node',
   checks: { pluginTimings: false },
-  external: ['commander', 'fast-check', 'pino', 'vitest', 'ws'],
+  external: ['commander', 'fast-check', 'pino', 'prom-client', 'vitest', 'ws'],
   transform: { target: 'node20.19' },
 };
 

@@ -46,6 +46,7 @@ describe('src', () => {
     ['fast-check', ['src/sim/commands/lock-commands.ts', 'src/sim/plans/plan-arbitrary.ts']],
     ['msgpackr', ['src/peer/codec/codec.ts']],
     ['pino', ['src/peer/events/log.ts']],
+    ['prom-client', ['gauges', 'index', 'instruments'].map((file) => `src/metrics/${file}.ts`)],
     ['vitest', ['src/sim/vitest.ts']],
     ['ws', ['src/peer/sockets/websocket-transport.ts']],
   ])('imports %s only in %j', (name, owners) => {
@@ -160,6 +161,7 @@ describe('the public face', () => {
     ['src/peer/index.ts', 'exports.txt'],
     ['src/env/index.ts', 'exports-env.txt'],
     ['src/health/index.ts', 'exports-health.txt'],
+    ['src/metrics/index.ts', 'exports-metrics.txt'],
     ['src/sim/index.ts', 'exports-sim.txt'],
     ['src/sim/fast-check.ts', 'exports-sim-fast-check.txt'],
     ['src/sim/vitest.ts', 'exports-sim-vitest.txt'],

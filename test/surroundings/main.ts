@@ -12,6 +12,7 @@ import { onKubernetes } from './kubernetes.ts';
 import { withNameServer } from './name-server.ts';
 import { behindNginx } from './nginx.ts';
 import { underPm2 } from './pm2.ts';
+import { underPrometheus, withPromtool } from './prometheus.ts';
 import { underSystemd } from './systemd.ts';
 
 const checks = {
@@ -21,6 +22,8 @@ const checks = {
   'Compose reads its file, and its voters survive a new secret and a lost disk': withCompose,
   'the recipe for Fastify takes locks, and finishes its requests at a stop': inFastify,
   'the recipe for NestJS compiles, and does the same': inNest,
+  'promtool accepts the alert rules, and each rule passes its test': withPromtool,
+  'Prometheus scrapes three peers, and alerts while they have no quorum': underPrometheus,
   'systemd accepts its unit': underSystemd,
   'dead names hold up no look-up, and a slow address is reached': withNameServer,
 } as const;

@@ -256,6 +256,7 @@ export class Driver implements WatchedCore {
     const outputs = this.#node.step(input, time);
     this.#stepping = null;
     this.#runtime.watcher?.onStep(this, { input, time, outputs });
+    this.#runtime.meter?.onStep(input, outputs);
     if (outputs.length > 0) this.#carryOut(outputs);
     return outputs.length > 0;
   }

@@ -49,7 +49,7 @@ export class Campaign {
 
   constructor(host: CampaignHost, claim: ClaimRequest) {
     this.#host = host;
-    this.#claim = { ...claim, signal: this.#stop.signal };
+    this.#claim = { ...claim, isCampaign: true, signal: this.#stop.signal };
   }
 
   /** Whether this campaign holds the lock now, by the clock. */

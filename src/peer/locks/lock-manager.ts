@@ -131,8 +131,13 @@ export class LockManager implements LockKeeper {
   obtain(request: ClaimRequest): Promise<HeldLock>;
   obtain(request: ClaimRequest, nullIfBusy: boolean): Promise<HeldLock | null>;
   obtain(request: ClaimRequest, nullIfBusy = false): Promise<HeldLock | null> {
-    if (!isTraced()) return this.#answer(request, nullIfBusy);
-    return traceAcquire(this.#setup.options.id, request, () => this.#answer(request, nullIfBusy));
+    const { meter } = this.#setup.runtime;
+    if (meter === undefined && !isTraced()) return this.#answer(request, nullIfBusy);
+    const answer = () => this.#answer(request, nullIfBusy);
+    // A call that has waited in a semaphore's line is measured there.
+    const isMeasured = meter !== undefined && !request.hasWaited && !request.isCampaign;
+    const call = isMeasured ? () => meter.measure(answer) : answer;
+    return isTraced() ? traceAcquire(this.#setup.options.id, request, call) : call();
   }
 
   /** Makes the error after an `await`, so that the error's stack shows the caller. */

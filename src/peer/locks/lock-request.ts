@@ -34,6 +34,8 @@ export interface ClaimRequest {
   readonly isAny?: true;
   /** Whether the call has waited in a semaphore's line. A draining peer still serves it. */
   readonly hasWaited?: boolean;
+  /** Whether the claim waits to lead. That may take for ever, so metrics leave the wait out. */
+  readonly isCampaign?: true;
   /** The value that observers see while the holder leads; absent outside of an election. */
   readonly value?: string;
   /** The claims that the caller holds meanwhile; absent for none. */

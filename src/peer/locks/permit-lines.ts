@@ -12,6 +12,8 @@ import type { Runtime } from '../runtime/runtime.ts';
 /** How many calls ask at the same time. With one, each call would wait for the trips of all. */
 const askingMax = 4;
 
+type Ask<T> = (options: AcquireAnyOptions | undefined, hasWaited: boolean) => Promise<T>;
+
 interface Line {
   asking: number;
   /** The functions that resume the waiting calls, in the order of the line. */
@@ -19,12 +21,12 @@ interface Line {
 }
 
 export class PermitLines {
-  readonly #clock: Pick<Runtime, 'monotonic' | 'setTimer'>;
+  readonly #runtime: Pick<Runtime, 'meter' | 'monotonic' | 'setTimer'>;
   readonly #lines = new Map<string, Line>();
   #isClosed = false;
 
-  constructor(clock: Pick<Runtime, 'monotonic' | 'setTimer'>) {
-    this.#clock = clock;
+  constructor(runtime: Pick<Runtime, 'meter' | 'monotonic' | 'setTimer'>) {
+    this.#runtime = runtime;
   }
 
   /** The calls in line still get their turn. New calls skip the line, and the peer refuses them. */
@@ -36,21 +38,30 @@ export class PermitLines {
    * Calls `ask` when it is this call's turn, with the part of its `timeout` that is left, and with
    * whether it had to wait.
    */
-  async wait<T>(
-    semaphore: string,
-    options: AcquireAnyOptions | undefined,
-    ask: (options: AcquireAnyOptions | undefined, hasWaited: boolean) => Promise<T>,
-  ): Promise<T> {
+  wait<T>(semaphore: string, options: AcquireAnyOptions | undefined, ask: Ask<T>): Promise<T> {
     // A call that does not wait needs no place in line.
     if (options?.timeout === 0 || this.#isClosed) return ask(options, false);
+    const { meter } = this.#runtime;
+    if (meter !== undefined && this.#lines.get(semaphore)?.asking === askingMax) {
+      const permit = this.#join(semaphore, options, ask);
+      return meter.measure(() => permit);
+    }
+    return this.#join(semaphore, options, ask);
+  }
+
+  async #join<T>(
+    semaphore: string,
+    options: AcquireAnyOptions | undefined,
+    ask: Ask<T>,
+  ): Promise<T> {
     const line = this.#lines.get(semaphore) ?? { asking: 0, waiting: new Set() };
     this.#lines.set(semaphore, line);
-    const since = this.#clock.monotonic();
+    const since = this.#runtime.monotonic();
     const mustWait = line.asking === askingMax;
     if (mustWait) await this.#turn(line, { semaphore, ...options });
     else line.asking += 1;
     try {
-      const waitedMs = this.#clock.monotonic() - since;
+      const waitedMs = this.#runtime.monotonic() - since;
       const { timeout } = options ?? {};
       if (timeout === undefined) return await ask(options, mustWait);
       return await ask({ ...options, timeout: Math.max(0, timeout - waitedMs) }, mustWait);
@@ -76,7 +87,7 @@ export class PermitLines {
         reject(reason);
       });
       const timer = Number.isFinite(timeout)
-        ? this.#clock.setTimer(timeout, () => {
+        ? this.#runtime.setTimer(timeout, () => {
             const ahead = line.asking + [...line.waiting].indexOf(go);
             end();
             reject(timeoutError(semaphore, timeout, ahead));

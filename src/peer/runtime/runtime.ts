@@ -16,6 +16,8 @@ export interface Runtime {
   readonly storage: Storage | null;
   /** Sees every step of the peer's core; `null` in production, unless it is traced. */
   readonly watcher: StepWatcher | null;
+  /** `lockmesh/metrics` sets it. */
+  meter?: Meter;
   /** `null` if garbage collection must not affect the run. */
   readonly collector: Collector | null;
   /** The peers without `voters` in this process; `null` if this peer is not one of them. */
@@ -86,6 +88,14 @@ export interface StepWatcher {
   onAsk?(ask: { readonly isRefused: boolean }): Promise<void> | undefined;
   /** The peer has closed, and waits until this resolves. Never rejects. */
   close?(): Promise<void>;
+}
+
+/** Collects the metrics of a peer. */
+export interface Meter {
+  /** Makes a call for a lock, and passes its result on. */
+  measure<T>(call: () => Promise<T>): Promise<T>;
+  /** Must neither call the peer nor throw. */
+  onStep(input: Input, outputs: readonly Output[]): void;
 }
 
 export interface CoreStart {

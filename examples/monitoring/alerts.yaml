@@ -1,0 +1,52 @@
+# Alert rules for Prometheus. docs/monitoring.md explains the metrics.
+groups:
+  - name: lockmesh
+    rules:
+      - alert: LockmeshNoQuorum
+        expr: lockmesh_voters_voting < lockmesh_voters_needed
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.peer }} has no quorum, so its claims fail.'
+          description: Run npx lockmesh status, and bring back a missing voter.
+
+      - alert: LockmeshVoterMissing
+        expr: lockmesh_voter_voting == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.peer }} gets no votes from {{ $labels.voter }}.'
+          description: Run npx lockmesh doctor. Do not stop another voter.
+
+      - alert: LockmeshLocksLost
+        expr: increase(lockmesh_losses_total{reason!="stolen"}[10m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.peer }} lost locks ({{ $labels.reason }}).'
+          description: Check the interrupted work. Run npx lockmesh doctor.
+
+      - alert: LockmeshClaimsFail
+        expr: >-
+          sum without (reason) (rate(lockmesh_failures_total{reason!~"aborted|busy"}[5m]))
+          > 0.05 * rate(lockmesh_grants_total[5m])
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Many claims of {{ $labels.peer }} fail.'
+          description: Look at the reasons in lockmesh_failures_total. Run npx lockmesh locks.
+
+      - alert: LockmeshLongWait
+        expr: lockmesh_longest_wait_seconds > 600
+        labels: { severity: warning }
+        annotations:
+          summary: 'A call on {{ $labels.peer }} has waited for over 10 minutes.'
+          description: Run npx lockmesh locks, and check the holder.
+
+      - alert: LockmeshEventLoopPaused
+        expr: >-
+          histogram_quantile(1, rate(lockmesh_event_loop_delay_seconds_bucket[10m]))
+          > lockmesh_lease_seconds / 4
+        labels: { severity: warning }
+        annotations:
+          summary: 'The event loop of {{ $labels.peer }} paused for a large part of the lease.'
+          description: Move long computations to a worker thread, or set a longer lease.

@@ -1,0 +1,86 @@
+/**
+ * The metrics that are read from the peers at each scrape.
+ */
+
+import { Gauge, type Registry } from 'prom-client';
+import type { Peer } from '../peer/api/peer.ts';
+import { votersForAll } from '../protocol/model/groups.ts';
+import type { MeshOptions } from '../protocol/model/options.ts';
+import type { LockMeter } from './lock-meter.ts';
+
+export interface MeasuredPeer {
+  readonly peer: Peer;
+  readonly mesh: MeshOptions;
+  readonly meter: LockMeter;
+}
+
+interface Reading {
+  readonly help: string;
+  /** One value, or a value for each voter. */
+  read(measured: MeasuredPeer): number | readonly (readonly [voter: string, value: number])[];
+}
+
+const readings: Readonly<Record<string, Reading>> = {
+  locks_held: {
+    help: 'Locks that this peer holds.',
+    read: ({ peer }) => peer.status().held,
+  },
+  calls_waiting: {
+    help: 'Calls of this peer that wait for a lock.',
+    read: ({ meter }) => meter.waitingCount,
+  },
+  longest_wait_seconds: {
+    help: 'Age of the oldest waiting call.',
+    read: ({ meter }) => meter.longestWaitMs / 1_000,
+  },
+  ready: {
+    help: '1 if this peer is ready.',
+    read: ({ peer }) => Number(peer.health().ready),
+  },
+  voters_voting: {
+    help: 'Voters that vote, as this peer sees them.',
+    read: ({ peer }) => peer.status().voters.filter(({ state }) => state === 'voting').length,
+  },
+  voters_needed: {
+    help: 'Voters that must vote, so that every name has a quorum.',
+    read: ({ mesh }) => votersForAll(mesh),
+  },
+  voter_voting: {
+    help: '1 if the voter votes, as this peer sees it.',
+    read: ({ peer }) => {
+      return peer.status().voters.map(({ id, state }) => [id, Number(state === 'voting')]);
+    },
+  },
+  links: {
+    help: 'Voters and members that are linked with this peer.',
+    read: ({ peer }) => {
+      const { members, voters } = peer.status();
+      const linked = voters.filter(({ self, state }) => !self && state !== 'unreachable');
+      return members.length + linked.length;
+    },
+  },
+  lease_seconds: {
+    help: 'The option lease.',
+    read: ({ mesh }) => mesh.leaseMs / 1_000,
+  },
+};
+
+export function registerGauges(registry: Registry, peers: ReadonlyMap<string, MeasuredPeer>): void {
+  for (const [name, { help, read }] of Object.entries(readings)) {
+    new Gauge({
+      name: `lockmesh_${name}`,
+      help,
+      labelNames: ['mesh', 'peer', 'voter'],
+      registers: [registry],
+      collect() {
+        this.reset();
+        for (const measured of peers.values()) {
+          const { labels } = measured.meter;
+          const values = read(measured);
+          if (typeof values === 'number') this.set(labels, values);
+          else for (const [voter, value] of values) this.set({ ...labels, voter }, value);
+        }
+      },
+    });
+  }
+}

@@ -1,0 +1,82 @@
+/**
+ * Metrics for Prometheus, by prom-client. docs/monitoring.md lists them.
+ *
+ * @module
+ */
+
+import type { Registry } from 'prom-client';
+import type { Peer } from '../peer/api/peer.ts';
+import { MeshPeer } from '../peer/mesh-peer.ts';
+import { describeValue } from '../peer/options/option-checks.ts';
+import type { Runtime } from '../peer/runtime/runtime.ts';
+import { type MeasuredPeer, registerGauges } from './gauges.ts';
+import { createInstruments, type Instruments } from './instruments.ts';
+import { LockMeter } from './lock-meter.ts';
+
+interface Registered {
+  readonly instruments: Instruments;
+  /** By their labels. */
+  readonly peers: Map<string, MeasuredPeer>;
+}
+
+/** The key is a metric and not its registry, because the caller may clear the registry. */
+const registered = new WeakMap<object, Registered>();
+
+const sampleEveryMs = 100;
+
+/**
+ * Adds the metrics of a peer to your registry. Call it right after `createPeer`, because earlier
+ * calls for locks are not measured. Several peers can share a registry.
+ *
+ * @throws `TypeError` for invalid arguments, if the peer is closed or has metrics already, or if
+ * the registry has an open peer with the same `mesh` and `id`
+ */
+export function registerMetrics(peer: Peer, registry: Registry): void {
+  if (!(peer instanceof MeshPeer)) {
+    refuse(`pass the result of await createPeer(), received ${describeValue(peer)}`);
+  }
+  if (typeof registry?.getSingleMetric !== 'function') {
+    refuse(`pass a Registry of prom-client, received ${describeValue(registry)}`);
+  }
+  const context = MeshPeer.contextOf(peer);
+  const { life, options, runtime } = context;
+  if (life.state !== 'open') refuse(`peer ${peer.id} is closed`);
+  if (runtime.meter) refuse(`peer ${peer.id} has metrics already. Register each peer once`);
+  const { instruments, peers } = registeredIn(registry);
+  const key = `${peer.id} of mesh ${options.mesh.name}`;
+  if (peers.has(key) && peers.get(key)?.peer.status().state !== 'closed') {
+    refuse(`the registry has another peer ${key}. Give each peer its own id`);
+  }
+  const meter = new LockMeter(context, instruments);
+  const { labels } = meter;
+  runtime.meter = meter;
+  peers.set(key, { peer, mesh: options.mesh, meter });
+  peer.on('lost', (_lock, { reason }) => instruments.losses.inc({ ...labels, reason }));
+  const stop = sampleEventLoop(runtime, (ms) => instruments.eventLoop.observe(labels, ms / 1_000));
+  peer.once('close', stop);
+}
+
+function registeredIn(registry: Registry): Registered {
+  const grants = registry.getSingleMetric('lockmesh_grants_total');
+  const known = grants && registered.get(grants);
+  if (known !== undefined) return known;
+  const added = { instruments: createInstruments(registry), peers: new Map() };
+  registerGauges(registry, added.peers);
+  registered.set(added.instruments.grants, added);
+  return added;
+}
+
+/** Returns a function that stops the sampling. The timer does not keep the process alive. */
+function sampleEventLoop(runtime: Runtime, observe: (ms: number) => void): () => void {
+  let ranAt = runtime.monotonic();
+  const timer = setInterval(() => {
+    const now = runtime.monotonic();
+    observe(Math.max(0, now - ranAt - sampleEveryMs));
+    ranAt = now;
+  }, sampleEveryMs).unref();
+  return () => clearInterval(timer);
+}
+
+function refuse(why: string): never {
+  throw new TypeError(`Cannot register metrics: ${why}`);
+}

@@ -1,0 +1,133 @@
+/**
+ * Counts and times the calls and locks of one peer.
+ */
+
+import { type ErrorCode, LockmeshError, type LostReason } from '../peer/api/errors.ts';
+import type { PeerContext } from '../peer/core/peer-context.ts';
+import type { Meter } from '../peer/runtime/runtime.ts';
+import type { ClaimId } from '../protocol/model/ids.ts';
+import type { Input } from '../protocol/model/input.ts';
+import type { Granted, Output } from '../protocol/model/output.ts';
+import { HandOvers, type TimedClaim } from './hand-overs.ts';
+import type { Instruments, PeerLabels } from './instruments.ts';
+
+const failureReasons: Partial<Record<ErrorCode, string>> = {
+  ERR_DEADLOCK: 'deadlock',
+  ERR_INTERNAL: 'closed',
+  ERR_CONFIG: 'closed',
+  ERR_LOCK_TIMEOUT: 'timeout',
+  ERR_NO_QUORUM: 'no-quorum',
+  ERR_OVERLOADED: 'overloaded',
+  ERR_PEER_CLOSED: 'closed',
+  ERR_REENTRANT: 'deadlock',
+};
+
+/** The type makes the compiler reject a missing reason. */
+const lostReasons: Record<LostReason, true> = {
+  failed: true,
+  lease: true,
+  'max-hold': true,
+  restarted: true,
+  stolen: true,
+};
+
+interface OwnClaim extends TimedClaim {
+  grant: { readonly token: number; readonly at: number } | null;
+}
+
+export class LockMeter implements Meter {
+  readonly labels: PeerLabels;
+  readonly #instruments: Instruments;
+  readonly #now: () => number;
+  readonly #handOvers: HandOvers;
+  /** Only a voter of all names sees each holder before its own claims. */
+  readonly #seesAllHolders: boolean;
+  /** The oldest call comes first. */
+  readonly #calls = new Set<{ readonly askedAt: number }>();
+  readonly #claims = new Map<ClaimId, OwnClaim>();
+
+  constructor(
+    { options, runtime }: Pick<PeerContext, 'options' | 'runtime'>,
+    instruments: Instruments,
+  ) {
+    const { id, mesh } = options;
+    const { acquire, eventLoop, failures, grants, handOver, hold, losses } = instruments;
+    const labels = { mesh: mesh.name, peer: id };
+    this.labels = labels;
+    this.#instruments = instruments;
+    this.#now = () => runtime.monotonic();
+    this.#handOvers = new HandOvers((ms) => handOver.observe(labels, ms / 1_000));
+    this.#seesAllHolders = mesh.voters.includes(id) && mesh.replicas === mesh.voters.length;
+    // Prometheus sees the first increase only if the series was 0 before.
+    grants.inc(labels, 0);
+    for (const reason of Object.keys(lostReasons)) losses.inc({ ...labels, reason }, 0);
+    for (const reason of [...Object.values(failureReasons), 'aborted', 'busy']) {
+      failures.inc({ ...labels, reason }, 0);
+    }
+    for (const histogram of [acquire, eventLoop, handOver, hold]) histogram.zero(labels);
+  }
+
+  get waitingCount(): number {
+    return this.#calls.size;
+  }
+
+  get longestWaitMs(): number {
+    const [oldest] = this.#calls;
+    return oldest === undefined ? 0 : this.#now() - oldest.askedAt;
+  }
+
+  async measure<T>(ask: () => Promise<T>): Promise<T> {
+    const { acquire, failures } = this.#instruments;
+    const call = { askedAt: this.#now() };
+    this.#calls.add(call);
+    try {
+      const lock = await ask();
+      if (lock === null) failures.inc({ ...this.labels, reason: 'busy' });
+      else acquire.observe(this.labels, (this.#now() - call.askedAt) / 1_000);
+      return lock;
+    } catch (error) {
+      failures.inc({ ...this.labels, reason: reasonOf(error) });
+      throw error;
+    } finally {
+      this.#calls.delete(call);
+    }
+  }
+
+  onStep(input: Input, outputs: readonly Output[]): void {
+    const now = this.#now();
+    this.#handOvers.onInput(input, now);
+    if (input.type === 'acquire') {
+      const askedAt = this.#seesAllHolders ? now : Infinity;
+      this.#claims.set(input.claim, { resources: input.resources, askedAt, grant: null });
+    }
+    if (input.type === 'release') this.#end(input.claim, now);
+    for (const output of outputs) {
+      if (output.type === 'granted') this.#grant(output, now);
+      if (output.type === 'failed' || output.type === 'lost') this.#end(output.claim, now);
+      if (output.type === 'unlink') this.#handOvers.forget(output.peer);
+    }
+  }
+
+  #grant({ claim: id, token }: Granted, now: number): void {
+    this.#instruments.grants.inc(this.labels);
+    const claim = this.#claims.get(id);
+    // The claim may be older than this meter.
+    if (claim === undefined) return;
+    claim.grant = { token, at: now };
+    this.#handOvers.onGrant(claim, token, now);
+  }
+
+  #end(id: ClaimId, now: number): void {
+    const claim = this.#claims.get(id);
+    this.#claims.delete(id);
+    if (!claim?.grant) return;
+    this.#instruments.hold.observe(this.labels, (now - claim.grant.at) / 1_000);
+    this.#handOvers.onRelease(claim, claim.grant.token, now);
+  }
+}
+
+function reasonOf(error: unknown): string {
+  if (error instanceof LockmeshError) return failureReasons[error.code] ?? 'aborted';
+  // `AbortSignal.timeout()` is how callers of the Web Locks API set a timeout.
+  return error instanceof DOMException && error.name === 'TimeoutError' ? 'timeout' : 'aborted';
+}

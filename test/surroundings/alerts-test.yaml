@@ -1,0 +1,116 @@
+# For `promtool test rules`. In each test, the alert fires for peer a, and not for peer b.
+rule_files: [../../examples/monitoring/alerts.yaml]
+tests:
+  - interval: 1m
+    input_series:
+      - series: lockmesh_voters_voting{peer="a"}
+        values: '1+0x20'
+      - series: lockmesh_voters_voting{peer="b"}
+        values: '2+0x18 1 2'
+      - series: lockmesh_voters_needed{peer="a"}
+        values: '2+0x20'
+      - series: lockmesh_voters_needed{peer="b"}
+        values: '2+0x20'
+    alert_rule_test:
+      - alertname: LockmeshNoQuorum
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: { peer: a, severity: critical }
+            exp_annotations:
+              summary: a has no quorum, so its claims fail.
+              description: Run npx lockmesh status, and bring back a missing voter.
+
+  - interval: 1m
+    input_series:
+      - series: lockmesh_voter_voting{peer="a",voter="c"}
+        values: '0+0x20'
+      - series: lockmesh_voter_voting{peer="b",voter="c"}
+        values: '1+0x16 0+0x3'
+    alert_rule_test:
+      - alertname: LockmeshVoterMissing
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: { peer: a, voter: c, severity: warning }
+            exp_annotations:
+              summary: a gets no votes from c.
+              description: Run npx lockmesh doctor. Do not stop another voter.
+
+  - interval: 1m
+    input_series:
+      - series: lockmesh_losses_total{peer="a",reason="lease"}
+        values: '0+0x15 1+0x4'
+      - series: lockmesh_losses_total{peer="b",reason="lease"}
+        values: '0 1+0x19'
+      - series: lockmesh_losses_total{peer="b",reason="stolen"}
+        values: '0+1x20'
+    alert_rule_test:
+      - alertname: LockmeshLocksLost
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: { peer: a, reason: lease, severity: warning }
+            exp_annotations:
+              summary: a lost locks (lease).
+              description: Check the interrupted work. Run npx lockmesh doctor.
+
+  - interval: 1m
+    input_series:
+      - series: lockmesh_failures_total{peer="a",reason="timeout"}
+        values: '0+1x20'
+      - series: lockmesh_failures_total{peer="b",reason="timeout"}
+        values: '0+4x20'
+      - series: lockmesh_failures_total{peer="b",reason="busy"}
+        values: '0+99x20'
+      - series: lockmesh_grants_total{peer="a"}
+        values: '0+0x20'
+      - series: lockmesh_grants_total{peer="b"}
+        values: '0+100x20'
+    alert_rule_test:
+      - alertname: LockmeshClaimsFail
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: { peer: a, severity: warning }
+            exp_annotations:
+              summary: Many claims of a fail.
+              description: Look at the reasons in lockmesh_failures_total. Run npx lockmesh locks.
+
+  - interval: 1m
+    input_series:
+      - series: lockmesh_longest_wait_seconds{peer="a"}
+        values: '0+60x20'
+      - series: lockmesh_longest_wait_seconds{peer="b"}
+        values: '590+0x20'
+    alert_rule_test:
+      - alertname: LockmeshLongWait
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: { peer: a, severity: warning }
+            exp_annotations:
+              summary: A call on a has waited for over 10 minutes.
+              description: Run npx lockmesh locks, and check the holder.
+
+  - interval: 1m
+    input_series:
+      - series: lockmesh_event_loop_delay_seconds_bucket{peer="a",le="2.5"}
+        values: '0+600x15 9599+600x4'
+      - series: lockmesh_event_loop_delay_seconds_bucket{peer="b",le="2.5"}
+        values: '0+600x20'
+      - series: lockmesh_event_loop_delay_seconds_bucket{peer="a",le="5"}
+        values: '0+600x20'
+      - series: lockmesh_event_loop_delay_seconds_bucket{peer="b",le="5"}
+        values: '0+600x20'
+      - series: lockmesh_event_loop_delay_seconds_bucket{peer="a",le="+Inf"}
+        values: '0+600x20'
+      - series: lockmesh_event_loop_delay_seconds_bucket{peer="b",le="+Inf"}
+        values: '0+600x20'
+      - series: lockmesh_lease_seconds{peer="a"}
+        values: '10+0x20'
+      - series: lockmesh_lease_seconds{peer="b"}
+        values: '10+0x20'
+    alert_rule_test:
+      - alertname: LockmeshEventLoopPaused
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: { peer: a, severity: warning }
+            exp_annotations:
+              summary: The event loop of a paused for a large part of the lease.
+              description: Move long computations to a worker thread, or set a longer lease.

@@ -1,0 +1,108 @@
+/** promtool checks the alert rules. Prometheus scrapes three processes, and its alerts fire. */
+
+import assert from 'node:assert/strict';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { freePorts } from '../harness/free-ports.ts';
+import { projectRoot } from '../project-root.ts';
+import { answers, pay, Recipes, secret, until } from './recipes.ts';
+
+const rulesFile = join(projectRoot(), 'examples/monitoring/alerts.yaml');
+const testsFile = join(projectRoot(), 'test/surroundings/alerts-test.yaml');
+const rules = readFileSync(rulesFile, 'utf8');
+const host = '127.0.0.1';
+
+interface Voter {
+  readonly origin: string;
+  readonly target: string;
+  start(): ChildProcess;
+}
+
+export function withPromtool(): Promise<void> {
+  return Recipes.use([], async (recipes) => {
+    await recipes.run('promtool', 'check', 'rules', rulesFile);
+    await recipes.run('promtool', 'test', 'rules', testsFile);
+    const tested = readFileSync(testsFile, 'utf8').match(/(?<=alertname: )\w+/g);
+    assert.deepEqual(tested, rules.match(/(?<=alert: )\w+/g));
+  });
+}
+
+export function underPrometheus(): Promise<void> {
+  return Recipes.use([], async (recipes) => {
+    const [port, ...ports] = await freePorts(10);
+    const voters = votersOf(recipes, ports);
+    const targets = voters.map(({ target }) => target);
+    const config = {
+      global: { evaluation_interval: '500ms', scrape_interval: '1s' },
+      rule_files: ['alerts.yaml'],
+      scrape_configs: [{ job_name: 'billing', static_configs: [{ targets }] }],
+    };
+    recipes.write('prometheus.yaml', JSON.stringify(config));
+    // promtool tests the real waiting times.
+    recipes.write('alerts.yaml', rules.replaceAll(/for: \w+/g, 'for: 1s'));
+    const flags = ['--config.file=prometheus.yaml', '--storage.tsdb.path=data', '--log.level=warn'];
+    const prometheus = spawn('prometheus', [...flags, `--web.listen-address=${host}:${port}`], {
+      cwd: recipes.folder,
+      stdio: 'inherit',
+    });
+    await once(prometheus, 'spawn');
+    const ended = once(prometheus, 'exit');
+    try {
+      await loseAndRegainQuorum(`http://${host}:${port}`, voters);
+    } finally {
+      prometheus.kill();
+      await ended;
+    }
+  });
+}
+
+/** Each voter runs the server of examples/deploy, with the metrics of docs/monitoring.md. */
+function votersOf(recipes: Recipes, ports: readonly number[]): readonly Voter[] {
+  const client = 'node_modules/prom-client';
+  symlinkSync(join(projectRoot(), client), join(recipes.folder, client));
+  const page = readFileSync(join(projectRoot(), 'docs/monitoring.md'), 'utf8');
+  const [, code = ''] = /## Metrics.*?```ts\n[^\n]*'node:http';\n(.*?)```/s.exec(page) ?? [];
+  const ids = ['a', 'b', 'c'];
+  return ids.map((id, at) => {
+    const [http, metrics] = [ports[3 + at], ports[6 + at]];
+    recipes.write(`${id}.mjs`, recipes.read('server.mjs') + code.replace('9464', `${metrics}`));
+    const env = {
+      HOST: host,
+      PORT: `${http}`,
+      LOCKMESH_ID: id,
+      LOCKMESH_LISTEN_HOST: host,
+      LOCKMESH_LISTEN_PORT: `${ports[at]}`,
+      LOCKMESH_SECRET: secret,
+      LOCKMESH_VOTERS: ids.map((voter, index) => `${voter}=ws://${host}:${ports[index]}`).join(),
+    };
+    const start = () => recipes.start([`${id}.mjs`], env);
+    return { origin: `http://${host}:${http}`, target: `${host}:${metrics}`, start };
+  });
+}
+
+async function loseAndRegainQuorum(prometheus: string, voters: readonly Voter[]): Promise<void> {
+  const finds = (query: string): Promise<void> =>
+    until(query, async () => {
+      const response = await fetch(`${prometheus}/api/v1/query?${new URLSearchParams({ query })}`);
+      return JSON.parse(await response.text()).data.result.length > 0;
+    });
+  const firing = (alert: string) => `ALERTS{alertname="${alert}",alertstate="firing",peer="a"}`;
+  const children = voters.map((voter) => voter.start());
+  for (const { origin } of voters) await answers(`${origin}/readyz`);
+  await Promise.all([...voters, ...voters].map(({ origin }) => pay(origin)));
+  await answers(`${prometheus}/-/ready`);
+  await finds('count(lockmesh_grants_total == 2) == 3');
+  await finds('sum(lockmesh_handover_duration_seconds_count) > 0');
+  for (const metric of new Set(rules.match(/lockmesh_\w+/g))) await finds(metric);
+  await finds(`absent(${firing('LockmeshNoQuorum')})`);
+  const input = await (await fetch(`http://${voters[0]?.target}/metrics`)).text();
+  execFileSync('promtool', ['check', 'metrics'], { input });
+
+  for (const child of children.slice(1)) child.kill('SIGKILL');
+  await finds(firing('LockmeshNoQuorum'));
+  await finds(`count(${firing('LockmeshVoterMissing')}) == 2`);
+  for (const voter of voters.slice(1)) voter.start();
+  await finds(`absent(${firing('LockmeshNoQuorum')})`);
+}
