@@ -1,0 +1,253 @@
+/**
+ * What a mesh reports about itself, as plain JSON. Later versions may add fields.
+ *
+ * Times (`at`, `since`, `startedAt`) are milliseconds since 1970, by the wall clock of the
+ * asked peer. So an age is `report.at - since`. Names and messages can hold any character: escape
+ * them before you show them. No report holds a secret, or the value of an election.
+ */
+
+import type { VoterState } from '../peer/api/events.ts';
+import type { LockMode } from '../peer/api/lock.ts';
+import type { PeerStatus } from '../peer/api/status.ts';
+
+/** The mesh, as the asked peer sees it. */
+export interface MeshReport {
+  readonly at: number;
+  /** The id of the asked peer. Its entry in `peers` always has a report. */
+  readonly from: string;
+  readonly mesh: MeshSettings;
+  /** All voters, then the members that are linked to a voter. Each part is sorted by id. */
+  readonly peers: readonly PeerEntry[];
+}
+
+/** The options that are equal on all peers of a mesh. */
+export interface MeshSettings {
+  readonly name: string;
+  readonly voters: readonly string[];
+  readonly quorum: number;
+  readonly replicas: number;
+  readonly lease: number;
+  readonly maxClockDrift: number;
+  readonly members: boolean;
+  readonly allowSteal: boolean;
+}
+
+/** One peer of the mesh. */
+export interface PeerEntry {
+  readonly id: string;
+  readonly role: 'voter' | 'member';
+  /** The url of a voter, or the `host:port` that a member connects from; `null` if unknown. */
+  readonly address: string | null;
+  /** `null` if the peer did not report. */
+  readonly report: PeerReport | null;
+  /**
+   * Why `report` is `null`.
+   *
+   * - `unreachable`: the asked peer has no link to this peer.
+   * - `too-old`: the peer is linked, but its version of lockmesh cannot report.
+   * - `silent`: the peer is linked, but did not answer in time. Its event loop may be busy.
+   * - `unasked`: the mesh has more members than one report covers.
+   */
+  readonly missing: 'unreachable' | 'too-old' | 'silent' | 'unasked' | null;
+  /** From the asked peer and back; 0 for the asked peer, `null` without a report. */
+  readonly roundTripMs: number | null;
+  /** How far this wall clock is ahead of the asked peer's. Exact to half of `roundTripMs`. */
+  readonly clockOffsetMs: number | null;
+}
+
+/** What one peer reports about itself. */
+export interface PeerReport {
+  readonly at: number;
+  readonly startedAt: number;
+  /** Where the peer listens; `null` if it does not. */
+  readonly url: string | null;
+  readonly status: PeerStatus;
+  readonly versions: PeerVersions;
+  /** The links to all other voters, then to the linked members. */
+  readonly links: readonly LinkReport[];
+  /** One for each other voter with a url; `null` unless the option `probe` was set. */
+  readonly probes: readonly ProbeReport[] | null;
+  /** The latest refusals, oldest first. A lasting refusal is recorded again each minute. */
+  readonly refusals: readonly RefusalReport[];
+  /** The latest events, oldest first. */
+  readonly events: readonly EventReport[];
+  /** The latest pauses of the event loop of at least 1 s or half a lease, oldest first. */
+  readonly stalls: readonly StallReport[];
+  /** `null` if the peer has no state file. `fault` says why the latest write failed. */
+  readonly stateFile: { readonly path: string; readonly fault: string | null } | null;
+  readonly counts: PeerCounts;
+}
+
+/** The software of a peer. */
+export interface PeerVersions {
+  readonly lockmesh: string;
+  readonly node: string;
+  /** The versions of the wire protocol that the peer speaks. */
+  readonly protocol: { readonly min: number; readonly max: number };
+}
+
+/** The counters of a peer. */
+export interface PeerCounts {
+  /** The locks in use now. Cached locks and remembered runs do not count. */
+  readonly held: number;
+  /** The calls that wait now. */
+  readonly waiting: number;
+  /** The grants since `startedAt`. Two reports give a rate. */
+  readonly grants: number;
+  /** The refusals since `startedAt`, by code. Repeated refusals are added once a minute. */
+  readonly refusals: Readonly<Partial<Record<FaultCode, number>>>;
+}
+
+/**
+ * Why two peers have no link.
+ *
+ * - `connection-refused`: nothing listens on the port.
+ * - `unresolved`: the host name does not resolve.
+ * - `no-route`: the network has no route to the host.
+ * - `timeout`: the other side did not answer in time.
+ * - `tls`: the TLS handshake failed.
+ * - `other-service`: the other side does not speak this protocol.
+ * - `wrong-peer`: another peer answered than the expected one.
+ * - `secret`, `version`, `mesh`: the secrets, the protocol versions or the mesh options differ.
+ * - `not-a-member`: the peer is no voter, and the mesh takes no members.
+ * - `duplicate`: two processes use one id.
+ * - `stale-incarnation`: a newer start of the peer is known.
+ * - `crowded`: a limit of connections is reached.
+ * - `clock-ahead`: the clocks differ by more than `maxClockAhead`.
+ * - `connecting`: no dial has ended yet.
+ * - `closed`: the connection ended for another reason.
+ */
+export type FaultCode =
+  | ('connection-refused' | 'unresolved' | 'no-route' | 'timeout' | 'tls' | 'other-service')
+  | ('wrong-peer' | 'secret' | 'version' | 'mesh' | 'not-a-member' | 'duplicate')
+  | ('stale-incarnation' | 'crowded' | 'clock-ahead' | 'connecting' | 'closed');
+
+/** The link from the reporting peer to another peer. */
+export interface LinkReport {
+  readonly peer: string;
+  readonly state: 'up' | 'down';
+  readonly since: number;
+  /** Where the reporting peer dials; `null` if it never dials this peer. */
+  readonly url: string | null;
+  /** The `host:port` of the other end; `null` while the link is down. */
+  readonly address: string | null;
+  /** `null` while the link is up, like `reason`. */
+  readonly code: FaultCode | null;
+  readonly reason: string | null;
+}
+
+/** The result of a new connection from the reporting peer to a voter. */
+export interface ProbeReport {
+  readonly voter: string;
+  readonly url: string;
+  /** `null` if the voter answered and proved the secret, like `reason`. */
+  readonly code: FaultCode | null;
+  readonly reason: string | null;
+  /** The id that the other side gave; `null` if it gave none. */
+  readonly answeredAs: string | null;
+}
+
+/** A handshake that failed. */
+export interface RefusalReport {
+  readonly at: number;
+  readonly code: FaultCode;
+  /** The id that the other side claimed, or that was dialled; `null` if there is none. */
+  readonly peer: string | null;
+  /** The `host:port` of the other side. */
+  readonly address: string;
+  /** Whether the reporting peer refused. Otherwise, the other side refused. */
+  readonly byUs: boolean;
+  readonly reason: string;
+  /** For `mesh`: the first option that differs. `here` is its value on the reporting peer. */
+  readonly option: { readonly name: string; readonly here: string; readonly there: string } | null;
+}
+
+/** A pause of the event loop. */
+export interface StallReport {
+  /** When the pause ended. */
+  readonly at: number;
+  /** The pause took at least this long. */
+  readonly ms: number;
+}
+
+/** An event of a peer. `reason` is a `LostReason`, and `warning` is a `WarningType`. */
+export type EventReport = { readonly at: number } & (
+  | { readonly type: 'lost'; readonly name: string; readonly reason: string }
+  | { readonly type: 'warning'; readonly warning: string; readonly message: string }
+  | { readonly type: 'voter'; readonly voter: string; readonly state: VoterState }
+  | { readonly type: 'ready' | 'unready' }
+);
+
+/** The locks that match a question. */
+export interface LocksReport {
+  readonly at: number;
+  /** The id of the asked peer. */
+  readonly from: string;
+  /** The longest wait first, then the oldest holder. A free name is not listed. */
+  readonly locks: readonly LockReport[];
+  /** How many names match, listed or not. Cached locks and remembered runs count, too. */
+  readonly total: number;
+  /** Whether more names match than are listed. */
+  readonly truncated: boolean;
+  /** The voters that did not answer, or still recover. Locks that only they know are missing. */
+  readonly unanswered: readonly string[];
+}
+
+/** One name, with its claims. */
+export interface LockReport {
+  readonly name: string;
+  /** At most 100, the oldest first. */
+  readonly holders: readonly HolderReport[];
+  readonly holderCount: number;
+  /** At most 100, in the order of the queue. */
+  readonly waiters: readonly WaiterReport[];
+  readonly waiterCount: number;
+}
+
+/** A claim that has a lock. */
+export interface HolderReport {
+  readonly peer: string;
+  readonly mode: LockMode;
+  readonly since: number;
+  readonly token: number;
+  /**
+   * - `held`: the application uses the lock.
+   * - `cached`: the lock is released, and its peer keeps it for the next call (`linger`).
+   * - `remembered`: the run of a job is done. The lock keeps other peers from repeating the run.
+   * - `leader`: the peer leads an election, or runs a standing singleton.
+   * - `permit`: the lock is a permit of a semaphore, named `semaphore#slot`.
+   * - `unknown`: the holder's peer did not confirm the lock. See its entry in the mesh report.
+   */
+  readonly kind: 'held' | 'cached' | 'remembered' | 'leader' | 'permit' | 'unknown';
+  /** How many permits the semaphore has; `null` for other kinds. */
+  readonly permits: number | null;
+}
+
+/** A claim that waits. A call for a permit waits on each name of its semaphore. */
+export interface WaiterReport {
+  readonly peer: string;
+  readonly mode: LockMode;
+  readonly since: number;
+  /** The names that the caller holds meanwhile, as far as its peer knows (`holding`). */
+  readonly holding: readonly string[];
+}
+
+/** The result of a steal. */
+export interface StealReport {
+  readonly name: string;
+  /**
+   * - `taken`: the voter took the lock, and released it.
+   * - `free`: no voter that answered knows a holder. Nothing was done.
+   * - `not-allowed`: the mesh does not have `allowSteal`. Nothing was done.
+   * - `failed`: see `reason`. The holder may have lost the lock all the same.
+   */
+  readonly outcome: 'taken' | 'free' | 'not-allowed' | 'failed';
+  /** The peers that held the lock before. */
+  readonly from: readonly string[];
+  /** The peer that has the lock now, or is first in the queue; `null` if there is none. */
+  readonly next: string | null;
+  /** The token of `next`; `null` if that peer does not have the lock yet. */
+  readonly token: number | null;
+  readonly tookMs: number;
+  readonly reason: string | null;
+}
