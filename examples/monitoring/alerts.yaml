@@ -50,3 +50,11 @@ groups:
         annotations:
           summary: 'The event loop of {{ $labels.peer }} paused for a large part of the lease.'
           description: Move long computations to a worker thread, or set a longer lease.
+
+      - alert: LockmeshRefusals
+        expr: rate(lockmesh_refusals_total[5m]) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Connections of {{ $labels.peer }} are refused ({{ $labels.reason }}).'
+          description: Run npx lockmesh doctor.

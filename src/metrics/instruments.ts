@@ -11,6 +11,7 @@ export interface Instruments {
   readonly grants: Counter;
   readonly failures: Counter;
   readonly losses: Counter;
+  readonly refusals: Counter;
   readonly acquire: Histogram;
   readonly hold: Histogram;
   readonly handOver: Histogram;
@@ -33,6 +34,7 @@ export function createInstruments(registry: Registry): Instruments {
     grants: new Counter(describe('grants_total', 'Locks granted to this peer.')),
     failures: new Counter(describe('failures_total', 'Calls that got no lock.', 'reason')),
     losses: new Counter(describe('losses_total', 'Locks lost before their release.', 'reason')),
+    refusals: new Counter(describe('refusals_total', 'Refused connections.', 'reason')),
     acquire: seconds('acquire_duration', 'Time from a call to its grant.'),
     hold: seconds('hold_duration', 'Time from a grant to its release or loss.'),
     handOver: seconds(

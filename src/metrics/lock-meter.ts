@@ -1,9 +1,10 @@
 /**
- * Counts and times the calls and locks of one peer.
+ * Counts and times the calls, locks and refusals of one peer.
  */
 
 import { type ErrorCode, LockmeshError, type LostReason } from '../peer/api/errors.ts';
 import type { PeerContext } from '../peer/core/peer-context.ts';
+import { refusalCodes } from '../peer/handshake/handshake-messages.ts';
 import type { Meter } from '../peer/runtime/runtime.ts';
 import type { ClaimId } from '../protocol/model/ids.ts';
 import type { Input } from '../protocol/model/input.ts';
@@ -51,7 +52,7 @@ export class LockMeter implements Meter {
     instruments: Instruments,
   ) {
     const { id, mesh } = options;
-    const { acquire, eventLoop, failures, grants, handOver, hold, losses } = instruments;
+    const { acquire, eventLoop, failures, grants, handOver, hold, losses, refusals } = instruments;
     const labels = { mesh: mesh.name, peer: id };
     this.labels = labels;
     this.#instruments = instruments;
@@ -63,6 +64,9 @@ export class LockMeter implements Meter {
     for (const reason of Object.keys(lostReasons)) losses.inc({ ...labels, reason }, 0);
     for (const reason of [...Object.values(failureReasons), 'aborted', 'busy']) {
       failures.inc({ ...labels, reason }, 0);
+    }
+    for (const reason of refusalCodes) {
+      if (reason !== 'crossing') refusals.inc({ ...labels, reason }, 0);
     }
     for (const histogram of [acquire, eventLoop, handOver, hold]) histogram.zero(labels);
   }
@@ -91,6 +95,10 @@ export class LockMeter implements Meter {
     } finally {
       this.#calls.delete(call);
     }
+  }
+
+  onRefused(reason: string): void {
+    this.#instruments.refusals.inc({ ...this.labels, reason });
   }
 
   onStep(input: Input, outputs: readonly Output[]): void {

@@ -4,8 +4,8 @@ import { Registry } from 'prom-client';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { registerMetrics } from '../../src/metrics/index.ts';
 import type { PeerOptions } from '../../src/peer/index.ts';
-import { errorOf, untilAborted } from '../harness/waiting.ts';
-import { meshOf, onePeer } from '../harness/world.ts';
+import { errorOf, untilAborted, warningsOf } from '../harness/waiting.ts';
+import { meshOf, onePeer, openPeer, voterOptions } from '../harness/world.ts';
 import { textOf } from '../tidy/sources.ts';
 
 async function measuredMesh(options: PeerOptions = {}) {
@@ -131,6 +131,17 @@ test('show losses by reason, and a missing quorum', async () => {
     'voter_voting b': 0,
     voters_voting: 1,
   });
+});
+
+test('count every refusal, also those without a warning', async () => {
+  const { world, a, of } = await measuredMesh({ secret: 'the right secret' });
+  const warnings = warningsOf(a);
+  expect(await of('a')).toMatchObject({ 'refusals_total secret': 0 });
+  const member = { ...voterOptions('n', ['a', 'b', 'c']), listen: undefined, members: true };
+  await openPeer(world, { ...member, secret: 'a wrong secret' });
+  await world.advance(20_000);
+  expect(warnings).toHaveLength(1);
+  expect((await of('a'))['refusals_total secret']).toBeGreaterThan(1);
 });
 
 test('sample the event loop until the peer closes', async () => {

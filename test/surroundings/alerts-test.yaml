@@ -114,3 +114,18 @@ tests:
             exp_annotations:
               summary: The event loop of a paused for a large part of the lease.
               description: Move long computations to a worker thread, or set a longer lease.
+
+  - interval: 1m
+    input_series:
+      - series: lockmesh_refusals_total{peer="a",reason="secret"}
+        values: '0+1x20'
+      - series: lockmesh_refusals_total{peer="b",reason="secret"}
+        values: '0+0x16 3+0x3'
+    alert_rule_test:
+      - alertname: LockmeshRefusals
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: { peer: a, reason: secret, severity: warning }
+            exp_annotations:
+              summary: Connections of a are refused (secret).
+              description: Run npx lockmesh doctor.

@@ -44,7 +44,7 @@ export interface Greeting {
  */
 export type RefusalCode = (typeof refusalCodes)[number];
 
-const refusalCodes = [
+export const refusalCodes = [
   'secret',
   'version',
   'malformed',

@@ -376,6 +376,7 @@ export class Links {
   }
 
   #reportLimited(refusal: Omit<Refusal, 'suppressed'>, authenticated: boolean): void {
+    this.#runtime.meter?.onRefused(refusal.code);
     const suppressed = this.#reports.take({ ...refusal, authenticated }, this.#runtime.monotonic());
     if (suppressed !== undefined) this.#events.onRefused({ ...refusal, suppressed });
   }

@@ -96,6 +96,8 @@ export interface Meter {
   measure<T>(call: () => Promise<T>): Promise<T>;
   /** Must neither call the peer nor throw. */
   onStep(input: Input, outputs: readonly Output[]): void;
+  /** Receives every refusal, also those that the log leaves out. */
+  onRefused(code: string): void;
 }
 
 export interface CoreStart {
