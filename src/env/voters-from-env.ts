@@ -27,7 +27,7 @@ export function votersFromEnv(env: Environment, options: RawOptions): RawOptions
 }
 
 /** Never shows an entry, because a URL may contain the password of a proxy. */
-function parseVoters(list: string): Record<string, string> {
+export function parseVoters(list: string): Record<string, string> {
   const voters = new Map<string, string>();
   for (const [index, entry] of list.split(/\s*[,\n]\s*/).entries()) {
     const [, id, url] = /^([\w.-]+)=(\S+)$/.exec(entry) ?? [];

@@ -1,0 +1,71 @@
+/** Finds the voters, the secret and the certificates in flags or environment variables. */
+
+import { secretsFromEnv, tlsFromEnv } from '../env/access-from-env.ts';
+import { type Environment, readVariable } from '../env/variables.ts';
+import { parseVoters } from '../env/voters-from-env.ts';
+import { Failure, messageOf } from './failure.ts';
+import type { OutputFlags } from './output.ts';
+
+/** The flags of each command that asks a mesh. */
+export interface MeshFlags extends OutputFlags {
+  readonly url?: string;
+  readonly secret?: string;
+  readonly secretFile?: string;
+  readonly tlsCaFile?: string;
+  readonly tlsCertFile?: string;
+  readonly tlsKeyFile?: string;
+  readonly timeout: number;
+}
+
+export interface Access {
+  readonly urls: readonly string[];
+  readonly secret: readonly string[] | undefined;
+  readonly tls: ReturnType<typeof tlsFromEnv> | undefined;
+}
+
+const example = 'ws://10.0.0.1:7400';
+
+export function readAccess(flags: MeshFlags): Access {
+  const given = Object.entries({
+    LOCKMESH_URL: flags.url,
+    LOCKMESH_SECRET_FILE: flags.secretFile,
+    LOCKMESH_SECRET: flags.secret,
+    LOCKMESH_TLS_CA_FILE: flags.tlsCaFile,
+    LOCKMESH_TLS_CERT_FILE: flags.tlsCertFile,
+    LOCKMESH_TLS_KEY_FILE: flags.tlsKeyFile,
+  }).filter(([, value]) => value !== undefined);
+  const ofFlags = Object.fromEntries(given);
+  const env = { ...process.env, ...ofFlags };
+  const hasSecretFlag = (flags.secret ?? flags.secretFile) !== undefined;
+  try {
+    const tls = tlsFromEnv(env);
+    return {
+      urls: readUrls(env),
+      secret: secretsFromEnv(hasSecretFlag ? ofFlags : env),
+      tls: Object.keys(tls).length > 0 ? tls : undefined,
+    };
+  } catch (error) {
+    if (error instanceof Failure) throw error;
+    const what = messageOf(error).replace(/LOCKMESH_(\w+)/g, (variable, words: string) => {
+      return variable in ofFlags ? `--${words.toLowerCase().replaceAll('_', '-')}` : variable;
+    });
+    throw new Failure('usage', what, 'See: npx lockmesh status --help');
+  }
+}
+
+function readUrls(env: Environment): readonly string[] {
+  const urls = readVariable(env, 'LOCKMESH_URL')?.split(/\s*,\s*/) ?? urlsOfVoters(env);
+  if (urls.length === 0) {
+    const mend = `Set LOCKMESH_URL or --url to a voter, such as ${example}. Or try: npx lockmesh demo`;
+    throw new Failure('usage', 'No mesh is named', mend);
+  }
+  const invalid = urls.find((url) => !/^wss?:\/\//.test(url) || !URL.canParse(url));
+  if (invalid === undefined) return urls;
+  const shown = invalid.replace(/(?<=^|\/\/)[^/]*@/, ''); // may be the password of a proxy
+  throw new Failure('usage', `The URL "${shown}" is invalid`, `Give a URL such as ${example}.`);
+}
+
+function urlsOfVoters(env: Environment): readonly string[] {
+  const list = readVariable(env, 'LOCKMESH_VOTERS') ?? 'alone';
+  return list === 'alone' ? [] : Object.values(parseVoters(list));
+}

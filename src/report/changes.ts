@@ -1,0 +1,114 @@
+/**
+ * Finds what has changed between reports. A lock that came and went between two reports is missed.
+ */
+
+import type { EventReport, LockReport, LocksReport, MeshReport } from '../observer/report.ts';
+import { isInUse, nameHolders } from './lock-rows.ts';
+import { verdictOf, voterRows } from './summary.ts';
+
+/** `name` and `text` are not escaped. */
+export interface Change {
+  readonly at: number;
+  readonly type: 'mesh' | 'voter' | 'granted' | 'released' | 'lost' | 'warning';
+  /** The name of the mesh, the peer or the lock. */
+  readonly name: string;
+  readonly text: string;
+  readonly peer?: string;
+  readonly token?: number;
+}
+
+export class ChangeFinder {
+  #report: MeshReport | undefined;
+  #locks: LocksReport | undefined;
+  /** By peer. A peer keeps its entry while it does not answer. */
+  #knownEvents = new Map<string, ReadonlySet<string> | undefined>();
+
+  /** The first call returns only the state of the mesh. */
+  next(report: MeshReport, locks: LocksReport): Change[] {
+    const changes = [
+      ...meshChanges(this.#report, report),
+      ...this.#newEvents(report),
+      ...lockChanges(this.#locks ?? locks, locks),
+    ];
+    this.#report = report;
+    this.#locks = locks;
+    return changes.sort((one, other) => one.at - other.at);
+  }
+
+  #newEvents({ peers }: MeshReport): Change[] {
+    this.#knownEvents = new Map(peers.map(({ id }) => [id, this.#knownEvents.get(id)]));
+    return peers.flatMap(({ id, report }) => {
+      if (report === null) return [];
+      // Each report converts times with a new estimate of the clock, but differences stay.
+      const keyOf = (event: EventReport): string => {
+        return JSON.stringify({ ...event, at: Math.round(event.at - report.startedAt) });
+      };
+      const known = this.#knownEvents.get(id);
+      this.#knownEvents.set(id, new Set(report.events.map(keyOf)));
+      const fresh = report.events.filter((event) => {
+        return known ? !known.has(keyOf(event)) : event.at > (this.#report?.at ?? Infinity);
+      });
+      return fresh.flatMap((event) => changesOfEvent(id, event));
+    });
+  }
+}
+
+function changesOfEvent(peer: string, event: EventReport): Change[] {
+  const { at, type } = event;
+  if (type === 'warning') return [{ at, type, name: peer, peer, text: event.message }];
+  if (type !== 'lost') return [];
+  return [{ at, type, name: event.name, peer, text: `${peer} lost the lock (${event.reason})` }];
+}
+
+function meshChanges(before: MeshReport | undefined, after: MeshReport): Change[] {
+  const { at } = after;
+  const states = new Map(before && voterRows(before).map(({ id, state }) => [id, state]));
+  const changes = voterRows(after)
+    .filter(({ id, state }) => state !== (states.get(id) ?? 'votes'))
+    .map(({ id, state, reason }): Change => {
+      return {
+        at,
+        type: 'voter',
+        name: id,
+        peer: id,
+        text: reason ? `${state}: ${reason}` : state,
+      };
+    });
+  const { text } = verdictOf(after);
+  if (before !== undefined && verdictOf(before).text === text) return changes;
+  return [...changes, { at, type: 'mesh', name: after.mesh.name, text }];
+}
+
+export function lockChanges(before: LocksReport, after: LocksReport): Change[] {
+  const [earlier, later] = [heldByName(before), heldByName(after)];
+  const changes: Change[] = [];
+  for (const [name, { holders }] of later) {
+    const old = earlier.get(name);
+    for (const { peer, token, since, mode, kind } of holders) {
+      // The voters may know another token than the holder does.
+      const isKnown = old?.holders.some((one) => {
+        return one.peer === peer && (one.token === token || [one.kind, kind].includes('unknown'));
+      });
+      // An old lock may only have moved into the listed part.
+      if (isKnown ?? (isPartial(before) && since < before.at)) continue;
+      const previous = old && mode === 'exclusive' ? `, after ${nameHolders(old)}` : '';
+      const text = `${peer} holds the lock${previous}`;
+      changes.push({ at: after.at, type: 'granted', name, peer, token, text });
+    }
+  }
+  for (const [name, old] of after.truncated ? [] : earlier) {
+    if (later.has(name)) continue;
+    const text = `${isPartial(after) ? 'may be free' : 'free'}, after ${nameHolders(old)}`;
+    changes.push({ at: after.at, type: 'released', name, text });
+  }
+  return changes;
+}
+
+function heldByName({ locks }: LocksReport): Map<string, LockReport> {
+  const held = locks.filter(({ holders }) => holders.some(isInUse));
+  return new Map(held.map((lock) => [lock.name, lock]));
+}
+
+function isPartial({ truncated, unanswered }: LocksReport): boolean {
+  return truncated || unanswered.length > 0;
+}

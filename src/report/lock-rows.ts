@@ -1,0 +1,68 @@
+/** Turns a report of locks into the rows of a list. */
+
+import type { HolderReport, LockReport, LocksReport } from '../observer/report.ts';
+import { formatCount, formatDuration, formatList, printable } from './text.ts';
+
+/** One lock, or all held permits of a semaphore under the name of the semaphore. */
+export interface LockRow extends LockReport {
+  /** The name for a command. For a semaphore, the name of its first listed permit. */
+  readonly lockName: string;
+}
+
+/** Keeps the order of the report. */
+export function lockRows({ locks }: LocksReport): LockRow[] {
+  const rows: LockRow[] = [];
+  const placeOfSemaphore = new Map<string, number>();
+  for (const lock of locks) {
+    if (lock.holders[0]?.kind !== 'permit') {
+      rows.push({ ...lock, lockName: lock.name });
+      continue;
+    }
+    const name = lock.name.replace(/#\d+$/, '');
+    const place = placeOfSemaphore.get(name) ?? rows.length;
+    placeOfSemaphore.set(name, place);
+    // A caller waits for every permit, so the first queue lists all waiters.
+    const row = rows[place] ?? { ...lock, name, lockName: lock.name, holders: [] };
+    const holders = [...row.holders, ...lock.holders].sort((one, other) => one.since - other.since);
+    rows[place] = { ...row, holders, holderCount: holders.length };
+  }
+  return rows;
+}
+
+export function isInUse({ kind }: HolderReport): boolean {
+  return kind !== 'cached' && kind !== 'remembered';
+}
+
+/** Whether a caller uses the lock or waits for it. */
+export function isActive({ holders, waiterCount }: LockReport): boolean {
+  return waiterCount > 0 || holders.some(isInUse);
+}
+
+/** The columns LOCK, HELD BY, FOR and WAITING. */
+export function lockCells(lock: LockReport, at: number): [string, string, string, string] {
+  const [holder] = lock.holders;
+  const [waiter] = lock.waiters;
+  return [
+    printable(lock.name),
+    holder ? nameHolders(lock) + noteOn(holder, lock.holderCount) : 'no holder',
+    holder ? formatDuration(at - holder.since) : '',
+    waiter ? `${lock.waiterCount}, up to ${formatDuration(at - waiter.since)}` : '',
+  ];
+}
+
+export function holderIds({ holders }: LockReport): string[] {
+  return [...new Set(holders.map(({ peer }) => peer))].sort();
+}
+
+/** `a`, `a and b`, or `5 peers`. */
+export function nameHolders(lock: LockReport): string {
+  const ids = holderIds(lock);
+  return ids.length > 3 ? formatCount(ids.length, 'peer') : printable(formatList(ids));
+}
+
+function noteOn({ kind, mode, permits }: HolderReport, count: number): string {
+  if (kind === 'permit') return ` (${count} of ${formatCount(permits ?? count, 'permit')})`;
+  if (kind === 'unknown') return ' (unconfirmed)';
+  if (kind !== 'held') return ` (${kind})`;
+  return mode === 'shared' ? ' (shared)' : '';
+}

@@ -1,0 +1,99 @@
+/** Says whether the mesh grants locks, and how busy it is. */
+
+import type { LocksReport, MeshReport, PeerEntry } from '../observer/report.ts';
+import type { PeerStatus } from '../peer/api/status.ts';
+import type { Line } from './line.ts';
+import { formatCount, formatDuration, formatList, printable } from './text.ts';
+
+export interface VoterRow extends PeerEntry {
+  readonly state: 'votes' | 'recovers' | 'cannot write' | 'silent' | 'unreachable' | 'refused';
+  /** Since when the voter is linked or unreachable; `null` if that is not the age of `state`. */
+  readonly since: number | null;
+  readonly reason: string | null;
+}
+
+export interface Verdict extends Line {
+  /** Which names can be locked. `some` needs the option `replicas`. */
+  readonly grants: 'all' | 'some' | 'none';
+  /** How many more voters may fail. */
+  readonly spare: number;
+}
+
+const refusals = ['secret', 'version', 'mesh', 'duplicate', 'stale-incarnation', 'clock-ahead'];
+
+export function askedStatus({ peers, from }: MeshReport): PeerStatus | undefined {
+  return peers.find(({ id }) => id === from)?.report?.status;
+}
+
+/** The voters, as the asked peer sees them. */
+export function voterRows({ peers, from }: MeshReport): VoterRow[] {
+  const asked = peers.find(({ id }) => id === from)?.report;
+  const voters = peers.filter(({ role }) => role === 'voter');
+  return voters.map((peer) => {
+    const seen = asked?.status.voters.find(({ id }) => id === peer.id);
+    const row = { ...peer, since: seen?.since ?? null, reason: seen?.reason ?? null };
+    if (seen === undefined || seen.state === 'unreachable') {
+      const code = asked?.links.find((link) => link.peer === peer.id)?.code;
+      return { ...row, state: refusals.includes(code ?? '') ? 'refused' : 'unreachable' };
+    }
+    const fault = peer.report?.stateFile?.fault;
+    if (fault) return { ...row, state: 'cannot write', since: null, reason: fault };
+    if (peer.missing === 'silent') return { ...row, state: 'silent', since: null };
+    return { ...row, state: seen.state === 'voting' ? 'votes' : 'recovers' };
+  });
+}
+
+export function verdictOf(report: MeshReport): Verdict {
+  const { voters, quorum, replicas } = report.mesh;
+  const voting = voterRows(report).filter(({ state }) => state === 'votes').length;
+  // In the worst case, all missing voters decide on the same name.
+  const spare = replicas - quorum - (voters.length - voting);
+  const needed =
+    replicas < voters.length
+      ? `a lock needs ${quorum} of its ${replicas}`
+      : formatCount(quorum, 'is needed', 'are needed');
+  const votes = `${voting} of ${voters.length} voters ${voting === 1 ? 'votes' : 'vote'}, and ${needed}.`;
+  if (spare < 0) {
+    const grants = voting < quorum ? 'none' : 'some';
+    const which = grants === 'none' ? 'No lock' : 'Only some locks';
+    const text = `${which} can be granted, as seen from ${printable(report.from)}. ${votes}`;
+    return { grants, spare: 0, tone: 'bad', text };
+  }
+  const granted = { grants: 'all', spare, tone: 'strong' } as const;
+  if (voters.length === 1) {
+    return { ...granted, text: 'Locks are granted by one voter alone. In production, run three.' };
+  }
+  if (spare > 0) return { ...granted, text: `Locks are granted. ${votes} ${spare} may fail.` };
+  return {
+    ...granted,
+    tone: 'warning',
+    text: `Locks are granted, with no voter to spare. ${votes}`,
+  };
+}
+
+/** Counts the locks and waiters of the peers that reported. */
+export function describeLoad({ peers }: MeshReport): string {
+  const sum = (key: 'held' | 'waiting'): number => {
+    return peers.reduce((total, { report }) => total + (report?.counts[key] ?? 0), 0);
+  };
+  const held = formatCount(sum('held'), 'lock is held', 'locks are held');
+  const scope = peers.some(({ report }) => report === null) ? ', on the peers that answered' : '';
+  return `${held}, and ${countWaiters(sum('waiting'))}${scope}.`;
+}
+
+export function countWaiters(count: number): string {
+  return formatCount(count, 'call waits', 'calls wait');
+}
+
+/** `null` if no call waits. */
+export function describeLongestWait({ locks: [lock], at }: LocksReport): string | null {
+  if (lock?.waiters[0] === undefined) return null;
+  const wait = formatDuration(at - lock.waiters[0].since);
+  return `The longest wait is ${wait}, for ${printable(lock.name)}.`;
+}
+
+/** `null` if all voters have answered. */
+export function describeUnanswered({ unanswered }: LocksReport): string | null {
+  if (unanswered.length === 0) return null;
+  return `${printable(formatList(unanswered))} did not answer, and may know more.`;
+}
