@@ -1,0 +1,254 @@
+/** Describes why peers cannot link. */
+
+import type { MeshReport } from '../observer/report.ts';
+import { type Fault, formatPeers, reportingPeers } from './faults-model.ts';
+import {
+  clockLeadOf,
+  groupSymptoms,
+  kindOf,
+  type LinkFaultKind,
+  optionOf,
+  type Symptom,
+  type Symptoms,
+} from './faults-symptoms.ts';
+import { formatDuration, formatList } from './text.ts';
+
+/** The symptoms of one cause. */
+interface Case {
+  readonly report: MeshReport;
+  readonly symptoms: Symptoms;
+  readonly first: Symptom;
+  /** Lists of ids, for a sentence. */
+  readonly witnesses: string;
+  readonly targets: string;
+}
+
+type Description = Pick<Fault, 'what' | 'mend'> & Partial<Pick<Fault, 'peer' | 'why'>>;
+
+const describers: Record<LinkFaultKind, (found: Case) => Description> = {
+  certificate: describeCertificate,
+  clock: describeClock,
+  'dead-name': describeDeadName,
+  'duplicate-id': describeDuplicate,
+  'one-way': describeOneWay,
+  options: describeOptions,
+  refused: describeRefused,
+  secret: describeSecret,
+  unreachable: describeUnreachable,
+  version: describeVersion,
+  'wrong-address': describeWrongAddress,
+};
+
+export function findLinkFaults(report: MeshReport): Fault[] {
+  return groupSymptoms(report).map((symptoms) => {
+    const [first] = symptoms;
+    const witnesses = formatPeers(symptoms.map(({ witness }) => witness));
+    const targets = formatPeers(symptoms.map(({ target }) => target));
+    const found = { report, symptoms, first, witnesses, targets };
+    const code = kindOf(first);
+    const shared = targets === first.target ? first.target : first.witness;
+    const { peer = shared, what, why = describeHarm(found), mend } = describers[code](found);
+    return { code, peer, urgent: symptoms.some(({ isLinked }) => !isLinked), what, why, mend };
+  });
+}
+
+function describeHarm({ report, symptoms, first, witnesses, targets }: Case): string {
+  if (!report.mesh.voters.includes(first.target)) {
+    const host = first.address.replace(/:\d+$/, '');
+    const when = `${formatDuration(first.ageMs)} ago`;
+    return `A refused peer gets no lock. ${first.target} tried to join from ${host}, ${when}.`;
+  }
+  const cutOff = symptoms.filter(({ isLinked }) => !isLinked).map(({ witness }) => witness);
+  return cutOff.length === 0
+    ? `The link works now. If it breaks, ${witnesses} cannot open it again.`
+    : `${formatPeers(cutOff)} cannot get votes from ${targets}.`;
+}
+
+function describeUnreachable({ report, first, symptoms, witnesses }: Case): Description {
+  const { code, target } = first;
+  const age = formatDuration(Math.max(...symptoms.map(({ ageMs }) => ageMs)));
+  const isRunning = reportingPeers(report).some(({ report: { links } }) => {
+    return links.some(({ peer, state }) => peer === target && state === 'up');
+  });
+  if (isRunning) {
+    return {
+      what: `${target} is out of reach of ${witnesses} for ${age}: ${describeFailure(first)}.`,
+      mend: `Other peers reach ${target}. Check its url on ${witnesses}, and the firewalls.`,
+    };
+  }
+  return {
+    what: `${target} is out of reach for ${age}: ${describeFailure(first)}.`,
+    mend:
+      code === 'connection-refused'
+        ? `Start ${target}. If it runs, compare its listen option with its url in voters.`
+        : `Check that ${target} runs, that its event loop is not blocked, and the firewalls.`,
+  };
+}
+
+function describeFailure({ address, code, reason }: Symptom): string {
+  if (code === 'connection-refused') return `nothing listens on ${authorityOf(address)}`;
+  if (code === 'timeout') return `${authorityOf(address)} does not answer`;
+  return code === 'no-route' ? `there is no route to ${authorityOf(address)}` : clauseOf(reason);
+}
+
+function describeOneWay({ first, symptoms, witnesses, targets }: Case): Description {
+  const ports = formatPeers(symptoms.map(({ address }) => authorityOf(address)));
+  const failure = first.code === 'connection-refused' ? 'refused' : describeFailure(first);
+  return {
+    what: `${witnesses} cannot connect to ${targets} (${failure}), although they are linked.`,
+    mend: `Open ${ports} for ${witnesses} in the firewall. Check listen on ${targets}.`,
+  };
+}
+
+function describeDeadName({ symptoms, witnesses, targets }: Case): Description {
+  const hosts = new Set(symptoms.map(({ address }) => authorityOf(address).replace(/:\d+$/, '')));
+  return {
+    what: `${witnesses} cannot resolve ${formatList([...hosts])}, in the url of ${targets}.`,
+    mend:
+      `Correct DNS, or voters on ${witnesses}. ` +
+      'If the name belongs to a stopped container, start the container.',
+  };
+}
+
+function describeWrongAddress({ first, witnesses }: Case): Description {
+  const { address, answeredAs, reason, target } = first;
+  const status = /HTTP \d+/.exec(reason)?.[0];
+  const isOtherPeer = answeredAs !== null && answeredAs !== target;
+  const other = isOtherPeer ? `the peer ${answeredAs} answers` : clauseOf(reason);
+  const answer = status === undefined ? other : `a web server answers with ${status}`;
+  const proxy = ` If that is a proxy, check that it passes WebSockets, and that ${target} runs.`;
+  return {
+    what: `${address} does not lead to ${target}: ${answer}.`,
+    mend: `Correct the url of ${target} in voters on ${witnesses}.${status ? proxy : ''}`,
+  };
+}
+
+function describeCertificate({ first, witnesses, targets }: Case): Description {
+  return {
+    what: `TLS fails from ${witnesses} to ${targets}: ${clauseOf(first.reason)}.`,
+    mend: 'Check the tls option on both sides: the ca, and the names and dates of each cert.',
+  };
+}
+
+function describeDuplicate({ first }: Case): Description {
+  const id = /use the id (\S+)\. /.exec(first.reason)?.[1] ?? first.target;
+  const places = / at \S+ and \S+(?=\. )/.exec(first.reason)?.[0] ?? '';
+  return {
+    peer: id,
+    what: `Two processes used the id ${id}${places}, ${formatDuration(first.ageMs)} ago.`,
+    why: 'The later process is refused. In a network partition, both could hold the same lock.',
+    mend: 'Give each process its own id, such as its host name.',
+  };
+}
+
+function describeRefused({ first, witnesses }: Case): Description {
+  const { code, reason, target } = first;
+  if (code === 'not-a-member') {
+    return {
+      what: `${target} is not among the voters, and the mesh takes no members.`,
+      mend: `Correct the id of ${target}. Or stop all peers, and start them with members: true.`,
+    };
+  }
+  return {
+    what: `${target} cannot link with ${witnesses}: ${clauseOf(reason)}.`,
+    mend:
+      code === 'crowded'
+        ? 'Raise limits.membersMax or limits.strangersMax on the voters, or run fewer clients.'
+        : `Check the clock of ${target}, and that no other process uses its id.`,
+  };
+}
+
+/** The two sides of a disagreement. The odd side should change. */
+interface Sides {
+  readonly peer: string;
+  readonly odd: string;
+  readonly others: string;
+  readonly isTargetOdd: boolean;
+}
+
+/** If most voters disagree with the asked peer, the asked peer is the odd one. */
+function sidesOf({ report, symptoms, first, witnesses, targets }: Case): Sides {
+  const { voters } = report.mesh;
+  const against = voters.filter((id) => symptoms.some(({ target }) => target === id));
+  return against.length > voters.length / 2
+    ? { peer: first.witness, odd: witnesses, others: targets, isTargetOdd: false }
+    : { peer: first.target, odd: targets, others: witnesses, isTargetOdd: true };
+}
+
+function describeSecret(found: Case): Description {
+  const { peer, odd, others } = sidesOf(found);
+  const mend = `Restart ${odd} with the secret of ${others}.`;
+  const isVoter = found.report.mesh.voters.includes(found.first.target);
+  return {
+    peer,
+    what: `${odd} ${odd === peer ? 'has' : 'have'} another secret than ${others}.`,
+    // Without the secret, a client can claim any id.
+    mend: isVoter ? mend : `Check that this address is yours. ${mend}`,
+  };
+}
+
+function describeOptions(found: Case): Description {
+  const { peer, odd, others, isTargetOdd } = sidesOf(found);
+  const option = optionOf(found.first);
+  if (option === null) {
+    const what = `The mesh options of ${odd} differ: ${clauseOf(found.first.reason)}.`;
+    return { peer, what, mend: `Restart ${odd} with the options of ${others}.` };
+  }
+  const { name, atTarget, atWitness } = option;
+  const values = isTargetOdd ? [atTarget, atWitness] : [atWitness, atTarget];
+  const [wrong, right] = values.map((value) => (name === 'voters' ? `[${value}]` : value));
+  return {
+    peer,
+    what: `The option ${name} is ${wrong} on ${odd}, and ${right} on ${others}.`,
+    mend: `Restart ${odd} with ${name} set to ${right}. To change ${name}, stop all peers first.`,
+  };
+}
+
+function describeVersion(found: Case): Description {
+  const { report, first, witnesses, targets } = found;
+  const { peer, odd, others } = sidesOf(found);
+  // Only the side that was dialled learns both ranges.
+  const ranges = reportingPeers(report)
+    .flatMap(({ report: { refusals } }) => refusals)
+    .filter((refusal) => refusal.peer === first.target)
+    .flatMap(({ reason }) => [...reason.matchAll(/(\S+) speaks protocol versions \d+ to (\d+)/g)]);
+  const theirs = ranges.findLast(([, id]) => id === first.target)?.[2];
+  const ours = ranges.findLast(([, id]) => id !== first.target)?.[2];
+  const what = `The version of lockmesh on ${odd} does not work with the version on ${others}`;
+  if (theirs === undefined || ours === undefined) {
+    return { peer, what: `${what}.`, mend: 'Upgrade lockmesh on the side with the older version.' };
+  }
+  return {
+    peer,
+    what: `${what}: ${first.target} has protocol ${theirs}, ${first.witness} has ${ours}.`,
+    mend:
+      Number(theirs) < Number(ours)
+        ? `Upgrade lockmesh on ${targets}.`
+        : `Upgrade lockmesh on ${witnesses}, or undo the upgrade of ${targets}.`,
+  };
+}
+
+function describeClock(found: Case): Description {
+  const { peer, odd, others, isTargetOdd } = sidesOf(found);
+  const leadMs = clockLeadOf(found.first) * (isTargetOdd ? 1 : -1);
+  const lead = leadMs === 0 ? 'far from' : formatLead(leadMs);
+  return {
+    peer,
+    what: `The clock of ${odd} is ${lead} ${others}, which is more than maxClockAhead allows.`,
+    mend: `Set the clock of ${odd} by a time service (NTP).`,
+  };
+}
+
+export function formatLead(ms: number): string {
+  return `${formatDuration(Math.abs(ms))} ${ms > 0 ? 'ahead of' : 'behind'}`;
+}
+
+function authorityOf(url: string): string {
+  return URL.canParse(url) ? new URL(url).host : url;
+}
+
+/** A reason without the prefix of a refusal, and without a full stop. */
+function clauseOf(reason: string): string {
+  const text = reason.replace(/^[a-z ]+refused[a-z ]+\([a-z-]+\): /, '');
+  return text.trim().replace(/\.$/, '');
+}

@@ -1,0 +1,49 @@
+/** What a fault is. docs/doctor.md has a row for each code. */
+
+import type { MeshReport, PeerEntry, PeerReport } from '../observer/report.ts';
+import { formatList } from './text.ts';
+
+/** The worst first. */
+export const faultKinds = [
+  'no-quorum',
+  'duplicate-id',
+  'options',
+  'secret',
+  'version',
+  'state-file',
+  'certificate',
+  'dead-name',
+  'wrong-address',
+  'refused',
+  'unreachable',
+  'stall',
+  'clock',
+  'one-way',
+  'two-voters',
+] as const;
+
+export type FaultKind = (typeof faultKinds)[number];
+
+/** One cause of trouble. The texts are whole sentences. */
+export interface Fault {
+  readonly code: FaultKind;
+  /** The peer to look at first; `null` for the whole mesh. */
+  readonly peer: string | null;
+  /** Whether the fault does harm now (`✕`). Otherwise, it will do harm later (`!`). */
+  readonly urgent: boolean;
+  readonly what: string;
+  readonly why: string;
+  readonly mend: string;
+}
+
+export type ReportingPeer = PeerEntry & { readonly report: PeerReport };
+
+export function reportingPeers({ peers }: MeshReport): readonly ReportingPeer[] {
+  return peers.filter((peer): peer is ReportingPeer => peer.report !== null);
+}
+
+/** Names each peer once. Of a long list, it names the first three. */
+export function formatPeers(ids: readonly string[]): string {
+  const all = [...new Set(ids)];
+  return formatList(all.length > 5 ? [...all.slice(0, 3), `${all.length - 3} more peers`] : all);
+}

@@ -1,0 +1,168 @@
+/** Collects the failed connections that peers report, and groups them by their cause. */
+
+import type { FaultCode, LinkReport, MeshReport } from '../observer/report.ts';
+import { type FaultKind, type ReportingPeer, reportingPeers } from './faults-model.ts';
+
+/** `witness` reports that a connection with `target` fails. */
+export interface Symptom {
+  readonly witness: string;
+  readonly target: string;
+  readonly code: FaultCode;
+  readonly reason: string;
+  /** The url of a voter, or the `host:port` that a refused peer connects from. */
+  readonly address: string;
+  /** Whether the two peers have a link all the same. */
+  readonly isLinked: boolean;
+  readonly ageMs: number;
+  readonly answeredAs: string | null;
+}
+
+export type Symptoms = readonly [Symptom, ...Symptom[]];
+
+/** A lasting refusal is recorded again after a minute, at the next dial: within 10 more seconds. */
+const refusalAgeMsMax = 75_000;
+
+const kinds = {
+  'clock-ahead': 'clock',
+  closed: 'unreachable',
+  connecting: 'unreachable',
+  'connection-refused': 'unreachable',
+  crowded: 'refused',
+  duplicate: 'duplicate-id',
+  mesh: 'options',
+  'no-route': 'unreachable',
+  'not-a-member': 'refused',
+  'other-service': 'wrong-address',
+  secret: 'secret',
+  'stale-incarnation': 'refused',
+  timeout: 'unreachable',
+  tls: 'certificate',
+  unresolved: 'dead-name',
+  version: 'version',
+  'wrong-peer': 'wrong-address',
+} as const;
+
+export type LinkFaultKind = (typeof kinds)[FaultCode] | 'one-way';
+
+export function kindOf({ code, isLinked }: Symptom): LinkFaultKind {
+  // A later version may report a code that this version does not know.
+  const kind = kinds[code] ?? 'unreachable';
+  if (!isLinked) return kind;
+  // The linked voter has the right secret and version, so another process answers at its url.
+  if (kind === 'secret' || kind === 'version') return 'wrong-address';
+  return kind === 'unreachable' ? 'one-way' : kind;
+}
+
+export function groupSymptoms(report: MeshReport): readonly Symptoms[] {
+  const all = reportingPeers(report).flatMap((witness) => [
+    ...witness.report.links.flatMap((link) => symptomsOfLink(link, witness, report)),
+    ...symptomsOfRefusals(witness, report),
+  ]);
+  const ofTargets = groupBy(all, ({ target }) => target).flatMap((symptoms) => {
+    return groupBy(withoutEffects(symptoms), kindOf);
+  });
+  return groupBy(ofTargets, (symptoms) => causeOf(symptoms, report)).map(([first, ...others]) => {
+    return [...first, ...others.flat()];
+  });
+}
+
+function symptomsOfLink(link: LinkReport, witness: ReportingPeer, report: MeshReport): Symptom[] {
+  const isLinked = link.state === 'up';
+  const probe = witness.report.probes?.find(({ voter }) => voter === link.peer);
+  // A probe is newer than the last dial, but it does not compare mesh options or clocks.
+  const { code, reason } = probe?.code ? probe : link;
+  if (code === null || (isLinked && isSilent(link.peer, report))) return [];
+  return [
+    {
+      witness: witness.id,
+      target: link.peer,
+      code,
+      reason: reason ?? code,
+      address: link.url ?? link.peer,
+      isLinked,
+      ageMs: report.at - link.since,
+      answeredAs: probe?.answeredAs ?? null,
+    },
+  ];
+}
+
+/** A refused member and the second process of an id have no link. Only refusals show them. */
+function symptomsOfRefusals(witness: ReportingPeer, report: MeshReport): Symptom[] {
+  const { links, refusals } = witness.report;
+  return [...refusals].reverse().flatMap(({ at, code, peer, address, byUs, reason }) => {
+    const ageMs = report.at - at;
+    if (peer === null || ageMs > refusalAgeMsMax) return [];
+    const link = links.find((each) => each.peer === peer && each.state === 'up');
+    // After a crash, the new process counts as a duplicate until the silent link is replaced.
+    const isOpen =
+      code === 'duplicate'
+        ? byUs && link !== undefined && link.since <= at && !isSilent(peer, report)
+        : keepsOut.includes(kinds[code]) && !report.peers.some(({ id }) => id === peer);
+    const seen = { witness: witness.id, target: peer, code, reason, address, ageMs };
+    return isOpen ? [{ ...seen, isLinked: false, answeredAs: null }] : [];
+  });
+}
+
+/** Port scanners and slow clients cause refusals of the other kinds. */
+const keepsOut: readonly FaultKind[] = ['clock', 'options', 'refused', 'secret', 'version'];
+
+function isSilent(peer: string, { peers }: MeshReport): boolean {
+  return peers.some(({ id, missing }) => id === peer && missing === 'silent');
+}
+
+/** Drops the vague symptoms of one target, if another symptom explains the missing link. */
+function withoutEffects(symptoms: Symptoms): readonly Symptom[] {
+  const down = symptoms.filter(({ code, isLinked }) => !isLinked && code !== 'duplicate');
+  if (down.length === 0) return symptoms;
+  const isVague = ({ code }: Symptom): boolean => code === 'closed' || code === 'connecting';
+  const isExplained = !down.every(isVague);
+  return symptoms.filter((each) => kindOf(each) !== 'one-way' && !(isExplained && isVague(each)));
+}
+
+/** Targets with the same key share one fault. */
+function causeOf(symptoms: Symptoms, { mesh }: MeshReport): string {
+  const [first] = symptoms;
+  const kind = kindOf(first);
+  const role = mesh.voters.includes(first.target) ? 'voter' : 'member';
+  if (kind === 'secret' || kind === 'version') return `${kind} ${role}`;
+  if (kind === 'clock') return `${kind} ${role} ${Math.sign(clockLeadOf(first))}`;
+  const option = kind === 'options' ? optionOf(first) : null;
+  if (option !== null) return `${kind} ${role} ${option.name} ${option.atTarget}`;
+  // A peer's own firewall, name server or certificate affects all of its connections.
+  const mayBeLocal = kind === 'one-way' || kind === 'dead-name' || kind === 'certificate';
+  const isLocal = mayBeLocal && symptoms.length === 1;
+  return isLocal ? `${kind} from ${first.witness}` : `${kind} to ${first.target}`;
+}
+
+export interface OptionDifference {
+  readonly name: string;
+  readonly atTarget: string;
+  readonly atWitness: string;
+}
+
+/** Reads the sentence of `findMeshDifference`. Returns `null` for other words. */
+export function optionOf({ reason, target }: Symptom): OptionDifference | null {
+  const match = /the option (\w+) is (.+?) on (\S+) and (.+?) on \S+, but/.exec(reason);
+  if (match === null) return null;
+  const [, name = '', first = '', firstPeer, second = ''] = match;
+  return firstPeer === target
+    ? { name, atTarget: first, atWitness: second }
+    : { name, atTarget: second, atWitness: first };
+}
+
+/** How far the target's clock is ahead of the witness's; 0 if the reason does not say. */
+export function clockLeadOf({ reason, target }: Symptom): number {
+  const [, ahead, ms = 0] = /clock of (\S+) is (\d+) ms ahead/.exec(reason) ?? [];
+  return ahead === target ? Number(ms) : -Number(ms);
+}
+
+function groupBy<T>(items: readonly T[], keyOf: (item: T) => string): [T, ...T[]][] {
+  const groups = new Map<string, [T, ...T[]]>();
+  for (const item of items) {
+    const key = keyOf(item);
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, [item]);
+    else group.push(item);
+  }
+  return [...groups.values()];
+}
