@@ -18,6 +18,7 @@ const entries = {
   env: 'src/env/index.ts',
   health: 'src/health/index.ts',
   metrics: 'src/metrics/index.ts',
+  observer: 'src/observer/index.ts',
   protocol: 'src/protocol/index.ts',
   sim: 'src/sim/index.ts',
   'fast-check': 'src/sim/fast-check.ts',

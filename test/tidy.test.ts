@@ -162,6 +162,7 @@ describe('the public face', () => {
     ['src/env/index.ts', 'exports-env.txt'],
     ['src/health/index.ts', 'exports-health.txt'],
     ['src/metrics/index.ts', 'exports-metrics.txt'],
+    ['src/observer/index.ts', 'exports-observer.txt'],
     ['src/sim/index.ts', 'exports-sim.txt'],
     ['src/sim/fast-check.ts', 'exports-sim-fast-check.txt'],
     ['src/sim/vitest.ts', 'exports-sim-vitest.txt'],

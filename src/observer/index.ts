@@ -4,5 +4,7 @@
  * @module
  */
 
+export { createObserver } from './create-observer.ts';
+export { observePeer } from './observe-peer.ts';
 export * from './observer.ts';
 export type * from './report.ts';

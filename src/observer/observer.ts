@@ -3,7 +3,14 @@
  */
 
 import type { TlsOptions } from '../peer/api/options.ts';
-import type { FaultCode, LocksReport, MeshReport, PeerReport, StealReport } from './report.ts';
+import type {
+  ClockReport,
+  FaultCode,
+  LocksReport,
+  MeshReport,
+  PeerReport,
+  StealReport,
+} from './report.ts';
 
 /** Options of `createObserver`. */
 export interface ObserverOptions {
@@ -38,7 +45,10 @@ export interface LocksOptions {
   readonly limit?: number | undefined;
 }
 
-/** Reads a mesh through one of its peers. Invalid arguments reject with a `TypeError`. */
+/**
+ * Reads a mesh through one of its peers. A ready member passes the question to a voter. Invalid
+ * arguments reject with a `TypeError`.
+ */
 export interface MeshView {
   /** Asks all peers how they are. */
   report(options?: ReportOptions): Promise<MeshReport>;
@@ -50,6 +60,8 @@ export interface MeshView {
 export interface PeerView extends MeshView {
   /** The report of this peer alone. No message is sent. */
   own(): PeerReport;
+  /** Measures the way to each linked voter, with one small message. Silent voters are left out. */
+  clocks(): Promise<readonly ClockReport[]>;
 }
 
 /**
@@ -73,9 +85,9 @@ export interface Observer extends MeshView, AsyncDisposable {
  * - `other-service`: the other side is not a lockmesh peer.
  * - `too-old`: the peer has a version of lockmesh without observers.
  * - `version`: the peer and the observer have no protocol version in common.
- * - `busy`: the peer has too many observers, or this observer has too many open calls.
+ * - `busy`: the peer has too many observers or questions, or the answer is too large.
  * - `timeout`: the peer is connected, but did not answer in time.
- * - `closed`: the observer was closed.
+ * - `closed`: the observer, or the peer in this process, was closed.
  */
 export type ObserverErrorCode =
   | ('unreachable' | 'secret' | 'other-service' | 'too-old' | 'version')

@@ -55,6 +55,13 @@ export interface PeerEntry {
   readonly clockOffsetMs: number | null;
 }
 
+/** The way to another peer. The figures are as in {@link PeerEntry}. */
+export interface ClockReport {
+  readonly peer: string;
+  readonly roundTripMs: number;
+  readonly clockOffsetMs: number;
+}
+
 /** What one peer reports about itself. */
 export interface PeerReport {
   readonly at: number;
@@ -237,7 +244,7 @@ export interface StealReport {
   readonly name: string;
   /**
    * - `taken`: the voter took the lock, and released it.
-   * - `free`: no voter that answered knows a holder. Nothing was done.
+   * - `free`: no voter that answered knows a holder, or the lock is only cached. Nothing was done.
    * - `not-allowed`: the mesh does not have `allowSteal`. Nothing was done.
    * - `failed`: see `reason`. The holder may have lost the lock all the same.
    */

@@ -40,6 +40,7 @@ import {
 import { Elections } from './elections/elections.ts';
 import { Singletons } from './elections/singleton.ts';
 import { Emitter } from './events/emitter.ts';
+import { Journal } from './events/journal.ts';
 import { Log } from './events/log.ts';
 import type { VoterView } from './events/missing-quorum.ts';
 import { Readiness } from './events/readiness.ts';
@@ -51,6 +52,7 @@ import {
   twoVotersWarning,
   Warner,
 } from './events/warnings.ts';
+import { ObserverGate, type ObserverService } from './links/observer-gate.ts';
 import { LockManager } from './locks/lock-manager.ts';
 import { MeshLocks } from './locks/mesh-locks.ts';
 import { PermitLines } from './locks/permit-lines.ts';
@@ -59,6 +61,7 @@ import { MeshSemaphore } from './locks/semaphore.ts';
 import { Unreleased } from './locks/unreleased.ts';
 import { optionsOf, refuse } from './options/call-checks.ts';
 import type { ResolvedOptions } from './options/resolve-options.ts';
+import { peerParts } from './peer-parts.ts';
 import type { Runtime } from './runtime/runtime.ts';
 import { isForServersOnly } from './sockets/secure-options.ts';
 
@@ -109,7 +112,9 @@ export class MeshPeer implements Peer {
     }
     const life = this.#life;
     const context = { options, runtime, durable, life, log: this.#log, warner: this.#warner };
-    this.#core = new CoreSupervisor(context, this.#coreEvents());
+    const journal = new Journal(runtime, this.#emitter);
+    const observers = new ObserverGate(() => loadService(this, this.#log));
+    this.#core = new CoreSupervisor({ ...context, journal, observers }, this.#coreEvents());
     const manager = new LockManager({
       ...context,
       core: this.#core,
@@ -124,6 +129,7 @@ export class MeshPeer implements Peer {
     this.#elections = new Elections({ ...context, manager });
     this.#singletons = new Singletons({ ...context, manager });
     this.locks = new MeshLocks(manager, this.#queries, options.mesh.allowSteal);
+    peerParts.set(this, { ...context, journal, manager, core: this.#core, peer: this });
   }
 
   /**
@@ -383,5 +389,16 @@ export class MeshPeer implements Peer {
     this.#queries.close(errorFor('Cannot query'));
     this.#elections.close(errorFor('Cannot lead'));
     this.#singletons.close(errorFor('Cannot run'));
+  }
+}
+
+async function loadService(peer: Peer, log: Log): Promise<ObserverService | undefined> {
+  try {
+    const { serviceOf } = await import('../observer/service.ts');
+    const parts = peerParts.get(peer);
+    return parts && serviceOf(parts);
+  } catch (err) {
+    log.write('error', 'Cannot load the code for observers. Check the installation', { err });
+    return undefined;
   }
 }

@@ -161,6 +161,11 @@ export class Node {
     return outputs.filter((output) => !('claim' in output && output.claim === input.claim));
   }
 
+  /** @internal For reports, which only read. */
+  get tables(): { queues: Voter['table']['queues']; claims: Coordinator['claims'] } {
+    return { queues: this.#voter.table.queues, claims: this.#coordinator.claims };
+  }
+
   /** Whether the node needs a `flush` at the end of the turn. */
   get unsent(): boolean {
     return this.#links.hasUnsent;

@@ -10,7 +10,7 @@ import type { PeerWarning } from '../api/events.ts';
 import { setBackWarning, staleWarning } from '../events/warnings.ts';
 import type { DriverEvents } from './driver.ts';
 import { Driver } from './driver.ts';
-import type { PeerContext } from './peer-context.ts';
+import type { CoreContext } from './peer-context.ts';
 
 /** The way to the running core. Read `driver` for each use, because a restart replaces it. */
 export interface Core {
@@ -30,14 +30,14 @@ export interface SupervisorEvents extends Pick<DriverEvents, 'onClaimOutput' | '
 const turnMs = 60_000;
 
 export class CoreSupervisor implements Core {
-  readonly #context: PeerContext;
+  readonly #context: CoreContext;
   readonly #events: SupervisorEvents;
   driver: Driver;
   /** The latest start or restart. Never rejects. */
   #starting: Promise<void> = Promise.resolve();
   #closing: Promise<void> | undefined;
 
-  constructor(context: PeerContext, events: SupervisorEvents) {
+  constructor(context: CoreContext, events: SupervisorEvents) {
     this.#context = context;
     this.#events = events;
     this.driver = this.#createDriver(firstIncarnation(context));
@@ -116,7 +116,7 @@ export class CoreSupervisor implements Core {
  * A number greater than that of every earlier start. A state file guarantees this. Without one, the
  * wall clock decides, plus a random part for starts within one millisecond.
  */
-function firstIncarnation({ durable, runtime }: PeerContext): Incarnation {
+function firstIncarnation({ durable, runtime }: CoreContext): Incarnation {
   const byClock =
     stampAt(wallMs(Math.floor(runtime.wall()))) + Math.floor(runtime.random() * 4_096);
   return incarnation(Math.max(byClock, durable.incarnation + 1));

@@ -33,7 +33,7 @@ import { Alarm } from '../runtime/alarm.ts';
 import type { Runtime, WatchedCore } from '../runtime/runtime.ts';
 import { type Interruption, Interruptions } from './interruptions.ts';
 import { MarkSaver } from './mark-saver.ts';
-import type { PeerContext } from './peer-context.ts';
+import type { CoreContext } from './peer-context.ts';
 
 export type ClaimOutput = Extract<Output, { claim: ClaimId }>;
 export type MeshOutput = Extract<Output, { type: 'looked' | 'leader' | 'voter' | 'quorum' }>;
@@ -66,7 +66,7 @@ export class Driver implements WatchedCore {
   readonly incarnation: Incarnation;
   /** By the monotonic clock. */
   readonly startedMs: number;
-  readonly #context: PeerContext;
+  readonly #context: CoreContext;
   readonly #runtime: Runtime;
   readonly #events: DriverEvents;
   readonly #marks: MarkSaver;
@@ -89,7 +89,7 @@ export class Driver implements WatchedCore {
   #hasEnded = false;
   #stepping: Input | null = null;
 
-  constructor(context: PeerContext, incarnation: Incarnation, events: DriverEvents) {
+  constructor(context: CoreContext, incarnation: Incarnation, events: DriverEvents) {
     const { durable, options, runtime, warner } = context;
     this.#context = context;
     this.peer = options.id;
@@ -109,7 +109,7 @@ export class Driver implements WatchedCore {
     const { id, mesh, prepareTimeoutMs, deadlockProbeMs, maxClockAheadMs, limits } = options;
     const own = { id, incarnation, prepareTimeoutMs, deadlockProbeMs, maxClockAheadMs, limits };
     this.#lastTime = this.#time();
-    this.#interruptions = new Interruptions(mesh.leaseMs, this.#lastTime);
+    this.#interruptions = new Interruptions(mesh.leaseMs, this.#lastTime, context.journal);
     const { mark: durableMark, setBackFrom } = durable;
     const kept = { durableMark, ...(setBackFrom !== undefined && { setBackFrom }) };
     const core = { options: { ...mesh, ...own, ...kept }, time: this.#lastTime };
@@ -119,7 +119,7 @@ export class Driver implements WatchedCore {
     const linked = { id, incarnation, mesh, addresses, secrets, listens: options.listen !== null };
     const precedence = (): Precedence | null => this.#node.precedence;
     this.#links = new Links(
-      { ...linked, precedence, limits: linkLimits },
+      { ...linked, precedence, limits: linkLimits, observers: context.observers },
       runtime,
       this.#linksEvents(),
     );
@@ -190,6 +190,11 @@ export class Driver implements WatchedCore {
     return this.#hasEnded ? 'unlinked' : this.#node.voterState(voter);
   }
 
+  /** For observers. */
+  get parts(): { node: Pick<Node, 'tables'>; links: Pick<Links, 'toReporter' | 'write'> } {
+    return { node: this.#node, links: this.#links };
+  }
+
   linkStatus(): readonly LinkStatus[] {
     return this.#links.status();
   }
@@ -210,7 +215,7 @@ export class Driver implements WatchedCore {
   }
 
   #linksEvents(): LinksEvents {
-    const { log, warner } = this.#context;
+    const { journal, log, warner } = this.#context;
     return {
       onUp: (peer, of) =>
         this.#guard(() => {
@@ -223,7 +228,11 @@ export class Driver implements WatchedCore {
           this.tell({ type: 'link-down', peer });
         }),
       onMessage: (peer, bytes) => this.#guard(() => this.#receive(peer, bytes)),
-      onRefused: (refusal) => this.#guard(() => warner.warn(refusedWarning(refusal))),
+      onRefused: (refusal) =>
+        this.#guard(() => {
+          journal.noteRefusal(refusal);
+          warner.warn(refusedWarning(refusal));
+        }),
       onDissenter: (dissenter, detail) =>
         this.#guard(() => {
           const before = this.givesWay;

@@ -4,6 +4,7 @@
  */
 
 import type { Time } from '../../protocol/model/input.ts';
+import type { Journal } from '../events/journal.ts';
 
 export interface Interruption {
   /**
@@ -15,12 +16,17 @@ export interface Interruption {
   readonly ms: number;
 }
 
+/** The journal records a pause of this length, even if the pause ends no lease. */
+const stallMs = 1_000;
+
 export class Interruptions {
   readonly #leaseMs: number;
+  readonly #journal: Journal;
   #last: Time;
   #latest: (Interruption & { readonly at: number }) | null = null;
 
-  constructor(leaseMs: number, time: Time) {
+  constructor(leaseMs: number, time: Time, journal: Journal) {
+    this.#journal = journal;
     this.#leaseMs = leaseMs;
     this.#last = time;
   }
@@ -34,6 +40,7 @@ export class Interruptions {
     const jumpMs = time.wall - this.#last.wall - elapsedMs;
     const pauseMs = time.now - Math.max(expectedAt, this.#last.now);
     this.#last = time;
+    if (pauseMs >= Math.min(stallMs, this.#leaseMs / 2)) this.#journal.noteStall(pauseMs);
     const ms = Math.max(jumpMs, pauseMs);
     if (ms < this.#leaseMs / 2) return;
     this.#latest = { kind: jumpMs > pauseMs ? 'jump' : 'pause', ms, at: time.now };

@@ -28,7 +28,7 @@ export class Emitter {
     };
   }
 
-  add<N extends Name>(name: N, listener: PeerListener<N>, once: boolean): void {
+  add<N extends Name>(name: N, listener: PeerListener<N>, once = false): void {
     if (!Object.hasOwn(this.#listeners, name)) {
       throw new TypeError(`Cannot listen: there is no event ${JSON.stringify(name)}`);
     }

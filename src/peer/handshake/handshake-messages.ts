@@ -25,7 +25,11 @@ export interface Greeting {
   readonly id: PeerId;
   readonly incarnation: Incarnation;
   readonly nonce: Uint8Array;
+  readonly role?: Role | undefined;
 }
+
+/** A `reporter` is a peer that answers observers. Earlier versions send no role, and ignore it. */
+export type Role = 'reporter' | 'observer';
 
 /**
  * Why two peers do not link.
@@ -113,16 +117,17 @@ export function parseEnvelope(bytes: Uint8Array): Envelope | undefined {
   return { kind, body, proofs };
 }
 
-export function encodeGreeting({ versions, id, incarnation, nonce }: Greeting): Uint8Array {
-  return encode([versions.min, versions.max, id, incarnation, nonce]);
+export function encodeGreeting({ versions, id, incarnation, nonce, role }: Greeting): Uint8Array {
+  return encode([versions.min, versions.max, id, incarnation, nonce, ...(role ? [role] : [])]);
 }
 
 export function parseGreeting(body: Uint8Array): Greeting | undefined {
-  const [min, max, id, started, nonce] = parseArray(body);
+  const [min, max, id, started, nonce, role] = parseArray(body);
   if (!isCount(min) || !isCount(max) || !isPeerId(id)) return undefined;
   if (!isCount(started) || !(nonce instanceof Uint8Array)) return undefined;
   if (nonce.length !== nonceBytes) return undefined;
-  return { versions: { min, max }, id, incarnation: incarnation(started), nonce };
+  const greeting = { versions: { min, max }, id, incarnation: incarnation(started), nonce };
+  return role === 'reporter' || role === 'observer' ? { ...greeting, role } : greeting;
 }
 
 export function encodeProveBody({ mesh, precedence, objection, addresses }: ProveBody): Uint8Array {

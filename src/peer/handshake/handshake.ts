@@ -28,6 +28,7 @@ import {
   parseEnvelope,
   parseGreeting,
   parseProveBody,
+  type Role,
 } from './handshake-messages.ts';
 import {
   type Dissenter,
@@ -50,6 +51,7 @@ export interface PeerIdentity {
   readonly version: number;
   /** Whether the peer dialled us, and has other addresses for the voters (address-marks.ts). */
   readonly isElsewhere: boolean;
+  readonly role?: Role | undefined;
 }
 
 export interface HandshakeOptions {
@@ -64,6 +66,7 @@ export interface HandshakeOptions {
   readonly versions: VersionRange;
   /** Unpredictable, never used before. */
   readonly nonce: Uint8Array;
+  readonly role?: Role | undefined;
   /** Called once the peer is authenticated. Returns `null` to accept the link. */
   admit(peer: PeerIdentity): Objection | null;
 }
@@ -139,7 +142,7 @@ export class DiallerHandshake implements Handshake {
       return this.#refuse('secret', describeNoSecret(this.peer));
     }
     const peer = { id: theirs.id, incarnation: theirs.incarnation, version, isElsewhere: false };
-    return this.#prove(peer, envelope.body);
+    return this.#prove({ ...peer, role: theirs.role }, envelope.body);
   }
 
   #prove(peer: PeerIdentity, theirs: Uint8Array): HandshakeStep {
@@ -209,8 +212,8 @@ export class ListenerHandshake implements Handshake {
     }
     const body = encodeGreeting(this.#options);
     const proofs = makeProofs(secrets, transcript('listener', [envelope.body, body]));
-    const { incarnation } = theirs;
-    const peer = { id: theirs.id, incarnation, version, isElsewhere: false };
+    const { incarnation, role } = theirs;
+    const peer = { id: theirs.id, incarnation, version, isElsewhere: false, role };
     this.#state = { state: 'answered', peer, bodies: [envelope.body, body] };
     return { state: 'open', send: encodeEnvelope({ kind: 'answer', body, proofs }) };
   }
@@ -225,6 +228,7 @@ export class ListenerHandshake implements Handshake {
     if (!hasProof(secrets, heard, envelope.proofs)) {
       return refuseUnauthenticated('secret', describeNoSecret(peer.id), peer.id);
     }
+    if (peer.role === 'observer') return conclude(peer, admit(peer));
     const proveBody = parseProveBody(envelope.body);
     if (proveBody === undefined) {
       return refuseUnauthenticated('malformed', 'The proof has invalid fields', peer.id);
@@ -245,10 +249,14 @@ export class ListenerHandshake implements Handshake {
     const objection = admit(applicant);
     // Ignore the objection of a peer that belongs to another service.
     if (theirs !== null && objection?.code !== 'wrong-peer') return refusedByPeer(theirs, peer.id);
-    if (objection !== null) return refusePeer(objection, peer.id);
-    const send = encodeEnvelope({ kind: 'welcome', body: nothing, proofs: [] });
-    return { state: 'linked', send, peer: applicant };
+    return conclude(applicant, objection);
   }
+}
+
+function conclude(peer: PeerIdentity, objection: Objection | null): HandshakeStep {
+  if (objection !== null) return refusePeer(objection, peer.id);
+  const send = encodeEnvelope({ kind: 'welcome', body: nothing, proofs: [] });
+  return { state: 'linked', send, peer };
 }
 
 function withDissenter(refused: Refused, dissenter: Dissenter | null): Refused {
@@ -256,7 +264,7 @@ function withDissenter(refused: Refused, dissenter: Dissenter | null): Refused {
 }
 
 /** The bytes that a proof covers. Each part has a length prefix, so the bytes are unambiguous. */
-function transcript(role: 'dialler' | 'listener', parts: readonly Uint8Array[]): Uint8Array {
+export function transcript(role: 'dialler' | 'listener', parts: readonly Uint8Array[]): Uint8Array {
   const chunks: Uint8Array[] = [];
   for (const part of [domain, Buffer.from(role), ...parts]) {
     const length = Buffer.alloc(4);

@@ -24,6 +24,7 @@ import type { Connection, Listener } from '../runtime/transport.ts';
 import { type Applicant, findObjection } from './admission.ts';
 import { refusedRedialMsMax, type Setback } from './backoff.ts';
 import { Inbound } from './inbound.ts';
+import { type ObserverGate, observerMark, tooManyObservers } from './observer-gate.ts';
 import { Outbound } from './outbound.ts';
 import type { Refusal } from './refusal-reports.ts';
 import { RefusalReports } from './refusal-reports.ts';
@@ -40,6 +41,7 @@ export interface LinksOptions extends RemotesOptions {
   readonly listens: boolean;
   /** Up to 4 secrets. Each makes and verifies proofs, so that secrets can be rotated. */
   readonly secrets: readonly string[];
+  readonly observers?: ObserverGate;
 }
 
 /**
@@ -112,7 +114,10 @@ export class Links {
     this.#addressMarks = markAddresses(options.mesh.voters, options.addresses);
     this.#remotes = new Remotes(options, runtime);
     this.#inbound = new Inbound(options.limits.strangersMax, {
-      onLinked: (connection, peer) => this.#onLinked(connection, peer),
+      onLinked: (connection, peer) => {
+        if (peer.role === 'observer') options.observers?.accept(connection);
+        else this.#onLinked(connection, peer);
+      },
       onRefused: (connection, refused) => this.#onInboundRefused(connection, refused),
     });
     this.#outbound = new Outbound({
@@ -160,8 +165,20 @@ export class Links {
       connection.destroy(`Too slow: more than ${most} bytes were unsent (limits.backlogBytesMax)`);
       return;
     }
+    this.write(peer, connection, bytes);
+  }
+
+  /** Sends on the current link, however large its backlog is. */
+  write(peer: PeerId, connection: Connection, bytes: Uint8Array): void {
+    const most = this.#options.limits.backlogBytesMax;
     connection.send(bytes);
     if (connection.backlog > Math.min(fullBytes, most)) this.#full.add(peer);
+  }
+
+  /** The current link to a peer, if that peer answers observers. */
+  toReporter(peer: PeerId): Connection | undefined {
+    const state = this.#remotes.find(peer)?.state;
+    return state?.state === 'up' && state.isReporter ? state.connection : undefined;
   }
 
   /** Closes the link to a peer, if there is one, and redials after a delay. */
@@ -212,6 +229,7 @@ export class Links {
       for (const remote of this.#remotes.all())
         remote.close('Peer closed', this.#runtime.monotonic());
       this.#inbound.destroy('Peer closed');
+      this.#options.observers?.disconnect();
     }
     await this.#listener?.close();
     await this.#transport.idle();
@@ -280,6 +298,9 @@ export class Links {
       onMessage: (bytes) => {
         if (!this.#isUp(remote, connection)) return;
         remote.heard(this.#runtime.monotonic());
+        if (bytes[0] === observerMark && this.toReporter(peer)) {
+          return this.#options.observers?.receive(connection, bytes, peer);
+        }
         this.#events.onMessage(peer, bytes);
       },
       onDrain: () => {
@@ -323,11 +344,15 @@ export class Links {
       secrets,
       versions: protocolVersions,
       nonce: this.#runtime.randomBytes(nonceBytes),
+      role: this.#runtime.isObservable ? 'reporter' : undefined,
       admit: (peer) => this.#admit({ peer, remoteAddress: connection.remote, dialledBy }),
     };
   }
 
   #admit(applicant: Applicant): Objection | null {
+    if (applicant.peer.role === 'observer' && applicant.dialledBy === 'them') {
+      return this.#options.observers?.hasRoom ? null : tooManyObservers;
+    }
     const remote = this.#remotes.find(applicant.peer.id);
     if (applicant.dialledBy === 'us') remote?.answered(applicant.peer);
     return findObjection(applicant, {

@@ -55,6 +55,7 @@ export type RemoteState =
       readonly connection: Connection;
       readonly incarnation: Incarnation;
       readonly isElsewhere: boolean;
+      readonly isReporter: boolean;
       readonly sinceMs: number;
     };
 
@@ -150,7 +151,8 @@ export class Remote {
   linked(connection: Connection, peer: PeerIdentity, nowMs: number): void {
     const { incarnation } = peer;
     const isElsewhere = this.isElsewhere(peer);
-    this.#state = { state: 'up', connection, incarnation, isElsewhere, sinceMs: nowMs };
+    const isReporter = peer.role === 'reporter';
+    this.#state = { state: 'up', connection, incarnation, isElsewhere, isReporter, sinceMs: nowMs };
     if (!isElsewhere) this.#newest = incarnation;
     this.#heardAtMs = nowMs;
     this.#duplicateSinceMs = null;

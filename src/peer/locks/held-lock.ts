@@ -108,6 +108,10 @@ export class HeldLock implements Lock, HeldByCaller {
     return this.#record.isRemembered;
   }
 
+  get isOfLeader(): boolean {
+    return this.#record.onReleased !== null;
+  }
+
   get isReleased(): boolean {
     return this.#record.state.state === 'released';
   }

@@ -70,6 +70,7 @@ export class LockManager implements LockKeeper {
   readonly held: Table<ClaimId, HeldLock> = new Table();
   /** `null` until a caller forgets a release, because a call site doubles the cost of a call. */
   callSites: Map<ClaimId, CallSite> | null = null;
+  grantCount = 0;
   readonly #setup: LockManagerSetup;
   /** The call of each undecided claim, in the order of the calls. */
   readonly #waiting = new Table<ClaimId, WaitingCall>();
@@ -86,6 +87,10 @@ export class LockManager implements LockKeeper {
 
   get waitingCount(): number {
     return this.#waiting.size;
+  }
+
+  waitingSince(claim: ClaimId): number | undefined {
+    return this.#waiting.get(claim)?.since;
   }
 
   waitingClaims(): readonly { resources: readonly Resource[]; since: number }[] {
@@ -238,6 +243,7 @@ export class LockManager implements LockKeeper {
     const lock = new HeldLock(this, resourcesOf(claim, call), { claim, token, at });
     if (call.callSite !== null) this.callSites?.set(claim, call.callSite);
     this.held.set(claim, lock);
+    this.grantCount += 1;
     if (call.alternatives !== null) this.#withdraw(call.alternatives);
     call.resolve(lock);
   }

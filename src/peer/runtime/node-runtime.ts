@@ -59,6 +59,7 @@ export class NodeRuntime implements Runtime {
   readonly watcher: StepWatcher | null;
   readonly collector: Collector = collector;
   readonly lonePeers: LonePeers | null;
+  readonly isObservable = true;
 
   constructor(options: NodeRuntimeOptions) {
     this.storage = options.stateFile === null ? null : new StateFile(options.stateFile);

@@ -22,6 +22,8 @@ export interface Runtime {
   readonly collector: Collector | null;
   /** The peers without `voters` in this process; `null` if this peer is not one of them. */
   readonly lonePeers: LonePeers | null;
+  /** Whether the peer offers to answer observers. A simulated peer does not. */
+  readonly isObservable?: boolean;
   /** Milliseconds, with fractions, of a clock that never goes back. */
   monotonic(): number;
   /** Milliseconds since 1970, by the machine's wall clock. */

@@ -23,6 +23,7 @@ import type {
 } from '../../peer/api/web-locks.ts';
 import { MeshSemaphore } from '../../peer/locks/semaphore.ts';
 import { isRecord } from '../../peer/options/option-checks.ts';
+import { peerParts } from '../../peer/peer-parts.ts';
 import { type HeldOf, RecordedLock } from './recorded-lock.ts';
 import type { HistoryRecorder } from './recorder.ts';
 
@@ -59,6 +60,8 @@ class RecordedPeer implements Peer {
   readonly #client: string;
 
   constructor(peer: Peer, recorder: HistoryRecorder, client: string) {
+    const parts = peerParts.get(peer);
+    if (parts !== undefined) peerParts.set(this, parts);
     this.#peer = peer;
     this.#recorder = recorder;
     this.#client = client;

@@ -1,0 +1,104 @@
+/**
+ * What a peer knows about its own claims, and voters do not: the kind of each lock, the exact
+ * times, and the claims that wait without a round (rule 8.5).
+ */
+
+import type { HeldLock } from '../peer/locks/held-lock.ts';
+import type { PeerParts } from '../peer/peer-parts.ts';
+import { type Claim, isWaiting } from '../protocol/coordinator/claim.ts';
+import type { HolderReport, WaiterReport } from './report.ts';
+import { isKind, isWaiter } from './report-shapes.ts';
+import { isAmount, isText, isTime, listOf, objectOf, orNull, type Shape } from './shapes.ts';
+import { claimsMax } from './voter-queues.ts';
+
+export interface OwnRound {
+  readonly round: number;
+  /** `null` while the claim waits. */
+  readonly kind: HolderReport['kind'] | null;
+  /** `null` for a cached lock. */
+  readonly since: number | null;
+  readonly token: number | null;
+  readonly permits: number | null;
+  readonly holding: readonly string[];
+}
+
+/** The claims on one name that have no round. */
+export interface Followers {
+  readonly name: string;
+  readonly count: number;
+  readonly listed: readonly WaiterReport[];
+}
+
+export interface OwnClaims {
+  readonly incarnation: number;
+  readonly rounds: readonly OwnRound[];
+  readonly followers: readonly Followers[];
+}
+
+export const isOwnClaims: Shape<OwnClaims> = objectOf<OwnClaims>({
+  incarnation: isAmount,
+  rounds: listOf(
+    objectOf({
+      round: isAmount,
+      kind: orNull(isKind),
+      since: orNull(isTime),
+      token: orNull(isAmount),
+      permits: orNull(isAmount),
+      holding: listOf(isText),
+    }),
+  ),
+  followers: listOf(objectOf({ name: isText, count: isAmount, listed: listOf(isWaiter) })),
+});
+
+const holdingMax = 32;
+
+export function listClaims(parts: PeerParts, names: readonly string[]): OwnClaims {
+  const { driver } = parts.core;
+  const tallies = new Map(
+    names.map((name) => [
+      name,
+      { name, held: 0, asking: 0, count: 0, listed: [] as WaiterReport[] },
+    ]),
+  );
+  const rounds: OwnRound[] = [];
+  for (const claim of driver.parts.node.tables.claims.all()) {
+    for (const { name, mode } of claim.resources) {
+      const tally = tallies.get(name);
+      if (tally === undefined) continue;
+      if (claim.round !== null) {
+        const count = isWaiting(claim) ? ++tally.asking : ++tally.held;
+        if (count <= claimsMax) rounds.push(describe(claim, parts));
+      } else if (++tally.count <= claimsMax) {
+        const { since, holding } = describe(claim, parts);
+        tally.listed.push({ peer: driver.peer, mode, since: since ?? driver.time.wall, holding });
+      }
+    }
+  }
+  const followers = [...tallies.values()]
+    .filter(({ count }) => count > 0)
+    .map(({ name, count, listed }) => ({ name, count, listed }));
+  return { incarnation: driver.incarnation, rounds, followers };
+}
+
+function describe(claim: Claim, { manager }: PeerParts): OwnRound {
+  const { claim: id, alternatives, holding = [] } = claim.request;
+  const lock = manager.held.get(id);
+  const kind = isWaiting(claim) ? null : kindOf(claim, lock);
+  const names = kind === null ? holding.flatMap((held) => manager.held.get(held)?.names ?? []) : [];
+  return {
+    round: claim.round?.number ?? claim.number,
+    kind,
+    since: lock?.acquiredAt ?? manager.waitingSince(id) ?? null,
+    token: lock?.token ?? null,
+    permits: kind === 'permit' ? (alternatives?.length ?? 1) : null,
+    holding: names.slice(0, holdingMax),
+  };
+}
+
+function kindOf({ request }: Claim, lock: HeldLock | undefined): HolderReport['kind'] {
+  if (lock === undefined) return 'cached';
+  if (lock.isRemembered) return 'remembered';
+  if (lock.isOfLeader) return 'leader';
+  const slot = request.alternatives?.indexOf(request.claim);
+  return slot !== undefined && lock.name.endsWith(`#${slot}`) ? 'permit' : 'held';
+}

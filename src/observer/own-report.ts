@@ -1,0 +1,64 @@
+/**
+ * What a peer reports about itself. No message is sent.
+ */
+
+import { versions } from 'node:process';
+import type { LinkStatus } from '../peer/links/remote.ts';
+import type { PeerParts } from '../peer/peer-parts.ts';
+import { isWaiting } from '../protocol/coordinator/claim.ts';
+import { protocolVersions } from '../protocol/wire/version.ts';
+import { codeOfReason, codeOfRefusal, differingOption } from './fault-codes.ts';
+import type { LinkReport, PeerCounts, PeerReport } from './report.ts';
+
+/** A test compares this with package.json, which a user's bundle cannot read. */
+export const packageVersion = '0.1.0';
+
+export function ownReport(parts: PeerParts): PeerReport {
+  const { core, durable, journal, options, peer, runtime } = parts;
+  const { stateFile: path, mesh } = options;
+  const events = [...journal.warnings, ...journal.changes, ...journal.losses];
+  return {
+    at: Math.floor(runtime.wall()),
+    startedAt: journal.startedAt,
+    url: peer.url,
+    status: peer.status(),
+    versions: { lockmesh: packageVersion, node: versions.node, protocol: { ...protocolVersions } },
+    links: core.driver
+      .linkStatus()
+      .filter((link) => link.state === 'up' || mesh.voters.includes(link.peer))
+      .map((link) => describeLink(link, parts)),
+    probes: null,
+    refusals: journal.refusals.map(({ at, code, peer, remote, byUs, detail }) => {
+      const option = code === 'mesh' ? differingOption(detail, byUs) : null;
+      return { at, code: codeOfRefusal(code), peer, address: remote, byUs, reason: detail, option };
+    }),
+    events: events.sort((one, other) => one.at - other.at),
+    stalls: [...journal.stalls],
+    stateFile: path === null ? null : { path, fault: durable.fault?.message ?? null },
+    counts: countsOf(parts),
+  };
+}
+
+function describeLink(link: LinkStatus, { options, runtime }: PeerParts): LinkReport {
+  const { peer, state } = link;
+  const since = Math.round(runtime.wall() - (runtime.monotonic() - link.sinceMs));
+  const known = { peer, state, since, url: options.addresses.get(peer) || null };
+  if (state === 'up') return { ...known, address: link.remote, code: null, reason: null };
+  const code = link.lastError === null ? 'connecting' : codeOfReason(link.lastError);
+  return { ...known, address: null, code, reason: link.lastError ?? 'not linked yet' };
+}
+
+function countsOf({ core, journal, manager }: PeerParts): PeerCounts {
+  let held = 0;
+  for (const lock of manager.held.values()) if (!lock.isRemembered) held += 1;
+  // A call for any of several names has a claim for each name.
+  const claims = manager.waitingCount === 0 ? [] : core.driver.parts.node.tables.claims.all();
+  const calls = claims.filter(isWaiting).map(({ request }) => request.alternatives ?? request);
+  const refusals = [...journal.refusalCounts].map(([code, count]) => [codeOfRefusal(code), count]);
+  return {
+    held,
+    waiting: new Set(calls).size,
+    grants: manager.grantCount,
+    refusals: Object.fromEntries(refusals),
+  };
+}

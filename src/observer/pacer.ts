@@ -1,0 +1,42 @@
+/**
+ * Spaces the questions about the whole mesh, so that observers in a tight loop get only a small
+ * part of a peer's time. Each question books about ten times the time that its answer takes.
+ */
+
+import type { PeerParts } from '../peer/peer-parts.ts';
+import { askedMembersMax } from './mesh-report.ts';
+import type { MeshQuestion } from './questions.ts';
+
+/** This much may be booked before a question waits. */
+const burstMs = 500;
+
+export class Pacer {
+  readonly #parts: PeerParts;
+  #bookedUntilMs = 0;
+
+  constructor(parts: PeerParts) {
+    this.#parts = parts;
+  }
+
+  /** Waits for the turn of the question. Resolves to `false` at once if that takes too long. */
+  async admit(question: MeshQuestion): Promise<boolean> {
+    const { runtime } = this.#parts;
+    const nowMs = runtime.monotonic();
+    const delayMs = this.#bookedUntilMs - burstMs - nowMs;
+    if (delayMs > question.waitMs) return false;
+    this.#bookedUntilMs = Math.max(this.#bookedUntilMs, nowMs) + this.#costOf(question);
+    if (delayMs > 0) await new Promise<void>((resolve) => runtime.setTimer(delayMs, resolve));
+    return true;
+  }
+
+  #costOf(question: MeshQuestion): number {
+    const { driver } = this.#parts.core;
+    if (question.type === 'mesh') {
+      const peers = Math.min(askedMembersMax, driver.linkStatus().length + 1);
+      return peers * 3 + (question.probe ? 100 : 0);
+    }
+    const { name, limit } = question.selection;
+    const { entries } = driver.sizes;
+    return 10 + entries / 500 + (name === null ? Math.min(limit, entries) / 10 : 0);
+  }
+}

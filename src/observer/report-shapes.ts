@@ -1,0 +1,217 @@
+/**
+ * The shapes of the public reports. The compiler requires a check for each field of report.ts.
+ */
+
+import type { LockMode } from '../peer/api/lock.ts';
+import type { PeerStatus } from '../peer/api/status.ts';
+import { isPeerId } from '../protocol/model/ids.ts';
+import type {
+  EventReport,
+  HolderReport,
+  LocksReport,
+  MeshReport,
+  PeerReport,
+  ProbeReport,
+  StealReport,
+  WaiterReport,
+} from './report.ts';
+import {
+  anyOf,
+  isAmount,
+  isCounts,
+  isFlag,
+  isText,
+  isTime,
+  listOf,
+  objectOf,
+  oneOf,
+  orNull,
+  type Shape,
+} from './shapes.ts';
+
+const isIds = listOf(isPeerId);
+const isTextOrNull = orNull(isText);
+const isVoterState = oneOf('voting', 'recovering', 'unreachable');
+
+const isFaultCode = oneOf(
+  'connection-refused',
+  'unresolved',
+  'no-route',
+  'timeout',
+  'tls',
+  'other-service',
+  'wrong-peer',
+  'secret',
+  'version',
+  'mesh',
+  'not-a-member',
+  'duplicate',
+  'stale-incarnation',
+  'crowded',
+  'clock-ahead',
+  'connecting',
+  'closed',
+);
+
+const isStatus = objectOf<PeerStatus>({
+  id: isPeerId,
+  mesh: isPeerId,
+  incarnation: isAmount,
+  state: oneOf('starting', 'ready', 'unready', 'closing', 'closed'),
+  quorum: isAmount,
+  replicas: isAmount,
+  groups: objectOf({ count: isAmount, quorate: isAmount, without: listOf(isIds) }),
+  voters: listOf(
+    objectOf({
+      id: isPeerId,
+      url: isTextOrNull,
+      self: isFlag,
+      state: isVoterState,
+      since: isTime,
+      reason: isTextOrNull,
+    }),
+  ),
+  members: isIds,
+  held: isAmount,
+  pending: isAmount,
+});
+
+const isEvent = anyOf<EventReport>(
+  objectOf({ at: isTime, type: oneOf('lost'), name: isText, reason: isText }),
+  objectOf({ at: isTime, type: oneOf('warning'), warning: isText, message: isText }),
+  objectOf({ at: isTime, type: oneOf('voter'), voter: isPeerId, state: isVoterState }),
+  objectOf({ at: isTime, type: oneOf('ready', 'unready') }),
+);
+
+export const isProbes: Shape<readonly ProbeReport[]> = listOf(
+  objectOf({
+    voter: isPeerId,
+    url: isText,
+    code: orNull(isFaultCode),
+    reason: isTextOrNull,
+    answeredAs: orNull(isPeerId),
+  }),
+);
+
+export const isPeerReport: Shape<PeerReport> = objectOf<PeerReport>({
+  at: isTime,
+  startedAt: isTime,
+  url: isTextOrNull,
+  status: isStatus,
+  versions: objectOf({
+    lockmesh: isText,
+    node: isText,
+    protocol: objectOf({ min: isAmount, max: isAmount }),
+  }),
+  links: listOf(
+    objectOf({
+      peer: isPeerId,
+      state: oneOf('up', 'down'),
+      since: isTime,
+      url: isTextOrNull,
+      address: isTextOrNull,
+      code: orNull(isFaultCode),
+      reason: isTextOrNull,
+    }),
+  ),
+  probes: orNull(isProbes),
+  refusals: listOf(
+    objectOf({
+      at: isTime,
+      code: isFaultCode,
+      peer: orNull(isPeerId),
+      address: isText,
+      byUs: isFlag,
+      reason: isText,
+      option: orNull(objectOf({ name: isText, here: isText, there: isText })),
+    }),
+  ),
+  events: listOf(isEvent),
+  stalls: listOf(objectOf({ at: isTime, ms: isAmount })),
+  stateFile: orNull(objectOf({ path: isText, fault: isTextOrNull })),
+  counts: objectOf({ held: isAmount, waiting: isAmount, grants: isAmount, refusals: isCounts }),
+});
+
+const hasMeshFields = objectOf<MeshReport>({
+  at: isTime,
+  from: isPeerId,
+  mesh: objectOf({
+    name: isPeerId,
+    voters: isIds,
+    quorum: isAmount,
+    replicas: isAmount,
+    lease: isAmount,
+    maxClockDrift: isAmount,
+    members: isFlag,
+    allowSteal: isFlag,
+  }),
+  peers: listOf(
+    objectOf({
+      id: isPeerId,
+      role: oneOf('voter', 'member'),
+      address: isTextOrNull,
+      report: orNull(isPeerReport),
+      missing: oneOf('unreachable', 'too-old', 'silent', 'unasked', null),
+      roundTripMs: orNull(isAmount),
+      clockOffsetMs: orNull(isTime),
+    }),
+  ),
+});
+
+export function isMeshReport(value: unknown): value is MeshReport {
+  return hasMeshFields(value) && value.peers.some(({ id, report }) => id === value.from && report);
+}
+
+export const isMode: Shape<LockMode> = oneOf('exclusive', 'shared');
+
+export const isKind: Shape<HolderReport['kind']> = oneOf(
+  'held',
+  'cached',
+  'remembered',
+  'leader',
+  'permit',
+  'unknown',
+);
+
+export const isWaiter: Shape<WaiterReport> = objectOf({
+  peer: isPeerId,
+  mode: isMode,
+  since: isTime,
+  holding: listOf(isText),
+});
+
+const isHolder = objectOf<HolderReport>({
+  peer: isPeerId,
+  mode: isMode,
+  since: isTime,
+  token: isAmount,
+  kind: isKind,
+  permits: orNull(isAmount),
+});
+
+export const isLocksReport: Shape<LocksReport> = objectOf<LocksReport>({
+  at: isTime,
+  from: isPeerId,
+  locks: listOf(
+    objectOf({
+      name: isText,
+      holders: listOf(isHolder),
+      holderCount: isAmount,
+      waiters: listOf(isWaiter),
+      waiterCount: isAmount,
+    }),
+  ),
+  total: isAmount,
+  truncated: isFlag,
+  unanswered: isIds,
+});
+
+export const isStealReport: Shape<StealReport> = objectOf<StealReport>({
+  name: isText,
+  outcome: oneOf('taken', 'free', 'not-allowed', 'failed'),
+  from: isIds,
+  next: orNull(isPeerId),
+  token: orNull(isAmount),
+  tookMs: isAmount,
+  reason: isTextOrNull,
+});

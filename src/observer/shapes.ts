@@ -1,0 +1,49 @@
+/**
+ * Checks the shape of received JSON. Unknown fields are allowed, because later versions add some.
+ */
+
+import { isRecord } from '../peer/options/option-checks.ts';
+
+export type Shape<T> = (value: unknown) => value is T;
+
+export type Fields<T> = { readonly [Key in keyof T]-?: Shape<T[Key]> };
+
+export const isText = (value: unknown): value is string => typeof value === 'string';
+
+export const isFlag = (value: unknown): value is boolean => typeof value === 'boolean';
+
+export const isAmount: Shape<number> = within(0, Number.MAX_SAFE_INTEGER);
+
+/** Leaves room to shift a time within the range of `Date`. */
+export const isTime: Shape<number> = within(-1e15, 1e15);
+
+export function within(min: number, max: number): Shape<number> {
+  return (value): value is number => typeof value === 'number' && value >= min && value <= max;
+}
+
+export function oneOf<const T>(...values: readonly T[]): Shape<T> {
+  return (value): value is T => values.some((known) => known === value);
+}
+
+export function orNull<T>(shape: Shape<T>): Shape<T | null> {
+  return (value): value is T | null => value === null || shape(value);
+}
+
+export function anyOf<T>(...shapes: readonly Shape<T>[]): Shape<T> {
+  return (value): value is T => shapes.some((shape) => shape(value));
+}
+
+export function listOf<T>(shape: Shape<T>): Shape<readonly T[]> {
+  return (value): value is readonly T[] => Array.isArray(value) && value.every(shape);
+}
+
+export function objectOf<T>(fields: Fields<T>): Shape<T> {
+  const shapes = Object.entries<Shape<unknown>>(fields);
+  return (value): value is T => {
+    return isRecord(value) && shapes.every(([key, shape]) => shape(value[key]));
+  };
+}
+
+export function isCounts(value: unknown): value is Readonly<Record<string, number>> {
+  return isRecord(value) && Object.values(value).every(isAmount);
+}

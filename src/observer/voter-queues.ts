@@ -1,0 +1,147 @@
+/**
+ * A voter counts all its matching queues, and lists only the most urgent ones.
+ */
+
+import type { LockMode } from '../peer/api/lock.ts';
+import type { PeerParts } from '../peer/peer-parts.ts';
+import { aheadMs } from '../protocol/model/clock.ts';
+import { Groups } from '../protocol/model/groups.ts';
+import { isPeerId, wallMs } from '../protocol/model/ids.ts';
+import type { Entry, EntryQueue } from '../protocol/voter/entry.ts';
+import type { Selection } from './questions.ts';
+import { isMode } from './report-shapes.ts';
+import { isAmount, isCounts, isText, isTime, listOf, objectOf, type Shape } from './shapes.ts';
+
+export interface ListedRound {
+  readonly peer: string;
+  readonly incarnation: number;
+  readonly round: number;
+  readonly mode: LockMode;
+  readonly since: number;
+  readonly token: number;
+}
+
+export interface ListedQueue {
+  readonly name: string;
+  readonly holders: readonly ListedRound[];
+  readonly holderCount: number;
+  readonly waiters: readonly ListedRound[];
+  readonly waiterCount: number;
+}
+
+export interface VoterQueues {
+  readonly queues: readonly ListedQueue[];
+  /** The number of matching names, for each group of voters. */
+  readonly totals: Readonly<Record<string, number>>;
+}
+
+const isRounds = listOf(
+  objectOf<ListedRound>({
+    peer: isPeerId,
+    incarnation: isAmount,
+    round: isAmount,
+    mode: isMode,
+    since: isTime,
+    token: isAmount,
+  }),
+);
+
+export const isVoterQueues: Shape<VoterQueues> = objectOf<VoterQueues>({
+  queues: listOf(
+    objectOf({
+      name: isText,
+      holders: isRounds,
+      holderCount: isAmount,
+      waiters: isRounds,
+      waiterCount: isAmount,
+    }),
+  ),
+  totals: isCounts,
+});
+
+/** The most holders, and the most waiters, that are listed for a name. */
+export const claimsMax = 100;
+
+const listBytesMax = 4 * 1024 * 1024;
+const roundBytes = 200;
+
+/** Greater than any time. Adding it sorts a lock without waiters behind those with waiters. */
+export const uncontended = 2e15;
+
+interface Candidate {
+  readonly name: string;
+  readonly queue: EntryQueue;
+  readonly rank: number;
+}
+
+type SinceOf = (entry: Entry) => number;
+
+export function listQueues(
+  parts: PeerParts,
+  { name: only, search, limit }: Selection,
+): VoterQueues {
+  const { driver } = parts.core;
+  const { voters, replicas } = parts.options.mesh;
+  const { queues } = driver.parts.node.tables;
+  const { now, wall } = driver.time;
+  const sinceOf: SinceOf = ({ committedAt, ticket }) => {
+    return committedAt === null
+      ? Math.min(wall, aheadMs(ticket, wallMs(0)))
+      : wall - (now - committedAt);
+  };
+  const groups = replicas < voters.length ? new Groups(voters, replicas) : null;
+  const text = search.toLowerCase();
+  const totals: Record<number, number> = {};
+  let best: Candidate[] = [];
+  let rankMax = Number.POSITIVE_INFINITY;
+  for (const queue of only === null ? queues.values() : [queues.get(only)]) {
+    if (!queue?.first) continue;
+    const { name, item } = queue.first;
+    if (text !== '' && !name.toLowerCase().includes(text)) continue;
+    const group = groups?.groupOf(name).mask ?? 0;
+    totals[group] = (totals[group] ?? 0) + 1;
+    const waiter = firstWaiter(queue);
+    const rank = waiter ? sinceOf(waiter) : uncontended + sinceOf(item);
+    if (rank >= rankMax || best.push({ name, queue, rank }) < 2 * limit) continue;
+    best = firstByRank(best, limit);
+    rankMax = best.at(-1)?.rank ?? rankMax;
+  }
+  return { queues: describeAll(firstByRank(best, limit), sinceOf), totals };
+}
+
+export function firstByRank<T extends { readonly rank: number }>(all: T[], limit: number): T[] {
+  return all.sort((one, other) => one.rank - other.rank).slice(0, limit);
+}
+
+function firstWaiter(queue: EntryQueue): Entry | undefined {
+  let place = queue.first;
+  while (place !== null && place.item.committedAt !== null) place = place.next;
+  return place?.item;
+}
+
+function describeAll(candidates: readonly Candidate[], sinceOf: SinceOf): ListedQueue[] {
+  const listed: ListedQueue[] = [];
+  let bytes = 0;
+  for (const candidate of candidates) {
+    const rounds = Math.min(candidate.queue.size, 2 * claimsMax);
+    bytes += Buffer.byteLength(JSON.stringify(candidate.name)) + rounds * roundBytes;
+    if (bytes > listBytesMax) break;
+    listed.push(describe(candidate, sinceOf));
+  }
+  return listed;
+}
+
+function describe({ name, queue }: Candidate, sinceOf: SinceOf): ListedQueue {
+  const holders: ListedRound[] = [];
+  const waiters: ListedRound[] = [];
+  let holderCount = 0;
+  for (let place = queue.first; place !== null; place = place.next) {
+    const { committedAt, peer, incarnation, round, token } = place.item;
+    if (committedAt !== null) holderCount += 1;
+    const list = committedAt === null ? waiters : holders;
+    if (list.length === claimsMax) continue;
+    const mode = place.isExclusive ? 'exclusive' : 'shared';
+    list.push({ peer, incarnation, round, mode, since: sinceOf(place.item), token });
+  }
+  return { name, holders, holderCount, waiters, waiterCount: queue.size - holderCount };
+}

@@ -1,0 +1,57 @@
+/** What happened lately, for observers. Each kind has a list, so a burst hides no other kind. */
+
+import type { EventReport, StallReport } from '../../observer/report.ts';
+import type { RefusalCode } from '../handshake/handshake-messages.ts';
+import type { Refusal } from '../links/refusal-reports.ts';
+import type { Runtime } from '../runtime/runtime.ts';
+import type { Emitter } from './emitter.ts';
+
+const itemsMax = 32;
+
+export class Journal {
+  readonly startedAt: number;
+  readonly losses: EventReport[] = [];
+  readonly warnings: EventReport[] = [];
+  readonly changes: EventReport[] = [];
+  readonly stalls: StallReport[] = [];
+  readonly refusals: (Refusal & { readonly at: number })[] = [];
+  readonly refusalCounts: Map<RefusalCode, number> = new Map();
+  readonly #now: () => number;
+
+  constructor(runtime: Runtime, emitter: Emitter) {
+    const now = (): number => Math.floor(runtime.wall());
+    this.#now = now;
+    this.startedAt = now();
+    emitter.add('lost', ({ name }, { reason }) => {
+      keep(this.losses, { at: now(), type: 'lost', name, reason });
+    });
+    emitter.add('warning', ({ type: warning, message }) => {
+      keep(this.warnings, {
+        at: now(),
+        type: 'warning',
+        warning,
+        message: message.slice(0, 1_000),
+      });
+    });
+    emitter.add('voter', (voter, state) => {
+      keep(this.changes, { at: now(), type: 'voter', voter, state });
+    });
+    for (const type of ['ready', 'unready'] as const) {
+      emitter.add(type, () => keep(this.changes, { at: now(), type }));
+    }
+  }
+
+  noteRefusal(refusal: Refusal): void {
+    const { code, suppressed } = refusal;
+    this.refusalCounts.set(code, (this.refusalCounts.get(code) ?? 0) + 1 + suppressed);
+    keep(this.refusals, { ...refusal, at: this.#now() });
+  }
+
+  noteStall(ms: number): void {
+    keep(this.stalls, { at: this.#now(), ms: Math.round(ms) });
+  }
+}
+
+function keep<Item>(list: Item[], item: Item): void {
+  if (list.push(item) > itemsMax) list.shift();
+}

@@ -1,0 +1,65 @@
+/** Keeps observers and their messages away from the core. See docs/internals/observers.md. */
+
+import type { PeerId } from '../../protocol/model/ids.ts';
+import type { Objection } from '../handshake/handshake-messages.ts';
+import type { Connection } from '../runtime/transport.ts';
+
+/** No method throws. */
+export interface ObserverService {
+  onObserver(connection: Connection): void;
+  /** `peer` is set if the connection is a link. */
+  onMessage(connection: Connection, bytes: Uint8Array, peer?: PeerId): void;
+  onClose(connection: Connection): void;
+}
+
+/** MessagePack never uses this byte, so no frame begins with it. */
+export const observerMark = 0xc1;
+
+const observersMax = 16;
+
+export const tooManyObservers: Objection = {
+  code: 'crowded',
+  detail: `${observersMax} observers are connected. Close one of them`,
+  newest: null,
+};
+
+export class ObserverGate {
+  readonly #load: () => Promise<ObserverService | undefined>;
+  readonly #connections = new Set<Connection>();
+  #service: Promise<ObserverService | undefined> | undefined;
+
+  constructor(load: () => Promise<ObserverService | undefined>) {
+    this.#load = load;
+  }
+
+  get hasRoom(): boolean {
+    return this.#connections.size < observersMax;
+  }
+
+  accept(connection: Connection): void {
+    this.#connections.add(connection);
+    this.#pass((service) => service.onObserver(connection));
+    connection.attach({
+      onOpen() {},
+      onMessage: (bytes) => this.receive(connection, bytes),
+      onClose: () => {
+        this.#connections.delete(connection);
+        this.#pass((service) => service.onClose(connection));
+      },
+    });
+  }
+
+  receive(connection: Connection, bytes: Uint8Array, peer?: PeerId): void {
+    const copy = Buffer.from(bytes);
+    this.#pass((service) => service.onMessage(connection, copy, peer));
+  }
+
+  disconnect(): void {
+    for (const connection of this.#connections) connection.destroy('Peer closed');
+  }
+
+  #pass(call: (service: ObserverService) => void): void {
+    this.#service ??= this.#load();
+    void this.#service.then((service) => (service ? call(service) : this.disconnect()));
+  }
+}
