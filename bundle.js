@@ -79,10 +79,29 @@ const adapterCore = {
 const licence = {
   name: 'licence',
   generateBundle() {
-    const source = readFileSync('node_modules/msgpackr/LICENSE', 'utf8');
-    this.emitFile({ type: 'asset', fileName: 'parts/msgpackr.LICENSE', source });
+    for (const name of ['msgpackr', 'preact']) {
+      const source = readFileSync(`node_modules/${name}/LICENSE`, 'utf8');
+      this.emitFile({ type: 'asset', fileName: `parts/${name}.LICENSE`, source });
+    }
   },
 };
+
+/** The constants of src/page/document.ts. As strings, they also survive a user's bundler. */
+async function buildPage() {
+  const { output } = await build({
+    input: 'src/page/browser/main.tsx',
+    tsconfig: 'src/page/browser/tsconfig.json',
+    write: false,
+    output: { minify: true },
+  });
+  const notice = `/* Includes Preact. ${readFileSync('node_modules/preact/LICENSE', 'utf8')}*/`;
+  const styles = ['base', 'layout', 'cards', 'pictures'].map((name) => {
+    return readFileSync(`src/page/browser/styles/${name}.css`, 'utf8');
+  });
+  // A browser drops carriage returns before it checks the hashes of the security policy.
+  const literal = (text) => JSON.stringify(text.replaceAll('\r', ''));
+  return { PAGE_SCRIPT: literal(notice + output[0].code), PAGE_STYLE: literal(styles.join('')) };
+}
 
 const commonjs = { dir, entryFileNames: '[name].cjs', chunkFileNames: '[name].cjs' };
 
@@ -91,6 +110,7 @@ await build([
     ...common,
     input: { ...entries, cli: 'src/cli/main.ts' },
     plugins: [licence],
+    transform: { ...common.transform, define: await buildPage() },
     output: { ...commonjs, format: 'cjs', ...parts() },
   },
   {

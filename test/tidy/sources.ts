@@ -26,7 +26,7 @@ export function sourceOf(path: string, text: string): Source {
 /** Every TypeScript file in `folders`, in the order of their paths. */
 export function sourcesIn(...folders: readonly string[]): readonly Source[] {
   return folders
-    .flatMap((folder) => filesIn(folder, '.ts'))
+    .flatMap((folder) => [...filesIn(folder, '.ts'), ...filesIn(folder, '.tsx')].sort())
     .map((path) => sourceOf(path, textOf(path)));
 }
 

@@ -1,0 +1,53 @@
+/** The lists of what happened lately. */
+
+import { formatTime } from '../../report/text.ts';
+import type { Overview } from '../snapshot.ts';
+import { Sign } from './sign.tsx';
+
+const dayMs = 24 * 60 * 60_000;
+
+export function HandOvers({ handOvers, at: now }: Overview) {
+  return (
+    <section class="card events hand-overs" aria-label="Hand-overs">
+      <h2>
+        Hand-overs <small>sampled each second</small>
+      </h2>
+      {handOvers.length === 0 && <p class="dim">No hand-over was seen yet.</p>}
+      <ol>
+        {handOvers.map(({ at, name, from, to }) => (
+          <li key={`${at} ${name}`}>
+            <Time at={at} now={now} />
+            <code>{name}</code>
+            <span>
+              <span class="dim">{from} →</span> {to}
+            </span>
+          </li>
+        ))}
+      </ol>
+    </section>
+  );
+}
+
+export function Incidents({ incidents, at: now }: Overview) {
+  return (
+    <section class="card events" aria-label="Losses and warnings">
+      <h2>Losses and warnings</h2>
+      {incidents.length === 0 && <p class="dim">No peer reports a loss or a warning.</p>}
+      <ol>
+        {incidents.map(({ at, health, text }, index) => (
+          <li key={index}>
+            <Time at={at} now={now} />
+            <Sign health={health} />
+            <span>{text}</span>
+          </li>
+        ))}
+      </ol>
+    </section>
+  );
+}
+
+function Time({ at, now }: { at: number; now: number }) {
+  return (
+    <time>{now - at < dayMs ? formatTime(at) : new Date(at).toDateString().slice(4, 10)}</time>
+  );
+}

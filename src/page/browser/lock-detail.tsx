@@ -1,0 +1,72 @@
+/** The chosen lock: its holders, its queue, and how to free it. */
+
+import { useRef, useState } from 'preact/hooks';
+import { formatCount, formatDuration } from '../../report/text.ts';
+import type { ChosenLock } from '../snapshot.ts';
+import { Padlock, Place } from './mesh-map.tsx';
+
+export function LockDetail({ lock, at }: { lock: ChosenLock; at: number }) {
+  return (
+    <div class="detail">
+      <h2>{lock.name}</h2>
+      <p class="dim">{lock.why}</p>
+      <ol class="claims" aria-label="Holders and waiters">
+        {lock.holders.map(({ peer, since, token }, index) => (
+          <li key={index}>
+            <svg viewBox="-11 -11 22 22" aria-hidden="true">
+              <Padlock />
+            </svg>
+            <span>
+              <b>{peer}</b> <small>token {token}</small>
+            </span>
+            <span>holds for {formatDuration(at - since)}</span>
+          </li>
+        ))}
+        {lock.waiters.map(({ peer, since }, index) => (
+          <li key={index}>
+            <svg viewBox="-11 -11 22 22" aria-hidden="true">
+              <Place index={index} />
+            </svg>
+            <span>{peer}</span>
+            <span>waits for {formatDuration(at - since)}</span>
+          </li>
+        ))}
+        {lock.unlisted > 0 && <li class="dim">and {formatCount(lock.unlisted, 'more call')}</li>}
+      </ol>
+      {lock.steps.length > 0 && (
+        <details open={lock.isStuck}>
+          <summary>To free it</summary>
+          <ol>
+            {lock.steps.map((step) => (
+              <li key={step}>{step}</li>
+            ))}
+          </ol>
+          {lock.command && <Command key={lock.command} text={lock.command} />}
+        </details>
+      )}
+    </div>
+  );
+}
+
+function Command({ text }: { text: string }) {
+  const code = useRef<HTMLElement>(null);
+  const [label, setLabel] = useState('Copy');
+  async function copy(): Promise<void> {
+    try {
+      await navigator.clipboard.writeText(text);
+      setLabel('Copied');
+    } catch {
+      // Beyond loopback, browsers offer the clipboard only with HTTPS.
+      if (code.current) getSelection()?.selectAllChildren(code.current);
+      setLabel('Selected');
+    }
+  }
+  return (
+    <div class="command">
+      <code ref={code}>{text}</code>
+      <button type="button" onClick={copy} onBlur={() => setLabel('Copy')}>
+        {label}
+      </button>
+    </div>
+  );
+}

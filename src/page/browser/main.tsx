@@ -1,0 +1,75 @@
+/** Starts the page, and lays out its parts. */
+
+import { render } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import type { Question } from '../snapshot.ts';
+import { HandOvers, Incidents } from './events.tsx';
+import { Failure, Header, titleOf } from './header.tsx';
+import { LockDetail } from './lock-detail.tsx';
+import { LockList } from './lock-list.tsx';
+import { MeshMap } from './mesh-map.tsx';
+import { Faults, Summary } from './summary.tsx';
+import { useSnapshot } from './use-snapshot.ts';
+import { Voters } from './voters.tsx';
+
+function Page() {
+  const [question, setQuestion] = useState(questionInAddress);
+  const [isPaused, setPaused] = useState(false);
+  const latest = useSnapshot(question, isPaused);
+  const { snapshot, failure } = latest;
+  useEffect(() => {
+    window.onhashchange = () => setQuestion(questionInAddress());
+  }, []);
+  useEffect(() => {
+    document.title = titleOf(latest, isPaused);
+  }, [latest, isPaused]);
+  function ask(next: Question): void {
+    setQuestion(next);
+    const given = Object.entries(next).filter(([, value]) => value !== '');
+    history.replaceState(null, '', `#${new URLSearchParams(given)}`);
+  }
+  return (
+    <>
+      <Header {...latest} isPaused={isPaused} onPause={() => setPaused(!isPaused)} />
+      <main>
+        <Failure {...latest} />
+        {snapshot && (
+          <div class={failure === null ? 'board' : 'board stale'}>
+            <Summary {...snapshot} />
+            <Faults {...snapshot} />
+            <div class="columns">
+              <div class="column">
+                <section class="card" aria-label="Chosen lock">
+                  <MeshMap {...snapshot} />
+                  {snapshot.chosen && <LockDetail lock={snapshot.chosen} at={snapshot.at} />}
+                </section>
+              </div>
+              <div class="column">
+                <LockList snapshot={snapshot} question={question} onAsk={ask} />
+                <Voters {...snapshot} />
+              </div>
+              <HandOvers {...snapshot} />
+              <Incidents {...snapshot} />
+            </div>
+          </div>
+        )}
+      </main>
+      <footer>
+        <span>
+          This page only reads. For a full check: <code>npx lockmesh doctor</code>
+        </span>
+        <span class="wide">
+          <kbd>/</kbd> search <kbd>↑ ↓</kbd> choose <kbd>Esc</kbd> clear
+        </span>
+      </footer>
+    </>
+  );
+}
+
+/** The address keeps the question, so that an operator can share a link to a lock. */
+function questionInAddress(): Question {
+  const fields = new URLSearchParams(location.hash.slice(1));
+  return { search: fields.get('search') ?? '', lock: fields.get('lock') ?? '' };
+}
+
+render(<Page />, document.body);

@@ -1,0 +1,153 @@
+/** The mesh as a picture: voters on the inner ring, members on the outer ring. */
+
+import { formatCount, formatList } from '../../report/text.ts';
+import type { MapPeer, Snapshot } from '../snapshot.ts';
+import { Shape } from './sign.tsx';
+import { formatRoundTrip } from './voters.tsx';
+
+/** In a fuller ring, names and lines would cover each other. */
+const namedMax = 12;
+const roundTripsMax = 5;
+const dotsMax = 100;
+
+interface Spot extends MapPeer {
+  readonly x: number;
+  readonly y: number;
+  readonly isVoter: boolean;
+}
+
+export function MeshMap(snapshot: Snapshot) {
+  const { chosen, from } = snapshot;
+  const holders = [...new Set(chosen?.holders.map(({ peer }) => peer))];
+  const waiters = chosen?.waiters.map(({ peer }) => peer) ?? [];
+  const { voters, members } = layOut(snapshot, [...holders, ...waiters]);
+  const spots = [...members, ...voters];
+  const spotsOf = (ids: string[]) => ids.flatMap((id) => spots.filter((spot) => spot.id === id));
+  const named = spots.filter(({ id, isVoter }) => {
+    return (isVoter ? voters : members).length <= namedMax || id === holders[0];
+  });
+  const [holder] = spotsOf(holders);
+  const waiting = spotsOf([...new Set(waiters)]).filter(({ id }) => !holders.includes(id));
+  const asked = voters.length <= roundTripsMax && voters.find(({ id }) => id === from);
+  return (
+    <div class="map">
+      <svg viewBox="-240 -150 480 300" role="img" aria-label={describe(snapshot, holders)}>
+        {members.length > 0 && <ellipse rx="190" ry="118" />}
+        {named.flatMap((one) =>
+          voters
+            .filter((other) => !one.isVoter || one.id < other.id)
+            .map((other) => <Link key={`${one.id} ${other.id}`} one={one} other={other} />),
+        )}
+        {holder && waiting.map((spot) => <Wait key={spot.id} one={spot} other={holder} />)}
+        {asked && voters.map((spot) => <RoundTrip key={spot.id} one={asked} other={spot} />)}
+        {spots.map((spot) => (
+          <Peer key={spot.id} spot={spot} isNamed={named.includes(spot)} />
+        ))}
+        {waiting.map((spot) => (
+          <g key={spot.id} style={badgeAt(spot)}>
+            <Place index={waiters.indexOf(spot.id)} />
+          </g>
+        ))}
+        {spotsOf(holders).map((spot, index) => (
+          // The key stays during a hand-over, so the padlock moves to the next holder.
+          <g key={`${chosen?.key} ${index}`} class="moving" style={badgeAt(spot)}>
+            <Padlock />
+          </g>
+        ))}
+      </svg>
+    </div>
+  );
+}
+
+/** @param involved the members that are drawn even in a full ring */
+function layOut({ voters, members }: Snapshot, involved: readonly string[]) {
+  const drawn = members.filter(({ id }, index) => index < dotsMax || involved.includes(id));
+  const size = voters.length === 1 ? 0 : members.length > 0 ? 1 : 1.5;
+  // A triangle looks centred if it stands a little lower.
+  const drop = voters.length === 3 ? 10 : 0;
+  return {
+    voters: voters.map((voter, index): Spot => {
+      const angle = (2 * Math.PI * index) / voters.length;
+      const [x, y] = [100 * Math.sin(angle), drop - 68 * Math.cos(angle)];
+      return { ...voter, isVoter: true, x: size * x, y: size * y };
+    }),
+    members: drawn.map((member, index): Spot => {
+      const angle = (2 * Math.PI * (index + 0.5)) / drawn.length;
+      return { ...member, isVoter: false, x: 190 * Math.sin(angle), y: -118 * Math.cos(angle) };
+    }),
+  };
+}
+
+function describe({ voters, members, votes, chosen }: Snapshot, holders: string[]): string {
+  const peers = `${formatCount(voters.length, 'voter')} and ${formatCount(members.length, 'member')}`;
+  const held = holders.length > 0 ? ` ${chosen?.name} is held by ${formatList(holders)}.` : '';
+  return `The mesh has ${peers}. ${votes}${held}`;
+}
+
+/** A voter keeps its own sign, so its badge stands beside it. */
+function badgeAt({ x, y, isVoter }: Spot) {
+  const aside = isVoter ? (x < -1 ? -23 : 23) : 0;
+  return { transform: `translate(${x + aside}px, ${y}px)` };
+}
+
+interface Pair {
+  readonly one: Spot;
+  readonly other: Spot;
+}
+
+function Link({ one, other }: Pair) {
+  const isUp =
+    one.links?.includes(other.id) ?? (one.isVoter ? other.links?.includes(one.id) : undefined);
+  if (isUp === undefined || (!isUp && !one.isVoter)) return null;
+  const kind = one.isVoter ? 'link' : 'link thin';
+  return <path class={isUp ? kind : 'link down'} d={`M${one.x} ${one.y} ${other.x} ${other.y}`} />;
+}
+
+/** The curve bends to the centre, so that it covers no link. */
+function Wait({ one, other }: Pair) {
+  const bend = `${(one.x + other.x) / 6} ${(one.y + other.y) / 6}`;
+  return <path class="wait" d={`M${one.x} ${one.y}Q${bend} ${other.x} ${other.y}`} />;
+}
+
+function RoundTrip({ one, other }: Pair) {
+  if (one === other || other.roundTripMs === null) return null;
+  return (
+    <g class="trip" transform={`translate(${(one.x + other.x) / 2} ${(one.y + other.y) / 2})`}>
+      <rect x="-25" y="-9" width="50" height="18" rx="9" />
+      <text>{formatRoundTrip(other.roundTripMs)}</text>
+    </g>
+  );
+}
+
+function Peer({ spot, isNamed }: { spot: Spot; isNamed: boolean }) {
+  const { id, health, isVoter, roundTripMs, x, y } = spot;
+  return (
+    <g class={isVoter ? 'peer voter' : 'peer'} transform={`translate(${x} ${y})`}>
+      <title>{`${id}, round trip: ${formatRoundTrip(roundTripMs)}`}</title>
+      {isVoter || health !== 'good' ? <Shape health={health} /> : <circle class="dot" r="4" />}
+      {isNamed && (
+        <text y={(y < -1 ? -1 : 1) * (isVoter ? 26 : 20)}>
+          {id.length > 14 ? `${id.slice(0, 7)}…${id.slice(-6)}` : id}
+        </text>
+      )}
+    </g>
+  );
+}
+
+export function Padlock() {
+  return (
+    <g class="shape padlock">
+      <circle r="11" />
+      <path d="M-4-1h8v6h-8zM-2.5-1v-2a2.5 2.5 0 0 1 5 0v2" />
+    </g>
+  );
+}
+
+export function Place({ index }: { index: number }) {
+  return (
+    <g class="place">
+      <circle r="9.5" />
+      <text>{index + 1}</text>
+    </g>
+  );
+}

@@ -1,0 +1,85 @@
+/** The top of the page: whether the mesh works, and what hurts. */
+
+import { formatCount } from '../../report/text.ts';
+import type { Overview } from '../snapshot.ts';
+import { Sign } from './sign.tsx';
+
+const faultsMax = 4;
+
+export function Summary({ health, headline, votes, worst, held, waiting, rates }: Overview) {
+  const rate = rates.at(-1);
+  return (
+    <div class="summary">
+      <div class="verdict">
+        <Sign health={health} />
+        <div>
+          <div role="status">
+            <h1 class={health === 'bad' ? 'bad' : ''}>{headline}</h1>
+          </div>
+          <p>{votes}</p>
+          {worst ? (
+            <p class={worst.isStuck ? 'warning' : ''}>
+              Waiting for <a href={`#${new URLSearchParams({ lock: worst.key })}`}>{worst.name}</a>:{' '}
+              {worst.waiting}.
+            </p>
+          ) : (
+            <p>No queue is known.</p>
+          )}
+        </div>
+      </div>
+      <dl>
+        <div>
+          <dt>Locks held</dt>
+          <dd>{held.toLocaleString('en-US')}</dd>
+        </div>
+        <div>
+          <dt>Calls waiting</dt>
+          <dd class={worst?.isStuck ? 'warning' : ''}>{waiting.toLocaleString('en-US')}</dd>
+        </div>
+        <div>
+          <dt>Grants per second</dt>
+          <dd>
+            {rate?.toLocaleString('en-US', { maximumFractionDigits: rate < 10 ? 1 : 0 }) ?? '–'}
+            <Trend rates={rates} />
+          </dd>
+        </div>
+      </dl>
+    </div>
+  );
+}
+
+function Trend({ rates }: Pick<Overview, 'rates'>) {
+  const top = Math.max(1, ...rates);
+  const step = 72 / Math.max(1, rates.length - 1);
+  const points = rates.map((rate, index) => `${index * step},${21 - (rate / top) * 20}`).join(' ');
+  return (
+    <svg class="trend" viewBox="0 0 72 22" aria-hidden="true">
+      {rates.length > 1 && <polygon points={`0,22 ${points} 72,22`} />}
+      <polyline points={points} />
+    </svg>
+  );
+}
+
+export function Faults({ faults }: Overview) {
+  // The headline already says that the quorum is missing, so its causes are enough.
+  const causes = faults.length > 1 ? faults.filter(({ code }) => code !== 'no-quorum') : faults;
+  if (causes.length === 0) return null;
+  return (
+    <section class="faults" aria-label="Faults">
+      {causes.slice(0, faultsMax).map(({ code, peer, urgent, what, why, mend }) => (
+        <div key={`${code} ${peer}`} class={urgent ? 'notice bad' : 'notice warning'}>
+          <Sign health={urgent ? 'bad' : 'warning'} />
+          <p>
+            <b>{what}</b> {why} {mend}
+          </p>
+        </div>
+      ))}
+      {causes.length > faultsMax && (
+        <p>
+          <code>npx lockmesh doctor</code> lists{' '}
+          {formatCount(causes.length - faultsMax, 'more fault')}.
+        </p>
+      )}
+    </section>
+  );
+}

@@ -1,0 +1,53 @@
+/** The table of voters. */
+
+import { formatCount, formatDuration, formatList } from '../../report/text.ts';
+import type { Overview } from '../snapshot.ts';
+import { Sign } from './sign.tsx';
+
+export function Voters({ at, from, voters, members }: Overview) {
+  return (
+    <section class="card voters" aria-label="Voters">
+      <table aria-label="Voters">
+        <thead>
+          <tr>
+            <th>Voter</th>
+            <th>State</th>
+            <th class="figure">For</th>
+            <th class="figure">Round trip</th>
+            <th class="figure wide">Holds</th>
+            <th class="figure wide">Waits</th>
+            <th class="wide">Address</th>
+          </tr>
+        </thead>
+        <tbody>
+          {voters.map(({ id, health, state, since, roundTripMs, held, waiting, address }) => (
+            <tr key={id}>
+              <th scope="row">{id}</th>
+              <td class="state">
+                <Sign health={health} /> {state}
+              </td>
+              <td class="figure">{since === null ? '–' : formatDuration(at - since)}</td>
+              <td class="figure">{id === from ? 'this peer' : formatRoundTrip(roundTripMs)}</td>
+              <td class="figure wide">{held?.toLocaleString('en-US') ?? '–'}</td>
+              <td class="figure wide">{waiting?.toLocaleString('en-US') ?? '–'}</td>
+              <td class="wide dim">{address}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      {members.length > 0 && (
+        <details class="note">
+          <summary>
+            {formatCount(members.length, 'member takes', 'members take')} locks without voting
+          </summary>
+          {formatList(members.map(({ id }) => id))}
+        </details>
+      )}
+    </section>
+  );
+}
+
+export function formatRoundTrip(ms: number | null): string {
+  if (ms === null) return '–';
+  return ms < 10 ? `${ms.toFixed(1)} ms` : formatDuration(ms);
+}

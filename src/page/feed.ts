@@ -1,0 +1,77 @@
+/** Answers the questions of all tabs. It asks the mesh only while a tab asks. */
+
+import type { LocksOptions, MeshView } from '../observer/observer.ts';
+import type { LocksReport, MeshReport } from '../observer/report.ts';
+import { isActive, type LockRow, lockRows } from '../report/lock-rows.ts';
+import { History } from './history.ts';
+import { describeAbsent, describeChosen, describeList, describeRow, rowsMax } from './locks.ts';
+import { describeMesh } from './overview.ts';
+import { SharedAnswers } from './shared-answers.ts';
+import type { ChosenLock, Overview, Question, Snapshot } from './snapshot.ts';
+
+/** Hand-overs are found among this many names. */
+const limit = 200;
+
+interface Look {
+  readonly report: MeshReport;
+  readonly locks: LocksReport;
+  readonly overview: Overview;
+}
+
+export class Feed {
+  readonly #view: MeshView;
+  readonly #history = new History();
+  readonly #looks = new SharedAnswers<Look>();
+  readonly #searches = new SharedAnswers<LocksReport>();
+
+  constructor(view: MeshView) {
+    this.#view = view;
+  }
+
+  async snapshot({ search, lock }: Question): Promise<Snapshot> {
+    const look = await this.#looks.get('', () => this.#look());
+    const found = await this.#search(search.toLowerCase(), look.locks);
+    const rows = lockRows(found).filter((row) => search !== '' || isActive(row));
+    const key = lock || rows[0]?.lockName;
+    return {
+      ...look.overview,
+      rows: rows.slice(0, rowsMax).map((row) => describeRow(row, look.report, found)),
+      note: describeList(found, rows.length, search),
+      chosen: key === undefined ? null : await this.#choose(key, found, look),
+    };
+  }
+
+  async #look(): Promise<Look> {
+    const [report, locks] = await Promise.all([this.#view.report(), this.#view.locks({ limit })]);
+    this.#history.add(report, locks);
+    return { report, locks, overview: describeMesh(report, locks, this.#history) };
+  }
+
+  async #search(search: string, all: LocksReport): Promise<LocksReport> {
+    if (search === '') return all;
+    if (all.truncated) return this.#ask({ search, limit });
+    const locks = all.locks.filter(({ name }) => name.toLowerCase().includes(search));
+    return { ...all, locks, total: locks.length };
+  }
+
+  async #choose(name: string, found: LocksReport, { report, locks }: Look): Promise<ChosenLock> {
+    const listed = findRow(name, found) ?? findRow(name, locks);
+    const source = listed === undefined && locks.truncated ? await this.#ask({ name }) : locks;
+    const row = listed ?? findRow(name, source);
+    return row ? describeChosen(row, report, locks) : describeAbsent(name, source);
+  }
+
+  #ask(options: LocksOptions): Promise<LocksReport> {
+    return this.#searches.get(JSON.stringify(options), () => this.#view.locks(options));
+  }
+}
+
+/** The name of any permit finds its semaphore. */
+function findRow(key: string, locks: LocksReport): LockRow | undefined {
+  const rows = lockRows(locks);
+  const semaphore = key.replace(/#\d+$/, '');
+  return (
+    rows.find(({ lockName }) => lockName === key) ??
+    rows.find(({ name, lockName }) => name !== lockName && name === semaphore)
+  );
+}

@@ -1,0 +1,103 @@
+/** Describes the mesh for the page, in the words of the commands. */
+
+import type { EventReport, LocksReport, MeshReport, PeerEntry } from '../observer/report.ts';
+import { findFaults } from '../report/faults.ts';
+import { lockRows } from '../report/lock-rows.ts';
+import { type VoterRow, verdictOf, voterRows } from '../report/summary.ts';
+import { printable } from '../report/text.ts';
+import type { History } from './history.ts';
+import { describeRow } from './locks.ts';
+import type { Incident, MapPeer, Overview, Voter } from './snapshot.ts';
+
+const incidentsMax = 6;
+
+const lostBecause: Readonly<Record<string, string>> = {
+  lease: 'its lease expired',
+  'max-hold': 'maxHold was reached',
+  restarted: 'the peer restarted',
+  stolen: 'the lock was stolen',
+  failed: 'a fault closed the peer',
+};
+
+export function describeMesh(report: MeshReport, locks: LocksReport, history: History): Overview {
+  const { text, tone } = verdictOf(report);
+  const [headline = '', ...votes] = text.split(/(?<=\.) /);
+  const [first] = lockRows(locks);
+  const sum = (key: 'held' | 'waiting'): number => {
+    return report.peers.reduce((total, peer) => total + (peer.report?.counts[key] ?? 0), 0);
+  };
+  return {
+    at: locks.at,
+    mesh: printable(report.mesh.name),
+    from: printable(report.from),
+    health: tone === 'bad' || tone === 'warning' ? tone : 'good',
+    headline,
+    votes: votes.join(' '),
+    worst: first?.waiterCount ? describeRow(first, report, locks) : null,
+    held: sum('held'),
+    waiting: sum('waiting'),
+    rates: history.rates,
+    voters: voterRows(report).map(describeVoter),
+    members: report.peers.filter(({ role }) => role === 'member').map(describePeer),
+    faults: findFaults(report),
+    handOvers: history.handOvers,
+    incidents: findIncidents(report),
+  };
+}
+
+function describePeer({ id, missing, report, roundTripMs }: PeerEntry): MapPeer {
+  const linked = report?.status.voters.filter(
+    ({ self, state }) => !self && state !== 'unreachable',
+  );
+  return {
+    id: printable(id),
+    health: missing === 'silent' || missing === 'unreachable' ? 'bad' : 'good',
+    roundTripMs,
+    links: linked?.map((voter) => printable(voter.id)) ?? null,
+  };
+}
+
+function describeVoter(voter: VoterRow): Voter {
+  const { address, report, since, state } = voter;
+  const trouble = state === 'recovers' ? 'warning' : 'bad';
+  return {
+    ...describePeer(voter),
+    health: state === 'votes' ? 'good' : trouble,
+    state,
+    since,
+    address: printable(address ?? ''),
+    held: report?.counts.held ?? null,
+    waiting: report?.counts.waiting ?? null,
+  };
+}
+
+function findIncidents({ from, peers }: MeshReport): Incident[] {
+  const all = peers.flatMap(({ id, report }) => {
+    // Every peer sees the voters change, so the view of one peer is enough.
+    const events = report?.events.filter(({ type }) => type !== 'voter' || id === from);
+    return describeEvents(id, events ?? []);
+  });
+  return all
+    .sort((one, other) => other.at - one.at)
+    .slice(0, incidentsMax)
+    .map((incident) => ({ ...incident, text: printable(incident.text) }));
+}
+
+function describeEvents(peer: string, events: readonly EventReport[]): Incident[] {
+  const missing = new Set<string>();
+  return events.flatMap((event): Incident | [] => {
+    const { at, type } = event;
+    if (type === 'warning') return { at, health: 'warning', text: `${peer}: ${event.message}` };
+    if (type === 'lost') {
+      const reason = lostBecause[event.reason] ?? event.reason;
+      return { at, health: 'bad', text: `${peer} lost ${event.name}, because ${reason}.` };
+    }
+    if (type !== 'voter') return [];
+    if (event.state === 'unreachable') {
+      missing.add(event.voter);
+      return { at, health: 'bad', text: `${event.voter} became unreachable.` };
+    }
+    const isBack = event.state === 'voting' && missing.delete(event.voter);
+    return isBack ? { at, health: 'good', text: `${event.voter} votes again.` } : [];
+  });
+}
