@@ -3,6 +3,7 @@
 import { secretsFromEnv, tlsFromEnv } from '../env/access-from-env.ts';
 import { type Environment, readVariable } from '../env/variables.ts';
 import { parseVoters } from '../env/voters-from-env.ts';
+import type { TlsOptions } from '../peer/api/options.ts';
 import { Failure, messageOf } from './failure.ts';
 import type { OutputFlags } from './output.ts';
 
@@ -20,7 +21,7 @@ export interface MeshFlags extends OutputFlags {
 export interface Access {
   readonly urls: readonly string[];
   readonly secret: readonly string[] | undefined;
-  readonly tls: ReturnType<typeof tlsFromEnv> | undefined;
+  readonly tls: TlsOptions | undefined;
 }
 
 const example = 'ws://10.0.0.1:7400';
@@ -38,11 +39,10 @@ export function readAccess(flags: MeshFlags): Access {
   const env = { ...process.env, ...ofFlags };
   const hasSecretFlag = (flags.secret ?? flags.secretFile) !== undefined;
   try {
-    const tls = tlsFromEnv(env);
     return {
       urls: readUrls(env),
       secret: secretsFromEnv(hasSecretFlag ? ofFlags : env),
-      tls: Object.keys(tls).length > 0 ? tls : undefined,
+      tls: readTls(env),
     };
   } catch (error) {
     if (error instanceof Failure) throw error;
@@ -53,11 +53,19 @@ export function readAccess(flags: MeshFlags): Access {
   }
 }
 
+function readTls(env: Environment): TlsOptions | undefined {
+  const { ca, cert, key } = tlsFromEnv(env);
+  if (cert !== undefined && key !== undefined) return { ca, cert, key };
+  if ((ca ?? cert ?? key) === undefined) return undefined;
+  const mend = 'To trust an authority without a client certificate, set NODE_EXTRA_CA_CERTS.';
+  throw new Failure('usage', 'TLS needs both --tls-cert-file and --tls-key-file', mend);
+}
+
 function readUrls(env: Environment): readonly string[] {
   const urls = readVariable(env, 'LOCKMESH_URL')?.split(/\s*,\s*/) ?? urlsOfVoters(env);
   if (urls.length === 0) {
-    const mend = `Set LOCKMESH_URL or --url to a voter, such as ${example}. Or try: npx lockmesh demo`;
-    throw new Failure('usage', 'No mesh is named', mend);
+    const mend = `Set LOCKMESH_URL or --url, such as ${example}. Or try: npx lockmesh demo`;
+    throw new Failure('usage', 'The URL of a voter is missing', mend);
   }
   const invalid = urls.find((url) => !/^wss?:\/\//.test(url) || !URL.canParse(url));
   if (invalid === undefined) return urls;

@@ -1,8 +1,17 @@
 /** The commands and their flags. docs/operating.md shows them at work. */
 
 import { randomBytes } from 'node:crypto';
-import { Command, InvalidArgumentError } from 'commander';
-import { type OutputFlags, print, printAnswer } from './output.ts';
+import { Command, InvalidArgumentError, Option } from 'commander';
+import type { Observer } from '../observer/index.ts';
+import type { MeshFlags } from './access.ts';
+import { withObserver } from './connect.ts';
+import { doctor } from './doctor.ts';
+import { Failure } from './failure.ts';
+import { listLocks, showLock } from './locks.ts';
+import { type Answer, type OutputFlags, print, printAnswer } from './output.ts';
+import { status } from './status.ts';
+import { steal } from './steal.ts';
+import { watch } from './watch.ts';
 
 const exitCodes = `
 Exit codes: 0 yes, 1 no, 2 invalid call, 3 no answer.
@@ -15,6 +24,7 @@ export function createProgram(): Command {
     .configureOutput({ outputError: () => {} }) // main.ts prints errors
     .exitOverride();
   addDemo(program);
+  addMeshCommands(program);
   addCommand(program, 'keygen', 'print a new secret for a mesh').action(keygen);
   addTrace(program);
   return program;
@@ -24,9 +34,58 @@ function addCommand(program: Command, usage: string, description: string): Comma
   return program.command(usage).description(description).option('--json', 'print JSON');
 }
 
+function addMeshCommands(program: Command): void {
+  const search = ['--search <text>', 'only names that contain this text'] as const;
+  addMeshCommand(program, 'status', 'say whether the mesh grants locks').action((flags) =>
+    ask(flags, status),
+  );
+  addMeshCommand(program, 'locks [name]', 'list holders and waiters, or explain one lock')
+    .option('--all', 'list up to 10,000 names, cached locks included')
+    .option(...search)
+    .action((name, flags) => {
+      if (name === undefined) return ask(flags, (observer) => listLocks(observer, flags));
+      if (flags.all || flags.search !== undefined) {
+        throw new Failure('usage', '--all and --search take no name', 'Leave out the name.');
+      }
+      return ask(flags, (observer) => showLock(observer, name));
+    });
+  addMeshCommand(program, 'watch', 'follow voters and locks as they change')
+    .option(...search)
+    .action((flags) => ask(flags, (observer) => watch(observer, flags)));
+  addMeshCommand(program, 'doctor', 'find faults, and say how to mend them').action((flags) =>
+    ask(flags, doctor),
+  );
+  addMeshCommand(program, 'steal <name>', 'take a lock from its holder, for the next waiter')
+    .option('--yes', 'do not ask first')
+    .action((name, flags) => ask(flags, (observer) => steal(observer, name, flags.yes === true)));
+}
+
+function addMeshCommand(program: Command, usage: string, description: string): Command {
+  return addCommand(program, usage, description)
+    .optionsGroup('To reach the mesh:')
+    .option('--url <urls>', 'a voter, or several with commas (LOCKMESH_URL)')
+    .option('--secret <secret>', 'other users can see this flag: prefer LOCKMESH_SECRET')
+    .option('--secret-file <file>', 'a file with the secret (LOCKMESH_SECRET_FILE)')
+    .option('--tls-ca-file <file>', 'the authority to trust (LOCKMESH_TLS_CA_FILE)')
+    .option('--tls-cert-file <file>', 'a client certificate (LOCKMESH_TLS_CERT_FILE)')
+    .option('--tls-key-file <file>', 'its key (LOCKMESH_TLS_KEY_FILE)')
+    .option('--timeout <ms>', 'the longest wait for each answer', wholeNumber(1, 600_000), 5_000)
+    .optionsGroup('Options:');
+}
+
+async function ask(
+  flags: MeshFlags,
+  command: (observer: Observer) => Promise<Answer>,
+): Promise<void> {
+  printAnswer(await withObserver(flags, command), flags);
+}
+
 function addDemo(program: Command): void {
   addCommand(program, 'demo', 'run three peers on this machine, and show takeovers on a page')
-    .option('--once', 'run at full speed without the page, and end')
+    .option('--port <port>', 'the port of the page (7480, or a free port)', wholeNumber(1, 65_535))
+    .addOption(
+      new Option('--once', 'run at full speed without the page, and end').conflicts('port'),
+    )
     .option('--verbose', 'show what the peers log')
     .action(async (flags) => (await import('./demo/demo.ts')).demo(flags));
   // The demo starts this program again for each of its processes.

@@ -1,5 +1,6 @@
 /** Lays text out in the columns of a terminal. */
 
+import type { Line } from '../report/line.ts';
 import { printable } from '../report/text.ts';
 
 const wide = /[\p{Emoji_Presentation}\p{sc=Han}\u3000-\u30ff\uac00-\ud7a3\uff01-\uff60]/u;
@@ -9,12 +10,13 @@ const columnWidthMin = 12;
 /**
  * On a terminal, cuts the widest columns until the table fits. In a pipe, cuts nothing.
  *
+ * @param rows the first row is the head
  * @param rightAligned the indexes of the columns with numbers
  */
 export function table(
   rows: readonly (readonly string[])[],
   rightAligned: readonly number[],
-): string[] {
+): Line[] {
   const cells = rows.map((row) => row.map(printable));
   const widths = (cells[0] ?? []).map((_, column) => {
     return cells.reduce((widest, row) => Math.max(widest, widthOf(row[column] ?? '')), 0);
@@ -25,17 +27,17 @@ export function table(
     const widest = Math.max(...widths);
     widths[widths.indexOf(widest)] = widest - 1;
   }
-  return cells.map((row) => {
+  return cells.map((row, index) => {
     const padded = widths.map((width, column) => {
       const cell = cutMiddle(row[column] ?? '', width);
       const padding = ' '.repeat(width - widthOf(cell));
       return rightAligned.includes(column) ? padding + cell : cell + padding;
     });
-    return padded.join(gap).trimEnd();
+    return { text: padded.join(gap).trimEnd(), tone: index === 0 ? 'dim' : 'plain' };
   });
 }
 
-export function screenWidth(): number {
+function screenWidth(): number {
   return process.stdout.isTTY ? process.stdout.columns || 100 : Infinity;
 }
 

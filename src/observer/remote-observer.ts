@@ -176,6 +176,7 @@ export class RemoteObserver implements Observer {
 
   #error(code: ObserverErrorCode, why: string, fault: FaultCode | null = null): ObserverError {
     const details = { code, url: this.url, peer: this.#dial?.peer ?? null, fault };
-    return new ObserverError(`Cannot ask ${this.url}: ${why}. ${advice[code]}`, details);
+    const shown = this.url.replace(/(?<=\/\/)[^/]*@/, ''); // may be the password of a proxy
+    return new ObserverError(`Cannot ask ${shown}: ${why}. ${advice[code]}`, details);
   }
 }

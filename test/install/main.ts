@@ -88,14 +88,23 @@ function installAlone(folder: string, from: string): void {
   if (scripted.length > 0) fail(`These have an install script: ${scripted.join(', ')}`);
 }
 
+/** With `--no`, npx never installs a package of this name from the registry. */
+function runCommand(folder: string, args: string, wanted: RegExp): void {
+  const printed = run(folder, 'npx', '--no', '--offline', '--', 'lockmesh', ...args.split(' '));
+  if (!wanted.test(printed)) fail(`lockmesh ${args} did not print ${wanted}:\n${printed}`);
+}
+
 run('.', 'git', 'clone', '--quiet', process.cwd(), 'clone');
 run('clone', 'npm', 'ci');
+runCommand('clone', 'keygen', /^\w{64}\n/);
 const [packed] = JSON.parse(run('clone', 'npm', 'pack', '--json', '--silent'));
 const tarball = join(place, 'clone', packed.filename);
 console.log(`       ${packed.entryCount} files, ${packed.unpackedSize} bytes unpacked`);
 
 installAlone('tarball', tarball);
 installAlone('git-url', `git+file://${join(place, 'clone')}`);
+runCommand('git-url', 'keygen', /^\w{64}\n/);
+runCommand('tarball', 'demo --once', /Safe, in/);
 
 for (const node of [process.execPath, ...process.argv.slice(2)]) {
   for (const folder of ['tarball', 'git-url']) {
@@ -103,6 +112,7 @@ for (const node of [process.execPath, ...process.argv.slice(2)]) {
     run(folder, node, 'take-a-lock.cjs');
   }
   run('tarball', node, 'shared-server.mjs');
+  run('tarball', node, 'ask-the-command.mjs');
 }
 
 createProject('tools', tools);

@@ -1,0 +1,37 @@
+/** Gives a command its connection to a voter. */
+
+import { createObserver, type Observer, ObserverError } from '../observer/index.ts';
+import { ConfigError } from '../peer/api/errors.ts';
+import { type MeshFlags, readAccess } from './access.ts';
+import { Failure } from './failure.ts';
+
+export async function withObserver<Result>(
+  flags: MeshFlags,
+  work: (observer: Observer) => Promise<Result>,
+): Promise<Result> {
+  const { urls, secret, tls } = readAccess(flags);
+  let observer: Observer | undefined;
+  try {
+    observer = await createObserver({ url: urls, secret, tls, timeout: flags.timeout });
+    return await work(observer);
+  } catch (error) {
+    if (error instanceof ObserverError) throw failureOf(error);
+    if (!(error instanceof ConfigError || error instanceof TypeError)) throw error;
+    throw new Failure('usage', error.message, 'See: npx lockmesh --help');
+  } finally {
+    await observer?.close();
+  }
+}
+
+/** The last sentence of the message is its advice. For access, the advice here names the flags. */
+function failureOf({ code, fault, message }: ObserverError): Failure {
+  const [, what = message, advice = 'Ask another voter'] = /^(.*)\. (.*)$/s.exec(message) ?? [];
+  if (code === 'secret') {
+    return new Failure('refused', what, 'Set LOCKMESH_SECRET to the secret of the peers.');
+  }
+  if (fault === 'tls') {
+    return new Failure('refused', what, 'Check --tls-ca-file, --tls-cert-file and --tls-key-file.');
+  }
+  const isRefused = code === 'too-old' || code === 'version' || code === 'busy';
+  return new Failure(isRefused ? 'refused' : 'unreachable', what, `${advice}.`);
+}

@@ -1,0 +1,106 @@
+/** `lockmesh locks`: who holds each lock, and who waits? */
+
+import type { LocksReport, MeshReport, MeshView } from '../observer/index.ts';
+import { explainLock } from '../report/explain-lock.ts';
+import type { Line } from '../report/line.ts';
+import { isActive, isInUse, type LockRow, lockCells, lockRows } from '../report/lock-rows.ts';
+import { describeLoad, describeUnanswered, verdictOf } from '../report/summary.ts';
+import { formatCount, formatDuration } from '../report/text.ts';
+import type { Answer, Lines, OutputFlags } from './output.ts';
+import { faultLines } from './status.ts';
+import { table } from './table.ts';
+
+export interface LocksFlags extends OutputFlags {
+  readonly all?: true;
+  readonly search?: string;
+}
+
+/** Far more names than rows, because permits share a row and cached locks have none. */
+export const namesAsked = 1_000;
+const namesMax = 10_000;
+const rowsShown = 20;
+
+export async function listLocks(
+  view: MeshView,
+  { all, json, search }: LocksFlags,
+): Promise<Answer> {
+  const limit = all || json ? namesMax : namesAsked;
+  const [report, locks] = await Promise.all([view.report(), view.locks({ search, limit })]);
+  const rows = lockRows(locks);
+  const shown = all ? rows : rows.filter(isActive).slice(0, rowsShown);
+  const outage = outageLines(report);
+  const matches = `${formatCount(locks.total, 'name contains', 'names contain')} "${search}".`;
+  const lines = [...outage, search === undefined ? describeLoad(report) : matches];
+  if (shown.length > 0) lines.push('', ...lockTable(shown, locks.at), '');
+  const more = rows.length - shown.length + locks.total - locks.locks.length;
+  if (more > 0) {
+    const flags = all ? '--search TEXT' : '--all or --search TEXT';
+    lines.push(`${formatCount(more, 'name is', 'names are')} not listed. Use ${flags}.`);
+  }
+  lines.push(...unansweredLines(locks));
+  if (shown.length > 0) lines.push('For one lock: npx lockmesh locks NAME');
+  return { exitCode: outage.length === 0 ? 0 : 1, lines, json: locks };
+}
+
+export async function showLock(view: MeshView, name: string): Promise<Answer> {
+  const [report, locks, others] = await Promise.all([
+    view.report(),
+    findLock(view, name),
+    view.locks(),
+  ]);
+  const [row] = lockRows(locks);
+  const outage = outageLines(report);
+  const unanswered = describeUnanswered(locks);
+  const lines = [...outage];
+  if (row !== undefined) lines.push(...lockLines(row, report, others), ...unansweredLines(locks));
+  else if (unanswered !== null) lines.push(`${name} may be free. ${unanswered}`);
+  else lines.push(`${name} is free. No caller holds it or waits for it.`);
+  const isKnown = row !== undefined || unanswered === null;
+  return { exitCode: isKnown && outage.length === 0 ? 0 : 1, lines, json: locks };
+}
+
+/** Finds the lock with this name, or else the permits of the semaphore with this name. */
+export async function findLock(view: MeshView, name: string): Promise<LocksReport> {
+  const exact = await view.locks({ name });
+  if (exact.locks.length > 0) return exact;
+  const similar = await view.locks({ search: name, limit: namesMax });
+  const locks = similar.locks.filter((lock) => {
+    return lock.holders[0]?.kind === 'permit' && lock.name.replace(/#\d+$/, '') === name;
+  });
+  return locks.length === 0 ? exact : { ...similar, locks, total: locks.length };
+}
+
+export function lockTable(rows: readonly LockRow[], at: number): Line[] {
+  const cells = rows.map((row) => lockCells(row, at));
+  return table([['LOCK', 'HELD BY', 'FOR', 'WAITING'], ...cells], [2]).map((line, index) => {
+    return rows[index - 1]?.waiterCount ? { ...line, tone: 'warning' } : line;
+  });
+}
+
+export function unansweredLines(locks: LocksReport): Line[] {
+  const text = describeUnanswered(locks);
+  return text === null ? [] : [{ text, tone: 'warning' }];
+}
+
+function lockLines(row: LockRow, report: MeshReport, others: LocksReport): Lines {
+  const { who, why, steps } = explainLock(row, report, others);
+  const age = (since: number): string => formatDuration(others.at - since);
+  const holders = row.holders.slice(0, rowsShown).map((holder) => {
+    const { peer, kind, mode, since, token } = holder;
+    return [peer, isInUse(holder) ? 'holds' : kind, age(since), mode, `${token}`];
+  });
+  const waiters = row.waiters
+    .slice(0, rowsShown)
+    .map(({ peer, since, mode }) => [peer, 'waits', age(since), mode]);
+  const claims = table([['PEER', 'STATE', 'FOR', 'MODE', 'TOKEN'], ...holders, ...waiters], [2]);
+  const lines: (Line | string)[] = [{ text: who, tone: 'strong' }, why, '', ...claims];
+  const more = row.holderCount + row.waiterCount - holders.length - waiters.length;
+  if (more > 0) lines.push(`and ${more} more`);
+  if (steps.length > 0) lines.push('', 'To free the lock:');
+  return [...lines, ...steps.map((step, index) => `${index + 1}  ${step}`)];
+}
+
+function outageLines(report: MeshReport): Lines {
+  const verdict = verdictOf(report);
+  return verdict.grants === 'all' ? [] : [verdict, ...faultLines(report), ''];
+}
