@@ -110,6 +110,8 @@ await build([
     ...common,
     input: { ...entries, cli: 'src/cli/main.ts' },
     plugins: [licence],
+    // Otherwise, code shared by the page and the commands moves into cli.cjs, which runs on load.
+    experimental: { chunkOptimization: { mergeCommonChunks: false } },
     transform: { ...common.transform, define: await buildPage() },
     output: { ...commonjs, format: 'cjs', ...parts() },
   },

@@ -4,7 +4,14 @@ import type { LocksOptions, MeshView } from '../observer/observer.ts';
 import type { LocksReport, MeshReport } from '../observer/report.ts';
 import { isActive, type LockRow, lockRows } from '../report/lock-rows.ts';
 import { History } from './history.ts';
-import { describeAbsent, describeChosen, describeList, describeRow, rowsMax } from './locks.ts';
+import {
+  describeAbsent,
+  describeChosen,
+  describeList,
+  describeRow,
+  hasQueue,
+  rowsMax,
+} from './locks.ts';
 import { describeMesh } from './overview.ts';
 import { SharedAnswers } from './shared-answers.ts';
 import type { ChosenLock, Overview, Question, Snapshot } from './snapshot.ts';
@@ -31,7 +38,9 @@ export class Feed {
   async snapshot({ search, lock }: Question): Promise<Snapshot> {
     const look = await this.#looks.get('', () => this.#look());
     const found = await this.#search(search.toLowerCase(), look.locks);
-    const rows = lockRows(found).filter((row) => search !== '' || isActive(row));
+    const rows = lockRows(found)
+      .filter((row) => search !== '' || isActive(row))
+      .sort((one, other) => Number(hasQueue(other)) - Number(hasQueue(one)));
     const key = lock || rows[0]?.lockName;
     return {
       ...look.overview,

@@ -5,6 +5,7 @@
 
 import type { IncomingMessage, OutgoingHttpHeaders, RequestListener } from 'node:http';
 import type { MeshView } from '../observer/observer.ts';
+import { nameBytesMax } from '../protocol/model/resources.ts';
 import { type Access, refusalOf } from './access.ts';
 import { buildDocument } from './document.ts';
 import { Feed } from './feed.ts';
@@ -62,6 +63,9 @@ async function answer(request: IncomingMessage, feed: Feed): Promise<Answer> {
     return { status: 403, body: 'Another site cannot read this data. Open the page itself.' };
   }
   const question = { search: query.get('search') ?? '', lock: query.get('lock') ?? '' };
+  if (Object.values(question).some((text) => Buffer.byteLength(text) > nameBytesMax)) {
+    return { status: 400, body: `A name has at most ${nameBytesMax} bytes. Use a shorter name.` };
+  }
   const body = JSON.stringify(await feed.snapshot(question));
   return { status: 200, body, headers: { 'Content-Type': 'application/json' } };
 }

@@ -10,12 +10,15 @@ import type { ChosenLock, Claim, Row } from './snapshot.ts';
 export const rowsMax = 13;
 const claimsMax = 6;
 
+/** The candidates of an election do not count: they wait for as long as the leader runs. */
+export function hasQueue({ holders, waiterCount }: LockRow): boolean {
+  return waiterCount > 0 && holders[0]?.kind !== 'leader';
+}
+
 export function describeRow(row: LockRow, { mesh }: MeshReport, { at }: LocksReport): Row {
   const [name, heldBy, age, waiting] = lockCells(row, at);
   const [, holder = heldBy, kind = ''] = /^(.*) \((.*)\)$/.exec(heldBy) ?? [];
-  // The candidates of an election wait for as long as the leader runs.
-  const isStuck =
-    row.holders[0]?.kind !== 'leader' && row.waiters.some(({ since }) => at - since > mesh.lease);
+  const isStuck = hasQueue(row) && row.waiters.some(({ since }) => at - since > mesh.lease);
   return { key: row.lockName, name, holder, kind, age, waiting, isStuck };
 }
 

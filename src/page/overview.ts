@@ -6,7 +6,7 @@ import { lockRows } from '../report/lock-rows.ts';
 import { type VoterRow, verdictOf, voterRows } from '../report/summary.ts';
 import { printable } from '../report/text.ts';
 import type { History } from './history.ts';
-import { describeRow } from './locks.ts';
+import { describeRow, hasQueue } from './locks.ts';
 import type { Incident, MapPeer, Overview, Voter } from './snapshot.ts';
 
 const incidentsMax = 6;
@@ -22,7 +22,7 @@ const lostBecause: Readonly<Record<string, string>> = {
 export function describeMesh(report: MeshReport, locks: LocksReport, history: History): Overview {
   const { text, tone } = verdictOf(report);
   const [headline = '', ...votes] = text.split(/(?<=\.) /);
-  const [first] = lockRows(locks);
+  const worst = lockRows(locks).find(hasQueue);
   const sum = (key: 'held' | 'waiting'): number => {
     return report.peers.reduce((total, peer) => total + (peer.report?.counts[key] ?? 0), 0);
   };
@@ -33,7 +33,7 @@ export function describeMesh(report: MeshReport, locks: LocksReport, history: Hi
     health: tone === 'bad' || tone === 'warning' ? tone : 'good',
     headline,
     votes: votes.join(' '),
-    worst: first?.waiterCount ? describeRow(first, report, locks) : null,
+    worst: worst ? describeRow(worst, report, locks) : null,
     held: sum('held'),
     waiting: sum('waiting'),
     rates: history.rates,

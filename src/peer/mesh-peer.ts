@@ -15,6 +15,7 @@ import type {
   TryAcquireOptions,
 } from './api/lock.ts';
 import type { TlsOptions } from './api/options.ts';
+import type { PageHandler, PageOptions } from './api/page.ts';
 import type { CloseOptions, Peer, ReadyOptions } from './api/peer.ts';
 import type { Semaphore } from './api/semaphore.ts';
 import type {
@@ -52,6 +53,7 @@ import {
   twoVotersWarning,
   Warner,
 } from './events/warnings.ts';
+import { lazyPage } from './lazy-page.ts';
 import { ObserverGate, type ObserverService } from './links/observer-gate.ts';
 import { LockManager } from './locks/lock-manager.ts';
 import { MeshLocks } from './locks/mesh-locks.ts';
@@ -247,6 +249,10 @@ export class MeshPeer implements Peer {
       held: this.#manager.held.size,
       pending: this.#manager.waitingCount,
     });
+  }
+
+  page(options?: PageOptions): PageHandler {
+    return lazyPage(this, this.#options.secrets, options);
   }
 
   health(): PeerHealth {

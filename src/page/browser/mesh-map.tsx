@@ -79,9 +79,9 @@ function layOut({ voters, members }: Snapshot, involved: readonly string[]) {
 }
 
 function describe({ voters, members, votes, chosen }: Snapshot, holders: string[]): string {
-  const peers = `${formatCount(voters.length, 'voter')} and ${formatCount(members.length, 'member')}`;
+  const peers = [formatCount(voters.length, 'voter'), formatCount(members.length, 'member')];
   const held = holders.length > 0 ? ` ${chosen?.name} is held by ${formatList(holders)}.` : '';
-  return `The mesh has ${peers}. ${votes}${held}`;
+  return `The mesh has ${formatList(peers)}. ${votes}${held}`;
 }
 
 /** A voter keeps its own sign, so its badge stands beside it. */

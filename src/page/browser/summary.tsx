@@ -19,8 +19,7 @@ export function Summary({ health, headline, votes, worst, held, waiting, rates }
           <p>{votes}</p>
           {worst ? (
             <p class={worst.isStuck ? 'warning' : ''}>
-              Waiting for <a href={`#${new URLSearchParams({ lock: worst.key })}`}>{worst.name}</a>:{' '}
-              {worst.waiting}.
+              Waiting for <a href={linkTo(worst.key)}>{worst.name}</a>: {worst.waiting}.
             </p>
           ) : (
             <p>No queue is known.</p>
@@ -46,6 +45,10 @@ export function Summary({ health, headline, votes, worst, held, waiting, rates }
       </dl>
     </div>
   );
+}
+
+function linkTo(lock: string): string {
+  return `#${new URLSearchParams({ lock })}`;
 }
 
 function Trend({ rates }: Pick<Overview, 'rates'>) {

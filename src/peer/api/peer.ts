@@ -13,6 +13,7 @@ import type {
   TryAcquireOptions,
 } from './lock.ts';
 import type { TlsOptions } from './options.ts';
+import type { PageHandler, PageOptions } from './page.ts';
 import type { Semaphore } from './semaphore.ts';
 import type {
   RunCoordinator,
@@ -183,6 +184,14 @@ export interface Peer extends AsyncDisposable {
 
   /** Says whether the peer is live and ready. `lockmesh/health` answers HTTP probes with it. */
   health(): PeerHealth;
+
+  /**
+   * Makes an HTTP handler for a web page that shows the mesh and its locks. The page only reads.
+   * Beyond loopback, the browser must give the secret of the mesh, or `options.password`.
+   *
+   * @throws `TypeError` for invalid options
+   */
+  page(options?: PageOptions): PageHandler;
 
   /**
    * Uses other certificates, e.g. renewed ones, for all new connections. Open links continue.

@@ -11,6 +11,7 @@ import type {
   TryAcquireOptions,
 } from '../../peer/api/lock.ts';
 import type { TlsOptions } from '../../peer/api/options.ts';
+import type { PageHandler, PageOptions } from '../../peer/api/page.ts';
 import type { CloseOptions, Peer, ReadyOptions } from '../../peer/api/peer.ts';
 import type { Semaphore } from '../../peer/api/semaphore.ts';
 import type { RunCoordinator } from '../../peer/api/singleton.ts';
@@ -123,6 +124,10 @@ class RecordedPeer implements Peer {
 
   ready(options?: ReadyOptions): Promise<void> {
     return this.#peer.ready(options);
+  }
+
+  page(options?: PageOptions): PageHandler {
+    return this.#peer.page(options);
   }
 
   health(): PeerHealth {

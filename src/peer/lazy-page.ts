@@ -1,0 +1,28 @@
+/** The handler of `peer.page()`. It loads the code of the page at its first request. */
+
+import type { RequestListener } from 'node:http';
+import type { PageHandler } from './api/page.ts';
+import type { Peer } from './api/peer.ts';
+import { optionsOf, refuse } from './options/call-checks.ts';
+
+export function lazyPage(peer: Peer, secrets: readonly string[], options: unknown): PageHandler {
+  const act = 'serve the page';
+  const { password } = optionsOf(options, act, ['password']);
+  if (password !== undefined) {
+    if (typeof password !== 'string')
+      return refuse(act, 'password must be a string', typeof password);
+    if (password.length < 8)
+      refuse(act, 'password must have 8 or more characters', password.length);
+  }
+  let loading: Promise<RequestListener> | undefined;
+  return (request, response) => {
+    if ('hijack' in response) response.hijack();
+    const raw = 'hijack' in response ? response.raw : response;
+    loading ??= import('../page/peer-page.ts').then((page) =>
+      page.peerPage(peer, { password, secrets }),
+    );
+    loading
+      .then((listener) => listener('rawHeaders' in request ? request : request.raw, raw))
+      .catch((error) => raw.destroy(error));
+  };
+}
