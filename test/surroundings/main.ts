@@ -11,6 +11,8 @@ import { inFastify, inNest } from './frameworks.ts';
 import { onKubernetes } from './kubernetes.ts';
 import { withNameServer } from './name-server.ts';
 import { behindNginx } from './nginx.ts';
+import { pageChecks } from './page.ts';
+import { pageBehindNginx } from './page-proxy.ts';
 import { underPm2 } from './pm2.ts';
 import { underPrometheus, withPromtool } from './prometheus.ts';
 import { underSystemd } from './systemd.ts';
@@ -24,6 +26,8 @@ const checks = {
   'the recipe for NestJS compiles, and does the same': inNest,
   'promtool accepts the alert rules, and each rule passes its test': withPromtool,
   'Prometheus scrapes three peers, and alerts while they have no quorum': underPrometheus,
+  ...pageChecks,
+  'the page asks for its password behind a proxy on loopback': pageBehindNginx,
   'systemd accepts its unit': underSystemd,
   'dead names hold up no look-up, and a slow address is reached': withNameServer,
 } as const;

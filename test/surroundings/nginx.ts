@@ -62,6 +62,10 @@ function configOf(folder: string, ports: readonly number[]): string {
       ${location.replace(':7400', `:${ports[at + ids.length]}`)}
     }`;
   });
+  return nginxConfig(folder, servers);
+}
+
+export function nginxConfig(folder: string, servers: readonly string[]): string {
   return `daemon off;
   pid ${folder}/nginx.pid;
   error_log stderr error;

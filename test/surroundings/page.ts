@@ -1,0 +1,190 @@
+/** An operator uses the page of real peers in Chromium. */
+
+import assert from 'node:assert/strict';
+import type { Lock, Peer } from 'lockmesh';
+import type { Page } from 'playwright-core';
+import { untilAborted } from '../harness/waiting.ts';
+import type { Site } from '../page/site.ts';
+import { inChromium, inspect, password, see } from './chromium.ts';
+
+export const pageChecks: Readonly<Record<string, () => Promise<void>>> = {
+  'the page shows a stuck lock, its hand-over and a lost quorum': () => inChromium(inAnIncident),
+  'the page works by keyboard, and survives a lost connection': () => inChromium(byKeyboard),
+  'the page shows markup and control characters as text': () => inChromium(withOddNames),
+  'the page stays small with 10,000 locks and 50 members': () => inChromium(atScale),
+};
+
+/** The call ends when its peer closes. */
+function hold(peer: Peer, name: string, mode: 'exclusive' | 'shared' = 'exclusive'): void {
+  peer.locks.request(name, { mode }, () => new Promise(() => {})).catch(() => {});
+}
+
+async function inAnIncident(page: Page, site: Site): Promise<void> {
+  const [a, b, c] = await site.startVoters({ members: true });
+  const [importer, billing, cron, mailer] = await Promise.all([
+    site.start('import-1'),
+    site.start('billing-1'),
+    site.start('cron-1'),
+    site.start('mailer-1'),
+  ]);
+  await page.goto(`${await site.serve(a.page())}/admin/locks`);
+  await see(page, 'Locks', 'No lock is held');
+  await inspect(page, 'empty');
+  const { token } = await importer.acquire('import:catalog');
+  // The second candidate has the longest wait, and must not hide the stuck lock.
+  for (const peer of [a, b]) {
+    peer
+      .elect('scheduler', { value: 'a private value' })
+      .run(untilAborted)
+      .catch(() => {});
+    await see(page, 'Locks', 'orders-1 leader');
+  }
+  for (const [index, peer] of [b, billing].entries()) {
+    hold(peer, 'prices', 'shared');
+    hold(peer, `invoice:4821${index}`);
+    await mailer.semaphore('smtp', 4).acquire();
+  }
+  let turn: Lock | undefined;
+  for (const peer of [b, billing, mailer, c]) {
+    [turn] = await Promise.all([peer.acquire('account:7719'), turn?.release()]);
+    await see(page, 'Locks', `account:7719${peer.id}`);
+  }
+  await see(page, 'Locks', 'mailer-1 2 of 4 permits');
+  await see(page, 'Voters', /orders-2 votes.*\d ms/);
+  await inspect(page, 'healthy');
+  assert.doesNotMatch(await (await fetch(`${page.url()}?data`)).text(), /a private value/);
+
+  for (const peer of [cron, b, mailer]) {
+    hold(peer, 'import:catalog');
+    await see(page, 'Chosen lock', `${peer.id}waits for`);
+  }
+  await see(page, 'Chosen lock', `import-1 token ${token}holds for`);
+  await page.getByRole('button', { name: 'Copy' }).waitFor();
+  await page.getByRole('img', { name: /3 of 3 voters vote.*is held by import-1/ }).waitFor();
+  await inspect(page, 'stuck');
+  assert.equal(await page.title(), '! shop · lockmesh');
+  await inspectVariants(page, 'stuck');
+  await page.getByRole('button', { name: 'Copy' }).click();
+  await page.getByRole('button', { name: 'Copied' }).waitFor();
+  const copied = await page.evaluate('navigator.clipboard.readText()');
+  assert.equal(copied, 'npx lockmesh steal import:catalog');
+
+  await a.locks.request('import:catalog', { steal: true }, () => {});
+  await see(page, 'Hand-overs', /import:catalog\S+ → cron-1/);
+  await see(page, 'Losses and warnings', 'import-1 lost import:catalog');
+  await Promise.all([b.close(), c.close()]);
+  await page.getByRole('status').getByRole('heading', { name: 'No lock can be granted' }).waitFor();
+  await see(page, 'Faults', 'orders-3');
+  await inspect(page, 'no-quorum');
+  assert.equal(await page.title(), '✕ shop · lockmesh');
+  await inspectVariants(page, 'no-quorum');
+}
+
+async function inspectVariants(page: Page, name: string): Promise<void> {
+  const background = () => page.evaluate('getComputedStyle(document.body).backgroundColor');
+  const light = await background();
+  await page.emulateMedia({ colorScheme: 'dark' });
+  assert.notEqual(await background(), light);
+  await inspect(page, `${name}-dark`);
+  await page.emulateMedia({ colorScheme: 'light' });
+  await page.setViewportSize({ width: 360, height: 780 });
+  await inspect(page, `${name}-phone`);
+  await page.setViewportSize({ width: 1280, height: 900 });
+}
+
+async function byKeyboard(page: Page, site: Site): Promise<void> {
+  const [a, b] = await site.startVoters();
+  const handler = a.page({ password });
+  const url = await site.serve(handler);
+  const press = async (key: string, focused: string): Promise<void> => {
+    await page.keyboard.press(key);
+    assert.ok((await page.locator(':focus').ariaSnapshot()).includes(focused), focused);
+  };
+  await page.goto(url);
+  await b.acquire('first');
+  await see(page, 'Locks', '1 lock');
+  const second = await b.acquire('second/2');
+  await see(page, 'Locks', '2 locks');
+  for (const name of ['Pause', 'To free it', 'searchbox', 'button "first"'])
+    await press('Tab', name);
+  await press('ArrowDown', 'button "second/2"');
+  await see(page, 'Chosen lock', 'second/2');
+  await press('ArrowUp', 'button "first"');
+  await press('/', 'searchbox "Find a lock"');
+  await page.keyboard.type('D/2');
+  await see(page, 'Locks', '1 lock');
+  await page.keyboard.press('Escape');
+  await see(page, 'Locks', '2 locks');
+  await press('ArrowDown', 'button "first"');
+  await press('ArrowDown', 'button "second/2"');
+  await second.release();
+  await see(page, 'Chosen lock', 'second/2This lock is free.');
+  assert.equal(await page.locator(':focus').textContent(), 'first');
+  await page.reload();
+  await see(page, 'Chosen lock', 'second/2');
+  const spoken = await page.locator('[role=status], [role=alert], [aria-live]').ariaSnapshot();
+  assert.equal(spoken, '- status:\n  - heading "Locks are granted." [level=1]');
+  await page.getByRole('button', { name: 'Pause' }).press('Enter');
+  await page.getByText('paused at').waitFor();
+  await press('Enter', 'Pause');
+
+  site.stopServers();
+  await page.getByRole('alert').getByText('The connection to the server is lost.').waitFor();
+  await page.getByText('stopped at').waitFor();
+  await inspect(page, 'lost-connection');
+  await site.serve(handler, Number(new URL(url).port));
+  await page.getByText('live at').waitFor();
+}
+
+async function withOddNames(page: Page, site: Site): Promise<void> {
+  const [a, b] = await site.startVoters();
+  const markup = '</script><img src=x onerror=console.log(1)>&lock=#';
+  await page.goto(await site.serve(a.page()));
+  for (const [name, shown, word] of [
+    [markup, markup, `'${markup}'`],
+    ['a\x1b\n\u202eb', 'a\\x1b\\x0a\\u202eb', "$'a\\x1b\\x0a\\xe2\\x80\\xaeb'"],
+    ['w'.repeat(1_024), 'w'.repeat(1_024), 'www'],
+  ] as const) {
+    await b.acquire(name);
+    await page.getByRole('button', { name: shown }).click();
+    await see(page, 'Chosen lock', `npx lockmesh steal ${word}`);
+    await a.acquire(name, { steal: true });
+    hold(b, name);
+    await see(page, 'Hand-overs', shown);
+    await see(page, 'Losses and warnings', shown);
+  }
+  assert.equal(await page.locator('body img, body script').count(), 0);
+  assert.doesNotMatch(await page.locator('main').innerHTML(), /[\p{Cc}\p{Cf}]/u);
+  await inspectVariants(page, 'odd-names');
+}
+
+async function atScale(page: Page, site: Site): Promise<void> {
+  const [a, b] = await site.startVoters({ members: true });
+  const locks = [];
+  for (let index = 0; index < 50; index++) {
+    const member = await site.start(`worker-${index}`);
+    const names = Array.from({ length: 200 }, (_, n) => `invoice:${index * 200 + n}`);
+    locks.push(...(await Promise.all(names.map((name) => member.acquire(name)))));
+    if (index > 40 && index % 3 === 0) hold(member, 'invoice:4242');
+  }
+  hold(b, 'invoice:4242');
+  const url = await site.serve(a.page());
+  await page.goto(url);
+  await see(page, 'Locks', '13 of 10,000');
+  await see(page, 'Chosen lock', 'invoice:4242');
+  await page.evaluate(`window.longTasks = [];
+    new PerformanceObserver((list) => longTasks.push(...list.getEntries().map((t) => t.duration)))
+      .observe({ type: 'longtask' })`);
+  await page.getByRole('searchbox').pressSequentially('invoice:9999');
+  await see(page, 'Chosen lock', `worker-49 token ${locks[9_999]?.token}`);
+  await page.goto(`${url}/#lock=invoice:9000`);
+  await see(page, 'Chosen lock', 'worker-45 token');
+  await page.keyboard.press('Escape');
+  for (let count = 0; count < 5; count++) await page.waitForResponse(/\?data/);
+  const elements = await page.locator('*').count();
+  const { size } = await (await fetch(`${url}?data`)).blob();
+  const tasks = await page.evaluate('JSON.stringify(longTasks)');
+  console.log(`      ${elements} elements, ${size} bytes an update, long tasks in ms: ${tasks}`);
+  assert.ok(elements < 700 && size < 16_000);
+  await inspect(page, '50-members');
+}
