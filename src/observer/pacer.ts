@@ -1,6 +1,6 @@
 /**
  * Spaces the questions about the whole mesh, so that observers in a tight loop get only a small
- * part of a peer's time. Each question books about ten times the time that its answer takes.
+ * part of a peer's time. Each question books several times the time that its answer takes.
  */
 
 import type { PeerParts } from '../peer/peer-parts.ts';

@@ -54,6 +54,11 @@ export class Application {
     return this.#context.peer.status();
   }
 
+  cpuMs(): number {
+    const { user, system } = process.cpuUsage();
+    return (user + system) / 1_000;
+  }
+
   heap(): number {
     globalThis.gc?.();
     return process.memoryUsage().heapUsed;

@@ -98,6 +98,12 @@ export class Mesh {
     this.lease = plan.options.lease;
   }
 
+  /** What an observer needs to ask this voter. */
+  accessTo(voter: string): { url: string; secret: PeerOptions['secret'] } {
+    const { voters = {}, secret } = this.#options.get(voter)?.[0] ?? {};
+    return { url: voters[voter] ?? '', secret };
+  }
+
   /** Starts a process, which takes orders at once. Resolves when its peers are ready. */
   async start(name: string, start: Start = {}): Promise<void> {
     assert(!this.#isOver, 'The run is over');

@@ -32,6 +32,8 @@ export interface Place {
   readonly watcher?: StepWatcher | null;
   /** Tells what was garbage-collected. */
   readonly collector?: Collector | null;
+  /** Whether its peer answers observers. */
+  readonly isObservable?: boolean;
 }
 
 export class World {
@@ -54,6 +56,7 @@ export class World {
       watcher,
       collector,
       lonePeers: null,
+      isObservable: place.isObservable ?? false,
       monotonic: () => this.now,
       wall: () => this.wallAtZero + this.now + wallOffsetMs,
       random: () => this.random.next() / 0x1_0000_0000,

@@ -11,6 +11,7 @@ import { pathToFileURL } from 'node:url';
 import { Mesh } from '../faults/mesh.ts';
 import { requirePrograms } from './programs.ts';
 import { buildReleased, releasedCommit } from './released.ts';
+import { requireReports } from './reports.ts';
 
 /** How long all work together between two restarts. */
 const workMs = 3_000;
@@ -34,12 +35,15 @@ await requirePrograms(released);
 console.log("ok: the programs of the released version work with today's");
 
 async function upgrade(mesh: Mesh): Promise<void> {
+  const running = new Map<string, keyof typeof versions>();
   const replace = async (name: string, version: keyof typeof versions): Promise<void> => {
     console.log(`${name} restarts as ${version}`);
     await mesh.close(name);
     await mesh.start(name, versions[version]);
     await mesh.converge();
     await mesh.tell(name, 'work', callers);
+    running.set(name, version);
+    await requireReports(mesh, (id) => running.get(id) === 'today');
     await sleep(workMs);
   };
   await mesh.tellAll('work', callers);

@@ -1,12 +1,25 @@
 // A test of Jest, which loads everything as CommonJS unless told otherwise.
 const fc = require('fast-check');
 const { createPeer } = require('lockmesh');
+const { createObserver } = require('lockmesh/observer');
 const { runSim } = require('lockmesh/sim');
 const { lockCommands } = require('lockmesh/sim/fast-check');
 
 test('one at a time', async () => {
   const peer = await createPeer();
   expect(await peer.locks.request('invoice:1', async () => 'paid')).toBe('paid');
+  await peer.close();
+});
+
+test('a peer loads its code for observers', async () => {
+  const peer = await createPeer({
+    id: 'a',
+    voters: { a: '' },
+    listen: { host: '127.0.0.1', port: 0 },
+  });
+  const observer = await createObserver({ url: peer.url });
+  expect((await observer.report()).from).toBe('a');
+  await observer.close();
   await peer.close();
 });
 
