@@ -10,21 +10,24 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Failure, messageOf } from '../failure.ts';
 import type { OutputFlags } from '../output.ts';
-import { endAll, killAll } from './children.ts';
+import { endAll, freePorts, isFree, killAll, trouble } from './children.ts';
 import { moment } from './messages.ts';
 import { bad, chapter, duration, good, say, switchToJson, table, title } from './screen.ts';
 import { type Id, ids, lease, Stage } from './stage.ts';
 
 export interface DemoFlags extends OutputFlags {
   readonly once?: true;
+  readonly port?: number;
   readonly verbose?: true;
 }
 
 const startedAt = moment();
+const defaultPort = 7480;
 const storyMsMax = 90_000;
 
 export async function demo(flags: DemoFlags): Promise<void> {
   if (flags.json) switchToJson();
+  const pagePort = flags.once ? null : await choosePort(flags.port);
   process.once('exit', killAll);
   const interrupted = new Promise((resolve) => {
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, resolve);
@@ -33,7 +36,7 @@ export async function demo(flags: DemoFlags): Promise<void> {
   const stage = new Stage({
     logFile: join(mkdtempSync(join(tmpdir(), 'lockmesh-demo-')), 'register.log'),
     verbose: flags.verbose === true,
-    pagePort: null,
+    pagePort,
   });
   process.exitCode = 130; // until there is a verdict
   try {
@@ -52,15 +55,55 @@ async function play(stage: Stage): Promise<void> {
   });
   const isSafe = await Promise.race([run(stage), watchdog]);
   process.exitCode = isSafe ? 0 : 1;
+  if (isSafe && stage.options.pagePort !== null) await keepRunning(stage);
+}
+
+async function choosePort(wanted: number | undefined): Promise<number> {
+  if (await isFree(wanted ?? defaultPort)) return wanted ?? defaultPort;
+  const [other] = wanted === undefined ? await freePorts(1) : [];
+  if (other !== undefined) return other;
+  throw new Failure('usage', `Cannot listen on port ${wanted}`, 'Give another --port.');
+}
+
+/** Spares `a`, which serves the page. Prints little, so that the commands stay on the screen. */
+async function keepRunning(stage: Stage): Promise<never> {
+  await stage.start('b');
+  say('b', `started again as process ${stage.worker('b').pid}`);
+  sayPage(stage);
+  say(
+    'demo',
+    'import:catalog hangs. To see and free it, run in a second terminal, in this folder:',
+  );
+  say(
+    'demo',
+    `  export LOCKMESH_URL=ws://127.0.0.1:${stage.ports[0]} LOCKMESH_SECRET=${stage.secret}`,
+  );
+  say('demo', '  npx lockmesh locks import:catalog');
+  say('demo', 'A holder is killed about every 20 s. Ctrl-C ends the demo.');
+  for (let id: Id = 'c'; ; id = id === 'c' ? 'b' : 'c') {
+    await stage.stays(id);
+    const takenOver = stage.next('entered');
+    const killedAt = moment();
+    const [{ at }] = await Promise.all([takenOver, stage.worker(id).end('SIGKILL')]);
+    await stage.start(id);
+    const restart = `started again as process ${stage.worker(id).pid}`;
+    say(id, `SIGKILL: ${good(`taken over after ${duration(at - killedAt)}`)}, ${restart}`);
+    await Promise.race([sleep(15_000, null, { ref: false }), trouble]);
+  }
+}
+
+function sayPage({ options: { pagePort } }: Stage): void {
+  if (pagePort !== null) say('demo', `Open the page: ${good(`http://127.0.0.1:${pagePort}`)}`);
 }
 
 function writesWanted(stage: Stage): number {
-  return stage.options.pagePort === null ? 50 : 1;
+  return stage.options.pagePort === null ? 50 : 2;
 }
 
 async function run(stage: Stage): Promise<boolean> {
   title(`lockmesh: three peers, one lock, no server. The lease is ${lease / 1_000} s`);
   await stage.open();
+  sayPage(stage);
   say('register', `process ${stage.registerPid}; takes writes with the greatest token only`);
   for (const [index, id] of ids.entries()) {
     say(id, `process ${stage.worker(id).pid}, listens on 127.0.0.1:${stage.ports[index]}`);
@@ -74,7 +117,7 @@ async function run(stage: Stage): Promise<boolean> {
 
 async function takeTurns(stage: Stage): Promise<void> {
   chapter('1  They take turns');
-  stage.show(8);
+  stage.show(Math.min(8, writesWanted(stage) * ids.length));
   await stage.untilWritten(writesWanted(stage));
   say('register', `writes: ${stage.writesLine()}`);
 }

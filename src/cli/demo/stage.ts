@@ -25,7 +25,7 @@ type NewsOf<Type extends News['type']> = Extract<News, { readonly type: Type }>;
 export interface StageOptions {
   readonly logFile: string;
   readonly verbose: boolean;
-  /** Where worker `a` serves the page. 0: any free port. `null`: no page. */
+  /** Where worker `a` serves the page. `null`: no page. */
   readonly pagePort: number | null;
 }
 
@@ -41,6 +41,7 @@ export class Stage {
   #ports: readonly number[] = [];
   /** How many more grants are shown with a line of their own. */
   #linesLeft = 0;
+  #isJudged = false;
 
   constructor(options: StageOptions) {
     this.options = options;
@@ -58,7 +59,8 @@ export class Stage {
   async open(): Promise<void> {
     const { port } = await this.next('listening');
     this.#registerPort = port;
-    this.#ports = await freePorts(ids.length);
+    const ports = await freePorts(ids.length + 1);
+    this.#ports = ports.filter((port) => port !== this.options.pagePort).slice(0, ids.length);
     await Promise.all(ids.map((id) => this.start(id)));
   }
 
@@ -147,14 +149,16 @@ export class Stage {
   #hear(from: string, news: RegisterNews | WorkerNews): void {
     if (news.type === 'wrote') this.#wrote.set(news.pid, (this.#wrote.get(news.pid) ?? 0) + 1);
     if (news.type === 'entered') this.#showGrant(news.who, news.token);
-    if (news.type === 'trouble') say('register', `TROUBLE: ${news.what}`);
+    // After the report, the user may steal the lock from a worker that is inside.
+    if (news.type === 'report') this.#isJudged = true;
+    if (news.type === 'trouble' && !this.#isJudged) say('register', `TROUBLE: ${news.what}`);
     const seen = { ...news, from, seenAt: moment() };
     for (const watcher of [...this.#watchers]) watcher(seen);
   }
 
   #showGrant(who: string, token: number): void {
     if (this.#linesLeft > 0) say(who, `holds, token ${token}`);
-    else live(who, `holds, token ${token}     writes: ${this.writesLine()}`);
+    else if (!this.#isJudged) live(who, `holds, token ${token}     writes: ${this.writesLine()}`);
     this.#linesLeft -= 1;
   }
 }

@@ -3,6 +3,8 @@
  * and gives the lock back, until SIGTERM.
  */
 
+import { once } from 'node:events';
+import { createServer } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LockmeshError } from '../../peer/api/errors.ts';
 import { createPeer } from '../../peer/create-peer.ts';
@@ -15,6 +17,7 @@ import {
   type WorkerSetup,
 } from './messages.ts';
 import { RegisterClient } from './register-client.ts';
+import { startSideWork } from './side-work.ts';
 
 const setup: WorkerSetup = JSON.parse(process.env.DEMO_SETUP ?? '');
 const { id, voters, port, lease, secret } = setup;
@@ -44,6 +47,10 @@ export async function runWorker(): Promise<void> {
     ...(setup.verbose ? {} : { logger: false as const }),
   });
   await peer.ready();
+  if (setup.pagePort !== null) {
+    await once(createServer(peer.page()).listen(setup.pagePort, '127.0.0.1'), 'listening');
+  }
+  if (setup.isWatched) startSideWork(peer, stopping.signal);
   tell({ type: 'ready' });
 
   try {
