@@ -29,7 +29,8 @@ export async function steal(
     return answerOf({ name, outcome: 'free', ...nothing });
   }
   if (!report.mesh.allowSteal) {
-    const mend = `Restart the holder. Its lock is free within ${formatDuration(report.mesh.lease)}.`;
+    const lease = formatDuration(report.mesh.lease);
+    const mend = `Restart the holder. Its lock is free within ${lease}.`;
     throw notTaken('This mesh does not have the option allowSteal', mend);
   }
   if (lock.name !== name) {

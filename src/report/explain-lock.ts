@@ -48,7 +48,7 @@ function whyItPasses({ holders }: LockRow, report: MeshReport): string | null {
     return `${peer} has released the lock, and caches it. The next caller gets it at once.`;
   }
   if (kind === 'remembered') {
-    return `${peer} has finished this run. It keeps the name, so that no other peer repeats the run.`;
+    return `${peer} has finished this run. The lock keeps other peers from repeating it.`;
   }
   const isGone = holders.every((each) => {
     const entry = report.peers.find(({ id }) => id === each.peer);

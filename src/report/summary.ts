@@ -52,7 +52,8 @@ export function verdictOf(report: MeshReport): Verdict {
     replicas < voters.length
       ? `a lock needs ${quorum} of its ${replicas}`
       : formatCount(quorum, 'is needed', 'are needed');
-  const votes = `${voting} of ${voters.length} voters ${voting === 1 ? 'votes' : 'vote'}, and ${needed}.`;
+  const verb = voting === 1 ? 'votes' : 'vote';
+  const votes = `${voting} of ${voters.length} voters ${verb}, and ${needed}.`;
   if (spare < 0) {
     const grants = voting < quorum ? 'none' : 'some';
     const which = grants === 'none' ? 'No lock' : 'Only some locks';

@@ -141,7 +141,7 @@ test('watch prints each change once, and outlives the voter that it asks', async
 });
 
 test('status says that only some locks are granted, if a group has no quorum', async () => {
-  const { c, env } = await startMesh({ replicas: 1 });
+  const { c, env } = await startMesh({ replicas: 1, lease: 4_000 });
   await c.close();
   const stdout = expect.stringMatching(/^Only some locks can be granted/);
   expect(await run(['status'], env)).toMatchObject({ code: 1, stdout });
@@ -156,7 +156,7 @@ test('locks does not show the finished run of a job as held', async () => {
 });
 
 test('locks says that the lock of a crashed holder expires', async () => {
-  const options = { members: true, lease: 60_000 };
+  const options = { members: true };
   const { urls, env } = await startMesh(options);
   const setup = JSON.stringify({ ...options, id: 'm', voters: urls, secret });
   const program = `require('lockmesh').createPeer(${setup}).then((peer) => peer.acquire('x'))`;
@@ -166,5 +166,5 @@ test('locks says that the lock of a crashed holder expires', async () => {
   };
   await explains('m renews the lock');
   holder.child.kill('SIGKILL');
-  await explains('m does not answer. If it has stopped, the lock expires within 1 min.');
+  await explains('m does not answer. If it has stopped, the lock expires within 10 s.');
 });
