@@ -30,7 +30,7 @@ test('--once ends by itself, and keeps the log of the peers out of its JSON', as
     .split('\n')
     .map((line) => JSON.parse(line));
   expect(events.at(-1).text).toBe('no overlap, no token went back; late writes refused: 1');
-  expect(stderr).toContain('"level"');
+  expect(stderr).toContain('log of a: ');
   expect(code).toBe(0);
   expect(survivors(stdout)).toEqual([]);
 });

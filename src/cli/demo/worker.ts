@@ -9,6 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LockmeshError } from '../../peer/api/errors.ts';
 import { createPeer } from '../../peer/create-peer.ts';
 import type { Lock, Peer } from '../../peer/index.ts';
+import { print } from '../output.ts';
 import {
   moment,
   type Waking,
@@ -44,7 +45,7 @@ export async function runWorker(): Promise<void> {
     secret,
     listen: { host: '127.0.0.1', port },
     prepareTimeout: lease / 3,
-    ...(setup.verbose ? {} : { logger: false as const }),
+    logger: setup.verbose && { debug: () => {}, info: log, warn: log, error: log },
   });
   await peer.ready();
   if (setup.pagePort !== null) {
@@ -106,6 +107,10 @@ async function lookAround(
   const { reason } = lock.signal;
   const code = reason instanceof LockmeshError ? reason.code : String(reason);
   return { at, held, abortedAt, reason: code, lateWriteTaken };
+}
+
+function log(_fields: object, message: string): void {
+  print([`log of ${id}: ${message}`], process.stderr);
 }
 
 function tell(news: WorkerNews): void {
