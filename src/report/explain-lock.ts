@@ -54,7 +54,10 @@ function whyItPasses({ holders }: LockRow, report: MeshReport): string | null {
     const entry = report.peers.find(({ id }) => id === each.peer);
     return entry === undefined || entry.missing === 'unreachable' || entry.missing === 'silent';
   });
-  if (!isGone) return null;
+  if (!isGone) {
+    if (verdictOf(report).grants !== 'none') return null;
+    return 'Too few voters vote, so the holder may lose the lock. Bring the voters back first.';
+  }
   const lease = formatDuration(report.mesh.lease);
   return `${peer} does not answer. If it has stopped, the lock expires within ${lease}.`;
 }

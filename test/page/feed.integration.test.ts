@@ -37,6 +37,14 @@ test('no lock is called free while a voter is missing', async () => {
   expect(note).toMatch(/^No lock is known here. orders-3/);
 });
 
+test('without a quorum, the page gives no advice to restart the holder', async () => {
+  const { feed, peers } = await startFeed();
+  await peers[0].acquire('x');
+  await Promise.all([peers[1].close(), peers[2].close()]);
+  const { chosen } = await feed.snapshot({ search: '', lock: '' });
+  expect(chosen).toMatchObject({ why: expect.stringMatching(/^Too few voters/), steps: [] });
+});
+
 test('an answer is shared for a second, and at most 8 questions are asked in it', async () => {
   const now = vi.spyOn(performance, 'now').mockReturnValue(0);
   onTestFinished(() => now.mockRestore());
