@@ -1,5 +1,6 @@
 /** Answers the questions of all tabs. It asks the mesh only while a tab asks. */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { LocksOptions, MeshView } from '../observer/observer.ts';
 import type { LocksReport, MeshReport } from '../observer/report.ts';
 import { isActive, type LockRow, lockRows } from '../report/lock-rows.ts';
@@ -18,6 +19,8 @@ import type { ChosenLock, Overview, Question, Snapshot } from './snapshot.ts';
 
 /** Hand-overs are found among this many names. */
 const limit = 200;
+/** The report goes first. Otherwise, its round trips include the time for listing the locks. */
+const headStartMs = 200;
 
 interface Look {
   readonly report: MeshReport;
@@ -51,7 +54,9 @@ export class Feed {
   }
 
   async #look(): Promise<Look> {
-    const [report, locks] = await Promise.all([this.#view.report(), this.#view.locks({ limit })]);
+    const reporting = this.#view.report();
+    await Promise.race([reporting, sleep(headStartMs, null, { ref: false })]);
+    const [report, locks] = await Promise.all([reporting, this.#view.locks({ limit })]);
     this.#history.add(report, locks);
     return { report, locks, overview: describeMesh(report, locks, this.#history) };
   }

@@ -25,7 +25,7 @@ const commonHeaders = {
   'X-Content-Type-Options': 'nosniff',
 };
 
-/** Serves the page of an observer or a peer. It starts no timer, and needs no closing. */
+/** Serves the page of an observer or a peer. The handler needs no closing. */
 export function pageHandler(view: MeshView, access: Access = {}): RequestListener {
   const feed = new Feed(view);
   return async (request, response) => {

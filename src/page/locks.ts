@@ -4,7 +4,7 @@ import type { LocksReport, MeshReport } from '../observer/report.ts';
 import { explainLock } from '../report/explain-lock.ts';
 import { isInUse, type LockRow, lockCells } from '../report/lock-rows.ts';
 import { describeUnanswered } from '../report/summary.ts';
-import { commandFor, formatCount, printable } from '../report/text.ts';
+import { commandFor, formatCount, formatDuration, printable } from '../report/text.ts';
 import type { ChosenLock, Claim, Row } from './snapshot.ts';
 
 export const rowsMax = 13;
@@ -22,17 +22,22 @@ export function describeRow(row: LockRow, { mesh }: MeshReport, { at }: LocksRep
   return { key: row.lockName, name, holder, kind, age, waiting, isStuck };
 }
 
+export function describeQueue({ waiters, waiterCount }: LockRow, { at }: LocksReport): string {
+  const wait = formatDuration(at - (waiters[0]?.since ?? at));
+  return `has ${formatCount(waiterCount, 'waiter')}. The longest wait is ${wait}.`;
+}
+
 /** @param count how many rows the report has, shown or not */
 export function describeList(found: LocksReport, count: number, search: string): string {
   const unanswered = describeUnanswered(found);
   const note = (text: string): string => (unanswered ? `${text} ${unanswered}` : text);
   if (found.truncated || count > rowsMax) {
-    const all = found.truncated ? formatCount(found.total, 'name') : formatCount(count, 'lock');
+    const all = formatCount(found.truncated ? found.total : count, 'name');
     return note(
       `${Math.min(count, rowsMax)} of ${all}, the longest wait first. Search for the rest.`,
     );
   }
-  if (count > 0) return note(`${formatCount(count, 'lock')}, the longest wait first.`);
+  if (count > 0) return note(`${formatCount(count, 'name')}, the longest wait first.`);
   if (search !== '') return note(`No known lock has "${printable(search)}" in its name.`);
   return note(unanswered ? 'No lock is known here.' : 'No lock is held, and no call waits.');
 }

@@ -6,7 +6,7 @@ import { lockRows } from '../report/lock-rows.ts';
 import { type VoterRow, verdictOf, voterRows } from '../report/summary.ts';
 import { printable } from '../report/text.ts';
 import type { History } from './history.ts';
-import { describeRow, hasQueue } from './locks.ts';
+import { describeQueue, describeRow, hasQueue } from './locks.ts';
 import type { Incident, MapPeer, Overview, Voter } from './snapshot.ts';
 
 const incidentsMax = 6;
@@ -33,7 +33,10 @@ export function describeMesh(report: MeshReport, locks: LocksReport, history: Hi
     health: tone === 'bad' || tone === 'warning' ? tone : 'good',
     headline,
     votes: votes.join(' '),
-    worst: worst ? describeRow(worst, report, locks) : null,
+    worst: worst
+      ? { ...describeRow(worst, report, locks), waiting: describeQueue(worst, locks) }
+      : null,
+    isPartial: report.peers.some((peer) => peer.report === null),
     held: sum('held'),
     waiting: sum('waiting'),
     rates: history.rates,
@@ -85,8 +88,11 @@ function findIncidents({ from, peers }: MeshReport): Incident[] {
 
 function describeEvents(peer: string, events: readonly EventReport[]): Incident[] {
   const missing = new Set<string>();
-  return events.flatMap((event): Incident | [] => {
+  const lastReady = events.findLastIndex(({ type }) => type === 'ready');
+  return events.flatMap((event, index): Incident | [] => {
     const { at, type } = event;
+    // This warning speaks of the present, so it would contradict the headline.
+    if (type === 'warning' && event.warning === 'no-quorum' && index < lastReady) return [];
     if (type === 'warning') return { at, health: 'warning', text: `${peer}: ${event.message}` };
     if (type === 'lost') {
       const reason = lostBecause[event.reason] ?? event.reason;

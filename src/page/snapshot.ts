@@ -32,6 +32,8 @@ export interface Overview {
   readonly votes: string;
   /** The lock with the longest wait; `null` if no call waits. */
   readonly worst: Row | null;
+  /** Whether the counts leave out a peer that did not report. */
+  readonly isPartial: boolean;
   readonly held: number;
   readonly waiting: number;
   /** Grants per second, the oldest figure first. */

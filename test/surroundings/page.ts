@@ -29,6 +29,7 @@ async function inAnIncident(page: Page, site: Site): Promise<void> {
   ]);
   await page.goto(`${await site.serve(a.page())}/admin/locks`);
   await see(page, 'Locks', 'No lock is held');
+  await see(page, 'Losses and warnings', 'No peer reports');
   await inspect(page, 'empty');
   const { token } = await importer.acquire('import:catalog');
   // The second candidate has the longest wait, and must not hide the stuck lock.
@@ -75,6 +76,7 @@ async function inAnIncident(page: Page, site: Site): Promise<void> {
   await Promise.all([b.close(), c.close()]);
   await page.getByRole('status').getByRole('heading', { name: 'No lock can be granted' }).waitFor();
   await see(page, 'Faults', 'orders-3');
+  await see(page, 'Losses and warnings', 'orders-3 became unreachable');
   await inspect(page, 'no-quorum');
   assert.equal(await page.title(), '✕ shop · lockmesh');
   await inspectVariants(page, 'no-quorum');
@@ -102,9 +104,9 @@ async function byKeyboard(page: Page, site: Site): Promise<void> {
   };
   await page.goto(url);
   await b.acquire('first');
-  await see(page, 'Locks', '1 lock');
+  await see(page, 'Locks', '1 name');
   const second = await b.acquire('second/2');
-  await see(page, 'Locks', '2 locks');
+  await see(page, 'Locks', '2 names');
   for (const name of ['Pause', 'To free it', 'searchbox', 'button "first"'])
     await press('Tab', name);
   await press('ArrowDown', 'button "second/2"');
@@ -112,9 +114,9 @@ async function byKeyboard(page: Page, site: Site): Promise<void> {
   await press('ArrowUp', 'button "first"');
   await press('/', 'searchbox "Find a lock"');
   await page.keyboard.type('D/2');
-  await see(page, 'Locks', '1 lock');
+  await see(page, 'Locks', '1 name');
   await page.keyboard.press('Escape');
-  await see(page, 'Locks', '2 locks');
+  await see(page, 'Locks', '2 names');
   await press('ArrowDown', 'button "first"');
   await press('ArrowDown', 'button "second/2"');
   await second.release();
@@ -153,6 +155,8 @@ async function withOddNames(page: Page, site: Site): Promise<void> {
     await see(page, 'Hand-overs', shown);
     await see(page, 'Losses and warnings', shown);
   }
+  site.start('stray', { secret: 'another secret' }).catch(() => {});
+  await see(page, 'Losses and warnings', /orders-\d: Refused/);
   assert.equal(await page.locator('body img, body script').count(), 0);
   assert.doesNotMatch(await page.locator('main').innerHTML(), /[\p{Cc}\p{Cf}]/u);
   await inspectVariants(page, 'odd-names');

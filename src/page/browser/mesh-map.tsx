@@ -40,7 +40,7 @@ export function MeshMap(snapshot: Snapshot) {
         )}
         {holder && waiting.map((spot) => <Wait key={spot.id} one={spot} other={holder} />)}
         {asked && voters.map((spot) => <RoundTrip key={spot.id} one={asked} other={spot} />)}
-        {spots.map((spot) => (
+        {[...spots.filter((spot) => !named.includes(spot)), ...named].map((spot) => (
           <Peer key={spot.id} spot={spot} isNamed={named.includes(spot)} />
         ))}
         {waiting.map((spot) => (
@@ -55,7 +55,27 @@ export function MeshMap(snapshot: Snapshot) {
           </g>
         ))}
       </svg>
+      <Legend />
     </div>
+  );
+}
+
+function Legend() {
+  const signs = {
+    votes: <Shape health="good" />,
+    member: <circle class="dot" r="6" />,
+    holds: <Padlock />,
+    waits: <Place index={0} />,
+  };
+  return (
+    <p class="legend" aria-hidden="true">
+      {Object.entries(signs).map(([word, sign]) => [
+        <svg key={word} viewBox="-11 -11 22 22" aria-hidden="true">
+          {sign}
+        </svg>,
+        word,
+      ])}
+    </p>
   );
 }
 
@@ -103,9 +123,10 @@ function Link({ one, other }: Pair) {
   return <path class={isUp ? kind : 'link down'} d={`M${one.x} ${one.y} ${other.x} ${other.y}`} />;
 }
 
-/** The curve bends to the centre, so that it covers no link. */
+/** The curve avoids the links between voters: inwards between two voters, otherwise outwards. */
 function Wait({ one, other }: Pair) {
-  const bend = `${(one.x + other.x) / 6} ${(one.y + other.y) / 6}`;
+  const pull = one.isVoter && other.isVoter ? 0.1 : 0.7;
+  const bend = `${(one.x + other.x) * pull} ${(one.y + other.y) * pull}`;
   return <path class="wait" d={`M${one.x} ${one.y}Q${bend} ${other.x} ${other.y}`} />;
 }
 

@@ -6,7 +6,9 @@ import { Sign } from './sign.tsx';
 
 const faultsMax = 4;
 
-export function Summary({ health, headline, votes, worst, held, waiting, rates }: Overview) {
+export function Summary(overview: Overview) {
+  const { health, headline, votes, worst, held, waiting, rates, isPartial } = overview;
+  const format = (count: number): string => count.toLocaleString('en-US') + (isPartial ? '+' : '');
   const rate = rates.at(-1);
   return (
     <div class="summary">
@@ -17,23 +19,21 @@ export function Summary({ health, headline, votes, worst, held, waiting, rates }
             <h1 class={health === 'bad' ? 'bad' : ''}>{headline}</h1>
           </div>
           <p>{votes}</p>
-          {worst ? (
+          {worst && (
             <p class={worst.isStuck ? 'warning' : ''}>
-              Waiting for <a href={linkTo(worst.key)}>{worst.name}</a>: {worst.waiting}.
+              <a href={linkTo(worst.key)}>{worst.name}</a> {worst.waiting}
             </p>
-          ) : (
-            <p>No queue is known.</p>
           )}
         </div>
       </div>
       <dl>
         <div>
           <dt>Locks held</dt>
-          <dd>{held.toLocaleString('en-US')}</dd>
+          <dd>{format(held)}</dd>
         </div>
         <div>
           <dt>Calls waiting</dt>
-          <dd class={worst?.isStuck ? 'warning' : ''}>{waiting.toLocaleString('en-US')}</dd>
+          <dd class={worst?.isStuck ? 'warning' : ''}>{format(waiting)}</dd>
         </div>
         <div>
           <dt>Grants per second</dt>

@@ -7,7 +7,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { printable } from '../../report/text.ts';
 import { type Question, refreshMs, type Snapshot } from '../snapshot.ts';
 
-const timeoutMs = 8_000;
+const timeoutMs = 10_000;
 const typingMs = 200;
 /** A hidden tab only keeps its title up to date. */
 const hiddenRefreshMs = 10_000;

@@ -1,5 +1,7 @@
 // What a bundler makes one file of, with all packages in it.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
 import { createPeer } from 'lockmesh';
 import { createObserver } from 'lockmesh/observer';
 
@@ -9,4 +11,9 @@ await assert.rejects(peer.acquire('invoice:42', { timeout: 50 }), { code: 'ERR_L
 const observer = await createObserver({ url: peer.url });
 assert.equal((await observer.report()).from, 'a');
 await observer.close();
+const server = createServer(peer.page()).listen(0, '127.0.0.1');
+await once(server, 'listening');
+const page = await fetch(`http://127.0.0.1:${server.address().port}`);
+assert.match(await page.text(), /Includes Preact/);
+server.close();
 await peer.close();

@@ -1,4 +1,6 @@
 // A test of Jest, which loads everything as CommonJS unless told otherwise.
+const { once } = require('node:events');
+const { createServer } = require('node:http');
 const fc = require('fast-check');
 const { createPeer } = require('lockmesh');
 const { createObserver } = require('lockmesh/observer');
@@ -20,6 +22,16 @@ test('a peer loads its code for observers', async () => {
   const observer = await createObserver({ url: peer.url });
   expect((await observer.report()).from).toBe('a');
   await observer.close();
+  await peer.close();
+});
+
+test('the page loads its code', async () => {
+  const peer = await createPeer();
+  const server = createServer(peer.page()).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const page = await fetch(`http://127.0.0.1:${server.address().port}`);
+  expect(await page.text()).toContain('Includes Preact');
+  server.close();
   await peer.close();
 });
 
