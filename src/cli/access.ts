@@ -39,9 +39,11 @@ export function readAccess(flags: MeshFlags): Access {
   const env = { ...process.env, ...ofFlags };
   const hasSecretFlag = (flags.secret ?? flags.secretFile) !== undefined;
   try {
+    const secrets = secretsFromEnv(hasSecretFlag ? ofFlags : env);
     return {
       urls: readUrls(env),
-      secret: secretsFromEnv(hasSecretFlag ? ofFlags : env),
+      // Only the flag can give a secret that contains a comma.
+      secret: flags.secret === undefined ? secrets : [flags.secret],
       tls: readTls(env),
     };
   } catch (error) {

@@ -111,3 +111,8 @@ test('a mesh without client certificates needs only its authority', async () => 
   const { stdout } = await run(['status'], { ...env, NODE_EXTRA_CA_CERTS: cert });
   expect(stdout).toMatch(/^Locks are granted by one voter alone/);
 });
+
+test('--secret is not split at commas', async () => {
+  const { env } = await startMesh({ secret: 'one secret, with a comma' });
+  expect((await run(['status', '--secret', 'one secret, with a comma'], env)).code).toBe(0);
+});

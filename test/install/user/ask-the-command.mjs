@@ -9,7 +9,7 @@ import { createPeer } from 'lockmesh';
 const server = createServer().listen(0, '127.0.0.1');
 await once(server, 'listening');
 const url = `ws://127.0.0.1:${server.address().port}/mesh`;
-const secret = 'the secret of this check, and long enough';
+const secret = 'the secret of this check';
 const peer = await createPeer({
   id: 'a',
   voters: { a: url },
