@@ -3,7 +3,14 @@
 import type { LocksReport, MeshReport, MeshView } from '../observer/index.ts';
 import { explainLock } from '../report/explain-lock.ts';
 import type { Line } from '../report/line.ts';
-import { isActive, isInUse, type LockRow, lockCells, lockRows } from '../report/lock-rows.ts';
+import {
+  isActive,
+  isBlocking,
+  isInUse,
+  type LockRow,
+  lockCells,
+  lockRows,
+} from '../report/lock-rows.ts';
 import { describeLoad, describeUnanswered, verdictOf } from '../report/summary.ts';
 import { formatCount, formatDuration } from '../report/text.ts';
 import type { Answer, Lines, OutputFlags } from './output.ts';
@@ -73,7 +80,8 @@ export async function findLock(view: MeshView, name: string): Promise<LocksRepor
 export function lockTable(rows: readonly LockRow[], at: number): Line[] {
   const cells = rows.map((row) => lockCells(row, at));
   return table([['LOCK', 'HELD BY', 'FOR', 'WAITING'], ...cells], [2]).map((line, index) => {
-    return rows[index - 1]?.waiterCount ? { ...line, tone: 'warning' } : line;
+    const row = rows[index - 1];
+    return row && isBlocking(row) ? { ...line, tone: 'warning' } : line;
   });
 }
 

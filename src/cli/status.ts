@@ -10,12 +10,12 @@ import {
   verdictOf,
   voterRows,
 } from '../report/summary.ts';
-import { commandFor, formatCount, formatDuration } from '../report/text.ts';
+import { formatCount, formatDuration } from '../report/text.ts';
 import type { Answer } from './output.ts';
 import { table } from './table.ts';
 
 export async function status(view: MeshView): Promise<Answer> {
-  const [report, locks] = await Promise.all([view.report(), view.locks({ limit: 1 })]);
+  const [report, locks] = await Promise.all([view.report(), view.locks()]);
   const verdict = verdictOf(report);
   const lines = [verdict, '', ...voterTable(report), '', describeLoad(report)];
   const members = report.peers.length - report.mesh.voters.length;
@@ -23,10 +23,7 @@ export async function status(view: MeshView): Promise<Answer> {
     lines.push(`${formatCount(members, 'member takes', 'members take')} locks without a vote.`);
   }
   const wait = describeLongestWait(locks);
-  if (wait !== null) {
-    const text = `${wait} See: ${commandFor('locks', locks.locks[0]?.name ?? '')}`;
-    lines.push({ text, tone: 'warning' });
-  }
+  if (wait !== null) lines.push({ text: wait, tone: 'warning' });
   lines.push(...faultLines(report));
   const { at, from } = report;
   const { grants, spare } = verdict;

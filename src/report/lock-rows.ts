@@ -9,7 +9,7 @@ export interface LockRow extends LockReport {
   readonly lockName: string;
 }
 
-/** Keeps the order of the report. */
+/** Keeps the order of the report, except that blocking locks come before elections. */
 export function lockRows({ locks }: LocksReport): LockRow[] {
   const rows: LockRow[] = [];
   const placeOfSemaphore = new Map<string, number>();
@@ -26,7 +26,12 @@ export function lockRows({ locks }: LocksReport): LockRow[] {
     const holders = [...row.holders, ...lock.holders].sort((one, other) => one.since - other.since);
     rows[place] = { ...row, holders, holderCount: holders.length };
   }
-  return rows;
+  return rows.sort((one, other) => Number(isBlocking(other)) - Number(isBlocking(one)));
+}
+
+/** Whether calls wait. The candidates of an election do not count, because they always wait. */
+export function isBlocking({ holders, waiterCount }: LockReport): boolean {
+  return waiterCount > 0 && holders[0]?.kind !== 'leader';
 }
 
 export function isInUse({ kind }: HolderReport): boolean {

@@ -3,7 +3,8 @@
 import type { LocksReport, MeshReport, PeerEntry } from '../observer/report.ts';
 import type { PeerStatus } from '../peer/api/status.ts';
 import type { Line } from './line.ts';
-import { formatCount, formatDuration, formatList, printable } from './text.ts';
+import { isBlocking, lockRows } from './lock-rows.ts';
+import { commandFor, formatCount, formatDuration, formatList, printable } from './text.ts';
 
 export interface VoterRow extends PeerEntry {
   readonly state: 'votes' | 'recovers' | 'cannot write' | 'silent' | 'unreachable' | 'refused';
@@ -87,10 +88,12 @@ export function countWaiters(count: number): string {
 }
 
 /** `null` if no call waits. */
-export function describeLongestWait({ locks: [lock], at }: LocksReport): string | null {
+export function describeLongestWait(locks: LocksReport): string | null {
+  const lock = lockRows(locks).find(isBlocking);
   if (lock?.waiters[0] === undefined) return null;
-  const wait = formatDuration(at - lock.waiters[0].since);
-  return `The longest wait is ${wait}, for ${printable(lock.name)}.`;
+  const wait = formatDuration(locks.at - lock.waiters[0].since);
+  const command = commandFor('locks', lock.name);
+  return `The longest wait is ${wait}, for ${printable(lock.name)}. See: ${command}`;
 }
 
 /** `null` if all voters have answered. */
