@@ -29,7 +29,8 @@ const checks = {
   ...pageChecks,
   'the page asks for its password behind a proxy on loopback': pageBehindNginx,
   'systemd accepts its unit': underSystemd,
-  'dead names hold up no look-up, and a slow address is reached': withNameServer,
+  'dead names hold up no look-up, and a slow address is reached': () => withNameServer('look-ups'),
+  'doctor finds a name that does not resolve': () => withNameServer('dead-name'),
 } as const;
 
 for (const [name, check] of Object.entries(checks)) {

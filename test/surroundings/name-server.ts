@@ -1,4 +1,4 @@
-/** Runs look-ups.ts in a network of its own. */
+/** Runs a program of this folder in a network of its own. */
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -11,8 +11,8 @@ const script = `
   mount --bind "$1" /etc/resolv.conf
   exec "$2" "$3"`;
 
-export async function withNameServer(): Promise<void> {
-  const program = fileURLToPath(new URL('./look-ups.js', import.meta.url));
+export async function withNameServer(name: string): Promise<void> {
+  const program = fileURLToPath(new URL(`./${name}.js`, import.meta.url));
   const file = `/tmp/lockmesh-resolv-${process.pid}.conf`;
   const shell = ['bash', '-euc', script, 'bash', file, process.execPath, program];
   const ended = spawnSync('unshare', ['--map-root-user', '--mount', '--net', ...shell], {

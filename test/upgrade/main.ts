@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { Mesh } from '../faults/mesh.ts';
+import { requireDoctor } from './doctor.ts';
 import { requirePrograms } from './programs.ts';
 import { buildReleased, releasedCommit } from './released.ts';
 import { requireReports } from './reports.ts';
@@ -31,6 +32,8 @@ const plan = {
   isDirect: true,
 };
 console.log(`ok: ${await Mesh.run({ ...plan, start: () => versions.released }, upgrade)}`);
+await requireDoctor(join(released, 'dist/src/peer/index.js'));
+console.log('ok: doctor says that a released voter cannot report');
 await requirePrograms(released);
 console.log("ok: the programs of the released version work with today's");
 

@@ -1,0 +1,224 @@
+/** Each fault is seeded in real processes, found by the built command, and mended. */
+
+import { once } from 'node:events';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { join } from 'node:path';
+import { test as base, describe, expect } from 'vitest';
+import { leaseMs, Ward } from './ward.ts';
+
+const test = base.extend<{ ward: Ward }>({
+  ward: async ({ task: _ }, use) => {
+    const ward = await Ward.create();
+    await use(ward);
+    await ward.close();
+  },
+});
+
+describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
+  test('finds nothing in a healthy mesh, also after a rolling restart', async ({ ward }) => {
+    ward.options = { members: true };
+    await ward.startReady('a', 'b', 'c', 'member');
+    await ward.finds();
+    for (const id of ['a', 'b', 'c', 'member']) {
+      await ward.restart(id);
+      await ward.order(id, { type: 'ready' });
+    }
+    await ward.finds();
+    const { stdout } = await ward.doctor();
+    expect(stdout).toMatch(/^Nothing to mend\. 4 of 4 peers answered\.\n\n(✓ .*\n)+$/);
+  });
+
+  test('finds stopped voters, and puts a missing quorum first', async ({ ward }) => {
+    await ward.startReady('a', 'b', 'c');
+    await ward.crash('c');
+    const [fault] = await ward.finds('✕ unreachable c');
+    expect(fault?.what).toContain(`nothing listens on 127.0.0.1:${ward.portOf('c')}`);
+    const { stdout } = await ward.doctor();
+    expect(stdout).toContain(`\n  ${fault?.why}\n  ${fault?.mend}\n`);
+    expect(stdout).toContain('? c did not answer');
+    expect(stdout).not.toContain('✓');
+    await ward.crash('b');
+    await ward.finds('✕ no-quorum', '✕ unreachable b', '✕ unreachable c');
+    await ward.startReady('b', 'c');
+    await ward.finds();
+  });
+
+  test('finds a port that is closed one way', async ({ ward }) => {
+    await ward.startReady('a', 'b');
+    await ward.start('c', { options: { listen: { host: '127.0.0.1', port: ward.sparePort } } });
+    const [fault] = await ward.finds('! one-way c');
+    expect(fault?.what).toContain(`a and b cannot connect to c`);
+    await ward.restart('c');
+    await ward.finds();
+  });
+
+  test.for([
+    ['secret', { secret: 'another secret' }, 'has another secret'],
+    ['options', { lease: 5_000 }, `lease is 5000 on c, and ${leaseMs} on a and b`],
+    ['options', { mesh: 'other' }, 'mesh is other on c, and lockmesh on a and b'],
+  ] as const)('finds a voter with other %s: %j', async ([code, options, what], { ward }) => {
+    await ward.startReady('a', 'b');
+    await ward.start('c', { options });
+    const [fault] = await ward.finds(`✕ ${code} c`);
+    expect(fault?.what).toContain(what);
+    await ward.restart('c');
+    await ward.finds();
+  });
+
+  test('finds a voter with other voters', async ({ ward }) => {
+    await ward.startReady('a', 'b');
+    const voters = { ...ward.voters, d: `ws://127.0.0.1:${ward.sparePort}` };
+    await ward.start('c', { options: { voters } });
+    const [fault] = await ward.finds('✕ options c');
+    expect(fault?.what).toContain('voters is [a b c d] on c, and [a b c] on a and b');
+    await ward.restart('c');
+    await ward.finds();
+  });
+
+  test('blames the asked voter if it differs from all others', async ({ ward }) => {
+    await ward.startReady('b', 'c');
+    await ward.start('a', { options: { lease: 5_000 } });
+    const [, fault] = await ward.finds('✕ no-quorum', '✕ options a');
+    expect(fault?.mend).toContain(`Restart a with lease set to ${leaseMs}.`);
+  });
+
+  test('finds a wss url of a voter without TLS', async ({ ward }) => {
+    await ward.startReady('a', 'c');
+    const voters = { ...ward.voters, c: `wss://127.0.0.1:${ward.portOf('c')}` };
+    await ward.start('b', { options: { voters } });
+    const [fault] = await ward.finds('! certificate c');
+    expect(fault?.what).toContain('from b to c');
+  });
+
+  test('finds a member with another secret', async ({ ward }) => {
+    ward.options = { members: true };
+    await ward.startReady('a', 'b', 'c');
+    await ward.start('cron', { options: { secret: 'another secret' } });
+    const [fault] = await ward.finds('✕ secret cron');
+    expect(fault?.what).toContain('127.0.0.1');
+    await ward.restart('cron');
+    await ward.finds();
+  });
+
+  test('finds a peer that is not among the voters', async ({ ward }) => {
+    await ward.startReady('a', 'b', 'c');
+    await ward.start('d');
+    const [fault] = await ward.finds('✕ refused d');
+    expect(fault?.mend).toContain('members: true');
+  });
+
+  test('finds two processes with one id', async ({ ward }) => {
+    await ward.startReady('a', 'b', 'c');
+    const first = ward.processOf('c');
+    await ward.start('c', { options: { listen: { host: '127.0.0.1', port: ward.sparePort } } });
+    const [fault] = await ward.finds('✕ duplicate-id c');
+    expect(fault?.what).toMatch(/127\.0\.0\.1:\d+ and 127\.0\.0\.1:\d+/);
+    await ward.crash('c');
+    first.kill();
+    await ward.start('c');
+    await ward.finds();
+  });
+
+  test.for([
+    ['a', 270_000, '!', '4 min ahead'],
+    ['b', -270_000, '!', '4 min behind'],
+  ] as const)('finds the clock of %s off by %d ms', async ([id, ms, sign, what], { ward }) => {
+    await ward.start(id, { clockAheadMs: ms });
+    await ward.startReady(...['a', 'b', 'c'].filter((other) => other !== id));
+    const [fault] = await ward.finds(`${sign} clock ${id}`);
+    expect(fault?.what).toContain(what);
+    await ward.restart(id);
+    await ward.finds();
+  });
+
+  test.for([
+    [7_230_000, 'ahead'],
+    [-7_230_000, 'behind'],
+  ] as const)(
+    'finds a clock that is off by %d ms, and closes links',
+    async ([ms, word], { ward }) => {
+      await ward.startReady('a', 'b');
+      await ward.start('c', { clockAheadMs: ms });
+      const [fault] = await ward.finds('✕ clock c');
+      expect(fault?.what).toContain(`2 h 0 min ${word}`);
+    },
+  );
+
+  test('finds a web server at the url of a voter', async ({ ward, onTestFinished }) => {
+    const server = createServer((_, response) => response.end('Welcome'));
+    onTestFinished(() => void server.close());
+    await once(server.listen(ward.portOf('c'), '127.0.0.1'), 'listening');
+    await ward.startReady('a', 'b');
+    const [fault] = await ward.finds('✕ wrong-address c');
+    expect(fault?.what).toContain('a web server answers with HTTP 200');
+    server.close();
+    await ward.start('c');
+    await ward.finds();
+  });
+
+  test('finds a url that leads to another voter', async ({ ward }) => {
+    await ward.startReady('a', 'c');
+    await ward.start('b', {
+      options: { voters: { ...ward.voters, c: `ws://localhost:${ward.portOf('a')}` } },
+    });
+    const [fault] = await ward.finds('! wrong-address c');
+    expect(fault?.mend).toContain('on b');
+    await ward.restart('b');
+    await ward.finds();
+  });
+
+  test('finds a mesh of two voters', async ({ ward }) => {
+    const { c: _, ...voters } = ward.voters;
+    ward.options = { voters };
+    await ward.startReady('a', 'b');
+    const [fault] = await ward.finds('! two-voters');
+    expect(fault?.mend).toContain('third voter');
+  });
+
+  test('finds an event loop that was blocked', async ({ ward }) => {
+    await ward.startReady('a', 'b', 'c');
+    await ward.order('b', { type: 'acquire' });
+    await ward.order('b', { type: 'block', ms: 1.5 * leaseMs });
+    const [fault] = await ward.finds('! stall b');
+    expect(fault?.why).toContain('lost 1 lock');
+    await ward.restart('b');
+    await ward.finds();
+  });
+
+  test('finds an event loop that is still blocked', async ({ ward }) => {
+    await ward.startReady('a', 'b', 'c');
+    ward.processOf('b').send({ type: 'block', ms: 120_000 });
+    const [fault] = await ward.finds('✕ unreachable b');
+    expect(fault?.mend).toContain('event loop');
+  });
+
+  test('finds a state file that cannot be written', async ({ ward }) => {
+    const place = join(ward.folder, 'state');
+    const stateFile = join(place, 'lock.state');
+    await ward.start('c', { options: { stateFile } });
+    await ward.startReady('a', 'b');
+    await ward.finds();
+    // A file takes the place of the folder: even the superuser cannot write into it.
+    rmSync(place, { recursive: true });
+    writeFileSync(place, '');
+    await ward.order('a', { type: 'acquire' });
+    const [fault] = await ward.finds('✕ state-file c');
+    expect(fault?.what).toContain(stateFile);
+    rmSync(place);
+    await ward.finds();
+    expect(readFileSync(stateFile, 'utf8')).not.toBe('');
+  });
+
+  test.for([
+    [1, 'Upgrade lockmesh on c.'],
+    [3, 'Upgrade lockmesh on a and b'],
+  ] as const)('finds a voter that speaks only protocol %d', async ([version, mend], { ward }) => {
+    await ward.startReady('a', 'b');
+    await ward.start('c', { library: ward.libraryOfProtocol(version) });
+    const [fault] = await ward.finds('✕ version c');
+    expect(fault?.mend).toContain(mend);
+    await ward.restart('c');
+    await ward.finds();
+  });
+});

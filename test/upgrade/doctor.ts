@@ -1,0 +1,22 @@
+/** `lockmesh doctor` in a mesh with a voter of the released version, which cannot report. */
+
+import assert from 'node:assert/strict';
+import { Ward } from '../doctor/ward.ts';
+
+/** @param library the entry of the released version */
+export async function requireDoctor(library: string): Promise<void> {
+  const ward = await Ward.create();
+  try {
+    await ward.start('c', { library });
+    await ward.startReady('a', 'b');
+    await ward.finds();
+    const { stdout } = await ward.doctor();
+    assert.match(stdout, /^\? c cannot report before an upgrade/m);
+    assert.doesNotMatch(stdout, /✓|Nothing to mend/);
+    await ward.restart('c', { library, options: { lease: 5_000 } });
+    const [fault] = await ward.finds('✕ options c');
+    assert.match(fault?.what ?? '', /lease.*5000/);
+  } finally {
+    await ward.close();
+  }
+}
