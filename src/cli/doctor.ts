@@ -61,12 +61,14 @@ function passedChecks(report: MeshReport, faults: readonly Fault[]): Lines {
   const voting = votingVoters(report);
   const idle = report.mesh.voters.filter((id) => !voting.includes(id));
   const isProbed = peers.every((peer) => peer.report.probes?.every(({ code }) => code === null));
+  const unprobed = formatPeers(peers.filter((peer) => !peer.report.probes).map(({ id }) => id));
   const hasStateFile = peers.some((peer) => peer.report.stateFile !== null);
   const lately = `in the last ${formatDuration(stallAgeMsMax)}`;
   return [
     ...(idle.length === 0
       ? pass('All voters vote')
       : [`? No votes from ${formatPeers(idle)} yet.`]),
+    ...(unprobed === '' ? [] : [`? ${unprobed} did not test the urls of the voters in time.`]),
     ...(isProbed ? pass('Each peer reaches each url in its voters', 'unreachable') : []),
     ...pass('Secrets, mesh options and versions match', 'secret', 'options', 'version'),
     ...pass('No voter sees two processes with one id', 'duplicate-id'),

@@ -143,18 +143,12 @@ function describeDuplicate({ first }: Case): Description {
 
 function describeRefused({ first, witnesses }: Case): Description {
   const { code, reason, target } = first;
-  if (code === 'not-a-member') {
-    return {
-      what: `${target} is not among the voters, and the mesh takes no members.`,
-      mend: `Correct the id of ${target}. Or stop all peers, and start them with members: true.`,
-    };
-  }
   return {
     what: `${target} cannot link with ${witnesses}: ${clauseOf(reason)}.`,
     mend:
       code === 'crowded'
         ? 'Raise limits.membersMax or limits.strangersMax on the voters, or run fewer clients.'
-        : `Check the clock of ${target}, and that no other process uses its id.`,
+        : `Check the id, the voters and the clock of ${target}.`,
   };
 }
 
@@ -205,15 +199,12 @@ function describeOptions(found: Case): Description {
 }
 
 function describeVersion(found: Case): Description {
-  const { report, first, witnesses, targets } = found;
+  const { first, witnesses, targets } = found;
   const { peer, odd, others } = sidesOf(found);
-  // Only the side that was dialled learns both ranges.
-  const ranges = reportingPeers(report)
-    .flatMap(({ report: { refusals } }) => refusals)
-    .filter((refusal) => refusal.peer === first.target)
-    .flatMap(({ reason }) => [...reason.matchAll(/(\S+) speaks protocol versions \d+ to (\d+)/g)]);
-  const theirs = ranges.findLast(([, id]) => id === first.target)?.[2];
-  const ours = ranges.findLast(([, id]) => id !== first.target)?.[2];
+  // Only the reason of a probe has both ranges.
+  const ranges = [...first.reason.matchAll(/(\S+) speaks protocol versions \d+ to (\d+)/g)];
+  const theirs = ranges.find(([, id]) => id === first.target)?.[2];
+  const ours = ranges.find(([, id]) => id !== first.target)?.[2];
   const what = `The version of lockmesh on ${odd} does not work with the version on ${others}`;
   if (theirs === undefined || ours === undefined) {
     return { peer, what: `${what}.`, mend: 'Upgrade lockmesh on the side with the older version.' };
@@ -250,5 +241,6 @@ function authorityOf(url: string): string {
 /** A reason without the prefix of a refusal, and without a full stop. */
 function clauseOf(reason: string): string {
   const text = reason.replace(/^[a-z ]+refused[a-z ]+\([a-z-]+\): /, '');
-  return text.trim().replace(/\.$/, '');
+  // OpenSSL puts its reason between codes and the name of a source file.
+  return /SSL routines:\w*:([^:]+)/.exec(text)?.[1] ?? text.trim().replace(/\.$/, '');
 }

@@ -45,8 +45,7 @@ const kinds = {
 export type LinkFaultKind = (typeof kinds)[FaultCode] | 'one-way';
 
 export function kindOf({ code, isLinked }: Symptom): LinkFaultKind {
-  // A later version may report a code that this version does not know.
-  const kind = kinds[code] ?? 'unreachable';
+  const kind = kinds[code];
   if (!isLinked) return kind;
   // The linked voter has the right secret and version, so another process answers at its url.
   if (kind === 'secret' || kind === 'version') return 'wrong-address';

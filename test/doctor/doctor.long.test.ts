@@ -19,6 +19,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
   test('finds nothing in a healthy mesh, also after a rolling restart', async ({ ward }) => {
     ward.options = { members: true };
     await ward.startReady('a', 'b', 'c', 'member');
+    expect(await ward.doctor('--secret', 'a mistyped secret')).toMatchObject({ exitCode: 3 });
     await ward.finds();
     for (const id of ['a', 'b', 'c', 'member']) {
       await ward.restart(id);
@@ -101,11 +102,12 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     await ward.finds();
   });
 
-  test('finds a peer that is not among the voters', async ({ ward }) => {
-    await ward.startReady('a', 'b', 'c');
-    await ward.start('d');
-    const [fault] = await ward.finds('✕ refused d');
-    expect(fault?.mend).toContain('members: true');
+  test('finds a member for which the voters have no room', async ({ ward }) => {
+    ward.options = { members: true, limits: { membersMax: 1 } };
+    await ward.startReady('a', 'b', 'c', 'first');
+    await ward.start('second');
+    const [fault] = await ward.finds('✕ refused second');
+    expect(fault?.mend).toContain('limits.membersMax');
   });
 
   test('finds two processes with one id', async ({ ward }) => {

@@ -121,13 +121,14 @@ export class Ward {
     const deadline = performance.now() + waitMsMax;
     for (;;) {
       const { exitCode, stdout } = await this.doctor('--json');
+      assert.notEqual(exitCode, 2, stdout);
       const { faults }: { faults?: readonly Fault[] } = JSON.parse(stdout);
       if (faults !== undefined && isDeepStrictEqual(faults.map(summaryOf), wanted)) {
         assert.equal(exitCode, faults.length === 0 ? 0 : 1);
         return faults;
       }
       assert.ok(performance.now() < deadline, `Wanted [${wanted.join(', ')}], got ${stdout}`);
-      await sleep(300);
+      await sleep(1_000);
     }
   }
 
