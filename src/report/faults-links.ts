@@ -67,7 +67,8 @@ function describeHarm({ report, symptoms, first, witnesses, targets }: Case): st
 function describeUnreachable({ report, first, symptoms, witnesses }: Case): Description {
   const { code, target } = first;
   const age = formatDuration(Math.max(...symptoms.map(({ ageMs }) => ageMs)));
-  const isRunning = reportingPeers(report).some(({ report: { links } }) => {
+  const isRunning = reportingPeers(report).some(({ report: { links, probes } }) => {
+    if (probes?.some((probe) => probe.voter === target && probe.code !== null)) return false;
     return links.some(({ peer, state }) => peer === target && state === 'up');
   });
   if (isRunning) {
@@ -126,7 +127,7 @@ function describeWrongAddress({ first, witnesses }: Case): Description {
 function describeCertificate({ first, witnesses, targets }: Case): Description {
   return {
     what: `TLS fails from ${witnesses} to ${targets}: ${clauseOf(first.reason)}.`,
-    mend: 'Check the tls option on both sides: the ca, and the names and dates of each cert.',
+    mend: 'Check that both sides have the option tls. Then check each ca and each cert.',
   };
 }
 

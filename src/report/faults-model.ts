@@ -42,6 +42,14 @@ export function reportingPeers({ peers }: MeshReport): readonly ReportingPeer[] 
   return peers.filter((peer): peer is ReportingPeer => peer.report !== null);
 }
 
+/** Whether a linked peer did not answer. The link may have ended while the asked peer waited. */
+export function isSilent(peer: string, { from, peers }: MeshReport): boolean {
+  const missing = peers.find(({ id }) => id === peer)?.missing;
+  if (missing !== 'unreachable') return missing === 'silent';
+  const links = peers.find(({ id }) => id === from)?.report?.links ?? [];
+  return links.some((link) => link.peer === peer && link.state === 'up');
+}
+
 /** Names each peer once. Of a long list, it names the first three. */
 export function formatPeers(ids: readonly string[]): string {
   const all = [...new Set(ids)];

@@ -1,7 +1,7 @@
 /** Collects the failed connections that peers report, and groups them by their cause. */
 
 import type { FaultCode, LinkReport, MeshReport } from '../observer/report.ts';
-import { type FaultKind, type ReportingPeer, reportingPeers } from './faults-model.ts';
+import { type FaultKind, isSilent, type ReportingPeer, reportingPeers } from './faults-model.ts';
 
 /** `witness` reports that a connection with `target` fails. */
 export interface Symptom {
@@ -70,7 +70,7 @@ function symptomsOfLink(link: LinkReport, witness: ReportingPeer, report: MeshRe
   const probe = witness.report.probes?.find(({ voter }) => voter === link.peer);
   // A probe is newer than the last dial, but it does not compare mesh options or clocks.
   const { code, reason } = probe?.code ? probe : link;
-  if (code === null || (isLinked && isSilent(link.peer, report))) return [];
+  if (code === null || (isLinked && mayHaveStopped(link.peer, report))) return [];
   return [
     {
       witness: witness.id,
@@ -105,8 +105,10 @@ function symptomsOfRefusals(witness: ReportingPeer, report: MeshReport): Symptom
 /** Port scanners and slow clients cause refusals of the other kinds. */
 const keepsOut: readonly FaultKind[] = ['clock', 'options', 'refused', 'secret', 'version'];
 
-function isSilent(peer: string, { peers }: MeshReport): boolean {
-  return peers.some(({ id, missing }) => id === peer && missing === 'silent');
+/** A failed probe of such a voter says nothing about its port. */
+function mayHaveStopped(voter: string, report: MeshReport): boolean {
+  const probes = report.peers.find(({ id }) => id === voter)?.report?.probes;
+  return probes === null || isSilent(voter, report);
 }
 
 /** Drops the vague symptoms of one target, if another symptom explains the missing link. */

@@ -1,8 +1,14 @@
 /** Finds the faults of a mesh in its report, for `doctor`, `status` and the page. */
 
-import type { MeshReport, PeerEntry } from '../observer/report.ts';
+import type { MeshReport } from '../observer/report.ts';
 import { findLinkFaults, formatLead } from './faults-links.ts';
-import { type Fault, faultKinds, type ReportingPeer, reportingPeers } from './faults-model.ts';
+import {
+  type Fault,
+  faultKinds,
+  isSilent,
+  type ReportingPeer,
+  reportingPeers,
+} from './faults-model.ts';
 import { formatCount, formatDuration, printable } from './text.ts';
 
 export type { Fault } from './faults-model.ts';
@@ -19,7 +25,7 @@ export function findFaults(report: MeshReport): readonly Fault[] {
   const all = [
     ...findNoQuorum(report),
     ...findLinkFaults(report),
-    ...report.peers.flatMap(findSilence),
+    ...report.peers.flatMap(({ id }) => findSilence(id, report)),
     ...peers.flatMap(findStateFileFault),
     ...peers.flatMap((peer) => findStall(peer, report)),
     ...findWrongClocks(report),
@@ -42,10 +48,11 @@ function rankOf({ code, urgent }: Fault): number {
 }
 
 /** The voters whose votes the asked peer can get now. */
-export function votingVoters({ from, peers }: MeshReport): readonly string[] {
+export function votingVoters(report: MeshReport): readonly string[] {
+  const { from, peers } = report;
   const voters = peers.find(({ id }) => id === from)?.report?.status.voters ?? [];
   // These voters still seem to vote.
-  const mute = peers.filter((peer) => peer.missing === 'silent' || peer.report?.stateFile?.fault);
+  const mute = peers.filter((peer) => isSilent(peer.id, report) || peer.report?.stateFile?.fault);
   return voters
     .filter(({ id, state }) => state === 'voting' && !mute.some((peer) => peer.id === id))
     .map(({ id }) => id);
@@ -71,8 +78,8 @@ function findNoQuorum(report: MeshReport): Fault[] {
   return [{ code: 'no-quorum', peer: null, urgent: true, what, why, mend }];
 }
 
-function findSilence({ id, missing }: PeerEntry): Fault[] {
-  if (missing !== 'silent') return [];
+function findSilence(id: string, report: MeshReport): Fault[] {
+  if (!isSilent(id, report)) return [];
   const what = `${id} is linked, but does not answer.`;
   const why = `If ${id} stays silent for one lease, it loses its links and its locks.`;
   const mend = `Check that the event loop of ${id} is not blocked, and that its machine runs.`;

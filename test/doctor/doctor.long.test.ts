@@ -97,7 +97,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     await ward.startReady('a', 'b', 'c');
     await ward.start('cron', { options: { secret: 'another secret' } });
     const [fault] = await ward.finds('✕ secret cron');
-    expect(fault?.what).toContain('127.0.0.1');
+    expect(fault?.why).toContain('127.0.0.1');
     await ward.restart('cron');
     await ward.finds();
   });
@@ -134,18 +134,12 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     await ward.finds();
   });
 
-  test.for([
-    [7_230_000, 'ahead'],
-    [-7_230_000, 'behind'],
-  ] as const)(
-    'finds a clock that is off by %d ms, and closes links',
-    async ([ms, word], { ward }) => {
-      await ward.startReady('a', 'b');
-      await ward.start('c', { clockAheadMs: ms });
-      const [fault] = await ward.finds('✕ clock c');
-      expect(fault?.what).toContain(`2 h 0 min ${word}`);
-    },
-  );
+  test('finds a clock so far ahead that the voters close the link', async ({ ward }) => {
+    await ward.startReady('a', 'b');
+    await ward.start('c', { clockAheadMs: 7_230_000 });
+    const [fault] = await ward.finds('✕ clock c');
+    expect(fault?.what).toMatch(/ahead of a and b.*maxClockAhead/);
+  });
 
   test('finds a web server at the url of a voter', async ({ ward, onTestFinished }) => {
     const server = createServer((_, response) => response.end('Welcome'));

@@ -88,6 +88,16 @@ test.each<[string, Changes, string[]]>([
   ['a duplicate', { a: duplicate, b: duplicate }, ['✕ duplicate-id c']],
   ['a duplicate that has ended', { a: refused('duplicate', 'c', 80_000) }, []],
   ['a start beside a dead link', { a: duplicate, c: { missing: 'silent' } }, ['✕ unreachable c']],
+  [
+    'a link that ends during the report',
+    { a: probed('timeout', 'c'), c: { missing: 'unreachable' } },
+    ['✕ unreachable c'],
+  ],
+  [
+    'a voter that stops between its report and the probes',
+    { a: probed('connection-refused', 'c'), c: { own: { probes: null } } },
+    [],
+  ],
   ['a short pause', { b: stalled(1_500, 0) }, []],
   ['an old pause', { b: stalled(14_000, 16 * 60_000) }, []],
   ['a slow answer', { b: { clockOffsetMs: 1_400, roundTripMs: 3_000 } }, []],
