@@ -155,8 +155,8 @@ async function withOddNames(page: Page, site: Site): Promise<void> {
     await see(page, 'Hand-overs', shown);
     await see(page, 'Losses and warnings', shown);
   }
-  site.start('stray', { secret: 'another secret' }).catch(() => {});
-  await see(page, 'Losses and warnings', /orders-\d: Refused/);
+  site.start('stray', { members: true, secret: 'another secret' }).catch(() => {});
+  await see(page, 'Losses and warnings', /stray.*secret/);
   assert.equal(await page.locator('body img, body script').count(), 0);
   assert.doesNotMatch(await page.locator('main').innerHTML(), /[\p{Cc}\p{Cf}]/u);
   await inspectVariants(page, 'odd-names');
