@@ -6,17 +6,8 @@
 import { Deadlines } from '../collections/deadlines.ts';
 import { Table } from '../collections/table.ts';
 import { assert } from '../model/assert.ts';
-import {
-  greater,
-  nextStamp,
-  noStamp,
-  stampsOn,
-  type TicketPlace,
-  ticketLeadMsMax,
-  ticketSlots,
-} from '../model/clock.ts';
+import { greater, nextStamp, noStamp, stampsOn, type TicketPlace } from '../model/clock.ts';
 import { hasVoter } from '../model/groups.ts';
-import { hashOfText } from '../model/hash.ts';
 import {
   type Generation,
   generation,
@@ -31,7 +22,6 @@ import {
 } from '../model/ids.ts';
 import type { Message, Queued, Refuse, Vote } from '../model/message.ts';
 import type { Now } from '../model/now.ts';
-import type { NodeOptions } from '../model/options.ts';
 import { conflicts, sharedOnly } from '../model/resources.ts';
 import type { ClaimData } from './claim.ts';
 import { Endings } from './endings.ts';
@@ -51,6 +41,7 @@ import {
   renewed,
   type VoterReply,
 } from './round.ts';
+import { spanAfter, ticketPlaceOf } from './tickets.ts';
 import { Unanswered, type UnansweredSnapshot } from './unanswered.ts';
 import { type SessionId, VoteLeases, type VoteLeasesSnapshot } from './vote-leases.ts';
 
@@ -61,10 +52,6 @@ export interface RoundsSnapshot {
   readonly leases: VoteLeasesSnapshot;
   readonly unanswered: UnansweredSnapshot;
 }
-
-/** A used-up span grows by this factor, up to one millisecond of stamps (rule 8.1). */
-const spanGrowth = 16;
-const spanMax = 4_096;
 
 const none: readonly never[] = Object.freeze([]);
 const undecided: Phase = Object.freeze({ state: 'undecided' });
@@ -105,8 +92,7 @@ export class Rounds {
   /** Rule 5.1. A lock that may be cached gets several tokens (rule 8.1). */
   begin({ request, number, lingerMs }: ClaimData, usedSpan: number): Round {
     const { at, clock, groups, options } = this.#host;
-    const grown = Math.min(usedSpan * spanGrowth, spanMax);
-    const span = lingerMs > 0 ? Math.max(2, slotsPerVoter(options), grown) : 1;
+    const span = lingerMs > 0 ? spanAfter(usedSpan, options) : 1;
     const ticket = clock.takeTicket(at.wall, this.#tickets);
     const round: Round = {
       number,
@@ -445,20 +431,6 @@ function setAnswer({ replies }: Round, index: number, answer: VoterReply['answer
   if (!reply.current || reply.answer !== 'busy' || answer === 'overloaded') reply.answer = answer;
   reply.current = true;
   return reply;
-}
-
-/** Keeps this peer's tickets apart from those of all voters, and of most members (rule 5.1). */
-function ticketPlaceOf(options: NodeOptions): TicketPlace {
-  const { id, maxClockAheadMs, replicas, voters } = options;
-  const index = voters.indexOf(id);
-  const slot = index < 0 ? (hashOfText(id) >>> 0) % ticketSlots : index * slotsPerVoter(options);
-  // If one vote decides, no other voter knows the token. So it must stay near the wall clock.
-  if (replicas === 1) return { slot, leadMsMax: 0 };
-  return { slot, leadMsMax: Math.min(ticketLeadMsMax, Math.floor(maxClockAheadMs / 2)) };
-}
-
-function slotsPerVoter({ voters }: NodeOptions): number {
-  return Math.floor(ticketSlots / voters.length);
 }
 
 /** A copy whose time is shifted, and which shares nothing that changes. */

@@ -1,0 +1,28 @@
+/** Where a peer takes its tickets, and how many tokens a round gets (rules 5.1, 8.1). */
+
+import { type TicketPlace, ticketLeadMsMax, ticketSlots } from '../model/clock.ts';
+import { hashOfText } from '../model/hash.ts';
+import type { NodeOptions } from '../model/options.ts';
+
+/** A used-up span grows by this factor, up to one millisecond of stamps. */
+const spanGrowth = 16;
+const spanMax = 4_096;
+
+/** The number of tokens for a lock that may be cached, if its last round has used up `usedSpan`. */
+export function spanAfter(usedSpan: number, options: NodeOptions): number {
+  return Math.max(2, slotsPerVoter(options), Math.min(usedSpan * spanGrowth, spanMax));
+}
+
+/** Keeps this peer's tickets apart from those of all voters, and of most members (rule 5.1). */
+export function ticketPlaceOf(options: NodeOptions): TicketPlace {
+  const { id, maxClockAheadMs, replicas, voters } = options;
+  const index = voters.indexOf(id);
+  const slot = index < 0 ? (hashOfText(id) >>> 0) % ticketSlots : index * slotsPerVoter(options);
+  // If one vote decides, no other voter knows the token. So it must stay near the wall clock.
+  if (replicas === 1) return { slot, leadMsMax: 0 };
+  return { slot, leadMsMax: Math.min(ticketLeadMsMax, Math.floor(maxClockAheadMs / 2)) };
+}
+
+function slotsPerVoter({ voters }: NodeOptions): number {
+  return Math.floor(ticketSlots / voters.length);
+}
