@@ -71,6 +71,8 @@ interface Contention {
 /** How long each acquire took, in milliseconds; and how long all of it took. */
 export interface Latencies {
   readonly acquireMs: Float64Array;
+  /** Acquire and release together. */
+  readonly pairMs: Float64Array;
   readonly tookMs: number;
 }
 

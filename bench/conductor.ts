@@ -96,9 +96,19 @@ async function warmUp({ flags, plan, started }: Run): Promise<void> {
       await measurePairs(running, { claims: 64, forMs, pairsMax: 40_000 });
       await measurePairs(running, { claims: 1, forMs, pairsMax: 10_000 });
     }
-    if (takesPart(system, 'contended', flags)) {
-      await measureContention(running, { contenders, forMs, warmUpMs: gatherMs });
-    }
+    const isContended = plan.measures.some((name) => /^(contended|waiters)/.test(name));
+    if (isContended && takesPart(system, 'contended', flags)) await contendUntilFlat(running);
+  }
+}
+
+/** Contends for one key after the other, until three in a row have not raised the rate by 5 %. */
+async function contendUntilFlat(running: Running): Promise<void> {
+  let best = 0;
+  for (let keys = 0, flat = 0; flat < 3 && keys < 20; keys += 1) {
+    const load = { contenders, forMs: 500, warmUpMs: gatherMs };
+    const { grantsPerS } = await measureContention(running, load);
+    flat = grantsPerS > 1.05 * best ? 0 : flat + 1;
+    best = Math.max(best, grantsPerS);
   }
 }
 

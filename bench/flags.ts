@@ -46,7 +46,7 @@ export const usage: string = `Usage: npm run bench -- [options]
   --measures A,B   only these; of speed: ${measureNames.join(', ')};
                    of scale: ${scaleMeasures.join(', ')}
 Of speed only:
-  --quick          only what the first eight ratios need
+  --quick          only what the ratios need, except that of waiters
   --profile DIR    also write CPU profiles of the client of lockmesh-3, and tell what they show
   --systems A,B    only these: ${systemNames.join(', ')}`;
 

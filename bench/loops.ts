@@ -22,18 +22,22 @@ export async function runInFlight(
 ): Promise<Latencies> {
   await until(fromMs);
   const acquireMs = new Column();
+  const pairMs = new Column();
   let keys = 0;
   const loop = async (): Promise<void> => {
-    for (let now = clockMs(); now < untilMs && keys < pairsMax; now = clockMs()) {
+    for (let now = clockMs(); now < untilMs && keys < pairsMax; ) {
       keys += 1;
       const lock = await client.acquire(`${prefix}:${keys}`);
       acquireMs.push(clockMs() - now);
       await lock.release();
+      const askedMs = now;
+      now = clockMs();
+      pairMs.push(now - askedMs);
     }
   };
   const startedMs = clockMs();
   await Promise.all(Array.from({ length: claims }, loop));
-  return { acquireMs: acquireMs.values(), tookMs: clockMs() - startedMs };
+  return { acquireMs: acquireMs.values(), pairMs: pairMs.values(), tookMs: clockMs() - startedMs };
 }
 
 const pairsPerTurn = 1_000;

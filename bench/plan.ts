@@ -47,10 +47,13 @@ const quickTimes: Times = {
 const quickMeasures: Readonly<Partial<Record<SystemName, readonly MeasureName[]>>> = {
   'floor-one': ['sequential'],
   'floor-two': ['sequential'],
+  'floor-four': ['sequential'],
   'floor-batched': ['in64'],
   central: ['contended'],
   'lockmesh-3': ['sequential', 'in64', 'contended'],
+  'lockmesh-5': ['sequential', 'contended'],
   redis: ['sequential', 'in64'],
+  'redis-pipelined': ['in64'],
   'redlock-3': ['in64'],
 };
 

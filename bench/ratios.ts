@@ -1,10 +1,10 @@
 /**
- * The ratios by which lockmesh with three voters is judged. `null` where a figure is missing.
+ * The ratios by which lockmesh is judged. `null` where a figure is missing.
  */
 
 import { type Goal, verdict } from './goals.ts';
 import type { MeasureName } from './measure-names.ts';
-import type { Medians } from './results.ts';
+import type { Figures, Medians } from './results.ts';
 import type { SystemName } from './system-names.ts';
 
 /** What a run is judged by, in the order in which it is printed. */
@@ -20,12 +20,25 @@ export const ratioNames = [
   'handoffOverOneWay',
   'cpuOverRedlock3',
   'waiters10kOver10',
+  'pairOverRedis',
+  'pairsOverPipelinedRedis',
+  'contendedSlowestOverFastest',
+  'fiveAcquireOverFloor',
+  'fiveP99OverP50',
+  'fiveContendedOverThree',
+  'aloneCachedOverMutex',
+  'aloneImportMs',
+  'aloneFirstLockMs',
 ] as const;
 
 export type RatioName = (typeof ratioNames)[number];
 export type Ratios = Readonly<Record<RatioName, number | null>>;
 
-export function ratiosOf(medians: Medians): Ratios {
+export function ratiosOf(
+  medians: Medians,
+  rounds: readonly Medians[] = [],
+  alone: Figures = {},
+): Ratios {
   const of = (system: SystemName, measure: MeasureName, figure: string): number =>
     medians[system]?.[measure]?.[figure] ?? Number.NaN;
   const acquire = of('lockmesh-3', 'sequential', 'acquireP50Ms');
@@ -33,6 +46,8 @@ export function ratiosOf(medians: Medians): Ratios {
   const grants = of('lockmesh-3', 'contended', 'grantsPerS');
   const cpu = of('lockmesh-3', 'in64', 'cpuSPer10kPairs');
   const oneWay = of('floor-one', 'sequential', 'acquireP50Ms') / 2;
+  const five = of('lockmesh-5', 'sequential', 'acquireP50Ms');
+  const rates = rounds.flatMap((round) => round['lockmesh-3']?.contended?.grantsPerS ?? []);
   return allOrNull({
     acquireOverFloor: acquire / of('floor-two', 'sequential', 'acquireP50Ms'),
     acquireOverRedis: acquire / of('redis', 'sequential', 'acquireP50Ms'),
@@ -46,21 +61,41 @@ export function ratiosOf(medians: Medians): Ratios {
     cpuOverRedlock3: cpu / of('redlock-3', 'in64', 'cpuSPer10kPairs'),
     waiters10kOver10:
       of('lockmesh-3', 'waiters10k', 'grantsPerS') / of('lockmesh-3', 'waiters10', 'grantsPerS'),
+    pairOverRedis:
+      of('lockmesh-3', 'sequential', 'pairP50Ms') / of('redis', 'sequential', 'pairP50Ms'),
+    pairsOverPipelinedRedis: pairs / of('redis-pipelined', 'in64', 'pairsPerS'),
+    contendedSlowestOverFastest:
+      rates.length > 1 ? Math.min(...rates) / Math.max(...rates) : Number.NaN,
+    fiveAcquireOverFloor: five / of('floor-four', 'sequential', 'acquireP50Ms'),
+    fiveP99OverP50: of('lockmesh-5', 'sequential', 'acquireP99Ms') / five,
+    fiveContendedOverThree: of('lockmesh-5', 'contended', 'grantsPerS') / grants,
+    aloneCachedOverMutex: (alone.cachedPerS ?? Number.NaN) / (alone.mutexPerS ?? Number.NaN),
+    aloneImportMs: alone.importMs ?? Number.NaN,
+    aloneFirstLockMs: alone.firstLockMs ?? Number.NaN,
   });
 }
 
 export const goals: Readonly<Record<RatioName, Goal>> = {
-  acquireOverFloor: { reach: 1.5, aim: 1.15, atMost: true },
+  acquireOverFloor: { reach: 1.35, aim: 1.15, atMost: true },
   acquireOverRedis: { reach: 0.9, aim: 0.6, atMost: true },
-  pairsOverBatchedFloor: { reach: 0.3, aim: 0.6, atMost: false },
+  pairsOverBatchedFloor: { reach: 0.7, aim: 0.85, atMost: false },
   pairsOverRedis: { reach: 1.3, aim: 3, atMost: false },
   pairsOverRedlock3: { reach: 6, aim: 12, atMost: false },
-  contendedOverCentral: { reach: 0.8, aim: 1.5, atMost: false },
+  contendedOverCentral: { reach: 1, aim: 1.5, atMost: false },
   jain: { reach: 0.99, aim: 0.99, atMost: false },
   maxOverMin: { reach: 1.2, aim: 1.2, atMost: true },
   handoffOverOneWay: { reach: 3, aim: 1.5, atMost: true },
   cpuOverRedlock3: { reach: 0.4, aim: 0.15, atMost: true },
   waiters10kOver10: { reach: 0.7, aim: 0.95, atMost: false },
+  pairOverRedis: { reach: 0.9, aim: 0.6, atMost: true },
+  pairsOverPipelinedRedis: { reach: 3, aim: 4, atMost: false },
+  contendedSlowestOverFastest: { reach: 0.7, aim: null, atMost: false },
+  fiveAcquireOverFloor: { reach: 1.4, aim: 1.2, atMost: true },
+  fiveP99OverP50: { reach: 4, aim: 3, atMost: true },
+  fiveContendedOverThree: { reach: 0.7, aim: 0.9, atMost: false },
+  aloneCachedOverMutex: { reach: 4, aim: null, atMost: false },
+  aloneImportMs: { reach: 60, aim: null, atMost: true },
+  aloneFirstLockMs: { reach: 5, aim: null, atMost: true },
 };
 
 /** `missing`, `short`, `reached`, or the `aim` met. */

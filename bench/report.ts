@@ -28,6 +28,7 @@ const pairCosts: readonly Column[] = [
 const pairColumns: readonly Column[] = [
   ['acquire p50', ({ acquireP50Ms }) => ms(acquireP50Ms)],
   ['p99', ({ acquireP99Ms }) => ms(acquireP99Ms)],
+  ['with release p50', ({ pairP50Ms }) => ms(pairP50Ms)],
   ['pairs/s', ({ pairsPerS }) => fixed(pairsPerS, 0)],
   ...pairCosts,
 ];
@@ -92,7 +93,7 @@ export function ratioTable(ratios: Ratios, byRound: readonly Ratios[]): string {
     ];
   });
   const headings = ['', 'median', 'rounds', 'reach', 'aim', ''];
-  return `lockmesh with 3 voters\n${aligned([headings, ...rows])}`;
+  return `lockmesh with 3 voters, unless the name says five or alone\n${aligned([headings, ...rows])}`;
 }
 
 export function lifeLines({ idlePercent, handOverMs, takeoverMs, leaseMs }: LifeFigures): string {

@@ -5,6 +5,7 @@
 const names = [
   'floor-one',
   'floor-two',
+  'floor-four',
   'floor-batched',
   'central',
   'lockmesh-1',
@@ -13,6 +14,7 @@ const names = [
   'lockmesh-7',
   'lockmesh-member',
   'redis',
+  'redis-pipelined',
   'redlock-3',
   'etcd-3',
   'postgres',

@@ -41,6 +41,7 @@ const floor = { needs: [], locks: false, heldMax: 0, waitersMax: 0 };
 const catalogue: Readonly<Record<SystemName, Omit<System, 'name'>>> = {
   'floor-one': { ...floor, start: (children) => startFloor(children, 1, false) },
   'floor-two': { ...floor, start: (children) => startFloor(children, 2, false) },
+  'floor-four': { ...floor, start: (children) => startFloor(children, 4, false) },
   'floor-batched': { ...floor, start: (children) => startFloor(children, 2, true) },
   central: { ...queues, start: startCentral },
   'lockmesh-1': {
@@ -54,15 +55,8 @@ const catalogue: Readonly<Record<SystemName, Omit<System, 'name'>>> = {
     ...mesh,
     start: (children) => startMesh(children, { voters: 3, members: clientProcesses }),
   },
-  redis: {
-    ...services,
-    needs: ['redis-server', 'ioredis'],
-    start: async (children) => {
-      const [server] = await startRedis(children, 1);
-      const { pid, port } = server ?? { pid: 0, port: 0 };
-      return startClients(children, { type: 'redis', port }, [pid]);
-    },
-  },
+  redis: redisSystem(false),
+  'redis-pipelined': { ...redisSystem(true), heldMax: 0 },
   'redlock-3': {
     ...services,
     needs: ['redis-server', 'ioredis', 'redlock'],
@@ -95,6 +89,18 @@ const catalogue: Readonly<Record<SystemName, Omit<System, 'name'>>> = {
     },
   },
 };
+
+function redisSystem(pipelines: boolean): Omit<System, 'name'> {
+  return {
+    ...services,
+    needs: ['redis-server', 'ioredis'],
+    start: async (children) => {
+      const [server] = await startRedis(children, 1);
+      const { pid, port } = server ?? { pid: 0, port: 0 };
+      return startClients(children, { type: 'redis', port, pipelines }, [pid]);
+    },
+  };
+}
 
 export function systemOf(name: SystemName): System {
   return { name, ...catalogue[name] };

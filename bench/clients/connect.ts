@@ -39,7 +39,7 @@ function connect(setup: ClientSetup): Promise<LockClient> {
     case 'floor':
       return connectFloor(setup);
     case 'redis':
-      return connectRedis(setup.port);
+      return connectRedis(setup.port, setup.pipelines);
     case 'redlock':
       return connectRedlock(setup.ports);
     case 'etcd':

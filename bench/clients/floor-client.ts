@@ -1,8 +1,8 @@
 /**
- * The floor: sends each request to all servers, and goes on at the first answer. With two, that is
- * what any majority of three that includes oneself must do, and nothing else. Nothing is locked.
+ * The floor: sends each request to all servers, and goes on once half have answered. With the
+ * client's own vote, that is a majority of three or of five. Nothing is locked.
  *
- *     acquire ──▶ all ──▶ first answer; others are ignored
+ *     acquire ──▶ all ──▶ half of the answers; others are ignored
  *     release ──▶ all, no answer
  */
 
@@ -21,7 +21,7 @@ class FloorClient implements LockClient {
   readonly #sockets: readonly WebSocket[];
   readonly #batched: boolean;
   readonly #releases: boolean;
-  readonly #waiting = new Map<number, (held: Held) => void>();
+  readonly #waiting = new Map<number, { resolve: (held: Held) => void; missing: number }>();
   #batch = Buffer.allocUnsafe(1_024 * recordBytes);
   #batchBytes = 0;
   #nextId = 1;
@@ -41,7 +41,7 @@ class FloorClient implements LockClient {
     return new Promise((resolve) => {
       const id = this.#nextId;
       this.#nextId += 1;
-      this.#waiting.set(id, resolve);
+      this.#waiting.set(id, { resolve, missing: Math.ceil(this.#sockets.length / 2) });
       this.#send({ kind: asks, id, key });
     });
   }
@@ -53,10 +53,10 @@ class FloorClient implements LockClient {
   #onAnswers(frame: Buffer): void {
     for (let at = 0; at < frame.length; at += recordBytes) {
       const id = idAt(frame, at);
-      const resolve = this.#waiting.get(id);
-      if (resolve === undefined) continue;
+      const request = this.#waiting.get(id);
+      if (request === undefined || --request.missing > 0) continue;
       this.#waiting.delete(id);
-      resolve({ release: async () => this.#release(id) });
+      request.resolve({ release: async () => this.#release(id) });
     }
   }
 

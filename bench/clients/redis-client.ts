@@ -19,6 +19,7 @@ interface RedisWithScript extends Redis {
 }
 
 interface RedisOptions {
+  readonly enableAutoPipelining: boolean;
   readonly host: string;
   readonly lazyConnect: boolean;
   readonly port: number;
@@ -35,10 +36,11 @@ const deleteIfOurs = {
   numberOfKeys: 1,
 } as const;
 
-/** With the client's own defaults: automatic pipelining makes one pair slower, and 64 no faster. */
-export async function dialRedis(port: number): Promise<RedisWithScript> {
+/** With `pipelines`, the commands of one turn share a write. That is not the client's default. */
+export async function dialRedis(port: number, pipelines = false): Promise<RedisWithScript> {
   const { Redis } = await load<IoRedis>('ioredis');
   const redis = new Redis({
+    enableAutoPipelining: pipelines,
     host: '127.0.0.1',
     lazyConnect: true,
     port,
@@ -48,8 +50,8 @@ export async function dialRedis(port: number): Promise<RedisWithScript> {
   return redis;
 }
 
-export async function connectRedis(port: number): Promise<LockClient> {
-  const redis = await dialRedis(port);
+export async function connectRedis(port: number, pipelines: boolean): Promise<LockClient> {
+  const redis = await dialRedis(port, pipelines);
   const polling = new Polling({ delayMs: 1, jitterMs: 0 });
   let count = 0;
   const attempt = async (key: string, value: string): Promise<Held | null> => {

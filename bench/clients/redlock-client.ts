@@ -29,7 +29,7 @@ const pace = { delayMs: 100, jitterMs: 200 };
 
 export async function connectRedlock(ports: readonly number[]): Promise<LockClient> {
   const { default: Redlock, ExecutionError } = await load<RedlockPackage>('redlock');
-  const clients = await Promise.all(ports.map(dialRedis));
+  const clients = await Promise.all(ports.map((port) => dialRedis(port)));
   const redlock = new Redlock(clients, { retryCount: 0 });
   // It tells here of each server that refused, also when another try follows.
   redlock.on('error', () => {});

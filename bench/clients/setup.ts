@@ -7,12 +7,12 @@ export type ClientSetup =
   | LockmeshSetup
   | { readonly type: 'central'; readonly port: number }
   | FloorSetup
-  | { readonly type: 'redis'; readonly port: number }
+  | { readonly type: 'redis'; readonly port: number; readonly pipelines: boolean }
   | { readonly type: 'redlock'; readonly ports: readonly number[] }
   | { readonly type: 'etcd'; readonly ports: readonly number[] }
   | { readonly type: 'postgres'; readonly port: number };
 
-/** What sends to all of these ports, and waits for the first answer. */
+/** What sends to all of these ports, and waits for half of the answers. */
 export interface FloorSetup {
   readonly type: 'floor';
   readonly ports: readonly number[];

@@ -11,6 +11,7 @@ import { freshPrefix, spanOf } from './span.ts';
 export interface PairFigures {
   readonly acquireP50Ms: number;
   readonly acquireP99Ms: number;
+  readonly pairP50Ms: number;
   readonly pairsPerS: number;
   readonly cpuSPer10kPairs: number;
   readonly bytesPerPair: number;
@@ -35,7 +36,7 @@ export async function measurePairs(
   const order = { ...spanOf(forMs), pairsMax, prefix: freshPrefix() };
   const cpuBefore = cpuSeconds(pids);
   const trafficBefore = traffic();
-  const { acquireMs, tookMs } =
+  const { acquireMs, pairMs, tookMs } =
     claims === 1
       ? await client.call('sequential', order)
       : await client.call('inFlight', { ...order, claims });
@@ -45,6 +46,7 @@ export async function measurePairs(
   return {
     acquireP50Ms: quantile(acquireMs, 0.5),
     acquireP99Ms: quantile(acquireMs, 0.99),
+    pairP50Ms: quantile(pairMs, 0.5),
     pairsPerS: (pairs / tookMs) * 1_000,
     cpuSPer10kPairs: ((cpuAfter - cpuBefore) / pairs) * 10_000,
     bytesPerPair: (trafficAfter.bytes - trafficBefore.bytes) / pairs,
