@@ -78,6 +78,9 @@ export class NaiveVoter {
   commit(entry: NaiveEntry): void {
     entry.committed = true;
     if (!this.#ranked.includes(entry)) this.#rank(entry);
+    for (const other of this.#aheadOf(entry)) {
+      if (!other.committed && other.patience !== 'steal') other.inquired = true;
+    }
     this.#settle();
   }
 

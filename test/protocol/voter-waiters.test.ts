@@ -104,6 +104,7 @@ describe('With 10,000 waiters', () => {
     crowd.giveAllBack();
     const asked = crowd.told('inquire');
     expect(asked).toHaveLength(9);
+    crowd.release(101);
     turns(crowd);
     expect(crowd.told('inquire')).toHaveLength(9);
   });

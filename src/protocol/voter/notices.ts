@@ -29,6 +29,11 @@ export class Notices {
     for (const other of inListOrder(rankedAhead(entry, needsInquire))) this.inquire(other);
   }
 
+  /** A holder needs this voter's vote, to keep its lock if another voter crashes (rule 4.5). */
+  inquireForHolder(holder: Entry): void {
+    for (const other of inListOrder(rankedAhead(holder, yieldsToHolder))) this.inquire(other);
+  }
+
   inquire(entry: Entry): void {
     entry.notices |= notice.inquire;
     this.#post(entry, { type: 'inquire', round: entry.round, generation: entry.generation });
@@ -75,6 +80,10 @@ export class Notices {
 
 function needsInquire(entry: Entry, behind: Entry): boolean {
   return !wasSent(entry, notice.inquire) && isBefore(behind, entry) && !isCommitted(entry);
+}
+
+function yieldsToHolder(entry: Entry): boolean {
+  return !wasSent(entry, notice.inquire) && !isCommitted(entry) && !isStealing(entry);
 }
 
 function needsContended(entry: Entry): boolean {

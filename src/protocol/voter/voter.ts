@@ -280,6 +280,7 @@ export class Voter {
     this.#limitHold(entry);
     const isUnvoted = !isRanked(entry);
     if (isUnvoted) this.table.rank(entry);
+    this.#notices.inquireForHolder(entry);
     // A REVOKE for the undecided round does not end the held lock, so another is needed.
     entry.notices &= ~notice.revoke;
     this.#notices.notifyHolder(entry, now);
