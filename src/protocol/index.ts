@@ -4,6 +4,7 @@
  * @module
  */
 
+export type { BareQuorumSnapshot } from './coordinator/bare-quorum.ts';
 export type { ClaimData, ClaimState } from './coordinator/claim.ts';
 export type { ClaimView, CoordinatorSnapshot } from './coordinator/coordinator.ts';
 export type { LeaderReport, LeadersSnapshot, ObservedElection } from './coordinator/leaders.ts';

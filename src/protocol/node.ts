@@ -8,6 +8,7 @@
  * soon after `nextWake()`. More of either is harmless.
  */
 
+import { showsWaiting } from './coordinator/bare-quorum.ts';
 import {
   type ClaimView,
   Coordinator,
@@ -128,8 +129,10 @@ export class Node {
     };
     this.#links = new LinkTable(host, (peer) => this.#onUnlinked(peer));
     this.#coordinator = new Coordinator(host);
-    // Another incarnation would take the voter's answer for one to its own round (rule 4.9).
     this.#voter = new Voter(options, (to, message) => {
+      // A waiter must get the RELEASE of this peer (rule 5.8).
+      if (showsWaiting(message)) this.#coordinator.rounds.askAll();
+      // Another incarnation would take the answer for one to its own round (rule 4.9).
       if (to.peer === id || this.#isLinked(to)) host.post(to.peer, message);
     });
     this.#recovery = this.#isVoter ? Recovery.start(options, time.now) : null;

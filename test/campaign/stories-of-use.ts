@@ -211,6 +211,33 @@ export const storiesOfUse: Readonly<Record<string, Story>> = {
       await Promise.all([voter.restart(), calls]);
     },
   },
+
+  'callers take one lock in a loop': {
+    mesh: { members: 0 },
+    async play(run, nodes) {
+      const loop = (node: SimNode, left: number): void => {
+        const names = run.random.chance(0.9) ? ['x'] : ['x', 'y'];
+        const onGrant = () => left > 0 && loop(node, left - 1);
+        run.ask(node, 0, { names, linger: 0, onGrant });
+      };
+      for (let waves = 3; waves > 0; waves -= 1) {
+        for (let callers = 8; callers > 0; callers -= 1) loop(run.random.pick(nodes), 10);
+        await run.pass(0.3, 1);
+      }
+    },
+  },
+
+  'busy processes take many locks that are mostly free': {
+    mesh: { members: 0 },
+    async play(run, nodes) {
+      for (let calls = 300; calls > 0; calls -= 1) {
+        const names = [`n${run.random.between(1, 12)}`];
+        const node = run.random.pick(nodes.slice(0, 2));
+        run.ask(node, run.random.pick([0, 0, 0.01, 0.05]), { names, linger: 0 });
+        await run.sim.sleep(run.random.between(0, 15));
+      }
+    },
+  },
 };
 
 /** The longest pause before a refused peer dials again. */

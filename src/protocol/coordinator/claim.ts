@@ -1,7 +1,7 @@
 /**
  * A claim: what one call has asked for. Voters know only its round.
  *
- *     parked ─▶ following, deferred ─▶ asking ─▶ held ─▶ cached ─▶ ended
+ *     parked ─▶ following, batched, deferred ─▶ asking ─▶ held ─▶ cached ─▶ ended
  *
  * A claim may skip states, and never returns to an earlier one.
  */
@@ -18,6 +18,8 @@ export type ClaimState =
   | 'parked'
   /** The claim waits to take over the round of the claim ahead (rule 8.5). */
   | 'following'
+  /** The claim waits a few milliseconds, to begin together with others (rule 5.9). */
+  | 'batched'
   /** The claim steals, and lets an older claim of this peer be granted first (rule 8.8). */
   | 'deferred'
   /** The claim's round collects votes. */
@@ -39,6 +41,8 @@ export interface ClaimData {
   order: number;
   /** The end of the wait, or of the time in the cache. */
   deadline: TimeMs;
+  /** Until when this claim, or a claim behind it, may be batched. */
+  batchUntil: TimeMs;
   /** 0 if the lock must not be cached. */
   lingerMs: number;
   /** Whether the holder reads the signal `contended`, and whether it has fired (rule 8.6). */

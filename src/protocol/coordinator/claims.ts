@@ -11,6 +11,7 @@ import type { Acquire } from '../model/input.ts';
 import type { Now } from '../model/now.ts';
 import type { Failure, Lost } from '../model/output.ts';
 import { isExclusive } from '../model/resources.ts';
+import { batchOf, joinsNextBatch, openBatch } from './batches.ts';
 import {
   type Claim,
   type ClaimData,
@@ -58,6 +59,7 @@ export class Claims {
   /** These deadlines leave out the pauses of this process (rule 5.7). */
   readonly #tryTimeouts = new Deadlines<Claim>(isWaiting);
   readonly #cache = new Deadlines<Claim>(({ state }) => state === 'cached');
+  readonly #batched = new Deadlines<Claim>(({ state }) => state === 'batched');
   #deferred: Claim[] = [];
   /** A closing peer caches no lock (rule 8.4). */
   #isRetired = false;
@@ -93,7 +95,8 @@ export class Claims {
   /** When the next deadline comes. `deafMs` is how far the time listened is behind. */
   nextDueAt(deafMs: number): number {
     const waitsUntil = Math.min(this.#timeouts.nextAt(), this.#tryTimeouts.nextAt() + deafMs);
-    return Math.min(waitsUntil, this.#cache.nextAt(), this.deadlocks.nextDueAt());
+    const beginsAt = this.#batched.nextAt();
+    return Math.min(waitsUntil, beginsAt, this.#cache.nextAt(), this.deadlocks.nextDueAt());
   }
 
   acquire(request: Acquire): void {
@@ -133,6 +136,7 @@ export class Claims {
       deadline: isTry
         ? later(at.listened, Math.min(timeoutMs, options.prepareTimeoutMs))
         : later(at.now, timeoutMs),
+      batchUntil: at.now,
       lingerMs: request.maxHoldMs === Infinity && patience !== 'steal' ? request.lingerMs : 0,
       contended: 'unwatched',
       holding: isTry ? noClaims : (request.holding?.filter((id) => this.held(id)) ?? noClaims),
@@ -161,14 +165,16 @@ export class Claims {
     if (!this.#quorum.wasSeenFor(claim.resources)) return;
     this.#queues.add(claim);
     // A claim that holds other locks needs a round, or no voter could see a deadlock (rule 9.1).
-    const ahead = claim.lingerMs > 0 && claim.holding.length === 0 ? equalAhead(claim) : undefined;
-    if (ahead !== undefined && this.#canPassOn(ahead)) {
+    const ahead = claim.holding.length === 0 ? equalAhead(claim) : undefined;
+    if (ahead !== undefined && this.#batch(claim, ahead)) return;
+    if (ahead !== undefined && claim.lingerMs > 0 && this.#canPassOn(ahead)) {
       const head = this.#follow(claim, ahead);
       this.#reportContended(head);
       return this.failBlockedTries(head);
     }
-    // The followers ahead need earlier tickets than this claim (rule 8.5).
+    // The claims ahead need earlier tickets than this claim (rules 5.9, 8.5).
     for (let place = claim.place; place !== null; place = place.sibling) {
+      this.#beginBatch(place.previous?.item);
       const head = place.previous?.item.follows?.head;
       if (head !== undefined) for (const follower of followersOf(head)) this.#begin(follower);
     }
@@ -176,6 +182,26 @@ export class Claims {
     if (claim.request.patience !== 'steal') return this.#begin(claim, usedSpan);
     claim.state = 'deferred';
     this.#deferred.push(claim);
+  }
+
+  /** @returns whether the claim is held back */
+  #batch(claim: Claim, ahead: Claim): boolean {
+    const { at, options } = this.#host;
+    if (ahead.batchUntil <= at.now || !this.#quorum.isComplete) return false;
+    claim.batchUntil = ahead.batchUntil;
+    if (!joinsNextBatch(claim, ahead, options.quorum)) return false;
+    claim.state = 'batched';
+    this.#batched.add(claim.batchUntil, claim);
+    return true;
+  }
+
+  #beginBatch(member: Claim | undefined): void {
+    if (member?.state === 'batched') for (const claim of batchOf(member)) this.#begin(claim);
+  }
+
+  beginBatches(now: number): void {
+    const batched = this.#batched;
+    for (let due = batched.takeDue(now); due; due = batched.takeDue(now)) this.#beginBatch(due);
   }
 
   /** Whether the claim's round may go to another claim of this peer (rules 8.2, 8.4). */
@@ -226,6 +252,7 @@ export class Claims {
     this.#stopWaiting(claim);
     claim.state = 'held';
     this.#queues.rank(claim);
+    openBatch(claim, this.#host.at.now);
     round.given += 1;
     this.#host.emit({
       type: 'granted',
@@ -278,6 +305,7 @@ export class Claims {
   }
 
   #stopWaiting(claim: Claim): void {
+    if (claim.state === 'asking') this.#beginBatch(claim.place?.next?.item);
     this.deadlocks.remove(claim);
     claim.follows?.tries.delete(claim);
     for (const { round } of nextInLine(claim)) if (round !== null) this.#rounds.changed.push(round);
@@ -410,6 +438,7 @@ export class Claims {
       if (state !== 'parked') this.#queues.add(claim);
       const ahead = claim.place?.previous?.item;
       if (state === 'following' && ahead !== undefined) this.#follow(claim, ahead);
+      if (state === 'batched') this.#batched.add(claim.batchUntil, claim);
       if (state === 'deferred') this.#deferred.push(claim);
       if (state === 'cached') this.#cache.add(claim.deadline, claim);
       if (!isWaiting(claim)) this.#queues.rank(claim);
@@ -436,5 +465,6 @@ function shifted(claim: ClaimData, { now, listened }: Now, sign: 1 | -1): ClaimD
   const clock: TimeMs = waits && claim.request.patience === 'try' ? listened : now;
   const deadline = timeMs(claim.state === 'held' ? 0 : claim.deadline + sign * clock);
   const probeAt = timeMs(waits && claim.holding.length > 0 ? claim.probeAt + sign * now : 0);
-  return { ...claim, deadline, probeAt };
+  const batchUntil = timeMs(waits ? Math.max(0, claim.batchUntil + sign * now) : 0);
+  return { ...claim, deadline, batchUntil, probeAt };
 }

@@ -13,6 +13,7 @@ import { type ClaimId, type PeerId, type RoundNumber, roundId, type Stamp } from
 import type { Call, LinkUp } from '../model/input.ts';
 import type { Abort, Chase, Release, Resource, VoterMessage } from '../model/message.ts';
 import type { Now } from '../model/now.ts';
+import { showsWaiting } from './bare-quorum.ts';
 import { type Claim, roundOf } from './claim.ts';
 import { allBehind, hasWaiterAhead } from './claim-queues.ts';
 import { Claims, type ClaimsSnapshot } from './claims.ts';
@@ -49,8 +50,8 @@ export class Coordinator {
   constructor(host: Host) {
     this.#host = host;
     this.#queries = new Queries(host);
-    this.rounds = new Rounds(host);
     this.quorum = new Quorum(host);
+    this.rounds = new Rounds(host, this.quorum);
     this.leaders = new Leaders(host);
     this.claims = new Claims(host, this);
   }
@@ -68,6 +69,7 @@ export class Coordinator {
       case 'retire':
         return this.claims.retire();
       case 'look':
+        this.#sendHeldBack();
         return this.#queries.start(call);
       case 'observe':
         return this.leaders.observe(call.name, call.floor);
@@ -86,6 +88,7 @@ export class Coordinator {
     if (message.type === 'leader') return this.leaders.onLeader(voter, message);
     const round = this.rounds.get(message.round);
     if (round === undefined) return;
+    if (showsWaiting(message)) this.rounds.askAll();
     const claim = this.claims.of(round);
     switch (message.type) {
       case 'vote':
@@ -194,16 +197,25 @@ export class Coordinator {
 
   /** The state of a voter may have changed. The first quorum lets claims begin (rule 5.1). */
   onVoterStates(): void {
-    if (!this.quorum.update()) return;
+    const mayAdmit = this.quorum.update();
+    if (!this.quorum.isComplete) this.#sendHeldBack();
+    if (!mayAdmit) return;
     for (const claim of this.claims.all()) if (claim.state === 'parked') this.claims.admit(claim);
     this.decideChanged();
+  }
+
+  /** Rules 5.8 and 5.9. */
+  #sendHeldBack(): void {
+    this.claims.beginBatches(Infinity);
+    this.rounds.askAll();
   }
 
   /** The next deadline, except `rounds.lossAt`. `deafMs` is how far the time listened is behind. */
   nextDueAt(deafMs: number): number {
     const { claims, leaders, rounds } = this;
     const silenceAt = Math.min(rounds.unanswered.nextDueAt(), this.#queries.nextDueAt());
-    return Math.min(silenceAt + deafMs, claims.nextDueAt(deafMs), rounds.retryAt, leaders.dueAt);
+    const askAt = Math.min(rounds.retryAt, rounds.bareQuorum.dueAt);
+    return Math.min(silenceAt + deafMs, claims.nextDueAt(deafMs), askAt, leaders.dueAt);
   }
 
   /** Applies the passing of time. The node calls this before each input. */
@@ -211,6 +223,8 @@ export class Coordinator {
     const { now, lease } = this.#host.at;
     if (lease >= this.rounds.lossAt) for (const round of this.rounds.takeLost()) this.#lose(round);
     this.claims.expireCache(now);
+    this.claims.beginBatches(now);
+    if (now >= this.rounds.bareQuorum.dueAt) this.rounds.askAll();
     if (now >= this.rounds.retryAt) this.rounds.retryOverloaded();
     this.claims.deadlocks.advance();
     this.decideChanged();

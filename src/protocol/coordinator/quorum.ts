@@ -27,6 +27,11 @@ export class Quorum {
     return this.#states[this.#host.groups.indexOf(voter)] ?? 'unlinked';
   }
 
+  /** Whether all voters vote. Only then may a message wait to save work (rules 5.8, 5.9). */
+  get isComplete(): boolean {
+    return this.#states.every((state) => state === 'voting');
+  }
+
   wasSeenFor(resources: readonly Resource[]): boolean {
     if (this.#seen === null) return true;
     return this.#host.groups.groupsOf(resources).groups.every((group) => this.wasSeenIn(group));

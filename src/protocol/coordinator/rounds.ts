@@ -23,10 +23,12 @@ import {
 import type { Message, Queued, Refuse, Vote } from '../model/message.ts';
 import type { Now } from '../model/now.ts';
 import { conflicts, sharedOnly } from '../model/resources.ts';
+import { BareQuorum, type BareQuorumSnapshot } from './bare-quorum.ts';
 import type { ClaimData } from './claim.ts';
 import { Endings } from './endings.ts';
 import type { Host } from './host.ts';
 import { liveOf } from './live.ts';
+import type { Quorum } from './quorum.ts';
 import {
   type CastVote,
   firstToken,
@@ -51,6 +53,7 @@ export interface RoundsSnapshot {
   readonly endings: readonly (readonly [RoundId, Stamp | null])[];
   readonly leases: VoteLeasesSnapshot;
   readonly unanswered: UnansweredSnapshot;
+  readonly bareQuorum: BareQuorumSnapshot;
 }
 
 const none: readonly never[] = Object.freeze([]);
@@ -63,6 +66,7 @@ export class Rounds {
   readonly leases: VoteLeases;
   readonly endings: Endings;
   readonly unanswered: Unanswered;
+  readonly bareQuorum: BareQuorum;
   readonly #host: Host;
   readonly #tickets: TicketPlace;
   readonly #byNumber = new Table<RoundNumber, Round>();
@@ -73,9 +77,10 @@ export class Rounds {
   /** When overloaded voters are asked again (rule 5.6). */
   retryAt: number = Infinity;
 
-  constructor(host: Host) {
+  constructor(host: Host, quorum: Quorum) {
     this.#host = host;
     this.#tickets = ticketPlaceOf(host.options);
+    this.bareQuorum = new BareQuorum(host, quorum);
     this.leases = new VoteLeases(host.options);
     this.endings = new Endings(host.options.limits.endingsMax);
     this.unanswered = new Unanswered(host.options.prepareTimeoutMs);
@@ -90,8 +95,13 @@ export class Rounds {
   }
 
   /** Rule 5.1. A lock that may be cached gets several tokens (rule 8.1). */
-  begin({ request, number, lingerMs }: ClaimData, usedSpan: number): Round {
+  begin(claim: ClaimData, usedSpan: number): Round {
+    const { request, number, lingerMs } = claim;
     const { at, clock, groups, options } = this.#host;
+    const voters = groups.groupsOf(request.resources);
+    const bare = this.bareQuorum.choose(claim);
+    // Each voter gets the rounds in the order of their tickets.
+    if (bare === null) this.askAll();
     const span = lingerMs > 0 ? spanAfter(usedSpan, options) : 1;
     const ticket = clock.takeTicket(at.wall, this.#tickets);
     const round: Round = {
@@ -99,7 +109,8 @@ export class Rounds {
       claim: request.claim,
       phase: undecided,
       resources: request.resources,
-      voters: groups.groupsOf(request.resources),
+      voters,
+      asked: bare ?? voters.indexes,
       patience: request.patience,
       maxHoldMs: request.maxHoldMs,
       value: request.value,
@@ -120,13 +131,29 @@ export class Rounds {
     return round;
   }
 
-  /** Sends PREPARE to all voters of a round. */
+  /** Sends the current state of a round to the voters that it asks. */
   prepare(round: Round): void {
-    const { groups, indexes } = round.voters;
+    if (isCommitted(round)) this.askAll();
     const message = prepareOf(round, round.resources);
-    for (const index of indexes) {
-      if (groups.length === 1) this.#post(index, message);
+    for (const index of round.asked) {
+      if (round.voters.groups.length === 1) this.#post(index, message);
       else this.#prepareAt(round, index);
+    }
+  }
+
+  /** The rounds with a bare quorum, which are the newest, ask the other voters too (rule 5.8). */
+  askAll(): void {
+    if (this.bareQuorum.dueAt === Infinity) return;
+    this.bareQuorum.dueAt = Infinity;
+    const bare: Round[] = [];
+    for (const round of this.#byNumber.valuesFromLast()) {
+      if (round.asked.length === round.voters.indexes.length) break;
+      bare.push(round);
+    }
+    for (const round of bare.reverse()) {
+      const { asked } = round;
+      round.asked = round.voters.indexes;
+      for (const index of round.asked) if (!asked.includes(index)) this.#prepareAt(round, index);
     }
   }
 
@@ -146,8 +173,9 @@ export class Rounds {
     round.phase = { state: 'committed', maxHoldUntil: later(this.#host.at.lease, round.maxHoldMs) };
     this.unanswered.delete(round.number);
     this.#scheduleLoss(round);
+    this.bareQuorum.onGranted(round);
     const commit: Message = { type: 'commit', round: round.number, token: round.token };
-    for (const index of round.voters.indexes) {
+    for (const index of round.asked) {
       if (isDropped(round.replies[index])) this.#prepareAt(round, index);
       else this.#post(index, commit);
     }
@@ -171,7 +199,7 @@ export class Rounds {
    * @param mayBeAwaited whether this peer has other claims on the same names
    */
   end(round: Round, mayBeAwaited: boolean): void {
-    const { number, voters } = round;
+    const { number, asked } = round;
     const token = isCommitted(round) ? round.token : null;
     round.phase = ended;
     this.#byNumber.delete(number);
@@ -181,9 +209,9 @@ export class Rounds {
     }
     const message: Message =
       token === null ? { type: 'abort', round: number } : { type: 'release', round: number, token };
-    for (const index of voters.indexes) this.#post(index, message);
+    for (const index of asked) this.#post(index, message);
     for (const peer of round.watchers) {
-      if (!voters.indexes.includes(this.#host.groups.indexOf(peer))) this.#host.post(peer, message);
+      if (!asked.includes(this.#host.groups.indexOf(peer))) this.#host.post(peer, message);
     }
     if (mayBeAwaited) this.onEnded(this.#idOf(round), token);
   }
@@ -396,19 +424,21 @@ export class Rounds {
     return roundId(this.#host.options.id, this.#host.options.incarnation, number);
   }
 
-  snapshot({ lease, listened }: Now): RoundsSnapshot {
+  snapshot({ now, lease, listened }: Now): RoundsSnapshot {
     return {
       rounds: [...this.#byNumber.values()].map((round) => copyOf(round, -lease)),
       lastNumber: this.#lastNumber,
       endings: [...this.endings.known],
       leases: this.leases.snapshot(lease),
       unanswered: this.unanswered.snapshot(listened),
+      bareQuorum: this.bareQuorum.snapshot(now),
     };
   }
 
   restore(snapshot: RoundsSnapshot): void {
     const { lease, listened } = this.#host.at;
     this.#lastNumber = snapshot.lastNumber;
+    this.bareQuorum.restore(snapshot.bareQuorum);
     this.leases.restore(snapshot.leases, lease);
     this.unanswered.restore(snapshot.unanswered, listened);
     for (const [id, token] of snapshot.endings) this.endings.add(id, token);
