@@ -42,6 +42,25 @@ groups:
           summary: 'A call on {{ $labels.peer }} has waited for over 10 minutes.'
           description: Run npx lockmesh locks, and check the holder.
 
+      - alert: LockmeshSlowLink
+        expr: >-
+          lockmesh_round_trip_seconds > ignoring (voter) group_left lockmesh_lease_seconds / 10
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The link from {{ $labels.peer }} to {{ $labels.voter }} is slow.'
+          description: Check the network and the load of both machines.
+
+      - alert: LockmeshClocksApart
+        expr: >-
+          abs(lockmesh_clock_offset_seconds)
+          > ignoring (voter) group_left lockmesh_lease_seconds / 2
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The clocks of {{ $labels.peer }} and {{ $labels.voter }} differ.'
+          description: Set the clocks by NTP, and give each voter a state file.
+
       - alert: LockmeshEventLoopPaused
         expr: >-
           histogram_quantile(1, rate(lockmesh_event_loop_delay_seconds_bucket[10m]))

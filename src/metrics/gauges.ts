@@ -3,6 +3,7 @@
  */
 
 import { Gauge, type Registry } from 'prom-client';
+import { observePeer } from '../observer/observe-peer.ts';
 import type { Peer } from '../peer/api/peer.ts';
 import { votersForAll } from '../protocol/model/groups.ts';
 import type { MeshOptions } from '../protocol/model/options.ts';
@@ -16,9 +17,11 @@ export interface MeasuredPeer {
 
 interface Reading {
   readonly help: string;
-  /** One value, or a value for each voter. */
-  read(measured: MeasuredPeer): number | readonly (readonly [voter: string, value: number])[];
+  read(measured: MeasuredPeer): Values | Promise<Values>;
 }
+
+/** One value, or a value for each voter. */
+type Values = number | readonly (readonly [voter: string, value: number])[];
 
 const readings: Readonly<Record<string, Reading>> = {
   locks_held: {
@@ -59,11 +62,24 @@ const readings: Readonly<Record<string, Reading>> = {
       return members.length + linked.length;
     },
   },
+  round_trip_seconds: {
+    help: 'Round trip to a linked voter.',
+    read: ({ peer }) => secondsByVoter(peer, 'roundTripMs'),
+  },
+  clock_offset_seconds: {
+    help: 'How far the wall clock of a linked voter is ahead.',
+    read: ({ peer }) => secondsByVoter(peer, 'clockOffsetMs'),
+  },
   lease_seconds: {
     help: 'The option lease.',
     read: ({ mesh }) => mesh.leaseMs / 1_000,
   },
 };
+
+async function secondsByVoter(peer: Peer, field: 'roundTripMs' | 'clockOffsetMs'): Promise<Values> {
+  const clocks = await observePeer(peer).clocks();
+  return clocks.map((clock) => [clock.peer, clock[field] / 1_000]);
+}
 
 export function registerGauges(registry: Registry, peers: ReadonlyMap<string, MeasuredPeer>): void {
   for (const [name, { help, read }] of Object.entries(readings)) {
@@ -72,11 +88,12 @@ export function registerGauges(registry: Registry, peers: ReadonlyMap<string, Me
       help,
       labelNames: ['mesh', 'peer', 'voter'],
       registers: [registry],
-      collect() {
+      async collect() {
+        const all = await Promise.all(
+          [...peers.values()].map(async (each) => [each.meter.labels, await read(each)] as const),
+        );
         this.reset();
-        for (const measured of peers.values()) {
-          const { labels } = measured.meter;
-          const values = read(measured);
+        for (const [labels, values] of all) {
           if (typeof values === 'number') this.set(labels, values);
           else for (const [voter, value] of values) this.set({ ...labels, voter }, value);
         }

@@ -90,6 +90,44 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: lockmesh_round_trip_seconds{peer="a",voter="c"}
+        values: '1.1+0x20'
+      - series: lockmesh_round_trip_seconds{peer="b",voter="c"}
+        values: '0.9+0x20'
+      - series: lockmesh_lease_seconds{peer="a"}
+        values: '10+0x20'
+      - series: lockmesh_lease_seconds{peer="b"}
+        values: '10+0x20'
+    alert_rule_test:
+      - alertname: LockmeshSlowLink
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: { peer: a, voter: c, severity: warning }
+            exp_annotations:
+              summary: The link from a to c is slow.
+              description: Check the network and the load of both machines.
+
+  - interval: 1m
+    input_series:
+      - series: lockmesh_clock_offset_seconds{peer="a",voter="c"}
+        values: '-6+0x20'
+      - series: lockmesh_clock_offset_seconds{peer="b",voter="c"}
+        values: '4+0x20'
+      - series: lockmesh_lease_seconds{peer="a"}
+        values: '10+0x20'
+      - series: lockmesh_lease_seconds{peer="b"}
+        values: '10+0x20'
+    alert_rule_test:
+      - alertname: LockmeshClocksApart
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: { peer: a, voter: c, severity: warning }
+            exp_annotations:
+              summary: The clocks of a and c differ.
+              description: Set the clocks by NTP, and give each voter a state file.
+
+  - interval: 1m
+    input_series:
       - series: lockmesh_event_loop_delay_seconds_bucket{peer="a",le="2.5"}
         values: '0+600x15 9599+600x4'
       - series: lockmesh_event_loop_delay_seconds_bucket{peer="b",le="2.5"}

@@ -94,6 +94,7 @@ async function loseAndRegainQuorum(prometheus: string, voters: readonly Voter[])
   await Promise.all([...voters, ...voters].map(({ origin }) => pay(origin)));
   await answers(`${prometheus}/-/ready`);
   await finds('count(lockmesh_grants_total == 2) == 3');
+  await finds('count(lockmesh_round_trip_seconds) == 6');
   await finds('sum(lockmesh_handover_duration_seconds_count) > 0');
   for (const metric of new Set(rules.match(/lockmesh_\w+/g))) await finds(metric);
   await finds(`absent(${firing('LockmeshNoQuorum')})`);
