@@ -113,7 +113,8 @@ await build([
     // Otherwise, code shared by the page and the commands moves into cli.cjs, which runs on load.
     experimental: { chunkOptimization: { mergeCommonChunks: false } },
     transform: { ...common.transform, define: await buildPage() },
-    output: { ...commonjs, format: 'cjs', ...parts() },
+    // Editors read the comments from the types. Node need not parse them at each start.
+    output: { ...commonjs, format: 'cjs', comments: { jsdoc: false }, ...parts() },
   },
   {
     ...common,
