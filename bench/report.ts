@@ -93,7 +93,7 @@ export function ratioTable(ratios: Ratios, byRound: readonly Ratios[]): string {
     ];
   });
   const headings = ['', 'median', 'rounds', 'reach', 'aim', ''];
-  return `lockmesh with 3 voters, unless the name says five or alone\n${aligned([headings, ...rows])}`;
+  return `lockmesh with 3 voters, with five, and alone\n${aligned([headings, ...rows])}`;
 }
 
 export function lifeLines({ idlePercent, handOverMs, takeoverMs, leaseMs }: LifeFigures): string {
