@@ -31,6 +31,7 @@ test.each(stories.filter(([, { goal }]) => goal))(
 );
 
 test.each([
+  { seed: 430, claim: 'a full link may send an empty frame before its answers' },
   { seed: 1602, claim: 'a query may omit a claim that the voter refuses in the same turn' },
   { seed: 3163, claim: 'a late branch of a probe does not make a deadlock a false one' },
 ])('$claim', async ({ seed }) => {

@@ -10,6 +10,8 @@ import { describeCore } from './wording.ts';
 export class Replies extends Checker {
   /** The links on which something leaves in the present step while answers are due. */
   readonly #speaking = new Set<LinkView>();
+  /** The links that were full at the last flush. They send only empty frames (rule 3.6). */
+  readonly #full = new WeakMap<CoreView, readonly string[] | undefined>();
 
   watch(books: Books): void {
     books.heard.push((core, link, message) => {
@@ -17,7 +19,8 @@ export class Replies extends Checker {
     });
     books.said.push((_core, link, message) => this.#onSaid(link, message));
     books.keptAlive.push((_core, link) => this.#onSaid(link, null));
-    books.stepped.push((core) => {
+    books.stepped.push((core, { step: { input } }) => {
+      if (input.type === 'flush') this.#full.set(core, input.full);
       if (this.#speaking.size > 0) this.#check(core);
     });
   }
@@ -41,6 +44,7 @@ export class Replies extends Checker {
 
   #check(core: CoreView): void {
     for (const link of this.#speaking) {
+      if (this.#full.get(core)?.includes(link.peer)) continue;
       for (const [round, askedIn] of link.unanswered) {
         // What is asked for in this step is answered with the next that leaves.
         if (askedIn >= core.steps) continue;
