@@ -10,9 +10,7 @@ import { describe, expect, test } from 'vitest';
 import { filesIn, root, textOf } from './tidy/sources.ts';
 
 /** The programs baselines and service are longer. */
-const examples = filesIn('examples', '.ts').filter(
-  (path) => !/\/(baselines|service)\//.test(path),
-);
+const examples = filesIn('examples', '.ts').filter((path) => !/\/(baselines|service)\//.test(path));
 
 describe('the examples', () => {
   test.each(examples)('%s has fewer than 60 lines', (path) => {

@@ -24,7 +24,7 @@ import type { Message, Queued, Refuse, Vote } from '../model/message.ts';
 import type { Now } from '../model/now.ts';
 import { conflicts, sharedOnly } from '../model/resources.ts';
 import { BareQuorum, type BareQuorumSnapshot } from './bare-quorum.ts';
-import type { ClaimData } from './claim.ts';
+import type { Claim } from './claim.ts';
 import { Endings } from './endings.ts';
 import type { Host } from './host.ts';
 import { liveOf } from './live.ts';
@@ -43,7 +43,7 @@ import {
   renewed,
   type VoterReply,
 } from './round.ts';
-import { spanAfter, ticketPlaceOf } from './tickets.ts';
+import { spanAfter, takeTicket, ticketPlaceOf } from './tickets.ts';
 import { Unanswered, type UnansweredSnapshot } from './unanswered.ts';
 import { type SessionId, VoteLeases, type VoteLeasesSnapshot } from './vote-leases.ts';
 
@@ -95,7 +95,7 @@ export class Rounds {
   }
 
   /** Rule 5.1. A lock that may be cached gets several tokens (rule 8.1). */
-  begin(claim: ClaimData, usedSpan: number): Round {
+  begin(claim: Claim, usedSpan: number): Round {
     const { request, number, lingerMs } = claim;
     const { at, clock, groups, options } = this.#host;
     const voters = groups.groupsOf(request.resources);
@@ -103,7 +103,7 @@ export class Rounds {
     // Each voter gets the rounds in the order of their tickets.
     if (bare === null) this.askAll();
     const span = lingerMs > 0 ? spanAfter(usedSpan, options) : 1;
-    const ticket = clock.takeTicket(at.wall, this.#tickets);
+    const ticket = takeTicket(claim, this.#tickets, this.#host);
     const round: Round = {
       number,
       claim: request.claim,

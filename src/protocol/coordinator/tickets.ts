@@ -1,8 +1,11 @@
 /** Where a peer takes its tickets, and how many tokens a round gets (rules 5.1, 8.1). */
 
-import { type TicketPlace, ticketLeadMsMax, ticketSlots } from '../model/clock.ts';
+import { stampAt, type TicketPlace, ticketLeadMsMax, ticketSlots } from '../model/clock.ts';
 import { hashOfText } from '../model/hash.ts';
+import type { Stamp } from '../model/ids.ts';
 import type { NodeOptions } from '../model/options.ts';
+import type { Claim } from './claim.ts';
+import type { Host } from './host.ts';
 
 /** A used-up span grows by this factor, up to one millisecond of stamps. */
 const spanGrowth = 16;
@@ -21,6 +24,22 @@ export function ticketPlaceOf(options: NodeOptions): TicketPlace {
   // If one vote decides, no other voter knows the token. So it must stay near the wall clock.
   if (replicas === 1) return { slot, leadMsMax: 0 };
   return { slot, leadMsMax: Math.min(ticketLeadMsMax, Math.floor(maxClockAheadMs / 2)) };
+}
+
+/**
+ * A claim that begins right after its neighbour on a name takes the next stamp of this peer's
+ * share. Then no ticket of another voter comes between the two (rule 5.9).
+ */
+export function takeTicket(
+  { place }: Claim,
+  own: TicketPlace,
+  { at, clock, options }: Host,
+): Stamp {
+  const ahead = place?.previous?.item.round;
+  const used = (clock.last % ticketSlots) - own.slot + 1;
+  const isNext = ahead?.ticket === clock.last && clock.last >= stampAt(at.wall);
+  const fits = used > 0 && used < slotsPerVoter(options);
+  return isNext && fits ? clock.tick(at.wall) : clock.takeTicket(at.wall, own);
 }
 
 function slotsPerVoter({ voters }: NodeOptions): number {
