@@ -293,7 +293,8 @@ describe('tickets', () => {
       expect(ticket).toBeGreaterThan(stampAt(at(2).wall));
     }
     const [first = stamp(0), second = stamp(0)] = prepares.map(({ ticket }) => ticket);
-    expect(second - first).toBe(ticketSlots);
+    // Neighbours on one name take adjacent stamps (rule 5.9).
+    expect(second - first).toBe(1);
   });
 });
 
