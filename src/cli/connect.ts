@@ -27,7 +27,11 @@ export async function withObserver<Result>(
 function failureOf({ code, fault, message }: ObserverError): Failure {
   const [, what = message, advice = 'Ask another voter'] = /^(.*)\. (.*)$/s.exec(message) ?? [];
   if (code === 'secret') {
-    return new Failure('refused', what, 'Set LOCKMESH_SECRET to the secret of the peers.');
+    return new Failure(
+      'refused',
+      what,
+      'Set LOCKMESH_SECRET to the secret of the peers. A flag overrides it.',
+    );
   }
   if (fault === 'tls') {
     return new Failure('refused', what, 'Check --tls-ca-file, --tls-cert-file and --tls-key-file.');

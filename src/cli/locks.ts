@@ -12,7 +12,8 @@ import {
   lockRows,
 } from '../report/lock-rows.ts';
 import { describeLoad, describeUnanswered, verdictOf } from '../report/summary.ts';
-import { formatCount, formatDuration } from '../report/text.ts';
+import { commandFor, formatCount, formatDuration, printable } from '../report/text.ts';
+import { Failure } from './failure.ts';
 import type { Answer, Lines, OutputFlags } from './output.ts';
 import { faultLines } from './status.ts';
 import { table } from './table.ts';
@@ -70,11 +71,23 @@ export async function showLock(view: MeshView, name: string): Promise<Answer> {
 export async function findLock(view: MeshView, name: string): Promise<LocksReport> {
   const exact = await view.locks({ name });
   if (exact.locks.length > 0) return exact;
+  await refuseEscaped(view, name);
   const similar = await view.locks({ search: name, limit: namesMax });
   const locks = similar.locks.filter((lock) => {
     return lock.holders[0]?.kind === 'permit' && lock.name.replace(/#\d+$/, '') === name;
   });
   return locks.length === 0 ? exact : { ...similar, locks, total: locks.length };
+}
+
+/** Tables show control characters as escapes. A copy of such a name must not be called free. */
+async function refuseEscaped(view: MeshView, name: string): Promise<void> {
+  if (!/\\[xuU]/.test(name)) return;
+  const search = name.slice(0, name.indexOf('\\')) || undefined;
+  const { locks } = await view.locks({ search, limit: namesMax });
+  const meant = locks.find((lock) => printable(lock.name) === name);
+  if (meant === undefined) return;
+  const mend = `Quote it as in: ${commandFor('locks', meant.name)}`;
+  throw new Failure('usage', `The name of the lock ${name} has control characters`, mend);
 }
 
 export function lockTable(rows: readonly LockRow[], at: number): Line[] {

@@ -73,12 +73,12 @@ function describeUnreachable({ report, first, symptoms, witnesses }: Case): Desc
   });
   if (isRunning) {
     return {
-      what: `${target} is out of reach of ${witnesses} for ${age}: ${describeFailure(first)}.`,
+      what: `${target} is unreachable from ${witnesses} for ${age}: ${describeFailure(first)}.`,
       mend: `Other peers reach ${target}. Check its url on ${witnesses}, and the firewalls.`,
     };
   }
   return {
-    what: `${target} is out of reach for ${age}: ${describeFailure(first)}.`,
+    what: `${target} is unreachable for ${age}: ${describeFailure(first)}.`,
     mend:
       code === 'connection-refused'
         ? `Start ${target}. If it runs, compare its listen option with its url in voters.`

@@ -170,3 +170,12 @@ test('locks says that the lock of a crashed holder expires', async () => {
   holder.child.kill('SIGKILL');
   await explains('m does not answer. If it has stopped, the lock expires within 10 s.');
 });
+
+test('a name that is copied with its escapes is not called free', async () => {
+  const { b, env } = await startMesh();
+  await b.acquire('e\x1b\u202e');
+  for (const command of [['locks'], ['steal', '--yes']]) {
+    const { code, stderr } = await run([...command, 'e\\x1b\\u202e'], env);
+    expect([code, stderr]).toEqual([2, expect.stringContaining("locks $'e")]);
+  }
+});
