@@ -21,7 +21,7 @@ import {
   stamp,
   type Vote,
 } from '../../src/protocol/index.ts';
-import { stampAt, ticketSlots } from '../../src/protocol/model/clock.ts';
+import { stampAt } from '../../src/protocol/model/clock.ts';
 import { nodeOptions } from '../harness/node-options.ts';
 import { acquire, at, prepareOf } from '../harness/samples.ts';
 
