@@ -38,6 +38,8 @@ export class BareQuorum {
   /** The voters to ask first; `null` for all. */
   choose({ request, lingerMs }: ClaimData): readonly number[] | null {
     if (request.patience !== 'wait' || request.value !== null || lingerMs > 0) return null;
+    // A slow voter must not use up a short timeout.
+    if (request.timeoutMs < 10 * delayMs) return null;
     const { now } = this.#host.at;
     if (this.#fastest === null || now >= this.#raceAt || !this.#quorum.isComplete) {
       this.#raceAt = now + raceEveryMs;
