@@ -215,12 +215,14 @@ export const storiesOfUse: Readonly<Record<string, Story>> = {
   'callers take one lock in a loop': {
     mesh: { members: 0 },
     async play(run, nodes) {
+      // No loop asks again after the last wave, so that the mesh can come to rest.
+      let waves = 3;
       const loop = (node: SimNode, left: number): void => {
         const names = run.random.chance(0.9) ? ['x'] : ['x', 'y'];
-        const onGrant = () => left > 0 && loop(node, left - 1);
+        const onGrant = () => left > 0 && waves > 0 && loop(node, left - 1);
         run.ask(node, 0, { names, linger: 0, onGrant });
       };
-      for (let waves = 3; waves > 0; waves -= 1) {
+      for (; waves > 0; waves -= 1) {
         for (let callers = 8; callers > 0; callers -= 1) loop(run.random.pick(nodes), 10);
         await run.pass(0.3, 1);
       }
