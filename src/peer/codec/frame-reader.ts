@@ -177,36 +177,15 @@ export class FrameReader implements FieldSource {
   }
 }
 
-/** Decodes ASCII only. Works in chunks, because a concatenation costs several characters. */
+/** Decodes ASCII only. One call makes a flat string, which is faster to hash and to compare. */
 function asciiText(bytes: Uint8Array, from: number, to: number): string | undefined {
-  let text = '';
-  let at = from;
-  for (; at + 8 <= to; at += 8) {
-    const a = bytes[at] ?? 0;
-    const b = bytes[at + 1] ?? 0;
-    const c = bytes[at + 2] ?? 0;
-    const d = bytes[at + 3] ?? 0;
-    const e = bytes[at + 4] ?? 0;
-    const f = bytes[at + 5] ?? 0;
-    const g = bytes[at + 6] ?? 0;
-    const h = bytes[at + 7] ?? 0;
-    if ((a | b | c | d | e | f | g | h) >= 0x80) return undefined;
-    text += String.fromCharCode(a, b, c, d, e, f, g, h);
-  }
-  for (; at + 4 <= to; at += 4) {
-    const a = bytes[at] ?? 0;
-    const b = bytes[at + 1] ?? 0;
-    const c = bytes[at + 2] ?? 0;
-    const d = bytes[at + 3] ?? 0;
-    if ((a | b | c | d) >= 0x80) return undefined;
-    text += String.fromCharCode(a, b, c, d);
-  }
-  for (; at < to; at++) {
+  const codes = new Array<number>(to - from);
+  for (let at = from; at < to; at++) {
     const byte = bytes[at] ?? 0;
     if (byte >= 0x80) return undefined;
-    text += String.fromCharCode(byte);
+    codes[at - from] = byte;
   }
-  return text;
+  return String.fromCharCode(...codes);
 }
 
 /** Big-endian. */
