@@ -71,7 +71,7 @@ export function locksAround(owner: object): readonly HeldByCaller[] {
   return locks;
 }
 
-const none: readonly HeldByCaller[] = Object.freeze([]);
+const none: readonly HeldByCaller[] = [];
 
 /** The first name in `resources` that conflicts with one of `locks`. */
 export function nameHeldBy(

@@ -10,7 +10,7 @@ import { sharedOnly } from '../model/resources.ts';
 import { nextAgainst, Place, Queue, queueOf } from '../queue/queue.ts';
 import { type Claim, type ClaimData, isWaiting } from './claim.ts';
 
-const none: readonly Claim[] = Object.freeze([]);
+const none: readonly Claim[] = [];
 
 export class ClaimQueues {
   readonly #queues = new Table<string, Queue<Claim>>();

@@ -45,7 +45,7 @@ export interface ClaimsSnapshot {
 
 type WaitFailure = Extract<Failure, { standing: unknown }>['reason'];
 
-const noClaims: readonly ClaimId[] = Object.freeze([]);
+const noClaims: readonly ClaimId[] = [];
 
 export class Claims {
   readonly deadlocks: Deadlocks;

@@ -4,7 +4,7 @@ import { Table } from '../collections/table.ts';
 import type { RoundId, Stamp } from '../model/ids.ts';
 import { type CastVote, type Round, type VoterReply, withoutPending } from './round.ts';
 
-const none: readonly never[] = Object.freeze([]);
+const none: readonly never[] = [];
 
 export class Endings {
   /** The latest endings, for votes that arrive after them. The token is `null` after an ABORT. */

@@ -56,7 +56,7 @@ export interface RoundsSnapshot {
   readonly bareQuorum: BareQuorumSnapshot;
 }
 
-const none: readonly never[] = Object.freeze([]);
+const none: readonly never[] = [];
 const undecided: Phase = Object.freeze({ state: 'undecided' });
 const ended: Phase = Object.freeze({ state: 'ended' });
 

@@ -24,7 +24,7 @@ import { WaitGraph } from './wait-graph.ts';
 const holdersMax = 8;
 const holdersSearchMax = 16;
 
-const noRounds: readonly RoundId[] = Object.freeze([]);
+const noRounds: readonly RoundId[] = [];
 
 /** What `Answers` needs from its voter. */
 interface Host {

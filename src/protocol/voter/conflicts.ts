@@ -10,7 +10,7 @@ import {
   isStealing,
 } from './entry.ts';
 
-const none: readonly Entry[] = Object.freeze([]);
+const none: readonly Entry[] = [];
 
 /** Whether no conflicting entry is ahead. */
 export function isFirst(entry: Entry): boolean {

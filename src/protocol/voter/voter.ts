@@ -57,7 +57,7 @@ export interface VoterSnapshot {
   readonly recovering: boolean;
 }
 
-const noSenders: readonly Sender[] = Object.freeze([]);
+const noSenders: readonly Sender[] = [];
 
 export class Voter {
   /** Nothing expires before this time. `expire` updates it; a renewal does not. */

@@ -57,7 +57,7 @@ const holdersMax = 64;
 const comparedMax = 8;
 
 /** Saves an allocation, because most votes wait for no round. */
-const none: readonly never[] = Object.freeze([]);
+const none: readonly never[] = [];
 
 /** Placeholders for invalid fields. */
 const noPeer = ids.peerId('-');
