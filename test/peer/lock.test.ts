@@ -78,6 +78,24 @@ describe('release()', () => {
     expect(await isSettled(world, lock.release())).toBe(true);
   });
 
+  test('resolves when a heartbeat takes the release before the end of the turn', async () => {
+    const { world, lock } = await cutOffHolder();
+    world.stall(2_000);
+    const released = lock.release();
+    for (const { callback } of [...world.timers]) callback();
+    expect(await isSettled(world, released)).toBe(true);
+  });
+
+  test('resolves when all links break in the same turn', async () => {
+    const { world, a } = await meshOfThree();
+    const lock = await world.run(a.acquire('x'));
+    await world.step();
+    const released = lock.release();
+    world.network.cut('a', 'b', 'c');
+    await world.network.deliver();
+    expect(await isSettled(world, released)).toBe(true);
+  });
+
   test('resolves when the peer closes in the same turn', async () => {
     const { world, a } = await meshOfThree();
     const released = (await world.run(a.acquire('x'))).release();

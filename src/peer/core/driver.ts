@@ -338,10 +338,15 @@ export class Driver implements WatchedCore {
     );
   }
 
-  #flush(): void {
-    if (!this.#node.unsent) return;
+  /** @returns whether a frame has left */
+  #send(): boolean {
+    if (!this.#node.unsent) return false;
     const { full } = this.#links;
-    const hasSent = this.#step({ type: 'flush', ...(full.size > 0 && { full: [...full] }) });
+    return this.#step({ type: 'flush', ...(full.size > 0 && { full: [...full] }) });
+  }
+
+  #flush(): void {
+    const hasSent = this.#send();
     this.#isBehind = this.#node.unsent;
     // Later turns send the remaining messages. Full links must drain first.
     const goesOn = hasSent && this.#isBehind;
