@@ -31,12 +31,27 @@ afterEach(() => {
 });
 
 describe('one turn', () => {
-  test('is one frame to each peer, however much was asked in it', async () => {
+  test('with a few claims is one frame to each peer', async () => {
     const { world, a } = await meshOfThree();
     const frames = framesFrom(world, 'a');
     await world.run(Promise.all(['x', 'y', 'z'].map((name) => a.acquire(name))));
     // Asked in one frame; the answers came in one, and nothing more had to be said.
     expect(frames.filter(({ to }) => to === 'b').length).toBeLessThanOrEqual(2);
+  });
+
+  test('with a burst sends the first claims at once, and all others at its end', async () => {
+    const { world, a } = await meshOfThree({ quorum: 'unanimous' });
+    for (const burst of ['first', 'second']) {
+      const frames = framesFrom(world, 'a');
+      const prepares = () =>
+        frames
+          .filter(({ to, messages }) => to === 'b' && messages[0]?.type === 'prepare')
+          .map(({ messages }) => messages.length);
+      const asked = Array.from({ length: 100 }, (_, at) => a.acquire(`${burst}:${at}`));
+      expect(prepares()).toEqual([32]);
+      await world.run(Promise.all(asked));
+      expect(prepares()).toEqual([32, 68]);
+    }
   });
 
   test('sets at most one timer for each peer', async () => {

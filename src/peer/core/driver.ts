@@ -3,8 +3,9 @@
  *
  *     links, calls, timer ──▶ tell ──▶ node.step ──▶ outputs, in order ──▶ links, events
  *
- * The messages of one turn of the event loop are sent at its end, in one frame for each peer. A bug
- * in the core ends only this driver, which then calls `onCrash` once.
+ * The messages of one turn of the event loop are sent at its end, in one frame for each peer. Only
+ * a burst of claims sends an earlier frame too. A bug in the core ends only this driver, which then
+ * calls `onCrash` once.
  */
 
 import { unreachable } from '../../protocol/model/assert.ts';
@@ -59,6 +60,9 @@ interface Departure {
   readonly isBehind: boolean;
 }
 
+/** The first claims of a burst leave at once, so that voters answer while the caller makes more. */
+const burstClaims = 32;
+
 const nothingToSend: Promise<void> = Promise.resolve();
 
 export class Driver implements WatchedCore {
@@ -82,6 +86,9 @@ export class Driver implements WatchedCore {
   /** When this driver should run next, unless something happens before. */
   #expectedAt = Number.POSITIVE_INFINITY;
   #isTurnOpen = false;
+  #claimsInTurn = 0;
+  /** Whether a heartbeat or a burst has sent a frame in this turn. */
+  #hasWrittenInTurn = false;
   /** `null` while no release waits to be sent. */
   #departure: Departure | null = null;
   /** Whether messages of earlier turns wait, because a frame or a link was full. */
@@ -151,6 +158,7 @@ export class Driver implements WatchedCore {
     if (this.#hasEnded) return;
     try {
       this.#step(input);
+      if (input.type === 'acquire') this.#countClaim();
       this.#openTurn();
     } catch (error) {
       this.#crash(error);
@@ -300,6 +308,7 @@ export class Driver implements WatchedCore {
       case 'quorum':
         return this.#events.onMeshOutput(output);
       case 'frame':
+        this.#hasWrittenInTurn = true;
         return this.#links.send(output.to, encodeFrame(output.frame));
       case 'unlink':
         this.#context.log.write('debug', `Link closed: ${output.reason}`, { other: output.peer });
@@ -338,6 +347,13 @@ export class Driver implements WatchedCore {
     );
   }
 
+  /** A listener's claims do not count: the other listeners must run before a frame leaves. */
+  #countClaim(): void {
+    if (this.#isCarryingOut || this.#hasEnded) return;
+    this.#claimsInTurn += 1;
+    if (this.#claimsInTurn === burstClaims) this.#send();
+  }
+
   /** @returns whether a frame has left */
   #send(): boolean {
     if (!this.#node.unsent) return false;
@@ -346,16 +362,22 @@ export class Driver implements WatchedCore {
   }
 
   #flush(): void {
+    const hasWritten = this.#hasWrittenInTurn;
     const hasSent = this.#send();
+    this.#hasWrittenInTurn = false;
+    this.#claimsInTurn = 0;
     this.#isBehind = this.#node.unsent;
     // Later turns send the remaining messages. Full links must drain first.
     const goesOn = hasSent && this.#isBehind;
     if (goesOn) this.#openTurn();
-    if (!goesOn || this.#departure?.isBehind === true) this.#depart();
+    if (!goesOn || this.#departure?.isBehind === true) this.#depart(hasWritten);
   }
 
-  #depart(): void {
-    this.#departure?.resolve();
+  /** A TLS socket keeps the second write of a turn until the next turn. An exit would lose it. */
+  #depart(isSecondWrite: boolean): void {
+    if (this.#departure === null) return;
+    if (isSecondWrite) this.#runtime.endOfTurn(this.#departure.resolve);
+    else this.#departure.resolve();
     this.#departure = null;
   }
 
@@ -410,7 +432,7 @@ export class Driver implements WatchedCore {
   #end(error: unknown): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
-    this.#depart();
+    this.#depart(false);
     this.#runtime.watcher?.onEnd?.(this, { time: this.#time(), error, input: this.#stepping });
   }
 }
