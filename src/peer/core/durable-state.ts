@@ -111,10 +111,11 @@ export class DurableState {
   }
 
   async #save(content: Content): Promise<void> {
+    if (this.#storage === null) return;
     try {
       const owner = this.#owner;
       const checksum = checksumOf(content, owner);
-      await this.#storage?.save(encode({ version: contentVersion, ...content, owner, checksum }));
+      await this.#storage.save(encode({ version: contentVersion, ...content, owner, checksum }));
       this.#noteFault(null);
     } catch (error) {
       this.#noteFault(error instanceof Error ? error : new Error(String(error)));

@@ -12,7 +12,7 @@ export class Log {
 
   /** @param option the option `logger`; `null` for the default logger */
   constructor(option: Logger | false | null, fields: object) {
-    this.#logger = option === false ? undefined : (option ?? defaultLogger());
+    this.#logger = option === false ? undefined : (option ?? defaultLogger);
     this.#fields = fields;
   }
 
@@ -25,15 +25,22 @@ export class Log {
   }
 }
 
-/** Made on first use: a peer with a logger of its own does not touch stderr. */
+const defaultLogger: Logger = {
+  debug() {},
+  info() {},
+  warn: (fields, message) => stderrLogger().warn(fields, message),
+  error: (fields, message) => stderrLogger().error(fields, message),
+};
+
+/** Made for the first line, because most peers never write one. */
 let shared: Logger | undefined;
 
-function defaultLogger(): Logger {
+function stderrLogger(): Logger {
   if (shared !== undefined) return shared;
   // The log goes to stderr, because stdout belongs to the application.
   const stderr = pino.destination(2);
   // A closed or full stderr must not bring the application down.
   stderr.on('error', () => {});
-  shared = pino({ name: 'lockmesh', level: 'warn' }, stderr);
+  shared = pino({ name: 'lockmesh' }, stderr);
   return shared;
 }
