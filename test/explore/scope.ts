@@ -46,7 +46,8 @@ export type Goal =
   | 'holds while another recovers'
   | 'recovered'
   | 'vote given back'
-  | 'granted again';
+  | 'granted again'
+  | 'batched';
 
 export interface Scope {
   readonly name: string;

@@ -61,6 +61,25 @@ export const releaseScopes: readonly Scope[] = [
   scope('same-peer', { claims: [claim('a', 'x'), claim('a', 'x')], goals: usual }),
   // The second claim of a may ask a bare quorum (rule 5.8).
   scope('bare-quorum', { claims: [claim('a', 'y'), claim('a', 'x'), claim('c', 'x')] }),
+  // a holds the lock, and its second claim waits. Its third claim may be batched (rule 5.9).
+  scope('batch', {
+    claims: [claim('a', 'x'), claim('a', 'x'), claim('a', 'x'), claim('b', 'x')],
+    prelude: [
+      'acquire 1',
+      'acquire 2',
+      'a>b',
+      'a>b',
+      'a>c',
+      'a>c',
+      'b>a',
+      'b>a',
+      'c>a',
+      'c>a',
+      'a>b',
+      'a>c',
+    ],
+    goals: [...usual, 'batched'],
+  }),
   scope('try', {
     claims: [claim('a', 'x', tries), claim('b', 'x', tries)],
     goals: ['granted', 'all over'],
