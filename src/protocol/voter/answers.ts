@@ -1,7 +1,7 @@
 /** Answers each entry with VOTE, QUEUED or REFUSE, and again when that changes (rule 4.2). */
 
 import { greater, noStamp } from '../model/clock.ts';
-import type { RoundId, Stamp, TimeMs } from '../model/ids.ts';
+import type { Stamp, TimeMs } from '../model/ids.ts';
 import type { Holder } from '../model/message.ts';
 import type { NodeOptions } from '../model/options.ts';
 import { isBefore } from '../model/resources.ts';
@@ -23,8 +23,6 @@ import { WaitGraph } from './wait-graph.ts';
 /** The most holders that an answer names, and how many entries at the front it searches. */
 const holdersMax = 8;
 const holdersSearchMax = 16;
-
-const noRounds: readonly RoundId[] = [];
 
 /** What `Answers` needs from its voter. */
 interface Host {
@@ -175,7 +173,7 @@ export class Answers {
     if (isFirstVote) this.#table.rank(entry);
     entry.answer = ahead.length > 0 ? 'voted-after' : 'voted';
     entry.answerFloor = floor;
-    const after = ahead.length > 0 ? ahead.map(({ id }) => id) : noRounds;
+    const after = ahead.map(({ id }) => id);
     const { generation } = entry;
     this.#host.post(entry, { type: 'vote', round, generation, token, after, floor });
     // While the entry was unranked, it blocked the entries behind it.

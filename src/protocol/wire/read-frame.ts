@@ -57,7 +57,6 @@ const holdersMax = 64;
 const comparedMax = 8;
 
 /** Saves an allocation, because most votes wait for no round. */
-const none: readonly never[] = [];
 
 /** Placeholders for invalid fields. */
 const noPeer = ids.peerId('-');
@@ -272,7 +271,7 @@ function refuseLength(from: FieldSource, tag: number, length: number): void {
 function listOf<Item>(readItem: Field<Item>, lengthMax: number): Field<readonly Item[]> {
   return (from, name) => {
     const length = from.array(name, 0, lengthMax);
-    if (length === 0) return none;
+    if (length === 0) return [];
     // A push to an empty array reserves memory for many items, and most lists have one.
     const items = [readItem(from, name)];
     while (items.length < length && from.fault === undefined) items.push(readItem(from, name));
