@@ -10,6 +10,7 @@ import {
   PeerClosedError,
 } from '../../src/peer/api/errors.ts';
 import { encode } from '../../src/peer/codec/codec.ts';
+import { Links } from '../../src/peer/links/links.ts';
 import { InvariantError } from '../../src/protocol/model/assert.ts';
 import { Node } from '../../src/protocol/node.ts';
 import { errorOf, warningsOf } from '../harness/waiting.ts';
@@ -52,6 +53,15 @@ describe('one turn', () => {
       await world.run(Promise.all(asked));
       expect(prepares()).toEqual([32, 68]);
     }
+  });
+
+  test('with a burst sends nothing early while a socket has a backlog', async () => {
+    const { world, a } = await meshOfThree();
+    vi.spyOn(Links.prototype, 'hasBacklog', 'get').mockReturnValue(true);
+    const frames = framesFrom(world, 'a');
+    const asked = Array.from({ length: 32 }, (_, at) => a.acquire(`${at}`));
+    expect(frames).toEqual([]);
+    expect(await world.run(Promise.all(asked))).toHaveLength(32);
   });
 
   test('sets at most one timer for each peer', async () => {

@@ -177,7 +177,7 @@ export class FrameReader implements FieldSource {
   }
 }
 
-/** Decodes ASCII only. One call makes a flat string, which is faster to hash and to compare. */
+/** Decodes ASCII only. It uses one call, because a concatenated string is slower to read. */
 function asciiText(bytes: Uint8Array, from: number, to: number): string | undefined {
   const codes = new Array<number>(to - from);
   for (let at = from; at < to; at++) {

@@ -54,16 +54,13 @@ export interface DriverEvents {
 
 /** The releases of one turn, which leave at its end. */
 interface Departure {
-  readonly sent: Promise<void>;
   readonly resolve: () => void;
   /** Whether older messages were waiting. They may take long, so `sent` waits only one turn. */
   readonly isBehind: boolean;
 }
 
 /** The first claims of a burst leave at once, so that voters answer while the caller makes more. */
-const burstClaims = 32;
-
-const nothingToSend: Promise<void> = Promise.resolve();
+const burstSize = 32;
 
 export class Driver implements WatchedCore {
   readonly peer: PeerId;
@@ -87,10 +84,10 @@ export class Driver implements WatchedCore {
   #expectedAt = Number.POSITIVE_INFINITY;
   #isTurnOpen = false;
   #claimsInTurn = 0;
-  /** Whether a heartbeat or a burst has sent a frame in this turn. */
-  #hasWrittenInTurn = false;
   /** `null` while no release waits to be sent. */
   #departure: Departure | null = null;
+  /** The promise of the latest departure. */
+  #sent: Promise<void> = Promise.resolve();
   /** Whether messages of earlier turns wait, because a frame or a link was full. */
   #isBehind = false;
   #hasEnded = false;
@@ -158,18 +155,21 @@ export class Driver implements WatchedCore {
     if (this.#hasEnded) return;
     try {
       this.#step(input);
-      if (input.type === 'acquire') this.#countClaim();
+      if (input.type === 'acquire') this.#sendIfBurst();
       this.#openTurn();
     } catch (error) {
       this.#crash(error);
     }
     if (input.type !== 'release' || this.#hasEnded || !this.#node.unsent) return;
-    this.#departure ??= startDeparture(this.#isBehind);
+    if (this.#departure !== null) return;
+    this.#sent = new Promise((resolve) => {
+      this.#departure = { resolve, isBehind: this.#isBehind };
+    });
   }
 
   /** Resolves once the releases of this turn have been sent. One promise serves all of them. */
   sent(): Promise<void> {
-    return this.#departure?.sent ?? nothingToSend;
+    return this.#sent;
   }
 
   get time(): Time {
@@ -308,7 +308,6 @@ export class Driver implements WatchedCore {
       case 'quorum':
         return this.#events.onMeshOutput(output);
       case 'frame':
-        this.#hasWrittenInTurn = true;
         return this.#links.send(output.to, encodeFrame(output.frame));
       case 'unlink':
         this.#context.log.write('debug', `Link closed: ${output.reason}`, { other: output.peer });
@@ -336,48 +335,45 @@ export class Driver implements WatchedCore {
     if (this.#isTurnOpen || this.#hasEnded) return;
     this.#isTurnOpen = true;
     this.#expectedAt = this.#lastTime.now;
-    this.#runtime.endOfTurn(() =>
-      this.#guard(() => {
-        this.#isTurnOpen = false;
-        this.#flush();
-        const wakeAt = this.#nextWakeAt();
-        this.#expectedAt = wakeAt ?? Number.POSITIVE_INFINITY;
-        this.#alarm.set(wakeAt);
-      }),
-    );
+    this.#runtime.endOfTurn(() => this.#guard(() => this.#endTurn()));
   }
 
-  /** A listener's claims do not count: the other listeners must run before a frame leaves. */
-  #countClaim(): void {
+  #sendIfBurst(): void {
+    // The application must get all outputs of a step, such as losses, before a frame leaves.
     if (this.#isCarryingOut || this.#hasEnded) return;
     this.#claimsInTurn += 1;
-    if (this.#claimsInTurn === burstClaims) this.#send();
+    // Behind a backlog, the frame would wait, while the core counts it as sent (rule 5.7).
+    if (this.#claimsInTurn === burstSize && !this.#links.hasBacklog) this.#flush();
   }
 
   /** @returns whether a frame has left */
-  #send(): boolean {
+  #flush(): boolean {
     if (!this.#node.unsent) return false;
     const { full } = this.#links;
     return this.#step({ type: 'flush', ...(full.size > 0 && { full: [...full] }) });
   }
 
-  #flush(): void {
-    const hasWritten = this.#hasWrittenInTurn;
-    const hasSent = this.#send();
-    this.#hasWrittenInTurn = false;
+  #endTurn(): void {
+    this.#isTurnOpen = false;
     this.#claimsInTurn = 0;
+    const { hasBacklog } = this.#links;
+    const hasSent = this.#flush();
     this.#isBehind = this.#node.unsent;
     // Later turns send the remaining messages. Full links must drain first.
     const goesOn = hasSent && this.#isBehind;
     if (goesOn) this.#openTurn();
-    if (!goesOn || this.#departure?.isBehind === true) this.#depart(hasWritten);
+    // Behind a backlog, a TLS socket keeps the frame for one turn. An exit would lose it.
+    if (!goesOn || this.#departure?.isBehind) this.#depart(hasBacklog ? 'next-turn' : 'now');
+    const wakeAt = this.#nextWakeAt();
+    this.#expectedAt = wakeAt ?? Number.POSITIVE_INFINITY;
+    this.#alarm.set(wakeAt);
   }
 
-  /** A TLS socket keeps the second write of a turn until the next turn. An exit would lose it. */
-  #depart(isSecondWrite: boolean): void {
+  /** Resolves the promise of `sent`. */
+  #depart(when: 'now' | 'next-turn'): void {
     if (this.#departure === null) return;
-    if (isSecondWrite) this.#runtime.endOfTurn(this.#departure.resolve);
-    else this.#departure.resolve();
+    if (when === 'now') this.#departure.resolve();
+    else this.#runtime.endOfTurn(this.#departure.resolve);
     this.#departure = null;
   }
 
@@ -432,15 +428,7 @@ export class Driver implements WatchedCore {
   #end(error: unknown): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
-    this.#depart(false);
+    this.#depart('next-turn');
     this.#runtime.watcher?.onEnd?.(this, { time: this.#time(), error, input: this.#stepping });
   }
-}
-
-function startDeparture(isBehind: boolean): Departure {
-  let resolve = (): void => {};
-  const sent = new Promise<void>((onSent) => {
-    resolve = onSent;
-  });
-  return { sent, resolve, isBehind };
 }

@@ -32,7 +32,7 @@ const defaultLogger: Logger = {
   error: (fields, message) => stderrLogger().error(fields, message),
 };
 
-/** Made for the first line, because most peers never write one. */
+/** Created at the first warning or error, to keep the start fast. */
 let shared: Logger | undefined;
 
 function stderrLogger(): Logger {

@@ -155,6 +155,14 @@ export class Links {
     return this.#full;
   }
 
+  /** Whether a write to a voter is unfinished. TLS finishes a write only in the next turn. */
+  get hasBacklog(): boolean {
+    for (const { state } of this.#remotes.voters()) {
+      if (state.state === 'up' && state.connection.backlog > 0) return true;
+    }
+    return false;
+  }
+
   /** Drops the bytes if the peer has no link. Closes a link whose backlog is too large. */
   send(peer: PeerId, bytes: Uint8Array): void {
     const state = this.#remotes.find(peer)?.state;
