@@ -371,10 +371,15 @@ export class Driver implements WatchedCore {
 
   /** Resolves the promise of `sent`. */
   #depart(when: 'now' | 'next-turn'): void {
-    if (this.#departure === null) return;
-    if (when === 'now') this.#departure.resolve();
-    else this.#runtime.endOfTurn(this.#departure.resolve);
+    const departure = this.#departure;
+    if (departure === null) return;
     this.#departure = null;
+    const resolve = (): void => {
+      departure.resolve();
+      this.#runtime.watcher?.onSent?.();
+    };
+    if (when === 'now') resolve();
+    else this.#runtime.endOfTurn(resolve);
   }
 
   #onAlarm(): void {

@@ -88,6 +88,8 @@ export interface StepWatcher {
    * that the peer is no longer open, and rejects the call.
    */
   onAsk?(ask: { readonly isRefused: boolean }): Promise<void> | undefined;
+  /** The promise of `release()` has resolved, so the application continues. */
+  onSent?(): void;
   /** The peer has closed, and waits until this resolves. Never rejects. */
   close?(): Promise<void>;
 }

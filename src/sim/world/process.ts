@@ -53,6 +53,7 @@ export class Process implements Runtime, Actor {
         if (this.#isAlive) setup.watcher.onEnd?.(core, end);
       },
       onAsk: (ask) => setup.watcher.onAsk?.(ask),
+      onSent: () => setup.kernel.noteMicrotasks(),
     };
     this.#kernel = setup.kernel;
     this.#chance = setup.chance;

@@ -59,8 +59,6 @@ export class World {
   readonly delivered: { keepAlives: number; messages: number } = { keepAlives: 0, messages: 0 };
   readonly #observers: Observer[] = [];
   readonly #atTurn: (() => void)[] = [];
-  /** Cores with releases that have not been sent. */
-  readonly #releasing = new WeakSet<WatchedCore>();
 
   constructor({ seed, latency }: WorldSetup) {
     this.seed = seed;
@@ -126,9 +124,7 @@ export class World {
       if (length === 0) this.delivered.keepAlives += 1;
     } else if (input.type === 'link-up' || input.type === 'link-down') {
       this.kernel.noteMicrotasks();
-    } else if (input.type === 'release') this.#releasing.add(core);
-    // A call to release resolves when that has been sent.
-    else if (input.type === 'flush' && this.#releasing.delete(core)) this.kernel.noteMicrotasks();
+    }
     for (const output of outputs) {
       // All others tell the application something, or begin to write.
       if (output.type !== 'frame') this.kernel.noteMicrotasks();
