@@ -12,8 +12,10 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { PeerWarning } from '../../src/peer/api/events.ts';
 import type { TraceRecord } from '../../src/peer/api/trace-record.ts';
 import { createPeer } from '../../src/peer/create-peer.ts';
+import { Tracer } from '../../src/peer/trace/tracer.ts';
 import { Node } from '../../src/protocol/node.ts';
 import { warningsOf } from '../harness/waiting.ts';
+import { meshOfThree } from '../harness/world.ts';
 
 let folder = '';
 
@@ -42,6 +44,12 @@ async function lockOnce(trace: Parameters<typeof createPeer>[0]): Promise<PeerWa
   return warnings;
 }
 
+function mutableListsIn(value: unknown): unknown[] {
+  if (typeof value !== 'object' || value === null) return [];
+  const inner = Object.values(value).flatMap(mutableListsIn);
+  return Array.isArray(value) && !Object.isFrozen(value) ? [value, ...inner] : inner;
+}
+
 describe('a function', () => {
   test('is told each step, numbered, from the start of the core to its end', async () => {
     const records: TraceRecord[] = [];
@@ -64,6 +72,21 @@ describe('a function', () => {
       expect(node.step(record.input, record as never)).toEqual(record.outputs);
     }
     expect(rest.length).toBeGreaterThan(2);
+  });
+
+  test('gets no list through which it could change another mesh', async () => {
+    async function listsOfHandOver(): Promise<unknown[]> {
+      const records: TraceRecord[] = [];
+      const take = (record: TraceRecord): void => void records.push(record);
+      const watcher = new Tracer({ take, onTrouble() {}, async close() {} });
+      const { world, a, b } = await meshOfThree({}, { watcher });
+      await world.run(Promise.all([a, b].map((peer) => peer.locks.request('x', () => {}))));
+      return records.flatMap(mutableListsIn);
+    }
+    const first = new Set(await listsOfHandOver());
+    const second = await listsOfHandOver();
+    expect(second.length).toBeGreaterThan(0);
+    expect(second.filter((list) => first.has(list))).toEqual([]);
   });
 
   test('may fail, now or later: the peer warns, and goes on', async () => {

@@ -56,8 +56,6 @@ const holdersMax = 64;
 /** Up to this many names are compared in pairs to find a repeat. More names go into a set. */
 const comparedMax = 8;
 
-/** Saves an allocation, because most votes wait for no round. */
-
 /** Placeholders for invalid fields. */
 const noPeer = ids.peerId('-');
 const noRound = ids.roundId(noPeer, ids.incarnation(1), ids.roundNumber(1));
