@@ -5,6 +5,7 @@
  */
 
 export type { BareQuorumSnapshot } from './coordinator/bare-quorum.ts';
+export type { BatchesSnapshot } from './coordinator/batches.ts';
 export type { ClaimData, ClaimState } from './coordinator/claim.ts';
 export type { ClaimView, CoordinatorSnapshot } from './coordinator/coordinator.ts';
 export type { LeaderReport, LeadersSnapshot, ObservedElection } from './coordinator/leaders.ts';

@@ -240,6 +240,38 @@ export const storiesOfUse: Readonly<Record<string, Story>> = {
       }
     },
   },
+
+  'calls of every kind meet the batches of a hot lock': {
+    goal: 'a claim was granted on the round of its batch',
+    mesh: { isWarm: true },
+    async play(run, [busy, other]) {
+      const { random } = run;
+      const rareWishes: readonly Partial<Wish>[] = [
+        ...(['contended', 'downgrade', 'steal', 'try'] as const).map((kind) => ({ kind })),
+        { giveUpMs: 1 },
+        { holdMs: run.leases(0.3) },
+        { holdMs: run.leases(0.3), maxHold: run.leases(0.05) },
+        { linger: 50 },
+        { mode: 'shared' },
+        { names: ['x', 'y'] },
+      ];
+      let isOver = false;
+      const loop = (node: SimNode, left: number): void => {
+        const onGrant = () => left > 0 && !isOver && loop(node, left - 1);
+        const rare = random.chance(0.15) ? random.pick(rareWishes) : {};
+        run.ask(node, 0, { holdMs: random.pick([0, 0, 0, 1]), linger: 0, onGrant, ...rare });
+      };
+      for (let waves = 3; waves > 0; waves -= 1) {
+        for (let callers = random.between(4, 16); callers > 0; callers -= 1) {
+          loop(random.chance(0.8) ? busy : other, 6);
+        }
+        await run.pass();
+        if (random.chance(0.3)) cut(run, busy, [other], random.pick([0.05, 1.5]));
+        await run.pass(1, 2);
+      }
+      isOver = true;
+    },
+  },
 };
 
 /** The longest pause before a refused peer dials again. */

@@ -36,10 +36,6 @@ export function isReached(mesh: Mesh, goal: Goal): boolean {
       return someRound(mesh, ({ replies }) => replies.some((reply) => Boolean(reply?.yielded)));
     case 'granted again':
       return someRound(mesh, ({ given }) => given > 1);
-    case 'batched':
-      return someCore(mesh, ({ snapshot }) =>
-        snapshot.coordinator.claims.some(({ state }) => state === 'batched'),
-      );
     default:
       return unreachable(goal);
   }

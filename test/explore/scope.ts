@@ -46,8 +46,7 @@ export type Goal =
   | 'holds while another recovers'
   | 'recovered'
   | 'vote given back'
-  | 'granted again'
-  | 'batched';
+  | 'granted again';
 
 export interface Scope {
   readonly name: string;

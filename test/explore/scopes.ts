@@ -2,7 +2,7 @@
  * The scopes that the explorer searches. scope.ts has the defaults.
  */
 
-import { claim, rival, type Scope, scope, usual } from './scope.ts';
+import { type Claim, claim, rival, type Scope, scope, usual } from './scope.ts';
 
 /** The same scope with a quorum of two voters, and of all three. */
 function bothWays(name: string, changes: Partial<Scope>): readonly Scope[] {
@@ -35,6 +35,21 @@ const downgrade = {
   goals: [...downgraded.goals, 'held together'],
 } as const;
 
+/** Two claims of a have made x hot. The next two share a round, if they meet (rule 5.9). */
+function batch(name: string, others: readonly Claim[], changes: Partial<Scope> = {}): Scope {
+  const toVoters = ['a>b', 'a>c'];
+  const fromVoters = ['b>a', 'c>a'];
+  const prelude = [
+    ...['acquire 1', ...toVoters, 'acquire 2', ...toVoters, ...fromVoters, ...fromVoters],
+    ...[...toVoters, 'release 1', ...toVoters, ...fromVoters, 'release 2', ...toVoters],
+    'acquire 3',
+  ];
+  const claims = [claim('a', 'x'), claim('a', 'x'), ...others];
+  return scope(name, { claims, prelude, goals: [...usual, 'granted again'], ...changes });
+}
+
+const twoOfA = [claim('a', 'x'), claim('a', 'x')];
+
 const groups = { voters: 4, replicas: 3 } as const;
 
 /** CI searches each of these completely. */
@@ -61,25 +76,6 @@ export const releaseScopes: readonly Scope[] = [
   scope('same-peer', { claims: [claim('a', 'x'), claim('a', 'x')], goals: usual }),
   // The second claim of a may ask a bare quorum (rule 5.8).
   scope('bare-quorum', { claims: [claim('a', 'y'), claim('a', 'x'), claim('c', 'x')] }),
-  // a holds the lock, and its second claim waits. Its third claim may be batched (rule 5.9).
-  scope('batch', {
-    claims: [claim('a', 'x'), claim('a', 'x'), claim('a', 'x'), claim('b', 'x')],
-    prelude: [
-      'acquire 1',
-      'acquire 2',
-      'a>b',
-      'a>b',
-      'a>c',
-      'a>c',
-      'b>a',
-      'b>a',
-      'c>a',
-      'c>a',
-      'a>b',
-      'a>c',
-    ],
-    goals: [...usual, 'batched'],
-  }),
   scope('try', {
     claims: [claim('a', 'x', tries), claim('b', 'x', tries)],
     goals: ['granted', 'all over'],
@@ -123,6 +119,13 @@ export const releaseScopes: readonly Scope[] = [
     victims: 'c',
     goals: ['granted', 'granted again', 'recovered', 'all over'],
   }),
+
+  batch('batch', [...twoOfA, claim('b', 'x')]),
+  batch('batch-next', [...twoOfA, claim('a', 'x')], { budgets: { giveUps: 1 } }),
+  batch('batch-steal', [...twoOfA, claim('b', 'x', steals)]),
+  batch('batch-downgrade', [claim('a', 'x', downgrades), claim('a', 'x'), claim('b', 'X')]),
+  batch('batch-break', twoOfA, { budgets: { breaks: 1 } }),
+  batch('batch-time', twoOfA, { budgets: { beats: 3 } }),
 
   scope('steal', { claims: [claim('a', 'x'), claim('b', 'x', steals)], goals: usual }),
   scope('steal-rivals', {

@@ -35,8 +35,8 @@ export interface LockInfo {
   mode: LockMode;
   name: string;
   /**
-   * The fencing token; absent for a waiting claim. For a lock of another peer that may linger: the
-   * greatest token that it may be granted with.
+   * The fencing token; absent for a waiting claim. If another peer holds the lock with `linger`, or
+   * passes a hot lock among its callers: the greatest token that it may be granted with.
    */
   token?: number;
 }

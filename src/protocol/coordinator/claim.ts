@@ -1,7 +1,7 @@
 /**
  * A claim: what one call has asked for. Voters know only its round.
  *
- *     parked ─▶ following, batched, deferred ─▶ asking ─▶ held ─▶ cached ─▶ ended
+ *     parked ─▶ following, deferred ─▶ asking ─▶ held ─▶ cached ─▶ ended
  *
  * A claim may skip states, and never returns to an earlier one.
  */
@@ -16,10 +16,8 @@ import type { Round } from './round.ts';
 export type ClaimState =
   /** This peer has not yet seen a quorum for the names. The claim is in no queue (rule 5.1). */
   | 'parked'
-  /** The claim waits to take over the round of the claim ahead (rule 8.5). */
+  /** The claim waits to take over the round of the claim ahead (rules 5.9, 8.5). */
   | 'following'
-  /** The claim waits a few milliseconds, to begin together with others (rule 5.9). */
-  | 'batched'
   /** The claim steals, and lets an older claim of this peer be granted first (rule 8.8). */
   | 'deferred'
   /** The claim's round collects votes. */
@@ -41,7 +39,7 @@ export interface ClaimData {
   order: number;
   /** The end of the wait, or of the time in the cache. */
   deadline: TimeMs;
-  /** Until when this claim, or a claim behind it, may be batched. */
+  /** The end of the claim's batch. Without a batch, this time has passed (rule 5.9). */
   batchUntil: TimeMs;
   /** 0 if the lock must not be cached. */
   lingerMs: number;

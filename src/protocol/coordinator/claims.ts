@@ -11,7 +11,7 @@ import type { Acquire } from '../model/input.ts';
 import type { Now } from '../model/now.ts';
 import type { Failure, Lost } from '../model/output.ts';
 import { isExclusive } from '../model/resources.ts';
-import { batchOf, joinsNextBatch, openBatch } from './batches.ts';
+import { Batches, type BatchesSnapshot, batchSize } from './batches.ts';
 import {
   type Claim,
   type ClaimData,
@@ -39,6 +39,7 @@ import { waitReportOf } from './wait-report.ts';
 
 export interface ClaimsSnapshot {
   readonly claims: readonly ClaimData[];
+  readonly hot: BatchesSnapshot;
   readonly isRetired: boolean;
   readonly probesPassed: readonly (readonly [string, number])[];
 }
@@ -53,13 +54,14 @@ export class Claims {
   readonly #rounds: Rounds;
   readonly #quorum: Quorum;
   readonly #leaders: Leaders;
+  readonly #batches: Batches;
   readonly #byId = new Table<ClaimId, Claim>();
   readonly #queues = new ClaimQueues();
   readonly #timeouts = new Deadlines<Claim>(isWaiting);
   /** These deadlines leave out the pauses of this process (rule 5.7). */
   readonly #tryTimeouts = new Deadlines<Claim>(isWaiting);
   readonly #cache = new Deadlines<Claim>(({ state }) => state === 'cached');
-  readonly #batched = new Deadlines<Claim>(({ state }) => state === 'batched');
+  readonly #batched = new Deadlines<Claim>(({ state }) => state === 'following');
   #deferred: Claim[] = [];
   /** A closing peer caches no lock (rule 8.4). */
   #isRetired = false;
@@ -69,6 +71,7 @@ export class Claims {
     this.#rounds = parts.rounds;
     this.#quorum = parts.quorum;
     this.#leaders = parts.leaders;
+    this.#batches = new Batches(host, parts.quorum);
     this.deadlocks = new Deadlocks(host, (id) => this.held(id) !== undefined);
   }
 
@@ -166,17 +169,15 @@ export class Claims {
     this.#queues.add(claim);
     // A claim that holds other locks needs a round, or no voter could see a deadlock (rule 9.1).
     const ahead = claim.holding.length === 0 ? equalAhead(claim) : undefined;
-    if (ahead !== undefined && this.#batch(claim, ahead)) return;
-    if (ahead !== undefined && claim.lingerMs > 0 && this.#canPassOn(ahead)) {
+    const isBatched = this.#batches.join(claim, ahead);
+    if (ahead !== undefined && (isBatched || (claim.lingerMs > 0 && this.#canPassOn(ahead)))) {
       const head = this.#follow(claim, ahead);
       this.#reportContended(head);
       return this.failBlockedTries(head);
     }
-    // The claims ahead need earlier tickets than this claim (rules 5.9, 8.5).
+    // The claims ahead need earlier tickets than this claim (rule 8.5).
     for (let place = claim.place; place !== null; place = place.sibling) {
-      this.#beginBatch(place.previous?.item);
-      const head = place.previous?.item.follows?.head;
-      if (head !== undefined) for (const follower of followersOf(head)) this.#begin(follower);
+      this.#beginLine(place.previous?.item);
     }
     for (const holder of holdersAgainst(claim)) this.contend(holder);
     if (claim.request.patience !== 'steal') return this.#begin(claim, usedSpan);
@@ -184,24 +185,18 @@ export class Claims {
     this.#deferred.push(claim);
   }
 
-  /** @returns whether the claim is held back */
-  #batch(claim: Claim, ahead: Claim): boolean {
-    const { at, options } = this.#host;
-    if (ahead.batchUntil <= at.now || !this.#quorum.isComplete) return false;
-    claim.batchUntil = ahead.batchUntil;
-    if (!joinsNextBatch(claim, ahead, options.quorum)) return false;
-    claim.state = 'batched';
-    this.#batched.add(claim.batchUntil, claim);
-    return true;
-  }
-
-  #beginBatch(member: Claim | undefined): void {
-    if (member?.state === 'batched') for (const claim of batchOf(member)) this.#begin(claim);
+  /** Gives a round to each follower in the line of `member`. */
+  #beginLine(member: Claim | undefined): void {
+    if (!member?.follows) return;
+    for (const follower of followersOf(member.follows.head)) {
+      follower.batchUntil = this.#host.at.now;
+      this.#begin(follower);
+    }
   }
 
   beginBatches(now: number): void {
     const batched = this.#batched;
-    for (let due = batched.takeDue(now); due; due = batched.takeDue(now)) this.#beginBatch(due);
+    for (let due = batched.takeDue(now); due; due = batched.takeDue(now)) this.#beginLine(due);
   }
 
   /** Whether the claim's round may go to another claim of this peer (rules 8.2, 8.4). */
@@ -215,6 +210,7 @@ export class Claims {
     claim.state = 'following';
     claim.follows = line;
     if (claim.request.patience === 'try') line.tries.add(claim);
+    if (claim.lingerMs === 0) this.#batched.add(claim.batchUntil, claim);
     return line.head;
   }
 
@@ -252,7 +248,9 @@ export class Claims {
     this.#stopWaiting(claim);
     claim.state = 'held';
     this.#queues.rank(claim);
-    openBatch(claim, this.#host.at.now);
+    this.#batches.onGranted(claim);
+    // Only the claims that wait by now share the round. They use its last tokens (rule 5.9).
+    if (round.given === 0 && claim.lingerMs === 0) round.span = batchSize(claim, round.span);
     round.given += 1;
     this.#host.emit({
       type: 'granted',
@@ -263,6 +261,9 @@ export class Claims {
     // The other alternatives end in this step, so that none is granted or makes a try fail.
     for (const other of alternatives) if (!this.held(other)) this.release(other);
     this.#leaders.onOwnRound(round);
+    // The next batch collects its votes while the last claim of this batch holds the lock.
+    const next = followerOf(claim);
+    if (next?.lingerMs === 0 && !hasTokenLeft(claim)) this.#begin(next);
     if (hasRival(claim)) round.isContended = true;
     this.failBlockedTries(claim);
   }
@@ -271,8 +272,9 @@ export class Claims {
   release(id: ClaimId): void {
     const claim = this.#byId.get(id);
     if (claim === undefined || claim.state === 'cached') return;
-    if (claim.state !== 'held' || !this.#canPassOn(claim)) return this.end(claim);
     const next = followerOf(claim);
+    const isBatched = next?.lingerMs === 0;
+    if (claim.state !== 'held' || !(isBatched || this.#canPassOn(claim))) return this.end(claim);
     if (next === undefined) {
       claim.state = 'cached';
       claim.deadline = later(this.#host.at.now, claim.lingerMs);
@@ -282,7 +284,7 @@ export class Claims {
     else this.end(claim, roundOf(claim).span);
   }
 
-  /** Grants `next` on the round of a released claim, without a message (rules 8.2, 8.5). */
+  /** Grants `next` on the round of a released claim, without a message (rules 5.9, 8.2, 8.5). */
   #reuseRound(released: Claim, next: Claim): void {
     const round = roundOf(released);
     this.#remove(released);
@@ -305,7 +307,6 @@ export class Claims {
   }
 
   #stopWaiting(claim: Claim): void {
-    if (claim.state === 'asking') this.#beginBatch(claim.place?.next?.item);
     this.deadlocks.remove(claim);
     claim.follows?.tries.delete(claim);
     for (const { round } of nextInLine(claim)) if (round !== null) this.#rounds.changed.push(round);
@@ -421,10 +422,12 @@ export class Claims {
       const { round: _round, place: _place, follows: _follows, ...data } = claim;
       return { ...shifted(data, at, -1), order: orders.get(claim) ?? 0 };
     });
-    return { claims, isRetired: this.#isRetired, probesPassed: this.deadlocks.snapshot() };
+    const hot = this.#batches.snapshot(at.now);
+    return { claims, hot, isRetired: this.#isRetired, probesPassed: this.deadlocks.snapshot() };
   }
 
-  restore({ claims, isRetired, probesPassed }: ClaimsSnapshot): void {
+  restore({ claims, hot, isRetired, probesPassed }: ClaimsSnapshot): void {
+    this.#batches.restore(hot);
     this.#isRetired = isRetired;
     this.deadlocks.restore(probesPassed);
     for (const data of claims) {
@@ -438,7 +441,6 @@ export class Claims {
       if (state !== 'parked') this.#queues.add(claim);
       const ahead = claim.place?.previous?.item;
       if (state === 'following' && ahead !== undefined) this.#follow(claim, ahead);
-      if (state === 'batched') this.#batched.add(claim.batchUntil, claim);
       if (state === 'deferred') this.#deferred.push(claim);
       if (state === 'cached') this.#cache.add(claim.deadline, claim);
       if (!isWaiting(claim)) this.#queues.rank(claim);

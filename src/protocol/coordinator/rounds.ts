@@ -43,7 +43,7 @@ import {
   renewed,
   type VoterReply,
 } from './round.ts';
-import { spanAfter, takeTicket, ticketPlaceOf } from './tickets.ts';
+import { mayTakeNextStamp, spanAfter, ticketPlaceOf } from './tickets.ts';
 import { Unanswered, type UnansweredSnapshot } from './unanswered.ts';
 import { type SessionId, VoteLeases, type VoteLeasesSnapshot } from './vote-leases.ts';
 
@@ -94,7 +94,7 @@ export class Rounds {
     return roundNumber(++this.#lastNumber);
   }
 
-  /** Rule 5.1. A lock that may be cached gets several tokens (rule 8.1). */
+  /** Rule 5.1. A batch, and a lock that may be cached, get several tokens (rules 5.9, 8.1). */
   begin(claim: Claim, usedSpan: number): Round {
     const { request, number, lingerMs } = claim;
     const { at, clock, groups, options } = this.#host;
@@ -102,8 +102,9 @@ export class Rounds {
     const bare = this.bareQuorum.choose(claim);
     // Each voter gets the rounds in the order of their tickets.
     if (bare === null) this.askAll();
-    const span = lingerMs > 0 ? spanAfter(usedSpan, options) : 1;
-    const ticket = takeTicket(claim, this.#tickets, this.#host);
+    const span = lingerMs > 0 || claim.batchUntil > at.now ? spanAfter(usedSpan, options) : 1;
+    const isNext = span === 1 && mayTakeNextStamp(claim, this.#tickets, this.#host);
+    const ticket = isNext ? clock.tick(at.wall) : clock.takeTicket(at.wall, this.#tickets);
     const round: Round = {
       number,
       claim: request.claim,

@@ -2,7 +2,6 @@
 
 import { stampAt, type TicketPlace, ticketLeadMsMax, ticketSlots } from '../model/clock.ts';
 import { hashOfText } from '../model/hash.ts';
-import type { Stamp } from '../model/ids.ts';
 import type { NodeOptions } from '../model/options.ts';
 import type { Claim } from './claim.ts';
 import type { Host } from './host.ts';
@@ -11,7 +10,7 @@ import type { Host } from './host.ts';
 const spanGrowth = 16;
 const spanMax = 4_096;
 
-/** The number of tokens for a lock that may be cached, if its last round has used up `usedSpan`. */
+/** How many tokens a batch or a cacheable lock gets, if its last round has used up `usedSpan`. */
 export function spanAfter(usedSpan: number, options: NodeOptions): number {
   return Math.max(2, slotsPerVoter(options), Math.min(usedSpan * spanGrowth, spanMax));
 }
@@ -30,16 +29,15 @@ export function ticketPlaceOf(options: NodeOptions): TicketPlace {
  * A claim that begins right after its neighbour on a name takes the next stamp of this peer's
  * share. Then no ticket of another voter comes between the two (rule 5.9).
  */
-export function takeTicket(
+export function mayTakeNextStamp(
   { place }: Claim,
   own: TicketPlace,
   { at, clock, options }: Host,
-): Stamp {
+): boolean {
   const ahead = place?.previous?.item.round;
   const used = (clock.last % ticketSlots) - own.slot + 1;
   const isNext = ahead?.ticket === clock.last && clock.last >= stampAt(at.wall);
-  const fits = used > 0 && used < slotsPerVoter(options);
-  return isNext && fits ? clock.tick(at.wall) : clock.takeTicket(at.wall, own);
+  return isNext && used > 0 && used < slotsPerVoter(options);
 }
 
 function slotsPerVoter({ voters }: NodeOptions): number {

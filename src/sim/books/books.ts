@@ -19,7 +19,7 @@ import { type Claim, CoreView, type LinkView } from './core-view.ts';
 import { type Decided, foresee, noteSupport, noteSupportBefore, roundOf } from './decided.ts';
 import { hear, isUnlinkOf } from './hearing.ts';
 import type { KeptSession } from './kept-entry.ts';
-import { mayLinger, roundAgainOf } from './kept-round.ts';
+import { isPassedOn, mayLinger, roundAgainOf } from './kept-round.ts';
 import { meshFactsOf } from './mesh-facts.ts';
 
 export class Books extends BookTopics implements Observer {
@@ -115,7 +115,7 @@ export class Books extends BookTopics implements Observer {
       case 'release': {
         const claim = core.claims.get(input.claim);
         if (claim === undefined) return;
-        this.#end(claim, mayLinger(claim));
+        this.#end(claim, mayLinger(claim) || isPassedOn(claim, outputs));
         for (const tell of this.released) tell(claim);
         return;
       }

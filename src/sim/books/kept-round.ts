@@ -1,4 +1,4 @@
-/** Recognizes rounds that outlive their claims (rule 8.2). */
+/** Recognizes rounds that outlive their claims (rules 5.9, 8.2). */
 
 import type { Acquire } from '../../protocol/model/input.ts';
 import type { Output } from '../../protocol/model/output.ts';
@@ -7,6 +7,12 @@ import type { Claim, CoreView } from './core-view.ts';
 /** Whether its round may stay when it is released now (rule 8.2). */
 export function mayLinger({ state, asked }: Claim): boolean {
   return state === 'held' && asked.lingerMs > 0 && asked.maxHoldMs === Number.POSITIVE_INFINITY;
+}
+
+/** Whether the step that releases a held claim grants another claim on its round (rule 5.9). */
+export function isPassedOn({ number, state }: Claim, outputs: readonly Output[]): boolean {
+  if (state !== 'held') return false;
+  return outputs.some((output) => output.type === 'granted' && output.round === number);
 }
 
 /**

@@ -15,6 +15,7 @@ export const goalNames = [
   'a claim was given up by its caller',
   'a claim was granted',
   'a claim was granted after it had waited for a holder',
+  'a claim was granted on the round of its batch',
   'a claim was granted on the round that it had followed',
   'a claim was granted to a peer that does not vote',
   'a claim was granted to a peer whose voter was in recovery',
@@ -163,7 +164,9 @@ export class Goals {
     if (asked.patience === 'try') this.#reach('a try was granted');
     if (claim.before !== null) {
       const hasFollowed = claim.askedIn < core.steps;
-      if (hasFollowed) this.#reach('a claim was granted on the round that it had followed');
+      if (hasFollowed && asked.lingerMs === 0) {
+        this.#reach('a claim was granted on the round of its batch');
+      } else if (hasFollowed) this.#reach('a claim was granted on the round that it had followed');
       else this.#reach('a lingering lock was granted again');
     }
     if (asked.resources.length > 1) this.#reach('a claim of several names was granted');

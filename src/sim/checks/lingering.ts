@@ -1,7 +1,8 @@
 /**
  * Checks cached locks (rules 8.1 to 8.6). A cached lock goes to a claim for the same names, with
  * the next token, which a quorum has voted for. It is not reused once it is known to be contended.
- * If it has no holder then, it is released in the same turn.
+ * If it has no holder then, it is released in the same turn. The round of a batch goes from claim
+ * to claim on the same terms (rule 5.9).
  */
 
 import type { ClaimId, RoundNumber } from '../../protocol/model/ids.ts';
@@ -37,7 +38,7 @@ export class Lingering extends Checker {
   #onGranted(claim: Claim): void {
     const { core, number, asked, grant, before } = claim;
     if (before === null || grant === null) return;
-    const to = `${describeClaim(claim)}, from the cache,`;
+    const to = `${describeClaim(claim)}, on a reused round,`;
     if (!isOnSame(asked, before.asked)) {
       this.violate(`${to} uses the round of a different claim: ${describeClaim(before)}`);
     }

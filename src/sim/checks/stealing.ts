@@ -84,9 +84,9 @@ export class Stealing extends Checker {
     const claim = core.byNumber.get(message.round);
     const token = claim?.grant?.token;
     if (claim?.state !== 'held' || token === undefined) return;
-    // Of several tokens, the round may have greater ones (rule 8.1).
-    const isSingle = claim.asked.lingerMs === 0;
-    if (isSingle && message.token > token) this.#revoked.add(claim);
+    // Of several tokens, the round may have greater ones (rules 5.9, 8.1).
+    if (claim.asked.lingerMs > 0 || message.token <= token) return;
+    if (core.votes.registered(message.round, message.token).length === 0) this.#revoked.add(claim);
   }
 
   #onStepped(core: CoreView): void {
