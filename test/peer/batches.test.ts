@@ -34,6 +34,23 @@ test('callers that ask again at once do not keep a hot lock from another peer', 
   expect(tokens).toEqual([...new Set(tokens)].sort((one, other) => one - other));
 });
 
+test.each([4, 9])('no claim passes a claim that is 10 ms older (steps of %i ms)', async (ms) => {
+  const { world, a, b, c } = await hotMesh();
+  const use = () => b.locks.request('x', () => {});
+  await world.run(Promise.all([use(), use()]));
+  const holder = await world.run(c.acquire('x'));
+  const asked: number[] = [];
+  const ask = (peer: Peer, at = world.now) => peer.locks.request('x', () => asked.push(at));
+  const calls = [ask(b), ask(b)];
+  for (let left = 2; left > 0; left -= 1) {
+    await world.advance(ms);
+    calls.push(ask(a));
+  }
+  await world.run(Promise.all([holder.release(), ...calls]));
+  const leads = asked.map((at, index) => at - Math.min(...asked.slice(index)));
+  expect(Math.max(...leads)).toBeLessThanOrEqual(10);
+});
+
 test('a batch needs no network for its hand-overs, but ends with its tokens', async () => {
   const { world, a } = await hotMesh();
   const calls = Array.from({ length: 11 }, () => a.acquire('x'));

@@ -144,8 +144,8 @@ export interface Lock extends AsyncDisposable {
   downgrade(): Promise<void>;
   /**
    * Releases the lock. Takes effect at once: `held` is false when the call returns. Does nothing if
-   * the lock was released before, or is lost. A lock with `linger` stays cached in this peer. So
-   * call `peer.close()` before `process.exit()`.
+   * the lock was released before, or is lost. The lock may stay in this peer: cached by `linger`,
+   * or granted to another caller. In these cases, call `peer.close()` before `process.exit()`.
    *
    * @returns a promise that resolves once the release has been sent to the other peers. Then the
    * process may exit. It never rejects

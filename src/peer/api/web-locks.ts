@@ -36,7 +36,7 @@ export interface LockInfo {
   name: string;
   /**
    * The fencing token; absent for a waiting claim. If another peer holds the lock with `linger`, or
-   * passes a hot lock among its callers: the greatest token that it may be granted with.
+   * got it for a batch of its callers: the greatest token that it may be granted with.
    */
   token?: number;
 }

@@ -10,12 +10,16 @@ import { type Claim, followerOf, isWaiting } from './claim.ts';
 import type { Host } from './host.ts';
 import type { Quorum } from './quorum.ts';
 
-/** How long a lock stays hot, and how long a batch lasts. */
-const batchMs = 10;
+/** How long a lock stays hot. */
+const hotMs = 10;
+
+/** A claim may begin this late, and a batch may then pass it. The order is off by twice this. */
+const batchMs = 5;
 
 /** A claim with a shorter timeout might fail before the voters have named the holder. */
 const timeoutMsMin = 1_000;
 
+/** How many hot locks a peer remembers. A forgotten lock only opens no batch. */
 const hotMax = 256;
 
 export type BatchesSnapshot = readonly (readonly [name: string, hotForMs: number])[];
@@ -35,24 +39,28 @@ export class Batches {
   onGranted({ place }: Claim): void {
     if (!place?.isExclusive || place.next === null) return;
     this.#hotUntil.delete(place.name);
-    this.#hotUntil.set(place.name, later(this.#host.at.now, batchMs));
+    this.#hotUntil.set(place.name, later(this.#host.at.now, hotMs));
     this.#hotUntil.keepNewest(hotMax);
   }
 
-  /**
-   * Lets a new claim join the batch of the claim ahead, or open a batch.
-   *
-   * @returns whether the claim has joined
-   */
-  join(claim: Claim, ahead: Claim | undefined): boolean {
+  /** Opens a batch for a claim that is about to begin, if its lock is hot. */
+  open(claim: Claim): void {
     const { now } = this.#host.at;
-    const isOpen = ahead !== undefined && isWaiting(ahead) && ahead.batchUntil > now;
-    const isHot = isOpen || (this.#hotUntil.get(claim.place?.name ?? '') ?? now) > now;
-    if (!isHot || !isPlain(claim) || !this.#quorum.isComplete) return false;
-    // If one vote decides, spare tokens would move the clock ahead of the wall clock (rule 5.1).
-    if (this.#host.options.replicas === 1) return false;
-    claim.batchUntil = isOpen ? ahead.batchUntil : later(now, batchMs);
-    return isOpen;
+    const isHot = (this.#hotUntil.get(claim.place?.name ?? '') ?? now) > now;
+    if (isHot && this.#allows(claim)) claim.batchUntil = later(now, batchMs);
+  }
+
+  /** @returns whether the claim has joined a batch in which the claim ahead waits */
+  join(claim: Claim, ahead: Claim): boolean {
+    const isOpen = isWaiting(ahead) && ahead.batchUntil > this.#host.at.now;
+    if (!isOpen || !this.#allows(claim)) return false;
+    claim.batchUntil = ahead.batchUntil;
+    return true;
+  }
+
+  #allows(claim: Claim): boolean {
+    // If one vote decides, spare tokens would move the clock ahead of the wall clock.
+    return this.#host.options.replicas > 1 && this.#quorum.isComplete && isPlain(claim);
   }
 
   snapshot(now: TimeMs): BatchesSnapshot {
@@ -70,6 +78,11 @@ function isPlain({ holding, lingerMs, request, resources }: Claim): boolean {
   if (patience !== 'wait' || value !== null || maxHoldMs !== Infinity) return false;
   if (lingerMs > 0 || holding.length > 0 || alternatives?.length) return false;
   return timeoutMs >= timeoutMsMin && resources.every(isExclusive);
+}
+
+/** Whether a claim follows in a batch. All other followers may be cached (rule 8.5). */
+export function isBatched({ lingerMs, state }: Claim): boolean {
+  return state === 'following' && lingerMs === 0;
 }
 
 /** How many claims share the round of `head`: itself and its followers, but at most `max`. */

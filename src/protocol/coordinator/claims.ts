@@ -11,7 +11,7 @@ import type { Acquire } from '../model/input.ts';
 import type { Now } from '../model/now.ts';
 import type { Failure, Lost } from '../model/output.ts';
 import { isExclusive } from '../model/resources.ts';
-import { Batches, type BatchesSnapshot, batchSize } from './batches.ts';
+import { Batches, type BatchesSnapshot, batchSize, isBatched } from './batches.ts';
 import {
   type Claim,
   type ClaimData,
@@ -61,7 +61,7 @@ export class Claims {
   /** These deadlines leave out the pauses of this process (rule 5.7). */
   readonly #tryTimeouts = new Deadlines<Claim>(isWaiting);
   readonly #cache = new Deadlines<Claim>(({ state }) => state === 'cached');
-  readonly #batched = new Deadlines<Claim>(({ state }) => state === 'following');
+  readonly #batched = new Deadlines<Claim>(isBatched);
   #deferred: Claim[] = [];
   /** A closing peer caches no lock (rule 8.4). */
   #isRetired = false;
@@ -169,8 +169,7 @@ export class Claims {
     this.#queues.add(claim);
     // A claim that holds other locks needs a round, or no voter could see a deadlock (rule 9.1).
     const ahead = claim.holding.length === 0 ? equalAhead(claim) : undefined;
-    const isBatched = this.#batches.join(claim, ahead);
-    if (ahead !== undefined && (isBatched || (claim.lingerMs > 0 && this.#canPassOn(ahead)))) {
+    if (ahead !== undefined && this.#joins(claim, ahead)) {
       const head = this.#follow(claim, ahead);
       this.#reportContended(head);
       return this.failBlockedTries(head);
@@ -180,9 +179,15 @@ export class Claims {
       this.#beginLine(place.previous?.item);
     }
     for (const holder of holdersAgainst(claim)) this.contend(holder);
+    this.#batches.open(claim);
     if (claim.request.patience !== 'steal') return this.#begin(claim, usedSpan);
     claim.state = 'deferred';
     this.#deferred.push(claim);
+  }
+
+  /** Whether a new claim follows the claim ahead (rules 5.9, 8.5). */
+  #joins(claim: Claim, ahead: Claim): boolean {
+    return claim.lingerMs > 0 ? this.#canPassOn(ahead) : this.#batches.join(claim, ahead);
   }
 
   /** Gives a round to each follower in the line of `member`. */
@@ -210,7 +215,7 @@ export class Claims {
     claim.state = 'following';
     claim.follows = line;
     if (claim.request.patience === 'try') line.tries.add(claim);
-    if (claim.lingerMs === 0) this.#batched.add(claim.batchUntil, claim);
+    if (isBatched(claim)) this.#batched.add(claim.batchUntil, claim);
     return line.head;
   }
 
@@ -249,7 +254,7 @@ export class Claims {
     claim.state = 'held';
     this.#queues.rank(claim);
     this.#batches.onGranted(claim);
-    // Only the claims that wait by now share the round. They use its last tokens (rule 5.9).
+    // A batch keeps one token for each claim that waits by now: the last ones (rule 5.9).
     if (round.given === 0 && claim.lingerMs === 0) round.span = batchSize(claim, round.span);
     round.given += 1;
     this.#host.emit({
@@ -263,7 +268,7 @@ export class Claims {
     this.#leaders.onOwnRound(round);
     // The next batch collects its votes while the last claim of this batch holds the lock.
     const next = followerOf(claim);
-    if (next?.lingerMs === 0 && !hasTokenLeft(claim)) this.#begin(next);
+    if (next && isBatched(next) && !hasTokenLeft(claim)) this.#begin(next);
     if (hasRival(claim)) round.isContended = true;
     this.failBlockedTries(claim);
   }
@@ -273,8 +278,8 @@ export class Claims {
     const claim = this.#byId.get(id);
     if (claim === undefined || claim.state === 'cached') return;
     const next = followerOf(claim);
-    const isBatched = next?.lingerMs === 0;
-    if (claim.state !== 'held' || !(isBatched || this.#canPassOn(claim))) return this.end(claim);
+    const passesOn = (next && isBatched(next)) || this.#canPassOn(claim);
+    if (claim.state !== 'held' || !passesOn) return this.end(claim);
     if (next === undefined) {
       claim.state = 'cached';
       claim.deadline = later(this.#host.at.now, claim.lingerMs);

@@ -27,7 +27,7 @@ export function ticketPlaceOf(options: NodeOptions): TicketPlace {
 
 /**
  * A claim that begins right after its neighbour on a name takes the next stamp of this peer's
- * share. Then no ticket of another voter comes between the two (rule 5.9).
+ * share. Then no ticket of another voter comes between the two (rule 5.1).
  */
 export function mayTakeNextStamp(
   { place }: Claim,
