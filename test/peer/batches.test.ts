@@ -1,15 +1,30 @@
 /** Callers of one peer that share a round on a hot lock (rule 5.9). */
 
 import { expect, test } from 'vitest';
+import type { AcquireOptions } from '../../src/peer/api/lock.ts';
 import type { Peer } from '../../src/peer/api/peer.ts';
-import { isSettled, meshOfThree } from '../harness/world.ts';
+import { framesFrom, isSettled, meshOf, meshOfThree, type World } from '../harness/world.ts';
 
-/** A mesh in which x is hot at a. The clock stands, so x stays hot. */
+/** Makes x hot at a peer. It stays hot until the test lets time pass. */
+async function heat(world: World, peer: Peer) {
+  const use = () => peer.locks.request('x', () => {});
+  await world.run(Promise.all([use(), use()]));
+}
+
+/** A mesh in which x is hot at a. */
 async function hotMesh() {
   const mesh = await meshOfThree({ allowSteal: true });
-  const use = () => mesh.a.locks.request('x', () => {});
-  await mesh.world.run(Promise.all([use(), use()]));
+  await heat(mesh.world, mesh.a);
   return mesh;
+}
+
+/** How many tokens a new claim on x reserves; 0 if the claim sends no PREPARE. */
+async function tokensReserved(world: World, peer: Peer, options: AcquireOptions = {}) {
+  const frames = framesFrom(world, peer.id);
+  void peer.acquire('x', options);
+  await world.settle();
+  const prepare = frames.flatMap(({ messages }) => messages).find((it) => it.type === 'prepare');
+  return prepare === undefined ? 0 : prepare.token - prepare.ticket + 1;
 }
 
 /** Takes x so many times, and notes each grant. */
@@ -36,8 +51,7 @@ test('callers that ask again at once do not keep a hot lock from another peer', 
 
 test.each([4, 9])('no claim passes a claim that is 10 ms older (steps of %i ms)', async (ms) => {
   const { world, a, b, c } = await hotMesh();
-  const use = () => b.locks.request('x', () => {});
-  await world.run(Promise.all([use(), use()]));
+  await heat(world, b);
   const holder = await world.run(c.acquire('x'));
   const asked: number[] = [];
   const ask = (peer: Peer, at = world.now) => peer.locks.request('x', () => asked.push(at));
@@ -87,4 +101,30 @@ test('other peers see the exact token of a hot lock that no batch shares', async
   const { token } = await world.run(a.acquire('x'));
   const { held } = await world.run(b.query({ scope: 'mesh' }));
   expect(held).toMatchObject([{ clientId: 'a', token }]);
+});
+
+test.each([{ mode: 'shared' }, { maxHold: 500 }, { timeout: 500 }] as const)(
+  'a claim with %o opens no batch',
+  async (options) => {
+    const { world, a } = await hotMesh();
+    expect(await tokensReserved(world, a, options)).toBe(1);
+  },
+);
+
+test('no batch opens while a voter is missing', async () => {
+  const { world, a, c } = await hotMesh();
+  await world.run(c.close());
+  expect(await tokensReserved(world, a)).toBe(1);
+});
+
+test('no batch opens if one vote decides', async () => {
+  const { world, m } = await meshOf(['a', 'm']);
+  await heat(world, m);
+  expect(await tokensReserved(world, m)).toBe(1);
+});
+
+test('a claim behind the last holder of a batch opens the next batch at once', async () => {
+  const { world, a } = await hotMesh();
+  await world.run(a.acquire('x'));
+  expect(await tokensReserved(world, a)).toBe(10);
 });
