@@ -13,13 +13,13 @@ import type { Quorum } from './quorum.ts';
 /** How long a lock stays hot. */
 const hotMs = 10;
 
-/** A claim may begin this late, and a batch may then pass it. The order is off by twice this. */
+/** How long a batch lasts. The order across peers can be off by twice this time. */
 const batchMs = 5;
 
 /** A claim with a shorter timeout might fail before the voters have named the holder. */
 const timeoutMsMin = 1_000;
 
-/** How many hot locks a peer remembers. A forgotten lock only opens no batch. */
+/** How many hot locks a peer remembers. On other locks, it opens no batch. */
 const hotMax = 256;
 
 export type BatchesSnapshot = readonly (readonly [name: string, hotForMs: number])[];
