@@ -9,6 +9,7 @@ import {
   type NodeOptions,
   type NodeSnapshot,
   type Output,
+  protocolVersions,
   type Time,
   type TimeMs,
   timeMs,
@@ -82,7 +83,9 @@ export class Cores {
     const { id: peer, incarnation } = options;
     const process = this.#processes.numberOf(JSON.stringify(options), () => ({
       options,
-      up: this.event({ input: { type: 'link-up', peer, incarnation } }),
+      up: this.event({
+        input: { type: 'link-up', peer, incarnation, version: protocolVersions.max },
+      }),
       down: this.event({ input: { type: 'link-down', peer } }),
     }));
     const time = { now, wall: wallMs(wall) };

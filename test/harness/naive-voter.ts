@@ -79,7 +79,7 @@ export class NaiveVoter {
     entry.committed = true;
     if (!this.#ranked.includes(entry)) this.#rank(entry);
     for (const other of this.#aheadOf(entry)) {
-      if (!other.committed && other.patience !== 'steal') other.inquired = true;
+      if (!other.committed) other.inquired = true;
     }
     this.#settle();
   }
@@ -99,9 +99,9 @@ export class NaiveVoter {
     for (const { untold } of this.#endings) untold.delete(entry);
   }
 
-  /** Rules 4.2 and 4.7. */
+  /** Rules 4.2, 4.7 and 4.10. */
   answerTo(entry: NaiveEntry): NaiveAnswer {
-    const ahead = this.#aheadOf(entry);
+    const ahead = this.#aheadOf(entry).filter((other) => !(entry.committed && other.committed));
     if (!this.#ranked.includes(entry) || ahead.length > this.lookAhead) return { type: 'queued' };
     const held = ahead.filter(({ committed }) => committed).map(({ token }) => token);
     const endings = this.#endings.filter(({ resources }) => bounds(resources, entry.resources));

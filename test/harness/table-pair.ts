@@ -21,6 +21,7 @@ import type { EndedFloors } from '../../src/protocol/voter/ended-floors.ts';
 import { Entry } from '../../src/protocol/voter/entry.ts';
 import { Notices } from '../../src/protocol/voter/notices.ts';
 import { QueueTable } from '../../src/protocol/voter/queue-table.ts';
+import { Sessions } from '../../src/protocol/voter/sessions.ts';
 import { nodeOptions } from './node-options.ts';
 
 const names = ['v', 'w', 'x', 'y', 'z'];
@@ -184,7 +185,9 @@ export class TablePair {
     const inquired: unknown[] = [];
     const post = (to: unknown): number => inquired.push(to);
     const answers = new Answers(nodeOptions(), this.table, { post, drop: () => [] });
-    new Notices(post, answers).inquireAhead(entry);
+    const sessions = new Sessions(nodeOptions());
+    for (const other of this.ranked) sessions.open(other, timeMs(Infinity));
+    new Notices(post, answers, sessions).inquireAhead(entry);
     expect(inquired).toEqual(inverted);
     for (const other of inverted) this.asked.add(other);
     this.waiting.push(entry);

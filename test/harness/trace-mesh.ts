@@ -16,6 +16,7 @@ import {
   type Output,
   type PeerId,
   peerId,
+  protocolVersions,
   type Stamp,
   stamp,
   type Time,
@@ -29,6 +30,8 @@ const epochMs = 1_704_067_200_000;
 
 export interface Member {
   readonly id: PeerId;
+  /** The highest version of the wire that it offers. */
+  readonly version: number;
   options: NodeOptions;
   node: Node;
   /** The mark in its state file; `null` without one. */
@@ -101,7 +104,8 @@ export class TraceMesh {
       const node = new Node(options, time);
       const clocks = { monotonicMs: 0, wallMs: 0 };
       const mark = options.durableMark;
-      this.#members.set(id, { id, options, node, mark, ...clocks, state: 'running' });
+      const version = count(`${id}.version`, protocolVersions.max);
+      this.#members.set(id, { id, version, options, node, mark, ...clocks, state: 'running' });
     }
   }
 
@@ -224,8 +228,9 @@ export class TraceMesh {
     this.#pipes.set(`${a.id} ${b.id}`, { from: a, to: b, frames: [], held: false });
     this.#pipes.set(`${b.id} ${a.id}`, { from: b, to: a, frames: [], held: false });
     const [ofA, ofB] = [a.options.incarnation, b.options.incarnation];
-    this.step(a, { type: 'link-up', peer: b.id, incarnation: ofB });
-    this.step(b, { type: 'link-up', peer: a.id, incarnation: ofA });
+    const version = Math.min(a.version, b.version);
+    this.step(a, { type: 'link-up', peer: b.id, incarnation: ofB, version });
+    this.step(b, { type: 'link-up', peer: a.id, incarnation: ofA, version });
   }
 
   /** The process dies; the others see their links go. */

@@ -3,7 +3,7 @@
  * conversation can be read as a story. The text is input and expectation at once: below `----`
  * stands what the commands above it brought about.
  *
- *     mesh a b c [quorum=2 lease=10000 members=d,e durable lookAhead=8 …] [apart]
+ *     mesh a b c [quorum=2 lease=10000 members=d,e durable lookAhead=8 c.version=2 …] [apart]
  *     a acquire x y:shared [try|steal] [timeout=500]
  *         [maxHold=500] [linger=500] [value=here] [holding=1,2 [guess]] [anyOf=1,2]
  *         answers with the claim's number

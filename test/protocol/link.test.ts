@@ -5,6 +5,7 @@ import {
   type Frame,
   generation,
   incarnation,
+  leaseTimeMs,
   type Message,
   peerId,
   roundNumber,
@@ -54,6 +55,27 @@ test('a RELEASE takes the place of the COMMIT that has not left yet', () => {
 
 test('a RELEASE comes after what was prepared again meanwhile: else that would live on', () => {
   expect(left(commit, prepare, release)).toEqual([commit, prepare, release]);
+});
+
+test('no echo overtakes an INQUIRE, not even on a full link', () => {
+  const link = newLink();
+  const hear = (at: number): void =>
+    link.receive({ ...frameOf(newLink()), stamp: leaseTimeMs(at) }, 0);
+  const inquire: Message = { type: 'inquire', round, generation: generation(1) };
+  hear(10);
+  link.queue(inquire);
+  hear(20);
+  for (const message of [...prepares(100), inquire]) link.queue(message);
+  hear(30);
+  link.isFull = true;
+  expect(frameOf(link)).toMatchObject({ echo: 10, messages: [] });
+  link.isFull = false;
+  const frames = [frameOf(link), frameOf(link), frameOf(link)];
+  expect(frames.map(({ echo, messages }) => [echo, messages.includes(inquire)])).toEqual([
+    [10, true],
+    [20, true],
+    [30, false],
+  ]);
 });
 
 test('a newer VOTE takes the place of an older one of the same generation', () => {

@@ -253,8 +253,8 @@ describe('Node', () => {
     const { node, hear } = meshOfThree();
     node.step({ ...acquire(1, 'x'), timeoutMs: 100 }, at(10));
     node.step({ type: 'flush' }, at(10));
-    expect(types(node.step(acquire(2, 'y'), at(400)))).not.toContain('failed');
-    expect(types(hear('b', [voteFor(node)], 400))).toContain('granted');
+    expect(types(node.step(acquire(2, 'y'), at(300)))).not.toContain('failed');
+    expect(types(hear('b', [voteFor(node)], 300))).toContain('granted');
   });
 });
 

@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { CastVote } from '../../src/protocol/coordinator/round.ts';
-import { countMs, type SessionId, VoteLeases } from '../../src/protocol/coordinator/vote-leases.ts';
+import { type SessionId, VoteLeases } from '../../src/protocol/coordinator/vote-leases.ts';
 import {
   generation,
   incarnation,
@@ -12,6 +12,7 @@ import {
   stamp,
 } from '../../src/protocol/model/ids.ts';
 import { leadSlackMs } from '../../src/protocol/model/lease-clock.ts';
+import { countMs, freshMs, staleMs } from '../../src/protocol/model/lease-times.ts';
 import { nodeOptions } from '../harness/node-options.ts';
 
 const options = nodeOptions({ leaseMs: 10_000 });
@@ -35,6 +36,26 @@ describe('countMs()', () => {
       expect(ms).toBeLessThanOrEqual(leaseMs * 0.99 - leadSlackMs);
       expect(ms).toBeGreaterThan(leaseMs / 2);
     }
+  });
+});
+
+describe('staleMs()', () => {
+  test('outlasts a fresh vote on the slowest clock, after a suspension that went unnoticed', () => {
+    const anyLease = fc.record({
+      leaseMs: fc.integer({ min: 100, max: 3_600_000 }),
+      maxClockDrift: fc.double({ min: 0, max: 0.2, noNaN: true }),
+    });
+    fc.assert(
+      fc.property(anyLease, (lease) => {
+        const slowestMs = (staleMs(lease) - 1) * (1 - lease.maxClockDrift) - leadSlackMs;
+        expect(slowestMs).toBeGreaterThanOrEqual(freshMs(lease));
+      }),
+    );
+  });
+
+  test.each([1_000, 10_000, 60_000])('ends well before a new grant does: lease %d', (leaseMs) => {
+    const lease = { leaseMs, maxClockDrift: 0.01 };
+    expect(countMs(lease) - freshMs(lease) - staleMs(lease)).toBeGreaterThan(0.15 * leaseMs);
   });
 });
 
@@ -82,12 +103,15 @@ describe('VoteLeases', () => {
     expect(leases.limitOf(b, voteOf(first))).toBeLessThanOrEqual(late);
   });
 
-  test('says when votes count again that had stopped', () => {
+  test('says when stale votes are fresh again', () => {
     const leases = new VoteLeases(options);
     leases.enter(b, session(1, 1), at(0));
     expect(leases.renew(b, at(1_000), at(1_000))).toBe(true);
     expect(leases.renew(b, at(2_000), at(2_000))).toBe(false);
-    expect(leases.renew(b, at(15_000), at(15_000))).toBe(true);
+    const staleAt = at(2_000 + freshMs(options));
+    expect(leases.isFresh(b, session(1, 1), staleAt - 1)).toBe(true);
+    expect(leases.isFresh(b, session(1, 1), staleAt)).toBe(false);
+    expect(leases.renew(b, staleAt, staleAt)).toBe(true);
   });
 
   test('is the same after a snapshot, at another time', () => {

@@ -175,9 +175,12 @@ class Pair {
    * A vote names those ahead, in any order, since those that do not conflict have none; and besides
    * only whose owners have said that they ended.
    */
-  #checkWaits({ after }: Vote, answer: NaiveVote): void {
+  #checkWaits({ after }: Vote, answer: NaiveVote, { committed }: NaiveEntry): void {
     if (answer.after.length === 0) assert.deepEqual(after, []);
-    assert.deepEqual(after.filter((id) => !this.#heard.has(id)).sort(), [...answer.after].sort());
+    // A holder's vote may still name the holders that it passes (rule 4.10).
+    const passed = this.naive.entries.filter((other) => committed && other.committed);
+    const open = after.filter((id) => !this.#heard.has(id) && !passed.some((it) => it.id === id));
+    assert.deepEqual(open.sort(), [...answer.after].sort());
   }
 
   /** Whether the owners know what they should; plainly asserted, since it is asked so often. */
@@ -188,8 +191,12 @@ class Pair {
       const said = this.said.get(entry.id);
       assert.equal(said?.type, answer.type);
       if (said?.type !== 'vote' || answer.type !== 'vote') continue;
+      // An inquired round gets no further vote (rule 4.11).
+      if (entry.inquired && !entry.committed) continue;
       assert.equal(said.token, entry.token);
-      this.#checkWaits(said, answer);
+      this.#checkWaits(said, answer, entry);
+      // A holder has its token.
+      if (entry.committed) continue;
       // What it need not have been told, it reckons itself: the tokens of those that it waited for.
       const heard = said.after.map((id) => this.#heard.get(id) ?? 0);
       assert.ok(Math.max(said.floor, ...heard) >= answer.floorEnded);

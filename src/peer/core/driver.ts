@@ -225,10 +225,10 @@ export class Driver implements WatchedCore {
   #linksEvents(): LinksEvents {
     const { journal, log, warner } = this.#context;
     return {
-      onUp: (peer, of) =>
+      onUp: (peer, of, version) =>
         this.#guard(() => {
           log.write('debug', 'Linked', { other: peer });
-          this.tell({ type: 'link-up', peer, incarnation: of });
+          this.tell({ type: 'link-up', peer, incarnation: of, version });
         }),
       onDown: (peer, reason) =>
         this.#guard(() => {

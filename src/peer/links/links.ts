@@ -49,8 +49,8 @@ export interface LinksOptions extends RemotesOptions {
  * `status`, or after the call of `close`. For each peer, `onUp` alternates with `onDown` or `drop`.
  */
 export interface LinksEvents {
-  /** A link is open, and both ends are authenticated. */
-  onUp(peer: PeerId, incarnation: Incarnation): void;
+  /** A link is open, and both ends are authenticated. They speak this version of the wire. */
+  onUp(peer: PeerId, incarnation: Incarnation, version: number): void;
   /** The link broke or was replaced. Not called for `drop` or `refuse`. */
   onDown(peer: PeerId, reason: string): void;
   /** The bytes are valid only during the call. */
@@ -295,7 +295,7 @@ export class Links {
       this.#events.onDown(peer.id, reason);
     }
     // The driver may have called `close` within `onDown`.
-    if (this.#isUp(remote, connection)) this.#events.onUp(peer.id, peer.incarnation);
+    if (this.#isUp(remote, connection)) this.#events.onUp(peer.id, peer.incarnation, peer.version);
     this.#events.onScheduled();
   }
 

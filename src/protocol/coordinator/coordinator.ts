@@ -132,7 +132,7 @@ export class Coordinator {
   /** Rules 5.2 and 5.3. */
   #decide(round: Round): void {
     if (round.phase.state !== 'undecided') return;
-    const result = tally(round, this.#host.options.quorum, this.#counts);
+    const result = tally(round, this.#host.options.quorum, this.#isFresh);
     if (result === 'short') return;
     const claim = this.claims.of(round);
     if (hasWaiterAhead(claim)) return;
@@ -141,8 +141,8 @@ export class Coordinator {
     this.claims.grant(claim);
   }
 
-  readonly #counts = (index: number, vote: CastVote): boolean =>
-    this.rounds.leases.limitOf(index, vote) > this.#host.at.lease;
+  readonly #isFresh = (index: number, vote: CastVote): boolean =>
+    this.rounds.leases.isFresh(index, vote, this.#host.at.lease);
 
   /** A loss is final (rule 6.6). */
   #lose(round: Round): void {

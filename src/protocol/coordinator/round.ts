@@ -133,11 +133,11 @@ export function renewed(vote: CastVote, before: CastVote | null): CastVote {
   return { incarnation, session, generation, token, pending, floor };
 }
 
-/** Counts the effective votes in each group. `counts` rejects expired votes (rules 5.2, 5.3). */
+/** Counts the effective, fresh votes in each group (rules 5.2, 5.3, 5.10). */
 export function tally(
   round: Round,
   quorum: number,
-  counts: (index: number, vote: CastVote) => boolean,
+  isFresh: (index: number, vote: CastVote) => boolean,
 ): 'short' | 'token-too-low' | 'granted' {
   const first = firstToken(round);
   let isGranted = true;
@@ -147,7 +147,7 @@ export function tally(
     for (const index of indexes) {
       const vote = round.replies[index]?.vote ?? null;
       if (vote === null || !isUnconditional(vote) || vote.token !== round.token) continue;
-      if (!counts(index, vote)) continue;
+      if (!isFresh(index, vote)) continue;
       effective += 1;
       if (vote.floor < first) above += 1;
     }

@@ -338,14 +338,12 @@ export class Rounds {
     this.prepare(round);
   }
 
-  /** In a new session, a voter has forgotten its votes and their generations (rules 6.5, 7.2). */
+  /** In a new session, a voter has forgotten the generations of its votes (rules 6.5, 7.2). */
   onSession(index: number, session: SessionId): void {
     if (!this.leases.enter(index, session, this.#host.at.lease)) return;
     for (const round of this.#byNumber.values()) {
       const reply = round.replies[index];
-      if (reply === undefined) continue;
-      reply.yielded = generation(0);
-      if (!isCommitted(round)) this.endings.setVote(round, reply, null);
+      if (reply !== undefined) reply.yielded = generation(0);
     }
   }
 
@@ -366,13 +364,15 @@ export class Rounds {
     for (const round of rounds) if (!isCommitted(round)) this.#prepareAt(round, index);
   }
 
-  /** The voter's answers no longer count for rule 5.6. Its votes count until their limit. */
+  /** The voter's answers end with the link. Only held rounds keep its votes (rules 5.6, 5.10). */
   onUnlinked(index: number): void {
     for (const round of this.#byNumber.values()) {
       const reply = round.replies[index];
       if (!reply?.current) continue;
       reply.current = false;
-      if (!isCommitted(round)) this.#countAnswers(round);
+      if (isCommitted(round)) continue;
+      this.endings.setVote(round, reply, null);
+      this.#countAnswers(round);
     }
   }
 

@@ -4,7 +4,7 @@
  */
 
 import type { Incarnation, SessionNumber } from '../model/ids.ts';
-import { leadSlackMs } from '../model/lease-clock.ts';
+import { countMs, freshMs } from '../model/lease-times.ts';
 import type { NodeOptions } from '../model/options.ts';
 import { isUnconditional, type Round } from './round.ts';
 
@@ -21,12 +21,11 @@ export interface SessionLease extends SessionId {
 /** By the index of the voter: its current session, then earlier ones that may still count. */
 export type VoteLeasesSnapshot = readonly (readonly SessionLease[])[];
 
-/** How late a timer on a busy machine is expected to fire. */
-const timerSlackMsMax = 50;
-
 export class VoteLeases {
   readonly #options: NodeOptions;
   readonly #countMs: number;
+  /** A vote is fresh while it counts for longer than this (rule 5.10). */
+  readonly #reserveMs: number;
   #sessions: SessionLease[][];
   /** Reused, because each read of `lock.held` sorts limits. */
   readonly #limits: number[] = [];
@@ -34,6 +33,7 @@ export class VoteLeases {
   constructor(options: NodeOptions) {
     this.#options = options;
     this.#countMs = countMs(options);
+    this.#reserveMs = this.#countMs - freshMs(options);
     this.#sessions = options.voters.map(() => []);
   }
 
@@ -52,14 +52,19 @@ export class VoteLeases {
     return true;
   }
 
-  /** @returns whether the echo makes expired votes count again */
+  /** @returns whether the echo makes stale votes fresh again */
   renew(index: number, echo: number, now: number): boolean {
     const current = this.currentOf(index);
     const limit = echo + this.#countMs;
     if (current === undefined || echo === 0 || limit <= current.limit) return false;
-    const isRevived = current.limit <= now && limit > now;
+    const isRevived = current.limit <= now + this.#reserveMs && limit > now + this.#reserveMs;
     current.limit = limit;
     return isRevived;
+  }
+
+  /** Whether a vote may grant a round now (rule 5.10). */
+  isFresh(index: number, vote: SessionId, now: number): boolean {
+    return this.limitOf(index, vote) > now + this.#reserveMs;
   }
 
   limitOf(index: number, vote: SessionId): number {
@@ -97,15 +102,6 @@ export class VoteLeases {
   restore(snapshot: VoteLeasesSnapshot, now: number): void {
     this.#sessions = shifted(snapshot, now);
   }
-}
-
-/**
- * How long a vote counts after the echoed stamp: one lease, less the drift of two clocks, an
- * unnoticed suspension, and the delay of the timer that reports the loss (rule 6.4).
- */
-export function countMs({ leaseMs, maxClockDrift }: NodeOptions): number {
-  const timerSlackMs = Math.min(timerSlackMsMax, leaseMs / 20);
-  return Math.floor(leaseMs * (1 - maxClockDrift) - leadSlackMs - timerSlackMs);
 }
 
 /** One step of an insertion sort, among the first `count` limits. */

@@ -42,6 +42,8 @@ export class LinkState {
   sequenceSent = 0;
   sequenceReceived = 0;
   stampReceived: LeaseTimeMs = leaseTimeMs(0);
+  /** For each INQUIRE in the outbox, the newest stamp that had arrived before it (rule 4.11). */
+  echoLimits: LeaseTimeMs[] = [];
   echoSent = 0;
   echoReceived = 0;
   sentAt: number;
@@ -94,6 +96,7 @@ export class Link extends LinkState {
     if (message.type === 'commit') this.#commits.set(message.round, this.#left + this.unsentCount);
     // A RELEASE must not pass a PREPARE of its round (rule 8.6).
     if (message.type === 'prepare') this.#commits.delete(message.round);
+    if (message.type === 'inquire') this.echoLimits.push(this.stampReceived);
     if (message.type === 'contended' || message.type === 'revoke') this.isUrgent = true;
     if (message.type === 'release') at = (this.#commits.get(message.round) ?? -1) - this.#left;
     if (message.type === 'vote') at = this.#olderVoteAt(message);
@@ -121,11 +124,15 @@ export class Link extends LinkState {
 
   /** The next frame. It has no messages if the connection is full, and still renews the leases. */
   takeFrame(clock: Stamp, { now, lease }: Now): Frame {
-    const echo = this.stampReceived;
+    // A later echo would keep a vote fresh that the voter has asked back (rule 4.11).
+    const echo = this.echoLimits[0] ?? this.stampReceived;
     this.sentAt = now;
     this.echoSent = echo;
     const stamp = leaseTimeMs(Math.max(1, lease));
     const messages = this.isFull ? [] : this.#takeMessages();
+    if (this.echoLimits.length > 0) {
+      this.echoLimits.splice(0, messages.filter(({ type }) => type === 'inquire').length);
+    }
     return { sequence: ++this.sequenceSent, stamp, echo, clock, messages };
   }
 
@@ -144,15 +151,16 @@ export class Link extends LinkState {
   }
 
   snapshot({ now, listened }: Now): LinkSnapshot {
-    const outbox = [...this.#outbox];
-    return { ...this, outbox, sentAt: this.sentAt - now, freshAt: this.freshAt - listened };
+    const lists = { outbox: [...this.#outbox], echoLimits: [...this.echoLimits] };
+    return { ...this, ...lists, sentAt: this.sentAt - now, freshAt: this.freshAt - listened };
   }
 
   static restore({ outbox, ...state }: LinkSnapshot, at: Now): Link {
-    const link = Object.assign(new Link(state.peer, state.incarnation, at), state);
+    const link = new Link(state.peer, state.incarnation, at);
+    for (const message of outbox) link.queue(message);
+    Object.assign(link, state, { echoLimits: [...state.echoLimits] });
     link.sentAt += at.now;
     link.freshAt += at.listened;
-    for (const message of outbox) link.queue(message);
     return link;
   }
 }

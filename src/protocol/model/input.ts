@@ -79,6 +79,8 @@ export interface LinkUp {
   readonly type: 'link-up';
   readonly peer: PeerId;
   readonly incarnation: Incarnation;
+  /** The version of the wire that both ends speak on this link; 2 by default (rule 4.11). */
+  readonly version?: number;
 }
 
 /** A link has closed. Its frames in transit are lost. */

@@ -1,5 +1,6 @@
 /** Answers each entry with VOTE, QUEUED or REFUSE, and again when that changes (rule 4.2). */
 
+import { Deadlines } from '../collections/deadlines.ts';
 import { greater, noStamp } from '../model/clock.ts';
 import type { Stamp, TimeMs } from '../model/ids.ts';
 import type { Holder } from '../model/message.ts';
@@ -15,7 +16,16 @@ import {
   rankedAhead,
 } from './conflicts.ts';
 import { DurableMark } from './durable-mark.ts';
-import { type Entry, isCommitted, isRanked, isStealing, notice, wasSent } from './entry.ts';
+import {
+  type Entry,
+  isCommitted,
+  isRanked,
+  isStealing,
+  isYielding,
+  never,
+  notice,
+  wasSent,
+} from './entry.ts';
 import type { QueueTable } from './queue-table.ts';
 import type { Post } from './sessions.ts';
 import { WaitGraph } from './wait-graph.ts';
@@ -37,6 +47,8 @@ export class Answers {
   readonly mark: DurableMark;
   /** Entries whose votes wait for the state file (rule 7.5). */
   readonly uncovered: Set<Entry> = new Set();
+  /** Holders, by the time at which they may pass the rounds ahead (rule 4.11). */
+  readonly passing: Deadlines<Entry> = new Deadlines(isStillWaiting);
   readonly #lookAhead: number;
   readonly #table: QueueTable;
   readonly #host: Host;
@@ -59,8 +71,12 @@ export class Answers {
       this.#refuse(entry, now);
       if (!isRanked(entry)) return;
     }
+    // On a new link, a vote could grant the round before INQUIRE arrives again (rule 4.11).
+    if (isYielding(entry)) return;
     if (!this.recovering && (isRanked(entry) || !isBlocked(entry))) {
-      const ahead = conflictsAhead(entry, this.#lookAhead + 1);
+      const ahead = isCommitted(entry)
+        ? grantableAhead(entry, now, this.#lookAhead + 1)
+        : conflictsAhead(entry, this.#lookAhead + 1);
       if (ahead.length <= this.#lookAhead && (isRanked(entry) || !awaitsYield(entry, ahead))) {
         if (this.mark.covers(entry.token)) {
           this.#vote(entry, ahead, now);
@@ -100,6 +116,21 @@ export class Answers {
     }
     const holders = holdersAhead(entry, now);
     this.#host.post(entry, { type: 'queued', round: entry.round, ahead, holders, floor });
+  }
+
+  /** Remembers a holder that may pass the rounds ahead if they do not yield (rule 4.11). */
+  watchHolder(holder: Entry, now: TimeMs): void {
+    let at = now;
+    for (const { staleAt } of grantableAhead(holder, now)) {
+      if (staleAt !== never && staleAt > at) at = staleAt;
+    }
+    if (at > now) this.passing.add(at, holder);
+  }
+
+  /** Votes for the holders that may pass now. */
+  passStale(now: TimeMs): void {
+    const { passing } = this;
+    for (let due = passing.takeDue(now); due; due = passing.takeDue(now)) this.update(due, now);
   }
 
   /** Remembers a non-blocking claim that `refuseBehind` may have to refuse later. */
@@ -204,6 +235,18 @@ export function holdersAhead(entry: Entry, now: TimeMs): Holder[] {
   return holders;
 }
 
+/**
+ * The rounds ahead of a holder that this voter's vote may still grant. The vote for the holder
+ * waits only for these (rules 4.10, 4.11).
+ */
+function grantableAhead(holder: Entry, now: TimeMs, max?: number): readonly Entry[] {
+  return rankedAhead(holder, (other) => !isCommitted(other) && other.staleAt > now, max);
+}
+
+function isStillWaiting({ answer, isKept }: Entry): boolean {
+  return isKept && answer !== 'voted';
+}
+
 function isTrying(entry: Entry): boolean {
   return entry.patience === 'try' && !isCommitted(entry);
 }
@@ -217,14 +260,11 @@ function committedFloor(ahead: readonly Entry[]): Stamp {
 /** Whether a new answer may be due, given that only `token` can have raised the floor. */
 function mayHaveChanged(entry: Entry, token: Stamp): boolean {
   if (!hasVote(entry) || entry.patience === 'try' || token >= entry.token) return true;
-  return entry.answer === 'voted-after' && isFirst(entry);
+  return entry.answer === 'voted-after' && (isCommitted(entry) || isFirst(entry));
 }
 
 /** Whether an entry with higher priority is about to yield. `entry` would have to yield next. */
 function awaitsYield(entry: Entry, ahead: readonly Entry[]): boolean {
-  for (const other of ahead) {
-    const isYielding = wasSent(other, notice.inquire) && !isCommitted(other);
-    if (isYielding && isBefore(other, entry)) return true;
-  }
+  for (const other of ahead) if (isYielding(other) && isBefore(other, entry)) return true;
   return false;
 }

@@ -6,8 +6,11 @@ import {
   type EntryPlace,
   inListOrder,
   isAhead,
+  isCommitted,
   isRanked,
   isStealing,
+  notice,
+  wasSent,
 } from './entry.ts';
 
 const none: readonly Entry[] = [];
@@ -61,16 +64,17 @@ export function conflictsAhead(entry: Entry, max: number): readonly Entry[] {
   return isLone ? found : inListOrder(found);
 }
 
-/** The ranked conflicting entries ahead that pass `test`. Unranked waiters add no cost. */
+/** At most `max` ranked conflicting entries ahead that pass `test`. Waiters add no cost. */
 export function rankedAhead(
   entry: Entry,
   test: (other: Entry, entry: Entry) => boolean,
+  max: number = Infinity,
 ): readonly Entry[] {
   const rank = isRanked(entry) ? entry.generation : Number.POSITIVE_INFINITY;
   let found: Set<Entry> | undefined;
   for (let place = entry.place; place !== null; place = place.sibling) {
     let other = queueOf(place).firstAgainst(place);
-    while (other !== null) {
+    while (other !== null && found?.size !== max) {
       const { generation } = other.item;
       if (generation === 0 || generation >= rank) break;
       if (test(other.item, entry)) found = (found ?? new Set<Entry>()).add(other.item);
@@ -91,17 +95,27 @@ export function* stealingBehind(entry: Entry): IterableIterator<Entry> {
 }
 
 /**
- * The conflicting entries behind that are near enough to the front for a vote, in list order.
+ * The conflicting entries behind whose votes may depend on this entry, in list order.
  * This also works for an entry that has just been removed.
  */
 export function conflictsBehind(entry: Entry, lookAhead: number): readonly Entry[] {
   if (!isFollowed(entry)) return none;
   const found: Entry[] = [];
+  const isInquired = wasSent(entry, notice.inquire);
   for (let place = entry.place; place !== null; place = place.sibling) {
     if (place.isExclusive) addBehindExclusive(place, lookAhead, found);
     else addBehindShared(place, lookAhead, found);
+    if (isInquired) addHoldersBehind(place, found);
   }
-  return entry.place?.sibling === null ? found : inListOrder([...new Set(found)]);
+  return entry.place?.sibling === null && !isInquired ? found : inListOrder([...new Set(found)]);
+}
+
+/** A holder may have a vote however far back it stands (rule 4.10). */
+function addHoldersBehind(place: EntryPlace, found: Entry[]): void {
+  let other = place.isExclusive ? place.next : exclusiveBehind(place);
+  for (; other !== null && isRanked(other.item); other = nextAgainst(other, place)) {
+    if (isCommitted(other.item)) found.push(other.item);
+  }
 }
 
 /** Stops after the first exclusive entry that is unranked, or has `lookAhead` others ahead. */

@@ -12,6 +12,7 @@ import {
   roundId,
   type Stamp,
   type TimeMs,
+  timeMs,
 } from '../model/ids.ts';
 import type { Patience, Prepare, Resource } from '../model/message.ts';
 import { isBefore } from '../model/resources.ts';
@@ -22,6 +23,8 @@ export type LastAnswer = 'nothing' | 'queued' | 'voted' | 'voted-after';
 
 /** The messages that a voter sends only once for an entry, as bits of `Entry.notices`. */
 export const notice = { inquire: 1, refuse: 2, contended: 4, revoke: 8 } as const;
+
+export const never: TimeMs = timeMs(Infinity);
 
 /** The data of an entry. Times are relative to the time of the snapshot. */
 export interface EntrySnapshot
@@ -48,6 +51,8 @@ export class Entry {
   generation: Generation = generation(0);
   /** For a stealing claim: when to assume that a quorum has recorded it; then `null` (rule 8.8). */
   recordedBy: TimeMs | null = null;
+  /** From this time on, the inquired vote cannot grant the round (rule 4.11). */
+  staleAt: TimeMs = never;
   /** The voter resets this to `nothing` when it must answer again. */
   answer: LastAnswer = 'nothing';
   answerFloor: Stamp = noStamp;
@@ -81,7 +86,8 @@ export class Entry {
 
   snapshot(now: TimeMs): EntrySnapshot {
     const { isKept: _isKept, place: _place, ...data } = this;
-    return shiftTimes(data, -now);
+    // All past times behave alike.
+    return shiftTimes({ ...data, staleAt: timeMs(Math.max(now, data.staleAt)) }, -now);
   }
 
   static restore(saved: EntrySnapshot, now: TimeMs): Entry {
@@ -117,6 +123,11 @@ export function isCommitted(entry: Entry): boolean {
   return entry.committedAt !== null;
 }
 
+/** Whether the voter waits for the YIELD of this round (rule 4.3). */
+export function isYielding(entry: Entry): boolean {
+  return wasSent(entry, notice.inquire) && !isCommitted(entry);
+}
+
 export function isStealing(entry: Entry): boolean {
   return entry.patience === 'steal' && !isCommitted(entry);
 }
@@ -143,5 +154,6 @@ export function inListOrder(entries: readonly Entry[]): readonly Entry[] {
 
 function shiftTimes(data: EntrySnapshot, byMs: number): EntrySnapshot {
   const shift = (at: TimeMs | null): TimeMs | null => (at === null ? null : later(at, byMs));
-  return { ...data, committedAt: shift(data.committedAt), recordedBy: shift(data.recordedBy) };
+  const times = { committedAt: shift(data.committedAt), recordedBy: shift(data.recordedBy) };
+  return { ...data, ...times, staleAt: later(data.staleAt, byMs) };
 }

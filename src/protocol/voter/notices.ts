@@ -14,13 +14,15 @@ import { isBefore } from '../model/resources.ts';
 import type { Answers } from './answers.ts';
 import { isContended, isFollowed, rankedAhead, stealingBehind } from './conflicts.ts';
 import { type Entry, inListOrder, isCommitted, isStealing, notice, wasSent } from './entry.ts';
-import type { Post } from './sessions.ts';
+import type { Post, Sessions } from './sessions.ts';
 
 export class Notices {
   readonly #post: Post;
   readonly #answers: Answers;
+  readonly #sessions: Sessions;
 
-  constructor(post: Post, answers: Answers) {
+  constructor(post: Post, answers: Answers, sessions: Sessions) {
+    this.#sessions = sessions;
     this.#post = post;
     this.#answers = answers;
   }
@@ -35,6 +37,7 @@ export class Notices {
   }
 
   inquire(entry: Entry): void {
+    if (!wasSent(entry, notice.inquire)) entry.staleAt = this.#sessions.staleAt(entry);
     entry.notices |= notice.inquire;
     this.#post(entry, { type: 'inquire', round: entry.round, generation: entry.generation });
   }
@@ -83,7 +86,7 @@ function needsInquire(entry: Entry, behind: Entry): boolean {
 }
 
 function yieldsToHolder(entry: Entry): boolean {
-  return !wasSent(entry, notice.inquire) && !isCommitted(entry) && !isStealing(entry);
+  return !wasSent(entry, notice.inquire) && !isCommitted(entry);
 }
 
 function needsContended(entry: Entry): boolean {

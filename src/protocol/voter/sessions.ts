@@ -17,8 +17,11 @@ import {
   type TimeMs,
   timeMs,
 } from '../model/ids.ts';
+import type { LinkUp } from '../model/input.ts';
+import { staleMs } from '../model/lease-times.ts';
 import type { VoterMessage } from '../model/message.ts';
-import type { Entry } from './entry.ts';
+import type { MeshOptions } from '../model/options.ts';
+import { type Entry, never } from './entry.ts';
 
 /** One incarnation of a peer. */
 export interface Sender {
@@ -29,8 +32,13 @@ export interface Sender {
 /** Sends only to that incarnation, because another one reuses its round numbers (rule 4.9). */
 export type Post = (to: Sender, message: VoterMessage) => void;
 
+/** A peer at the other end of a new link. */
+export type Linked = Omit<LinkUp, 'type'>;
+
 interface Session extends Sender {
   readonly number: SessionNumber;
+  /** The version of the wire on the links of this session. */
+  readonly version: number;
   /** Infinity for the voter's own peer. */
   expiresAt: TimeMs;
   readonly entries: Table<RoundNumber, Entry>;
@@ -43,20 +51,23 @@ export interface SessionsSnapshot {
   readonly lastNumber: number;
   readonly sessions: readonly (Sender & {
     readonly number: SessionNumber;
+    readonly version: number;
     readonly expiresInMs: number;
   })[];
 }
 
 export class Sessions {
   readonly #leaseMs: number;
+  readonly #staleMs: number;
   /** One session per incarnation. An older session only waits to expire (rule 4.9). */
   readonly #sessions = new Map<PeerId, Session[]>();
   /** The last session found, because messages of one sender arrive together. */
   #found: Session | undefined;
   #lastNumber = 0;
 
-  constructor(leaseMs: number) {
-    this.#leaseMs = leaseMs;
+  constructor(options: MeshOptions) {
+    this.#leaseMs = options.leaseMs;
+    this.#staleMs = staleMs(options);
   }
 
   get count(): number {
@@ -64,7 +75,7 @@ export class Sessions {
   }
 
   /** Opens a session, or renews it for a new link. */
-  open({ peer, incarnation }: Sender, expiresAt: TimeMs): SessionNumber {
+  open({ peer, incarnation, version = 2 }: Linked, expiresAt: TimeMs): SessionNumber {
     const known = this.#find(peer, incarnation);
     if (known !== undefined) {
       known.expiresAt = expiresAt;
@@ -72,7 +83,7 @@ export class Sessions {
     }
     this.#lastNumber += 1;
     const number = sessionNumber(this.#lastNumber);
-    this.#add({ peer, incarnation, number, expiresAt, entries: new Table(), numbers: null });
+    this.#add({ peer, incarnation, number, version }, expiresAt);
     return number;
   }
 
@@ -80,6 +91,15 @@ export class Sessions {
   renew({ peer, incarnation }: Sender, now: TimeMs): void {
     const session = this.#find(peer, incarnation);
     if (session !== undefined) session.expiresAt = later(now, this.#leaseMs);
+  }
+
+  /**
+   * When a vote is stale at the latest, if it gets no echo of a later frame (rule 4.11). A peer of
+   * version 2 also grants a round with stale votes.
+   */
+  staleAt(sender: Sender): TimeMs {
+    const { expiresAt, version } = this.#sessionOf(sender);
+    return version < 3 ? never : later(expiresAt, this.#staleMs - this.#leaseMs);
   }
 
   entriesOf(sender: Sender): Table<RoundNumber, Entry> {
@@ -137,8 +157,8 @@ export class Sessions {
   }
 
   snapshot(now: TimeMs): SessionsSnapshot {
-    const sessions = this.#all().map(({ peer, incarnation, number, expiresAt }) => {
-      return { peer, incarnation, number, expiresInMs: expiresAt - now };
+    const sessions = this.#all().map(({ peer, incarnation, number, version, expiresAt }) => {
+      return { peer, incarnation, number, version, expiresInMs: expiresAt - now };
     });
     return { lastNumber: this.#lastNumber, sessions };
   }
@@ -147,10 +167,7 @@ export class Sessions {
   restore(snapshot: SessionsSnapshot, now: TimeMs): void {
     this.#sessions.clear();
     this.#found = undefined;
-    for (const { peer, incarnation, number, expiresInMs } of snapshot.sessions) {
-      const expiresAt = later(now, expiresInMs);
-      this.#add({ peer, incarnation, number, expiresAt, entries: new Table(), numbers: null });
-    }
+    for (const session of snapshot.sessions) this.#add(session, later(now, session.expiresInMs));
     this.#lastNumber = snapshot.lastNumber;
   }
 
@@ -171,8 +188,11 @@ export class Sessions {
     return this.#found;
   }
 
-  #add(session: Session): void {
-    this.#sessions.set(session.peer, [...(this.#sessions.get(session.peer) ?? []), session]);
+  #add(of: Omit<Session, 'expiresAt' | 'entries' | 'numbers'>, expiresAt: TimeMs): void {
+    const { peer, incarnation, number, version } = of;
+    const entries = new Table<RoundNumber, Entry>();
+    const session = { peer, incarnation, number, version, expiresAt, entries, numbers: null };
+    this.#sessions.set(peer, [...(this.#sessions.get(peer) ?? []), session]);
   }
 }
 

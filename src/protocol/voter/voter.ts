@@ -38,13 +38,21 @@ import {
   isCommitted,
   isRanked,
   isStealing,
+  isYielding,
+  never,
   notice,
   wasSent,
 } from './entry.ts';
 import { Notices } from './notices.ts';
 import { Observers, type ObserversSnapshot } from './observers.ts';
 import { QueueTable, type QueueTableSnapshot } from './queue-table.ts';
-import { type Post, type Sender, Sessions, type SessionsSnapshot } from './sessions.ts';
+import {
+  type Linked,
+  type Post,
+  type Sender,
+  Sessions,
+  type SessionsSnapshot,
+} from './sessions.ts';
 import { viewsOf } from './views.ts';
 import { WaitGraph } from './wait-graph.ts';
 
@@ -78,11 +86,11 @@ export class Voter {
     this.#options = options;
     this.#post = post;
     this.table = new QueueTable(options.limits);
-    this.sessions = new Sessions(options.leaseMs);
+    this.sessions = new Sessions(options);
     this.observers = new Observers(options.limits.electionsMax, post);
     const drop = (entry: Entry): readonly Entry[] => this.#end(entry, null);
     this.#answers = new Answers(options, this.table, { post, drop });
-    this.#notices = new Notices(post, this.#answers);
+    this.#notices = new Notices(post, this.#answers, this.sessions);
   }
 
   get askedMark(): Stamp {
@@ -90,7 +98,7 @@ export class Voter {
   }
 
   /** Opens or renews the session of a linked peer (rule 6.1). */
-  openSession(from: Sender, expiresAt: TimeMs): SessionNumber {
+  openSession(from: Linked, expiresAt: TimeMs): SessionNumber {
     this.#expireBy(expiresAt);
     return this.sessions.open(from, expiresAt);
   }
@@ -111,6 +119,7 @@ export class Voter {
     const behind = entries.map((entry) => this.#remove(entry, entry.token));
     for (const others of behind) outdateVotes(others);
     for (const others of behind) this.#answers.review(others, noStamp, now);
+    this.#answers.passStale(now);
     this.#resetExpiry();
     return senders;
   }
@@ -147,6 +156,7 @@ export class Voter {
     const behind = this.table.unrank(entry);
     entry.answer = 'nothing';
     entry.notices &= ~(notice.inquire | notice.revoke);
+    entry.staleAt = never;
     outdateVotes(behind);
     this.#notices.inquireAhead(entry);
     this.#notices.notifyAhead(entry);
@@ -169,8 +179,9 @@ export class Voter {
       entry.lingers = false;
       this.#answers.refuseBehind(entry, now);
     }
-    // The new rank may allow a vote.
-    if (this.#commit(entry, now)) this.#answers.update(entry, now);
+    this.#commit(entry, now);
+    // A holder waits for fewer rounds (rule 4.10).
+    if (entry.answer !== 'voted') this.#answers.update(entry, now);
     this.#answers.reviewBehind(entry, entry.token, now);
   }
 
@@ -260,7 +271,7 @@ export class Voter {
     this.#answers.update(entry, now);
     this.#answers.watchTry(entry);
     if (!entry.isKept) return;
-    if (wasSent(entry, notice.inquire) && !isCommitted(entry)) this.#notices.inquire(entry);
+    if (isYielding(entry)) this.#notices.inquire(entry);
     if (message.committed) this.#answers.reviewBehind(entry, entry.token, now);
   }
 
@@ -271,21 +282,22 @@ export class Voter {
     this.#answers.review(behind, noStamp, now);
   }
 
-  /** Returns whether the commit ranked the entry, because only other voters had voted for it. */
-  #commit(entry: Entry, now: TimeMs): boolean {
-    if (isCommitted(entry)) return false;
+  #commit(entry: Entry, now: TimeMs): void {
+    if (isCommitted(entry)) return;
     entry.committedAt = now;
     this.#answers.unwatchTry(entry);
     this.observers.onCommit(entry);
     this.#limitHold(entry);
-    const isUnvoted = !isRanked(entry);
-    if (isUnvoted) this.table.rank(entry);
-    this.#notices.inquireForHolder(entry);
+    if (!isRanked(entry)) this.table.rank(entry);
+    if (!isFirst(entry)) {
+      this.#notices.inquireForHolder(entry);
+      this.#answers.watchHolder(entry, now);
+      this.#expireBy(timeMs(this.#answers.passing.nextAt()));
+    }
     // A REVOKE for the undecided round does not end the held lock, so another is needed.
     entry.notices &= ~notice.revoke;
     this.#notices.notifyHolder(entry, now);
     this.#answers.refuseBehind(entry, now);
-    return isUnvoted;
   }
 
   /** A stealing claim is never cached. Without `allowSteal`, it waits like any other claim. */
@@ -366,6 +378,7 @@ export class Voter {
 
   #resetExpiry(): void {
     this.expiryAt = this.sessions.firstExpiry();
+    this.#expireBy(timeMs(this.#answers.passing.nextAt()));
     for (const deadline of this.#holdDeadlines.values()) this.#expireBy(deadline);
     for (const { recordedBy } of this.#unrecorded) this.#expireBy(recordedBy);
   }
@@ -390,6 +403,7 @@ export class Voter {
       this.sessions.add(entry);
       if (isCommitted(entry)) this.#limitHold(entry);
       else if (!wasSent(entry, notice.refuse)) this.#answers.watchTry(entry);
+      if (isCommitted(entry)) this.#answers.watchHolder(entry, now);
       if (entry.answer === 'queued') this.#answers.uncovered.add(entry);
       if (entry.recordedBy !== null) this.#delaySteal(entry, now);
     }

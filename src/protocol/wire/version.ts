@@ -9,6 +9,7 @@
  * - 2: rounds that may linger (rules 8.1 to 8.6), elections (rule 8.7), stealing and REVOKE (rule
  *   8.8), downgrades (rule 8.9), PROBE and CHASE (rules 9.1 to 9.4), voter groups and WATCH (rules
  *   10.1 to 10.4), LOOK and VIEW (rule 10.5).
+ * - 3: only fresh votes grant a round (rule 5.10), so a holder may pass that round (rule 4.11).
  */
 
 export interface VersionRange {
@@ -16,7 +17,7 @@ export interface VersionRange {
   readonly max: number;
 }
 
-export const protocolVersions: VersionRange = Object.freeze({ min: 2, max: 2 });
+export const protocolVersions: VersionRange = Object.freeze({ min: 2, max: 3 });
 
 /** The highest version in both ranges; `undefined` if they do not overlap. */
 export function commonVersion(ours: VersionRange, theirs: VersionRange): number | undefined {

@@ -127,8 +127,7 @@ export class Books extends BookTopics implements Observer {
       case 'link-up':
         return this.#link(core, input);
       case 'link-down':
-        core.links.delete(input.peer);
-        return;
+        return core.unlink(input.peer);
       default:
     }
   }
@@ -167,13 +166,15 @@ export class Books extends BookTopics implements Observer {
     if (core.held.size === 0) this.holders.delete(core);
   }
 
-  #link(core: CoreView, { peer, incarnation }: LinkUp): void {
+  #link(core: CoreView, input: LinkUp): void {
+    const { peer, incarnation } = input;
+    core.unlink(peer);
     this.linkUps += 1;
     const link: LinkView = {
       peer,
       incarnation,
       isVoter: core.mesh.voters.includes(peer),
-      session: core.isVoter ? core.entries.link(peer, incarnation, core.time.now) : null,
+      session: core.isVoter ? core.entries.link(input, core.time.now) : null,
       tenure: null,
       recovers: false,
       ...{
@@ -228,7 +229,7 @@ export class Books extends BookTopics implements Observer {
       case 'lost':
         return this.#answer(core, output);
       case 'unlink':
-        core.links.delete(output.peer);
+        core.unlink(output.peer);
         if (output.reason === 'silent') this.world.effects.count('links closed as silent');
         for (const tell of this.unlinked) tell(core, output);
         return;

@@ -157,7 +157,7 @@ export class CoreView {
     this.mesh = mesh;
     this.isRestarted = isRestarted;
     this.isVoter = mesh.voters.includes(core.peer);
-    this.votes = new VotesHeard(mesh.countMs, mesh.limits.endingsMax);
+    this.votes = new VotesHeard(mesh);
     this.entries = new EntriesKept(mesh.leaseMs);
     this.time = time;
     this.leaseMs = time.now;
@@ -174,6 +174,10 @@ export class CoreView {
     this.time = time;
     this.leaseMs += passedMs;
     return passedMs;
+  }
+
+  unlink(peer: PeerId): void {
+    if (this.links.delete(peer)) this.votes.unlink(peer);
   }
 
   /** A claim has a round: a new one, or that of the one before (rule 8.2). */

@@ -6,13 +6,8 @@
  * committed in recovery stand ahead of all others (rule 7.2).
  */
 
-import {
-  type Incarnation,
-  type PeerId,
-  roundId,
-  stamp,
-  type TimeMs,
-} from '../../protocol/model/ids.ts';
+import { roundId, stamp, type TimeMs } from '../../protocol/model/ids.ts';
+import type { LinkUp } from '../../protocol/model/input.ts';
 import type {
   Abort,
   Commit,
@@ -67,7 +62,7 @@ export class EntriesKept {
   }
 
   /** Opens a session, or renews the one there is. */
-  link(peer: PeerId, incarnation: Incarnation, now: TimeMs): KeptSession {
+  link({ peer, incarnation, version = 2 }: LinkUp, now: TimeMs): KeptSession {
     const expiresAt = now + this.#leaseMs;
     if (expiresAt < this.#expiryAt) this.#expiryAt = expiresAt;
     for (const session of this.#sessions) {
@@ -75,7 +70,7 @@ export class EntriesKept {
       session.expiresAt = expiresAt;
       return session;
     }
-    const session = { peer, incarnation, expiresAt, entries: new Map() };
+    const session = { peer, incarnation, version, expiresAt, entries: new Map() };
     this.#sessions.add(session);
     return session;
   }
@@ -110,6 +105,8 @@ export class EntriesKept {
         id: roundId(session.peer, session.incarnation, round),
         resources,
         maxHoldMs,
+        version: session.version,
+        preparedAt: now,
         patience,
         ticket,
         token: new LaterMax(),

@@ -16,6 +16,8 @@ import type { Patience, Resource } from '../../protocol/model/message.ts';
 export interface KeptSession {
   readonly peer: PeerId;
   readonly incarnation: Incarnation;
+  /** The version of the wire on its links. */
+  readonly version: number;
   /** By the voter's monotonic clock (rule 6.3). */
   expiresAt: number;
   readonly entries: Map<RoundNumber, KeptEntry>;
@@ -28,6 +30,9 @@ export interface KeptEntry {
   readonly patience: Patience;
   readonly ticket: Stamp;
   readonly maxHoldMs: number;
+  /** The version of its session, and when its first PREPARE arrived. */
+  readonly version: number;
+  readonly preparedAt: TimeMs;
   /** As registered. */
   readonly token: LaterMax;
   /** Whether the voter has shown that it keeps it. */

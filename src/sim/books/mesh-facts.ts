@@ -19,6 +19,8 @@ export interface MeshFacts {
   readonly deadlockProbeMs: number;
   /** How long a vote counts after the stamp that its voter echoed (rule 6.4). */
   readonly countMs: number;
+  /** How long after that stamp the vote may grant a round (rule 5.10). */
+  readonly freshMs: number;
   readonly limits: Limits;
 }
 
@@ -41,7 +43,8 @@ function factsOf(options: PeerOptions): MeshFacts {
   const countMs = Math.floor(leaseMs * (1 - maxClockDrift) - slackMs);
   const isDivided = replicas < voters.length;
   const votersOf = isDivided ? chosenOf(voters, replicas) : () => voters;
-  const times = { leaseMs, prepareTimeoutMs, deadlockProbeMs, countMs };
+  const freshMs = Math.floor(0.4 * countMs);
+  const times = { leaseMs, prepareTimeoutMs, deadlockProbeMs, countMs, freshMs };
   return { voters, quorum, votersOf, isDivided, members, limits, ...times };
 }
 

@@ -15,6 +15,7 @@ import type {
   Stamp,
 } from '../../protocol/model/ids.ts';
 import type { Hello, Inquire, Vote } from '../../protocol/model/message.ts';
+import type { MeshFacts } from './mesh-facts.ts';
 
 /** A session of a voter, as its coordinator knows it. */
 export interface Tenure {
@@ -53,6 +54,7 @@ const endingsMin = 20_000;
 
 export class VotesHeard {
   readonly #countMs: number;
+  readonly #freshMs: number;
   readonly #endingsMax: number;
   /** The present session of each voter that has greeted. */
   readonly #tenures = new Map<PeerId, Tenure>();
@@ -60,9 +62,10 @@ export class VotesHeard {
   /** The longest known first. */
   readonly #endings = new Table<RoundId, Stamp | null>();
 
-  constructor(countMs: number, endingsMax: number) {
+  constructor({ countMs, freshMs, limits }: MeshFacts) {
     this.#countMs = countMs;
-    this.#endingsMax = Math.max(endingsMin, 2 * endingsMax);
+    this.#freshMs = freshMs;
+    this.#endingsMax = Math.max(endingsMin, 2 * limits.endingsMax);
   }
 
   open(number: RoundNumber): void {
@@ -79,16 +82,18 @@ export class VotesHeard {
     this.#rounds.delete(number);
   }
 
-  /** A voter's HELLO: another session than before makes undecided rounds forget (rule 6.5). */
+  /** Undecided rounds lose a voter's votes with its link (rule 5.10). */
+  unlink(voter: PeerId): void {
+    for (const { votes, isHeld } of this.#rounds.values()) if (!isHeld) votes.delete(voter);
+  }
+
+  /** A voter's HELLO. In another session, generations begin anew (rule 6.5). */
   greet(voter: PeerId, { incarnation, session }: Hello): Tenure {
     const before = this.#tenures.get(voter);
     if (before?.incarnation === incarnation && before.session === session) return before;
     const tenure = { incarnation, session, limitMs: Number.NEGATIVE_INFINITY };
     this.#tenures.set(voter, tenure);
-    for (const { votes, returned, isHeld } of this.#rounds.values()) {
-      if (!isHeld) votes.delete(voter);
-      returned.delete(voter);
-    }
+    for (const { returned } of this.#rounds.values()) returned.delete(voter);
     return tenure;
   }
 
@@ -152,7 +157,8 @@ export class VotesHeard {
   supporters(number: RoundNumber, token: Stamp, leaseMs: number): readonly PeerId[] {
     const supporters: PeerId[] = [];
     for (const [voter, vote] of this.#rounds.get(number)?.votes ?? []) {
-      const counts = isFor(vote.token, token) && vote.tenure.limitMs > leaseMs;
+      const isFresh = vote.tenure.limitMs - this.#countMs + this.#freshMs > leaseMs;
+      const counts = isFor(vote.token, token) && isFresh;
       if (counts && this.#isEffective(vote) && vote.floor < token) supporters.push(voter);
     }
     return supporters;

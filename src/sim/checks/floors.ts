@@ -17,6 +17,8 @@ export class Floors extends Checker {
   #check(core: CoreView, entry: KeptEntry): void {
     // Votes leave it long after they were decided.
     if (core.wasSlow) return;
+    // A holder has its token (rule 4.10).
+    if (entry.committedAt !== null) return;
     const { entries, time } = core;
     const ended = entries.ended.floorOf(entry.resources, time.now);
     if (entry.floor < ended) this.#object(core, entry, `but token ${ended} has ended`);

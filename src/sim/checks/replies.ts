@@ -37,7 +37,8 @@ export class Replies extends Checker {
     if (unanswered.size > 0) this.#speaking.add(link);
     if (message === null) return;
     const { type } = message;
-    if (type === 'vote' || type === 'queued' || type === 'refuse') unanswered.delete(message.round);
+    const isAnswer = type === 'vote' || type === 'queued' || type === 'refuse';
+    if (isAnswer || type === 'inquire') unanswered.delete(message.round);
     // It is kept no more, and would be asked about as something new.
     if (type === 'refuse') asked.delete(message.round);
   }

@@ -1,7 +1,8 @@
 /**
  * A voter keeps its order (protocol.md, section 4). It puts no entry ahead of a voted entry, and
  * forgets a vote only after a yield, the end of the round, or the end of the session. So a vote
- * names all rounds ahead of it, and a newer vote for the same place names no new round.
+ * names all rounds ahead of it, and a newer vote for the same place names no new round. Only a
+ * holder may pass a round: a committed one, or one whose vote is stale (rules 4.10, 4.11).
  */
 
 import type { Books } from '../books/books.ts';
@@ -25,7 +26,7 @@ export class VoterOrder extends Checker {
       }
     }
     for (const other of core.entries.aheadOf(entry, core.time.now)) {
-      if (entry.after.includes(other.id)) continue;
+      if (entry.after.includes(other.id) || mayPass(core, entry, other)) continue;
       const clocks = describeClocks(core.host);
       this.violate(
         `${describeVote(core, entry)} and not after ${other.id}, for which it voted before ` +
@@ -33,6 +34,12 @@ export class VoterOrder extends Checker {
       );
     }
   }
+}
+
+function mayPass({ mesh, time }: CoreView, entry: KeptEntry, other: KeptEntry): boolean {
+  if (entry.committedAt === null) return false;
+  if (other.committedAt !== null) return true;
+  return other.version >= 3 && time.now > other.preparedAt + mesh.freshMs;
 }
 
 function describeVote(core: CoreView, { id, generation, resources }: KeptEntry): string {

@@ -57,7 +57,7 @@ const input = union<Input, 'type'>('input', 'type', {
   look: { look: whole(1), name: nullable(name) },
   observe: { name, floor: stamp },
   unobserve: { name },
-  'link-up': { peer, incarnation },
+  'link-up': { peer, incarnation, version: optional(whole<number>(2)) },
   'link-down': { peer },
   'options-differ': {
     peer,
