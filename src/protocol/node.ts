@@ -8,7 +8,6 @@
  * soon after `nextWake()`. More of either is harmless.
  */
 
-import { showsWaiting } from './coordinator/bare-quorum.ts';
 import {
   type ClaimView,
   Coordinator,
@@ -120,6 +119,7 @@ export class Node {
       at: this.#at,
       post: (to, message) =>
         to === id ? this.#local.push(message) : this.#links.post(to, message),
+      sendAtOnce: (to) => this.#links.sendAtOnce(to),
       emit: (output) => this.#outputs.push(output),
       stateOf: (voter) => this.#stateOf(voter),
       holdersAhead: (round) => {
@@ -130,8 +130,6 @@ export class Node {
     this.#links = new LinkTable(host, (peer) => this.#onUnlinked(peer));
     this.#coordinator = new Coordinator(host);
     this.#voter = new Voter(options, (to, message) => {
-      // A waiter must get the RELEASE of this peer (rule 5.8).
-      if (showsWaiting(message)) this.#coordinator.rounds.askAll();
       // Another incarnation would take the answer for one to its own round (rule 4.9).
       if (to.peer === id || this.#isLinked(to)) host.post(to.peer, message);
     });
@@ -156,6 +154,7 @@ export class Node {
     this.#take(input);
     this.#receiveOwn();
     this.#emitChanges();
+    this.#links.endStep();
     if (this.#outputs.length === 0) return nothing;
     const outputs = this.#outputs;
     this.#outputs = [];

@@ -39,7 +39,7 @@ export interface Member {
   /** By how much its monotonic clock, and its wall clock beyond that, differ from true time. */
   monotonicMs: number;
   wallMs: number;
-  state: 'running' | 'paused' | 'dead';
+  state: 'running' | 'blocking' | 'paused' | 'dead';
 }
 
 /** What a trace's `mesh` line asks for. */
@@ -128,12 +128,19 @@ export class TraceMesh {
 
   /** Hands over an input, does what is asked, and ends the turn. */
   step(member: Member, input: Input): void {
-    if (member.state !== 'running') return;
+    if (member.state === 'paused' || member.state === 'dead') return;
+    if (member.state === 'blocking') member.state = 'paused';
     const outputs = member.node.step(input, this.#timeOf(member));
     for (const output of outputs) this.#heed(member, output);
     const isAhead = (output: Output): boolean =>
       output.type === 'clock-ahead' && output.peer === member.id;
     if (outputs.some(isAhead)) this.#setBack(member);
+    if (member.node.unsent) this.step(member, { type: 'flush' });
+  }
+
+  /** Continues, and ends the turn in which the member was blocked. */
+  resume(member: Member): void {
+    member.state = 'running';
     if (member.node.unsent) this.step(member, { type: 'flush' });
   }
 

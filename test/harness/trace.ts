@@ -17,6 +17,7 @@
  *     pass 100 · run 100            time goes on; nothing, or everything, is delivered meanwhile
  *     tick a 100 · wall a 100       a's clocks, or only its wall clock, go on by themselves
  *     pause a · resume a · wake a
+ *     block a                       a is paused after its next step, before the turn ends
  *     quiet · loud                  for what is not part of the story
  */
 
@@ -79,8 +80,11 @@ class Player {
       case 'pause':
         mesh.member(first).state = 'paused';
         return true;
+      case 'block':
+        mesh.member(first).state = 'blocking';
+        return true;
       case 'resume':
-        mesh.member(first).state = 'running';
+        mesh.resume(mesh.member(first));
         return true;
       case 'state':
         mesh.tellState(mesh.member(first));

@@ -149,9 +149,10 @@ describe('Node', () => {
     const { node, hear } = meshOfThree();
     node.step(acquire(1, 'x'), at(10));
     hear('b', [{ type: 'refuse', round: roundNumber(1), reason: 'overloaded', holders: [] }]);
-    expect(types(hear('c', [voteFor(node)]))).toContain('granted');
+    const granted = hear('c', [voteFor(node)]);
+    expect(types(granted)).toContain('granted');
     const sent = node.step({ type: 'flush' }, at(20));
-    expect(lastSentTo(sent, 'b')).toMatchObject({ type: 'prepare', round: 1, committed: true });
+    expect(lastSentTo(granted, 'b')).toMatchObject({ type: 'prepare', round: 1, committed: true });
     expect(lastSentTo(sent, 'c')).toMatchObject({ type: 'commit', round: 1 });
   });
 

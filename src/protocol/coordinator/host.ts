@@ -16,6 +16,8 @@ export interface Host {
   readonly at: Now;
   /** Sends a message, or drops it if the peer is not linked. */
   readonly post: (to: PeerId, message: Message) => void;
+  /** Sends the waiting messages for a peer at the end of this step, not of the turn. */
+  readonly sendAtOnce: (to: PeerId) => void;
   readonly emit: (output: Output) => void;
   readonly stateOf: (voter: PeerId) => VoterState;
   /** The holders that this peer's own voter has ahead of a round. */

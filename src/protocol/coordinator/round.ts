@@ -195,3 +195,8 @@ export function hasOthersAhead({ replies }: Round): boolean {
 export function isDropped(reply: VoterReply | undefined): boolean {
   return reply?.vote === null && (reply.answer === 'busy' || reply.answer === 'overloaded');
 }
+
+/** Like `isDropped`, or the refusal of a non-blocking round may be on its way. */
+export function mayBeDropped({ patience, replies }: Round, index: number): boolean {
+  return patience === 'try' ? !replies[index]?.vote : isDropped(replies[index]);
+}

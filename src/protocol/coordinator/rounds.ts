@@ -36,6 +36,7 @@ import {
   isCommitted,
   isDropped,
   isUnconditional,
+  mayBeDropped,
   type Phase,
   prepareOf,
   type Round,
@@ -134,7 +135,6 @@ export class Rounds {
 
   /** Sends the current state of a round to the voters that it asks. */
   prepare(round: Round): void {
-    if (isCommitted(round)) this.askAll();
     const message = prepareOf(round, round.resources);
     for (const index of round.asked) {
       if (round.voters.groups.length === 1) this.#post(index, message);
@@ -169,7 +169,7 @@ export class Rounds {
     this.prepare(round);
   }
 
-  /** Rule 5.2. A voter that has dropped the entry gets PREPARE: its vote helps to keep the lock. */
+  /** Rule 5.2. A voter without the entry gets PREPARE: its vote helps to keep the lock. */
   commit(round: Round): void {
     round.phase = { state: 'committed', maxHoldUntil: later(this.#host.at.lease, round.maxHoldMs) };
     this.unanswered.delete(round.number);
@@ -177,8 +177,14 @@ export class Rounds {
     this.bareQuorum.onGranted(round);
     const commit: Message = { type: 'commit', round: round.number, token: round.token };
     for (const index of round.asked) {
-      if (isDropped(round.replies[index])) this.#prepareAt(round, index);
+      if (mayBeDropped(round, index)) this.#prepareAt(round, index);
       else this.#post(index, commit);
+    }
+    // The holder may block its event loop, so the missing votes cannot wait (rule 5.11).
+    if (round.asked.length < round.voters.indexes.length) this.askAll();
+    for (const index of round.asked) {
+      const vote = round.replies[index]?.vote;
+      if (!vote || !isUnconditional(vote)) this.#host.sendAtOnce(this.#host.groups.voterAt(index));
     }
   }
 

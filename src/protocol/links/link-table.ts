@@ -37,6 +37,8 @@ export class LinkTable {
   readonly #clockBound: ClockBound;
   /** The links that need a frame at the end of the turn. */
   #unsent: Link[] = [];
+  /** The peers that need a frame at the end of this step. */
+  readonly #atOnce: PeerId[] = [];
 
   constructor(host: LinksHost, onRemoved: (peer: PeerId) => void) {
     this.#host = host;
@@ -73,6 +75,18 @@ export class LinkTable {
   post(to: PeerId, message: Message): void {
     const link = this.byPeer.get(to);
     if (link?.greeted) this.#queue(link, message);
+  }
+
+  sendAtOnce(to: PeerId): void {
+    if (!this.#atOnce.includes(to)) this.#atOnce.push(to);
+  }
+
+  /** Sends the frames that must leave before the application continues (rule 5.11). */
+  endStep(): void {
+    for (let to = this.#atOnce.shift(); to !== undefined; to = this.#atOnce.shift()) {
+      const link = this.byPeer.get(to);
+      if (link?.hasUnsent && !link.isFull) this.#sendEarly(link);
+    }
   }
 
   #queue(link: Link, message: Message): void {
@@ -145,10 +159,7 @@ export class LinkTable {
     if (at.now < this.dueAt) return;
     for (const link of this.byPeer.values()) {
       if (link.silentAt(options.leaseMs) <= at.listened) this.close(link.peer, 'silent');
-      else if (link.keepAliveAt(options.leaseMs) <= at.now) {
-        this.#send(link);
-        if (!link.hasUnsent) this.#unsent = this.#unsent.filter((other) => other !== link);
-      }
+      else if (link.keepAliveAt(options.leaseMs) <= at.now) this.#sendEarly(link);
     }
     this.#updateDueAt();
   }
@@ -160,6 +171,12 @@ export class LinkTable {
       const silentAt = link.silentAt(options.leaseMs) + at.now - at.listened;
       this.dueAt = Math.min(this.dueAt, link.keepAliveAt(options.leaseMs), silentAt);
     }
+  }
+
+  /** Sends a frame before the end of the turn. */
+  #sendEarly(link: Link): void {
+    this.#send(link);
+    if (!link.hasUnsent) this.#unsent = this.#unsent.filter((other) => other !== link);
   }
 
   #send(link: Link): void {
