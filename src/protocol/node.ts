@@ -30,6 +30,7 @@ import {
 } from './model/ids.ts';
 import type { FrameArrived, Input, LinkUp, OptionsDiffer, Time } from './model/input.ts';
 import { type LeaseClock, leaseNow, startLeaseClock, stepLeaseClock } from './model/lease-clock.ts';
+import { ListeningClock } from './model/listening-clock.ts';
 import type { Hello, Message } from './model/message.ts';
 import type { Now } from './model/now.ts';
 import type { NodeOptions } from './model/options.ts';
@@ -50,6 +51,8 @@ export interface NodeSnapshot extends LinksSnapshot {
   readonly lease: LeaseTimeMs;
   readonly steppedInMs: number;
   readonly leadMs: number;
+  /** How much of the current turn has counted as listening time. */
+  readonly countedMs: number;
   readonly voter: VoterSnapshot;
   readonly coordinator: CoordinatorSnapshot;
   readonly recovery: RecoverySnapshot | null;
@@ -79,7 +82,7 @@ export interface NodeSizes {
 const nothing: readonly Output[] = Object.freeze([]);
 
 /** A timer can be this late without a pause of the process. */
-const deafMsMin = 20;
+const lateMsMin = 20;
 
 export class Node {
   readonly #options: NodeOptions;
@@ -88,8 +91,7 @@ export class Node {
   readonly #clock: HybridClock;
   #leaseClock: LeaseClock;
   readonly #at: { -readonly [Clock in keyof Now]: Now[Clock] };
-  /** The total time in which this peer could not receive messages (rule 5.7). */
-  #deafMs = 0;
+  readonly #listening: ListeningClock;
   readonly #links: LinkTable;
   readonly #coordinator: Coordinator;
   readonly #voter: Voter;
@@ -111,6 +113,7 @@ export class Node {
     this.#clock = new HybridClock(greater(mark, stampAt(time.wall)));
     this.#leaseClock = startLeaseClock(time);
     this.#at = { ...time, lease: leaseNow(this.#leaseClock, time), listened: time.now };
+    this.#listening = new ListeningClock(options.prepareTimeoutMs);
     this.#persistAsked = mark;
     const host: Host = {
       options,
@@ -155,6 +158,8 @@ export class Node {
     this.#receiveOwn();
     this.#emitChanges();
     this.#links.endStep();
+    // The wait for an answer begins when the question has left, or cannot leave (rule 5.7).
+    if (!this.#isSending) this.#coordinator.onSent();
     if (this.#outputs.length === 0) return nothing;
     const outputs = this.#outputs;
     this.#outputs = [];
@@ -176,7 +181,7 @@ export class Node {
   /** When the node needs a `wake`; `undefined` if it has no deadline. */
   nextWake(): TimeMs | undefined {
     const at = Math.min(
-      this.#coordinator.nextDueAt(this.#deafMs),
+      this.#coordinator.nextDueAt(this.#listening.deafMs),
       this.#coordinator.rounds.lossAt - this.#leaseClock.shiftMs,
       this.#voter.expiryAt,
       this.#links.dueAt,
@@ -232,18 +237,23 @@ export class Node {
 
   #setTime(time: Time): void {
     this.#leaseClock = stepLeaseClock(this.#leaseClock, time);
-    if (this.#wasDeafUntil(time.now)) this.#deafMs += time.now - this.#at.now;
-    this.#at.listened = timeMs(time.now - this.#deafMs);
+    if (this.#wasBusyUntil(time.now)) this.#listening.passBusy(time.now - this.#at.now);
+    this.#at.listened = this.#listening.at(time.now);
     this.#at.now = time.now;
     this.#at.wall = time.wall;
     this.#at.lease = leaseNow(this.#leaseClock, time);
   }
 
-  /** No answer could arrive if the question is unsent, or if the process was paused (rule 5.7). */
-  #wasDeafUntil(now: TimeMs): boolean {
-    if (this.unsent && !this.#links.isHeldBack) return true;
-    if (now - this.#at.now < deafMsMin) return false;
-    return now - (this.nextWake() ?? now) >= deafMsMin;
+  /** Whether messages wait only for the end of a turn. */
+  get #isSending(): boolean {
+    return this.unsent && !this.#links.isHeldBack;
+  }
+
+  /** Whether the turn of the last step went on until `now`, or a `wake` is late (rule 5.7). */
+  #wasBusyUntil(now: TimeMs): boolean {
+    if (this.#isSending) return true;
+    if (now - this.#at.now < lateMsMin) return false;
+    return now - (this.nextWake() ?? now) >= lateMsMin;
   }
 
   #take(input: Input): void {
@@ -251,8 +261,10 @@ export class Node {
       case 'frame':
         return this.#onFrame(input);
       case 'flush':
+        this.#listening.endTurn();
         return this.#links.flush(input.full);
       case 'wake':
+        this.#listening.endTurn();
         return this.#judgeSilence();
       case 'link-up':
         return this.#onLinkUp(input);
@@ -429,12 +441,13 @@ export class Node {
   snapshot(time: Time): NodeSnapshot {
     const { now } = time;
     const lease = leaseNow(this.#leaseClock, time);
-    const at = { ...time, lease, listened: timeMs(now - this.#deafMs) };
+    const at = { ...time, lease, listened: this.#listening.at(now) };
     return {
       clock: this.#clock.last,
       lease,
       steppedInMs: this.#at.now - now,
       leadMs: this.#leaseClock.leadMs - (time.wall - now),
+      countedMs: this.#listening.countedMs,
       ...this.#links.snapshot(at),
       voter: this.#voter.snapshot(now),
       coordinator: this.#coordinator.snapshot(at),
@@ -450,6 +463,7 @@ export class Node {
     node.#clock.restore(snapshot.clock);
     node.#leaseClock = { shiftMs: snapshot.lease - now, leadMs: snapshot.leadMs + wall - now };
     node.#at.lease = snapshot.lease;
+    node.#listening.countedMs = snapshot.countedMs;
     node.#links.restore(snapshot);
     node.#voter.restore(snapshot.voter, now);
     node.#coordinator.restore(snapshot.coordinator);

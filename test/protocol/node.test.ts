@@ -10,6 +10,7 @@ import {
   incarnation,
   type Limits,
   leaseTimeMs,
+  lookNumber,
   type Message,
   Node,
   type Output,
@@ -244,10 +245,55 @@ describe('Node', () => {
     const { node } = meshOfThree();
     node.step(acquire(1, 'x'), at(10));
     node.step({ type: 'flush' }, at(10));
-    // Paused until then, since a wake was due long before.
+    // Paused until then, since a wake was due long before. The pause counts for 75 of 300 ms.
     expect(types(node.step({ type: 'wake' }, at(5_000)))).not.toContain('failed');
-    expect(types(wakeUntil(node, 5_299))).not.toContain('failed');
-    expect(types(wakeUntil(node, 5_300))).toContain('failed');
+    expect(types(wakeUntil(node, 5_224))).not.toContain('failed');
+    expect(types(wakeUntil(node, 5_225))).toContain('failed');
+  });
+
+  test('starts the time for an answer when the question leaves', () => {
+    const { node } = meshOfThree();
+    node.step(acquire(1, 'x'), at(10));
+    node.step({ ...acquire(2, 'y'), patience: 'try' }, at(10));
+    node.step({ type: 'look', look: lookNumber(1), name: null }, at(10));
+    node.step({ type: 'flush' }, at(290));
+    const endsBy = (ms: number) => types(wakeUntil(node, ms)).filter((type) => type !== 'frame');
+    expect(endsBy(589)).toEqual([]);
+    expect(endsBy(590)).toEqual(['failed', 'failed', 'looked']);
+  });
+
+  describe.each([1, 10, 50, 200])('with a call in each turn of %d ms', (turnMs) => {
+    /** The first turn in which the node has this output. No voter answers. */
+    function turnOf(first: Input, isWanted: (output: Output) => boolean): number {
+      const { node } = meshOfThree();
+      node.step(first, at(10));
+      for (let turn = 1; turn < 2_000; turn += 1) {
+        const outputs = [
+          ...node.step(acquire(1 + turn, `order ${turn}`), at(10 + (turn - 1) * turnMs)),
+          ...node.step({ type: 'flush' }, at(10 + turn * turnMs)),
+          ...node.step({ type: 'wake' }, at(10 + turn * turnMs)),
+        ];
+        if (outputs.some(isWanted)) return turn;
+      }
+      return Infinity;
+    }
+
+    const countedMs = Math.min(turnMs, 75);
+
+    test.each<Input>([
+      acquire(1, 'x'),
+      { ...acquire(1, 'x'), patience: 'try' },
+      { type: 'look', look: lookNumber(1), name: null },
+    ])('ends a question without answers: $type $patience', (question) => {
+      const isEnd = (it: Output) =>
+        it.type === 'looked' || (it.type === 'failed' && it.claim === 1);
+      expect(turnOf(question, isEnd)).toBe(1 + Math.ceil(300 / countedMs));
+    });
+
+    test('closes a silent link', () => {
+      const turn = turnOf({ type: 'wake' }, ({ type }) => type === 'unlink');
+      expect(turn).toBeLessThanOrEqual(Math.ceil(options.leaseMs / countedMs));
+    });
   });
 
   test('judges nobody silent before all that had arrived was handed over', () => {

@@ -60,6 +60,8 @@ export class Claims {
   readonly #timeouts = new Deadlines<Claim>(isWaiting);
   /** These deadlines leave out the pauses of this process (rule 5.7). */
   readonly #tryTimeouts = new Deadlines<Claim>(isWaiting);
+  /** The non-blocking claims whose time starts when the waiting messages have left. */
+  readonly #unsentTries: Claim[] = [];
   readonly #cache = new Deadlines<Claim>(({ state }) => state === 'cached');
   readonly #batched = new Deadlines<Claim>(isBatched);
   #deferred: Claim[] = [];
@@ -136,9 +138,7 @@ export class Claims {
       number,
       state: 'parked',
       order: 0,
-      deadline: isTry
-        ? later(at.listened, Math.min(timeoutMs, options.prepareTimeoutMs))
-        : later(at.now, timeoutMs),
+      deadline: later(at.now, isTry ? Infinity : timeoutMs),
       batchUntil: at.now,
       lingerMs: request.maxHoldMs === Infinity && patience !== 'steal' ? request.lingerMs : 0,
       contended: 'unwatched',
@@ -156,7 +156,17 @@ export class Claims {
   #startTimers(claim: Claim): void {
     const timeouts = claim.request.patience === 'try' ? this.#tryTimeouts : this.#timeouts;
     if (claim.deadline !== Infinity) timeouts.add(claim.deadline, claim);
+    else if (claim.request.patience === 'try') this.#unsentTries.push(claim);
     this.deadlocks.add(claim);
+  }
+
+  startTries(listened: TimeMs): void {
+    if (this.#unsentTries.length === 0) return;
+    const { prepareTimeoutMs } = this.#host.options;
+    for (const claim of this.#unsentTries.splice(0).filter(isWaiting)) {
+      claim.deadline = later(listened, Math.min(claim.request.timeoutMs, prepareTimeoutMs));
+      this.#tryTimeouts.add(claim.deadline, claim);
+    }
   }
 
   /**

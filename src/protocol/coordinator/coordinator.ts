@@ -70,7 +70,7 @@ export class Coordinator {
         return this.claims.retire();
       case 'look':
         this.#sendHeldBack();
-        return this.#queries.start(call);
+        return this.#queries.ask(call);
       case 'observe':
         return this.leaders.observe(call.name, call.floor);
       case 'unobserve':
@@ -208,6 +208,14 @@ export class Coordinator {
   #sendHeldBack(): void {
     this.claims.beginBatches(Infinity);
     this.rounds.askAll();
+  }
+
+  /** All questions have left. The time for their answers starts (rule 5.7). */
+  onSent(): void {
+    const { listened } = this.#host.at;
+    this.rounds.unanswered.start(listened);
+    this.claims.startTries(listened);
+    this.#queries.startTimers(listened);
   }
 
   /** The next deadline, except `rounds.lossAt`. `deafMs` is how far the time listened is behind. */

@@ -10,8 +10,8 @@ import type { Host } from './host.ts';
 /** A query that waits for replies. */
 export interface QuerySnapshot {
   readonly look: LookNumber;
-  /** By the time listened (rule 5.7). */
-  readonly until: number;
+  /** By the time listened. Infinity until LOOK has left (rule 5.7). */
+  until: number;
   awaited: readonly PeerId[];
   /** The voters whose reply is missing or incomplete. */
   unanswered: readonly PeerId[];
@@ -30,16 +30,24 @@ export class Queries {
     return this.#open.firstValue()?.until ?? Infinity;
   }
 
-  start({ look, name }: LookAround): void {
-    const { at, groups, options, post, stateOf } = this.#host;
+  ask({ look, name }: LookAround): void {
+    const { groups, options, post, stateOf } = this.#host;
     const asked = name === null ? options.voters : groups.votersOf(name);
     const awaited = asked.filter((voter) => stateOf(voter) !== 'unlinked');
     const unanswered = asked.filter((voter) => stateOf(voter) !== 'voting');
-    const until = at.listened + options.prepareTimeoutMs;
-    const query = { look, until, awaited, unanswered, replies: [] };
+    const query = { look, until: Infinity, awaited, unanswered, replies: [] };
     this.#open.set(look, query);
     for (const voter of awaited) post(voter, { type: 'look', look, name });
     if (awaited.length === 0) this.#finish(query);
+  }
+
+  /** Starts the time of the newest queries, whose LOOK has just left. */
+  startTimers(listened: number): void {
+    if (this.#open.size === 0) return;
+    for (const query of this.#open.valuesFromLast()) {
+      if (query.until !== Infinity) return;
+      query.until = listened + this.#host.options.prepareTimeoutMs;
+    }
   }
 
   onView(voter: PeerId, view: View): void {

@@ -128,7 +128,7 @@ export class Rounds {
     };
     clock.merge(round.token);
     this.#byNumber.set(number, round);
-    this.unanswered.add(number, at.listened);
+    this.unanswered.add(number);
     this.prepare(round);
     return round;
   }
@@ -336,7 +336,7 @@ export class Rounds {
   /** Starts or stops the time in which a quorum must answer an undecided round (rule 5.6). */
   #countAnswers(round: Round): void {
     const { at, options } = this.#host;
-    if (!isAnswered(round, options.quorum)) return this.unanswered.add(round.number, at.listened);
+    if (!isAnswered(round, options.quorum)) return this.unanswered.add(round.number);
     this.unanswered.answer(round.number, at.listened);
     if (round.patience !== 'steal' || round.isRecorded) return;
     // The stealing round can win, so voters may send REVOKE to the holder (rule 8.8).

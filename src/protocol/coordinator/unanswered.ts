@@ -8,7 +8,9 @@ export type UnansweredSnapshot = readonly (readonly [RoundNumber, dueInMs: numbe
 
 export class Unanswered {
   readonly #timeoutMs: number;
+  /** Infinity until `start`. */
   readonly #dueAt = new Table<RoundNumber, number>();
+  readonly #unstarted: RoundNumber[] = [];
   /** No round times out before this time. */
   #graceUntil = -Infinity;
 
@@ -24,8 +26,17 @@ export class Unanswered {
     return this.nextDueAt() <= now ? this.#dueAt.firstKey() : undefined;
   }
 
-  add(round: RoundNumber, now: number): void {
-    if (!this.#dueAt.has(round)) this.#dueAt.set(round, now + this.#timeoutMs);
+  add(round: RoundNumber): void {
+    if (this.#dueAt.has(round)) return;
+    this.#dueAt.set(round, Infinity);
+    this.#unstarted.push(round);
+  }
+
+  /** Starts the time of the rounds that were added since the last call. */
+  start(now: number): void {
+    for (let round = this.#unstarted.pop(); round !== undefined; round = this.#unstarted.pop()) {
+      if (this.#dueAt.has(round)) this.#dueAt.set(round, now + this.#timeoutMs);
+    }
   }
 
   /** Voters answer in order. So an answer to the oldest round restarts the time for all. */
@@ -43,6 +54,9 @@ export class Unanswered {
   }
 
   restore(snapshot: UnansweredSnapshot, now: number): void {
-    for (const [round, dueInMs] of snapshot) this.#dueAt.set(round, now + dueInMs);
+    for (const [round, dueInMs] of snapshot) {
+      if (dueInMs === Infinity) this.add(round);
+      else this.#dueAt.set(round, now + dueInMs);
+    }
   }
 }
