@@ -57,6 +57,11 @@ test('a RELEASE comes after what was prepared again meanwhile: else that would l
   expect(left(commit, prepare, release)).toEqual([commit, prepare, release]);
 });
 
+test('a RELEASE does not overtake a YIELD', () => {
+  const given: Message = { type: 'yield', round: roundNumber(2), generation: generation(1) };
+  expect(left(commit, given, release)).toEqual([commit, given, release]);
+});
+
 test('no echo overtakes an INQUIRE, not even on a full link', () => {
   const link = newLink();
   const hear = (at: number): void =>

@@ -96,6 +96,8 @@ export class Link extends LinkState {
     if (message.type === 'commit') this.#commits.set(message.round, this.#left + this.unsentCount);
     // A RELEASE must not pass a PREPARE of its round (rule 8.6).
     if (message.type === 'prepare') this.#commits.delete(message.round);
+    // Nor a YIELD: the voter would grant the released lock to a round that gives way (rule 8.8).
+    if (message.type === 'yield') this.#commits.clear();
     if (message.type === 'inquire') this.echoLimits.push(this.stampReceived);
     if (message.type === 'contended' || message.type === 'revoke') this.isUrgent = true;
     if (message.type === 'release') at = (this.#commits.get(message.round) ?? -1) - this.#left;
