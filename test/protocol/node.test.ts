@@ -170,6 +170,20 @@ describe('Node', () => {
     expect(lastSentTo(sent, 'c')).toBeUndefined();
   });
 
+  test('reads no other round when it asks a full voter again', () => {
+    const { node, hear } = meshOfThree();
+    node.step(acquire(1, 'x'), at(10));
+    hear('c', [voteFor(node)], 10);
+    node.step(acquire(2, 'y'), at(10));
+    const round = roundNumber(2);
+    hear('c', [{ type: 'queued', round, ahead: 9, holders: [], floor: stamp(0) }]);
+    hear('b', [{ type: 'refuse', round, reason: 'overloaded', holders: [] }]);
+    wakeUntil(node, 314);
+    const held = node.tables.claims.held(claimId(1))?.round ?? assert.fail('x is not held');
+    Object.defineProperty(held, 'replies', { get: () => assert.fail('the held round was read') });
+    expect(lastSentTo(wakeUntil(node, 315), 'b')).toMatchObject({ type: 'prepare', round });
+  });
+
   test('keeps a claim whose vote is said again, though its ending was forgotten', () => {
     const { node, hear } = meshOfThree({ ...defaultLimits, endingsMax: 1 });
     const [one, two] = [roundNumber(1), roundNumber(2)];

@@ -77,6 +77,7 @@ export class Rounds {
   lossAt: number = Infinity;
   /** When overloaded voters are asked again (rule 5.6). */
   retryAt: number = Infinity;
+  readonly #overloaded = new Set<Round>();
 
   constructor(host: Host, quorum: Quorum) {
     this.#host = host;
@@ -210,6 +211,7 @@ export class Rounds {
     const token = isCommitted(round) ? round.token : null;
     round.phase = ended;
     this.#byNumber.delete(number);
+    if (this.#overloaded.size > 0) this.#overloaded.delete(round);
     this.unanswered.delete(number);
     if (this.endings.awaited.size > 0) {
       for (const reply of round.replies) if (reply) this.endings.setVote(round, reply, null);
@@ -288,18 +290,21 @@ export class Rounds {
     this.#countAnswers(round);
     const why = refusal(round, this.#host.options.quorum);
     if (why !== null) this.unanswered.answer(round.number, this.#host.at.listened);
-    else if (reason === 'overloaded') this.#retryLater();
+    else if (reason === 'overloaded') this.#retryLater(round);
     return why;
   }
 
-  #retryLater(): void {
+  #retryLater(round: Round): void {
     const { at, options } = this.#host;
+    this.#overloaded.add(round);
     this.retryAt = Math.min(this.retryAt, at.now + options.prepareTimeoutMs);
   }
 
   retryOverloaded(): void {
     this.retryAt = Infinity;
-    for (const round of this.#byNumber.values()) {
+    const rounds = [...this.#overloaded].sort((one, other) => one.ticket - other.ticket);
+    this.#overloaded.clear();
+    for (const round of rounds) {
       for (const index of round.voters.indexes) {
         const reply = round.replies[index];
         if (reply?.answer === 'overloaded' && isDropped(reply)) this.#prepareAt(round, index);
@@ -454,7 +459,7 @@ export class Rounds {
       this.#scheduleLoss(round);
       for (const reply of round.replies) {
         if (reply) this.endings.setVote(round, reply, reply.vote);
-        if (reply?.answer === 'overloaded') this.#retryLater();
+        if (reply?.answer === 'overloaded') this.#retryLater(round);
       }
     }
   }
