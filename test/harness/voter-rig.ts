@@ -103,7 +103,14 @@ export class VoterRig {
 
   #countLooks(entry: Entry): void {
     // Every walk along a queue reads one of these fields of each entry.
-    for (const key of ['generation', 'ticket', 'token', 'answer', 'committedAt'] as const) {
+    for (const key of [
+      'generation',
+      'ticket',
+      'token',
+      'answer',
+      'committedAt',
+      'notices',
+    ] as const) {
       let value: unknown = entry[key];
       Object.defineProperty(entry, key, {
         get: () => {

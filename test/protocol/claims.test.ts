@@ -1,7 +1,9 @@
 /** The order of one peer's claims, and its cached locks, in a mesh of one (rules 5.2, 8.2, 8.5). */
 
+import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { nextInLine } from '../../src/protocol/coordinator/claim-queues.ts';
 import { type Acquire, claimId, defaultLimits, Node, peerId } from '../../src/protocol/index.ts';
 import { conflicts } from '../../src/protocol/model/resources.ts';
 import { nodeOptions } from '../harness/node-options.ts';
@@ -81,4 +83,52 @@ test('a follower does not count the followers ahead that have given up', () => {
   for (let id = 3; id < 10; id++) node.step({ type: 'release', claim: claimId(id) }, at(0));
   const outputs = node.step({ type: 'wake' }, at(5));
   expect(outputs).toMatchObject([{ claim: 10, failure: { standing: { ahead: 2 } } }]);
+});
+
+/** How often `run` reads the state of a claim: the cost of its work, on any machine. */
+function looksOf(node: Node, run: () => void): number {
+  let looks = 0;
+  for (const claim of node.tables.claims.all()) {
+    let { state } = claim;
+    const get = (): typeof state => {
+      looks += 1;
+      return state;
+    };
+    Object.defineProperty(claim, 'state', { get, set: (next) => (state = next) });
+  }
+  run();
+  return looks;
+}
+
+const shared = [{ name: 'x', mode: 'shared' }] as const;
+
+test.each(['wait', 'try'] as const)('only the first writer reads all readers: %s', (patience) => {
+  const node = loneNode();
+  for (let id = 1; id <= 1_000; id++) node.step({ ...acquire(id), resources: shared }, at(0));
+  node.step({ ...acquire(1_001, 'x'), patience }, at(0));
+  const looks = looksOf(node, () => {
+    for (let id = 1_002; id < 1_102; id++) node.step({ ...acquire(id, 'x'), patience }, at(0));
+  });
+  expect(looks).toBeLessThan(100 * 20);
+});
+
+test('a writer that gives up behind another writer reads none of the waiting readers', () => {
+  const node = loneNode();
+  for (let id = 1; id <= 3; id++) node.step(acquire(id, 'x'), at(0));
+  for (let id = 4; id <= 1_000; id++) node.step({ ...acquire(id), resources: shared }, at(0));
+  const [, second, third] = node.tables.claims.all();
+  assert.ok(second && third);
+  expect(nextInLine(third)).toEqual([]);
+  node.step({ type: 'release', claim: claimId(3) }, at(0));
+  expect(nextInLine(second)).toHaveLength(997);
+});
+
+test('a writer contends a reader again after its downgrade', () => {
+  const node = loneNode();
+  const resources = [...shared, { name: 'y', mode: 'exclusive' }] as const;
+  node.step({ ...acquire(1), resources }, at(0));
+  node.step({ ...acquire(2, 'x'), patience: 'try' }, at(0));
+  node.step({ type: 'downgrade', claim: claimId(1) }, at(0));
+  expect(node.step({ type: 'heed', claim: claimId(1) }, at(0))).toEqual([]);
+  expect(node.step(acquire(3, 'x'), at(0))).toEqual([{ type: 'wanted', claim: 1 }]);
 });

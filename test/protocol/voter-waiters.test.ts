@@ -121,3 +121,35 @@ describe('With 10,000 waiters', () => {
     expect(looks).toBeLessThan(100 * 60);
   });
 });
+
+describe.each([
+  { readers: 'hold the lock', terms: { committed: true }, isBehindWriter: false },
+  { readers: 'may cache it', terms: { committed: true, lingers: true }, isBehindWriter: false },
+  { readers: 'are undecided', terms: {}, isBehindWriter: false },
+  { readers: 'wait for a writer', terms: {}, isBehindWriter: true },
+])('Behind 2,000 readers that $readers', ({ terms, isBehindWriter }) => {
+  function readersOf(count: number): Crowd {
+    const crowd = new Crowd();
+    if (isBehindWriter) crowd.ask(1, { committed: true, ticket: 1 });
+    const resources = [{ name: 'x', mode: 'shared' }] as const;
+    for (let left = count; left > 0; left -= 1) {
+      crowd.ask(crowd.next, { ...terms, resources, ticket: 10_000 + crowd.next });
+    }
+    return crowd;
+  }
+
+  test.each([
+    ['wait', 'younger', 20_000],
+    ['wait', 'older', 10],
+    ['try', 'younger', 20_000],
+    ['try', 'older', 10],
+  ] as const)('only the first writer reads them all: %s, %s', (patience, _, ticket) => {
+    const crowd = readersOf(2_000);
+    const write = (): void => crowd.ask(crowd.next, { patience, ticket: ticket + crowd.next }, 'c');
+    write();
+    const looks = crowd.looksOf(() => {
+      for (let writers = 0; writers < 100; writers += 1) write();
+    });
+    expect(looks).toBeLessThan(100 * 300);
+  });
+});

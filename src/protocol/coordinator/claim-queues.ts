@@ -14,6 +14,8 @@ const none: readonly Claim[] = [];
 
 export class ClaimQueues {
   readonly #queues = new Table<string, Queue<Claim>>();
+  /** The readers that a writer has found. They stand ahead of all other readers. */
+  readonly #contended = new WeakSet<Place<Claim>>();
   #lastOrder = 0;
 
   /** Puts a claim at the end of its part of each queue. */
@@ -40,7 +42,33 @@ export class ClaimQueues {
     claim.resources = sharedOnly(claim.resources);
     for (let place = claim.place; place !== null; place = place.sibling) {
       if (place.isExclusive) queueOf(place).share(place);
+      // The next writer must find this claim again (rule 8.6).
+      let other: Place<Claim> | null = place;
+      while (other !== null && this.#contended.delete(other)) other = other.next;
     }
+  }
+
+  /**
+   * The held and cached claims that conflict with a new claim. It leaves out the readers that an
+   * earlier writer has found, so many writers behind many readers cost little.
+   */
+  takeHoldersAgainst(claim: Claim): readonly Claim[] {
+    let found: Set<Claim> | undefined;
+    for (let place = claim.place; place !== null; place = place.sibling) {
+      let last = queueOf(place).lastRankedAgainst(place);
+      if (last === null) continue;
+      found ??= new Set();
+      if (last.isExclusive) found.add(last.item);
+      for (; last?.isExclusive === false && !this.#contended.has(last); last = last.previous) {
+        this.#contended.add(last);
+        found.add(last.item);
+      }
+      let first = queueOf(place).firstAgainst(place);
+      for (; first?.item.state === 'cached'; first = nextAgainst(first, place)) {
+        found.add(first.item);
+      }
+    }
+    return found === undefined ? none : [...found].sort(inQueueOrder);
   }
 
   /** @returns whether other claims remain on one of the names */
@@ -89,19 +117,6 @@ export function equalAhead(claim: Claim): Claim | undefined {
   return ahead && areEqual(ahead.resources, claim.resources) ? ahead : undefined;
 }
 
-/** The held and cached claims that conflict with a waiting claim, once for each common name. */
-export function holdersAgainst(claim: Claim): readonly Claim[] {
-  let found: Claim[] | undefined;
-  for (let place = claim.place; place !== null; place = place.sibling) {
-    let other = queueOf(place).firstAgainst(place);
-    for (; other !== null && !isWaiting(other.item); other = nextAgainst(other, place)) {
-      found ??= [];
-      found.push(other.item);
-    }
-  }
-  return found ?? none;
-}
-
 /** Whether a waiting claim conflicts with a held claim, and does not follow it. */
 export function hasRival(held: Claim): boolean {
   for (let place = held.place; place !== null; place = place.sibling) {
@@ -126,6 +141,8 @@ export function hasWaiterAhead(claim: Claim, counts?: (waiter: Claim) => boolean
 export function nextInLine(claim: Claim): readonly Claim[] {
   let found: Claim[] | undefined;
   for (let place = claim.place; place !== null; place = place.sibling) {
+    // An exclusive waiter ahead blocks all that this claim blocks.
+    if (place.previousExclusive !== null && isWaiting(place.previousExclusive.item)) continue;
     let other = place.isExclusive ? place.next : queueOf(place).firstUnrankedAgainst(place);
     for (; other !== null; other = other.isExclusive ? null : other.next) {
       found ??= [];

@@ -25,7 +25,6 @@ import {
   equalAhead,
   hasRival,
   hasWaiterAhead,
-  holdersAgainst,
   inQueueOrder,
   nextInLine,
 } from './claim-queues.ts';
@@ -188,7 +187,7 @@ export class Claims {
     for (let place = claim.place; place !== null; place = place.sibling) {
       this.#beginLine(place.previous?.item);
     }
-    for (const holder of holdersAgainst(claim)) this.contend(holder);
+    for (const holder of this.#queues.takeHoldersAgainst(claim)) this.contend(holder);
     this.#batches.open(claim);
     if (claim.request.patience !== 'steal') return this.#begin(claim, usedSpan);
     claim.state = 'deferred';

@@ -19,6 +19,11 @@ export class Place<Item> {
   isExclusive: boolean;
   /** The place of the same item on its next resource. */
   readonly sibling: Place<Item> | null;
+  /**
+   * For a voter's ranked place: no round from the front to here has a greater ticket, if it may
+   * still need an INQUIRE. So a new writer need not read all readers (rule 4.3).
+   */
+  ticketMax = 0;
   /** `queue` and the links stay after removal, so the caller can find the places behind. */
   queue: Queue<Item> | null = null;
   previous: Place<Item> | null = null;
@@ -71,9 +76,14 @@ export class Queue<Item> {
     return place.isExclusive ? this.first : this.firstExclusive;
   }
 
+  /** The last ranked place whose mode conflicts with `place`. */
+  lastRankedAgainst(place: Place<Item>): Place<Item> | null {
+    return place.isExclusive ? this.#lastRanked : this.#lastRankedExclusive;
+  }
+
   /** Like `firstAgainst`, among the unranked places. */
   firstUnrankedAgainst(place: Place<Item>): Place<Item> | null {
-    const last = place.isExclusive ? this.#lastRanked : this.#lastRankedExclusive;
+    const last = this.lastRankedAgainst(place);
     return last === null ? this.firstAgainst(place) : nextAgainst(last, place);
   }
 

@@ -19,6 +19,7 @@ import { DurableMark } from './durable-mark.ts';
 import {
   type Entry,
   isCommitted,
+  isHeld,
   isRanked,
   isStealing,
   isYielding,
@@ -153,12 +154,13 @@ export class Answers {
 
   /** `entry` is new, moved or held. Refuses the non-blocking claims that now wait (section 8). */
   refuseBehind(entry: Entry, now: TimeMs): void {
+    for (let place = entry.place; place !== null && isHeld(entry); place = place.sibling) {
+      queueOf(place).isUnheld = false;
+    }
     if (this.recovering || this.#tries.size === 0 || !isFollowed(entry)) return;
-    const tries = this.#triesNear(entry);
-    if (tries.length === 0) return;
     const graph = new WaitGraph();
-    if (!isCommitted(entry) && !graph.waitsForHolder(entry)) return;
-    for (const waiter of tries.filter((other) => graph.waitsForHolder(other))) {
+    if (!isHeld(entry) && !graph.waitsForHolder(entry)) return;
+    for (const waiter of this.#triesNear(entry).filter((other) => graph.waitsForHolder(other))) {
       // Check again: the claim may have waited only for a claim that this loop has refused.
       if (this.#tries.has(waiter) && this.#mustRefuse(waiter)) this.#refuse(waiter, now);
     }

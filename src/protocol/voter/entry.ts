@@ -101,6 +101,10 @@ export class EntryQueue extends Queue<Entry> {
   joint = 0;
   /** Its non-blocking claims that the voter may still have to refuse. */
   tries: Set<Entry> | null = null;
+  /** Whether a search has found no holder in it, and no entry has become a holder since. */
+  isUnheld = false;
+  /** Its committed entries that may be cached, and have had no CONTENDED yet (rule 8.3). */
+  cacheable: Set<Entry> | null = null;
   /** The resource's bucket in `EndedFloors`. */
   bucket = 0;
   /** The token that a claim of each mode must exceed (rules 4.7, 4.8). */
@@ -121,6 +125,11 @@ export function isRanked(entry: Entry): boolean {
 
 export function isCommitted(entry: Entry): boolean {
   return entry.committedAt !== null;
+}
+
+/** Whether the round is known to have a holder. A lock that may be cached is not (rule 8.3). */
+export function isHeld(entry: Entry): boolean {
+  return isCommitted(entry) && !entry.lingers;
 }
 
 /** Whether the voter waits for the YIELD of this round (rule 4.3). */

@@ -11,9 +11,18 @@
 
 import type { TimeMs } from '../model/ids.ts';
 import { isBefore } from '../model/resources.ts';
+import { queueOf } from '../queue/queue.ts';
 import type { Answers } from './answers.ts';
-import { isContended, isFollowed, rankedAhead, stealingBehind } from './conflicts.ts';
-import { type Entry, inListOrder, isCommitted, isStealing, notice, wasSent } from './entry.ts';
+import { isContended, isFirst, isFollowed, rankedAhead, stealingBehind } from './conflicts.ts';
+import {
+  type Entry,
+  inListOrder,
+  isCommitted,
+  isRanked,
+  isStealing,
+  notice,
+  wasSent,
+} from './entry.ts';
 import type { Post, Sessions } from './sessions.ts';
 
 export class Notices {
@@ -27,8 +36,19 @@ export class Notices {
     this.#answers = answers;
   }
 
+  /** Inquires the rounds of lower priority ahead of an unranked entry (rule 4.3). */
   inquireAhead(entry: Entry): void {
-    for (const other of inListOrder(rankedAhead(entry, needsInquire))) this.inquire(other);
+    const ticket = entry.patience === 'steal' ? -Infinity : entry.ticket;
+    let found: Set<Entry> | undefined;
+    for (let place = entry.place; place !== null; place = place.sibling) {
+      let other = queueOf(place).lastRankedAgainst(place);
+      while (other !== null && other.ticketMax >= ticket) {
+        if (needsInquire(other.item, entry)) found = (found ?? new Set<Entry>()).add(other.item);
+        if (place.isExclusive) other.ticketMax = ticket;
+        other = place.isExclusive ? other.previous : other.previousExclusive;
+      }
+    }
+    if (found !== undefined) for (const other of inListOrder([...found])) this.inquire(other);
   }
 
   /** A holder needs this voter's vote, to keep its lock if another voter crashes (rule 4.5). */
@@ -44,8 +64,19 @@ export class Notices {
 
   /** Sends CONTENDED and REVOKE to the rounds ahead of an entry that is new or has yielded. */
   notifyAhead(entry: Entry): void {
-    for (const holder of rankedAhead(entry, needsContended)) this.#sendContended(holder);
+    if (isFirst(entry)) return;
+    for (const holder of cacheableAhead(entry)) this.#sendContended(holder);
     this.revokeAhead(entry);
+  }
+
+  /** Remembers a committed round that needs CONTENDED when a conflicting entry arrives. */
+  watchCacheable(entry: Entry): void {
+    if (!needsContended(entry)) return;
+    for (let place = entry.place; place !== null; place = place.sibling) {
+      const queue = queueOf(place);
+      queue.cacheable ??= new Set();
+      queue.cacheable.add(entry);
+    }
   }
 
   revokeAhead(entry: Entry): void {
@@ -57,6 +88,7 @@ export class Notices {
 
   /** Sends CONTENDED and REVOKE to a committed round, for the entries behind it. */
   notifyHolder(entry: Entry, now: TimeMs): void {
+    this.watchCacheable(entry);
     if (!isCommitted(entry) || !isFollowed(entry)) return;
     if (needsContended(entry) && isContended(entry)) this.#sendContended(entry);
     for (const stealing of stealingBehind(entry)) {
@@ -79,6 +111,26 @@ export class Notices {
     entry.notices |= notice.revoke;
     this.#post(entry, { type: 'revoke', round: entry.round, token });
   }
+}
+
+/** The rounds ahead that need CONTENDED. A writer takes them from a list, and reads no other. */
+function cacheableAhead(entry: Entry): readonly Entry[] {
+  const found = new Set<Entry>();
+  for (let place = entry.place; place !== null; place = place.sibling) {
+    const { cacheable, firstExclusive } = queueOf(place);
+    if (place.isExclusive) {
+      for (const other of cacheable ?? []) {
+        if (other === entry) continue;
+        cacheable?.delete(other);
+        if (needsContended(other)) found.add(other);
+      }
+      continue;
+    }
+    for (let at = firstExclusive; at !== null && isRanked(at.item); at = at.nextExclusive) {
+      if (needsContended(at.item)) found.add(at.item);
+    }
+  }
+  return inListOrder([...found]);
 }
 
 function needsInquire(entry: Entry, behind: Entry): boolean {

@@ -46,7 +46,7 @@ export class QueueTable {
       entry.place = new EntryPlace(entry, resource, entry.place);
       queue.add(entry.place);
       // Only a restored entry is ranked already.
-      if (isRanked(entry)) queue.rank(entry.place);
+      if (isRanked(entry)) rankPlace(entry.place);
     }
   }
 
@@ -54,7 +54,7 @@ export class QueueTable {
   rank(entry: Entry): void {
     this.#lastGeneration += 1;
     entry.generation = generation(this.#lastGeneration);
-    for (let place = entry.place; place !== null; place = place.sibling) queueOf(place).rank(place);
+    for (let place = entry.place; place !== null; place = place.sibling) rankPlace(place);
   }
 
   /** Moves an entry back among the unranked entries (rule 4.4). */
@@ -90,6 +90,7 @@ export class QueueTable {
     for (let place = entry.place; place !== null; place = place.sibling) {
       const queue = queueOf(place);
       queue.remove(place);
+      queue.cacheable?.delete(entry);
       if (entry.resources.length > 1) queue.joint -= 1;
       if (queue.size === 0) this.queues.delete(place.name);
       if (token !== null) this.#raiseFloors(place, token);
@@ -143,4 +144,9 @@ export class QueueTable {
     queue.floorExclusive = greater(queue.floorExclusive, token);
     if (place.isExclusive) queue.floorShared = greater(queue.floorShared, token);
   }
+}
+
+function rankPlace(place: EntryPlace): void {
+  queueOf(place).rank(place);
+  place.ticketMax = Math.max(place.item.ticket, place.previous?.ticketMax ?? 0);
 }

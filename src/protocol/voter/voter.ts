@@ -404,6 +404,7 @@ export class Voter {
       if (isCommitted(entry)) this.#limitHold(entry);
       else if (!wasSent(entry, notice.refuse)) this.#answers.watchTry(entry);
       if (isCommitted(entry)) this.#answers.watchHolder(entry, now);
+      this.#notices.watchCacheable(entry);
       if (entry.answer === 'queued') this.#answers.uncovered.add(entry);
       if (entry.recordedBy !== null) this.#delaySteal(entry, now);
     }

@@ -8,6 +8,7 @@ import {
   type EntryQueue,
   isAhead,
   isCommitted,
+  isHeld,
   isRanked,
   isStealing,
 } from './entry.ts';
@@ -23,15 +24,22 @@ export class WaitGraph {
   readonly #last = new Map<EntryQueue, Place<Entry>>();
   readonly #lastExclusive = new Map<EntryQueue, Place<Entry>>();
 
-  /**
-   * Whether `entry` waits for a held lock. A lock that may be cached does not count, because it
-   * gets CONTENDED first (rule 8.3). A further call skips the entries that led to no holder.
-   */
+  /** Whether `entry` waits for a held lock. A further call skips the entries that led to none. */
   waitsForHolder(entry: Entry): boolean {
+    const { place } = entry;
+    if (place === null || queueOf(place).joint > 0) return this.#findsHolder(entry);
+    // Otherwise each non-blocking writer would read all readers that are not known to hold yet.
+    if (queueOf(place).isUnheld) return false;
+    if (this.#findsHolder(entry)) return true;
+    queueOf(place).isUnheld = place.isExclusive && !isRanked(entry);
+    return false;
+  }
+
+  #findsHolder(entry: Entry): boolean {
     for (const [place, open] of this.#placesFrom(entry)) {
       for (const other of this.#unvisited(place, false)) {
         if (!isAhead(other, place.item)) break;
-        if (isCommitted(other) && !other.lingers) {
+        if (isHeld(other)) {
           for (const visited of [this.#seen, this.#last, this.#lastExclusive]) visited.clear();
           return true;
         }
