@@ -13,6 +13,8 @@ export interface Wish {
   readonly timeout?: number | undefined;
   /** When the signal of the call aborts. */
   readonly giveUpMs?: number | undefined;
+  /** How long the caller blocks the event loop right after its call. */
+  readonly blockMs?: number;
   readonly maxHold?: number | undefined;
   readonly linger?: number | undefined;
   readonly onGrant?: (lock: Lock) => void;

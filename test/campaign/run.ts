@@ -95,7 +95,9 @@ export class Run {
     const signal = wish.giveUpMs === undefined ? undefined : abortsAfter(sleep(wish.giveUpMs));
     const call: Call = { ...instance.process, ...wish, signal, run: this };
     instance.roundsMax += wish.names.length;
-    await kinds[wish.kind](call).catch((error: unknown) => {
+    const ended = kinds[wish.kind](call);
+    if (wish.blockMs !== undefined) this.sim.node(id).pause(wish.blockMs);
+    await ended.catch((error: unknown) => {
       this.check('crash', isExpected(error, wish), `${wish.kind} on ${id} fails with ${error}`);
     });
     instance.open.delete(wish);

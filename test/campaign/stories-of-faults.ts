@@ -2,6 +2,7 @@
 
 import type { PlanMesh, SimNode } from '../../src/sim/index.ts';
 import type { Kind } from './calls.ts';
+import { minorityFails, waiterMissesInquire } from './failing-minority.ts';
 import type { Run } from './run.ts';
 import { type Cast, calm, crash, cut, five, loseNext, type Story, stall, three } from './story.ts';
 
@@ -285,6 +286,29 @@ export const storiesOfFaults: Readonly<Record<string, Story>> = {
       await run.sim.sleep(0);
       for (const link of links) link.release();
       await run.pass(1, 2);
+    },
+  },
+
+  'a minority of voters fails around a grant': minorityFails,
+
+  'a waiter misses the INQUIRE of a voter that lets the holder pass': waiterMissesInquire,
+
+  'a peer makes a call in each turn, and all voters fall silent': {
+    goal: 'a claim failed for want of a quorum',
+    mesh: { ...three, leaseMs: 1_000, prepareTimeoutMs: 200 },
+    faults: calm,
+    async play(run, [busy, ...others]) {
+      const turnMs = run.random.pick([5, 10, 45]);
+      await run.pass(0.2, 0.4);
+      run.sim.partition('isolate', { order: [busy, ...others].map(({ id }) => id) });
+      run.ask(busy, 0, { kind: 'try' });
+      for (let turns = Math.ceil(run.leases(1.5) / turnMs); turns > 0; turns -= 1) {
+        run.ask(busy, 0, { names: [`order ${turns}`], blockMs: turnMs });
+        await run.sim.sleep(turnMs);
+      }
+      const isTrying = run.open(busy).some(({ kind }) => kind === 'try');
+      run.check('silence', !isTrying, `tryAcquire of ${busy.id} still waits`);
+      run.check('silence', !busy.peer.health().ready, `${busy.id} is still ready`);
     },
   },
 };

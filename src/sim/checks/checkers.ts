@@ -24,6 +24,7 @@ import { Replies } from './replies.ts';
 import { Revoking } from './revoking.ts';
 import { Rounds } from './rounds.ts';
 import { Stealing } from './stealing.ts';
+import { Survival } from './survival.ts';
 import { Tokens } from './tokens.ts';
 import { ToldFirst } from './told-first.ts';
 import { VoterOrder } from './voter-order.ts';
@@ -37,6 +38,7 @@ const checkers = {
   rounds: Rounds,
   leases: Leases,
   'lost-is-final': LostIsFinal,
+  survival: Survival,
   lingering: Lingering,
   contention: Contention,
   polite: Polite,
@@ -78,6 +80,7 @@ export const guarantees: ReadonlySet<string> = new Set([
   'exclusion',
   'lost-is-final',
   'rest',
+  'survival',
   'told-first',
   'tokens',
 ]);

@@ -31,6 +31,7 @@ export const goalNames = [
   'a deadlock with shared holders was broken',
   'a held claim gained a vote',
   'a held claim was told to a voter in recovery',
+  'a holder passed a round that had not ended',
   'a holder shared what it had held alone',
   'a holder was told that others want its lock',
   'a holder went on after its lease and found it lost',
@@ -125,6 +126,12 @@ export class Goals {
     books.stepped.push((_core, { step: { input } }) => {
       if (input.type === 'persisted') this.#reach('a mark was made durable');
       if (input.type === 'downgrade') this.#reach('a holder shared what it had held alone');
+    });
+    books.voted.push((core, entry) => {
+      if (entry.committedAt === null) return;
+      const ahead = core.entries.aheadOf(entry, core.time.now);
+      const hasPassed = ahead.some((it) => it.committedAt === null && !entry.after.includes(it.id));
+      if (hasPassed) this.#reach('a holder passed a round that had not ended');
     });
     books.said.push((core, _link, message) => this.#onSaid(core, message));
     books.told.push((core, output) => {

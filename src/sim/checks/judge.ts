@@ -11,7 +11,12 @@ import { watchCircles } from './circles.ts';
 import { Goals } from './goals.ts';
 
 /** Checks of promises that need clocks of which the rates agree (protocol.md, section 1). */
-const timedChecks: ReadonlySet<string> = new Set(['circles', 'exclusion', 'told-first']);
+const timedChecks: ReadonlySet<string> = new Set([
+  'circles',
+  'exclusion',
+  'survival',
+  'told-first',
+]);
 
 /** Those that need memory, or wall clocks that agree. */
 const fencedChecks: ReadonlySet<string> = new Set(['tokens']);

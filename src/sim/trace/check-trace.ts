@@ -81,6 +81,7 @@ interface Running {
 /** The checks that only a running simulation makes. */
 const liveChecks = [
   'told-first',
+  'survival',
   'stealing',
   'looking',
   'revoking',

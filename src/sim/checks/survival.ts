@@ -1,0 +1,100 @@
+/**
+ * A lock survives the failure of a minority: no holder loses it while N − q + 1 of its voters are
+ * healthy (protocol.md, section 1). A voter is healthy if it votes, writes its state file in time,
+ * and answers the holder promptly on one link. A pause of the holder makes all answers late.
+ */
+
+import type { PeerId } from '../../protocol/model/ids.ts';
+import type { Input } from '../../protocol/model/input.ts';
+import type { Books } from '../books/books.ts';
+import type { Claim, CoreView, LinkView } from '../books/core-view.ts';
+import { Checker } from './checker.ts';
+import { describeClaim } from './wording.ts';
+
+/** With a shorter lease, the margins of rule 6.4 leave too little time. */
+const leaseMsMin = 1_000;
+
+/** These are parts of a lease. The longest time between echoes includes the keep-alive (6.2). */
+const healthyFor = 1.25;
+const echoAgeMax = 1 / 4;
+const writeMax = 1 / 12;
+
+export class Survival extends Checker {
+  /** When a core or a link was last unhealthy, in true time. */
+  readonly #troubledAt = new WeakMap<CoreView | LinkView, number>();
+  /** The newest stamp that came back on a link. */
+  readonly #echoes = new WeakMap<LinkView, number>();
+  readonly #writingSince = new WeakMap<CoreView, number>();
+
+  watch(books: Books): void {
+    books.linked.push((_core, link) => this.#trouble(link));
+    books.told.push((core, output) => {
+      if (output.type === 'voter' && output.voter === core.core.peer) this.#trouble(core);
+      if (output.type !== 'persist' || this.#writingSince.has(core)) return;
+      this.#writingSince.set(core, books.world.nowMs);
+    });
+    books.stepped.push((core, { step: { input } }) => this.#onStep(core, input));
+    books.lost.push((claim, { reason }) => {
+      if (reason === 'lease' && claim.core.mesh.leaseMs >= leaseMsMin) this.#check(claim);
+    });
+  }
+
+  #onStep(core: CoreView, input: Input): void {
+    if (input.type === 'flush' && input.full !== undefined) this.#trouble(core);
+    if (input.type === 'persisted') {
+      if (this.#isWritingLate(core)) this.#trouble(core);
+      this.#writingSince.delete(core);
+    }
+    const link = input.type === 'frame' ? core.links.get(input.peer) : undefined;
+    if (input.type !== 'frame' || link === undefined) return;
+    if (this.#isLate(core, link)) this.#trouble(link);
+    this.#echoes.set(link, input.frame.echo);
+  }
+
+  #check(claim: Claim): void {
+    const { asked, core } = claim;
+    const { quorum, votersOf } = core.mesh;
+    if (!this.#wasCalm(core, core)) return;
+    const healthy = core.mesh.voters.filter((voter) => this.#isHealthy(core, voter));
+    const hasEnough = asked.resources.every(({ name }) => {
+      const voters = votersOf(name);
+      return voters.filter((voter) => healthy.includes(voter)).length > voters.length - quorum;
+    });
+    if (!hasEnough) return;
+    this.violate(`${describeClaim(claim)}, was lost, but ${healthy.join(' ')} were healthy`);
+  }
+
+  #isHealthy(holder: CoreView, voter: PeerId): boolean {
+    if (voter === holder.core.peer) return this.#votes(holder);
+    const link = holder.links.get(voter);
+    if (link === undefined || this.#isLate(holder, link) || !this.#wasCalm(link, holder)) {
+      return false;
+    }
+    return [...this.books.present.values()].some((other) => {
+      const { peer, incarnation } = other.core;
+      return peer === voter && incarnation === link.incarnation && this.#votes(other);
+    });
+  }
+
+  #votes(core: CoreView): boolean {
+    return core.isVoting && !this.#isWritingLate(core) && this.#wasCalm(core, core);
+  }
+
+  #isLate({ leaseMs: now, mesh }: CoreView, link: LinkView): boolean {
+    return now - (this.#echoes.get(link) ?? -Infinity) > echoAgeMax * mesh.leaseMs;
+  }
+
+  #isWritingLate(core: CoreView): boolean {
+    const since = this.#writingSince.get(core) ?? Infinity;
+    return this.books.world.nowMs - since > writeMax * core.mesh.leaseMs;
+  }
+
+  #wasCalm(part: CoreView | LinkView, { mesh }: CoreView): boolean {
+    const troubledAt = this.#troubledAt.get(part) ?? -Infinity;
+    return this.books.world.nowMs - troubledAt > healthyFor * mesh.leaseMs;
+  }
+
+  #trouble(part: CoreView | LinkView): void {
+    this.#troubledAt.set(part, this.books.world.nowMs);
+  }
+}

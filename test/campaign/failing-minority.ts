@@ -1,0 +1,107 @@
+/** Stories in which a holder needs the votes that a failed peer's claim has got first. */
+
+import type { Lock } from '../../src/peer/index.ts';
+import type { PlanMesh, SimNode } from '../../src/sim/index.ts';
+import type { Run } from './run.ts';
+import { calm, cut, type Story, stall, three } from './story.ts';
+
+const quick: Partial<PlanMesh> = {
+  isWarm: true,
+  leaseMs: 1_000,
+  prepareTimeoutMs: 400,
+  latency: { kind: 'uniform', leastUs: 100, mostUs: 3_000 },
+};
+
+/** The check `survival` judges the races. It excuses a blocked holder, so the story judges that. */
+export const minorityFails: Story = {
+  goal: 'a holder passed a round that had not ended',
+  mesh: quick,
+  faults: calm,
+  async play(run, nodes) {
+    const { mesh, random, sim } = run;
+    const { quorum, voters, replicas = voters } = mesh;
+    const minority = random.shuffled(sim.nodes.slice(0, voters)).slice(0, replicas - quorum);
+    const holder = nodes.find((node) => !minority.includes(node)) ?? nodes[0];
+    await run.pass(1.3, 1.5);
+    await (random.chance(0.3) ? blockHolder(run, holder, minority) : race(run, nodes, minority));
+    await run.pass(2, 2.5);
+  },
+};
+
+/** All nodes ask for several locks at about the same time, and the minority fails meanwhile. */
+async function race(run: Run, nodes: readonly SimNode[], minority: readonly SimNode[]) {
+  const { random, sim } = run;
+  for (const name of ['x', 'y', 'z', 'w']) {
+    for (const node of nodes) {
+      const leases = minority.includes(node) ? 0.002 : 2;
+      const mode = random.chance(0.2) ? 'shared' : 'exclusive';
+      const kind = random.pick(['acquire', 'acquire', 'acquire', 'try', 'steal'] as const);
+      const wish = { names: [name], kind, mode, giveUpMs: run.leases(2) } as const;
+      void sim.sleep(random.between(0, 4)).then(() => run.ask(node, leases, wish));
+    }
+  }
+  for (const node of minority) {
+    stall(run, node, [random.pick(nodes)], random.pick([0, 0.005]));
+    void sim.sleep(random.between(2, 12)).then(() => fail(run, node));
+  }
+}
+
+/** The holder blocks its event loop from the grant on. Later the minority asks, and fails. */
+async function blockHolder(run: Run, holder: SimNode, minority: readonly SimNode[]) {
+  const { random, sim } = run;
+  const blockMs = run.leases(0.6, 0.7);
+  const onGrant = (lock: Lock): void => {
+    holder.pause(blockMs);
+    void run.pass(2, 2).then(() => run.check('survival', lock.held, `${holder.id} has lost x`));
+  };
+  // After this call, the holder may ask a bare quorum (rule 5.8).
+  run.ask(holder, 0, { names: ['y'] });
+  await sim.sleep(20);
+  run.ask(holder, 3, { kind: random.pick(['acquire', 'acquire', 'try'] as const), onGrant });
+  await sim.sleep(blockMs - random.between(15, 100));
+  for (const node of minority) run.ask(node, 0);
+  await sim.sleep(random.between(4, 10));
+  for (const node of minority) fail(run, node);
+}
+
+function fail(run: Run, node: SimNode): void {
+  const others = run.sim.nodes.filter((other) => other !== node);
+  const faults = [
+    () =>
+      node.crash({ network: run.random.pick(['reset', 'reset, tail lost', 'silent'] as const) }),
+    () => node.pause(run.leases(2)),
+    () => cut(run, node, others, 2),
+    () => {
+      // The node still sends, but receives nothing.
+      for (const other of others) stall(run, other, [node], 2);
+    },
+  ];
+  run.random.pick(faults)();
+}
+
+/** The one schedule in which passing could give two holders (rules 4.11, 5.10). */
+export const waiterMissesInquire: Story = {
+  goal: 'a holder passed a round that had not ended',
+  mesh: { ...three, ...quick, members: 0, prepareTimeoutMs: 490 },
+  faults: calm,
+  async play(run, [holder, waiter, voter = holder]) {
+    const { random, sim } = run;
+    // The holder is granted with the waiter's vote, and is then cut off from the waiter.
+    const late = sim.link(holder.id, voter.id);
+    late.hold();
+    run.ask(holder, 3);
+    await sim.sleep(10);
+    sim.partition('isolate', { order: [holder.id, waiter.id], for: run.leases(3) });
+    await run.pass(0.3, 0.5);
+    // The waiter gets the third vote first, and never receives the INQUIRE on this link.
+    run.ask(waiter, 0.5);
+    await sim.sleep(10);
+    if (random.chance(0.5)) stall(run, voter, [waiter], 0.8);
+    else {
+      const order = [waiter.id, voter.id];
+      sim.partition('isolate', { order, breaks: random.chance(0.3), for: run.leases(0.5, 0.8) });
+    }
+    late.release();
+    await run.pass(2, 2.5);
+  },
+};
