@@ -34,6 +34,8 @@ export interface NodeOptions extends MeshOptions {
   readonly durableMark: Stamp | null;
   /** The previous hybrid clock, if it was too far ahead and was set back (rule 7.6). */
   readonly setBackFrom?: Stamp;
+  /** The longest lease of earlier mesh options, if the voter still has to wait (rule 7.8). */
+  readonly oldLeaseMs?: number;
   readonly limits: Limits;
 }
 

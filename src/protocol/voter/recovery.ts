@@ -1,7 +1,8 @@
 /**
  * Decides when a restarted voter may vote again: when no peer counts a vote that it forgot (rules
  * 7.1, 7.3, 7.4). Either every other voter has sent SETTLED, or one lease has passed. Recovery
- * takes longer if the clock was set back (rule 7.6) or the mesh options differ (rule 7.7).
+ * takes longer if the clock was set back (rule 7.6), or if the mesh options differ from those of
+ * another peer (rule 7.7) or of the last start (rule 7.8).
  */
 
 import { type HybridClock, stampAt } from '../model/clock.ts';
@@ -23,11 +24,13 @@ export interface RecoverySnapshot {
   readonly unsettled: readonly PeerId[] | null;
   readonly endsAt: TimeMs;
   readonly setBack: SetBackSnapshot | null;
-  /** The longest lease of this peer and of all peers with other mesh options. */
+  /** The longest lease of this peer, of its old options, and of all peers with other options. */
   readonly longestLeaseMs: number;
   /** The voters with other mesh options to which this voter gives way. */
   readonly rivals: readonly PeerId[];
   readonly givesWayUntil: TimeMs | null;
+  /** Whether this voter waits for the lease of its old mesh options (rule 7.8). */
+  readonly hasChanged: boolean;
 }
 
 /**
@@ -61,18 +64,23 @@ export class Recovery {
   }
 
   static start(options: NodeOptions, now: TimeMs): Recovery {
-    const { id, leaseMs, members, quorum, replicas, setBackFrom: from, voters } = options;
-    // SETTLED is not enough in two cases. A voter cannot know all members. And if it decides alone,
-    // no other voter may know its last token (rule 10.3).
+    const { id, members, oldLeaseMs, quorum, replicas, setBackFrom: from, voters } = options;
+    const leaseMs = Math.max(options.leaseMs, oldLeaseMs ?? 0);
+    // SETTLED is not enough in three cases. A voter cannot know all members. Peers with its old
+    // options cannot link (rule 7.8). And if it decides alone, no other voter may know its last
+    // token (rule 10.3).
+    const hasChanged = oldLeaseMs !== undefined;
     const decidesAlone = replicas === 1 && voters.length > 1;
+    const needsLease = members || hasChanged || decidesAlone;
     const needed = voters.length - quorum + 1;
     return new Recovery({
-      unsettled: members || decidesAlone ? null : voters.filter((voter) => voter !== id),
+      unsettled: needsLease ? null : voters.filter((voter) => voter !== id),
       endsAt: later(now, leaseMs),
       setBack: from === undefined ? null : { from, needed, received: [], since: null },
       longestLeaseMs: leaseMs,
       rivals: [],
       givesWayUntil: null,
+      hasChanged,
     });
   }
 
@@ -85,6 +93,11 @@ export class Recovery {
   /** Whether this voter waits for voters with other mesh options (rule 7.7). */
   get givesWay(): boolean {
     return this.#state.givesWayUntil !== null;
+  }
+
+  /** Whether other voters must wait with this voter, and so get no SETTLED (rules 7.7, 7.8). */
+  get withholdsSettled(): boolean {
+    return this.givesWay || this.#state.hasChanged;
   }
 
   /** A peer with other mesh options may count votes that this voter forgot, for its own lease. */
