@@ -3,6 +3,7 @@
  * or not this peer's.
  */
 
+import { createHash } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { decode, encode } from '../../src/peer/codec/codec.ts';
 import { DurableState } from '../../src/peer/core/durable-state.ts';
@@ -45,6 +46,12 @@ describe('a state file', () => {
     const decoded = decode((await used()).bytes ?? new Uint8Array());
     const content = { version: 1, incarnation: 1_000_000_000_000_000, mark: 7_000 };
     expect(decoded).toMatchObject({ ok: true, value: content });
+  });
+
+  test('has the checksum that the second release verifies', async () => {
+    const text = '[1000000000000000,7000,"peer a of mesh orders"]';
+    const checksum = createHash('sha256').update(text).digest('base64');
+    expect(decode((await used()).bytes ?? new Uint8Array())).toMatchObject({ value: { checksum } });
   });
 
   test.each([

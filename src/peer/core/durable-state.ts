@@ -1,11 +1,13 @@
 /**
- * The values that a peer keeps across restarts: its incarnation and, as a voter, the high-water
- * mark of its tokens (rule 7.5). Without storage, the peer relies on the wall clock.
+ * The values that a peer keeps across restarts: its incarnation, its mesh options (rule 7.8) and,
+ * as a voter, the high-water mark of its tokens (rule 7.5). Without storage, the peer relies on the
+ * wall clock.
  */
 
 import { createHash } from 'node:crypto';
 import { greater, noStamp } from '../../protocol/model/clock.ts';
 import { type Incarnation, incarnation, type Stamp, stamp } from '../../protocol/model/ids.ts';
+import type { MeshOptions } from '../../protocol/model/options.ts';
 import { ConfigError } from '../api/errors.ts';
 import { decode, encode } from '../codec/codec.ts';
 import { isRecord, refuse } from '../options/option-checks.ts';
@@ -18,6 +20,8 @@ const contentVersion = 1;
 export class DurableState {
   readonly #storage: Storage | null;
   readonly #owner: string;
+  readonly #isVoter: boolean;
+  #mesh: MeshRecord;
   #incarnation: Incarnation;
   #mark: Stamp;
   #setBackFrom: Stamp | undefined;
@@ -26,9 +30,11 @@ export class DurableState {
   /** Called when saves begin to fail, and when they succeed again. */
   onFault: () => void = () => {};
 
-  private constructor(storage: Storage | null, owner: string, last: Content) {
+  private constructor(storage: Storage | null, peer: Identity, last: Content) {
     this.#storage = storage;
-    this.#owner = owner;
+    this.#owner = ownerOf(peer);
+    this.#isVoter = peer.mesh.voters.includes(peer.id);
+    this.#mesh = recordOf(peer, last.mesh);
     this.#incarnation = last.incarnation;
     this.#mark = last.mark;
   }
@@ -39,15 +45,10 @@ export class DurableState {
    * @throws {ConfigError} if the file is unreadable or belongs to another peer. A start without the
    * state could let tokens decrease
    */
-  static async load(
-    storage: Storage | null,
-    { id, mesh }: Pick<ResolvedOptions, 'id' | 'mesh'>,
-  ): Promise<DurableState> {
-    // Do not change this text: existing state files contain it.
-    const owner = `peer ${id} of mesh ${mesh.name}`;
-    if (storage === null) return new DurableState(storage, owner, nothing);
+  static async load(storage: Storage | null, peer: Identity): Promise<DurableState> {
+    if (storage === null) return new DurableState(storage, peer, nothing);
     try {
-      return new DurableState(storage, owner, await read(storage, owner));
+      return new DurableState(storage, peer, await read(storage, ownerOf(peer)));
     } catch (error) {
       storage.close?.();
       throw error;
@@ -81,6 +82,23 @@ export class DurableState {
     this.#setBackFrom = greater(greater(from, this.#mark), this.#setBackFrom ?? noStamp);
   }
 
+  /** The longest lease of earlier mesh options, while this voter has to wait for it (rule 7.8). */
+  get oldLeaseMs(): number | undefined {
+    const { oldLeaseMs } = this.#mesh;
+    return this.#isVoter && oldLeaseMs > 0 ? oldLeaseMs : undefined;
+  }
+
+  /**
+   * This voter has left recovery, so its next start need not wait for the old lease. If this write
+   * fails, no harm is done: the next save repeats it, or the next start waits again.
+   */
+  endWait(): void {
+    if (this.oldLeaseMs === undefined) return;
+    this.#mesh = { ...this.#mesh, oldLeaseMs: 0 };
+    const write = () => this.#write({ incarnation: this.#incarnation, mark: this.#mark });
+    this.#enqueue(write).catch(() => {});
+  }
+
   /** Why the last save failed; `null` if it did not. */
   get fault(): Error | null {
     return this.#fault;
@@ -103,7 +121,7 @@ export class DurableState {
     });
   }
 
-  /** Runs one save at a time: each writes both values, and must not restore an older value. */
+  /** Runs one save at a time: each writes all values, and must not restore an older value. */
   #enqueue(change: () => Promise<void>): Promise<void> {
     const done = this.#last.then(change);
     this.#last = done.catch(() => {});
@@ -113,14 +131,21 @@ export class DurableState {
   async #save(content: Content): Promise<void> {
     if (this.#storage === null) return;
     try {
-      const owner = this.#owner;
-      const checksum = checksumOf(content, owner);
-      await this.#storage.save(encode({ version: contentVersion, ...content, owner, checksum }));
+      await this.#write(content);
       this.#noteFault(null);
     } catch (error) {
       this.#noteFault(error instanceof Error ? error : new Error(String(error)));
       throw error;
     }
+  }
+
+  #write(content: Content): Promise<void> {
+    const owner = this.#owner;
+    const checksum = checksumOf(content, owner);
+    // Earlier releases verify `checksum` and ignore other fields, so `mesh` has its own.
+    const mesh = JSON.stringify(this.#mesh);
+    const fields = { ...content, owner, checksum, mesh, meshChecksum: hashOf(mesh) };
+    return this.#storage?.save(encode({ version: contentVersion, ...fields })) ?? Promise.resolve();
   }
 
   #noteFault(fault: Error | null): void {
@@ -133,6 +158,37 @@ export class DurableState {
 interface Content {
   readonly incarnation: Incarnation;
   readonly mark: Stamp;
+  /** Absent in a new file, and in a file of an earlier release. */
+  readonly mesh?: MeshRecord | undefined;
+}
+
+/** The mesh options of the latest start (rule 7.8). */
+interface MeshRecord {
+  /** As JSON. */
+  readonly options: string;
+  /** How long other peers may count a vote with these options; 0 if there are no other peers. */
+  readonly countsForMs: number;
+  /** The same for earlier options, until the voter has waited for that long. Then it is 0. */
+  readonly oldLeaseMs: number;
+}
+
+type Identity = Pick<ResolvedOptions, 'id' | 'mesh'>;
+
+/** Do not change this text: existing state files contain it. */
+function ownerOf({ id, mesh }: Identity): string {
+  return `peer ${id} of mesh ${mesh.name}`;
+}
+
+/** Without a last record, the options count as unchanged. Otherwise, each upgrade would wait. */
+function recordOf({ id, mesh }: Identity, last: MeshRecord | undefined): MeshRecord {
+  const { allowSteal, leaseMs, maxClockDrift, members, quorum, replicas, voters } = mesh;
+  // Do not change the order: another text counts as other options.
+  const all = { allowSteal, leaseMs, maxClockDrift, members, quorum, replicas, voters };
+  const options = JSON.stringify(all satisfies MeshOptions);
+  if (last?.options === options) return last;
+  const isAlone = !members && voters.every((voter) => voter === id);
+  const oldLeaseMs = last === undefined ? 0 : Math.max(last.countsForMs, last.oldLeaseMs);
+  return { options, countsForMs: isAlone ? 0 : leaseMs, oldLeaseMs };
 }
 
 const nothing: Content = { incarnation: incarnation(0), mark: stamp(0) };
@@ -156,7 +212,8 @@ function contentOf(value: unknown, owner: string): Content {
     return refuseContent('an unknown format');
   if (!isCount(value.incarnation) || !isCount(value.mark))
     return refuseContent('an unknown format');
-  const content = { incarnation: incarnation(value.incarnation), mark: stamp(value.mark) };
+  const mesh = meshRecordOf(value);
+  const content = { incarnation: incarnation(value.incarnation), mark: stamp(value.mark), mesh };
   // The first release of lockmesh wrote neither field.
   if (value.owner === undefined && value.checksum === undefined) return content;
   if (value.checksum !== checksumOf(content, value.owner)) {
@@ -167,9 +224,19 @@ function contentOf(value: unknown, owner: string): Content {
   return refuse('stateFile', `the state file of ${owner}`, `that of ${value.owner}. ${mend}`);
 }
 
+function meshRecordOf({ mesh, meshChecksum }: Record<string, unknown>): MeshRecord | undefined {
+  // Damage to the name of one field leaves the other, so it does not look like an earlier release.
+  if (mesh === undefined && meshChecksum === undefined) return undefined;
+  if (typeof mesh === 'string' && meshChecksum === hashOf(mesh)) return JSON.parse(mesh);
+  return refuseContent('damaged content (wrong checksum)');
+}
+
 /** Hashes text, because another version of the codec may encode the values differently. */
 function checksumOf({ incarnation, mark }: Content, owner: unknown): string {
-  const text = JSON.stringify([incarnation, mark, owner]);
+  return hashOf(JSON.stringify([incarnation, mark, owner]));
+}
+
+function hashOf(text: string): string {
   return createHash('sha256').update(text).digest('base64');
 }
 
