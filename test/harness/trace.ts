@@ -14,6 +14,7 @@
  *     lose a b · repeat a b                                      the next of them
  *     cut a b [seen=a] · join a b · crash b · restart b [forget]
  *     differ a b [lease=1000]       each hears that the other has other mesh options
+ *     change b [lease=1000]         restarts with other mesh options, and without members
  *     pass 100 · run 100            time goes on; nothing, or everything, is delivered meanwhile
  *     tick a 100 · wall a 100       a's clocks, or only its wall clock, go on by themselves
  *     pause a · resume a · wake a
@@ -76,6 +77,9 @@ class Player {
         return true;
       case 'restart':
         mesh.restart(mesh.member(first), second === 'forget');
+        return true;
+      case 'change':
+        mesh.change(mesh.member(first), second);
         return true;
       case 'pause':
         mesh.member(first).state = 'paused';

@@ -22,6 +22,7 @@ import type { Precedence } from '../../protocol/model/precedence.ts';
 import { Node, type NodeSizes } from '../../protocol/node.ts';
 import { encodeFrame, parseFrame } from '../codec/frame-codec.ts';
 import {
+  changedOptionsWarning,
   clockAheadWarning,
   givesWayWarning,
   refusedWarning,
@@ -114,9 +115,10 @@ export class Driver implements WatchedCore {
     const own = { id, incarnation, prepareTimeoutMs, deadlockProbeMs, maxClockAheadMs, limits };
     this.#lastTime = this.#time();
     this.#interruptions = new Interruptions(mesh.leaseMs, this.#lastTime, context.journal);
-    const { mark: durableMark, setBackFrom } = durable;
+    const { mark: durableMark, oldLeaseMs, setBackFrom } = durable;
     const kept = { durableMark, ...(setBackFrom !== undefined && { setBackFrom }) };
-    const core = { options: { ...mesh, ...own, ...kept }, time: this.#lastTime };
+    const changed = oldLeaseMs !== undefined && { oldLeaseMs };
+    const core = { options: { ...mesh, ...own, ...kept, ...changed }, time: this.#lastTime };
     this.#node = new Node(core.options, core.time);
     runtime.watcher?.onStart?.(this, core);
     const { addresses, secrets, linkLimits } = options;
@@ -147,6 +149,9 @@ export class Driver implements WatchedCore {
   async start(): Promise<void> {
     this.tell({ type: 'wake' });
     await this.#links.start();
+    const { durable, options, warner } = this.#context;
+    const waitMs = Math.max(durable.oldLeaseMs ?? 0, options.mesh.leaseMs);
+    if (durable.oldLeaseMs !== undefined) warner.warn(changedOptionsWarning(waitMs));
     this.#openTurn();
   }
 
@@ -302,9 +307,12 @@ export class Driver implements WatchedCore {
       case 'lost':
       case 'wanted':
         return this.#events.onClaimOutput(output);
+      case 'voter':
+        if (output.voter === this.peer && output.state === 'voting')
+          this.#context.durable.endWait();
+        return this.#events.onMeshOutput(output);
       case 'looked':
       case 'leader':
-      case 'voter':
       case 'quorum':
         return this.#events.onMeshOutput(output);
       case 'frame':

@@ -164,6 +164,7 @@ const nodeOptions = object<NodeOptions & { name?: string }>({
   deadlockProbeMs: ms,
   durableMark: nullable(stamp),
   setBackFrom: optional(stamp),
+  oldLeaseMs: optional(whole(1)),
   limits: readLimits,
 });
 
