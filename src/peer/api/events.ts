@@ -27,7 +27,8 @@ export type VoterState =
  * - `malformed`: another process sent bytes that are not of this protocol. This peer closed the
  *   connection.
  * - `mesh-options`: this voter does not vote, because a running voter has other mesh options. Stop
- *   all peers, then start all with the new options.
+ *   all peers, then start all with the new options. Or its state file shows that the options have
+ *   changed. Then it waits for the old lease.
  * - `no-quorum`: no lock can be granted, because too few voters vote. The message says which are
  *   missing, and why. It comes after about 3 s, again after a minute, and then more rarely.
  * - `no-voters`: this process has another peer without `voters`, maybe in another thread. Each is a

@@ -18,7 +18,7 @@ export interface VoterStatus {
   readonly since: number;
   /**
    * Why it is unreachable; `null` while it is linked. For this peer itself: why it cannot write its
-   * state file, and so casts no new votes.
+   * state file, and so casts no new votes, or that it waits after a change of the mesh options.
    */
   readonly reason: string | null;
 }

@@ -21,7 +21,7 @@ const withoutMax = 100;
 export interface ViewSources {
   readonly options: ResolvedOptions;
   readonly driver: Driver;
-  readonly durable: Pick<DurableState, 'fault' | 'setBackFrom'>;
+  readonly durable: Pick<DurableState, 'fault' | 'oldLeaseMs' | 'setBackFrom'>;
   readonly nowMs: number;
   readonly wallMs: number;
 }
@@ -72,7 +72,8 @@ export function viewVoters(sources: ViewSources): readonly VoterView[] {
     const link = linkTo(id, links);
     const status = describeVoter(id, link, sources);
     const votesInMs = status.state === 'recovering' ? recoveryLeftMs(link, sources) : null;
-    return { ...status, why: whyNoVote(status, sources), votesInMs };
+    const hasChanged = status.self && sources.durable.oldLeaseMs !== undefined;
+    return { ...status, why: whyNoVote(status, sources), votesInMs, hasChanged };
   });
 }
 
@@ -101,7 +102,8 @@ function recoveryLeftMs(
   if (driver.givesWay) return null;
   // Another voter started no later than its link.
   const startedMs = link?.sinceMs ?? driver.startedMs;
-  const leftMs = startedMs + options.mesh.leaseMs - nowMs;
+  // It probably had the same old options, too (rule 7.8).
+  const leftMs = startedMs + Math.max(options.mesh.leaseMs, durable.oldLeaseMs ?? 0) - nowMs;
   const isSelf = link === undefined;
   if (isSelf && (durable.fault !== null || durable.setBackFrom !== undefined)) return null;
   return leftMs < -recoverySlackMs ? null : Math.max(0, leftMs);
@@ -136,7 +138,7 @@ function describeVoter(
   link: LinkStatus | undefined,
   sources: ViewSources,
 ): VoterStatus {
-  const { driver, durable, nowMs, options, wallMs } = sources;
+  const { driver, nowMs, options, wallMs } = sources;
   const self = id === options.id;
   const state = stateOf(id, sources);
   return {
@@ -145,12 +147,16 @@ function describeVoter(
     self,
     state,
     since: Math.round(wallMs - (nowMs - (link?.sinceMs ?? driver.startedMs))),
-    reason: self
-      ? (durable.fault?.message ?? null)
-      : state === 'unreachable'
-        ? reasonOf(link)
-        : null,
+    reason: self ? ownReason(sources) : state === 'unreachable' ? reasonOf(link) : null,
   };
+}
+
+/** Why the state file keeps this voter from voting. */
+function ownReason({ driver, durable }: ViewSources): string | null {
+  if (durable.fault !== null) return durable.fault.message;
+  // A voter that gives way waits for longer than the old lease.
+  if (durable.oldLeaseMs === undefined || driver.givesWay) return null;
+  return 'the mesh options have changed, it waits for the old lease';
 }
 
 /** Why a voter is unreachable. */
