@@ -5,7 +5,13 @@
 
 import { expect, test } from 'vitest';
 import type { PeerWarning } from '../../src/peer/api/events.ts';
-import { runSim, type SimPeerOptions } from '../../src/sim/index.ts';
+import {
+  checkTrace,
+  formatTrace,
+  readTrace,
+  runSim,
+  type SimPeerOptions,
+} from '../../src/sim/index.ts';
 
 const rollouts: readonly [string, SimPeerOptions, SimPeerOptions][] = [
   ['a shorter lease', { lease: 8_000 }, { lease: 1_000 }],
@@ -67,4 +73,18 @@ test('a node that restarts with the old options does not wait for the new ones',
     await using lock = await sim.node('a').peer.acquire('x');
     expect(lock.held).toBe(true);
   });
+});
+
+test('the trace of a voter that waits for its old lease can be replayed', async () => {
+  const nodes = ['a', 'b', 'c'].map((id) => ({ id, disk: true }));
+  let text = '';
+  const trace = (events: Parameters<typeof formatTrace>[0]): void => {
+    text = formatTrace(events);
+  };
+  await runSim({ nodes, peer: { lease: 2_000 }, seeds: 1, trace }, async (sim) => {
+    await Promise.all(sim.nodes.map((node) => node.restart({ peer: { lease: 1_000 } })));
+    await sim.node('a').peer.acquire('x');
+  });
+  expect(text).toContain('"oldLeaseMs":2000');
+  expect(checkTrace(readTrace(text))).toMatchObject({ findings: [], grants: 1, unjudged: [] });
 });
