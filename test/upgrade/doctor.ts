@@ -1,9 +1,9 @@
-/** `lockmesh doctor` in a mesh with a voter of the released version, which cannot report. */
+/** `lockmesh doctor` in a mesh with a voter of a release that cannot report. */
 
 import assert from 'node:assert/strict';
 import { Ward } from '../doctor/ward.ts';
 
-/** @param library the entry of the released version */
+/** @param library the entry of the release */
 export async function requireDoctor(library: string): Promise<void> {
   const ward = await Ward.create();
   try {

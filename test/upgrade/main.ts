@@ -1,64 +1,75 @@
 /**
- * The upgrade test: peers of the released version are replaced by today's, one after the other,
- * while all of them work; one is rolled back; then all are killed and start again. Also checks that
- * programs written for the released version work with today's.
+ * The upgrade test. For each release, today's peers replace its peers one after the other, while
+ * all of them work. Then voters are rolled back, until the mesh has all versions. Then all are
+ * killed and start again. The programs of each release must also work with today's code.
  */
 
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { pathToFileURL } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { Mesh } from '../faults/mesh.ts';
 import { requireDoctor } from './doctor.ts';
 import { requirePrograms } from './programs.ts';
-import { buildReleased, releasedCommit } from './released.ts';
+import { type BuiltRelease, build, releases } from './released.ts';
 import { requireReports } from './reports.ts';
 
-/** How long all work together between two restarts. */
-const workMs = 3_000;
-const callers = 6;
+type Version = Pick<BuiltRelease, 'canReport' | 'commit' | 'entry'>;
 
-console.log(`Building the released version, ${releasedCommit}`);
-const released = await buildReleased();
-const versions = {
-  released: { lockmesh: pathToFileURL(join(released, 'dist/src/peer/index.js')).href },
-  today: { lockmesh: new URL('../../src/peer/index.js', import.meta.url).href },
-};
-console.log('All start as released');
+/** How long all work together between two restarts. */
+const workMs = 1_000;
+const callers = 6;
 const plan = {
   members: ['member'],
   options: { lease: 3_000 },
   hasStateFiles: true,
   isDirect: true,
 };
-console.log(`ok: ${await Mesh.run({ ...plan, start: () => versions.released }, upgrade)}`);
-await requireDoctor(join(released, 'dist/src/peer/index.js'));
-console.log('ok: doctor says that a released voter cannot report');
-await requirePrograms(released);
-console.log("ok: the programs of the released version work with today's");
+const today: Version = {
+  commit: 'today',
+  canReport: true,
+  entry: fileURLToPath(new URL('../../src/peer/index.js', import.meta.url)),
+};
 
-async function upgrade(mesh: Mesh): Promise<void> {
-  const running = new Map<string, keyof typeof versions>();
-  const replace = async (name: string, version: keyof typeof versions): Promise<void> => {
-    console.log(`${name} restarts as ${version}`);
+console.log(`Building the releases ${releases.map(({ commit }) => commit).join(' and ')}`);
+const built = await Promise.all(releases.map(build));
+for (const release of built) {
+  console.log(`All start as ${release.commit}`);
+  const start = () => startOf(release);
+  console.log(`ok: ${await Mesh.run({ ...plan, start }, (mesh) => upgrade(mesh, release))}`);
+  if (release.canReport) continue;
+  await requireDoctor(release.entry);
+  console.log(`ok: doctor says that a voter of ${release.commit} cannot report`);
+}
+await Promise.all(built.map(requirePrograms));
+console.log("ok: the programs of each release work with today's code");
+
+function startOf({ entry }: Version): { lockmesh: string } {
+  return { lockmesh: pathToFileURL(entry).href };
+}
+
+async function upgrade(mesh: Mesh, release: Version): Promise<void> {
+  const running = new Map<string, Version>();
+  const replace = async (name: string, version: Version): Promise<void> => {
+    console.log(`${name} restarts as ${version.commit}`);
     await mesh.close(name);
-    await mesh.start(name, versions[version]);
+    await mesh.start(name, startOf(version));
     await mesh.converge();
     await mesh.tell(name, 'work', callers);
     running.set(name, version);
-    await requireReports(mesh, (id) => running.get(id) === 'today');
+    await requireReports(mesh, (id) => (running.get(id) ?? release).canReport);
     await sleep(workMs);
   };
   await mesh.tellAll('work', callers);
   await sleep(workMs);
-  for (const name of mesh.names) await replace(name, 'today');
-  await replace('b', 'released');
-  await replace('b', 'today');
+  for (const name of mesh.names) await replace(name, today);
+  // The release reads a state file of today. With the other release, three versions run at once.
+  await replace('b', release);
+  for (const other of built) if (other !== release) await replace('c', other);
 
   // Only the state files keep the tokens rising.
-  console.log('All are killed, and start with clocks set back by 10 minutes');
+  console.log('All are killed, and start as today with clocks set back by 10 minutes');
   await Promise.all(mesh.names.map((name) => mesh.kill(name)));
-  const setBack = { ...versions.today, clockOffsetMs: -600_000 };
+  const setBack = { ...startOf(today), clockOffsetMs: -600_000 };
   await Promise.all(mesh.names.map((name) => mesh.start(name, setBack)));
   await mesh.tellAll('work', callers);
   await sleep(workMs);

@@ -1,18 +1,30 @@
 /**
- * Whether programs written for the released version work with today's: its examples and each of its
+ * Whether programs written for a release work with today's code: its examples and each of its
  * exports compile against today's types, its examples run and print what its own tests expect, and
  * the scripts that its README names exist.
  */
 
-import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
 import { projectRoot } from '../project-root.ts';
-import { compilerFile, run } from './released.ts';
+import { type BuiltRelease, compilerFile, run } from './released.ts';
 
-/** The modules of the package, with the lists of what the released version exports. */
+/** The modules of the package, with the lists of their exports. A release may lack a module. */
 const modules = {
   lockmesh: 'exports.txt',
+  'lockmesh/env': 'exports-env.txt',
+  'lockmesh/health': 'exports-health.txt',
+  'lockmesh/metrics': 'exports-metrics.txt',
+  'lockmesh/observer': 'exports-observer.txt',
   'lockmesh/sim': 'exports-sim.txt',
   'lockmesh/sim/fast-check': 'exports-sim-fast-check.txt',
   'lockmesh/sim/vitest': 'exports-sim-vitest.txt',
@@ -22,7 +34,8 @@ const modules = {
 const copied = ['examples', 'test/examples.integration.test.ts', 'test/tidy', 'vitest.config.ts'];
 
 /** @throws {Error} what does not work, as the compiler or the test says it */
-export async function requirePrograms(released: string): Promise<void> {
+export async function requirePrograms(release: BuiltRelease): Promise<void> {
+  const { folder: released, skipped } = release;
   requireScripts(released);
   const folder = join(released, 'programs');
   mkdirSync(join(folder, 'exports'), { recursive: true });
@@ -31,13 +44,11 @@ export async function requirePrograms(released: string): Promise<void> {
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ type: 'module' }));
   writeExports(folder);
   writeComparison(folder);
-  shareTypes(folder);
+  shareTypes(release);
   writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify(configOfPrograms));
   await run(process.execPath, [compilerFile, '-p', folder], folder);
   const runner = join(projectRoot(), 'node_modules/vitest/vitest.mjs');
-  // What examples/simulate.ts prints has the wording of messages, which may change. And leader.ts
-  // expects `election.run()` to reject when the program closes its peer: it resolves now.
-  const options = ['--reporter=dot', '-t', '^(?!.*(simulate finds|leader is seen))'];
+  const options = ['--reporter=dot', '-t', `^${skipped.map((name) => `(?!.*${name})`).join('')}`];
   await run(process.execPath, [runner, 'run', 'examples', ...options], folder);
 }
 
@@ -66,6 +77,7 @@ function linkPackages(folder: string): void {
 /** Writes one program for each module, which names all that the released version exports. */
 function writeExports(folder: string): void {
   for (const [module, list] of Object.entries(modules)) {
+    if (!existsSync(join(folder, 'test/tidy', list))) continue;
     const program = `export { ${exportsIn(folder, list).join(', ')} } from '${module}';`;
     writeFileSync(join(folder, 'exports', list.replace('.txt', '.ts')), program);
   }
@@ -100,13 +112,13 @@ function exportsIn(folder: string, list: string): readonly string[] {
  * Ids are branded by a symbol of their module, which must be the same one for both versions. And
  * traces and warnings may tell of more than the released version knew.
  */
-function shareTypes(folder: string): void {
+function shareTypes({ api, folder, model }: BuiltRelease): void {
   const today = JSON.stringify(join(projectRoot(), 'dist/package/protocol.cjs'));
   for (const module of ['ids', 'input', 'output']) {
-    const file = join(folder, `../dist/src/protocol/${module}.d.ts`);
+    const file = join(folder, 'dist', model, `${module}.d.ts`);
     writeFileSync(file, `export * from ${today};`);
   }
-  const events = join(folder, '../dist/src/peer/events.d.ts');
+  const events = join(folder, 'dist', api, 'events.d.ts');
   const shared = "export type WarningType = import('lockmesh').WarningType;";
   const text = readFileSync(events, 'utf8');
   writeFileSync(events, text.replace(/export type WarningType =[^;]*;/, shared));

@@ -1,13 +1,16 @@
-/** What an observer sees of a mesh that has peers of both versions. */
+/** What an observer sees of a mesh that has peers of several versions. */
 
 import assert from 'node:assert/strict';
 import { createObserver } from '../../src/observer/index.ts';
 import type { Mesh } from '../faults/mesh.ts';
 
-export async function requireReports(mesh: Mesh, isNew: (id: string) => boolean): Promise<void> {
+export async function requireReports(
+  mesh: Mesh,
+  canReport: (id: string) => boolean,
+): Promise<void> {
   for (const voter of mesh.voters) {
     const connecting = createObserver({ ...mesh.accessTo(voter), timeout: 40_000 });
-    if (!isNew(voter)) {
+    if (!canReport(voter)) {
       await assert.rejects(connecting, { code: 'too-old', peer: voter });
       continue;
     }
@@ -15,7 +18,7 @@ export async function requireReports(mesh: Mesh, isNew: (id: string) => boolean)
     const { peers } = await observer.report({ probe: true });
     assert.deepEqual(
       peers.map(({ id, missing }) => [id, missing]),
-      mesh.names.map((id) => [id, isNew(id) ? null : 'too-old']),
+      mesh.names.map((id) => [id, canReport(id) ? null : 'too-old']),
     );
     const probes = peers.flatMap(({ report }) => report?.probes ?? []);
     assert.deepEqual(new Set(probes.map(({ code }) => code)), new Set([null]));
@@ -23,7 +26,7 @@ export async function requireReports(mesh: Mesh, isNew: (id: string) => boolean)
     assert.notDeepEqual(locks, []);
     assert.deepEqual(
       unanswered,
-      mesh.voters.filter((id) => !isNew(id)),
+      mesh.voters.filter((id) => !canReport(id)),
     );
   }
 }
