@@ -370,8 +370,8 @@ export class Node {
     link.recovering = recovering;
     this.#statesChanged = true;
     if (this.#options.voters.includes(peer)) {
-      // If this voter gives way, voters that start later must wait too (rule 7.7).
-      const mustSendSettled = recovering && !this.#recovery?.givesWay;
+      // If this voter waits because of other options, so must the others (rules 7.7, 7.8).
+      const mustSendSettled = recovering && !this.#recovery?.withholdsSettled;
       // SETTLED comes after all rounds (rule 3.4).
       this.#coordinator.onLinked(peer, { incarnation, session });
       if (mustSendSettled) this.#links.post(peer, { type: 'settled', incarnation });
