@@ -2,13 +2,14 @@
  * The token that repeats a run: which options it belongs to, the seed, and which of the faults were
  * left in.
  *
- *     sim1-0f3c9a21-7-1ab     version, fingerprint, seed, faults as bits; the last two in base 36
+ *     sim3-0f3c9a21-7-1ab     version, fingerprint, seed, faults as bits; the last two in base 36
  */
 
+import { protocolVersions } from '../../protocol/wire/version.ts';
 import { refuse } from '../refusals.ts';
 
-/** Tokens of another version name other runs. */
-const tokenVersion = 1;
+/** With another protocol, the same seed gives another run, which may pass by chance. */
+const tokenVersion = protocolVersions.max;
 
 /** One run of a scenario. */
 export interface SimRunName {
@@ -30,11 +31,13 @@ export function parseToken(token: unknown): SimRunName {
   const act = 'replay';
   const text = typeof token === 'string' ? token.trim() : '';
   const match = /^sim(\d+)-([0-9a-f]{8})-([0-9a-z]{1,11})(?:-([0-9a-z]{1,200}))?$/.exec(text);
-  const shape = 'the token must come from a failure report and look like sim1-0f3c9a21-7';
+  const example = `sim${tokenVersion}-0f3c9a21-7`;
+  const shape = `the token must come from a failure report and look like ${example}`;
   if (match === null) return refuse(act, shape, token);
   const [, version, fingerprint = '', seed = '', bits] = match;
   if (Number(version) !== tokenVersion) {
-    return refuse(act, `the token must be of version ${tokenVersion}`, token);
+    const why = 'the token is from another version of lockmesh, whose runs differ';
+    return refuse(act, `${why}. Use that version, or run the seeds again for a new token`, token);
   }
   const number = Number.parseInt(seed, 36);
   if (!Number.isSafeInteger(number)) return refuse(act, shape, token);
