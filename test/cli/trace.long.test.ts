@@ -22,6 +22,7 @@ beforeAll(async () => {
     await sim.node('a').peer.acquire('x');
   });
   write('changed', read('trace').replace('"present":true', '"present":false'));
+  write('other', read('changed').replaceAll(/"protocol":\d+/g, '"protocol":1'));
   const grant = { op: 'acquire', names: ['x'], call: 0, return: 1, result: 'ok' } as const;
   write('a', formatHistory([{ ...grant, client: 'a', token: 1 }]));
   write('b', formatHistory([{ ...grant, client: 'b', token: 2 }]));
@@ -39,6 +40,8 @@ test.each([
   ['a b --budget 0', 3, 'the search used up its budget'],
   ['malformed', 2, 'malformed: Cannot read history: line 2'],
   ['changed', 1, 'replay: '],
+  ['other', 0, 'not replayed, and were judged by their recorded outputs'],
+  ['other --json', 0, '"notReplayed":["a","b","c"]'],
   ['missing', 2, 'no such file'],
   ['empty', 2, 'no records'],
   ['a --html page', 2, '--html needs a trace. See:'],

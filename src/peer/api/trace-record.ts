@@ -24,7 +24,10 @@ export interface TraceHead {
 /** The core has started. The first record of each incarnation. */
 export interface TraceStart extends TraceHead {
   readonly type: 'start';
+  /** The version of the format. */
   readonly version: number;
+  /** The highest protocol version of the core. Only such a core can replay it. 2 if absent. */
+  readonly protocol?: number;
   /** The options of the core. They contain no secrets and no addresses. */
   readonly options: NodeOptions;
 }

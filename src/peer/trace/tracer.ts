@@ -3,6 +3,7 @@
  */
 
 import type { Time } from '../../protocol/model/input.ts';
+import { protocolVersions } from '../../protocol/wire/version.ts';
 import type { TraceHead, TraceRecord } from '../api/trace-record.ts';
 import type {
   CoreEnd,
@@ -12,7 +13,10 @@ import type {
   WatchedStep,
 } from '../runtime/runtime.ts';
 
-/** Raise this if the format changes, or if the core answers an input in another way. */
+/**
+ * Raise this if the format changes. If the core answers an input in another way, raise
+ * `protocolVersions.max`: then stored traces stay readable, and are not replayed.
+ */
 export const traceVersion = 2;
 
 export interface TraceSink {
@@ -39,7 +43,8 @@ export class Tracer implements StepWatcher {
 
   onStart(core: WatchedCore, { options, time }: CoreStart): void {
     const head = this.#head(core, time);
-    this.#sink.take({ ...head, type: 'start', version: traceVersion, options });
+    const protocol = protocolVersions.max;
+    this.#sink.take({ ...head, type: 'start', version: traceVersion, protocol, options });
   }
 
   onStep(core: WatchedCore, { input, time, outputs }: WatchedStep): void {

@@ -1,9 +1,17 @@
-/** Judges a trace: replays each core on its recorded inputs, under the simulator's checkers. */
+/**
+ * Judges a trace: replays each core on its recorded inputs, under the simulator's checkers. A core
+ * of another version cannot be replayed, and is judged by its recorded outputs.
+ */
 
 import { isRecord } from '../../peer/options/option-checks.ts';
 import { timeMs, wallMs } from '../../protocol/model/ids.ts';
+import { protocolVersions } from '../../protocol/wire/version.ts';
 import { Books } from '../books/books.ts';
+import { Answers } from '../checks/answers.ts';
+import type { OnViolation } from '../checks/checker.ts';
 import { startCheckers } from '../checks/checkers.ts';
+import { Exclusion } from '../checks/exclusion.ts';
+import { Tokens } from '../checks/tokens.ts';
 import type { Host } from '../world/host.ts';
 import { latencies } from '../world/latency.ts';
 import { wallAtZeroMs } from '../world/machine-clock.ts';
@@ -11,6 +19,7 @@ import { World } from '../world/world.ts';
 import { describeDifference } from './describe-event.ts';
 import { timesOf } from './merge.ts';
 import { peerOptionsOf } from './read-event.ts';
+import { RecordedCore } from './recorded-core.ts';
 import { type ReplayClock, ReplayedCore, type TimedEvent } from './replayed-core.ts';
 import { isOfPeer, isTimed, type PeerEvent, type Trace } from './trace-event.ts';
 
@@ -31,6 +40,11 @@ export interface TraceReport {
   readonly compared: number;
   /** How many grants were checked. */
   readonly grants: number;
+  /**
+   * The processes that ran another version of the protocol, and were judged by their recorded
+   * outputs. If there are any, only the checks `exclusion`, `tokens` and `answers` ran on the mesh.
+   */
+  readonly notReplayed: readonly string[];
   /** The parts that could not be checked, and why. */
   readonly unjudged: readonly string[];
 }
@@ -56,7 +70,8 @@ export interface CheckTraceOptions {
 
 /**
  * Checks a trace. Replays the recorded inputs of each peer, compares the outputs with the recorded
- * outputs, and runs the simulator's checks on each step.
+ * outputs, and runs the simulator's checks on each step. A peer that ran another version of the
+ * protocol is not replayed: see {@link TraceReport.notReplayed}.
  *
  * @throws `TypeError` for invalid options
  */
@@ -72,7 +87,7 @@ export function checkTrace(trace: Trace, options: CheckTraceOptions = {}): Trace
 /** A process that is being replayed. */
 interface Running {
   readonly host: Host;
-  readonly core: ReplayedCore;
+  readonly core: ReplayedCore | RecordedCore;
   /** After its outputs differ, only the checkers go on. After a gap or an error, nothing does. */
   state: 'same' | 'different' | 'stopped';
   sequence: number;
@@ -92,6 +107,9 @@ const liveChecks = [
   'crash',
 ];
 
+/** The guarantees that recorded outputs can show. They are the same in every version. */
+const outputChecks = { exclusion: Exclusion, tokens: Tokens, answers: Answers };
+
 const findingsMax = 100;
 
 class Replay {
@@ -104,6 +122,7 @@ class Replay {
   readonly #incarnations = new Set<string>();
   readonly #findings: TraceFinding[] = [];
   readonly #unjudged: string[] = [];
+  readonly #notReplayed: readonly string[];
   readonly #counts = { compared: 0, grants: 0 };
   #eventId = '';
 
@@ -117,8 +136,8 @@ class Replay {
       this.#counts.grants += 1;
     });
     const waived = ['exclusion', 'tokens'].filter((check) => without.includes(check));
-    const skipped = [...liveChecks, ...waived];
-    startCheckers(this.#books, ({ check, message }) => this.#find(check, message), skipped);
+    this.#notReplayed = this.#events.filter(startsOtherCore).map(({ process }) => process);
+    this.#startCheckers(waived);
   }
 
   run(): TraceReport {
@@ -130,7 +149,25 @@ class Replay {
       if (running === undefined) this.#processes.set(event.process, this.#begin(event));
       else if (running !== null) this.#play(event, running);
     }
-    return { findings: this.#findings, ...this.#counts, unjudged: this.#unjudged };
+    const notReplayed = this.#notReplayed;
+    return { findings: this.#findings, ...this.#counts, notReplayed, unjudged: this.#unjudged };
+  }
+
+  /** The checks of rules compare several peers, so one core of another version turns them off. */
+  #startCheckers(waived: readonly string[]): void {
+    const books = this.#books;
+    const find: OnViolation = ({ check, message }) => this.#find(check, message);
+    if (this.#notReplayed.length === 0) {
+      startCheckers(books, find, [...liveChecks, ...waived]);
+      return;
+    }
+    for (const [name, Check] of Object.entries(outputChecks)) {
+      if (!waived.includes(name)) new Check(name, books, find).watch(books);
+    }
+    this.#unjudged.push(
+      `the rules of the protocol, because ${this.#notReplayed.join(', ')} ran another version of ` +
+        'it. These processes were not replayed, and were judged by their recorded outputs',
+    );
   }
 
   #begin(event: PeerEvent): Running | null {
@@ -153,7 +190,8 @@ class Replay {
     // The load of the machine is unknown. This turns off the checks that need a prompt machine.
     host.machine.turnCostUs = 1;
     const own = this.#events.filter((each) => each.process === process);
-    return { host, core: new ReplayedCore(options, own, this.#clock), sequence, state: 'same' };
+    const Core = startsOtherCore(event) ? RecordedCore : ReplayedCore;
+    return { host, core: new Core(options, own, this.#clock), sequence, state: 'same' };
   }
 
   #play(event: PeerEvent, running: Running): void {
@@ -168,6 +206,14 @@ class Replay {
   }
 
   #step(event: PeerEvent & { type: 'step' }, running: Running): void {
+    const { input, outputs } = event;
+    const { host, core } = running;
+    if (core instanceof ReplayedCore) this.#compare(event, running, core);
+    const time = { now: timeMs(event.now), wall: wallMs(event.wall) };
+    this.#world.onStep(host, core, { input, outputs, time });
+  }
+
+  #compare(event: PeerEvent & { type: 'step' }, running: Running, core: ReplayedCore): void {
     const { id, process, input, outputs } = event;
     const diverge = (state: Running['state'], message: string): void => {
       running.state = state;
@@ -175,7 +221,7 @@ class Replay {
       this.#unjudged.push(`whether ${process} does the same again after ${id}`);
     };
     try {
-      const again = running.core.step(input);
+      const again = core.step(input);
       if (running.state === 'same') {
         this.#counts.compared += 1;
         if (!isSameData(again, outputs)) diverge('different', describeDifference(event, again));
@@ -183,8 +229,6 @@ class Replay {
     } catch (error) {
       diverge('stopped', `${process} fails only in the replay: ${(error as Error).message}`);
     }
-    const time = { now: timeMs(event.now), wall: wallMs(event.wall) };
-    this.#world.onStep(running.host, running.core, { input, outputs, time });
   }
 
   #end(event: PeerEvent & { type: 'end' }, running: Running): void {
@@ -202,8 +246,12 @@ class Replay {
   }
 }
 
+function startsOtherCore(event: PeerEvent): boolean {
+  return event.type === 'start' && (event.protocol ?? 2) !== protocolVersions.max;
+}
+
 function failsAgain({ input }: PeerEvent & { type: 'end' }, { core }: Running): string {
-  if (input === null) return '';
+  if (input === null || core instanceof RecordedCore) return '';
   try {
     core.step(input);
     return ', which the replay does not reproduce';

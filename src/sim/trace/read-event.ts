@@ -38,6 +38,8 @@ const resources = list(
   object<Resource>({ name, mode: oneOf('exclusive', 'shared') }, 'a resource'),
 );
 
+const linkUp = { peer, incarnation, version: optional(whole(1)) };
+
 const input = union<Input, 'type'>('input', 'type', {
   acquire: {
     claim,
@@ -57,7 +59,7 @@ const input = union<Input, 'type'>('input', 'type', {
   look: { look: whole(1), name: nullable(name) },
   observe: { name, floor: stamp },
   unobserve: { name },
-  'link-up': { peer, incarnation, version: optional(whole<number>(2)) },
+  'link-up': linkUp,
   'link-down': { peer },
   'options-differ': {
     peer,
@@ -209,9 +211,10 @@ export function readEvent(value: unknown): RecordedEvent {
       `version must be ${traceVersion}, received ${version}. Read this trace with ${reader}`,
     );
   }
+  const protocol = field('protocol', optional(whole(1)));
   const options = field('options', readOptions);
   if (options.id === head.peer && options.incarnation === head.incarnation) {
-    return { ...head, type, version, options };
+    return { ...head, type, version, ...(protocol !== undefined && { protocol }), options };
   }
   return read.reject('options', 'those of the peer and incarnation of the line', options);
 }

@@ -2,6 +2,7 @@
 
 import type { CoreEnd, CoreStart, WatchedCore } from '../../peer/runtime/runtime.ts';
 import { traceVersion } from '../../peer/trace/tracer.ts';
+import { protocolVersions } from '../../protocol/wire/version.ts';
 import type { Host } from '../world/host.ts';
 import type { Observer, SeenFault, SeenStep, World } from '../world/world.ts';
 import { mergeTraces } from './merge.ts';
@@ -30,7 +31,8 @@ export class TraceRecorder implements Observer {
   onStart(host: Host, core: WatchedCore, { options, time }: CoreStart): void {
     this.#latest.set(host, core);
     const head = this.#nextHead(host, core, time);
-    this.#events.push({ type: 'start', version: traceVersion, options, ...head });
+    const protocol = protocolVersions.max;
+    this.#events.push({ type: 'start', version: traceVersion, protocol, options, ...head });
   }
 
   onStep({ host, core, step: { time, input, outputs } }: SeenStep): void {

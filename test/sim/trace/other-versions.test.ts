@@ -1,0 +1,137 @@
+/** A trace of another version of the protocol opens, and is judged by its recorded outputs. */
+
+import { readFileSync } from 'node:fs';
+import { gunzipSync } from 'node:zlib';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { protocolVersions } from '../../../src/protocol/wire/version.ts';
+import * as sim from '../../../src/sim/index.ts';
+import { storyOf } from '../../../src/sim/trace/story.ts';
+import { isOfPeer, type Trace } from '../../../src/sim/trace/trace-event.ts';
+
+/** Marks the processes of these peers as cores of another version. */
+function asOther(trace: Trace, peers: string): Trace {
+  return trace.map((event) => {
+    const isOther = event.type === 'start' && peers.includes(event.peer);
+    return isOther ? { ...event, protocol: protocolVersions.max + 1 } : event;
+  });
+}
+
+function checksOf(trace: Trace, options?: sim.CheckTraceOptions): string[] {
+  return sim.checkTrace(trace, options).findings.map(({ check }) => check);
+}
+
+describe('the stored trace of protocol 2', () => {
+  // Three real processes make calls of many kinds. Then a holds x and is stopped beyond its lease,
+  // b gets x and is killed, c gets x, and b restarts.
+  const text = String(gunzipSync(readFileSync(new URL('protocol-2.ndjson.gz', import.meta.url))));
+  const trace = sim.readTrace(text);
+
+  test('is read and written with every field of every record', () => {
+    const byPlace = (lines: string): Record<string, unknown> => {
+      const records = lines
+        .trimEnd()
+        .split('\n')
+        .map((line) => JSON.parse(line));
+      return Object.fromEntries(records.map((r) => [[r.peer, r.incarnation, r.sequence], r]));
+    };
+    expect(trace).toHaveLength(608);
+    expect(byPlace(sim.formatTrace(trace))).toMatchObject(byPlace(text));
+  });
+
+  test('is drawn with each holder', () => {
+    const { events, holds, lanes } = storyOf(trace);
+    expect(events).toHaveLength(608);
+    const holders = holds.filter(({ resource }) => resource === 'x').map(({ lane }) => lanes[lane]);
+    expect(holders).toEqual(['a', 'b', 'c']);
+    for (const draw of [sim.traceToHtml, sim.traceToMermaid, sim.traceToShiviz]) {
+      expect(draw(trace)).toContain('prepare');
+    }
+  });
+
+  test('passes by its recorded outputs, and the report says so', () => {
+    expect(sim.checkTrace(trace)).toEqual({
+      findings: [],
+      compared: 0,
+      grants: 30,
+      notReplayed: ['a', 'c', 'b', 'b#2'],
+      unjudged: [expect.stringContaining('judged by their recorded outputs')],
+    });
+  });
+});
+
+describe('a mesh with cores of another version', () => {
+  let trace: Trace = [];
+
+  beforeAll(async () => {
+    const keep = (recorded: Trace): void => {
+      trace = recorded;
+    };
+    // The paused holder learns of its loss after b was granted. Then c is granted.
+    await sim.runSim({ peer: { lease: 1_000 }, trace: keep }, async (mesh) => {
+      await mesh.node('a').peer.acquire('x');
+      mesh.node('a').pause(2_000);
+      const lock = await mesh.node('b').peer.acquire('x');
+      await mesh.sleep(2_000);
+      await lock.release();
+      await mesh.node('c').peer.acquire('x');
+      await mesh.sleep(1_000);
+    });
+  });
+
+  const stepOf = (peer: string, type: string) => {
+    const found = trace.filter(isOfPeer).find((event) => {
+      if (event.type !== 'step' || event.peer !== peer) return false;
+      return [event.input, ...event.outputs].some((each) => each.type === type);
+    });
+    return found?.type === 'step' ? found : expect.fail(`${peer} has no step with ${type}`);
+  };
+  const change = (step: { id: string }, fields: object): Trace => {
+    return trace.map((event) => (event.id === step.id ? { ...event, ...fields } : event));
+  };
+
+  test.each(['', 'a', 'bc', 'abc'])('replays all processes except "%s"', (others) => {
+    const own = trace.filter((event) => event.type === 'step' && !others.includes(event.peer));
+    const report = sim.checkTrace(sim.readTrace(sim.formatTrace(asOther(trace, others))));
+    expect(report).toMatchObject({ findings: [], compared: own.length, grants: 3 });
+    expect(report.notReplayed).toEqual([...others]);
+    expect(report.unjudged).toHaveLength(others === '' ? 0 : 1);
+  });
+
+  test("reports a step that differs only if today's core recorded it", () => {
+    const changed = change(stepOf('c', 'quorum'), { outputs: [] });
+    expect(checksOf(asOther(changed, 'ab'))).toEqual(['replay']);
+    expect(checksOf(asOther(changed, 'c'))).toEqual([]);
+  });
+
+  test.each([
+    ['a holder does not release', 'b', 'release', { input: { type: 'wake' } }],
+    ['a paused holder goes on', 'a', 'lost', { outputs: [] }],
+  ] as const)('finds two holders if %s', (_, peer, type, fields) => {
+    const changed = asOther(change(stepOf(peer, type), fields), peer);
+    expect(checksOf(changed)).toContain('exclusion');
+    expect(checksOf(changed, { without: ['exclusion'] })).toEqual([]);
+  });
+
+  test('finds a token that does not increase, and a second answer', () => {
+    const step = stepOf('c', 'granted');
+    const grant = step.outputs.find(({ type }) => type === 'granted');
+    const checksWith = (...outputs: unknown[]) => checksOf(asOther(change(step, { outputs }), 'c'));
+    expect(checksWith({ ...grant, token: 1 })).toEqual(['tokens']);
+    expect(checksWith(grant, grant)).toEqual(['answers']);
+  });
+
+  test('sees no second holder if the record of a release is missing', () => {
+    const { id } = stepOf('b', 'release');
+    const report = sim.checkTrace(asOther(trace, 'b').filter((event) => event.id !== id));
+    expect(report.findings).toEqual([]);
+    expect(report.unjudged).toContainEqual(expect.stringContaining('are missing'));
+  });
+});
+
+test('a trace keeps the version of a link', () => {
+  const input = { type: 'link-up', peer: 'b', incarnation: 1, version: 3 };
+  const head = { type: 'step', peer: 'a', incarnation: 1, sequence: 2, now: 1, wall: 1 };
+  const line = `${JSON.stringify({ ...head, input, outputs: [] })}\n`;
+  expect(sim.readTrace(line)).toMatchObject([{ input }]);
+  expect(() => sim.readTrace(line.replace('"version":3', '"version":"3"'))).toThrow('version must');
+});
