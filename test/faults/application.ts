@@ -6,6 +6,7 @@ import type { PeerStatus } from '../../src/peer/api/status.ts';
 import { Call, names } from './call.ts';
 import { type Context, Holder } from './holder.ts';
 import { kinds, permits } from './kinds.ts';
+import { now, watchStalls } from './messages.ts';
 
 /** The errors with which a call may fail in a correct mesh. */
 const expectedErrors = [
@@ -30,6 +31,7 @@ export class Application {
   readonly #expectedErrors = new Set(expectedErrors);
   readonly #taken: Holder[] = [];
   readonly #callers: Promise<unknown>[] = [];
+  #unwatchStalls: (() => void) | undefined;
   #isWorking = false;
   #isClosing = false;
 
@@ -43,6 +45,12 @@ export class Application {
     });
     peer.on('voter', (voter, state) => {
       if (state === 'unreachable' && !this.#isClosing) parent.report({ type: state, voter });
+      parent.report({ type: 'voter', voter, isVoting: state === 'voting', at: now() });
+    });
+    peer.on('lost', ({ acquiredAt, names }, { reason }) => {
+      if (reason !== 'lease') return;
+      const loss = { holder: peer.id, names, heldMs: Date.now() - acquiredAt, at: now() };
+      parent.report({ type: 'loss', loss });
     });
   }
 
@@ -70,14 +78,27 @@ export class Application {
 
   /** Starts callers that mix all kinds of call, and one caller for each home lock. */
   work(callers: number): void {
-    const { peer, setup } = this.#context;
+    const { parent, peer, setup } = this.#context;
     this.#isWorking = true;
+    // An idle process has no such timer, because benchmarks measure its processor time.
+    this.#unwatchStalls ??= watchStalls((stall) => parent.report({ type: 'stall', stall }));
     for (let caller = 0; caller < callers; caller++) this.#repeat(() => this.#call());
     this.#repeat(() => this.#holdHome());
     for (const id of setup.ids.filter((id) => id !== peer.id)) {
       const home = [{ name: `home of ${id}` }];
       this.#repeat(() => new Call(this.#context).acquire(home, { timeout: 2_000 }));
     }
+  }
+
+  /** Asks for a name, as a rival does now. If it is granted soon, holds it for `holdMs`. */
+  race(name: string, holdMs: number): void {
+    const run = async (): Promise<void> => {
+      const lock = await this.#context.peer.acquire(name, { timeout: holdMs / 2 });
+      const holder = new Holder(this.#context, lock, [{ name }]);
+      await sleep(holdMs);
+      await holder.release();
+    };
+    if (this.#isWorking) this.#callers.push(run().catch((error) => this.#codeOf(error)));
   }
 
   /** Makes calls of all kinds in one turn of the event loop. */
@@ -127,6 +148,11 @@ export class Application {
     const call = new Call(this.#context);
     const attempted = call.acquire([{ name }]).then(() => call.outcome);
     return attempted.catch((error) => this.#codeOf(error));
+  }
+
+  /** Resolves when the voters have received the earlier calls of this peer. */
+  async query(): Promise<void> {
+    await this.#context.peer.query({ scope: 'mesh' });
   }
 
   /** Queues `count` callers for one name. Each caller releases the lock at once. */
@@ -180,6 +206,7 @@ export class Application {
   /** Closes the peer while its callers wait and hold. */
   async close(): Promise<void> {
     this.#isClosing = true;
+    this.#unwatchStalls?.();
     this.#expectedErrors.add('ERR_PEER_CLOSED');
     await Promise.all([this.rest(), this.#context.peer.close()]);
   }

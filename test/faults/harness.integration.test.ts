@@ -2,6 +2,7 @@
 
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
+import { now } from './messages.ts';
 import { RunRecord } from './run-record.ts';
 
 test.each([
@@ -15,6 +16,24 @@ test.each([
   const args = ['dist/test/faults/main.js', ...flags.split(' ')];
   const result = spawnSync(process.execPath, args, { encoding: 'utf8' });
   expect(result).toMatchObject({ status: 2, stderr: expect.stringContaining(message) });
+});
+
+test('a loss with a healthy quorum fails the run, unless a restarted voter was absent', () => {
+  const record = new RunRecord();
+  const mesh = { voters: ['a', 'b', 'c'], lease: 1_000 };
+  const startedAt = now();
+  const lose = (name: string, afterMs: number): void => {
+    record.losses.push({ holder: 'a', names: [name], heldMs: 900, at: startedAt + afterMs });
+  };
+  record.beginFault('SIGSTOP', ['c']);
+  record.beginFault('kill', ['b'])();
+  record.see('a', { voter: 'b', isVoting: false, at: startedAt });
+  record.see('a', { voter: 'b', isVoting: false, at: startedAt + 100_000 });
+  record.see('a', { voter: 'b', isVoting: true, at: startedAt + 200_000 });
+  lose('early', 200_500);
+  expect(record.judgeLosses(mesh)).toBe(0);
+  lose('late', 202_000);
+  expect(() => record.judgeLosses(mesh)).toThrow(/healthy:\na lost "late" .* SIGSTOP of c/);
 });
 
 test('a lock that is never released counts until its last look, and unknown is no pass', () => {

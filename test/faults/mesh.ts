@@ -11,7 +11,7 @@ import type { PeerOptions } from '../../src/peer/api/options.ts';
 import { Stream } from '../../src/sim/world/random.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import type { Application } from './application.ts';
-import type { Setup, ToParent, ToProcess } from './messages.ts';
+import { now, type Setup, type ToParent, type ToProcess, watchStalls } from './messages.ts';
 import { Network } from './network.ts';
 import { RunRecord } from './run-record.ts';
 
@@ -52,7 +52,14 @@ for (const signal of ['SIGHUP', 'SIGINT', 'SIGTERM'] as const) {
 }
 
 export class Mesh {
-  readonly network: Network = new Network();
+  readonly network: Network = new Network((what, directions) => {
+    const hits = this.names.flatMap((from) => {
+      return this.names
+        .filter((to) => to !== from && directions(from, to))
+        .map((to) => `${from}>${to}`);
+    });
+    return this.record.beginFault(what, hits);
+  });
   readonly record: RunRecord = new RunRecord();
   readonly voters: readonly string[];
   /** The names of all processes. */
@@ -64,8 +71,10 @@ export class Mesh {
   readonly #folder = mkdtempSync(join(tmpdir(), 'lockmesh-faults-'));
   readonly #options = new Map<string, PeerOptions[]>();
   readonly #processes = new Map<string, ChildProcess>();
-  /** The processes that were told to end, and are not ready again. */
-  readonly #away = new Set<string>();
+  /** The processes that were told to end, and are not ready again. The value ends that fault. */
+  readonly #away = new Map<string, () => void>();
+  /** When each process last sent a message. */
+  readonly #heardAt = new Map<string, number>();
   readonly #orders = new Map<number, (answers: unknown[]) => void>();
   #lastOrder = 0;
   #isOver = false;
@@ -74,6 +83,9 @@ export class Mesh {
   /** Starts a mesh, runs the scenario, kills the processes, and judges the history. */
   static async run(plan: Plan, scenario: (mesh: Mesh) => Promise<void>): Promise<string> {
     const mesh = new Mesh(plan);
+    const unwatch = watchStalls((stall) =>
+      mesh.record.stalls.push({ ...stall, process: 'parent' }),
+    );
     const end = (): void => mesh.#end();
     process.on('exit', end);
     try {
@@ -84,6 +96,7 @@ export class Mesh {
       });
     } finally {
       process.off('exit', end);
+      unwatch();
       end();
     }
     return mesh.record.judge();
@@ -128,7 +141,9 @@ export class Mesh {
       execPath: nodes[this.names.indexOf(name) % nodes.length] ?? process.execPath,
     });
     this.#processes.set(name, child);
+    for (const voter of this.voters) this.record.see(name, { voter, isVoting: false, at: now() });
     child.on('message', (messages: ToParent[]) => {
+      this.#heardAt.set(name, now());
       for (const message of messages) this.#receive(name, child, message);
     });
     child.on('error', this.#fail);
@@ -137,26 +152,39 @@ export class Mesh {
       this.#fail(new Error(`Process ${name} ended with ${signal ?? `code ${code}`}`));
     });
     await this.tell(name, 'ready');
+    this.#away.get(name)?.();
     this.#away.delete(name);
   }
 
   async kill(name: string): Promise<void> {
-    this.#away.add(name);
+    this.#away.set(name, this.record.beginFault('kill', [name]));
+    // A killed process cannot report its last stall.
+    this.record.stalls.push({ process: name, from: this.#heardAt.get(name) ?? now(), to: now() });
     this.#process(name).kill('SIGKILL');
     await once(this.#process(name), 'exit');
   }
 
   /** Closes the peers of a process. The process must then end by itself. */
   async close(name: string): Promise<void> {
-    this.#away.add(name);
+    this.#away.set(name, this.record.beginFault('close', [name]));
     await this.tell(name, 'close');
     await this.until(`${name} ends by itself`, () => this.#process(name).exitCode !== null);
   }
 
   /** Stops a process by SIGSTOP. @returns a function that lets it continue */
   stop(name: string): () => void {
+    const end = this.record.beginFault('SIGSTOP', [name]);
     this.#process(name).kill('SIGSTOP');
-    return () => this.#process(name).kill('SIGCONT');
+    return () => {
+      this.#process(name).kill('SIGCONT');
+      end();
+    };
+  }
+
+  /** Blocks the event loop of a process. */
+  block(name: string, ms: number): Promise<void> {
+    const end = this.record.beginFault('block', [name]);
+    return this.tell(name, 'block', ms).then(end);
   }
 
   /** Gives an order to all peers of a process. @returns the answer of the first peer */
@@ -180,6 +208,11 @@ export class Mesh {
 
   tellAll<O extends Order>(order: O, ...args: Parameters<Application[O]>): Promise<Answer<O>[]> {
     return Promise.all(this.names.map((name) => this.tell(name, order, ...args)));
+  }
+
+  /** Gives an order that needs no answer. So the process may be stopped or dead. */
+  post<O extends Order>(name: string, order: O, ...args: Parameters<Application[O]>): void {
+    send(this.#process(name), { type: 'order', id: 0, order, args });
   }
 
   async until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
@@ -266,6 +299,9 @@ export class Mesh {
     if (message.type === 'operation') record.operations.push(message.operation);
     if (message.type === 'call') record.count(message.kind, message.outcome, message.waitedMs);
     if (message.type === 'fire') record.fires.push(message.key);
+    if (message.type === 'loss') record.losses.push(message.loss);
+    if (message.type === 'stall') record.stalls.push({ ...message.stall, process: name });
+    if (message.type === 'voter') record.see(name, message);
     if (message.type === 'incident') record.incidents.push(`${name}: ${message.what}`);
     if (message.type === 'unreachable' && !this.#away.has(message.voter)) {
       record.incidents.push(`${name}: lost its link to ${message.voter}`);

@@ -2,6 +2,7 @@
 
 import type { PeerOptions } from '../../src/peer/api/options.ts';
 import type { HistoryOperation } from '../../src/sim/history/index.ts';
+import type { Loss, Span } from './losses.ts';
 
 /** The argument of a process. */
 export interface Setup {
@@ -22,6 +23,9 @@ export type News =
   | { type: 'call'; kind: string; outcome: string; waitedMs: number }
   | { type: 'fire'; key: string }
   | { type: 'unreachable'; voter: string }
+  | { type: 'voter'; voter: string; isVoting: boolean; at: number }
+  | { type: 'loss'; loss: Loss }
+  | { type: 'stall'; stall: Span }
   /** An event that is correct only after a fault. */
   | { type: 'incident'; what: string };
 
@@ -44,4 +48,15 @@ export interface Parent {
 /** Milliseconds on the monotonic clock, which all processes of a machine share. */
 export function now(): number {
   return Number(process.hrtime.bigint()) / 1e6;
+}
+
+/** Reports when this event loop does not turn for 20 ms. @returns a function that stops */
+export function watchStalls(report: (stall: Span) => void): () => void {
+  let from = now();
+  const timer = setInterval(() => {
+    const to = now();
+    if (to - from >= 20) report({ from, to });
+    from = to;
+  }, 10).unref();
+  return () => clearInterval(timer);
 }

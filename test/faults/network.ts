@@ -14,6 +14,9 @@ export function between(one: string, other: string): Directions {
   return (from, to) => around(one)(from, to) && around(other)(from, to);
 }
 
+/** @returns a function that is called at the end of the fault */
+type OnFault = (what: string, directions: Directions) => () => void;
+
 /** One direction of one connection. */
 interface Flow {
   readonly from: string;
@@ -28,6 +31,11 @@ export class Network {
   readonly #servers: Server[] = [];
   readonly #flows = new Set<Flow>();
   readonly #silences = new Set<Directions>();
+  readonly #onFault: OnFault;
+
+  constructor(onFault: OnFault) {
+    this.#onFault = onFault;
+  }
 
   /** @returns the URL by which the process `from` reaches `port` of the process `to` */
   async proxy(from: string, to: string, port: number): Promise<string> {
@@ -43,6 +51,16 @@ export class Network {
 
   /** Lets nothing through, not even the end of a connection. @returns a function that heals */
   silence(directions: Directions): () => void {
+    const end = this.#onFault('silence', directions);
+    const deliver = this.holdBack(directions);
+    return () => {
+      end();
+      deliver();
+    };
+  }
+
+  /** A silence that is not recorded as a fault, for a short delay. */
+  holdBack(directions: Directions): () => void {
     this.#silences.add(directions);
     return () => {
       this.#silences.delete(directions);
@@ -52,6 +70,7 @@ export class Network {
 
   /** Sends a TCP reset to the senders. Bytes that are under way are lost. */
   reset(directions: Directions): void {
+    this.#onFault('reset', directions)();
     for (const { from, to, source } of this.#flows) {
       if (directions(from, to) && source.readyState === 'open') source.resetAndDestroy();
     }

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Stream } from '../../src/sim/world/random.ts';
 import type { Mesh, Row } from './mesh.ts';
+import { now } from './messages.ts';
 import { around, between, type Directions } from './network.ts';
 
 const callers = 36;
@@ -34,7 +35,7 @@ const faults: Readonly<Record<string, (strike: Strike) => Promise<void>>> = {
     resume();
   },
   'blocked event loop': ({ mesh, target, random }) => {
-    return mesh.tell(target, 'block', 50 + random.below(1.5 * mesh.lease));
+    return mesh.block(target, 50 + random.below(1.5 * mesh.lease));
   },
   'connections reset': async ({ mesh, target, random }) => {
     for (let resets = 1 + random.below(3); resets > 0; resets--) {
@@ -62,6 +63,24 @@ async function restart(mesh: Mesh, name: string): Promise<void> {
   await mesh.tell(name, 'work', callers);
 }
 
+/**
+ * Before a voter fails, it competes with a rival for new locks. The rival's messages to a second
+ * voter are late, so the voters see different orders. The winners hold beyond a lease.
+ */
+async function race({ mesh, target, random }: Strike): Promise<void> {
+  const rival = random.pick(mesh.names.filter((name) => name !== target));
+  const far = random.pick(mesh.voters.filter((name) => name !== target && name !== rival));
+  const startedAt = now();
+  const deliver = mesh.network.holdBack((from, to) => from === rival && to === far);
+  for (let count = 0; count < 5; count++) {
+    const lock = `race ${startedAt} ${count}`;
+    for (const name of [rival, target]) mesh.post(name, 'race', lock, 1.2 * mesh.lease);
+    await sleep(20);
+  }
+  deliver();
+  mesh.record.stalls.push({ process: 'parent', from: startedAt, to: now() });
+}
+
 async function silence({ mesh, random }: Strike, directions: Directions): Promise<void> {
   const heal = mesh.network.silence(directions);
   await sleep(mesh.lease / 4 + random.below(1.5 * mesh.lease));
@@ -82,11 +101,11 @@ export function randomFaults(seconds: number, seed: number): Row {
       await mesh.finishWork();
       printRecoveries(recoveries);
       mesh.record.printCalls();
+      const heldThrough = mesh.record.judgeLosses(mesh);
+      if (seconds < 2 * Object.keys(faults).length) return;
       const hasLoss = mesh.record.incidents.some((what) => what.includes('lost its home lock'));
-      assert(
-        hasLoss || seconds < 2 * Object.keys(faults).length,
-        'No fault has cost a holder its lock',
-      );
+      assert(hasLoss, 'No fault has cost a holder its lock');
+      assert(heldThrough > 0, 'No lock was held through a fault');
     },
   };
 }
@@ -101,6 +120,7 @@ async function injectFaults(mesh: Mesh, count: number, random: Stream): Promise<
 
   const hit = async (kind: string, strike: Strike): Promise<number> => {
     await latest.get(strike.target);
+    if (mesh.voters.includes(strike.target)) await race(strike);
     console.log(`${process.uptime().toFixed(1).padStart(6)} s  ${strike.target}: ${kind}`);
     await faults[kind]?.(strike);
     const endedAt = performance.now();
@@ -109,9 +129,11 @@ async function injectFaults(mesh: Mesh, count: number, random: Stream): Promise<
     return performance.now() - endedAt;
   };
 
-  const inject = async (kind: string, random: Stream): Promise<void> => {
+  const inject = async (kind: string, random: Stream, only: string | null): Promise<void> => {
+    const drawn = kind === 'rolling restart' ? mesh.voters : [random.pick(mesh.names)];
+    const targets = drawn.map((name) => (mesh.voters.includes(name) ? (only ?? name) : name));
     let longestMs = 0;
-    for (const target of kind === 'rolling restart' ? mesh.voters : [random.pick(mesh.names)]) {
+    for (const target of new Set(targets)) {
       const recovered = hit(kind, { mesh, target, random });
       latest.set(target, recovered);
       longestMs = Math.max(longestMs, await recovered);
@@ -121,16 +143,21 @@ async function injectFaults(mesh: Mesh, count: number, random: Stream): Promise<
 
   // Kinds are drawn like cards, so that a short run has all of them, too.
   const deck: string[] = [];
+  // Every second deck hits only one of the voters, so that the others are a healthy quorum.
+  let only: string | null = null;
   const startedAt = performance.now();
   let next = 0;
   const lane = async (): Promise<void> => {
     while (next < count) {
-      if (deck.length === 0) deck.push(...Object.keys(faults));
+      if (deck.length === 0) {
+        deck.push(...Object.keys(faults));
+        only = next > 0 && only === null ? random.pick(mesh.voters) : null;
+      }
       const [kind = ''] = deck.splice(random.below(deck.length), 1);
-      const own = new Stream(random.next());
+      const [own, voter] = [new Stream(random.next()), only];
       const dueAt = startedAt + 1_000 * next++ + own.below(1_000);
       await sleep(Math.max(0, dueAt - performance.now()));
-      await inject(kind, own);
+      await inject(kind, own, voter);
     }
   };
   await Promise.all(Array.from({ length: overlapMax }, lane));

@@ -1,15 +1,22 @@
 /** What the processes of a run have done, and the verdict on it. */
 
+import assert from 'node:assert/strict';
 import Database from 'libsql';
 import { checkHistory, type HistoryOperation } from '../../src/sim/history/index.ts';
 import { kinds } from './kinds.ts';
+import { describeLoss, excuseOf, heldThrough, type Span, type Timeline } from './losses.ts';
+import { type News, now } from './messages.ts';
 
 interface Tally {
   longestWaitMs: number;
   readonly outcomes: Map<string, number>;
 }
 
-export class RunRecord {
+export class RunRecord implements Timeline {
+  readonly faults: Timeline['faults'] = [];
+  readonly stalls: Timeline['stalls'] = [];
+  readonly absences: Timeline['absences'] = [];
+  readonly losses: Timeline['losses'] = [];
   readonly operations: HistoryOperation[] = [];
   /** The keys of the scheduled jobs that ran. */
   readonly fires: string[] = [];
@@ -42,6 +49,45 @@ export class RunRecord {
     this.#calls.set(kind, tally);
   }
 
+  /** @returns a function that ends the fault */
+  beginFault(kind: string, hits: readonly string[]): () => void {
+    const fault = { what: `${kind} of ${hits.join(' ')}`, hits, from: now(), to: Infinity };
+    this.faults.push(fault);
+    return () => {
+      fault.to = now();
+    };
+  }
+
+  /** Notes the state of a voter, as a peer sees it. */
+  see(peer: string, { voter, isVoting, at }: Omit<News & { type: 'voter' }, 'type'>): void {
+    const last = this.absences.findLast((each) => each.peer === peer && each.voter === voter);
+    if (last?.to === Infinity) last.to = isVoting ? at : Infinity;
+    else if (!isVoting) this.absences.push({ peer, voter, from: at, to: Infinity });
+  }
+
+  /**
+   * Prints the counts of losses.
+   *
+   * @returns how many faults locks were held through
+   * @throws {Error} if a lock was lost while a quorum was healthy
+   */
+  judgeLosses({ voters, lease }: { voters: readonly string[]; lease: number }): number {
+    const facts = { ...this, voters, lease };
+    const excuses = this.losses.map((loss) => excuseOf(loss, facts));
+    const lostBy = (excuse: string) => this.losses.filter((_, at) => excuses[at] === excuse);
+    const unexcused = lostBy('nothing');
+    const held = heldThrough(holdsOf(this.operations), facts);
+    console.log(
+      `Locks lost while a quorum was healthy: ${unexcused.length} of ${excuses.length} lost by ` +
+        `their lease. Faults explain ${lostBy('faults').length}, and unplanned stalls ` +
+        `${lostBy('stalls').length}.\nLocks were held through ${held.length} of ` +
+        `${this.faults.length} faults.`,
+    );
+    const lines = unexcused.map((loss) => describeLoss(loss, facts));
+    assert(lines.length === 0, `Locks were lost while a quorum was healthy:\n${lines.join('\n')}`);
+    return held.length;
+  }
+
   neverGranted(): string[] {
     return Object.keys(kinds).filter((kind) => !this.#calls.get(kind)?.outcomes.has('granted'));
   }
@@ -66,6 +112,15 @@ export class RunRecord {
     const why = result.verdict === 'illegal' ? result.message : result.reason;
     throw new Error(`The verdict on the history is ${result.verdict}: ${why}`);
   }
+}
+
+/** For each lock, the first and the last moment at which its holder saw it held. */
+function holdsOf(operations: readonly HistoryOperation[]): Span[] {
+  const holds = new Map<unknown, Span>();
+  for (const { hold, call } of operations) {
+    if (hold !== undefined) holds.set(hold, { from: holds.get(hold)?.from ?? call, to: call });
+  }
+  return [...holds.values()];
 }
 
 /** A lock that has no release ends at the last moment at which its holder saw it held. */
