@@ -24,13 +24,30 @@ export const scenarios: readonly Row[] = [
   keeps('a stopped voter, a reset and a short pause', ['a', 'b'], async (mesh) => {
     mesh.stop('c');
     mesh.network.reset(around('a'));
-    await mesh.tell('a', 'block', 200);
+    await mesh.block('a', 200);
   }),
   keeps('a silent connection to the waiter', ['a', 'b'], async (mesh) => {
     mesh.network.silence(between('a', 'b'));
     const lostLink = 'a: lost its link to b';
     await mesh.until(lostLink, () => mesh.record.incidents.includes(lostLink));
   }),
+  {
+    name: 'a holder keeps its lock through the crash of a waiter that reached a voter first',
+    options,
+    run: async (mesh) => {
+      // The votes of a and c grant the lock. The claim of c then gets the vote of b.
+      const heal = mesh.network.silence((from, to) => from === 'a' && to === 'b');
+      await mesh.tell('a', 'take', 'x');
+      void mesh.tell('c', 'take', 'x');
+      await mesh.tell('c', 'query');
+      await mesh.kill('c');
+      heal();
+      await sleep(1.2 * mesh.lease);
+      assert.deepEqual(await mesh.tell('a', 'look'), { held: 1, aborted: 0 });
+      await mesh.tell('a', 'release');
+      await mesh.tell('b', 'take', 'x');
+    },
+  },
   loses('is stopped', (mesh) => mesh.stop('a')),
   loses('is cut off', (mesh) => mesh.network.silence(around('a'))),
   loses('cannot send', (mesh) => mesh.network.silence((from) => from === 'a')),
