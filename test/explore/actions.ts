@@ -55,7 +55,7 @@ function networkActions(mesh: Mesh, from: number, to: number): Action[] {
       peer: to,
       spends: [],
       isDue: true,
-      isPossible: () => network.isBusy(from, to),
+      isPossible: () => network.isBusy(from, to) && !mesh.isApart(from, to),
       take: () => mesh.deliver(from, to),
       describe: () => {
         const input = network.peek(from, to);
@@ -69,7 +69,7 @@ function networkActions(mesh: Mesh, from: number, to: number): Action[] {
       peer: to,
       spends: [],
       isDue: false,
-      isPossible: () => network.linkEventAt(from, to) > 0,
+      isPossible: () => network.linkEventAt(from, to) > 0 && !mesh.isApart(from, to),
       take: () => {
         while (network.linkEventAt(from, to) > 0) network.shift(from, to);
         mesh.deliver(from, to);

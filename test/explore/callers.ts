@@ -93,6 +93,7 @@ export class Callers {
     if (how === 'stolen' && !this.#mayBeStolen(claim)) {
       fail(claim, 'is stolen, but no stealing claim waits');
     }
+    if (how === 'lost' && !this.#mayBeLost) fail(claim, 'is lost, but only a minority has failed');
     this.setStatus(claim, 'over');
   }
 
@@ -107,6 +108,13 @@ export class Callers {
         if (rival !== undefined) fail(claim, `and ${nameOf(rival)} are both valid`);
       } else if (status === 'held') this.setStatus(claim, 'lapsed');
     }
+  }
+
+  /** A holder keeps its lock while it runs, and reaches N − q + 1 voters in time (rule 6.6). */
+  get #mayBeLost(): boolean {
+    const { budgets, quorum, slowMax } = this.#scope;
+    const { crashes = 0, jumps, pauses, restarts = 0 } = budgets;
+    return Boolean(jumps || pauses || slowMax) || crashes + restarts >= quorum;
   }
 
   #mayBeStolen(claim: number): boolean {

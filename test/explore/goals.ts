@@ -34,11 +34,19 @@ export function isReached(mesh: Mesh, goal: Goal): boolean {
       return someCore(mesh, (core) => core.options.incarnation > 1 && !core.snapshot.recovery);
     case 'vote given back':
       return someRound(mesh, ({ replies }) => replies.some((reply) => Boolean(reply?.yielded)));
+    case 'holder passes':
+      return some(mesh, 'held') && someCore(mesh, hasPassingHolder);
     case 'granted again':
       return someRound(mesh, ({ given }) => given > 1);
     default:
       return unreachable(goal);
   }
+}
+
+/** Whether the voter has given a plain yes to a holder that is not first (rules 4.10, 4.11). */
+function hasPassingHolder({ snapshot }: Core): boolean {
+  const [, ...behind] = snapshot.voter.table.entries;
+  return behind.some(({ answer, committedAt }) => committedAt !== null && answer === 'voted');
 }
 
 function some({ callers }: Mesh, status: Status): boolean {

@@ -95,6 +95,15 @@ export class Mesh {
     return this.isRunning(other) && this.network.linkEventAt(other, peer) < 0;
   }
 
+  isApart(peer: number, other: number): boolean {
+    const { apart } = this.scope;
+    return (
+      apart !== '' &&
+      this.#hasTimePassed[0] === 1 &&
+      [peer, other].every((it) => apart.includes(idOf(it)))
+    );
+  }
+
   isWriting(peer: number): boolean {
     return this.scope.hasFiles && this.#written[peer] !== this.#wanted[peer];
   }

@@ -46,6 +46,7 @@ export type Goal =
   | 'holds while another recovers'
   | 'recovered'
   | 'vote given back'
+  | 'holder passes'
   | 'granted again';
 
 export interface Scope {
@@ -64,6 +65,8 @@ export interface Scope {
   readonly beatMs: readonly number[];
   /** Time passes only while at most this many queues have something in them. */
   readonly slowMax: number;
+  /** Two peers, such as `'ac'`, between which no message arrives once time has passed. */
+  readonly apart: string;
   /** Each peer has a state file. A write takes any time. */
   readonly hasFiles: boolean;
   /** The search starts before the peers have met. */
@@ -114,6 +117,7 @@ export function scope(name: string, changes: Partial<Scope> = {}): Scope {
     seesDown: true,
     beatMs: [stepMs, stepMs],
     slowMax: 0,
+    apart: '',
     hasFiles: false,
     isCold: false,
     prelude: [],

@@ -50,6 +50,33 @@ function batch(name: string, others: readonly Claim[], changes: Partial<Scope> =
 
 const twoOfA = [claim('a', 'x'), claim('a', 'x')];
 
+/** The holder a keeps its lock, whatever happens to its rival c (rules 4.10, 4.11). */
+function survival(name: string, rivalClaim: Claim, changes: Partial<Scope> = {}): Scope {
+  return scope(name, {
+    claims: [claim('a', 'x'), rivalClaim],
+    budgets: { crashes: 1, beats: 3 },
+    victims: 'c',
+    goals: ['waits for a holder', 'holder passes'],
+    ...changes,
+  });
+}
+
+/**
+ * a is granted by a and c, and is then cut off from c. Later c gets the vote of b, which has not
+ * heard of a. The other links may be slow for any time, so c may miss the INQUIRE of b.
+ */
+function passing(name: string, budgets: Scope['budgets']): Scope {
+  return scope(name, {
+    claims: [claim('a', 'x'), claim('c', 'x')],
+    prelude: ['acquire 1', 'a>c', 'c>a', 'beat', 'acquire 2', 'c>b', 'b>c'],
+    beatMs: [200, 200],
+    slowMax: 6,
+    apart: 'ac',
+    budgets,
+    goals: ['waits for a holder', 'holder passes', 'handed over'],
+  });
+}
+
 const groups = { voters: 4, replicas: 3 } as const;
 
 /** CI searches each of these completely. */
@@ -83,6 +110,10 @@ export const releaseScopes: readonly Scope[] = [
   scope('give-up', { budgets: { giveUps: 1 } }),
   ...bothWays('time', { budgets: { beats: 4 } }),
   scope('crash-expiry', { ...expiry, budgets: { crashes: 1, beats: 3 }, victims: 'a' }),
+
+  survival('survival', claim('c', 'x')),
+  survival('survival-steal', claim('c', 'x', steals)),
+  passing('passing', { beats: 3 }),
 
   ...bothWays('lingering', {
     claims: [claim('a', 'x', lingers), claim('a', 'x', lingers), claim('b', 'x')],
@@ -269,6 +300,7 @@ export const largeScopes: readonly Scope[] = [
     budgets: { restarts: 1, beats: 3 },
     seesDown: false,
   }),
+  passing('passing-break', { beats: 3, breaks: 1 }),
   scope('four', { goals: usual, voters: 4 }),
   scope('readers-writer', {
     goals: usual,
