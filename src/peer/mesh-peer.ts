@@ -271,8 +271,9 @@ export class MeshPeer implements Peer {
       if (typeof drain !== 'number' || !(drain >= 0)) {
         return refuse('close', 'drain must be 0 or more ms', drain);
       }
-      this.#closing ??= this.#leave(drain);
-      return this.#closing;
+      // A callback that awaits this call must not hang behind a drain that waits for the callback.
+      if (drain === 0 || drain === Number.POSITIVE_INFINITY) this.#manager.exemptCaller();
+      return this.#leaveOnce(drain);
     } catch (error) {
       return Promise.reject(error);
     }
@@ -367,7 +368,18 @@ export class MeshPeer implements Peer {
     this.#manager.rejectWaiting(error);
     this.#endServices(() => error);
     this.#readiness.fail(error);
-    this.#closing ??= this.#leave(0);
+    void this.#leaveOnce(0);
+  }
+
+  /** Sets the promise first, because the listener of a signal may call `close` again. */
+  #leaveOnce(drainMs: number): Promise<void> {
+    if (this.#closing !== undefined) return this.#closing;
+    let follow = (_left: Promise<void>): void => {};
+    this.#closing = new Promise((resolve) => {
+      follow = resolve;
+    });
+    follow(this.#leave(drainMs));
+    return this.#closing;
   }
 
   async #leave(drainMs: number): Promise<void> {
@@ -379,7 +391,7 @@ export class MeshPeer implements Peer {
     this.#core.driver.tell({ type: 'retire' });
     if (drainMs > 0) await this.#manager.drain(drainMs);
     this.#life.state = 'closing';
-    this.#manager.close();
+    await this.#manager.close();
     this.#unreleased?.close();
     this.#leaveLonePeers?.();
     await this.#core.close();

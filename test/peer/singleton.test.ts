@@ -84,7 +84,8 @@ describe('a singleton', () => {
       { code: 'ERR_PEER_CLOSED' },
       { code: 'ERR_PEER_CLOSED' },
     ]);
-    await world.settle();
+    // The work never ends, so its lock must expire.
+    await world.advance(12_000);
     expect(await world.run(b.singleton('long', () => 'b', { per: 'fire' })())).toBe('b');
   });
 
@@ -203,11 +204,14 @@ describe('a peer that closes', () => {
     expect(await world.run(c.runCoordinator().shouldRun('job', 60_000))).toBe(true);
   });
 
-  test('and is not waited for any longer has its work stopped, and done by others', async () => {
+  test('without a drain lets other instances run the job once it has ended', async () => {
     const { world, a, b } = await meshOfThree();
     const cron = a.runCoordinator();
     expect(await world.run(cron.shouldRun('job', 60_000))).toBe(true);
-    await world.run(a.close());
+    const closed = a.close();
+    expect(await world.run(b.runCoordinator().shouldRun('job', 60_000))).toBe(false);
+    cron.onComplete('job');
+    await world.run(closed);
     expect(await world.run(b.runCoordinator().shouldRun('job', 60_000))).toBe(true);
   });
 });

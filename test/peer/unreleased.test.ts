@@ -102,12 +102,12 @@ test('a lock that is lost late is the one that the caller knows', async () => {
 });
 
 test('the peer releases the locks of callbacks by itself, and watches none of them', async () => {
-  const { peer, collector } = await open();
+  const { world, peer, collector } = await open();
   void peer.locks.request('x', () => new Promise(() => {})).catch(() => {});
   void peer.elect('y').run(() => new Promise(() => {}));
   const fire = peer.singleton('z', () => {}, { per: 'fire' });
   await fire();
   collector.pass();
   expect(collector.watched.size).toBe(0);
-  await peer.close();
+  await world.run(peer.close(), 1_000);
 });

@@ -104,7 +104,7 @@ describe('request()', () => {
       }),
     );
     await world.settle();
-    await peer.close();
+    await world.run(peer.close(), 1_000);
     expect(await running).toBeInstanceOf(PeerClosedError);
     expect(lock?.signal.aborted).toBe(true);
   });

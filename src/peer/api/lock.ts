@@ -120,7 +120,7 @@ export interface Lock extends AsyncDisposable {
   readonly names: readonly string[];
   /**
    * Aborts when the lock is lost, with a {@link LockLostError} as its `reason`, or when
-   * `peer.close()` releases it, with a {@link PeerClosedError}. Pass it to the protected work. It
+   * `peer.close()` ends it, with a {@link PeerClosedError}. Pass it to the protected work. It
    * does not abort when the holder releases the lock.
    */
   readonly signal: AbortSignal;
@@ -138,7 +138,7 @@ export interface Lock extends AsyncDisposable {
    *
    * @returns a promise that is already resolved
    * @throws {LockLostError} if the lock is lost
-   * @throws {PeerClosedError} if `peer.close()` released it
+   * @throws {PeerClosedError} if `peer.close()` ended it
    * @throws an `InvalidStateError` for the lock of a leader, or of a singleton with `per: 'always'`
    */
   downgrade(): Promise<void>;
@@ -155,7 +155,7 @@ export interface Lock extends AsyncDisposable {
    * Does nothing while the lock is held, or after the holder released it.
    *
    * @throws {LockLostError} when the lock is lost
-   * @throws {PeerClosedError} when `peer.close()` released it
+   * @throws {PeerClosedError} when `peer.close()` ended it
    */
   throwIfLost(): void;
 }

@@ -32,11 +32,11 @@ export interface CloseOptions {
    * locks stay held, and waiting claims may still be granted. New claims reject at once. No
    * campaign of an election begins to lead. The signal of a leader's work aborts at once, and the
    * work may finish. The peer closes as soon as no lock is held and no claim waits. At the end of
-   * this time, waiting claims reject with {@link PeerClosedError}, and held locks are released. A
-   * larger value keeps a process alive for longer if a lock that it waits for is busy. A smaller
-   * value interrupts more work.
+   * this time, waiting claims reject with {@link PeerClosedError}, and the signals of held locks
+   * abort. A larger value keeps a process alive for longer if a lock that it waits for is busy. A
+   * smaller value interrupts more work.
    *
-   * @default 0, the peer closes at once
+   * @default 0, the signals abort at once
    */
   readonly drain?: number | undefined;
 }
@@ -203,10 +203,17 @@ export interface Peer extends AsyncDisposable {
 
   /**
    * Leaves the mesh. New claims reject at once. For `options.drain`, held locks and waiting claims
-   * may finish. Then the peer releases the rest, whose signals abort, and closes all links. Waiting
-   * claims of other peers are granted at once. `close()` does not wait for a `singleton` fire that
-   * is only remembered: the other voters remember it for one more lease. A closed peer does not
-   * keep the process alive. Further calls return the same promise.
+   * may finish. Then the signals of the remaining locks abort, and the peer releases these locks.
+   * It releases the lock of a callback (`locks.request`, a permit, a job or a leader) only once the
+   * callback has ended. If that takes more than a second, the peer closes without that release, and
+   * the lock expires after about one lease.
+   *
+   * A callback may await `close()`. The call then takes its `drain` and that second, and the lock
+   * of the callback expires. A `drain` of `Infinity` does not wait for the calling callback.
+   *
+   * `close()` does not wait for a `singleton` fire that is only remembered: the other voters
+   * remember it for one more lease. A closed peer does not keep the process alive. Further calls
+   * return the same promise.
    *
    * @returns a promise that resolves once all links are closed
    * @throws `TypeError` for invalid options, and then does nothing

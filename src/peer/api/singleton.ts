@@ -69,7 +69,10 @@ export interface RunCoordinator {
    * @throws what `peer.tryAcquire` throws. node-cron then skips the fire
    */
   shouldRun(key: string, ttlMs: number): Promise<boolean>;
-  /** The job has ended. The fire is remembered until `ttlMs` has passed. */
+  /**
+   * The job has ended. The fire is remembered until `ttlMs` has passed. A closing peer waits up to
+   * a second for this call, as for the end of a callback.
+   */
   onComplete(key: string): void;
 }
 

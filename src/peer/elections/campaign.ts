@@ -17,7 +17,7 @@ import type { LockManager } from '../locks/lock-manager.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
 import { describeNames } from '../options/call-checks.ts';
 import { createController } from '../runtime/listen.ts';
-import { isWithin, runHolding, runHoldingNothing } from '../runtime/reentrancy.ts';
+import { isWithin, runHoldingNothing } from '../runtime/reentrancy.ts';
 
 export interface CampaignHost extends PeerContext {
   readonly manager: LockManager;
@@ -132,7 +132,7 @@ export class Campaign {
     const { scope } = this.#host.manager;
     try {
       if (signal.aborted) return over;
-      const value = await runHolding(scope, lock, () => work(signal, lock));
+      const value = await scope.work(lock, () => work(signal, lock));
       return signal.aborted ? overBy(lock) : { state: 'returned', value };
     } catch (error) {
       if (!signal.aborted) return { state: 'threw', error };

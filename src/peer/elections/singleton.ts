@@ -61,12 +61,20 @@ export class Singletons {
           return refuse('run', 'ttlMs must be 0 or more ms', ttlMs);
         }
         const lock = await this.#take(name);
-        if (lock === null) return false;
+        if (!lock?.held) return false;
         running.set(key, lock);
-        new Win(this.#host, lock, () => running.delete(key)).keepFor(ttlMs);
+        lock.beginWork();
+        // A closing peer waits for `onComplete`.
+        const onOver = (): unknown => this.#isClosed || running.delete(key);
+        new Win(this.#host, lock, onOver).keepFor(ttlMs);
         return true;
       },
-      onComplete: (key) => running.get(key)?.remember(),
+      onComplete: (key) => {
+        const lock = running.get(key);
+        running.delete(key);
+        lock?.endWork();
+        lock?.remember();
+      },
     };
   }
 

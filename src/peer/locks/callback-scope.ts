@@ -15,9 +15,9 @@ import type { ClaimRequest } from './lock-request.ts';
 
 export class CallbackScope {
   readonly #keeper: LockKeeper;
-  readonly #context: Pick<PeerContext, 'log' | 'warner'>;
+  readonly #context: Pick<PeerContext, 'life' | 'log' | 'warner'>;
 
-  constructor(keeper: LockKeeper, context: Pick<PeerContext, 'log' | 'warner'>) {
+  constructor(keeper: LockKeeper, context: Pick<PeerContext, 'life' | 'log' | 'warner'>) {
     this.#keeper = keeper;
     this.#context = context;
   }
@@ -47,8 +47,26 @@ export class CallbackScope {
         if (end === undefined) reject(error);
         else if (error !== end) this.onLateFailure(lock, error);
       };
-      runHolding(this, lock, () => callback(lock)).then(onSuccess, onFailure);
+      // The peer has closed since the grant, so another caller may have the lock already.
+      if (end !== undefined && this.#context.life.state !== 'open') return;
+      this.work(lock, () => callback(lock)).then(onSuccess, onFailure);
     });
+  }
+
+  /**
+   * Runs a callback to its end. It also counts as work under the locks of the callbacks around it,
+   * because these callbacks stop waiting for it when the peer closes.
+   */
+  async work<T>(lock: HeldLock, callback: () => T): Promise<Awaited<T>> {
+    const outer = locksAround(this).filter((each) => each instanceof HeldLock);
+    lock.beginWork();
+    for (const each of outer) each.beginWork();
+    try {
+      return await runHolding(this, lock, callback);
+    } finally {
+      lock.endWork();
+      for (const each of outer) each.endWork();
+    }
   }
 
   /** A callback failed after its lock had ended, so no caller waits for the error. */

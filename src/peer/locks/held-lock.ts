@@ -23,6 +23,8 @@ export interface LockKeeper {
   /** When the claim is lost if no voter renews it, in milliseconds since 1970. */
   deadlineOf(claim: ClaimId): number;
   release(claim: ClaimId): void;
+  /** The last work under a lock has ended, after the lock itself. */
+  onWorkEnded(claim: ClaimId): void;
   /** Ends a drain if no call waits and no holder works. */
   checkIdle(): void;
   /** Ends a lock that has expired by the clock, without waiting for the timer. */
@@ -52,6 +54,8 @@ export interface LockRecord {
   /** Set only for the lock of a leader. */
   onReleased: (() => void) | null;
   isRemembered: boolean;
+  /** How many callbacks and jobs run under this lock, nested callbacks included. */
+  workCount: number;
   scans: number;
 }
 
@@ -81,6 +85,7 @@ export class HeldLock implements Lock, HeldByCaller {
       onEnds: undefined,
       onReleased: null,
       isRemembered: false,
+      workCount: 0,
       scans: 0,
     };
   }
@@ -197,6 +202,21 @@ export class HeldLock implements Lock, HeldByCaller {
   /** The claim of this lock; `undefined` for the keeper of another peer. */
   claimOf(keeper: object): ClaimId | undefined {
     return keeper === this.#keeper ? this.#claim : undefined;
+  }
+
+  /** Whether a callback or a job runs under this lock, even if the lock has ended. */
+  get hasWork(): boolean {
+    return this.#record.workCount > 0;
+  }
+
+  beginWork(): void {
+    this.#record.workCount += 1;
+  }
+
+  endWork(): void {
+    const record = this.#record;
+    record.workCount -= 1;
+    if (!this.hasWork && record.state.state === 'ended') this.#keeper.onWorkEnded(this.#claim);
   }
 
   remember(): void {

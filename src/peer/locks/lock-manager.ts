@@ -20,6 +20,7 @@ import type { VoterView } from '../events/missing-quorum.ts';
 import { describeNames } from '../options/call-checks.ts';
 import { Alarm } from '../runtime/alarm.ts';
 import { listen } from '../runtime/listen.ts';
+import { type HeldByCaller, locksAround, nameHeldBy } from '../runtime/reentrancy.ts';
 import { type CallSite, captureCallSite } from './call-site.ts';
 import { CallbackScope } from './callback-scope.ts';
 import { errorOf, isBusy, lostError, nearestToGrant } from './failures.ts';
@@ -63,6 +64,9 @@ interface WaitingCall {
   since: number;
 }
 
+/** How long `close` waits for callbacks after it has aborted their signals. */
+const workMsMax = 1_000;
+
 export class LockManager implements LockKeeper {
   readonly core: Core;
   readonly scope: CallbackScope;
@@ -77,7 +81,12 @@ export class LockManager implements LockKeeper {
   #nextClaim = 1;
   /** A core that ends would never report the loss of a lock that it grants now. */
   #isCoreEnding = false;
-  #onIdle: (() => void) | undefined;
+  /** The locks that have ended for their holders. The core keeps them until their work ends. */
+  readonly #unfinished = new Map<ClaimId, HeldLock>();
+  /** The locks of callbacks that may wait for `close()`. A drain does not wait for them. */
+  readonly #ofClosers: HeldByCaller[] = [];
+  /** Set while `drain` or `close` waits. */
+  #onChange: (() => void) | undefined;
 
   constructor(setup: LockManagerSetup) {
     this.#setup = setup;
@@ -262,6 +271,7 @@ export class LockManager implements LockKeeper {
   #lose(claim: ClaimId, reason: LostReason, cause?: unknown): void {
     const lock = this.held.get(claim);
     if (lock === undefined) return;
+    this.#unfinished.delete(claim);
     this.#forget(claim);
     const error = lostError(lock, reason, { cause, interruption: this.core.driver.interruption });
     lock.end(error);
@@ -289,15 +299,25 @@ export class LockManager implements LockKeeper {
   /** The core ends, so every lock is lost. */
   loseAll(reason: LostReason, cause?: unknown): void {
     this.#isCoreEnding = true;
-    for (const claim of [...this.held.keys()]) {
+    for (const [claim, lock] of [...this.held]) {
       this.#lose(claim, reason, cause);
-      this.core.driver.tell({ type: 'release', claim });
+      this.#releaseAfterWork(claim, lock);
     }
+  }
+
+  #releaseAfterWork(claim: ClaimId, lock: HeldLock): void {
+    if (lock.hasWork && !lock.isReleased) this.#unfinished.set(claim, lock);
+    else this.release(claim);
+  }
+
+  onWorkEnded(claim: ClaimId): void {
+    if (this.#unfinished.delete(claim)) this.release(claim);
   }
 
   /** Gives the waiting claims to the new core, in their order. */
   onRestarted(): void {
     this.#isCoreEnding = false;
+    this.#unfinished.clear();
     const { now } = this.core.driver.time;
     for (const [claim, call] of [...this.#waiting]) this.#ask(claim, call, now - call.askedAt);
   }
@@ -307,42 +327,76 @@ export class LockManager implements LockKeeper {
     for (const call of this.#withdraw([...this.#waiting.keys()].reverse())) call.reject(error);
   }
 
-  /** Rejects the waiting calls, and takes every lock back from its holder. */
-  close(): void {
-    const { life } = this.#setup;
+  /**
+   * Rejects the waiting calls, and takes every lock back from its holder. A lock is released once
+   * its work has ended. If that takes too long, the voters keep the lock until it expires.
+   */
+  async close(): Promise<void> {
+    const { life, log } = this.#setup;
     this.rejectWaiting(life.closedError('Cannot acquire'));
     for (const [claim, lock] of [...this.held]) {
       // Abort the holder's signal first: the holder must stop before the next one may start.
       lock.end(life.closedError(`Released ${describeNames(lock.names)}`));
       // Without a release, the voters keep a remembered lock for one more lease.
-      if (lock.isRemembered) this.#forget(claim);
-      else this.release(claim);
+      if (!lock.isRemembered) this.#releaseAfterWork(claim, lock);
     }
+    if (this.#unfinished.size > 0) await this.#until(() => this.#unfinished.size === 0, workMsMax);
+    const names = [...this.#unfinished.values()].flatMap((lock) => lock.names);
+    for (const claim of [...this.held.keys()]) this.#forget(claim);
+    if (names.length === 0) return;
+    const message =
+      `Closing without a release of ${describeNames(names)}: the work has not ended ` +
+      `${workMsMax} ms after its signal aborted. Other callers wait for about one lease. ` +
+      'Stop the work when its signal aborts, or call close() with a longer drain.';
+    log.write('warn', message);
   }
 
   /** Resolves once no call waits and no holder works, or after `ms`. A peer drains only once. */
   drain(ms: number): Promise<void> {
+    return this.#until(() => this.#isDrained(), ms);
+  }
+
+  /** Makes a drain ignore the locks of the callbacks around the caller, and their waiters. */
+  exemptCaller(): void {
+    this.#ofClosers.push(...locksAround(this.scope));
+    this.checkIdle();
+  }
+
+  #isDrained(): boolean {
+    const exempt = this.#ofClosers.filter((lock) => lock.held);
+    for (const [claim, call] of this.#waiting) {
+      if (nameHeldBy(exempt, resourcesOf(claim, call)) === undefined) return false;
+    }
+    for (const lock of this.held.values()) {
+      if (!lock.isRemembered && !exempt.includes(lock)) return false;
+    }
+    return true;
+  }
+
+  /** Resolves once `checkIdle` finds `isIdle` true, or after `ms`. */
+  #until(isIdle: () => boolean, ms: number): Promise<void> {
     const { runtime } = this.#setup;
     const deadline = runtime.monotonic() + ms;
     return new Promise((resolve) => {
+      const end = (): void => {
+        this.#onChange = undefined;
+        alarm.cancel();
+        resolve();
+      };
       const alarm = new Alarm(runtime, () => {
-        if (runtime.monotonic() >= deadline) resolve();
+        if (runtime.monotonic() >= deadline) end();
         else alarm.set(deadline);
       });
       alarm.set(deadline);
-      this.#onIdle = () => {
-        alarm.cancel();
-        resolve();
+      this.#onChange = () => {
+        if (isIdle()) end();
       };
       this.checkIdle();
     });
   }
 
   checkIdle(): void {
-    if (this.#onIdle === undefined || this.#waiting.size > 0) return;
-    for (const { isRemembered } of this.held.values()) if (!isRemembered) return;
-    this.#onIdle();
-    this.#onIdle = undefined;
+    this.#onChange?.();
   }
 
   #abort(call: WaitingCall, reason: unknown): void {
