@@ -1,6 +1,6 @@
 /** What users bring: crowds, bursts, many locks, odd clocks, rollouts. */
 
-import type { Lock } from '../../src/peer/index.ts';
+import type { Lock, Peer } from '../../src/peer/index.ts';
 import type { SimNode } from '../../src/sim/index.ts';
 import type { Wish } from './calls.ts';
 import type { Run } from './run.ts';
@@ -272,7 +272,56 @@ export const storiesOfUse: Readonly<Record<string, Story>> = {
       isOver = true;
     },
   },
+
+  'a peer closes while a callback ignores its signal': {
+    mesh: { ...three, leaseMs: 4_000 },
+    faults: calm,
+    async play(run, [holder, waiter]) {
+      const { random, sim } = run;
+      const { peer, sleep } = await holder.run((process) => process);
+      const [name, start] = random.pick(callbackForms);
+      const [drain, moreMs] = [random.pick([0, 0, 300]), random.pick([20, 600, 1_500, 9_000])];
+      const awaitsClose = random.chance(0.3);
+      let expiresAt = Number.POSITIVE_INFINITY;
+      let isWorking = true;
+      await new Promise<void>((onBegun) => {
+        const work = async (): Promise<void> => {
+          onBegun();
+          await sleep(200);
+          // The last renewal may be a part of a lease old.
+          expiresAt = sim.now + run.leases(0.7);
+          const closed = peer.close({ drain });
+          // The work lasts by the time of the scenario, like a write that is still under way.
+          void closed.then(() => holder.crash());
+          if (awaitsClose) await closed;
+          await sim.sleep(moreMs);
+          isWorking = false;
+        };
+        void sleep(0).then(() => start(peer, work).catch(() => {}));
+      });
+      const onGrant = (): void => {
+        const message = `${name} is granted while a callback of ${holder.id} runs under it`;
+        run.check('callbacks', !isWorking || sim.now >= expiresAt, message);
+      };
+      run.ask(waiter, 0, { names: [name], onGrant });
+      peer.locks.request(name, { holding: [] }, onGrant).catch(() => {});
+      await run.pass(3, 3);
+    },
+  },
 };
+
+/** Each way to run a callback under a lock, with the name of that lock. */
+const callbackForms: readonly (readonly [
+  string,
+  (peer: Peer, work: () => Promise<void>) => Promise<unknown>,
+])[] = [
+  ['kept', (peer, work) => peer.locks.request('kept', work)],
+  ['kept', (peer, work) => peer.locks.request('kept', { linger: 1_000 }, work)],
+  ['kept', (peer, work) => peer.locks.request('kept', () => peer.locks.request('inner', work))],
+  ['kept', (peer, work) => peer.elect('kept').run(work)],
+  ['kept#0', (peer, work) => peer.semaphore('kept', 1).request(work)],
+  ['kept@1', (peer, work) => peer.singleton('kept', work, { per: 'fire' })(1)],
+];
 
 /** The longest pause before a refused peer dials again. */
 const redialMsMax = 10_000;
