@@ -103,6 +103,7 @@ export class Links {
   #listener: Listener | undefined;
   /** When `close` destroys the remaining connections; `undefined` before `close`. */
   #cutAtMs: number | undefined;
+  #isStarted = false;
   #toldDuplicate = false;
   #toldStale = false;
 
@@ -137,7 +138,7 @@ export class Links {
   }
 
   /**
-   * Listens, if so configured, and dials the voters.
+   * Listens, if so configured. Only then it dials the voters.
    *
    * @throws {ConfigError} when the address cannot be listened on
    */
@@ -147,6 +148,7 @@ export class Links {
       if (this.#isClosed) await listener.close();
       else this.#listener = listener;
     }
+    this.#isStarted = true;
     this.wake();
   }
 
@@ -207,6 +209,7 @@ export class Links {
       if (nowMs >= this.#cutAtMs) this.#transport.destroyAll('Peer closed');
       return;
     }
+    if (!this.#isStarted) return;
     this.#inbound.wake(nowMs);
     for (const remote of this.#remotes.voters()) {
       if (this.#isClosed || remote.wakeAtMs > nowMs) continue;
@@ -218,6 +221,7 @@ export class Links {
   /** When `wake` is next due, on the monotonic clock. */
   nextWakeMs(): number | undefined {
     if (this.#cutAtMs !== undefined) return this.#transport.isIdle ? undefined : this.#cutAtMs;
+    if (!this.#isStarted) return undefined;
     const wakeAtMs = Math.min(this.#inbound.wakeAtMs, this.#remotes.wakeAtMs);
     return wakeAtMs === Number.POSITIVE_INFINITY ? undefined : wakeAtMs;
   }

@@ -68,3 +68,9 @@ function overlay<Values extends object>(base: Values, given: Record<string, numb
   const known = Object.entries(given).filter(([name]) => names.includes(name));
   return { ...base, ...Object.fromEntries(known) };
 }
+
+/**
+ * How long a new process waits for the old process of its instance. PM2 stops the old process 3 s
+ * after the start of the new one, and the recipes for deployment kill it 30 s later.
+ */
+export const oldProcessMsMax = 40_000;

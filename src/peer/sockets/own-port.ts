@@ -27,6 +27,8 @@ export interface OwnPort {
   readonly strangersMax: number;
   /** How long to wait for a port that is in use, in milliseconds. */
   readonly portTimeoutMs: number;
+  /** Receives one line for the log, if the port stays in use for a second. */
+  readonly onWait?: ((message: string) => void) | undefined;
 }
 
 export async function listenOnPort(options: OwnPort, onUpgrade: OnUpgrade): Promise<Listener> {
@@ -89,12 +91,28 @@ async function open(server: HttpServer | HttpsServer, options: OwnPort): Promise
     if (error.code !== 'EADDRINUSE' || waitedMs >= options.portTimeoutMs) {
       throw describeListenError(error, options);
     }
+    if (waitedMs === silentMs) options.onWait?.(describeWait(options));
     await new Promise((resolve) => nodeTimers.setTimeout(resolve, retryMs));
   }
 }
 
 /** From one attempt to listen on a port that is in use to the next. */
 const retryMs = 100;
+
+/** A shorter wait is not worth a line in the log. */
+const silentMs = 10 * retryMs;
+
+function describeWait(options: OwnPort): string {
+  return (
+    `Waiting up to ${options.portTimeoutMs / 1_000} s for ${placeOf(options)}, which is in use. ` +
+    'The old process of this instance may still be stopping. If another program has the port, ' +
+    'stop that program or choose another port.'
+  );
+}
+
+function placeOf({ host, port }: OwnPort): string {
+  return host === undefined ? `port ${port}` : authorityOf(host, port);
+}
 
 /** Resolves to the error, or to `null` once the server listens. */
 function listenOnce(
@@ -113,8 +131,7 @@ function listenOnce(
 }
 
 function describeListenError(error: NodeJS.ErrnoException, options: OwnPort): ConfigError {
-  const { host, port } = options;
-  const where = host === undefined ? `port ${port}` : authorityOf(host, port);
+  const where = placeOf(options);
   const field = error.code === 'EADDRNOTAVAIL' || error.code === 'ENOTFOUND' ? 'host' : 'port';
   return new ConfigError(`Cannot listen on ${where}: ${explainListenError(error, options)}`, {
     field: `listen.${field}`,

@@ -7,6 +7,7 @@ import { lookup } from 'node:dns';
 import type { LookupFunction } from 'node:net';
 import { type ClientOptions, type ServerOptions, WebSocket, WebSocketServer } from 'ws';
 import type { ListenAddress, TlsOptions } from '../api/options.ts';
+import { oldProcessMsMax } from '../options/limits.ts';
 import { messageOf } from '../options/option-checks.ts';
 import type { SharedServer } from '../options/resolve-access.ts';
 import type { Connection, ConnectionHandlers, Listener, Transport } from '../runtime/transport.ts';
@@ -40,8 +41,7 @@ export const defaultWebSocketLimits: WebSocketLimits = Object.freeze({
   closeTimeoutMs: 1_000,
   handshakeTimeoutMs: 5_000,
   messageBytesMax: 1024 * 1024,
-  // PM2 stops the old process 3 s after the start of the new one, and waits 1.6 s for its end.
-  portTimeoutMs: 10_000,
+  portTimeoutMs: oldProcessMsMax,
   strangersMax: 256,
 });
 
@@ -68,12 +68,34 @@ export class WebSocketTransport implements Transport {
   readonly #listen: WebSocketTransportOptions['listen'];
   #tls: TlsOptions | undefined;
   #listener: Listener | undefined;
+  /** The listener of `takePort`, until `listen` uses it. */
+  #taken: Listener | undefined;
+  /** Before `listen`, a connection breaks, and the other peer dials again. */
+  #onUpgrade: OnUpgrade = (_request, socket) => void socket.destroy();
   readonly #limits: WebSocketLimits;
 
   constructor(options: WebSocketTransportOptions) {
     this.#listen = options.listen;
     this.#tls = options.tls;
     this.#limits = { ...defaultWebSocketLimits, ...options.limits };
+  }
+
+  /**
+   * Takes the peer's own port ahead of `listen`, and waits if it is in use.
+   *
+   * @returns `undefined` if the peer has no port of its own
+   * @throws {ConfigError} if listening on the address fails
+   */
+  async takePort(onWait: (message: string) => void): Promise<Listener | undefined> {
+    const address = this.#listen;
+    if (address === undefined || 'server' in address) return undefined;
+    this.#taken = await this.#listenOnPort(address, onWait);
+    return this.#taken;
+  }
+
+  #listenOnPort(address: ListenAddress, onWait?: (message: string) => void): Promise<Listener> {
+    const port = { ...address, tls: this.#tls, ...this.#limits, onWait };
+    return listenOnPort(port, (...upgrade) => this.#onUpgrade(...upgrade));
   }
 
   async listen(onConnection: OnConnection): Promise<Listener> {
@@ -91,7 +113,9 @@ export class WebSocketTransport implements Transport {
     };
     const onUpgrade = acceptWith(new WebSocketServer(serverOptions), onConnection);
     if ('server' in address) return listenOnServer(address, onUpgrade);
-    this.#listener = await listenOnPort({ ...address, tls: this.#tls, ...this.#limits }, onUpgrade);
+    this.#onUpgrade = onUpgrade;
+    this.#listener = this.#taken ?? (await this.#listenOnPort(address));
+    this.#taken = undefined;
     return this.#listener;
   }
 
