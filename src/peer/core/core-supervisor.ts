@@ -1,6 +1,7 @@
 /**
  * Keeps one core running. Replaces the core with a newer incarnation if other peers know a later
- * start of this peer, or if the hybrid clock is too far ahead (rule 7.6).
+ * start of this peer, if the hybrid clock is too far ahead (rule 7.6), or after a wait for the old
+ * process (succession.ts).
  */
 
 import { stampAt } from '../../protocol/model/clock.ts';
@@ -8,8 +9,12 @@ import { type Incarnation, incarnation, wallMs } from '../../protocol/model/ids.
 import { ConfigError, InternalError, type LockmeshError } from '../api/errors.ts';
 import type { PeerWarning } from '../api/events.ts';
 import { setBackWarning, staleWarning } from '../events/warnings.ts';
+import { Succession } from '../links/succession.ts';
+import { oldProcessMsMax } from '../options/limits.ts';
+import { messageOf } from '../options/option-checks.ts';
 import type { DriverEvents } from './driver.ts';
 import { Driver } from './driver.ts';
+import { DurableState } from './durable-state.ts';
 import type { CoreContext } from './peer-context.ts';
 
 /** The way to the running core. Read `driver` for each use, because a restart replaces it. */
@@ -40,7 +45,7 @@ export class CoreSupervisor implements Core {
   constructor(context: CoreContext, events: SupervisorEvents) {
     this.#context = context;
     this.#events = events;
-    this.driver = this.#createDriver(firstIncarnation(context));
+    this.driver = this.#createDriver(firstIncarnation(context), this.#createSuccession());
   }
 
   /**
@@ -60,14 +65,45 @@ export class CoreSupervisor implements Core {
     return this.#closing;
   }
 
-  #createDriver(of: Incarnation): Driver {
+  #createDriver(of: Incarnation, succession?: Succession): Driver {
     return new Driver(this.#context, of, {
       ...this.#events,
+      succession,
       onDuplicate: (detail) => this.#events.onFatal(duplicateError(detail)),
       onStale: (newest) => this.#restart(newest, staleWarning(this.#context.options.id)),
       onClockAhead: (aheadMs) => this.#onClockAhead(aheadMs),
       onCrash: (error) => this.#events.onFatal(crashError(error)),
     });
+  }
+
+  #createSuccession(): Succession | undefined {
+    const { log, options, runtime } = this.#context;
+    const { id, listen, mesh } = options;
+    // This process has the port, so the other process is not the old one of this instance.
+    if (listen !== null && !('server' in listen)) return undefined;
+    // Such a voter needs no link to grant locks, so it must close before its recovery ends.
+    if (mesh.quorum === 1 && mesh.voters.includes(id)) return undefined;
+    const message =
+      `Waiting up to ${oldProcessMsMax / 1_000} s for the other process with the id ${id} to end. ` +
+      'If it is not the old process of this instance, give each process its own id.';
+    return new Succession(runtime.monotonic(), {
+      onWait: () => log.write('warn', message),
+      onSucceeded: () => {
+        this.#starting = this.#succeed();
+      },
+    });
+  }
+
+  /** Reads the state file again, because the old process has written it since this start. */
+  async #succeed(): Promise<void> {
+    const { durable, options, runtime } = this.#context;
+    try {
+      const { incarnation: last, mark } = await DurableState.load(runtime.storage, options);
+      if (mark !== null && mark > (durable.mark ?? 0)) await durable.raise(mark);
+      this.#restart(incarnation(Math.max(last, this.driver.incarnation)), null);
+    } catch (error) {
+      this.#events.onFatal(stateFileError(error));
+    }
   }
 
   /** The next incarnation starts at the wall clock (rule 7.6). */
@@ -82,10 +118,10 @@ export class CoreSupervisor implements Core {
     });
   }
 
-  #restart(newest: Incarnation, warning: PeerWarning): void {
+  #restart(newest: Incarnation, warning: PeerWarning | null): void {
     if (this.#closing !== undefined) return;
     const old = this.driver;
-    this.#context.warner.warn(warning);
+    if (warning !== null) this.#context.warner.warn(warning);
     this.#events.onRestarting();
     this.driver = this.#createDriver(incarnation(newest + 1));
     this.#starting = this.#handOver(old, this.driver);
@@ -105,8 +141,7 @@ export class CoreSupervisor implements Core {
   async #begin(driver: Driver): Promise<void> {
     const { durable } = this.#context;
     await durable.begin(driver.incarnation).catch((error: unknown) => {
-      const why = error instanceof Error ? error.message : String(error);
-      throw new ConfigError(`Cannot start peer: ${why}`, { field: 'stateFile', cause: error });
+      throw stateFileError(error);
     });
     if (this.#closing === undefined) await driver.start();
   }
@@ -120,6 +155,11 @@ function firstIncarnation({ durable, runtime }: CoreContext): Incarnation {
   const byClock =
     stampAt(wallMs(Math.floor(runtime.wall()))) + Math.floor(runtime.random() * 4_096);
   return incarnation(Math.max(byClock, durable.incarnation + 1));
+}
+
+function stateFileError(cause: unknown): ConfigError {
+  if (cause instanceof ConfigError) return cause;
+  return new ConfigError(`Cannot start peer: ${messageOf(cause)}`, { field: 'stateFile', cause });
 }
 
 function duplicateError(detail: string): ConfigError {

@@ -31,6 +31,7 @@ import {
 import type { LinksEvents } from '../links/links.ts';
 import { Links } from '../links/links.ts';
 import type { LinkStatus } from '../links/remote.ts';
+import type { Succession } from '../links/succession.ts';
 import { Alarm } from '../runtime/alarm.ts';
 import type { Runtime, WatchedCore } from '../runtime/runtime.ts';
 import { type Interruption, Interruptions } from './interruptions.ts';
@@ -51,6 +52,8 @@ export interface DriverEvents {
   /** Other peers know a newer incarnation of this peer. */
   onStale(newest: Incarnation): void;
   onCrash(error: unknown): void;
+  /** Set if this core may have to wait for the old process with its id. */
+  readonly succession?: Succession | undefined;
 }
 
 /** The releases of one turn, which leave at its end. */
@@ -124,8 +127,9 @@ export class Driver implements WatchedCore {
     const { addresses, secrets, linkLimits } = options;
     const linked = { id, incarnation, mesh, addresses, secrets, listens: options.listen !== null };
     const precedence = (): Precedence | null => this.#node.precedence;
+    const { succession } = events;
     this.#links = new Links(
-      { ...linked, precedence, limits: linkLimits, observers: context.observers },
+      { ...linked, precedence, limits: linkLimits, observers: context.observers, succession },
       runtime,
       this.#linksEvents(),
     );
@@ -301,6 +305,9 @@ export class Driver implements WatchedCore {
   }
 
   #perform(output: Output): void {
+    // The old process still votes, and owns the state file.
+    const isOfVoter = output.type === 'persist' || output.type === 'voter';
+    if (isOfVoter && this.#events.succession?.hasWaited) return;
     switch (output.type) {
       case 'granted':
       case 'failed':

@@ -30,6 +30,7 @@ import type { Refusal } from './refusal-reports.ts';
 import { RefusalReports } from './refusal-reports.ts';
 import type { LinkStatus, Remote } from './remote.ts';
 import { Remotes, type RemotesOptions } from './remotes.ts';
+import type { Succession } from './succession.ts';
 import { TrackedTransport } from './tracked-transport.ts';
 
 export interface LinksOptions extends RemotesOptions {
@@ -42,6 +43,8 @@ export interface LinksOptions extends RemotesOptions {
   /** Up to 4 secrets. Each makes and verifies proofs, so that secrets can be rotated. */
   readonly secrets: readonly string[];
   readonly observers?: ObserverGate;
+  /** Set if this process may have to wait for the old process with its id. */
+  readonly succession?: Succession | undefined;
 }
 
 /**
@@ -285,6 +288,7 @@ export class Links {
 
   #onLinked(connection: Connection, peer: PeerIdentity): void {
     if (this.#isClosed) return;
+    if (this.#options.succession?.onAdmitted() === false) return connection.close('Restarting');
     const remote = this.#remotes.take(peer.id);
     const before = remote.state;
     remote.linked(connection, peer, this.#runtime.monotonic());
@@ -380,7 +384,9 @@ export class Links {
   #checkOwnIdentity(remote: Remote, { objection, byUs, authenticated }: Refused): void {
     const { code, detail, newest } = objection;
     if (byUs || !authenticated || code === 'crossing') return;
-    const isDuplicate = remote.refusedAsDuplicate(code, this.#runtime.monotonic());
+    const nowMs = this.#runtime.monotonic();
+    const isDuplicate = remote.refusedAsDuplicate(code, nowMs);
+    if (code === 'duplicate' && this.#options.succession?.onDuplicate(nowMs)) return;
     if (isDuplicate && !this.#blocksOtherQuorum && !this.#toldDuplicate) {
       this.#toldDuplicate = true;
       this.#events.onDuplicate(detail);
