@@ -34,7 +34,7 @@ test('a member closes if the other process stays', async () => {
   expect(old.status().state).toBe('ready');
 });
 
-test('a voter takes its mark and its time of recovery from the end of the old process', async () => {
+test('a voter reads its mark and begins its recovery when the old process has ended', async () => {
   const world = new World();
   const storage = new Disk();
   const savedMark = async () => (await DurableState.load(storage, resolveOptions(voter))).mark ?? 0;
@@ -43,12 +43,15 @@ test('a voter takes its mark and its time of recovery from the end of the old pr
   for (const id of ['b', 'c']) await openPeer(world, { ...voter, id });
   await world.run(old.ready(), 11_000);
   const next = await openPeer(world, voter, { storage });
+  const onVoter = vi.fn();
+  next.on('voter', onVoter);
   const marks: number[] = [];
   for (let second = 0; second < 30; second++) {
     if (second % 4 === 0) await (await world.run(old.acquire('x'))).release();
     await world.advance(1_000);
     marks.push(await savedMark());
   }
+  expect(onVoter).not.toHaveBeenCalledWith('a', 'voting');
   await world.run(old.close());
   const ready = next.ready();
   await world.advance(9_999);
@@ -56,6 +59,23 @@ test('a voter takes its mark and its time of recovery from the end of the old pr
   marks.push(await savedMark());
   expect(marks).toEqual(marks.toSorted((one, other) => one - other));
   await world.run(ready, 3_000);
+});
+
+test('a voter that waits does not take over a link that the old process has lost', async () => {
+  const world = new World();
+  const old = await openPeer(world, { ...voter, id: 'c' });
+  for (const id of ['a', 'b']) await openPeer(world, { ...voter, id });
+  await world.run(old.ready(), 11_000);
+  const lock = await world.run(old.acquire('x'));
+  const next = await openPeer(world, { ...voter, id: 'c' });
+  await world.advance(3_000);
+  // The old process closes its HTTP server, so the other voters dial the new process.
+  for (const id of ['a', 'b']) world.network.reset('c', id, [0, 0]);
+  await openPeer(world, { ...member, secret: voter.secret });
+  await world.advance(15_000);
+  expect([lock.held, next.status().state]).toEqual([true, 'starting']);
+  await world.run(old.close());
+  await world.run(next.ready(), 13_000);
 });
 
 test('a peer dials no voter before it listens', async () => {

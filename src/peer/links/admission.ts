@@ -96,7 +96,7 @@ function elsewhere({ peer, remoteAddress }: Applicant, { us }: Admission): Objec
   return { code: 'wrong-peer', detail, newest: null };
 }
 
-const crossing: Objection = {
+export const crossing: Objection = {
   code: 'crossing',
   detail: 'Both peers dialled at once; the other connection stays',
   newest: null,

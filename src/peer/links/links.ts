@@ -21,7 +21,7 @@ import type { Objection } from '../handshake/handshake-messages.ts';
 import type { Refused } from '../handshake/handshake-refusals.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { Connection, Listener } from '../runtime/transport.ts';
-import { type Applicant, findObjection } from './admission.ts';
+import { type Applicant, crossing, findObjection } from './admission.ts';
 import { refusedRedialMsMax, type Setback } from './backoff.ts';
 import { Inbound } from './inbound.ts';
 import { type ObserverGate, observerMark, tooManyObservers } from './observer-gate.ts';
@@ -212,8 +212,8 @@ export class Links {
       if (nowMs >= this.#cutAtMs) this.#transport.destroyAll('Peer closed');
       return;
     }
-    if (!this.#isStarted) return;
     this.#inbound.wake(nowMs);
+    if (nowMs < this.#dialsFromMs) return;
     for (const remote of this.#remotes.voters()) {
       if (this.#isClosed || remote.wakeAtMs > nowMs) continue;
       if (remote.state.state === 'dialling') this.#outbound.expire(remote);
@@ -224,8 +224,8 @@ export class Links {
   /** When `wake` is next due, on the monotonic clock. */
   nextWakeMs(): number | undefined {
     if (this.#cutAtMs !== undefined) return this.#transport.isIdle ? undefined : this.#cutAtMs;
-    if (!this.#isStarted) return undefined;
-    const wakeAtMs = Math.min(this.#inbound.wakeAtMs, this.#remotes.wakeAtMs);
+    const dialAtMs = Math.max(this.#remotes.wakeAtMs, this.#dialsFromMs);
+    const wakeAtMs = Math.min(this.#inbound.wakeAtMs, dialAtMs);
     return wakeAtMs === Number.POSITIVE_INFINITY ? undefined : wakeAtMs;
   }
 
@@ -248,6 +248,11 @@ export class Links {
     }
     await this.#listener?.close();
     await this.#transport.idle();
+  }
+
+  get #dialsFromMs(): number {
+    if (!this.#isStarted) return Number.POSITIVE_INFINITY;
+    return this.#options.succession?.dialsFromMs ?? Number.NEGATIVE_INFINITY;
   }
 
   get #isClosed(): boolean {
@@ -371,6 +376,8 @@ export class Links {
     }
     const remote = this.#remotes.find(applicant.peer.id);
     if (applicant.dialledBy === 'us') remote?.answered(applicant.peer);
+    // An inbound connection shows only that the old process has closed its HTTP server.
+    else if (this.#options.succession?.isWaiting(this.#runtime.monotonic())) return crossing;
     return findObjection(applicant, {
       us: this.#options.id,
       mesh: this.#options.mesh,

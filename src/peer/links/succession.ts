@@ -18,11 +18,16 @@ export interface SuccessionEvents {
 }
 
 export class Succession {
+  /** No dial begins before this time, on the monotonic clock. */
+  dialsFromMs: number = Number.NEGATIVE_INFINITY;
   readonly #endsAtMs: number;
+  readonly #pauseMs: number;
   readonly #events: SuccessionEvents;
   #state: 'starting' | 'waiting' | 'succeeded' | 'linked' = 'starting';
 
-  constructor(nowMs: number, events: SuccessionEvents) {
+  constructor(nowMs: number, leaseMs: number, events: SuccessionEvents) {
+    // Dials are rare, because a dial wins if it comes just while a link of the old process is down.
+    this.#pauseMs = Math.min(1_000, leaseMs / 4);
     this.#endsAtMs = nowMs + oldProcessMsMax;
     this.#events = events;
   }
@@ -37,6 +42,12 @@ export class Succession {
       this.#state = 'waiting';
       this.#events.onWait();
     }
+    if (!this.isWaiting(nowMs)) return false;
+    this.dialsFromMs = nowMs + this.#pauseMs;
+    return true;
+  }
+
+  isWaiting(nowMs: number): boolean {
     return this.hasWaited && nowMs < this.#endsAtMs;
   }
 
