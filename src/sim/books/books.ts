@@ -70,6 +70,12 @@ export class Books extends BookTopics implements Observer {
     for (const tell of this.turned) tell();
   }
 
+  /** A core has ended. Its process may live on, and its unreleased locks expire. */
+  onEnd(_host: Host, core: WatchedCore): void {
+    const view = this.#cores.get(core);
+    if (view !== undefined) this.#close(view);
+  }
+
   /** A process on a host has ended. */
   onDeath(host: Host): void {
     const core = this.present.get(host);
