@@ -19,6 +19,7 @@ export function lockManagerOn(tell: Core['driver']['tell']): LockManager {
     tell,
     time: { now: timeMs(1), wall: wallMs(1) },
     interruption: null,
+    announced: null,
     sent: () => Promise.resolve(),
     holds: () => true,
     validForMs: () => 1,

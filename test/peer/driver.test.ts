@@ -64,6 +64,23 @@ describe('one turn', () => {
     expect(await world.run(Promise.all(asked))).toHaveLength(32);
   });
 
+  test.each([
+    [false, ['news', 'caller', 'end of the turn']],
+    [true, ['news', 'end of the turn', 'caller']],
+  ])('with a grant sends the news before the caller runs (backlog: %s)', async (has, order) => {
+    const { world, a } = await meshOfThree();
+    vi.spyOn(Links.prototype, 'hasBacklog', 'get').mockReturnValue(has);
+    const events = new Set<string>();
+    const { send } = Links.prototype;
+    vi.spyOn(Links.prototype, 'send').mockImplementation(function (this: Links, to, bytes) {
+      if (a.status().held === 1) events.add(events.has('news') ? 'end of the turn' : 'news');
+      send.call(this, to, bytes);
+    });
+    await world.run(a.acquire('x').then(() => events.add('caller')));
+    await world.advance(1);
+    expect([...events]).toEqual(order);
+  });
+
   test('sets at most one timer for each peer', async () => {
     const { world, a, b } = await meshOfThree();
     void a.acquire('x', { timeout: 60_000 });

@@ -19,7 +19,10 @@ import type { CoreContext } from './peer-context.ts';
 
 /** The way to the running core. Read `driver` for each use, because a restart replaces it. */
 export interface Core {
-  readonly driver: Pick<Driver, 'tell' | 'sent' | 'holds' | 'validForMs' | 'time' | 'interruption'>;
+  readonly driver: Pick<
+    Driver,
+    'tell' | 'sent' | 'announced' | 'holds' | 'validForMs' | 'time' | 'interruption'
+  >;
 }
 
 export interface SupervisorEvents extends Pick<DriverEvents, 'onClaimOutput' | 'onMeshOutput'> {

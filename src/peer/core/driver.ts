@@ -94,6 +94,7 @@ export class Driver implements WatchedCore {
   #sent: Promise<void> = Promise.resolve();
   /** Whether messages of earlier turns wait, because a frame or a link was full. */
   #isBehind = false;
+  #announced: Promise<void> | null = null;
   #hasEnded = false;
   #stepping: Input | null = null;
 
@@ -179,6 +180,11 @@ export class Driver implements WatchedCore {
   /** Resolves once the releases of this turn have been sent. One promise serves all of them. */
   sent(): Promise<void> {
     return this.#sent;
+  }
+
+  /** Resolves once the news of the latest grants has left; `null` if it has (rule 5.11). */
+  get announced(): Promise<void> | null {
+    return this.#announced;
   }
 
   get time(): Time {
@@ -283,8 +289,22 @@ export class Driver implements WatchedCore {
     this.#stepping = null;
     this.#runtime.watcher?.onStep(this, { input, time, outputs });
     this.#runtime.meter?.onStep(input, outputs);
-    if (outputs.length > 0) this.#carryOut(outputs);
-    return outputs.length > 0;
+    if (outputs.length === 0) return false;
+    if (announcesGrant(outputs) && this.#links.hasBacklog) this.#announceNextTurn();
+    this.#carryOut(outputs);
+    return true;
+  }
+
+  /** Behind a backlog, a TLS socket keeps the frame for one turn, which a holder may block. */
+  #announceNextTurn(): void {
+    const announced = new Promise<void>((resolve) => {
+      this.#runtime.endOfTurn(() => {
+        if (this.#announced === announced) this.#announced = null;
+        resolve();
+        this.#runtime.watcher?.onSent?.();
+      });
+    });
+    this.#announced = announced;
   }
 
   /** Keeps the outputs in order, although a listener may call `tell` again. */
@@ -451,4 +471,9 @@ export class Driver implements WatchedCore {
     this.#depart('next-turn');
     this.#runtime.watcher?.onEnd?.(this, { time: this.#time(), error, input: this.#stepping });
   }
+}
+
+/** Such frames are the last outputs of their step. */
+function announcesGrant(outputs: readonly Output[]): boolean {
+  return outputs.at(-1)?.type === 'frame' && outputs.some(({ type }) => type === 'granted');
 }

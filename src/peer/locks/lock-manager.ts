@@ -161,7 +161,10 @@ export class LockManager implements LockKeeper {
     if (pause !== undefined) await pause;
     const isAllowed = life.state === 'open' || (life.state === 'draining' && request.hasWaited);
     if (!isAllowed) throw life.closedError(`Cannot acquire ${describeRequest(request)}`);
-    const outcome = unlessAborted(request, await this.#wait(request));
+    const answer = await this.#wait(request);
+    const { announced } = this.core.driver;
+    if (announced !== null) await announced;
+    const outcome = unlessAborted(request, answer);
     if (outcome instanceof HeldLock) return outcome;
     const { members: hasMembers, quorum, replicas } = options.mesh;
     const failure = nullIfBusy
