@@ -23,14 +23,15 @@ export const minorityFails: Story = {
     const minority = random.shuffled(sim.nodes.slice(0, voters)).slice(0, replicas - quorum);
     const holder = nodes.find((node) => !minority.includes(node)) ?? nodes[0];
     await run.pass(1.3, 1.5);
-    await (random.chance(0.3) ? blockHolder(run, holder, minority) : race(run, nodes, minority));
+    await random.pick([race, race, blockHolder, overtake, releaseInPart])(run, holder, minority);
     await run.pass(2, 2.5);
   },
 };
 
 /** All nodes ask for several locks at about the same time, and the minority fails meanwhile. */
-async function race(run: Run, nodes: readonly SimNode[], minority: readonly SimNode[]) {
+async function race(run: Run, _holder: SimNode, minority: readonly SimNode[]) {
   const { random, sim } = run;
+  const { nodes } = sim;
   for (const name of ['x', 'y', 'z', 'w']) {
     for (const node of nodes) {
       const leases = minority.includes(node) ? 0.002 : 2;
@@ -64,6 +65,34 @@ async function blockHolder(run: Run, holder: SimNode, minority: readonly SimNode
   for (const node of minority) fail(run, node);
 }
 
+/** The holder is granted with the votes of the minority, whose claims reach the others first. */
+async function overtake(run: Run, holder: SimNode, minority: readonly SimNode[]) {
+  const { random, sim } = run;
+  const others = sim.nodes.filter((node) => !minority.includes(node));
+  stall(run, holder, others, 0.035);
+  run.ask(holder, 2);
+  await sim.sleep(10);
+  for (const node of minority) {
+    stall(run, node, [holder], 2);
+    run.ask(node, 0, { kind: random.pick(['acquire', 'steal'] as const) });
+  }
+  await sim.sleep(10);
+  for (const node of minority) fail(run, node);
+}
+
+/** The RELEASE of a failing voter reaches only the next holder, before that one asks. */
+async function releaseInPart(run: Run, holder: SimNode, minority: readonly SimNode[]) {
+  const [previous = holder] = minority;
+  run.ask(previous, 0, { holdMs: 30 });
+  await run.sim.sleep(20);
+  const others = run.sim.nodes.filter((node) => node !== holder && !minority.includes(node));
+  stall(run, previous, others, 2);
+  await run.sim.sleep(25);
+  run.ask(holder, 2);
+  await run.sim.sleep(10);
+  for (const node of minority) fail(run, node);
+}
+
 function fail(run: Run, node: SimNode): void {
   const others = run.sim.nodes.filter((other) => other !== node);
   const faults = [
@@ -91,17 +120,20 @@ export const waiterMissesInquire: Story = {
     late.hold();
     run.ask(holder, 3);
     await sim.sleep(10);
-    sim.partition('isolate', { order: [holder.id, waiter.id], for: run.leases(3) });
+    sim.partition('isolate', { order: [holder.id, waiter.id], for: run.leases(1.5, 3) });
     await run.pass(0.3, 0.5);
     // The waiter gets the third vote first, and never receives the INQUIRE on this link.
     run.ask(waiter, 0.5);
     await sim.sleep(10);
-    if (random.chance(0.5)) stall(run, voter, [waiter], 0.8);
-    else {
-      const order = [waiter.id, voter.id];
-      sim.partition('isolate', { order, breaks: random.chance(0.3), for: run.leases(0.5, 0.8) });
-    }
+    const inquiry = sim.link(voter.id, waiter.id);
+    inquiry.hold();
     late.release();
+    // By then the waiter has its own vote. Its link may break, and come back at once.
+    await run.pass(0.7, 0.8);
+    const order = [waiter.id, voter.id];
+    if (random.chance(0.6)) sim.partition('isolate', { order, breaks: true, for: 5 });
+    await sim.sleep(5);
+    inquiry.release();
     await run.pass(2, 2.5);
   },
 };
