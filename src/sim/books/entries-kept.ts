@@ -192,6 +192,11 @@ export class EntriesKept {
   refuse(session: KeptSession, { round }: Refuse): void {
     const entry = session.entries.get(round);
     if (entry?.generation !== unvoted) return;
+    // A committed PREPARE or a YIELD may have arrived before the refusal left. The entry may stay.
+    if (entry.patience === 'try' && (entry.committedAt !== null || entry.returned !== unvoted)) {
+      entry.isSure = false;
+      return;
+    }
     session.entries.delete(round);
     this.#forget(entry);
   }
