@@ -79,7 +79,9 @@ const counts = (_: number, { session }: CastVote): boolean => session === 1;
 function expected(states: readonly Case[], quorum: number): string {
   const effective = states.filter((state) => state === 'good' || state.startsWith('floor'));
   if (states.filter((state) => state === 'good').length >= quorum) return 'granted';
-  return effective.length >= quorum ? 'token-too-low' : 'short';
+  if (effective.length >= quorum) return 'token-too-low';
+  const lapsed = states.filter((state) => state === 'lapsed');
+  return effective.length + lapsed.length >= quorum ? 'stale' : 'short';
 }
 
 describe('tally()', () => {

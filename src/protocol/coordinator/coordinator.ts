@@ -136,6 +136,8 @@ export class Coordinator {
     if (result === 'short') return;
     const claim = this.claims.of(round);
     if (hasWaiterAhead(claim)) return;
+    // Otherwise a peer with slow round trips would keep the lock from all others (rule 5.10).
+    if (result === 'stale') return this.rounds.unanswered.add(round.number);
     if (result === 'token-too-low') return this.rounds.raise(round);
     this.rounds.commit(round);
     this.claims.grant(claim);
@@ -245,6 +247,10 @@ export class Coordinator {
       const number = this.rounds.unanswered.firstOverdue(this.#host.at.listened);
       const round = number === undefined ? undefined : this.rounds.get(number);
       if (round === undefined) break;
+      for (const [index, reply] of round.replies.entries()) {
+        // The error names a voter with a stale vote as silent.
+        if (reply?.vote && !this.#isFresh(index, reply.vote)) reply.current = false;
+      }
       this.claims.fail(this.claims.of(round), 'no-quorum');
     }
     this.claims.expireWaits();

@@ -138,22 +138,27 @@ export function tally(
   round: Round,
   quorum: number,
   isFresh: (index: number, vote: CastVote) => boolean,
-): 'short' | 'token-too-low' | 'granted' {
+): 'short' | 'stale' | 'token-too-low' | 'granted' {
   const first = firstToken(round);
   let isGranted = true;
+  let isStale = false;
   for (const { indexes } of round.voters.groups) {
     let effective = 0;
+    let fresh = 0;
     let above = 0;
     for (const index of indexes) {
       const vote = round.replies[index]?.vote ?? null;
       if (vote === null || !isUnconditional(vote) || vote.token !== round.token) continue;
-      if (!isFresh(index, vote)) continue;
       effective += 1;
+      if (!isFresh(index, vote)) continue;
+      fresh += 1;
       if (vote.floor < first) above += 1;
     }
     if (effective < quorum) return 'short';
+    if (fresh < quorum) isStale = true;
     if (above < quorum) isGranted = false;
   }
+  if (isStale) return 'stale';
   return isGranted ? 'granted' : 'token-too-low';
 }
 
