@@ -127,7 +127,7 @@ describe('the examples', () => {
     ]);
     expect(fails).toMatch(/^ {2}seed \d+ fails: Error: \d+ deposits, \d+ left$/);
     expect(takes).toMatch(/^ {2}the fault: .*[abc] is paused, for \d+ ms$/);
-    expect(repeat).toMatch(/^ {2}to repeat it: runSim\({ …, replay: 'sim\d+-[0-9a-z-]+' }, …\)$/);
+    expect(repeat).toMatch(/^ {2}to repeat it: runSim\({ …, replay: 'sim1-[0-9a-z-]+' }, …\)$/);
   });
 
   test('from-redis makes right what is wrong there', async () => {

@@ -208,7 +208,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
 
   test.for([
     [1, 'Upgrade lockmesh on c.'],
-    [3, 'Upgrade lockmesh on a and b'],
+    [4, 'Upgrade lockmesh on a and b'],
   ] as const)('finds a voter that speaks only protocol %d', async ([version, mend], { ward }) => {
     await ward.startReady('a', 'b');
     await ward.start('c', { library: ward.libraryOfProtocol(version) });

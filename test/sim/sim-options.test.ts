@@ -84,7 +84,7 @@ describe('runSim() refuses', () => {
     ['a token of another version', { replay: 'sim1-00000000-1' }, 'another version of lockmesh'],
     [
       'a token of other options',
-      { replay: `sim${protocolVersions.max}-00000000-1` },
+      { replay: `sim1-v${protocolVersions.max}-00000000-1` },
       'nodes, peer, network, faults',
     ],
   ])('%s', async (_, options, message) => {

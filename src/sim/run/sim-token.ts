@@ -2,7 +2,7 @@
  * The token that repeats a run: which options it belongs to, the seed, and which of the faults were
  * left in.
  *
- *     sim3-0f3c9a21-7-1ab     version, fingerprint, seed, faults as bits; the last two in base 36
+ *     sim1-v3-0f3c9a21-7-1ab   protocol, fingerprint, seed, faults as bits; the last two in base 36
  */
 
 import { protocolVersions } from '../../protocol/wire/version.ts';
@@ -10,6 +10,9 @@ import { refuse } from '../refusals.ts';
 
 /** With another protocol, the same seed gives another run, which may pass by chance. */
 const tokenVersion = protocolVersions.max;
+
+/** A token without a protocol is from version 2. */
+const tokenShape = /^sim1-(?:v(\d+)-)?([0-9a-f]{8})-([0-9a-z]{1,11})(?:-([0-9a-z]{1,200}))?$/;
 
 /** One run of a scenario. */
 export interface SimRunName {
@@ -20,7 +23,7 @@ export interface SimRunName {
 }
 
 export function formatToken({ fingerprint, seed, kept }: SimRunName): string {
-  const name = `sim${tokenVersion}-${fingerprint}-${seed.toString(36)}`;
+  const name = `sim1-v${tokenVersion}-${fingerprint}-${seed.toString(36)}`;
   if (kept === null) return name;
   const bits = kept.reduce((sum, index) => sum | (1n << BigInt(index)), 0n);
   return `${name}-${bits.toString(36)}`;
@@ -30,11 +33,11 @@ export function formatToken({ fingerprint, seed, kept }: SimRunName): string {
 export function parseToken(token: unknown): SimRunName {
   const act = 'replay';
   const text = typeof token === 'string' ? token.trim() : '';
-  const match = /^sim(\d+)-([0-9a-f]{8})-([0-9a-z]{1,11})(?:-([0-9a-z]{1,200}))?$/.exec(text);
-  const example = `sim${tokenVersion}-0f3c9a21-7`;
+  const match = tokenShape.exec(text);
+  const example = `sim1-v${tokenVersion}-0f3c9a21-7`;
   const shape = `the token must come from a failure report and look like ${example}`;
   if (match === null) return refuse(act, shape, token);
-  const [, version, fingerprint = '', seed = '', bits] = match;
+  const [, version = '2', fingerprint = '', seed = '', bits] = match;
   if (Number(version) !== tokenVersion) {
     const why = 'the token is from another version of lockmesh, whose runs differ';
     return refuse(act, `${why}. Use that version, or run the seeds again for a new token`, token);
