@@ -168,8 +168,10 @@ export const releaseScopes: readonly Scope[] = [
     budgets: { breaks: 1 },
     goals: usual,
   }),
+  // a is granted by a and c. b has not heard of the two claims of a.
   scope('steal-passes', {
     claims: [claim('a', 'x'), claim('a', 'x'), claim('b', 'x', steals)],
+    prelude: ['acquire 1', 'acquire 2', 'a>c', 'a>c', 'c>a', 'c>a', 'a>c'],
     goals: [...usual, 'vote given back'],
   }),
   scope('steal-hung', {
@@ -301,6 +303,9 @@ export const largeScopes: readonly Scope[] = [
     seesDown: false,
   }),
   passing('passing-break', { beats: 3, breaks: 1 }),
+  scope('steal-passes-from-the-start', {
+    claims: [claim('a', 'x'), claim('a', 'x'), claim('b', 'x', steals)],
+  }),
   scope('four', { goals: usual, voters: 4 }),
   scope('readers-writer', {
     goals: usual,
