@@ -2,10 +2,10 @@
  * The peer that collects the answers of other peers.
  */
 
+import type { Shape } from '../peer/options/shapes.ts';
 import type { PeerParts } from '../peer/peer-parts.ts';
 import type { Answer } from './channel.ts';
 import type { Question } from './questions.ts';
-import type { Shape } from './shapes.ts';
 
 export interface Asker {
   readonly parts: PeerParts;

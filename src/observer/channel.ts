@@ -10,10 +10,10 @@
 
 import { observerMark } from '../peer/connections/observer-gate.ts';
 import { isRecord } from '../peer/options/option-checks.ts';
+import { isAmount, isTime, type Shape } from '../peer/options/shapes.ts';
 import type { Runtime } from '../peer/runtime/runtime.ts';
 import { JsonGauge, type JsonLimits } from './json-gauge.ts';
 import { isQuestion, limitMax, type Question } from './questions.ts';
-import { isAmount, isTime, type Shape } from './shapes.ts';
 
 export interface ChannelSetup {
   readonly runtime: Pick<Runtime, 'monotonic' | 'setTimer' | 'wall'>;

@@ -2,12 +2,12 @@
  * Collects the reports of all peers.
  */
 
+import { isFlag } from '../peer/options/shapes.ts';
 import { peerId } from '../protocol/model/ids.ts';
 import type { Asker } from './asker.ts';
 import { shiftOf } from './channel.ts';
 import type { MeshReport, PeerEntry, PeerReport, ProbeReport } from './report.ts';
 import { isPeerReport, isProbes } from './report-shapes.ts';
-import { isFlag } from './shapes.ts';
 
 export const askedMembersMax = 256;
 

@@ -4,6 +4,7 @@
 
 import type { Peer } from '../peer/api/peer.ts';
 import { refuse } from '../peer/options/call-checks.ts';
+import { isFlag, type Shape } from '../peer/options/shapes.ts';
 import { peerParts } from '../peer/peer-parts.ts';
 import type { Asker } from './asker.ts';
 import { ObserverError, type PeerView } from './observer.ts';
@@ -18,7 +19,6 @@ import {
 import type { ClockReport } from './report.ts';
 import { isLocksReport, isMeshReport } from './report-shapes.ts';
 import { serviceOf } from './service.ts';
-import { isFlag, type Shape } from './shapes.ts';
 
 /**
  * Reads the mesh through a peer of this process, over the links that the peer has.

@@ -4,11 +4,19 @@
  */
 
 import type { HeldLock } from '../peer/locks/held-lock.ts';
+import {
+  isAmount,
+  isText,
+  isTime,
+  listOf,
+  objectOf,
+  orNull,
+  type Shape,
+} from '../peer/options/shapes.ts';
 import type { PeerParts } from '../peer/peer-parts.ts';
 import { type Claim, isWaiting } from '../protocol/coordinator/claim.ts';
 import type { HolderReport, WaiterReport } from './report.ts';
 import { isKind, isWaiter } from './report-shapes.ts';
-import { isAmount, isText, isTime, listOf, objectOf, orNull, type Shape } from './shapes.ts';
 import { claimsMax } from './voter-queues.ts';
 
 export interface OwnRound {

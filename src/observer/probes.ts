@@ -3,8 +3,8 @@
  * way, because either side may have dialled it.
  */
 
+import { Dial, DialError } from '../peer/connections/dial.ts';
 import type { PeerParts } from '../peer/peer-parts.ts';
-import { Dial, DialError } from './dial.ts';
 import type { ProbeReport } from './report.ts';
 
 export function probeVoters(parts: PeerParts, timeoutMs: number): Promise<readonly ProbeReport[]> {

@@ -3,7 +3,6 @@
  */
 
 import { lockName, nameOf, optionsOf, refuse } from '../peer/options/call-checks.ts';
-import { nameBytesMax } from '../protocol/model/resources.ts';
 import {
   anyOf,
   isFlag,
@@ -14,7 +13,8 @@ import {
   orNull,
   type Shape,
   within,
-} from './shapes.ts';
+} from '../peer/options/shapes.ts';
+import { nameBytesMax } from '../protocol/model/resources.ts';
 
 export interface Selection {
   readonly name: string | null;

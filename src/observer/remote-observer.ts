@@ -3,9 +3,10 @@
  */
 
 import { printable } from '../peer/api/printable.ts';
+import { Dial, DialError, type DialOptions } from '../peer/connections/dial.ts';
 import { lockName, nameOf } from '../peer/options/call-checks.ts';
+import { isAmount, type Shape } from '../peer/options/shapes.ts';
 import { Channel, messageBytesMax, type NoAnswer } from './channel.ts';
-import { Dial, DialError, type DialOptions } from './dial.ts';
 import {
   type LocksOptions,
   type Observer,
@@ -16,7 +17,6 @@ import {
 import { locksQuestionOf, meshQuestionOf, type Question, waitWithin } from './questions.ts';
 import type { FaultCode, LocksReport, MeshReport, StealReport } from './report.ts';
 import { isLocksReport, isMeshReport, isStealReport } from './report-shapes.ts';
-import { isAmount, type Shape } from './shapes.ts';
 
 export interface ObserverSetup extends DialOptions {
   readonly urls: readonly string[];

@@ -5,18 +5,6 @@
 import type { LockMode } from '../peer/api/lock.ts';
 import type { PeerStatus } from '../peer/api/status.ts';
 import { isRecord } from '../peer/options/option-checks.ts';
-import { isPeerId } from '../protocol/model/ids.ts';
-import type {
-  EventReport,
-  FaultFacts,
-  HolderReport,
-  LocksReport,
-  MeshReport,
-  PeerReport,
-  ProbeReport,
-  StealReport,
-  WaiterReport,
-} from './report.ts';
 import {
   anyOf,
   isAmount,
@@ -30,7 +18,19 @@ import {
   orNull,
   type Shape,
   within,
-} from './shapes.ts';
+} from '../peer/options/shapes.ts';
+import { isPeerId } from '../protocol/model/ids.ts';
+import type {
+  EventReport,
+  FaultFacts,
+  HolderReport,
+  LocksReport,
+  MeshReport,
+  PeerReport,
+  ProbeReport,
+  StealReport,
+  WaiterReport,
+} from './report.ts';
 
 const isIds = listOf(isPeerId);
 const isTextOrNull = orNull(isText);

@@ -3,6 +3,15 @@
  */
 
 import type { LockMode } from '../peer/api/lock.ts';
+import {
+  isAmount,
+  isCounts,
+  isText,
+  isTime,
+  listOf,
+  objectOf,
+  type Shape,
+} from '../peer/options/shapes.ts';
 import type { PeerParts } from '../peer/peer-parts.ts';
 import { aheadMs } from '../protocol/model/clock.ts';
 import { Groups } from '../protocol/model/groups.ts';
@@ -10,7 +19,6 @@ import { isPeerId, wallMs } from '../protocol/model/ids.ts';
 import type { Entry, EntryQueue } from '../protocol/voter/entry.ts';
 import type { Selection } from './questions.ts';
 import { isMode } from './report-shapes.ts';
-import { isAmount, isCounts, isText, isTime, listOf, objectOf, type Shape } from './shapes.ts';
 
 export interface ListedRound {
   readonly peer: string;

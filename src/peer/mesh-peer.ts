@@ -28,7 +28,7 @@ import type {
 import type { PeerHealth, PeerStatus } from './api/status.ts';
 import type { Locks, LocksSnapshot, QueryOptions } from './api/web-locks.ts';
 import { ObserverGate, type ObserverService } from './connections/observer-gate.ts';
-import type { MeshOutput } from './driver/driver.ts';
+import type { MeshOutput } from './driver/driver-events.ts';
 import { DriverSupervisor, type SupervisorEvents } from './driver/driver-supervisor.ts';
 import { DurableState } from './driver/durable-state.ts';
 import { Life } from './driver/peer-context.ts';

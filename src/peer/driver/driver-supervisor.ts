@@ -12,8 +12,8 @@ import { Succession } from '../connections/succession.ts';
 import { setBackWarning, staleWarning } from '../events/warnings.ts';
 import { oldProcessMsMax } from '../options/limits.ts';
 import { messageOf } from '../options/option-checks.ts';
-import type { DriverEvents } from './driver.ts';
 import { Driver } from './driver.ts';
+import type { DriverEvents } from './driver-events.ts';
 import { DurableState } from './durable-state.ts';
 import type { CoreContext } from './peer-context.ts';
 

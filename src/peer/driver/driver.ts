@@ -24,7 +24,6 @@ import { encodeFrame, parseFrame } from '../codec/frame-codec.ts';
 import type { ConnectionsEvents } from '../connections/connections.ts';
 import { Connections } from '../connections/connections.ts';
 import type { LinkStatus } from '../connections/remote.ts';
-import type { Succession } from '../connections/succession.ts';
 import {
   changedOptionsWarning,
   clockAheadWarning,
@@ -34,33 +33,11 @@ import {
 } from '../events/warnings.ts';
 import { Alarm } from '../runtime/alarm.ts';
 import type { Runtime, WatchedCore } from '../runtime/runtime.ts';
+import type { DriverEvents } from './driver-events.ts';
 import { type Interruption, Interruptions } from './interruptions.ts';
 import { MarkSaver } from './mark-saver.ts';
 import { nodeOptionsOf } from './node-options.ts';
 import type { CoreContext } from './peer-context.ts';
-
-export type ClaimOutput = Extract<Output, { claim: ClaimId }>;
-export type MeshOutput = Extract<
-  Output,
-  { type: 'looked' | 'leader' | 'voter' | 'quorum' | 'configuration' | 'proposed' }
->;
-
-/** The driver calls none of these after `close` or `onCrash`. */
-export interface DriverEvents {
-  onClaimOutput(output: ClaimOutput): void;
-  onMeshOutput(output: MeshOutput): void;
-  /** The hybrid clock of this peer is too far ahead of its wall clock. */
-  onClockAhead(aheadMs: number): void;
-  /** Another running process has the id of this peer. */
-  onDuplicate(detail: string): void;
-  /** Other peers know a newer incarnation of this peer. */
-  onStale(newest: Incarnation): void;
-  onCrash(error: unknown): void;
-  /** Set if this core may have to wait for the old process with its id. */
-  readonly succession?: Succession | undefined;
-  /** What the last core knew of changes of the mesh (rule 12.16). */
-  readonly kept?: Node['kept'];
-}
 
 /** The releases of one turn, which leave at its end. */
 interface Departure {

@@ -13,7 +13,7 @@ import type { Resource } from '../../protocol/model/message.ts';
 import type { Failure } from '../../protocol/model/output.ts';
 import type { LockLostError, LockmeshError, LostReason } from '../api/errors.ts';
 import type { AcquireOptions } from '../api/lock.ts';
-import type { ClaimOutput } from '../driver/driver.ts';
+import type { ClaimOutput } from '../driver/driver-events.ts';
 import type { Core } from '../driver/driver-supervisor.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import type { VoterView } from '../events/missing-quorum.ts';

@@ -2,7 +2,7 @@
  * Checks the shape of received JSON. Unknown fields are allowed, because later versions add some.
  */
 
-import { isRecord } from '../peer/options/option-checks.ts';
+import { isRecord } from './option-checks.ts';
 
 export type Shape<T> = (value: unknown) => value is T;
 

@@ -3,14 +3,15 @@
  * of any version forgets such a connection without a warning.
  */
 
-import { withSeal } from '../peer/connections/sealed-connection.ts';
+import { incarnation, peerId } from '../../protocol/model/ids.ts';
+import { protocolVersions } from '../../protocol/wire/version.ts';
 import {
   hasProof,
   makeProofs,
   nonceBytes,
   provenSecrets,
   transcript,
-} from '../peer/handshake/authentication.ts';
+} from '../handshake/authentication.ts';
 import {
   type Envelope,
   encodeEnvelope,
@@ -18,15 +19,14 @@ import {
   parseEnvelope,
   parseGreeting,
   parseObjection,
-} from '../peer/handshake/handshake-messages.ts';
-import { lackOfSecret } from '../peer/handshake/handshake-refusals.ts';
-import { agreeOnSeal, type Seal } from '../peer/handshake/seal.ts';
-import type { Cause, FaultCode, FaultFacts } from '../peer/runtime/cause.ts';
-import { readCause, readFacts } from '../peer/runtime/foreign-text.ts';
-import type { Runtime } from '../peer/runtime/runtime.ts';
-import type { Connection } from '../peer/runtime/transport.ts';
-import { incarnation, peerId } from '../protocol/model/ids.ts';
-import { protocolVersions } from '../protocol/wire/version.ts';
+} from '../handshake/handshake-messages.ts';
+import { lackOfSecret } from '../handshake/handshake-refusals.ts';
+import { agreeOnSeal, type Seal } from '../handshake/seal.ts';
+import type { Cause, FaultCode, FaultFacts } from '../runtime/cause.ts';
+import { readCause, readFacts } from '../runtime/foreign-text.ts';
+import type { Runtime } from '../runtime/runtime.ts';
+import type { Connection } from '../runtime/transport.ts';
+import { withSeal } from './sealed-connection.ts';
 
 export interface DialOptions {
   readonly runtime: Runtime;
