@@ -7,6 +7,7 @@ import type { Peer } from './api/peer.ts';
 import { Log } from './events/log.ts';
 import { MeshPeer } from './mesh-peer.ts';
 import { resolveOptions } from './options/resolve-options.ts';
+import { newIdentity } from './runtime/identity.ts';
 import { NodeRuntime } from './runtime/node-runtime.ts';
 import { WebSocketTransport } from './sockets/websocket-transport.ts';
 import { openSink } from './trace/trace-sinks.ts';
@@ -21,7 +22,7 @@ import { Tracer } from './trace/tracer.ts';
  * cannot use the state file or the trace
  */
 export async function createPeer(options?: PeerOptions): Promise<Peer> {
-  const resolved = resolveOptions(options);
+  const resolved = resolveOptions(options, newIdentity);
   const { id, listen, logger, mesh, tls, stateFile, trace, traceLimits } = resolved;
   const transport = new WebSocketTransport({
     ...(listen !== null && { listen }),

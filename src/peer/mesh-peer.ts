@@ -259,6 +259,7 @@ export class MeshPeer implements Peer {
     return describeStatus({
       ...this.#viewSources(),
       state: this.#state,
+      discovery: null,
       held: this.#manager.held.size,
       pending: this.#manager.waitingCount,
     });

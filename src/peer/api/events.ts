@@ -29,19 +29,27 @@ export type VoterState =
  * - `mesh-options`: this voter does not vote, because a running voter has other mesh options. Stop
  *   all peers, then start all with the new options. Or its state file shows that the options have
  *   changed. Then it waits for the old lease.
+ * - `no-list`: the source in `discover` fails. No mesh can form, and new instances may not join.
  * - `no-quorum`: no lock can be granted, because too few voters vote. The message says which are
  *   missing, and why. It comes after about 3 s, again after a minute, and then more rarely.
- * - `no-voters`: this process has another peer without `voters`, maybe in another thread. Each is a
- *   mesh of its own, so both can hold the same lock at once.
+ * - `no-voters`: this peer has neither `discover` nor `voters`, and runs in a worker of a cluster
+ *   or beside another such peer. Each is a mesh of its own, so both can hold the same lock at once.
+ * - `not-listed`: this peer cannot form a mesh, because `discover` does not list its address.
+ * - `one-zone`: most voters run in one `zone`. If that zone fails, no lock is granted.
+ * - `port-in-use`: a peer with `discover` cannot listen. It takes locks, but cannot vote.
  * - `reentrant`: a call within a callback of `locks.request` waits for a name that the callback
  *   holds. If the callback waits for the call, the call fails after one lease.
  * - `refused`: this peer refused another peer, or was refused. The message says why, for example
  *   another secret or other mesh options.
+ * - `refusing-addresses`: no mesh can form, because half or more of the listed addresses refuse.
  * - `restarted`: this peer restarted within its process, and lost its locks. Other peers know of a
- *   newer start of its id, or its own tokens were too far ahead of the wall clock.
+ *   newer start of its id, or its own tokens were too far ahead of the wall clock. With `discover`:
+ *   it has left its mesh after a long pause.
+ * - `silent-address`: no mesh can form, because a listed address may still grant locks.
  * - `singleton`: the work of a singleton with `per: 'always'` threw an error. It will run again.
  * - `state-file`: this voter cannot write its state file. It casts no new votes until it can.
  * - `trace`: a record of the `trace` could not be written. The peer continues without it.
+ * - `two-meshes`: two meshes ran at once, so a lock may have had two holders.
  * - `two-voters`: with two voters, no lock is granted while one of them is down.
  * - `unreleased`: a lock object was garbage-collected before its release. The lock stays held until
  *   the peer closes, or for its `maxHold`. From the second such warning on, the message says where
@@ -52,14 +60,21 @@ export type WarningType =
   | 'clock-ahead'
   | 'malformed'
   | 'mesh-options'
+  | 'no-list'
   | 'no-quorum'
   | 'no-voters'
+  | 'not-listed'
+  | 'one-zone'
+  | 'port-in-use'
   | 'reentrant'
   | 'refused'
+  | 'refusing-addresses'
   | 'restarted'
+  | 'silent-address'
   | 'singleton'
   | 'state-file'
   | 'trace'
+  | 'two-meshes'
   | 'two-voters'
   | 'unreleased';
 

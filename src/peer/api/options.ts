@@ -34,6 +34,12 @@ export interface ListenServer {
   readonly path?: string | undefined;
 }
 
+/**
+ * Lists the addresses of all running instances, each as `ip:port` or `[ipv6]:port`. It must throw
+ * if it has no complete list. A voter calls it every second, and so does a peer without a quorum.
+ */
+export type ListAddresses = () => readonly string[] | Promise<readonly string[]>;
+
 /** Certificates for `wss` connections, in PEM. */
 export interface TlsOptions {
   /**
@@ -136,7 +142,8 @@ export interface PeerLimits {
 
 /**
  * The options of {@link createPeer}. Those marked *mesh* must be equal on all peers of a mesh.
- * Peers with different values refuse each other, and name the option.
+ * Peers with different values refuse each other, and name the option. With `discover`, a new peer
+ * takes the values in force, and the mesh changes once most of its voters have the new values.
  */
 export interface PeerOptions {
   /**
@@ -156,6 +163,27 @@ export interface PeerOptions {
    * @default 1_000
    */
   readonly deadlockProbeAfter?: number | undefined;
+  /**
+   * Where the instances find each other. They form a mesh by themselves, and choose its voters.
+   *
+   * - `'billing-peers:7400'`: a DNS name that lists every instance, and the port of the peers.
+   * - `'/run/billing/locks'`: a folder, for one machine. It needs no port and no secret.
+   * - A function that lists the addresses. It needs `listen`.
+   *
+   * It excludes `id`, `voters`, `quorum`, `replicas`, `stateFile` and `listen.server`. A waiting
+   * call then outlasts a missing quorum, until its own `timeout`. See docs/discovery.md.
+   *
+   * @default none: the mesh has fixed `voters`
+   */
+  readonly discover?: string | ListAddresses | undefined;
+  /**
+   * The longest time until every answer of `discover` lists a new instance, caches included, in
+   * milliseconds. A peer waits this long before it forms a new mesh. A smaller value shortens a
+   * cold start. If the value is too small, two meshes can form during a partition.
+   *
+   * @default 30_000; 250 for a folder
+   */
+  readonly discoveryDelay?: number | undefined;
   /**
    * This peer's name: 1 to 64 of `A-Z a-z 0-9 _ . -`. Only one process at a time may use it. It is
    * one of the `voters`, or the name of a member that does not vote (see `members`).
@@ -297,4 +325,11 @@ export interface PeerOptions {
    * @default this peer alone
    */
   readonly voters?: Readonly<Record<string, string>> | undefined;
+  /**
+   * With `discover`: a name for the peers that may fail together, such as an availability zone.
+   * The mesh takes its voters from different zones if it can.
+   *
+   * @default the boot id of the kernel, which all containers on one host share
+   */
+  readonly zone?: string | undefined;
 }

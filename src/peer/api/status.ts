@@ -33,6 +33,53 @@ export interface GroupsStatus {
   readonly without: readonly (readonly string[])[];
 }
 
+/** What a peer has found at an address. */
+export interface AddressStatus {
+  /** `ip:port`, or the name of a socket file. */
+  readonly address: string;
+  /**
+   * - `answers`: a peer of this service runs there.
+   * - `refuses`: nothing listens there.
+   * - `silent`: any other result, also a wrong secret.
+   * - `unasked`: this peer has no result. While a mesh forms, only its oldest peer asks all.
+   */
+  readonly result: 'answers' | 'refuses' | 'silent' | 'unasked';
+  /** The id of the peer that answers, or why the address is silent; otherwise `null`. */
+  readonly detail: string | null;
+}
+
+/**
+ * What a peer with `discover` waits for. These steps end by themselves:
+ *
+ * - `asking`: the first answers of discovery and of other peers.
+ * - `joining`: the links to the voters of a running mesh.
+ * - `discovery-delay`: the end of `discoveryDelay`.
+ * - `old-locks`: the end of the locks of the old mesh.
+ *
+ * The other codes are faults. Each is also a type of warning.
+ */
+export type WaitCode =
+  | ('asking' | 'joining' | 'discovery-delay' | 'old-locks')
+  | ('no-list' | 'not-listed' | 'port-in-use' | 'refusing-addresses' | 'silent-address');
+
+/** What a peer knows through `discover`. */
+export interface DiscoveryStatus {
+  /** The DNS name with its port, the folder, or `the discover function`. */
+  readonly source: string;
+  /** This peer's address; `null` if its port is in use, or the address is not known yet. */
+  readonly address: string | null;
+  /** This peer's zone. */
+  readonly zone: string;
+  /** The latest answer of the source, sorted. A member does not ask while it has a quorum. */
+  readonly list: readonly string[];
+  /** The addresses of the list, and those that other peers have named, sorted. */
+  readonly addresses: readonly AddressStatus[];
+  /** When this peer's mesh was founded, in milliseconds since 1970; `null` without a mesh. */
+  readonly foundedAt: number | null;
+  /** Why this peer has no quorum, or why a voter finds no new instances; otherwise `null`. */
+  readonly waiting: { readonly code: WaitCode; readonly message: string } | null;
+}
+
 /** What `peer.status()` returns. */
 export interface PeerStatus {
   /** The peer's id. */
@@ -63,6 +110,8 @@ export interface PeerStatus {
   readonly epoch: number;
   /** `null` unless a change is under way, and the peer is open. */
   readonly change: ChangeStatus | null;
+  /** `null` without the option `discover`. */
+  readonly discovery: DiscoveryStatus | null;
   /** How many locks the peer holds. */
   readonly held: number;
   /** How many calls wait for a lock. */

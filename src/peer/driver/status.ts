@@ -30,6 +30,7 @@ export interface ViewSources {
 
 export interface StatusSources extends ViewSources {
   readonly state: PeerStatus['state'];
+  readonly discovery: PeerStatus['discovery'];
   readonly held: number;
   readonly pending: number;
 }
@@ -51,6 +52,7 @@ export function describeStatus(sources: StatusSources): PeerStatus {
     members: members.map(({ peer }) => peer).sort(),
     epoch: sources.mesh.state.epoch,
     change: state === 'closed' ? null : describeChange(sources),
+    discovery: sources.discovery,
     held,
     pending,
   };

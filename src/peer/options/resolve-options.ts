@@ -5,7 +5,7 @@
 import { resolve } from 'node:path';
 import { Writable } from 'node:stream';
 import { votersMax } from '../../protocol/model/configuration.ts';
-import { isPeerId, type PeerId } from '../../protocol/model/ids.ts';
+import { isPeerId, type PeerId, peerId } from '../../protocol/model/ids.ts';
 import { ConfigError } from '../api/errors.ts';
 import type { Logger } from '../api/logger.ts';
 import type { PeerOptions, TlsOptions } from '../api/options.ts';
@@ -29,6 +29,13 @@ import {
   secretsOf,
   tlsOf,
 } from './resolve-access.ts';
+import {
+  discoveryOf,
+  type Identity,
+  listenFor,
+  type ResolvedDiscovery,
+  requireNoDiscovery,
+} from './resolve-discovery.ts';
 import { type MeshFingerprint, meshOf } from './resolve-mesh.ts';
 import { describeUrl, voterUrlOf } from './voter-url.ts';
 
@@ -38,7 +45,9 @@ export interface ResolvedOptions extends ResolvedLimits {
   readonly mesh: MeshFingerprint;
   /** Where the other voters are dialled. */
   readonly addresses: ReadonlyMap<PeerId, string>;
-  /** `null` for a peer that does not listen. */
+  /** `null` for a peer with fixed voters. */
+  readonly discovery: ResolvedDiscovery | null;
+  /** `null` for a peer without a port. */
   readonly listen: ResolvedListen | null;
   /** Empty for none. */
   readonly secrets: readonly string[];
@@ -62,6 +71,8 @@ export interface ResolvedOptions extends ResolvedLimits {
 const optionNames: Readonly<Record<keyof PeerOptions, true>> = Object.freeze({
   allowSteal: true,
   deadlockProbeAfter: true,
+  discover: true,
+  discoveryDelay: true,
   id: true,
   insecure: true,
   lease: true,
@@ -82,6 +93,7 @@ const optionNames: Readonly<Record<keyof PeerOptions, true>> = Object.freeze({
   tls: true,
   trace: true,
   voters: true,
+  zone: true,
 });
 
 const defaults = Object.freeze({
@@ -91,18 +103,25 @@ const defaults = Object.freeze({
   prepareTimeoutMs: 2_000,
 });
 
-/** @throws {ConfigError} for the first invalid option */
-export function resolveOptions(options: unknown): ResolvedOptions {
+/** For callers that only check the options. */
+const unnamed: Identity = { id: peerId(defaults.id), zone: defaults.id };
+
+/**
+ * @param identify names a peer with `discover`
+ * @throws {ConfigError} for the first invalid option
+ */
+export function resolveOptions(
+  options: unknown,
+  identify = (): Identity => unnamed,
+): ResolvedOptions {
   const raw = recordOf('options', options ?? {}, Object.keys(optionNames));
-  const id = idOf(raw);
-  const urls = votersOf(raw, id);
-  const mesh = meshOf(raw, [...urls.keys()]);
+  const { urls, ...place } =
+    raw.discover === undefined ? fixedPlaceOf(raw) : openPlaceOf(raw, identify());
+  const { id, mesh } = place;
   const tls = tlsOf(raw.tls);
   const resolved: ResolvedOptions = {
-    id,
-    mesh,
+    ...place,
     addresses: new Map([...urls].filter(([voter]) => voter !== id)),
-    listen: listenOf(raw.listen),
     secrets: secretsOf(raw.secret),
     tls,
     prepareTimeoutMs: prepareTimeoutOf(raw, mesh.leaseMs),
@@ -119,6 +138,26 @@ export function resolveOptions(options: unknown): ResolvedOptions {
   requireSchemes(urls, tls);
   requireProtection(resolved, booleanOf('insecure', raw.insecure));
   return resolved;
+}
+
+/** Who a peer is, and how it finds its mesh. */
+interface Place extends Pick<ResolvedOptions, 'id' | 'mesh' | 'discovery' | 'listen'> {
+  readonly urls: ReadonlyMap<PeerId, string>;
+}
+
+function fixedPlaceOf(raw: RawOptions): Place {
+  requireNoDiscovery(raw);
+  const id = idOf(raw);
+  const urls = votersOf(raw, id);
+  const mesh = meshOf(raw, [...urls.keys()]);
+  return { id, urls, mesh, discovery: null, listen: listenOf(raw.listen) };
+}
+
+/** A peer with `discover` starts as a member that knows no voter. */
+function openPlaceOf(raw: RawOptions, { id, zone }: Identity): Place {
+  const discovery = discoveryOf(raw, zone);
+  const mesh = meshOf({ ...raw, members: raw.members ?? true }, []);
+  return { id, urls: new Map(), mesh, discovery, listen: listenFor(discovery.source, raw) };
 }
 
 function deadlockProbeOf(raw: RawOptions): number {

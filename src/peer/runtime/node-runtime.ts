@@ -53,6 +53,11 @@ const collector: Collector = {
   },
 };
 
+/** For names that no other process has. */
+export function randomHex(bytes: number): string {
+  return randomBytes(bytes).toString('hex');
+}
+
 export class NodeRuntime implements Runtime {
   readonly storage: Storage | null;
   readonly transport: Transport;

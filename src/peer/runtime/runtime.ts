@@ -8,10 +8,13 @@ import type { Input, Time } from '../../protocol/model/input.ts';
 import type { NodeOptions } from '../../protocol/model/options.ts';
 import type { Output } from '../../protocol/model/output.ts';
 import type { NodeSizes } from '../../protocol/node.ts';
+import type { DiscoverySource } from './discovery-source.ts';
 import type { Transport } from './transport.ts';
 
 export interface Runtime {
   readonly transport: Transport;
+  /** Set for a peer with the option `discover`. */
+  readonly discovery?: DiscoverySource | undefined;
   /** Where the state file is kept; `null` when the peer keeps none. */
   readonly storage: Storage | null;
   /** Sees every step of the peer's core; `null` in production, unless it is traced. */

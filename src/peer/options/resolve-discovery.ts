@@ -1,0 +1,116 @@
+/** Checks the option `discover`, and the options that belong to it or are excluded by it. */
+
+import { isIP } from 'node:net';
+import { resolve } from 'node:path';
+import type { PeerId } from '../../protocol/model/ids.ts';
+import type { ListAddresses } from '../api/options.ts';
+import { describeValue, numberOf, type RawOptions, refuse } from './option-checks.ts';
+import { listenOf, type ResolvedListen } from './resolve-access.ts';
+
+export type Source =
+  | { readonly kind: 'name'; readonly name: string; readonly port: number }
+  | { readonly kind: 'folder'; readonly path: string }
+  | { readonly kind: 'function'; readonly list: ListAddresses };
+
+export interface ResolvedDiscovery {
+  readonly source: Source;
+  readonly delayMs: number;
+  readonly zone: string;
+}
+
+/** What a process with `discover` takes from its machine. The simulator has its own values. */
+export interface Identity {
+  readonly id: PeerId;
+  readonly zone: string;
+}
+
+const defaultDelayMs = 30_000;
+
+/** A running peer restores its deleted socket file within this time (rule 13.18). */
+const folderDelayMs = 250;
+
+/** Why `discover` excludes each of these options. */
+const excluded = {
+  voters: 'the peers choose their voters',
+  id: 'each process gets a new id',
+  quorum: 'a majority decides',
+  replicas: 'all voters decide on each name',
+  stateFile: 'no process starts twice with one id',
+} as const;
+
+/** @throws {ConfigError} for the first invalid option */
+export function discoveryOf(raw: RawOptions, zone: string): ResolvedDiscovery {
+  const source = sourceOf(raw.discover);
+  for (const [name, why] of Object.entries(excluded)) {
+    if (raw[name] === undefined) continue;
+    refuse(name, `left out if discover is set, because ${why}`, describeValue(raw[name]));
+  }
+  if (raw.members === false) refuse('members', 'true or left out if discover is set', 'false');
+  const delay = raw.discoveryDelay ?? (source.kind === 'folder' ? folderDelayMs : defaultDelayMs);
+  return {
+    source,
+    delayMs: Math.ceil(numberOf('discoveryDelay', delay, { min: 0, max: 3_600_000 })),
+    zone: zoneOf(raw.zone ?? zone),
+  };
+}
+
+/** @throws {ConfigError} unless the value is a DNS name with a port, a folder or a function */
+export function sourceOf(value: unknown): Source {
+  if (isFunction(value)) return { kind: 'function', list: value };
+  const text = typeof value === 'string' ? value : '';
+  if (/^(\/|\\\\|[a-z]:[\\/])/i.test(text)) return { kind: 'folder', path: resolve(text) };
+  const [, name = '', digits] = /^([\w-][\w.-]{0,252}):(\d{1,5})$/.exec(text) ?? [];
+  const port = Number(digits);
+  if (isIP(name) !== 0) {
+    const wanted = 'a DNS name that lists all instances. For fixed addresses, use a function';
+    return refuse('discover', wanted, describeValue(value));
+  }
+  if (port >= 1 && port <= 65_535) return { kind: 'name', name: name.toLowerCase(), port };
+  const wanted =
+    'a DNS name with a port, such as billing-peers:7400, the absolute path of a folder, such as ' +
+    '/run/billing/locks, or a function that lists addresses';
+  return refuse('discover', wanted, describeValue(value));
+}
+
+function isFunction(value: unknown): value is ListAddresses {
+  return typeof value === 'function';
+}
+
+/** For messages, and for `status()`. */
+export function describeSource(source: Source): string {
+  if (source.kind === 'function') return 'the discover function';
+  return source.kind === 'name' ? `${source.name}:${source.port}` : source.path;
+}
+
+function zoneOf(value: unknown): string {
+  if (typeof value === 'string' && value.length >= 1 && value.length <= 256) return value;
+  return refuse('zone', 'a text of 1 to 256 characters', describeValue(value));
+}
+
+/** The peer's own port (rule 13.2); `null` in a folder, where it has a socket file. */
+export function listenFor(source: Source, raw: RawOptions): ResolvedListen | null {
+  if (source.kind === 'folder') {
+    const wanted = 'left out if discover is a folder, because the peers use socket files there';
+    for (const name of ['listen', 'tls']) {
+      if (raw[name] !== undefined) refuse(name, wanted, 'an object');
+    }
+    return null;
+  }
+  const listen = listenOf(raw.listen) ?? (source.kind === 'name' ? { port: source.port } : null);
+  if (listen === null) {
+    return refuse('listen', 'set if discover is a function, as in { port: 7400 }', 'none');
+  }
+  if ('server' in listen) {
+    const wanted = 'left out if discover is set, because each peer needs its own port';
+    return refuse('listen.server', wanted, 'a server');
+  }
+  if (source.kind === 'function' || listen.port === source.port) return listen;
+  return refuse('listen.port', `${source.port}, as in discover`, String(listen.port));
+}
+
+/** These options would do nothing, so they are probably a mistake. */
+export function requireNoDiscovery(raw: RawOptions): void {
+  for (const name of ['discoveryDelay', 'zone']) {
+    if (raw[name] !== undefined) refuse(name, 'set together with discover only', 'no discover');
+  }
+}
