@@ -58,10 +58,11 @@ describe('src', () => {
   });
 
   test.each([
-    ['src/protocol', 'model collections queue voter coordinator links change wire'],
+    ['src/protocol', 'model collections queue voter coordinator links change wire discovery'],
     [
       'src/peer',
-      'api codec options runtime sockets trace handshake connections events driver locks elections',
+      'api codec options runtime sockets sources trace handshake connections events driver ' +
+        'discovery locks elections',
     ],
   ])('a folder of %s imports only the folders before it: %s', (root, folders) => {
     // The files at the top come last. Imports of types count, too.

@@ -2,7 +2,7 @@
  * The peer: builds its parts, gives each public call to one of them, and closes them in order.
  */
 
-import { unreachable } from '../protocol/model/assert.ts';
+import { assert, unreachable } from '../protocol/model/assert.ts';
 import type { Election, ElectOptions, LeaderWork } from './api/election.ts';
 import { ConfigError, type LockmeshError } from './api/errors.ts';
 import type { PeerEvents, PeerListener } from './api/events.ts';
@@ -28,10 +28,11 @@ import type {
 import type { PeerHealth, PeerStatus } from './api/status.ts';
 import type { Locks, LocksSnapshot, QueryOptions } from './api/web-locks.ts';
 import { ObserverGate, type ObserverService } from './connections/observer-gate.ts';
+import { DiscoveryDriver } from './discovery/discovery-driver.ts';
 import type { MeshOutput } from './driver/driver-events.ts';
-import { DriverSupervisor, type SupervisorEvents } from './driver/driver-supervisor.ts';
+import { crashError, DriverSupervisor, type SupervisorEvents } from './driver/driver-supervisor.ts';
 import { DurableState } from './driver/durable-state.ts';
-import { Life } from './driver/peer-context.ts';
+import { Life, type PeerContext } from './driver/peer-context.ts';
 import { ChangeError, Proposals } from './driver/proposals.ts';
 import {
   describeChange,
@@ -88,6 +89,7 @@ export class MeshPeer implements Peer {
   readonly #manager: LockManager;
   readonly #queries: Queries;
   readonly #proposals: Proposals;
+  readonly #discovery: DiscoveryDriver | null;
   readonly #elections: Elections;
   readonly #singletons: Singletons;
   readonly #permitLines: PermitLines;
@@ -110,6 +112,7 @@ export class MeshPeer implements Peer {
     });
     this.#warner = new Warner(this.#log, this.#emitter, () => runtime.monotonic());
     const voters = (): readonly VoterView[] => viewVoters(this.#viewSources());
+    const whyNoMesh = (): string | null => this.#discovery?.whyNoMesh() ?? null;
     this.#readiness = new Readiness({
       options,
       mesh,
@@ -117,6 +120,7 @@ export class MeshPeer implements Peer {
       log: this.#log,
       warner: this.#warner,
       voters,
+      whyNoMesh,
       url: () => this.url,
     });
     if (runtime.watcher) {
@@ -127,15 +131,18 @@ export class MeshPeer implements Peer {
     this.#changes = new ChangeWatch(context, {
       change: () => describeChange(this.#viewSources()),
       onEvent: (event) => this.#emitter.emit('configuration', event),
-      onQuorum: (quorum) => this.#setReady({ quorum }),
+      onQuorum: (quorum) => this.#onQuorum(quorum),
     });
     const journal = new Journal(runtime, this.#emitter);
     const observers = new ObserverGate(() => loadService(this, this.#log));
-    this.#core = new DriverSupervisor({ ...context, journal, observers }, this.#coreEvents());
+    this.#discovery = this.#createDiscovery(context);
+    const ofCore = { ...context, journal, observers, discovery: this.#discovery };
+    this.#core = new DriverSupervisor(ofCore, this.#coreEvents());
     const manager = new LockManager({
       ...context,
       core: this.#core,
       voters,
+      whyNoMesh,
       onLost: (lock, error) => this.#emitter.emit('lost', lock, error),
     });
     this.#manager = manager;
@@ -152,6 +159,20 @@ export class MeshPeer implements Peer {
     peerParts.set(this, { ...context, ...parts, peer: this });
   }
 
+  #createDiscovery(context: PeerContext): DiscoveryDriver | null {
+    const { discovery: settings } = context.options;
+    if (settings === null) return null;
+    const { discovery: source } = context.runtime;
+    assert(source !== undefined, 'the runtime of a peer with discover has a source');
+    return new DiscoveryDriver({
+      ...{ ...context, settings, source },
+      core: () => this.#core,
+      proposals: () => this.#proposals,
+      holdsLocks: () => this.#manager.held.size > 0,
+      onCrash: (error) => this.#fail(crashError(error)),
+    });
+  }
+
   /**
    * Starts a peer on `runtime`.
    *
@@ -161,6 +182,7 @@ export class MeshPeer implements Peer {
     const peer = new MeshPeer(options, runtime, await DurableState.load(runtime.storage, options));
     try {
       await peer.#core.start();
+      await peer.#discovery?.start();
       if (peer.#life.failure !== undefined) throw peer.#life.failure;
     } catch (error) {
       await peer.close();
@@ -188,7 +210,7 @@ export class MeshPeer implements Peer {
   }
 
   get url(): string | null {
-    return this.#core.driver.url;
+    return this.#discovery === null ? this.#core.driver.url : this.#discovery.transport.url;
   }
 
   acquire(request: LockRequest, options?: AcquireOptions): Promise<Lock> {
@@ -259,7 +281,7 @@ export class MeshPeer implements Peer {
     return describeStatus({
       ...this.#viewSources(),
       state: this.#state,
-      discovery: null,
+      discovery: this.#discovery?.status() ?? null,
       held: this.#manager.held.size,
       pending: this.#manager.waitingCount,
     });
@@ -331,9 +353,10 @@ export class MeshPeer implements Peer {
         this.#manager.loseAll('restarted');
         this.#elections.onRestarting();
         this.#proposals.reject(new ChangeError('restarted'));
-        this.#setReady({ quorum: false });
+        this.#onQuorum(false);
       },
       onRestarted: () => {
+        this.#changes.onRestarted();
         this.#manager.onRestarted();
         this.#queries.onRestarted();
         this.#elections.onRestarted();
@@ -342,7 +365,13 @@ export class MeshPeer implements Peer {
     };
   }
 
+  #onQuorum(quorum: boolean): void {
+    this.#discovery?.onQuorum(quorum);
+    this.#setReady({ quorum });
+  }
+
   #onMeshOutput(output: MeshOutput): void {
+    this.#discovery?.onNews();
     switch (output.type) {
       case 'looked':
         return this.#queries.onReply(output);
@@ -389,6 +418,7 @@ export class MeshPeer implements Peer {
     this.#manager.rejectWaiting(error);
     this.#endServices(() => error);
     this.#readiness.fail(error);
+    this.#discovery?.stop();
     void this.#leaveOnce(0);
   }
 
@@ -405,6 +435,7 @@ export class MeshPeer implements Peer {
 
   async #leave(drainMs: number): Promise<void> {
     this.#life.state = drainMs > 0 ? 'draining' : 'closing';
+    this.#discovery?.onClosing();
     this.#permitLines.close();
     this.#readiness.fail(this.#life.closedError('Cannot wait until ready'));
     if (drainMs === 0) this.#manager.rejectWaiting(this.#life.closedError('Cannot acquire'));
@@ -415,7 +446,10 @@ export class MeshPeer implements Peer {
     await this.#manager.close();
     this.#unreleased?.close();
     this.#leaveLonePeers?.();
+    if (this.#discovery !== null) await this.#discovery.handOver();
+    this.#proposals.reject(this.#life.closedError('Cannot change the mesh'));
     await this.#core.close();
+    await this.#discovery?.transport.close();
     this.#changes.close();
     this.#runtime.storage?.close?.();
     await this.#runtime.watcher?.close?.();
@@ -426,7 +460,7 @@ export class MeshPeer implements Peer {
 
   /** Queries, elections and singletons end at once, even if the peer drains. */
   #endServices(errorFor: (act: string) => LockmeshError): void {
-    this.#proposals.reject(errorFor('Cannot change the mesh'));
+    if (this.#discovery === null) this.#proposals.reject(errorFor('Cannot change the mesh'));
     this.#queries.close(errorFor('Cannot query'));
     this.#elections.close(errorFor('Cannot lead'));
     this.#singletons.close(errorFor('Cannot run'));

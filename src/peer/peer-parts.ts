@@ -7,7 +7,7 @@ import type { Proposals } from './driver/proposals.ts';
 import type { ChangeWatch } from './events/change-watch.ts';
 import type { LockManager } from './locks/lock-manager.ts';
 
-export interface PeerParts extends Omit<CoreContext, 'observers'> {
+export interface PeerParts extends Omit<CoreContext, 'observers' | 'discovery'> {
   readonly peer: Peer;
   readonly core: DriverSupervisor;
   readonly proposals: Proposals;

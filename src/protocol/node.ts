@@ -123,6 +123,7 @@ export class Node {
     this.#voters = new VoterSet(kept.state, slots);
     this.#self = { peer: id, incarnation };
     this.#clock = new HybridClock(greater(mark, stampAt(time.wall)));
+    this.#clock.merge(options.discovery?.clock ?? noStamp);
     this.#leaseClock = startLeaseClock(time);
     this.#at = { ...time, lease: leaseNow(this.#leaseClock, time), listened: time.now };
     this.#listening = new ListeningClock(options.prepareTimeoutMs);
@@ -236,6 +237,11 @@ export class Node {
   /** The configuration in force, and the change that is under way (section 12). */
   get mesh(): MeshState {
     return this.#changes.state;
+  }
+
+  /** The hybrid clock, which has passed every token that this node knows. */
+  get clock(): Stamp {
+    return this.#clock.last;
   }
 
   /** The peers for which that change waits, as far as this peer knows. */

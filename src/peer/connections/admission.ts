@@ -112,6 +112,12 @@ function checkMembership(identity: PeerIdentity, admission: Admission): Objectio
   const { id: peer } = identity;
   const { voters } = mesh;
   const { members } = mesh.options;
+  // Two founded meshes may have the same voters and options (rule 13.12).
+  if (identity.founded !== mesh.founded || mesh.founded === 0) {
+    const hasFixed = identity.founded === undefined || mesh.founded === undefined;
+    const why = hasFixed ? 'only one of them has the option discover' : 'a new mesh is forming';
+    return { code: 'mesh', detail: `${us} and ${peer} are not in one mesh: ${why}`, newest: null };
+  }
   if (voters.includes(peer)) return null;
   if (!members) {
     const detail =

@@ -19,7 +19,7 @@ import { causeOf, type Refused } from '../handshake/handshake-refusals.ts';
 import type { Cause } from '../runtime/cause.ts';
 import { readCause } from '../runtime/foreign-text.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import type { Connection, Listener } from '../runtime/transport.ts';
+import type { Connection, Listener, Transport } from '../runtime/transport.ts';
 import { type Applicant, crossing, findObjection } from './admission.ts';
 import { refusedRedialMsMax, type Setback } from './backoff.ts';
 import { Inbound } from './inbound.ts';
@@ -43,6 +43,8 @@ export interface ConnectionsOptions extends RemotesOptions {
   /** Up to 4 secrets. Each makes and verifies proofs, so that secrets can be rotated. */
   readonly secrets: readonly string[];
   readonly observers?: ObserverGate;
+  /** Replaces the transport of the runtime. */
+  readonly transport?: Transport | undefined;
   /** Set if this process may have to wait for the old process with its id. */
   readonly succession?: Succession | undefined;
 }
@@ -54,10 +56,12 @@ export interface ConnectionsOptions extends RemotesOptions {
 export interface ConnectionsEvents {
   /** A link is open, and both ends are authenticated. They speak this version of the wire. */
   onUp(peer: PeerId, incarnation: Incarnation, version: number): void;
+  /** An authenticated peer has connected to ask for reports of founding. */
+  onSeeker?(connection: Connection): void;
   /** The link broke or was replaced. Not called for `drop` or `refuse`. */
   onDown(peer: PeerId, reason: string): void;
   /** The bytes are valid only during the call. */
-  onMessage(peer: PeerId, bytes: Uint8Array): void;
+  onMessage(peer: PeerId, bytes: Uint8Array, remote: string): void;
   /** A handshake failed, or a peer sent a malformed message. Already rate-limited. */
   onRefused(refusal: Refusal): void;
   /** A peer of this mesh was refused, or refused this one, because its mesh options differ. */
@@ -116,13 +120,15 @@ export class Connections {
     this.#options = options;
     this.#runtime = runtime;
     this.#events = events;
-    this.#transport = new TrackedTransport(runtime.transport);
+    this.#transport = new TrackedTransport(options.transport ?? runtime.transport);
     this.#addressMarks = markAddresses(options.mesh.voters, options.mesh.addresses);
     this.#remotes = new Remotes(options, runtime);
     this.#inbound = new Inbound(options.limits.strangersMax, {
       onLinked: (connection, linked) => {
-        if (linked.peer.role !== 'observer') this.#onLinked(connection, linked);
-        else options.observers?.accept(withSeal(connection, linked.seal));
+        const { peer, seal } = linked;
+        if (peer.role === 'observer') options.observers?.accept(withSeal(connection, seal));
+        else if (peer.role !== 'seeker') this.#onLinked(connection, linked);
+        else events.onSeeker?.(withSeal(this.#transport.release(connection), seal));
       },
       onRefused: (connection, refused) => this.#onInboundRefused(connection, refused),
     });
@@ -358,7 +364,7 @@ export class Connections {
         if (bytes[0] === observerMark && this.toReporter(peer)) {
           return this.#options.observers?.receive(connection, bytes, peer);
         }
-        this.#events.onMessage(peer, bytes);
+        this.#events.onMessage(peer, bytes, connection.remote);
       },
       onDrain: () => {
         if (this.#isUp(remote, connection) && this.#full.delete(peer)) this.#events.onDrained();
@@ -400,6 +406,7 @@ export class Connections {
       ...(isFirstState(mesh.state)
         ? { addresses: this.#addressMarks }
         : { addresses: new Uint8Array(0), origin: mesh.state.origin }),
+      founded: mesh.founded,
       precedence: this.#options.precedence,
       secrets,
       versions: protocolVersions,
@@ -413,6 +420,9 @@ export class Connections {
   #admit(applicant: Applicant): Objection | null {
     if (applicant.peer.role === 'observer' && applicant.dialledBy === 'them') {
       return this.#options.observers?.hasRoom ? null : tooManyObservers;
+    }
+    if (applicant.peer.role === 'seeker' && applicant.dialledBy === 'them') {
+      return this.#options.mesh.founded === undefined ? crossing : null;
     }
     const remote = this.#remotes.find(applicant.peer.id);
     if (applicant.dialledBy === 'us') remote?.answered(applicant.peer);

@@ -1,6 +1,6 @@
 /**
- * The observer's side of the handshake. A probe ends after the answer of the listener. A listener
- * of any version forgets such a connection without a warning.
+ * The handshake of an observer or a seeker, which asks questions and makes no link. A probe ends
+ * after the answer of the listener. A listener of any version then forgets it without a warning.
  */
 
 import { incarnation, peerId } from '../../protocol/model/ids.ts';
@@ -32,6 +32,7 @@ export interface DialOptions {
   readonly runtime: Runtime;
   readonly secrets: readonly string[];
   readonly timeoutMs: number;
+  readonly role?: 'observer' | 'seeker';
 }
 
 export class DialError extends Error {
@@ -55,6 +56,8 @@ export class Dial {
   connection: Connection;
   /** The id that the listener gave. */
   peer: string | null = null;
+  /** Whether the listener has the option `discover`. */
+  discovers = false;
   readonly #options: DialOptions;
   readonly #deadlineMs: number;
   /** The greetings, as they went over the wire. */
@@ -75,13 +78,13 @@ export class Dial {
    * @throws {DialError}
    */
   async greet(): Promise<boolean> {
-    const { runtime, secrets } = this.#options;
+    const { role = 'observer', runtime, secrets } = this.#options;
     const body = encodeGreeting({
       versions: protocolVersions,
-      id: peerId('lockmesh.observer'),
+      id: peerId(`lockmesh.${role}`),
       incarnation: incarnation(1),
       nonce: runtime.randomBytes(nonceBytes),
-      role: 'observer',
+      role,
       isExposed: this.connection.isExposed,
     });
     const answer = await this.#next('answer', () => {
@@ -90,6 +93,7 @@ export class Dial {
     const theirs = parseGreeting(answer.body);
     if (theirs === undefined) throw new DialError(notLockmesh);
     this.peer = theirs.id;
+    this.discovers = theirs.founded !== undefined;
     this.#bodies.push(body, answer.body);
     const heard = transcript('listener', this.#bodies);
     const shared = provenSecrets(secrets, heard, answer.proofs);

@@ -39,18 +39,26 @@ export class TrackedTransport implements Transport {
     });
   }
 
+  /** Leaves an accepted connection to its new owner, which outlives this transport. */
+  release(connection: Connection): Connection {
+    this.#forget(connection);
+    return connection;
+  }
+
   destroyAll(reason: string): void {
     for (const connection of this.#open) connection.destroy(reason);
   }
 
   #track(inner: Connection): Connection {
-    const connection = new TrackedConnection(inner, () => {
-      this.#open.delete(connection);
-      if (this.#open.size > 0) return;
-      for (const resolve of this.#onIdle.splice(0)) resolve();
-    });
+    const connection: Connection = new TrackedConnection(inner, () => this.#forget(connection));
     this.#open.add(connection);
     return connection;
+  }
+
+  #forget(connection: Connection): void {
+    this.#open.delete(connection);
+    if (this.#open.size > 0) return;
+    for (const resolve of this.#onIdle.splice(0)) resolve();
   }
 }
 

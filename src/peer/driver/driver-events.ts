@@ -1,6 +1,7 @@
 /** What a driver reports to the rest of its peer, and what it starts with. */
 
 import type { ClaimId, Incarnation } from '../../protocol/model/ids.ts';
+import type { DiscoveryStart } from '../../protocol/model/options.ts';
 import type { Output } from '../../protocol/model/output.ts';
 import type { Node } from '../../protocol/node.ts';
 import type { Succession } from '../connections/succession.ts';
@@ -26,4 +27,6 @@ export interface DriverEvents {
   readonly succession?: Succession | undefined;
   /** What the last core knew of changes of the mesh (rule 12.16). */
   readonly kept?: Node['kept'];
+  /** Set for the first core in a mesh that discovery has found. */
+  readonly entry?: DiscoveryStart;
 }

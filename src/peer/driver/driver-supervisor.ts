@@ -1,11 +1,12 @@
 /**
  * Keeps one core running. Replaces the core with a newer incarnation if other peers know a later
- * start of this peer, if the hybrid clock is too far ahead (rule 7.6), or after a wait for the old
- * process (succession.ts).
+ * start of this peer, if the hybrid clock is too far ahead (rule 7.6), after a wait for the old
+ * process (succession.ts), or if discovery moves the peer to another mesh.
  */
 
 import { stampAt } from '../../protocol/model/clock.ts';
-import { type Incarnation, incarnation, wallMs } from '../../protocol/model/ids.ts';
+import type { MeshState } from '../../protocol/model/configuration.ts';
+import { type Incarnation, incarnation, type Stamp, wallMs } from '../../protocol/model/ids.ts';
 import { ConfigError, InternalError, type LockmeshError } from '../api/errors.ts';
 import type { PeerWarning } from '../api/events.ts';
 import { Succession } from '../connections/succession.ts';
@@ -34,6 +35,8 @@ export interface SupervisorEvents extends Pick<DriverEvents, 'onClaimOutput' | '
   onFatal(error: LockmeshError): void;
 }
 
+type CoreStart = Pick<DriverEvents, 'succession' | 'kept' | 'entry'>;
+
 /** More than a hybrid clock can advance, by new tokens alone, before the end of a turn. */
 const turnMs = 60_000;
 
@@ -43,6 +46,8 @@ export class DriverSupervisor implements Core {
   driver: Driver;
   /** The latest start or restart. Never rejects. */
   #starting: Promise<void> = Promise.resolve();
+  /** The replaced cores that still close their links. Never rejects. */
+  #ending: Promise<unknown> = Promise.resolve();
   #closing: Promise<void> | undefined;
 
   constructor(context: CoreContext, events: SupervisorEvents) {
@@ -66,15 +71,34 @@ export class DriverSupervisor implements Core {
 
   /** Sends the waiting messages, and closes all links. Never rejects. */
   close(): Promise<void> {
-    this.#closing ??= this.#starting.then(() => this.driver.close());
+    this.#closing ??= this.#starting.then(async () => {
+      await this.driver.close();
+      await this.#ending;
+    });
     return this.#closing;
   }
 
-  #createDriver(of: Incarnation, more: Pick<DriverEvents, 'succession' | 'kept'>): Driver {
+  /**
+   * Replaces the core with one in this mesh, or in none. The new core is a member, or the founder.
+   *
+   * @param clock where the hybrid clock of the new core starts at least
+   */
+  moveTo(state: MeshState | null, clock: Stamp): void {
+    const isFounder = state?.configuration.voters.includes(this.#context.options.id) ?? false;
+    const kept = state === null ? undefined : { state, promised: 0, isBound: false };
+    this.#restart(this.driver.incarnation, null, { kept, entry: { clock, isFounder } });
+    // A founder must report its quorum before it answers another founder (rule 13.9).
+    this.driver.tell({ type: 'wake' });
+  }
+
+  #createDriver(of: Incarnation, more: CoreStart): Driver {
     return new Driver(this.#context, of, {
       ...this.#events,
       ...more,
-      onDuplicate: (detail) => this.#events.onFatal(duplicateError(detail)),
+      onDuplicate: (detail) => {
+        // With discovery, only an older core of this process can have this id.
+        if (this.#context.discovery === null) this.#events.onFatal(duplicateError(detail));
+      },
       onStale: (newest) => this.#restart(newest, staleWarning(this.#context.options.id)),
       onClockAhead: (aheadMs) => this.#onClockAhead(aheadMs),
       onCrash: (error) => this.#events.onFatal(crashError(error)),
@@ -84,6 +108,7 @@ export class DriverSupervisor implements Core {
   #createSuccession(): Succession | undefined {
     const { log, options, runtime } = this.#context;
     const { id, listen, mesh } = options;
+    if (options.discovery !== null) return undefined;
     // This process has the port, so the other process is not the old one of this instance.
     if (listen !== null && !('server' in listen)) return undefined;
     // Such a voter needs no link to grant locks, so it must close before its recovery ends.
@@ -123,19 +148,24 @@ export class DriverSupervisor implements Core {
     });
   }
 
-  #restart(newest: Incarnation, warning: PeerWarning | null): void {
+  #restart(newest: Incarnation, warning: PeerWarning | null, start?: CoreStart): void {
     if (this.#closing !== undefined) return;
     const old = this.driver;
     if (warning !== null) this.#context.warner.warn(warning);
     this.#events.onRestarting();
-    this.driver = this.#createDriver(incarnation(newest + 1), { kept: old.parts.node.kept });
+    this.driver = this.#createDriver(
+      incarnation(newest + 1),
+      start ?? { kept: old.parts.node.kept },
+    );
     this.#starting = this.#handOver(old, this.driver);
     this.#events.onRestarted();
   }
 
-  /** The old driver has the port that the new one will listen on. */
+  /** The old driver has the port that the new one will listen on, unless discovery has it. */
   async #handOver(old: Driver, next: Driver): Promise<void> {
-    await old.close();
+    const closed = old.close();
+    if (this.#context.discovery === null) await closed;
+    else this.#ending = Promise.all([this.#ending, closed]).then(() => {});
     try {
       if (this.#closing === undefined) await this.#begin(next);
     } catch (error) {
@@ -171,7 +201,7 @@ function duplicateError(detail: string): ConfigError {
   return new ConfigError(`Closed this peer: ${detail}`, { field: 'id' });
 }
 
-function crashError(cause: unknown): InternalError {
+export function crashError(cause: unknown): InternalError {
   const why = cause instanceof Error ? cause.message : String(cause);
   const message = `Closed this peer because of a bug in lockmesh. Please report it: ${why}`;
   return new InternalError(message, { cause });

@@ -37,7 +37,7 @@ import type { DriverEvents } from './driver-events.ts';
 import { type Interruption, Interruptions } from './interruptions.ts';
 import { MarkSaver } from './mark-saver.ts';
 import { nodeOptionsOf } from './node-options.ts';
-import type { CoreContext } from './peer-context.ts';
+import { type CoreContext, noteMark } from './peer-context.ts';
 
 /** The releases of one turn, which leave at its end. */
 interface Departure {
@@ -101,7 +101,7 @@ export class Driver implements WatchedCore {
     this.#lastTime = this.#time();
     this.#interruptions = new Interruptions(context.mesh, this.#lastTime, context.journal);
     const core = {
-      options: nodeOptionsOf(context, incarnation, events.kept),
+      options: nodeOptionsOf(context, incarnation, events),
       time: this.#lastTime,
     };
     this.#node = new Node(core.options, core.time);
@@ -113,7 +113,8 @@ export class Driver implements WatchedCore {
       incarnation,
       mesh: context.mesh,
       secrets,
-      listens: options.listen !== null,
+      listens: options.listen !== null || context.discovery !== null,
+      transport: context.discovery?.transport,
     };
     const precedence = (): Precedence | null => this.#node.precedence;
     const { succession } = events;
@@ -150,7 +151,7 @@ export class Driver implements WatchedCore {
 
   /** Gives one input to the core, and carries out its outputs. */
   tell(input: Input): void {
-    if (this.#hasEnded) return;
+    if (!this.#isRunning()) return;
     try {
       this.#step(input);
       if (input.type === 'acquire') this.#sendIfBurst();
@@ -185,7 +186,7 @@ export class Driver implements WatchedCore {
   }
 
   holds(claim: ClaimId): boolean {
-    return !this.#hasEnded && this.#node.holds(claim, this.#time());
+    return this.#isRunning() && this.#node.holds(claim, this.#time());
   }
 
   get sizes(): NodeSizes {
@@ -194,17 +195,17 @@ export class Driver implements WatchedCore {
 
   /** How long the claim stays held if no voter renews it; 0 if the claim is not held. */
   validForMs(claim: ClaimId): number {
-    return this.#hasEnded ? 0 : this.#node.validForMs(claim, this.#time());
+    return this.#isRunning() ? this.#node.validForMs(claim, this.#time()) : 0;
   }
 
   voterState(voter: PeerId): VoterState {
     return this.#hasEnded ? 'unlinked' : this.#node.voterState(voter);
   }
 
-  /** For observers. */
+  /** For observers and discovery. */
   get parts(): {
-    node: Pick<Node, 'tables' | 'awaited' | 'kept'>;
-    links: Pick<Connections, 'toReporter' | 'write'>;
+    node: Pick<Node, 'tables' | 'awaited' | 'kept' | 'clock'>;
+    links: Pick<Connections, 'toReporter' | 'write' | 'send'>;
   } {
     return { node: this.#node, links: this.#links };
   }
@@ -229,11 +230,13 @@ export class Driver implements WatchedCore {
   }
 
   #linksEvents(): ConnectionsEvents {
-    const { journal, log, warner } = this.#context;
+    const { discovery, journal, log, warner } = this.#context;
     return {
+      onSeeker: (connection) => discovery?.onSeeker(connection),
       onUp: (peer, of, version) =>
         this.#guard(() => {
           log.write('debug', 'Linked', { other: peer });
+          discovery?.onLinkUp(peer);
           this.tell({ type: 'link-up', peer, incarnation: of, version });
         }),
       onDown: (peer, reason) =>
@@ -241,9 +244,11 @@ export class Driver implements WatchedCore {
           log.write('debug', `Link lost: ${reason}`, { other: peer });
           this.tell({ type: 'link-down', peer });
         }),
-      onMessage: (peer, bytes) => this.#guard(() => this.#receive(peer, bytes)),
+      onMessage: (peer, bytes, remote) => this.#guard(() => this.#receive(peer, bytes, remote)),
       onRefused: (refusal) =>
         this.#guard(() => {
+          // With discovery, voters end and addresses are reused all the time.
+          if (discovery && (refusal.code === 'wrong-peer' || refusal.code === 'mesh')) return;
           journal.noteRefusal(refusal);
           warner.warn(refusedWarning(refusal));
         }),
@@ -256,11 +261,16 @@ export class Driver implements WatchedCore {
       onDuplicate: (detail) => this.#guard(() => this.#events.onDuplicate(detail)),
       onStale: (newest) => this.#guard(() => this.#events.onStale(newest)),
       onDrained: () => this.#guard(() => this.#openTurn()),
-      onScheduled: () => this.#guard(() => this.#openTurn()),
+      onScheduled: () =>
+        this.#guard(() => {
+          this.#openTurn();
+          discovery?.onNews();
+        }),
     };
   }
 
-  #receive(peer: PeerId, bytes: Uint8Array): void {
+  #receive(peer: PeerId, bytes: Uint8Array, remote: string): void {
+    if (bytes[0] === noteMark && this.#context.discovery?.onNote(peer, bytes, remote)) return;
     const parsed = parseFrame(bytes);
     if (parsed.ok) {
       this.tell({ type: 'frame', peer, frame: parsed.frame });
@@ -316,6 +326,7 @@ export class Driver implements WatchedCore {
   }
 
   #perform(output: Output): void {
+    if (this.#hasEnded) return;
     // The old process still votes, and owns the state file.
     const isOfVoter = output.type === 'persist' || output.type === 'voter';
     if (isOfVoter && this.#events.succession?.hasWaited) return;
@@ -447,9 +458,15 @@ export class Driver implements WatchedCore {
     };
   }
 
+  /** After a long pause, discovery ends this driver before it can grant a lock (rule 13.11). */
+  #isRunning(): boolean {
+    if (!this.#hasEnded) this.#context.discovery?.checkPause();
+    return !this.#hasEnded;
+  }
+
   /** An exception in `act` is a bug in lockmesh. It ends this driver, and not the process. */
   #guard(act: () => void): void {
-    if (this.#hasEnded) return;
+    if (!this.#isRunning()) return;
     try {
       act();
     } catch (error) {

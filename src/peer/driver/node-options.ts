@@ -1,13 +1,15 @@
 /** The options of one core: those of its peer, and what earlier cores have left. */
 
+import { noStamp } from '../../protocol/model/clock.ts';
 import type { Incarnation } from '../../protocol/model/ids.ts';
 import type { NodeOptions } from '../../protocol/model/options.ts';
+import type { DriverEvents } from './driver-events.ts';
 import type { PeerContext } from './peer-context.ts';
 
 export function nodeOptionsOf(
   { durable, options }: PeerContext,
   incarnation: Incarnation,
-  kept: NodeOptions['kept'],
+  { entry, kept }: Pick<DriverEvents, 'entry' | 'kept'>,
 ): NodeOptions {
   const { id, mesh, prepareTimeoutMs, deadlockProbeMs, maxClockAheadMs, limits } = options;
   const { mark: durableMark, oldLeaseMs, setBackFrom } = durable;
@@ -17,5 +19,6 @@ export function nodeOptionsOf(
     ...(setBackFrom !== undefined && { setBackFrom }),
     ...(oldLeaseMs !== undefined && { oldLeaseMs }),
     ...(kept !== undefined && { kept }),
+    ...(options.discovery !== null && { discovery: entry ?? { clock: noStamp, isFounder: false } }),
   };
 }

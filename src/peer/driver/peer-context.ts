@@ -2,6 +2,7 @@
  * The objects that all parts of one peer share. They outlive a restart of its core.
  */
 
+import type { PeerId } from '../../protocol/model/ids.ts';
 import { type LockmeshError, PeerClosedError } from '../api/errors.ts';
 import type { ObserverGate } from '../connections/observer-gate.ts';
 import type { Journal } from '../events/journal.ts';
@@ -10,6 +11,7 @@ import type { Warner } from '../events/warnings.ts';
 import type { CurrentMesh } from '../options/current-mesh.ts';
 import type { ResolvedOptions } from '../options/resolve-options.ts';
 import type { Runtime } from '../runtime/runtime.ts';
+import type { Connection, Transport } from '../runtime/transport.ts';
 import type { DurableState } from './durable-state.ts';
 
 export interface PeerContext {
@@ -26,6 +28,25 @@ export interface PeerContext {
 export interface CoreContext extends PeerContext {
   readonly journal: Journal;
   readonly observers: ObserverGate;
+  /** `null` without `discover`. */
+  readonly discovery: DiscoveryHooks | null;
+}
+
+/** The first byte of a message of discovery. A frame begins with the head of an array. */
+export const noteMark = 0xc0;
+
+/** What each core tells the discovery of its peer. No method throws. */
+export interface DiscoveryHooks {
+  /** Its listener outlasts each core. */
+  readonly transport: Transport;
+  onSeeker(connection: Connection): void;
+  onLinkUp(peer: PeerId): void;
+  /** @returns whether the message is valid */
+  onNote(peer: PeerId, bytes: Uint8Array, remote: string): boolean;
+  /** A link or a dial has ended. */
+  onNews(): void;
+  /** Comes before each use of the core, and replaces the core after a long pause (rule 13.11). */
+  checkPause(): void;
 }
 
 /**

@@ -78,7 +78,9 @@ export class Proposals {
    */
   async propose(change: MeshChange): Promise<MeshState> {
     const { life, mesh, options } = this.#context;
-    if (life.state !== 'open') throw life.closedError('Cannot change the mesh');
+    // With discovery, a closing voter proposes its successor (rule 13.16).
+    const isOpen = life.state === 'open' || (options.discovery !== null && life.state !== 'closed');
+    if (!isOpen) throw life.closedError('Cannot change the mesh');
     const configuration = resolveChange(change, mesh.options, options);
     if (this.#call !== null) throw new ChangeError('busy');
     return await new Promise((resolve, reject) => {

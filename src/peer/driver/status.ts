@@ -79,6 +79,7 @@ export function describeHealth(state: PeerStatus['state'], sources: ViewSources)
 
 function whyUnready(sources: ViewSources): string {
   const mesh = sources.mesh.options;
+  if (mesh.voters.length === 0) return 'this peer has no mesh yet';
   const voting = mesh.voters.filter((id) => stateOf(id, sources) === 'voting').length;
   const needed = votersForAll(mesh);
   if (voting >= needed) return 'this voter does not vote';

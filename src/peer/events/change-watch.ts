@@ -72,6 +72,15 @@ export class ChangeWatch {
     else this.#report('warn', ' A change was abandoned. Check the new voters.');
   }
 
+  /** A new core runs. Discovery may have put it into another mesh, or into none. */
+  onRestarted(): void {
+    const { mesh } = this.#context;
+    if (mesh.founded === undefined) return;
+    this.close();
+    this.#reported = mesh.state;
+    if (mesh.founded !== 0) this.#report('info');
+  }
+
   onQuorum(isPresent: boolean): void {
     this.#isQuorumMissing = !isPresent;
     if (!this.awaitsQuorum) this.#listener.onQuorum(isPresent);

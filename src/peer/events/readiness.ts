@@ -42,6 +42,8 @@ export interface ReadinessSetup {
   readonly voters: () => readonly VoterView[];
   /** Where this peer listens; `''` while the server that it shares does not listen. */
   readonly url: () => string | null;
+  /** What discovery waits for; `null` without `discover`. */
+  readonly whyNoMesh: () => string | null;
 }
 
 export class Readiness {
@@ -65,7 +67,9 @@ export class Readiness {
         const { quorum } = setup.mesh.options;
         const isFirst = !this.#wasReady && !this.#awaitsServer;
         const why = this.#whyNot();
-        warner.warn(noQuorumWarning({ why, voters: setup.voters(), quorum, isFirst }));
+        // The advice about single voters is for fixed voters.
+        const voters = options.discovery === null ? setup.voters() : [];
+        warner.warn(noQuorumWarning({ why, voters, quorum, isFirst }));
       },
       // A log that shows the warning also shows this line, because both have the same level.
       onBack: (ms) => {
@@ -128,6 +132,8 @@ export class Readiness {
 
   #whyNot(): string {
     const mesh = this.#setup.mesh.options;
+    const whyNoMesh = this.#setup.whyNoMesh();
+    if (whyNoMesh !== null) return whyNoMesh;
     if (this.#awaitsServer) {
       const cause = 'the HTTP server in listen.server does not listen yet';
       return `${cause}. Call its listen() before ready()`;

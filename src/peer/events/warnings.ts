@@ -28,14 +28,14 @@ export class Warner {
     this.#monotonic = monotonic;
   }
 
-  warn(warning: PeerWarning): void {
+  warn(warning: PeerWarning, level: 'warn' | 'error' = 'warn'): void {
     const { type, message, peer, cause } = warning;
     const fields = {
       type,
       ...(peer && { other: peer }),
       ...(cause !== undefined && { err: cause }),
     };
-    this.#log.write('warn', message, fields);
+    this.#log.write(level, message, fields);
     this.#emitter.emit('warning', { ...warning, message: printable(message) });
   }
 

@@ -28,10 +28,17 @@ export interface Greeting {
   readonly role?: Role | undefined;
   /** Whether the sender sees neither TLS nor loopback. Absent in version 2, which cannot seal. */
   readonly isExposed?: boolean | undefined;
+  /** Only with `discover`: the origin of the sender's mesh, or 0 without a mesh (rule 13.12). */
+  readonly founded?: number | undefined;
 }
 
-/** A `reporter` is a peer that answers observers. Earlier versions send no role, and ignore it. */
-export type Role = 'reporter' | 'observer';
+/**
+ * A `reporter` is a peer that answers observers. A `seeker` asks for the reports of founding.
+ * Earlier versions send no role, and ignore it.
+ */
+export type Role = (typeof roles)[number];
+
+const roles = ['reporter', 'observer', 'seeker'] as const;
 
 /**
  * Why two peers do not link.
@@ -123,11 +130,12 @@ export function parseEnvelope(bytes: Uint8Array): Envelope | undefined {
 
 export function encodeGreeting(greeting: Greeting): Uint8Array {
   const { versions, id, incarnation, nonce, role = null, isExposed = null } = greeting;
-  return encode([versions.min, versions.max, id, incarnation, nonce, role, isExposed]);
+  const more = greeting.founded === undefined ? [] : [greeting.founded];
+  return encode([versions.min, versions.max, id, incarnation, nonce, role, isExposed, ...more]);
 }
 
 export function parseGreeting(body: Uint8Array): Greeting | undefined {
-  const [min, max, id, started, nonce, role, isExposed] = parseArray(body);
+  const [min, max, id, started, nonce, role, isExposed, founded] = parseArray(body);
   if (!isCount(min) || !isCount(max) || !isPeerId(id)) return undefined;
   if (!isCount(started) || !(nonce instanceof Uint8Array)) return undefined;
   if (nonce.length !== nonceBytes) return undefined;
@@ -136,8 +144,9 @@ export function parseGreeting(body: Uint8Array): Greeting | undefined {
     id,
     incarnation: incarnation(started),
     nonce,
-    role: role === 'reporter' || role === 'observer' ? role : undefined,
+    role: isOneOf(roles, role) ? role : undefined,
     isExposed: typeof isExposed === 'boolean' ? isExposed : undefined,
+    ...(typeof founded === 'number' && { founded }),
   };
 }
 

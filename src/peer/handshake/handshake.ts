@@ -25,6 +25,7 @@ import {
   encodeEnvelope,
   encodeGreeting,
   encodeProveBody,
+  type Greeting,
   type Objection,
   type ProveBody,
   parseEnvelope,
@@ -56,6 +57,8 @@ export interface PeerIdentity {
   readonly hasOtherAddresses: boolean;
   /** Whether the peer dialled us, and knows of a change of the mesh. */
   readonly hasChanged?: boolean;
+  /** As in `Greeting`. */
+  readonly founded?: number | undefined;
   readonly role?: Role | undefined;
 }
 
@@ -65,6 +68,8 @@ export interface HandshakeOptions {
   readonly mesh: MeshFingerprint;
   /** As in `ProveBody`. */
   readonly origin?: number;
+  /** As in `Greeting`. */
+  readonly founded?: number | undefined;
   /** Where this peer dials the voters (address-marks.ts). */
   readonly addresses: Uint8Array;
   /** Whether this peer votes now; `null` if it is no voter. */
@@ -169,8 +174,7 @@ export class DiallerHandshake implements Handshake {
     if (!hasProof(secrets, heard, envelope.proofs)) {
       return refuseSecret(this.peer, secrets, { heard, proofs: envelope.proofs });
     }
-    const { incarnation, role } = theirs;
-    const peer = { id: theirs.id, incarnation, version, hasOtherAddresses: false, role };
+    const peer = identityOf(theirs, version);
     const seal = agreeOnSeal('dialler', provenSecrets(secrets, heard, envelope.proofs), greetings);
     this.#state = { state: 'proved', peer, seal };
     return this.#prove(peer, greetings);
@@ -237,8 +241,7 @@ export class ListenerHandshake implements Handshake {
     }
     const body = encodeGreeting(this.#options);
     const proofs = makeProofs(secrets, transcript('listener', [envelope.body, body]));
-    const { incarnation, role } = theirs;
-    const peer = { id: theirs.id, incarnation, version, hasOtherAddresses: false, role };
+    const peer = identityOf(theirs, version);
     this.#state = { state: 'answered', peer, greetings: [envelope.body, body] };
     return { state: 'open', send: encodeEnvelope({ kind: 'answer', body, proofs }) };
   }
@@ -259,7 +262,7 @@ export class ListenerHandshake implements Handshake {
   /** Admits or refuses an authenticated peer. */
   #judge(peer: PeerIdentity, body: Uint8Array): Linked | Refused {
     const { addresses, admit, id, mesh, precedence } = this.#options;
-    if (peer.role === 'observer') return conclude(peer, admit(peer));
+    if (peer.role === 'observer' || peer.role === 'seeker') return conclude(peer, admit(peer));
     const proveBody = parseProveBody(body);
     if (proveBody === undefined) {
       return refuseUnauthenticated('malformed', 'The proof has invalid fields', peer.id);
@@ -287,6 +290,11 @@ export class ListenerHandshake implements Handshake {
     if (theirs !== null && objection?.code !== 'wrong-peer') return refusedByPeer(theirs, peer.id);
     return conclude(applicant, objection);
   }
+}
+
+function identityOf({ id, incarnation, role, founded }: Greeting, version: number): PeerIdentity {
+  const identity = { id, incarnation, version, hasOtherAddresses: false, role };
+  return founded === undefined ? identity : { ...identity, founded };
 }
 
 /** Whether two peers have their first or their present configuration in common (rule 12.2). */

@@ -34,6 +34,8 @@ export interface FailureContext {
   /** All voters, as this peer sees them now. */
   readonly voters: readonly VoterView[];
   readonly wallMs: number;
+  /** What discovery waits for, if the peer has no quorum. */
+  readonly whyNoMesh?: string | null;
 }
 
 /** Whether the claim failed because the lock is taken, and not because voters are missing. */
@@ -233,7 +235,8 @@ function answeredCount({ ahead, voters }: WaitReport, group: GroupAsked): number
 
 /** Why a quorum of this group does not vote for the claim. */
 function describeNoQuorum(group: GroupAsked, report: WaitReport, context: FailureContext): string {
-  const { hasMembers, isDivided, quorum, voters } = context;
+  const { hasMembers, isDivided, quorum, voters, whyNoMesh } = context;
+  if (whyNoMesh) return whyNoMesh;
   const candidates = voters
     .filter(({ id }) => group.voters.some((voter) => voter === id))
     .map((view) => candidateOf(view, report));

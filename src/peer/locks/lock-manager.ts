@@ -38,6 +38,8 @@ import { isTraced, traceAcquire } from './tracing.ts';
 export interface LockManagerSetup extends Omit<PeerContext, 'durable'> {
   readonly core: Core;
   readonly voters: () => readonly VoterView[];
+  /** What discovery waits for, if the peer has no quorum. */
+  readonly whyNoMesh?: () => string | null;
   /** Called for each lost lock, after its signal has aborted. */
   readonly onLost: (lock: HeldLock, error: LockLostError) => void;
 }
@@ -162,7 +164,7 @@ export class LockManager implements LockKeeper {
 
   /** Makes the error after an `await`, so that the error's stack shows the caller. */
   async #answer(request: ClaimRequest, nullIfBusy: boolean): Promise<HeldLock | null> {
-    const { life, mesh, runtime, voters } = this.#setup;
+    const { life, mesh, runtime, voters, whyNoMesh } = this.#setup;
     const pause = runtime.watcher?.onAsk?.({ isRefused: life.state !== 'open' });
     if (pause !== undefined) await pause;
     const isAllowed = life.state === 'open' || (life.state === 'draining' && request.hasWaited);
@@ -178,8 +180,8 @@ export class LockManager implements LockKeeper {
       : nearestToGrant(outcome);
     if (failure === undefined) return null;
     const isDivided = replicas < mesh.options.voters.length;
-    const wallMs = runtime.wall();
-    throw errorOf(failure, { request, quorum, hasMembers, isDivided, voters: voters(), wallMs });
+    const now = { voters: voters(), wallMs: runtime.wall(), whyNoMesh: whyNoMesh?.() ?? null };
+    throw errorOf(failure, { request, quorum, hasMembers, isDivided, ...now });
   }
 
   #wait(request: ClaimRequest): Promise<Outcome> {

@@ -11,6 +11,7 @@ export interface MeshOfPeer {
   readonly id: PeerId;
   readonly mesh: MeshFingerprint;
   readonly addresses: ReadonlyMap<PeerId, string>;
+  readonly discovery?: object | null;
 }
 
 export class CurrentMesh {
@@ -29,6 +30,12 @@ export class CurrentMesh {
     this.options = first.mesh;
     this.voters = first.mesh.voters;
     this.addresses = first.addresses;
+  }
+
+  /** The origin of a founded mesh; 0 without a mesh, and `undefined` without `discover`. */
+  get founded(): number | undefined {
+    if (!this.#first.discovery) return undefined;
+    return this.voters.length === 0 ? 0 : this.state.origin;
   }
 
   /** Rule 12.4. */

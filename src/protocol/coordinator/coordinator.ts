@@ -257,6 +257,11 @@ export class Coordinator {
       const number = this.rounds.unanswered.firstOverdue(this.#host.at.listened);
       const round = number === undefined ? undefined : this.rounds.get(number);
       if (round === undefined) break;
+      // Discovery brings a quorum back, and the next core asks again (rule 13.21).
+      if (this.#host.options.discovery && this.claims.of(round).request.patience !== 'try') {
+        this.rounds.unanswered.delete(round.number);
+        continue;
+      }
       for (const [index, reply] of round.replies.entries()) {
         // The error names a voter with a stale vote as silent.
         if (reply?.vote && !this.#isFresh(index, reply.vote)) reply.current = false;

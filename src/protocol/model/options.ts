@@ -23,7 +23,17 @@ export interface NodeOptions extends MeshOptions {
   readonly oldLeaseMs?: number;
   /** What the last core of this process knew of changes of the mesh (rule 12.16). */
   readonly kept?: AgreementState;
+  /** Set for a peer with `discover`. Its waiting claims outlast a missing quorum (rule 13.21). */
+  readonly discovery?: DiscoveryStart;
   readonly limits: Limits;
+}
+
+/** How a core enters the mesh of `kept`. */
+export interface DiscoveryStart {
+  /** The hybrid clock starts at least here (rule 13.10). */
+  readonly clock: Stamp;
+  /** Whether this core opens the mesh. It has forgotten no vote, so it needs no recovery. */
+  readonly isFounder: boolean;
 }
 
 /** The options that the parts of a core may read. The others belong to `VoterSet`. */

@@ -78,7 +78,7 @@ export class Recovery {
     const needsLease = members || hasChanged || decidesAlone;
     return new Recovery({
       unsettled: needsLease ? null : voters.all.filter((voter) => voter !== id),
-      endsAt: later(now, leaseMs),
+      endsAt: options.discovery?.isFounder ? now : later(now, leaseMs),
       setBack: from === undefined ? null : { from, isCovered: false, received: [], since: null },
       longestLeaseMs: leaseMs,
       rivals: [],

@@ -1,0 +1,336 @@
+/**
+ * Runs discovery for one peer: gives the pure `Discovery` its inputs, carries out its outputs, and
+ * owns its timer. It outlives the cores of its peer, and replaces them.
+ */
+
+import { Discovery } from '../../protocol/discovery/discovery.ts';
+import type { FoundedMesh, Note, Wish } from '../../protocol/discovery/report.ts';
+import type {
+  DiscoveryInput,
+  DiscoveryOutput,
+  Standing,
+} from '../../protocol/discovery/standing.ts';
+import { unreachable } from '../../protocol/model/assert.ts';
+import { greater, noStamp } from '../../protocol/model/clock.ts';
+import type { PeerId, Stamp } from '../../protocol/model/ids.ts';
+import type { DiscoveryStatus } from '../api/status.ts';
+import type { DriverSupervisor } from '../driver/driver-supervisor.ts';
+import type { DiscoveryHooks, PeerContext } from '../driver/peer-context.ts';
+import type { Proposals } from '../driver/proposals.ts';
+import { messageOf } from '../options/option-checks.ts';
+import type { ResolvedDiscovery } from '../options/resolve-discovery.ts';
+import { Alarm } from '../runtime/alarm.ts';
+import type { DiscoverySource } from '../runtime/discovery-source.ts';
+import type { Connection } from '../runtime/transport.ts';
+import { DiscoveryLog } from './discovery-log.ts';
+import { describeDiscovery } from './discovery-status.ts';
+import { LastingTransport } from './lasting-transport.ts';
+import type { Sender } from './messages.ts';
+import { Questions } from './questions.ts';
+import { Roster } from './roster.ts';
+
+export interface DiscoverySetup extends PeerContext {
+  readonly settings: ResolvedDiscovery;
+  readonly source: DiscoverySource;
+  /** These parts are built after discovery. */
+  core(): DriverSupervisor;
+  proposals(): Proposals;
+  holdsLocks(): boolean;
+  /** A bug in lockmesh. */
+  onCrash(error: unknown): void;
+}
+
+/** How often the peer tries a port in use, reads its own addresses, and closes unused sockets. */
+const choresMs = 1_000;
+
+export class DiscoveryDriver implements DiscoveryHooks {
+  readonly transport: LastingTransport;
+  readonly #setup: DiscoverySetup;
+  readonly #discovery: Discovery;
+  readonly #questions: Questions;
+  readonly #roster: Roster;
+  readonly #log: DiscoveryLog;
+  readonly #alarm: Alarm;
+  readonly #startedAt: number;
+  #addresses: readonly string[] = [];
+  /** `null` without a mesh. */
+  #foundedAt: number | null = null;
+  #hasQuorum = false;
+  #phase: Note['phase'] = 'open';
+  #closedAt = 0;
+  /** Set while `close()` waits for the hand-over. */
+  #onLeft: (() => void) | null = null;
+  #choresAt = 0;
+  #state: 'new' | 'idle' | 'stepping' | 'closed' = 'new';
+  #isWakeQueued = false;
+
+  constructor(setup: DiscoverySetup) {
+    const { core, options, proposals, runtime, settings } = setup;
+    this.#setup = setup;
+    this.transport = new LastingTransport(runtime.transport);
+    this.#startedAt = Math.floor(runtime.wall());
+    this.#alarm = new Alarm(runtime, () => this.#wake());
+    this.#log = new DiscoveryLog(setup, settings.source);
+    const urlOf = (address: string): string => this.#urlOf(address);
+    this.#roster = new Roster(setup, {
+      ...{ core, proposals, urlOf },
+      note: () => this.#note(),
+      onProposed: () => this.onNews(),
+      onOneZone: () => this.#log.onOneZone(),
+    });
+    this.#questions = new Questions(setup, {
+      urlOf,
+      report: () => {
+        this.checkPause();
+        return { ...this.#discovery.report(this.#standing()), ...this.#sender() };
+      },
+      onAsked: (report) => this.#tell({ type: 'asked', report }),
+      onMismatch: (address, detail) => this.#hasQuorum && this.#log.onMismatch(address, detail),
+    });
+    const { delayMs, source } = settings;
+    const own = { id: options.id, startedAt: this.#startedAt, leaseMs: options.mesh.leaseMs };
+    const isExact = source.kind === 'folder';
+    this.#discovery = new Discovery({ ...own, delayMs, isExact }, runtime.monotonic());
+  }
+
+  /** @throws {ConfigError} if the peer cannot listen, unless its port is in use */
+  async start(): Promise<void> {
+    await this.transport.open();
+    if (this.#state !== 'new') return;
+    this.#state = 'idle';
+    this.#wake();
+  }
+
+  status(): DiscoveryStatus {
+    const own = { addresses: this.#addresses, foundedAt: this.#foundedAt };
+    const links = { hasQuorum: this.#hasQuorum, peers: this.#roster.peers };
+    const { options, settings } = this.#setup;
+    return describeDiscovery(this.#discovery, { ...settings, ...own, ...links, id: options.id });
+  }
+
+  /** What this peer waits for, as a part of a sentence; `null` if it has a quorum. */
+  whyNoMesh(): string | null {
+    const message = this.#hasQuorum ? undefined : this.status().waiting?.message;
+    return message ? message.charAt(0).toLowerCase() + message.slice(1, -1) : null;
+  }
+
+  onQuorum(isPresent: boolean): void {
+    this.#hasQuorum = isPresent;
+    this.onNews();
+  }
+
+  /** Something has changed. One step at the end of the turn looks at all of it. */
+  onNews(): void {
+    if (this.#isWakeQueued || this.#state === 'closed') return;
+    this.#isWakeQueued = true;
+    this.#setup.runtime.endOfTurn(() => {
+      this.#isWakeQueued = false;
+      this.#wake();
+    });
+  }
+
+  onSeeker(connection: Connection): void {
+    this.#questions.accept(connection);
+  }
+
+  onLinkUp(peer: PeerId): void {
+    this.#roster.onLinkUp(peer);
+  }
+
+  onNote(peer: PeerId, bytes: Uint8Array, remote: string): boolean {
+    this.onNews();
+    return this.#roster.onNote(peer, bytes, remote);
+  }
+
+  checkPause(): void {
+    const { runtime } = this.#setup;
+    if (this.#state !== 'idle') return;
+    if (this.#discovery.hasSlept(runtime.monotonic(), runtime.wall())) this.#tell({ type: 'wake' });
+  }
+
+  /** The peer begins to close. Its vote moves while its work ends. */
+  onClosing(): void {
+    this.#phase = 'draining';
+    this.#closedAt = this.#setup.runtime.monotonic();
+    this.onNews();
+  }
+
+  /** Resolves once the mesh needs this peer no more, or has had its time (rule 13.16). */
+  handOver(): Promise<void> {
+    if (this.#state === 'new' || this.#state === 'closed') return Promise.resolve();
+    this.#phase = 'leaving';
+    this.onNews();
+    return new Promise((resolve) => {
+      this.#onLeft = resolve;
+    });
+  }
+
+  /** Ends all questions and answers. */
+  stop(): void {
+    this.#state = 'closed';
+    this.#alarm.cancel();
+    this.#questions.close();
+    this.#onLeft?.();
+  }
+
+  #wake(): void {
+    this.#guard(() => {
+      this.#doChores();
+      this.#step({ type: 'wake' });
+      this.#roster.review(this.#hasQuorum);
+      this.#alarm.set(Math.min(this.#discovery.wakeAt, this.#roster.wakeAt));
+      if (this.#onLeft === null) return;
+      const leavesAt = this.#roster.leavesAt(this.#closedAt, this.#hasQuorum);
+      if (leavesAt <= this.#setup.runtime.monotonic()) this.stop();
+      else this.#alarm.set(leavesAt);
+    });
+  }
+
+  #tell(input: DiscoveryInput): void {
+    this.#guard(() => {
+      this.#step(input);
+      this.#alarm.set(this.#discovery.wakeAt);
+    });
+  }
+
+  #step(input: DiscoveryInput): void {
+    for (const output of this.#discovery.step(input, this.#standing())) this.#perform(output);
+    this.#log.onWait(this.#discovery.wait, () => this.status().waiting?.message ?? '');
+  }
+
+  /** An exception in `act` is a bug in lockmesh. It closes the peer, and not the process. */
+  #guard(act: () => void): void {
+    if (this.#state !== 'idle') return;
+    this.#state = 'stepping';
+    try {
+      act();
+    } catch (error) {
+      this.#setup.onCrash(error);
+    }
+    if (this.#state === 'stepping') this.#state = 'idle';
+    else this.#alarm.cancel();
+  }
+
+  #doChores(): void {
+    const { runtime, source } = this.#setup;
+    const { url } = this.transport;
+    const now = runtime.monotonic();
+    if (now < this.#choresAt && (this.#addresses.length > 0 || url === null)) return;
+    this.#choresAt = now + choresMs;
+    this.#questions.closeUnused();
+    const isMember = this.#hasQuorum && !this.#setup.mesh.voters.includes(this.#setup.options.id);
+    if (url === null) this.#retryPort();
+    else if (!isMember || this.#addresses.length === 0) this.#addresses = source.addressesOf(url);
+  }
+
+  #retryPort(): void {
+    this.#log.onPortInUse();
+    this.transport.open().then(
+      () => this.onNews(),
+      (error: unknown) => this.#setup.log.write('debug', messageOf(error)),
+    );
+  }
+
+  #perform(output: DiscoveryOutput): void {
+    if (this.#state === 'closed') return;
+    const { onCrash, source } = this.#setup;
+    switch (output.type) {
+      case 'list':
+        return void source.list().then(
+          (list) => this.#tell({ type: 'listed', list }),
+          (error: unknown) => this.#tell({ type: 'list-failed', detail: messageOf(error) }),
+        );
+      case 'ask': {
+        const { address } = output;
+        const asked = this.#questions.ask(address);
+        return void asked.then(
+          (result) => this.#tell({ type: 'result', address, result }),
+          onCrash,
+        );
+      }
+      case 'resign':
+        this.#log.onResign(output.reason);
+        return this.#moveTo(null, noStamp);
+      case 'join':
+        this.#log.onJoin(output.mesh);
+        return this.#moveTo(output.mesh, output.clock);
+      case 'found':
+        this.#log.onFound();
+        return this.#moveTo(this.#newMesh(output.address), output.clock);
+      case 'two-meshes':
+        return this.#log.onTwoMeshes(output.since);
+      default:
+        return unreachable(output);
+    }
+  }
+
+  /** The clock of the new core passes all tokens that this peer has heard of (rule 13.10). */
+  #moveTo(mesh: FoundedMesh | null, clock: Stamp): void {
+    const core = this.#setup.core();
+    this.#foundedAt = mesh?.foundedAt ?? null;
+    core.moveTo(mesh?.state ?? null, greater(clock, core.driver.parts.node.clock));
+    this.onNews();
+  }
+
+  /** Epoch 1, because the state of epoch 0 has no addresses. */
+  #newMesh(address: string): FoundedMesh {
+    const { options, runtime } = this.#setup;
+    const voters = {
+      voters: [options.id],
+      addresses: [this.#urlOf(address)],
+      replicas: 1,
+      quorum: 1,
+    };
+    const configuration = { ...this.#wish, ...voters, members: true };
+    const origin = Buffer.from(runtime.randomBytes(4)).readUInt32BE() || 1;
+    const state = { origin, epoch: 1, configuration, ballot: 0, target: null };
+    return { foundedAt: Math.floor(runtime.wall()), state };
+  }
+
+  #standing(): Standing {
+    const { core, holdsLocks, mesh, runtime } = this.#setup;
+    const foundedAt = this.#foundedAt;
+    return {
+      now: runtime.monotonic(),
+      wall: runtime.wall(),
+      addresses: this.#addresses,
+      mesh: foundedAt === null ? null : { foundedAt, state: mesh.state },
+      hasQuorum: this.#hasQuorum,
+      clock: core().driver.parts.node.clock,
+      holdsLocks: holdsLocks(),
+      linked: this.#roster.addresses,
+    };
+  }
+
+  #note(): Note & Sender {
+    const { options, settings } = this.#setup;
+    const own = { id: options.id, startedAt: this.#startedAt, address: this.#discovery.address };
+    const { zone } = settings;
+    return {
+      ...own,
+      ...this.#sender(),
+      zone,
+      wish: this.#wish,
+      phase: this.#phase,
+      dismisses: false,
+    };
+  }
+
+  #sender(): Sender {
+    const { options, settings } = this.#setup;
+    const { source } = settings;
+    // Containers may mount one folder at different paths.
+    const where = source.kind === 'name' ? `${source.name}:${source.port}` : `a ${source.kind}`;
+    const [, port] = /:(\d+)$/.exec(this.#addresses[0] ?? '') ?? [];
+    return { service: `mesh ${options.mesh.name} of ${where}`, port: port ? Number(port) : null };
+  }
+
+  #urlOf(address: string): string {
+    return `${this.#setup.options.tls === null ? 'ws' : 'wss'}://${address}`;
+  }
+
+  get #wish(): Wish {
+    const { allowSteal, leaseMs, maxClockDrift } = this.#setup.options.mesh;
+    return { allowSteal, leaseMs, maxClockDrift };
+  }
+}

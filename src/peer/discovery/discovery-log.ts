@@ -1,0 +1,83 @@
+/** Writes the steps of discovery to the log, and warns of each fault once while it lasts. */
+
+import type { FoundedMesh, Wait } from '../../protocol/discovery/report.ts';
+import type { PeerContext } from '../driver/peer-context.ts';
+import { RateLimit } from '../events/warnings.ts';
+import type { Source } from '../options/resolve-discovery.ts';
+import {
+  mismatchWarning,
+  oneZoneWarning,
+  pauseWarning,
+  portWarning,
+  twoMeshesWarning,
+  warningTypeOf,
+} from './explanations.ts';
+
+/** A shorter fault is normal while instances start and stop. */
+const faultMsMin = 1_500;
+
+export class DiscoveryLog {
+  readonly #context: PeerContext;
+  readonly #source: Source;
+  readonly #limit = new RateLimit(60_000);
+  #wait: { readonly code: Wait['code']; readonly sinceMs: number; isTold: boolean } | null = null;
+  #hasToldPort = false;
+
+  constructor(context: PeerContext, source: Source) {
+    this.#context = context;
+    this.#source = source;
+  }
+
+  onWait(wait: Wait | null, describe: () => string): void {
+    const { log, runtime, warner } = this.#context;
+    const now = runtime.monotonic();
+    if (wait?.code !== this.#wait?.code) {
+      this.#wait = wait && { code: wait.code, sinceMs: now, isTold: false };
+    }
+    if (wait === null || this.#wait?.isTold !== false) return;
+    const type = warningTypeOf(wait);
+    if (now - this.#wait.sinceMs < (type === null ? faultMsMin / 3 : faultMsMin)) return;
+    this.#wait.isTold = true;
+    if (type === null) log.write('info', describe());
+    else if (this.#passes(type)) warner.warn({ type, message: describe() });
+  }
+
+  onPortInUse(): void {
+    if (!this.#hasToldPort) this.#context.warner.warn(portWarning());
+    this.#hasToldPort = true;
+  }
+
+  onMismatch(address: string, detail: string): void {
+    if (this.#passes(address)) this.#context.warner.warn(mismatchWarning(address, detail));
+  }
+
+  /** All peers of a folder share one machine, and the user knows that. */
+  onOneZone(): void {
+    if (this.#source.kind === 'folder' || !this.#passes('one-zone')) return;
+    this.#context.warner.warn(oneZoneWarning());
+  }
+
+  onTwoMeshes(since: number): void {
+    if (!this.#passes(`two-meshes ${since}`)) return;
+    const { runtime, warner } = this.#context;
+    warner.warn(twoMeshesWarning(Math.max(0, runtime.wall() - since), this.#source), 'error');
+  }
+
+  onResign(reason: 'founding' | 'pause' | 'newer-mesh'): void {
+    if (reason === 'pause') return this.#context.warner.warn(pauseWarning());
+    const why = reason === 'founding' ? 'it has no quorum' : 'a newer mesh runs';
+    this.#context.log.write('info', `Left the mesh, because ${why}`);
+  }
+
+  onJoin({ foundedAt }: FoundedMesh): void {
+    this.#context.log.write('info', 'Joining a running mesh', { foundedAt });
+  }
+
+  onFound(): void {
+    this.#context.log.write('info', 'Founded a new mesh, with this peer as its only voter');
+  }
+
+  #passes(kind: string): boolean {
+    return this.#limit.pass(kind, this.#context.runtime.monotonic()) !== null;
+  }
+}

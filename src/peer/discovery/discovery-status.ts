@@ -1,0 +1,42 @@
+/** Describes discovery for `peer.status()`. */
+
+import type { Contact } from '../../protocol/discovery/contacts.ts';
+import type { Discovery } from '../../protocol/discovery/discovery.ts';
+import { printable } from '../api/printable.ts';
+import type { AddressStatus, DiscoveryStatus } from '../api/status.ts';
+import { describeSource } from '../options/resolve-discovery.ts';
+import { describeWait, type Setting } from './explanations.ts';
+
+export interface DiscoveryView extends Omit<Setting, 'list'> {
+  readonly id: string;
+  readonly zone: string;
+  readonly foundedAt: number | null;
+  /** The ids of the linked peers, by address. */
+  readonly peers: ReadonlyMap<string | null | undefined, string>;
+}
+
+export function describeDiscovery(discovery: Discovery, view: DiscoveryView): DiscoveryStatus {
+  const { address, contacts, wait } = discovery;
+  const list = contacts.list.toSorted();
+  const addresses = contacts.all.map((contact) => describeAddress(contact, view));
+  return {
+    source: describeSource(view.source),
+    address,
+    zone: view.zone,
+    list,
+    addresses: addresses.sort((one, other) => (one.address < other.address ? -1 : 1)),
+    foundedAt: view.foundedAt,
+    waiting: wait && {
+      code: wait.code,
+      message: `${printable(describeWait(wait, { ...view, list }))}.`,
+    },
+  };
+}
+
+function describeAddress({ address, result }: Contact, view: DiscoveryView): AddressStatus {
+  const known = view.addresses.includes(address) ? view.id : view.peers.get(address);
+  if (known !== undefined) return { address, result: 'answers', detail: known };
+  if (result === null) return { address, result: 'unasked', detail: null };
+  if (result.kind === 'answers') return { address, result: 'answers', detail: result.report.id };
+  return { address, result: result.kind, detail: result.kind === 'silent' ? result.detail : null };
+}

@@ -1,0 +1,145 @@
+/**
+ * Reports and notes on the wire: `noteMark`, then one MessagePack map. Unknown fields are allowed,
+ * because later versions may add some. Only authenticated peers send these messages.
+ */
+
+import type {
+  FoundedMesh,
+  Instance,
+  Note,
+  Report,
+  Wait,
+  Wish,
+} from '../../protocol/discovery/report.ts';
+import {
+  type Configuration,
+  type MeshState,
+  votersMax,
+} from '../../protocol/model/configuration.ts';
+import { isPeerId, type Stamp } from '../../protocol/model/ids.ts';
+import { addressBytesMax } from '../../protocol/wire/state.ts';
+import { decode, encode } from '../codec/codec.ts';
+import { noteMark } from '../driver/peer-context.ts';
+import {
+  anyOf,
+  type Fields,
+  isAmount,
+  isFlag,
+  isText,
+  isTime,
+  listOf,
+  objectOf,
+  oneOf,
+  orNull,
+  type Shape,
+  within,
+} from '../options/shapes.ts';
+
+/** What every message says about its sender. */
+export interface Sender {
+  /** The mesh name and the source. Peers with different values are different services. */
+  readonly service: string;
+  /** Set if the sender listens, and does not know its address. */
+  readonly port: number | null;
+}
+
+export function encodeMessage(message: (Report | Note) & Sender): Uint8Array {
+  return Buffer.concat([Uint8Array.of(noteMark), encode(message)]);
+}
+
+/** @param remote where the message came from, as in `Connection` */
+export function parseReport(bytes: Uint8Array, remote: string): (Report & Sender) | undefined {
+  return parse(bytes, remote, isReport);
+}
+
+export function parseNote(bytes: Uint8Array, remote: string): (Note & Sender) | undefined {
+  return parse(bytes, remote, isNote);
+}
+
+/** A peer that discovery does not list yet has the address of its connection (rule 13.2). */
+function parse<T extends Instance & Sender>(
+  bytes: Uint8Array,
+  remote: string,
+  shape: Shape<T>,
+): T | undefined {
+  const decoded = decode(bytes.subarray(1));
+  if (bytes[0] !== noteMark || !decoded.ok || !shape(decoded.value)) return undefined;
+  const message = decoded.value;
+  if (message.address !== null || message.port === null) return message;
+  return { ...message, address: `${remote.replace(/:\d+$/, '')}:${message.port}` };
+}
+
+const isCount = (value: unknown): value is number => isAmount(value) && Number.isInteger(value);
+const isStamp = (value: unknown): value is Stamp => isCount(value);
+const isLease = (value: unknown): value is number => isCount(value) && within(100, 3.6e6)(value);
+
+const isAddress = (value: unknown): value is string =>
+  isText(value) && /^[\w.:[\]-]{1,100}$/.test(value);
+
+const wish: Fields<Wish> = { allowSteal: isFlag, leaseMs: isLease, maxClockDrift: within(0, 0.2) };
+
+const sender: Fields<Instance & Sender> = {
+  id: isPeerId,
+  startedAt: isTime,
+  address: orNull(isAddress),
+  service: isText,
+  port: orNull(isCount),
+};
+
+const hasConfigurationFields = objectOf<Configuration>({
+  ...wish,
+  members: oneOf(true),
+  quorum: isCount,
+  replicas: isCount,
+  voters: listOf(isPeerId),
+  addresses: listOf(isText),
+});
+
+/** Accepts only what a core can run on, and can send in STATE. */
+function isConfiguration(value: unknown): value is Configuration {
+  if (!hasConfigurationFields(value)) return false;
+  const { addresses, quorum, replicas, voters } = value;
+  return (
+    voters.every((voter, at) => voter > (voters[at - 1] ?? '')) &&
+    addresses.every((url) => Buffer.byteLength(url) <= addressBytesMax) &&
+    [addresses.length, replicas].every((count) => count === voters.length) &&
+    within(1, votersMax / 2)(replicas) &&
+    within(Math.floor(replicas / 2) + 1, replicas)(quorum)
+  );
+}
+
+const isState = objectOf<MeshState>({
+  origin: (value): value is number => isCount(value) && within(1, 0xffff_ffff)(value),
+  epoch: (value): value is number => isCount(value) && value > 0,
+  configuration: isConfiguration,
+  ballot: isCount,
+  target: orNull(isConfiguration),
+});
+
+const isWait = anyOf<Wait>(
+  objectOf({ code: oneOf('asking', 'port-in-use', 'not-listed') }),
+  objectOf({ code: oneOf('no-list', 'joining'), detail: isText }),
+  objectOf({ code: oneOf('discovery-delay', 'old-locks'), leftMs: isAmount }),
+  objectOf({ code: oneOf('refusing-addresses'), refusing: isCount, listed: isCount }),
+  objectOf({ code: oneOf('silent-address'), address: isAddress, forMs: isAmount, detail: isText }),
+);
+
+const isReport = objectOf<Report & Sender>({
+  ...sender,
+  mesh: orNull(objectOf<FoundedMesh>({ foundedAt: isTime, state: isState })),
+  hasQuorum: isFlag,
+  clock: isStamp,
+  leaseMs: isLease,
+  leads: isFlag,
+  isFounding: isFlag,
+  wait: orNull(isWait),
+  list: listOf(isAddress),
+});
+
+const isNote = objectOf<Note & Sender>({
+  ...sender,
+  zone: isText,
+  wish: objectOf(wish),
+  phase: oneOf('open', 'draining', 'leaving'),
+  dismisses: isFlag,
+});

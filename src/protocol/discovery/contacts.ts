@@ -1,0 +1,91 @@
+/** The addresses that a peer knows, with the latest result of each (rule 13.5). */
+
+import type { Report, Result } from './report.ts';
+
+/** How long the word of another peer counts. Peers repeat it every second. */
+export const freshMs = 3_000;
+
+/** Before every time of a peer. Unlike `-Infinity`, it can be subtracted from itself. */
+export const longAgo: number = Number.MIN_SAFE_INTEGER;
+
+export interface Contact {
+  readonly address: string;
+  /** When an answer of discovery last had it; Infinity while this peer's latest answer has it. */
+  listedAt: number;
+  heardAt: number;
+  /** Its latest question or answer; `null` after a question without an answer. */
+  report: Report | null;
+  askedAt: number;
+  /** The question that is under way. */
+  question: { readonly serial: number; readonly wasListed: boolean } | null;
+  result: (Result & { readonly serial: number; readonly since: number }) | null;
+}
+
+export class Contacts {
+  /** This peer's latest answer from discovery. */
+  list: readonly string[] = [];
+  readonly #byAddress = new Map<string, Contact>();
+
+  get all(): readonly Contact[] {
+    return [...this.#byAddress.values()];
+  }
+
+  get(address: string): Contact {
+    const contact = this.#byAddress.get(address) ?? {
+      ...{ address, report: null, question: null, result: null },
+      ...{ listedAt: longAgo, heardAt: longAgo, askedAt: longAgo },
+    };
+    this.#byAddress.set(address, contact);
+    return contact;
+  }
+
+  lists(address: string, now: number): boolean {
+    const contact = this.#byAddress.get(address);
+    return contact !== undefined && isListed(contact, now);
+  }
+
+  /** @param first where the questions begin. Each peer has its own, so no address gets them all. */
+  setList(list: readonly string[], first: number, now: number): void {
+    for (const address of this.list) this.get(address).listedAt = now;
+    this.list = list;
+    const at = first % Math.max(1, list.length);
+    for (const address of [...list.slice(at), ...list.slice(0, at)]) {
+      this.get(address).listedAt = Infinity;
+    }
+  }
+
+  /** Adds the answer that another peer got from discovery. */
+  addList(list: readonly string[], now: number): void {
+    for (const contact of list.map((address) => this.get(address))) {
+      contact.listedAt = Math.max(contact.listedAt, now);
+    }
+  }
+
+  /** @returns whether a listed address is gone that was never asked */
+  forgetOld(now: number): boolean {
+    let hasMissed = false;
+    for (const contact of this.#byAddress.values()) {
+      if (isListed(contact, now) || isHeard(contact, now) || contact.question !== null) continue;
+      this.#byAddress.delete(contact.address);
+      hasMissed ||= contact.listedAt > longAgo && contact.askedAt === longAgo;
+    }
+    return hasMissed;
+  }
+
+  /** Keeps only the questions that are under way. */
+  clear(): void {
+    this.list = [];
+    for (const { address, question, askedAt } of this.all) {
+      this.#byAddress.delete(address);
+      if (question !== null) Object.assign(this.get(address), { question, askedAt });
+    }
+  }
+}
+
+export function isListed({ listedAt }: Contact, now: number): boolean {
+  return now - listedAt <= freshMs;
+}
+
+export function isHeard({ heardAt }: Contact, now: number): boolean {
+  return now - heardAt <= freshMs;
+}

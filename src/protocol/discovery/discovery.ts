@@ -1,0 +1,333 @@
+/**
+ * Finds a mesh for a peer, or founds one (protocol.md, section 13). Like `Node`, it takes an input
+ * and returns what the peer must do. This file decides whom to ask, and when.
+ *
+ *     no quorum ──▶ asks discovery and the addresses ──a peer has a quorum──▶ joins
+ *                      ├──an older peer leads──▶ asks only that peer
+ *                      └──otherwise──▶ asks all, and founds (founding.ts)
+ */
+
+import { unreachable } from '../model/assert.ts';
+import { noStamp } from '../model/clock.ts';
+import { hashOfText } from '../model/hash.ts';
+import { type Contact, Contacts, freshMs, isHeard, isListed, longAgo } from './contacts.ts';
+import { Founding } from './founding.ts';
+import { Membership } from './membership.ts';
+import { byAge, type Report, type Result, votersIn, type Wait } from './report.ts';
+import type { DiscoveryInput, DiscoveryOptions, DiscoveryOutput, Standing } from './standing.ts';
+
+/** From one look-up or question to the next (rules 13.3, 13.4). */
+const pollMs = 1_000;
+
+/** The same in a folder without a quorum, and for a peer that a founder waits for. */
+const quickPollMs = 100;
+
+/** New connections that may be under way. One that takes longer than `dialMs` does not count. */
+const dialsMax = 4;
+const dialMs = 500;
+
+export class Discovery {
+  readonly contacts: Contacts = new Contacts();
+  /** Why the peer has no quorum, or why a voter has no list. */
+  wait: Wait | null = { code: 'asking' };
+  /** When the next step is due, by the monotonic clock. */
+  wakeAt = 0;
+  readonly #options: DiscoveryOptions;
+  readonly #membership: Membership;
+  readonly #founding: Founding;
+  readonly #createdAt: number;
+  /** The peer at the latest step, after that step's outputs. */
+  #own: Standing;
+  #outputs: DiscoveryOutput[] = [];
+  #serial = 0;
+  /** The latest look-up. */
+  #lookUp = { askedAt: longAgo, serial: 0, isPending: false };
+  /** The serial of the look-up that gave the list; 0 without a list. */
+  #listSerial = 0;
+  #listFault: Wait | null = null;
+  #leads = false;
+  /** The longest lease of the last mesh; 0 until this peer may know a token. */
+  #meshLeaseMs = 0;
+
+  constructor(options: DiscoveryOptions, now: number) {
+    this.#options = options;
+    this.#membership = new Membership(options.id);
+    this.#founding = new Founding(options, now);
+    this.#createdAt = now;
+    const empty = { addresses: [], mesh: null, clock: noStamp, linked: new Set<string>() };
+    this.#own = { ...empty, now, wall: options.startedAt, hasQuorum: false, holdsLocks: false };
+  }
+
+  step(input: DiscoveryInput, own: Standing): readonly DiscoveryOutput[] {
+    const before = this.#own;
+    const hasSlept = this.hasSlept(own.now, own.wall);
+    const wasPolling = this.#isPolling;
+    this.#own = own;
+    this.#outputs = [];
+    this.#meshLeaseMs = this.#meshLeaseOf(own);
+    if (hasSlept) this.#move(this.#membership.resign(own, 'pause'));
+    if (before.hasQuorum || own.hasQuorum || own.now - before.now > freshMs) this.#restart();
+    if (this.#isPolling && !wasPolling) this.#forgetAll();
+    this.wakeAt = own.now + Math.min(pollMs, this.#pauseMsMax / 4);
+    this.#take(input);
+    this.#review();
+    return this.#outputs;
+  }
+
+  /** Whether the platform may have replaced this peer since its last step (rule 13.11). */
+  hasSlept(now: number, wall: number): boolean {
+    const own = this.#own;
+    return own.mesh !== null && Math.max(now - own.now, wall - own.wall) > this.#pauseMsMax;
+  }
+
+  /** The own address that discovery lists, or the only own address. */
+  get address(): string | null {
+    const { addresses } = this.#own;
+    return this.#listedAddress ?? (addresses.length === 1 ? addresses[0] : null) ?? null;
+  }
+
+  report(own: Standing): Report {
+    const { id, leaseMs, startedAt } = this.#options;
+    const { hasQuorum, mesh } = own;
+    const meshLeaseMs = this.#meshLeaseOf(own);
+    const hasList = !hasQuorum && this.#listFault === null && !this.#options.isExact;
+    return {
+      ...{ id, startedAt, address: this.address, mesh, hasQuorum },
+      // The wall clock of a peer that no mesh has accepted must not raise all tokens.
+      clock: meshLeaseMs > 0 ? own.clock : noStamp,
+      leaseMs: Math.max(leaseMs, meshLeaseMs),
+      leads: this.#leads,
+      isFounding: this.#founding.isAnnounced,
+      wait: this.wait,
+      list: hasList ? this.contacts.list : [],
+    };
+  }
+
+  #take(input: DiscoveryInput): void {
+    switch (input.type) {
+      case 'wake':
+        return;
+      case 'listed':
+        this.#lookUp.isPending = false;
+        this.#listSerial = this.#lookUp.serial;
+        this.#listFault = null;
+        return this.contacts.setList(input.list, hashOfText(this.#options.id) >>> 0, this.#own.now);
+      case 'list-failed':
+        this.#lookUp.isPending = false;
+        this.#listFault = { code: 'no-list', detail: input.detail };
+        return;
+      case 'result':
+        return this.#onResult(this.contacts.get(input.address), input.result);
+      case 'asked':
+        return this.#hear(input.report, input.report.address);
+      default:
+        return unreachable(input);
+    }
+  }
+
+  #onResult(contact: Contact, result: Result): void {
+    const { question } = contact;
+    if (question === null) return;
+    const since = contact.result?.kind === result.kind ? contact.result.since : contact.askedAt;
+    this.#founding.onResult(contact, this.#serial);
+    contact.question = null;
+    contact.report = null;
+    contact.result = { ...result, serial: question.serial, since };
+    if (result.kind === 'answers') this.#hear(result.report, contact.address);
+    // The address may have left the list since. Its peer may have passed a vote on (rule 13.7).
+    if (result.kind === 'silent' && question.wasListed) this.#restart();
+  }
+
+  #hear(report: Report, address: string | null): void {
+    if (report.id === this.#options.id) return;
+    const { hasQuorum, now } = this.#own;
+    if (address !== null && this.#isPolling) {
+      Object.assign(this.contacts.get(address), { report, heardAt: now });
+    }
+    if (!hasQuorum) this.contacts.addList(report.list, now);
+    if (report.hasQuorum) this.#restart();
+    this.#founding.hear(report);
+    this.#move(this.#membership.hear(report, this.#own));
+  }
+
+  #review(): void {
+    this.#leads = false;
+    this.wait = null;
+    if (!this.#isPolling) return;
+    if (this.contacts.forgetOld(this.#own.now)) this.#restart();
+    const { addresses, linked } = this.#own;
+    const others = this.contacts.all.filter(({ address }) => !addresses.includes(address));
+    const guide = this.#own.hasQuorum ? undefined : this.#guideAmong(others);
+    if (this.#own.hasQuorum) this.wait = this.#listFault;
+    else this.wait = guide?.report ? this.#follow(guide.report) : this.#found(others);
+    // A voter asks each address outside its mesh (rule 13.4).
+    if (this.#own.hasQuorum) this.#ask(others.filter(({ address }) => !linked.has(address)));
+    else this.#ask(guide ? [guide] : others);
+    if (this.#isDue(this.#lookUp.askedAt + this.#pollMs)) this.#list();
+  }
+
+  /** A peer that has a quorum, or else the first in line to found (rules 13.9, 13.19). */
+  #guideAmong(contacts: readonly Contact[]): Contact | undefined {
+    let first: Pick<Report, 'id' | 'startedAt' | 'isFounding'> = {
+      ...this.#options,
+      isFounding: this.#founding.isAnnounced,
+    };
+    let guide: Contact | undefined;
+    for (const contact of contacts) {
+      const { report } = contact;
+      if (report === null || !isHeard(contact, this.#own.now)) continue;
+      if (report.hasQuorum) return contact;
+      const order = Number(first.isFounding) - Number(report.isFounding) || byAge(report, first);
+      if (report.leads && order < 0) [first, guide] = [report, contact];
+    }
+    return guide;
+  }
+
+  /** This peer does not watch all addresses now, so its wait does not count. */
+  #follow({ hasQuorum, id, wait }: Report): Wait | null {
+    this.#restart();
+    this.#leads = !hasQuorum;
+    return hasQuorum ? { code: 'joining', detail: id } : wait;
+  }
+
+  #found(contacts: readonly Contact[]): Wait | null {
+    const { holdsLocks, now } = this.#own;
+    const silence = silenceAmong(contacts, now);
+    if (silence !== null) this.#restart();
+    const address = this.#listedAddress;
+    // Rule 13.6.
+    if (address === undefined || this.#listSerial === 0 || this.#listFault !== null) {
+      this.#founding.withdraw();
+      return this.#whyUnlisted();
+    }
+    this.#leads = true;
+    if (silence !== null) return silence;
+    const leaseMs = Math.max(this.#options.leaseMs, this.#meshLeaseMs);
+    const serials = { serial: this.#serial, listSerial: this.#listSerial };
+    const progress = this.#founding.review({ ...serials, contacts, holdsLocks, leaseMs, now });
+    switch (progress.step) {
+      case 'wait':
+        this.wakeAt = Math.min(this.wakeAt, progress.until);
+        return progress.wait;
+      case 'announce':
+        this.#move(this.#membership.resign(this.#own, 'founding'));
+        return this.#found(contacts);
+      case 'list':
+        this.#list();
+        return { code: 'asking' };
+      case 'open':
+        this.#move([{ type: 'found', address, clock: progress.clock }]);
+        // All peers hear of the new mesh at once.
+        for (const contact of contacts) contact.askedAt = now - pollMs;
+        return null;
+      default:
+        return unreachable(progress);
+    }
+  }
+
+  #whyUnlisted(): Wait {
+    const { addresses, now } = this.#own;
+    if (this.#listFault !== null) return this.#listFault;
+    if (addresses.length === 0) return { code: 'port-in-use' };
+    if (this.#listSerial === 0) return { code: 'asking' };
+    const leftMs = Math.ceil(this.#createdAt + this.#options.delayMs - now);
+    return leftMs > 0 ? { code: 'discovery-delay', leftMs } : { code: 'not-listed' };
+  }
+
+  #ask(contacts: readonly Contact[]): void {
+    const { now } = this.#own;
+    const isNew = ({ result }: Contact): boolean => result?.kind !== 'answers';
+    let dials = contacts.filter(
+      (it) => it.question && isNew(it) && now < it.askedAt + dialMs,
+    ).length;
+    const due = contacts.filter((it) => !it.question && this.#isDue(this.#nextQuestionAt(it)));
+    for (const contact of due.sort((one, other) => one.askedAt - other.askedAt)) {
+      if (isNew(contact) && ++dials > dialsMax) {
+        this.wakeAt = Math.min(this.wakeAt, now + dialMs);
+        continue;
+      }
+      contact.askedAt = now;
+      contact.question = { serial: ++this.#serial, wasListed: isListed(contact, now) };
+      this.#outputs.push({ type: 'ask', address: contact.address });
+    }
+  }
+
+  #nextQuestionAt(contact: Contact): number {
+    const founding = this.#founding;
+    if (!founding.isAnnounced || founding.hasResigned(contact))
+      return contact.askedAt + this.#pollMs;
+    return contact.askedAt + (founding.isCurrent(contact) ? quickPollMs : 0);
+  }
+
+  #list(): void {
+    if (this.#lookUp.isPending) return;
+    this.#lookUp = { askedAt: this.#own.now, serial: ++this.#serial, isPending: true };
+    this.#outputs.push({ type: 'list' });
+  }
+
+  /** The rest of this step must see the peer as it is after these outputs. */
+  #move(outputs: readonly DiscoveryOutput[]): void {
+    for (const output of outputs) {
+      this.#outputs.push(output);
+      if (output.type === 'two-meshes') continue;
+      const mesh = output.type === 'join' ? output.mesh : null;
+      this.#own = { ...this.#own, mesh, hasQuorum: false, holdsLocks: false };
+    }
+  }
+
+  /** A member has not looked for a long time, so its addresses may belong to others now. */
+  #forgetAll(): void {
+    this.contacts.clear();
+    this.#lookUp.askedAt = longAgo;
+    this.#listSerial = 0;
+    this.#listFault = null;
+  }
+
+  #restart(): void {
+    this.#founding.restart(this.#own.now, this.#serial);
+  }
+
+  /** Asks for a step at that time, unless it has come. */
+  #isDue(at: number): boolean {
+    if (at > this.#own.now) this.wakeAt = Math.min(this.wakeAt, at);
+    return at <= this.#own.now;
+  }
+
+  #meshLeaseOf({ hasQuorum, mesh }: Standing): number {
+    if (mesh === null) return this.#meshLeaseMs;
+    if (!hasQuorum && !votersIn(mesh.state).includes(this.#options.id)) return this.#meshLeaseMs;
+    return Math.max(mesh.state.configuration.leaseMs, mesh.state.target?.leaseMs ?? 0);
+  }
+
+  get #listedAddress(): string | undefined {
+    const { addresses, now } = this.#own;
+    return addresses.find((address) => this.contacts.lists(address, now));
+  }
+
+  /** A member with a quorum asks nothing, so that it costs the others nothing. */
+  get #isPolling(): boolean {
+    const { hasQuorum, mesh } = this.#own;
+    return !hasQuorum || (mesh !== null && votersIn(mesh.state).includes(this.#options.id));
+  }
+
+  get #pollMs(): number {
+    return this.#options.isExact && !this.#own.hasQuorum ? quickPollMs : pollMs;
+  }
+
+  get #pauseMsMax(): number {
+    const { delayMs, isExact, leaseMs } = this.#options;
+    const inForceMs = this.#own.mesh?.state.configuration.leaseMs ?? leaseMs;
+    return isExact ? Infinity : Math.max(delayMs, inForceMs);
+  }
+}
+
+/** A silent peer may still grant locks (rule 13.7). */
+function silenceAmong(contacts: readonly Contact[], now: number): Wait | null {
+  for (const contact of contacts) {
+    const { address, result } = contact;
+    if (result?.kind !== 'silent' || !isListed(contact, now)) continue;
+    const forMs = Math.round(now - result.since);
+    return { code: 'silent-address', address, forMs, detail: result.detail };
+  }
+  return null;
+}

@@ -1,0 +1,52 @@
+/** Decides when a closing peer may end its links (rule 13.16). */
+
+import type { Configuration, MeshState } from '../model/configuration.ts';
+import type { PeerId } from '../model/ids.ts';
+import { type Note, votersIn } from './report.ts';
+
+export interface Departure {
+  readonly self: PeerId;
+  readonly state: MeshState;
+  readonly hasQuorum: boolean;
+  /** The linked peers, each with its note; `null` until the note has come. */
+  readonly linked: ReadonlyMap<PeerId, Note | null>;
+  /** When `close()` was called. */
+  readonly closedAt: number;
+  /** When this peer adopted the epoch of `state`. */
+  readonly epochAt: number;
+}
+
+/** How long a peer waits if the mesh can go on without it. */
+const graceMs = 1_000;
+
+/** A vote may reach a peer as that peer begins to close, so a second change may be needed. */
+const changesMax = 2;
+
+/** @returns when the peer leaves unless something happens; a time in the past for at once */
+export function leavesAt(departure: Departure): number {
+  const { closedAt, epochAt, hasQuorum, linked, self, state } = departure;
+  if (!hasQuorum) return closedAt;
+  const voters = votersIn(state);
+  const until = (ms: number): number =>
+    Math.min(Math.max(closedAt, epochAt) + ms, closedAt + changesMax * ms);
+  if (!voters.includes(self)) {
+    // Until then, a voter may propose this peer, or may not know that its vote has moved.
+    const isDismissed = voters.every((it) => !linked.has(it) || linked.get(it)?.dismisses);
+    return isDismissed ? closedAt : until(graceMs);
+  }
+  if (![...linked.values()].some(needsVoters)) return closedAt;
+  const stays = (voter: PeerId): boolean => linked.get(voter)?.phase === 'open';
+  const goesOn = ({ quorum, voters }: Configuration): boolean =>
+    voters.filter(stays).length >= quorum;
+  const { configuration } = state;
+  const target = state.target ?? configuration;
+  if (goesOn(configuration) && goesOn(target)) return until(graceMs);
+  // A silent peer with entries delays a change by one lease (rule 12.11).
+  return until(Math.max(configuration.leaseMs, target.leaseMs) + graceMs);
+}
+
+/** Whether a peer can take a vote, or still finishes its work. */
+function needsVoters(note: Note | null): boolean {
+  if (note === null || note.phase === 'draining') return true;
+  return note.phase === 'open' && note.address !== null;
+}

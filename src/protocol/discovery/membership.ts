@@ -1,0 +1,63 @@
+/** Decides when a peer leaves its mesh, and which mesh it joins (rules 13.1, 13.3, 13.8, 13.12). */
+
+import { compareStates, type MeshState } from '../model/configuration.ts';
+import type { PeerId } from '../model/ids.ts';
+import { type FoundedMesh, type Report, votersIn } from './report.ts';
+import type { DiscoveryOutput, Standing } from './standing.ts';
+
+/** A peer leaves a mesh at most a few times a minute, and old meshes end. */
+const leftMax = 1_000;
+
+export class Membership {
+  readonly #id: PeerId;
+  /** The last state of each mesh that this peer has left, by origin. */
+  readonly #left = new Map<number, MeshState>();
+
+  constructor(id: PeerId) {
+    this.#id = id;
+  }
+
+  /** What the peer must do about the report of another peer. */
+  hear({ clock, hasQuorum, isFounding, mesh }: Report, own: Standing): DiscoveryOutput[] {
+    // A holder keeps its locks until their deadlines. The founder waits for that (rule 13.8).
+    const isFree = !own.hasQuorum && !own.holdsLocks;
+    if (isFounding && isFree) return this.resign(own, 'founding');
+    if (!hasQuorum || mesh === null) return [];
+    if (own.mesh?.state.origin === mesh.state.origin) {
+      // A peer that has missed a change may know no voter that still runs.
+      const isBehind = isFree && mesh.state.epoch > own.mesh.state.epoch;
+      return isBehind ? this.#join({ type: 'join', mesh, clock }, own) : [];
+    }
+    if (own.mesh === null || !own.hasQuorum) return this.#join({ type: 'join', mesh, clock }, own);
+    const since = Math.max(mesh.foundedAt, own.mesh.foundedAt);
+    if (!isNewer(mesh, own.mesh)) return [{ type: 'two-meshes', since }];
+    const [move] = this.#join({ type: 'join', mesh, clock }, own);
+    return [{ type: 'two-meshes', since }, ...(move ? [move] : this.resign(own, 'newer-mesh'))];
+  }
+
+  resign(own: Standing, reason: 'founding' | 'pause' | 'newer-mesh'): DiscoveryOutput[] {
+    if (own.mesh === null) return [];
+    this.#remember(own.mesh.state);
+    return [{ type: 'resign', reason }];
+  }
+
+  /** A new core has forgotten all votes and promises, so it may only be a member (rule 13.1). */
+  #join(join: Extract<DiscoveryOutput, { type: 'join' }>, own: Standing): DiscoveryOutput[] {
+    const { state } = join.mesh;
+    if (votersIn(state).includes(this.#id)) return [];
+    if (compareStates(state, this.#left.get(state.origin) ?? state) < 0) return [];
+    if (own.mesh !== null) this.#remember(own.mesh.state);
+    return [join];
+  }
+
+  #remember(state: MeshState): void {
+    this.#left.delete(state.origin);
+    this.#left.set(state.origin, state);
+    const [oldest = 0] = this.#left.keys();
+    if (this.#left.size > leftMax) this.#left.delete(oldest);
+  }
+}
+
+function isNewer(one: FoundedMesh, other: FoundedMesh): boolean {
+  return (one.foundedAt - other.foundedAt || one.state.origin - other.state.origin) > 0;
+}

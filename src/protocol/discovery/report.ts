@@ -1,0 +1,77 @@
+/** What peers with `discover` tell each other (protocol.md, section 13). */
+
+import type { MeshOptions, MeshState } from '../model/configuration.ts';
+import type { PeerId, Stamp } from '../model/ids.ts';
+
+/** The mesh options that a rolling update may change. */
+export type Wish = Pick<MeshOptions, 'allowSteal' | 'leaseMs' | 'maxClockDrift'>;
+
+export interface Instance {
+  readonly id: PeerId;
+  /** By its own wall clock. It only orders the peers, so a wrong clock does no harm. */
+  readonly startedAt: number;
+  /** `null` if its port is in use. */
+  readonly address: string | null;
+}
+
+/** What a peer sends on each link, and again when a field changes. */
+export interface Note extends Instance {
+  readonly zone: string;
+  readonly wish: Wish;
+  /** A peer drains from the call of `close()`, and leaves once its work has ended. */
+  readonly phase: 'open' | 'draining' | 'leaving';
+  /** Whether the sender knows that the receiver closes, and has no vote for it (rule 13.16). */
+  readonly dismisses: boolean;
+}
+
+export interface FoundedMesh {
+  /** By the founder's wall clock. */
+  readonly foundedAt: number;
+  readonly state: MeshState;
+}
+
+/** The question of a peer that looks for a mesh, and also the answer. */
+export interface Report extends Instance {
+  readonly mesh: FoundedMesh | null;
+  readonly hasQuorum: boolean;
+  /** At least every token that this peer knows (rule 13.10). */
+  readonly clock: Stamp;
+  /** The longest lease of its options and of its last mesh. */
+  readonly leaseMs: number;
+  /** Whether younger peers may leave the founding to this peer (rule 13.19). */
+  readonly leads: boolean;
+  /** Whether it has announced a founding (rule 13.9). */
+  readonly isFounding: boolean;
+  readonly wait: Wait | null;
+  /** Its latest answer from discovery, while it has no quorum (rule 13.5). */
+  readonly list: readonly string[];
+}
+
+/** Why a peer has no quorum yet. */
+export type Wait =
+  | { readonly code: 'asking' | 'port-in-use' | 'not-listed' }
+  | { readonly code: 'no-list' | 'joining'; readonly detail: string }
+  | { readonly code: 'discovery-delay' | 'old-locks'; readonly leftMs: number }
+  | { readonly code: 'refusing-addresses'; readonly refusing: number; readonly listed: number }
+  | {
+      readonly code: 'silent-address';
+      readonly address: string;
+      readonly forMs: number;
+      readonly detail: string;
+    };
+
+/** The result of one question. */
+export type Result =
+  | { readonly kind: 'answers'; readonly report: Report }
+  | { readonly kind: 'refuses' }
+  | { readonly kind: 'silent'; readonly detail: string };
+
+/** Sorts the oldest peer first. */
+export function byAge(one: Omit<Instance, 'address'>, other: Omit<Instance, 'address'>): number {
+  return one.startedAt - other.startedAt || Number(one.id > other.id) - Number(one.id < other.id);
+}
+
+/** The voters in force, and those of the target. */
+export function votersIn({ configuration, target }: MeshState): readonly PeerId[] {
+  return [...configuration.voters, ...(target?.voters ?? [])];
+}

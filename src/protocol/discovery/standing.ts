@@ -1,0 +1,47 @@
+/** The inputs and outputs of `Discovery`, and what each step knows of its own peer. */
+
+import type { PeerId, Stamp } from '../model/ids.ts';
+import type { FoundedMesh, Report, Result } from './report.ts';
+
+export interface DiscoveryOptions {
+  readonly id: PeerId;
+  readonly startedAt: number;
+  readonly delayMs: number;
+  /** The option `lease`. */
+  readonly leaseMs: number;
+  /** Whether the list has every peer at once, as a folder has (rule 13.18). */
+  readonly isExact: boolean;
+}
+
+/** The peer at the time of a step. */
+export interface Standing {
+  /** By the monotonic clock. */
+  readonly now: number;
+  readonly wall: number;
+  /** Where the peer accepts connections. Empty while its port is in use. */
+  readonly addresses: readonly string[];
+  readonly mesh: FoundedMesh | null;
+  readonly hasQuorum: boolean;
+  /** The hybrid clock of its core. */
+  readonly clock: Stamp;
+  readonly holdsLocks: boolean;
+  /** The addresses of the linked peers. */
+  readonly linked: ReadonlySet<string>;
+}
+
+export type DiscoveryInput =
+  | { readonly type: 'wake' }
+  | { readonly type: 'listed'; readonly list: readonly string[] }
+  | { readonly type: 'list-failed'; readonly detail: string }
+  | { readonly type: 'result'; readonly address: string; readonly result: Result }
+  /** Another peer has asked. Its answer is the report from before this step. */
+  | { readonly type: 'asked'; readonly report: Report };
+
+/** `resign`, `join` and `found` replace the core, so all its locks are lost. */
+export type DiscoveryOutput =
+  | { readonly type: 'list' }
+  | { readonly type: 'ask'; readonly address: string }
+  | { readonly type: 'resign'; readonly reason: 'founding' | 'pause' | 'newer-mesh' }
+  | { readonly type: 'join'; readonly mesh: FoundedMesh; readonly clock: Stamp }
+  | { readonly type: 'found'; readonly address: string; readonly clock: Stamp }
+  | { readonly type: 'two-meshes'; readonly since: number };
