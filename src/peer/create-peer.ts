@@ -6,39 +6,58 @@ import type { PeerOptions } from './api/options.ts';
 import type { Peer } from './api/peer.ts';
 import { Log } from './events/log.ts';
 import { MeshPeer } from './mesh-peer.ts';
-import { resolveOptions } from './options/resolve-options.ts';
+import { type ResolvedOptions, resolveOptions } from './options/resolve-options.ts';
 import { newIdentity } from './runtime/identity.ts';
-import { NodeRuntime } from './runtime/node-runtime.ts';
-import { WebSocketTransport } from './sockets/websocket-transport.ts';
+import { NodeRuntime, type NodeRuntimeOptions } from './runtime/node-runtime.ts';
+import type { Listener } from './runtime/transport.ts';
+import { defaultWebSocketLimits, WebSocketTransport } from './sockets/websocket-transport.ts';
+import { checkName } from './sources/dns-name.ts';
+import { openSource } from './sources/open-source.ts';
 import { openSink } from './trace/trace-sinks.ts';
 import { Tracer } from './trace/tracer.ts';
 
 /**
  * Starts a peer. Without options, it is a mesh of one: it grants locks at once, and no other
  * process has to run. If its port is in use, it waits up to 40 s for the old process to end.
+ * With `discover`, it starts at once, and does not vote until it has the port.
  *
  * @returns the peer, once it listens. It links with the other peers by itself (see `ready()`)
  * @throws {ConfigError} if an option is invalid, the peer cannot listen on the address, or it
- * cannot use the state file or the trace
+ * cannot use the state file, the trace or the folder of `discover`
  */
 export async function createPeer(options?: PeerOptions): Promise<Peer> {
   const resolved = resolveOptions(options, newIdentity);
-  const { id, listen, logger, mesh, tls, stateFile, trace, traceLimits } = resolved;
-  const transport = new WebSocketTransport({
-    ...(listen !== null && { listen }),
-    ...(tls !== null && { tls }),
-  });
-  // The port comes first. While the old process has it, that process votes and writes its files.
-  // So the state file is read, and recovery begins (rule 7.3), only after that process has stopped.
-  const log = new Log(logger, { peer: id, mesh: mesh.name });
-  const port = await transport.takePort((message) => log.write('warn', message));
+  const { stateFile, trace, traceLimits } = resolved;
+  const { port, ...network } = await openNetwork(resolved);
   try {
     const watcher = trace === null ? null : new Tracer(await openSink(trace, traceLimits));
-    const isAlone = options?.voters === undefined;
-    const runtime = new NodeRuntime({ stateFile, transport, watcher, isAlone });
+    const isAlone = options?.voters === undefined && resolved.discovery === null;
+    const runtime = new NodeRuntime({ ...network, stateFile, watcher, isAlone });
     return await MeshPeer.open(resolved, runtime);
   } catch (error) {
     await port?.close();
     throw error;
   }
+}
+
+interface Network extends Pick<NodeRuntimeOptions, 'discovery' | 'transport'> {
+  /** Set if the peer has taken its port already. */
+  readonly port?: Listener | undefined;
+}
+
+async function openNetwork(options: ResolvedOptions): Promise<Network> {
+  const { discovery, id, linkLimits, listen, logger, mesh, tls } = options;
+  const access = { ...(listen !== null && { listen }), ...(tls !== null && { tls }) };
+  if (discovery !== null) {
+    const { source } = discovery;
+    if (source.kind === 'name') await checkName(source);
+    // A peer whose port is in use starts without it (rule 13.2).
+    const strangersMax = Math.max(linkLimits.strangersMax, defaultWebSocketLimits.strangersMax);
+    return openSource(source, { ...access, limits: { portTimeoutMs: 0, strangersMax } });
+  }
+  const transport = new WebSocketTransport(access);
+  // The port comes first. While the old process has it, that process votes and writes its files.
+  // So the state file is read, and recovery begins (rule 7.3), only after that process has stopped.
+  const log = new Log(logger, { peer: id, mesh: mesh.name });
+  return { transport, port: await transport.takePort((message) => log.write('warn', message)) };
 }

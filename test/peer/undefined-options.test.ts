@@ -56,6 +56,8 @@ const limits: Absent<PeerLimits> = {
 const peerOptions: Absent<PeerOptions> = {
   allowSteal: undefined,
   deadlockProbeAfter: undefined,
+  discover: undefined,
+  discoveryDelay: undefined,
   id: undefined,
   insecure: undefined,
   lease: undefined,
@@ -76,6 +78,7 @@ const peerOptions: Absent<PeerOptions> = {
   tls: undefined,
   trace: undefined,
   voters: undefined,
+  zone: undefined,
 };
 
 function resolve(options: PeerOptions): unknown {

@@ -5,6 +5,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { randomBytes } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
+import type { DiscoverySource } from './discovery-source.ts';
 import { lonePeers } from './lone-peers.ts';
 import { nodeTimers } from './node-timers.ts';
 import type { Collector, LonePeers, Runtime, StepWatcher, Storage, Timer } from './runtime.ts';
@@ -15,9 +16,10 @@ export interface NodeRuntimeOptions {
   /** The path of the state file; `null` for none. */
   readonly stateFile: string | null;
   readonly transport: Transport;
+  readonly discovery?: DiscoverySource | undefined;
   /** Sees every step of the core; `null` if the peer is not watched. */
   readonly watcher: StepWatcher | null;
-  /** Whether the peer has no `voters`, and is a mesh of its own. */
+  /** Whether the peer has neither `voters` nor `discover`, and is a mesh of its own. */
   readonly isAlone: boolean;
 }
 
@@ -61,6 +63,7 @@ export function randomHex(bytes: number): string {
 export class NodeRuntime implements Runtime {
   readonly storage: Storage | null;
   readonly transport: Transport;
+  readonly discovery: DiscoverySource | undefined;
   readonly watcher: StepWatcher | null;
   readonly collector: Collector = collector;
   readonly lonePeers: LonePeers | null;
@@ -69,6 +72,7 @@ export class NodeRuntime implements Runtime {
   constructor(options: NodeRuntimeOptions) {
     this.storage = options.stateFile === null ? null : new StateFile(options.stateFile);
     this.transport = options.transport;
+    this.discovery = options.discovery;
     this.watcher = options.watcher;
     this.lonePeers = options.isAlone ? lonePeers : null;
   }

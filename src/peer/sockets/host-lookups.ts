@@ -1,5 +1,5 @@
 /**
- * Resolves the host names of voters for the whole process.
+ * Resolves the host names of voters and of discovery for the whole process.
  *
  * Node runs at most two look-ups at once. If no name server answers, a look-up takes many seconds,
  * and cannot be cancelled. Two slow look-ups of ours would block those of the application.

@@ -1,11 +1,16 @@
 /**
- * Listens for HTTP upgrades on the peer's own port. Sockets that have not requested an upgrade are
- * limited in number and in time, and are destroyed when the listener closes.
+ * Listens for HTTP upgrades on the peer's own port or socket file. Sockets that have not requested
+ * an upgrade are limited in number and in time, and are destroyed when the listener closes.
  */
 
-import { createServer, type Server as HttpServer, type IncomingMessage } from 'node:http';
+import {
+  createServer,
+  type Server as HttpServer,
+  type IncomingMessage,
+  type ServerOptions,
+} from 'node:http';
 import { createServer as createSecureServer, type Server as HttpsServer } from 'node:https';
-import type { AddressInfo, Socket } from 'node:net';
+import type { AddressInfo, ListenOptions, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { ConfigError } from '../api/errors.ts';
 import type { TlsOptions } from '../api/options.ts';
@@ -17,15 +22,18 @@ import { checkTls, secureOptions } from './secure-options.ts';
 
 export type OnUpgrade = (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
 
-export interface OwnPort {
-  readonly host?: string | undefined;
-  /** 0 picks a free port. */
-  readonly port: number;
-  readonly tls: TlsOptions | undefined;
+interface PendingLimits {
   /** How long a connection may take until it asks for its upgrade, in milliseconds. */
   readonly handshakeTimeoutMs: number;
   /** How many sockets may be pending. Beyond this limit, the oldest is destroyed. */
   readonly strangersMax: number;
+}
+
+export interface OwnPort extends PendingLimits {
+  readonly host?: string | undefined;
+  /** 0 picks a free port. */
+  readonly port: number;
+  readonly tls: TlsOptions | undefined;
   /** How long to wait for a port that is in use, in milliseconds. */
   readonly portTimeoutMs: number;
   /** Receives one line for the log, if the port stays in use for a second. */
@@ -35,7 +43,37 @@ export interface OwnPort {
 
 export async function listenOnPort(options: OwnPort, onUpgrade: OnUpgrade): Promise<Listener> {
   const server = createOwnServer(options);
-  const pending = new PendingSockets(options.strangersMax);
+  const close = serve(server, options, onUpgrade);
+  await open(server, options);
+  return {
+    url: urlOf(server, options.tls !== undefined, '/'),
+    setSecureContext(tls): void {
+      if ('setSecureContext' in server) server.setSecureContext(secureOptions(tls));
+    },
+    close,
+  };
+}
+
+/** Rejects with Node's own error. The listener has no url. */
+export async function listenOnFile(
+  path: string,
+  limits: PendingLimits,
+  onUpgrade: OnUpgrade,
+): Promise<Listener> {
+  const server = createServer(httpLimitsOf(limits));
+  const close = serve(server, limits, onUpgrade);
+  const error = await listenOnce(server, { path });
+  if (error !== null) throw error;
+  return { url: '', close };
+}
+
+/** @returns closes the server */
+function serve(
+  server: HttpServer | HttpsServer,
+  limits: PendingLimits,
+  onUpgrade: OnUpgrade,
+): () => Promise<void> {
+  const pending = new PendingSockets(limits.strangersMax);
   server.on('connection', (socket: Socket) => pending.add(socket));
   server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     pending.delete(request.socket);
@@ -50,29 +88,26 @@ export async function listenOnPort(options: OwnPort, onUpgrade: OnUpgrade): Prom
     });
     response.end('Upgrade Required\n');
   });
-  await open(server, options);
-  // A later error concerns one connection, for example EMFILE. The dialler notices the failure.
+  // After the start, an error concerns one connection, for example EMFILE. The dialler notices it.
   server.on('error', () => {});
+  return async () => {
+    server.close();
+    pending.destroy();
+  };
+}
+
+function httpLimitsOf({ handshakeTimeoutMs }: PendingLimits): ServerOptions {
   return {
-    url: urlOf(server, options.tls !== undefined, '/'),
-    setSecureContext(tls): void {
-      if ('setSecureContext' in server) server.setSecureContext(secureOptions(tls));
-    },
-    async close(): Promise<void> {
-      server.close();
-      pending.destroy();
-    },
+    connectionsCheckingInterval: Math.min(1_000, handshakeTimeoutMs),
+    headersTimeout: handshakeTimeoutMs,
+    keepAliveTimeout: 1,
+    maxHeaderSize: 8 * 1024,
+    requestTimeout: handshakeTimeoutMs,
   };
 }
 
 function createOwnServer(options: OwnPort): HttpServer | HttpsServer {
-  const limits = {
-    connectionsCheckingInterval: Math.min(1_000, options.handshakeTimeoutMs),
-    headersTimeout: options.handshakeTimeoutMs,
-    keepAliveTimeout: 1,
-    maxHeaderSize: 8 * 1024,
-    requestTimeout: options.handshakeTimeoutMs,
-  };
+  const limits = httpLimitsOf(options);
   if (options.tls === undefined) return createServer(limits);
   checkTls(options.tls);
   const isMutual = options.tls.ca !== undefined;
@@ -89,8 +124,9 @@ function createOwnServer(options: OwnPort): HttpServer | HttpsServer {
 
 /** Retries a port in use: process managers start a new process before the old one exits. */
 async function open(server: HttpServer | HttpsServer, options: OwnPort): Promise<void> {
+  const { host, port } = options;
   for (let waitedMs = 0; ; waitedMs += retryMs) {
-    const error = await listenOnce(server, options);
+    const error = await listenOnce(server, host === undefined ? { port } : { host, port });
     if (error === null) return;
     if (error.code !== 'EADDRINUSE' || waitedMs >= options.portTimeoutMs) {
       throw describeListenError(error, options);
@@ -121,7 +157,7 @@ function placeOf({ host, port }: OwnPort): string {
 /** Resolves to the error, or to `null` once the server listens. */
 function listenOnce(
   server: HttpServer | HttpsServer,
-  { host, port }: OwnPort,
+  place: ListenOptions,
 ): Promise<NodeJS.ErrnoException | null> {
   return new Promise((resolve) => {
     const end = (error: NodeJS.ErrnoException | null = null): void => {
@@ -130,7 +166,7 @@ function listenOnce(
     };
     server.once('error', end).once('listening', end);
     // Without `exclusive` the workers of node:cluster would share one port, and so be one peer.
-    server.listen({ ...(host === undefined ? {} : { host }), port, exclusive: true });
+    server.listen({ ...place, exclusive: true });
   });
 }
 
@@ -146,6 +182,7 @@ function describeListenError(error: NodeJS.ErrnoException, options: OwnPort): Co
 function explainListenError(error: NodeJS.ErrnoException, options: OwnPort): string {
   switch (error.code) {
     case 'EADDRINUSE':
+      if (options.portTimeoutMs === 0) return 'the port is in use';
       return (
         `the port is still in use after ${options.portTimeoutMs / 1_000} s; ` +
         'stop the other program or choose another port (0 picks a free one)'
@@ -180,20 +217,17 @@ function authorityOf(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/**
- * Sockets that have not requested an upgrade. The key is the client's address, because with TLS the
- * request arrives on another socket object than the accepted one.
- */
+/** Sockets that have not requested an upgrade. */
 class PendingSockets {
   readonly #max: number;
-  readonly #sockets = new Map<string, Socket>();
+  readonly #sockets = new Map<string | Socket, Socket>();
 
   constructor(max: number) {
     this.#max = max;
   }
 
   add(socket: Socket): void {
-    const key = remoteOf(socket);
+    const key = keyOf(socket);
     this.#sockets.set(key, socket);
     socket.once('close', () => {
       if (this.#sockets.get(key) === socket) this.#sockets.delete(key);
@@ -205,13 +239,21 @@ class PendingSockets {
   }
 
   delete(socket: Socket): void {
-    this.#sockets.delete(remoteOf(socket));
+    this.#sockets.delete(keyOf(socket));
   }
 
   destroy(): void {
     for (const socket of this.#sockets.values()) socket.destroy();
     this.#sockets.clear();
   }
+}
+
+/**
+ * With TLS, the request arrives on another socket object than the accepted one. So the key is the
+ * client's address. The client of a socket file has neither TLS nor an address.
+ */
+function keyOf(socket: Socket): string | Socket {
+  return socket.remoteAddress === undefined ? socket : remoteOf(socket);
 }
 
 /** The `host:port` of the other end. */

@@ -4,7 +4,7 @@
  */
 
 import { lookup } from 'node:dns';
-import type { LookupFunction } from 'node:net';
+import type { LookupFunction, Socket } from 'node:net';
 import { type ClientOptions, type ServerOptions, WebSocket, WebSocketServer } from 'ws';
 import type { ListenAddress, TlsOptions } from '../api/options.ts';
 import { oldProcessMsMax } from '../options/limits.ts';
@@ -21,7 +21,7 @@ import type {
 } from '../runtime/transport.ts';
 import { CertificateWatch } from './client-certificates.ts';
 import { HostLookups } from './host-lookups.ts';
-import { listenOnPort, type OnUpgrade, remoteOf } from './own-port.ts';
+import { listenOnFile, listenOnPort, type OnUpgrade, remoteOf } from './own-port.ts';
 import { checkTls, secureOptions } from './secure-options.ts';
 import { listenOnServer } from './shared-server.ts';
 
@@ -30,7 +30,18 @@ export interface WebSocketTransportOptions {
   readonly listen?: ListenAddress | SharedServer;
   /** For `wss`, on outbound connections and on the peer's own port. */
   readonly tls?: TlsOptions;
+  /** The name that the certificate of each dialled peer must have. By default, the url's host. */
+  readonly servername?: string;
+  /** Replaces TCP. The host of each url is then the name of a socket file. */
+  readonly files?: SocketFiles;
   readonly limits?: Partial<WebSocketLimits>;
+}
+
+/** The socket files of a folder (rule 13.18). */
+export interface SocketFiles {
+  /** @param open starts a listener at a path */
+  listen(open: (path: string) => Promise<Listener>): Promise<Listener>;
+  connect(name: string): Socket;
 }
 
 /** Limits on the time and memory that the other end can use. */
@@ -68,6 +79,7 @@ interface CloseTimeout {
 /** What ws passes on to Node's sockets, though its types do not say so. */
 interface ConnectOptions {
   readonly lookup: LookupFunction;
+  readonly servername: string | undefined;
   readonly autoSelectFamilyAttemptTimeout: number;
 }
 
@@ -77,6 +89,8 @@ type OnConnection = (connection: Connection) => void;
 
 export class WebSocketTransport implements Transport {
   readonly #listen: WebSocketTransportOptions['listen'];
+  readonly #servername: string | undefined;
+  readonly #files: SocketFiles | undefined;
   #tls: TlsOptions | undefined;
   #listener: Listener | undefined;
   /** The listener of `takePort`, until `listen` uses it. */
@@ -88,6 +102,8 @@ export class WebSocketTransport implements Transport {
 
   constructor(options: WebSocketTransportOptions) {
     this.#listen = options.listen;
+    this.#servername = options.servername;
+    this.#files = options.files;
     this.#tls = options.tls;
     this.#limits = { ...defaultWebSocketLimits, ...options.limits };
   }
@@ -112,8 +128,6 @@ export class WebSocketTransport implements Transport {
   }
 
   async listen(onConnection: OnConnection, onRefused?: OnRefused): Promise<Listener> {
-    const address = this.#listen;
-    if (address === undefined) throw new TypeError('Cannot listen: no listen address was given');
     const serverOptions: ServerOptions & CloseTimeout = {
       ...this.#shared(),
       clientTracking: false,
@@ -124,7 +138,15 @@ export class WebSocketTransport implements Transport {
         decide(!isPage, 403, isPage ? 'Web pages are refused (Origin)' : undefined);
       },
     };
-    const onUpgrade = acceptWith(new WebSocketServer(serverOptions), onConnection);
+    const onUpgrade = acceptWith(
+      new WebSocketServer(serverOptions),
+      onConnection,
+      this.#files && onThisMachine,
+    );
+    if (this.#files)
+      return this.#files.listen((path) => listenOnFile(path, this.#limits, onUpgrade));
+    const address = this.#listen;
+    if (address === undefined) throw new TypeError('Cannot listen: no listen address was given');
     if ('server' in address) return listenOnServer(address, onUpgrade);
     this.#onUpgrade = onUpgrade;
     this.#onRefused = onRefused;
@@ -151,11 +173,17 @@ export class WebSocketTransport implements Transport {
       followRedirects: false,
       handshakeTimeout: this.#limits.handshakeTimeoutMs,
       lookup: findHost,
+      servername: this.#servername,
       autoSelectFamilyAttemptTimeout: attemptMs,
     };
     try {
       const { host, hostname, protocol } = new URL(url);
-      const end = { remote: host, isExposed: protocol !== 'wss:' && !isLoopback(hostname) };
+      const files = this.#files;
+      if (files) options.createConnection = () => files.connect(host);
+      const end = {
+        remote: host,
+        isExposed: !files && protocol !== 'wss:' && !isLoopback(hostname),
+      };
       return new WebSocketConnection(new WebSocket(url, options), end, certificate);
     } catch (error) {
       return new FailedConnection(url, `Cannot dial ${url}: ${reasonOf(error)}`);
@@ -175,7 +203,7 @@ export class WebSocketTransport implements Transport {
 }
 
 /** One for the process, because all peers share Node's thread pool. */
-const hostLookups = new HostLookups(lookup, () => performance.now());
+export const hostLookups: HostLookups = new HostLookups(lookup, () => performance.now());
 
 /** Answers with one address, or with all addresses for `autoSelectFamily`. */
 const findHost: LookupFunction = (host, { all }, callback) => {
@@ -186,10 +214,17 @@ const findHost: LookupFunction = (host, { all }, callback) => {
   });
 };
 
-function acceptWith(upgrader: WebSocketServer, onConnection: OnConnection): OnUpgrade {
+/** The client of a socket file has no address. */
+const onThisMachine: OtherEnd = { remote: 'this machine', isExposed: false };
+
+function acceptWith(
+  upgrader: WebSocketServer,
+  onConnection: OnConnection,
+  known?: OtherEnd,
+): OnUpgrade {
   return (request, socket, head) => {
     const isExposed = !('encrypted' in socket || isLoopback(request.socket.remoteAddress ?? ''));
-    const end = { remote: remoteOf(request.socket), isExposed };
+    const end = known ?? { remote: remoteOf(request.socket), isExposed };
     try {
       upgrader.handleUpgrade(request, socket, head, (webSocket) => {
         const connection = new WebSocketConnection(webSocket, end);
@@ -329,6 +364,8 @@ function describeClose(code: number, reason: Buffer): string {
 /** Explains a refused upgrade, which usually comes from another HTTP server or a proxy. */
 function causeOf(error: Error): Cause {
   const cause = readCause(reasonOf(error));
+  // A socket file that is gone is like a port on which nothing listens.
+  if ('code' in error && error.code === 'ENOENT') return { ...cause, code: 'connection-refused' };
   const { httpStatus: status } = cause;
   if (status === undefined) return cause;
   const what = status === 404 ? 'path' : 'url';

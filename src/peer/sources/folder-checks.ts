@@ -1,0 +1,106 @@
+/** Decides whether a folder can hold the socket files of a mesh (rule 13.18). */
+
+import { mkdirSync, statfsSync, statSync } from 'node:fs';
+import { printable } from '../api/printable.ts';
+import { messageOf } from '../options/option-checks.ts';
+
+/** Node 20 cuts a longer path of a socket without an error. */
+const pathBytesMax = 100;
+
+/**
+ * By the type that Linux reports. A socket file of another machine refuses, so each machine would
+ * found its own mesh. FUSE may be local, but its type does not show that.
+ */
+const networkFileSystems: ReadonlyMap<number, string> = new Map([
+  [0x6969, 'NFS'],
+  [0x517b, 'SMB'],
+  [0xfe534d42, 'SMB'],
+  [0xff534d42, 'CIFS'],
+  [0x00c36400, 'Ceph'],
+  [0x5346414f, 'AFS'],
+  [0x6b414653, 'AFS'],
+  [0x01021997, '9P'],
+  [0x0bd00bd0, 'Lustre'],
+  [0x47504653, 'GPFS'],
+  [0x01161970, 'GFS2'],
+  [0x7461636f, 'OCFS2'],
+  [0x65735546, 'FUSE'],
+]);
+
+/** The message begins in lower case, and ends with the cure. */
+export class FolderError extends Error {
+  constructor(folder: string, fault: string, cause?: unknown) {
+    super(`the folder ${printable(folder)} ${fault}`, cause === undefined ? {} : { cause });
+  }
+}
+
+/** @throws {FolderError} if no process could reach a socket file with such a name there */
+export function checkPath(folder: string, name: string): void {
+  if (process.platform === 'win32') {
+    const fault =
+      'cannot hold socket files, because Node has none on Windows. Set discover to a function ' +
+      "that lists one port for each process, as in ['127.0.0.1:7401', '127.0.0.1:7402'].";
+    throw new FolderError(folder, fault);
+  }
+  const bytes = Buffer.byteLength(folder);
+  const bytesMax = pathBytesMax - `/${name}`.length;
+  if (bytes <= bytesMax) return;
+  const fault = `has a path of ${bytes} bytes, and socket files allow ${bytesMax}.`;
+  throw new FolderError(folder, `${fault} Choose a shorter path.`);
+}
+
+/** Creates a missing folder. The mode of an existing folder stays. @throws if it is unfit */
+export function prepareFolder(folder: string): void {
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  const fault = faultOf(folder);
+  if (fault !== null) throw new FolderError(folder, fault);
+}
+
+function faultOf(folder: string): string | null {
+  const { mode, uid } = statSync(folder);
+  const user = process.geteuid?.();
+  if (uid !== user) {
+    return (
+      `belongs to user ${uid}, and this process runs as user ${user}. Run all instances as the ` +
+      'owner, or choose a new folder, which the peer creates.'
+    );
+  }
+  const chmod = `(mode ${(mode & 0o777).toString(8)}). Run chmod 700 on it, or choose a new folder`;
+  if ((mode & 0o022) !== 0) return `can be written by other users ${chmod} inside it.`;
+  if ((mode & 0o700) !== 0o700) return `is read-only or unreadable ${chmod}.`;
+  // The type is signed on some machines.
+  const type = process.platform === 'linux' ? statfsSync(folder).type >>> 0 : 0;
+  const system = networkFileSystems.get(type);
+  if (system === undefined) return null;
+  return (
+    `is on a network file system (${system}), but socket files work on one machine only. Choose ` +
+    'a local folder, for example in /run or /dev/shm. For several machines, use a DNS name.'
+  );
+}
+
+/** Explains an error of the file system. */
+export function folderErrorOf(folder: string, error: unknown): FolderError {
+  if (error instanceof FolderError) return error;
+  const code = error instanceof Error && 'code' in error ? error.code : undefined;
+  return new FolderError(folder, explain(code, printable(messageOf(error))), error);
+}
+
+function explain(code: unknown, message: string): string {
+  switch (code) {
+    case 'EEXIST':
+    case 'ENOTDIR':
+      return 'is a file, or is below a file. Choose the path of a folder.';
+    case 'ENOENT':
+      return 'does not exist. Check the path, and that an instance runs.';
+    case 'EROFS':
+      return 'is on a read-only file system. Choose a writable folder, or mount a tmpfs there.';
+    case 'EACCES':
+    case 'EPERM':
+      return (
+        `is not accessible to user ${process.geteuid?.()} (${message}). Run as its owner, create ` +
+        'it for this user, or choose another folder.'
+      );
+    default:
+      return `cannot be used (${message}). Check the disk, or choose another folder.`;
+  }
+}

@@ -1,0 +1,51 @@
+/** Calls the application's function for `discover`, and checks its answer. */
+
+import type { ListAddresses } from '../api/options.ts';
+import { printable } from '../api/printable.ts';
+import { describeValue, messageOf } from '../options/option-checks.ts';
+import { parseAddress } from './ip-addresses.ts';
+import { answerMsMax, late, within } from './time-limit.ts';
+
+const addressesMax = 10_000;
+
+const cure = "Return an array with one 'ip:port' for each instance, as in ['10.0.0.1:7400'].";
+
+/** One invalid entry rejects the whole answer, because a founder needs the complete list. */
+export async function callList(list: ListAddresses): Promise<readonly string[]> {
+  const answer = await within(answerMsMax, call(list));
+  if (answer === late) {
+    const what = `did not answer within ${answerMsMax / 1_000} s`;
+    throw fault(what, 'Check the service that it asks, and give its request a timeout.');
+  }
+  if (!Array.isArray(answer)) throw fault(`returned ${describeAnswer(answer)}`, cure);
+  if (answer.length > addressesMax) {
+    const what = `returned ${answer.length} addresses, and the limit is ${addressesMax}`;
+    throw fault(what, 'List only the instances of this service.');
+  }
+  return [...new Set(Array.from(answer, addressIn))];
+}
+
+async function call(list: ListAddresses): Promise<unknown> {
+  try {
+    return await list();
+  } catch (error) {
+    const why = printable(messageOf(error).slice(0, 300));
+    throw fault(`failed (${why})`, 'Check the function, and the service that it asks.');
+  }
+}
+
+function addressIn(entry: unknown, index: number): string {
+  const address = typeof entry === 'string' ? parseAddress(entry) : null;
+  if (address !== null) return address;
+  const what = `returned ${describeAnswer(entry)} at index ${index}`;
+  throw fault(what, `${cure} Resolve host names first, and write IPv6 as '[fd00::1]:7400'.`);
+}
+
+/** A url may contain a password. */
+function describeAnswer(value: unknown): string {
+  return typeof value === 'string' && /:\/\/|@/.test(value) ? 'a url' : describeValue(value);
+}
+
+function fault(what: string, advice: string): Error {
+  return new Error(`the discover function ${what}. ${advice}`);
+}

@@ -1,0 +1,41 @@
+/** Turns the option `discover` into a list of addresses, and a transport that dials them. */
+
+import type { Source } from '../options/resolve-discovery.ts';
+import type { DiscoverySource } from '../runtime/discovery-source.ts';
+import {
+  WebSocketTransport,
+  type WebSocketTransportOptions,
+} from '../sockets/websocket-transport.ts';
+import { listName } from './dns-name.ts';
+import { ownAddresses } from './ip-addresses.ts';
+import { callList } from './list-function.ts';
+import { SocketFolder } from './socket-folder.ts';
+
+export interface OpenSource {
+  readonly discovery: DiscoverySource;
+  /** Dials the address A as `ws://A`, or as `wss://A` with `tls`. */
+  readonly transport: WebSocketTransport;
+}
+
+/** Only `transport.listen` opens a port, or creates a folder. */
+export function openSource(
+  source: Source,
+  options: Pick<WebSocketTransportOptions, 'limits' | 'listen' | 'tls'> = {},
+): OpenSource {
+  if (source.kind === 'folder') {
+    const files = new SocketFolder(source.path);
+    return { discovery: files, transport: new WebSocketTransport({ ...options, files }) };
+  }
+  const address = options.listen && 'port' in options.listen ? options.listen : undefined;
+  const transport = new WebSocketTransport({
+    ...options,
+    // Some machines resolve localhost to ::1. One list must be right on all machines.
+    ...(address?.host === 'localhost' && { listen: { ...address, host: '127.0.0.1' } }),
+    ...(source.kind === 'name' && { servername: source.name.replace(/\.$/, '') }),
+  });
+  const discovery: DiscoverySource = {
+    list: () => (source.kind === 'name' ? listName(source) : callList(source.list)),
+    addressesOf: (url) => ownAddresses(url, address?.host),
+  };
+  return { discovery, transport };
+}
