@@ -3,7 +3,7 @@
  */
 
 import type { LockMode } from '../peer/api/lock.ts';
-import type { PeerStatus } from '../peer/api/status.ts';
+import type { DiscoveryStatus, PeerStatus, WaitCode } from '../peer/api/status.ts';
 import { isRecord } from '../peer/options/option-checks.ts';
 import {
   anyOf,
@@ -79,6 +79,30 @@ const isFacts = orAbsent(
   }),
 );
 
+const isDiscovery = objectOf<DiscoveryStatus>({
+  source: isText,
+  address: isTextOrNull,
+  zone: isText,
+  list: listOf(isText),
+  addresses: listOf(
+    objectOf({
+      address: isText,
+      result: oneOf('answers', 'refuses', 'silent', 'unasked'),
+      detail: isTextOrNull,
+    }),
+  ),
+  foundedAt: orNull(isTime),
+  waiting: orNull(
+    objectOf({
+      code: anyOf<WaitCode>(
+        oneOf('asking', 'joining', 'discovery-delay', 'old-locks'),
+        oneOf('no-list', 'not-listed', 'port-in-use', 'refusing-addresses', 'silent-address'),
+      ),
+      message: isText,
+    }),
+  ),
+});
+
 const hasStatusFields = objectOf<PeerStatus>({
   id: isPeerId,
   mesh: isPeerId,
@@ -100,6 +124,7 @@ const hasStatusFields = objectOf<PeerStatus>({
   members: isIds,
   epoch: isAmount,
   change: orNull(objectOf({ voters: isIds, waitingFor: isIds, blocking: isFlag })),
+  discovery: orNull(isDiscovery),
   held: isAmount,
   pending: isAmount,
 });
@@ -107,6 +132,7 @@ const hasStatusFields = objectOf<PeerStatus>({
 /** Adds the fields that an older peer lacks, so that no reader needs to know of such peers. */
 function isStatus(value: unknown): value is PeerStatus {
   if (isRecord(value) && !('epoch' in value)) Object.assign(value, { epoch: 0, change: null });
+  if (isRecord(value) && !('discovery' in value)) Object.assign(value, { discovery: null });
   return hasStatusFields(value);
 }
 

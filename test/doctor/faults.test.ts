@@ -36,6 +36,7 @@ function ownReportOf(id: string): reports.PeerReport {
       groups: { count: 1, quorate: 1, without: [] },
       epoch: 0,
       change: null,
+      discovery: null,
       voters: voters.map((voter) => ({ ...voting, id: voter, self: voter === id })),
       members: [],
       held: 0,

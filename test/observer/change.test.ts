@@ -191,10 +191,12 @@ test('with replicas, only the voters of a name list it', async () => {
   expect(await answered(world, observer.locks({ limit: 5 }))).toMatchObject({ total: 12 });
 });
 
-test('the report of an older peer has epoch 0, and no change', async () => {
+test('the report of an older peer has epoch 0, no change and no discovery', async () => {
   const { a } = await observedMesh(['a']);
   const report = JSON.parse(JSON.stringify(observePeer(a).own()));
   delete report.status.epoch;
+  delete report.status.discovery;
   delete report.status.change;
-  expect(isPeerReport(report) && report.status).toMatchObject({ epoch: 0, change: null });
+  const added = { epoch: 0, change: null, discovery: null };
+  expect(isPeerReport(report) && report.status).toMatchObject(added);
 });
