@@ -8,6 +8,7 @@ import { limitNames } from '../peer/options/limits.ts';
 import { isRecord, type RawOptions } from '../peer/options/option-checks.ts';
 import { resolveOptions } from '../peer/options/resolve-options.ts';
 import { secretsFromEnv, tlsFromEnv } from './access-from-env.ts';
+import { discoveryFromEnv } from './discovery-from-env.ts';
 import {
   type Environment,
   type Parser,
@@ -20,8 +21,9 @@ import { plainOptions, requireKnownNames, variableOf, variables } from './variab
 import { votersFromEnv } from './voters-from-env.ts';
 
 /**
- * Reads the options of `createPeer` from variables such as `LOCKMESH_ID`, `LOCKMESH_VOTERS` and
- * `LOCKMESH_SECRET`. The voters are required: for a mesh of one, set `LOCKMESH_VOTERS=alone`.
+ * Reads the options of `createPeer` from variables such as `LOCKMESH_DISCOVER` and
+ * `LOCKMESH_SECRET`. It needs `discover` or `voters`. For a mesh of one process, set
+ * `LOCKMESH_VOTERS=alone`.
  *
  * @param defaults options from your code. A variable overrides its option
  * @param env the variables; by default `process.env`
@@ -47,8 +49,12 @@ export function optionsFromEnv(
   }
   const secrets = secretsFromEnv(env);
   if (secrets !== undefined) options.secret = secrets.length === 1 ? secrets[0] : secrets;
-  Object.assign(options, votersFromEnv(env, options));
-  requireValid(options, env);
+  const placeFromEnv = options.discover === undefined ? votersFromEnv : discoveryFromEnv;
+  try {
+    resolveOptions(Object.assign(options, placeFromEnv(env, options)));
+  } catch (error) {
+    blameVariable(error, env);
+  }
   return options;
 }
 
@@ -69,18 +75,15 @@ function readOptions(env: Environment, parsers: Record<string, Parser>, path = '
   return options;
 }
 
-function requireValid(options: RawOptions, env: Environment): void {
-  try {
-    resolveOptions(options);
-  } catch (error) {
-    if (!(error instanceof ConfigError)) throw error;
-    const variable = variableToMend(error.field, env);
-    if (!variables.includes(variable)) throw error;
-    const why = error.message.replace('Cannot create peer: ', '');
-    // A URL may contain the password of a proxy.
-    const showsUrl = error.field.startsWith('voters.');
-    refuseVariable(variable, showsUrl ? why.replace(/, received .*/, '') : why);
-  }
+/** Throws the error of an option again, with the name of its variable. */
+function blameVariable(error: unknown, env: Environment): never {
+  if (!(error instanceof ConfigError) || variables.includes(error.field)) throw error;
+  const variable = variableToMend(error.field, env);
+  if (!variables.includes(variable)) throw error;
+  const why = error.message.replace('Cannot create peer: ', '');
+  // A URL may contain the password of a proxy.
+  const showsUrl = error.field.startsWith('voters.');
+  return refuseVariable(variable, showsUrl ? why.replace(/, received .*/, '') : why);
 }
 
 function variableToMend(field: string, env: Environment): string {

@@ -121,6 +121,11 @@ export function parsePath(text: string, variable: string): string {
   return text;
 }
 
+/** A DNS name with a port, or a folder. */
+export function parseSource(text: string, variable: string): string {
+  return /[/\\]/.test(text) ? parsePath(text, variable) : text;
+}
+
 /** `false` turns off a trace that the code asks for. */
 export function parseTrace(text: string, variable: string): string | undefined {
   return parseSwitch(text) === false ? undefined : parsePath(text, variable);

@@ -10,6 +10,7 @@ import {
   type Parser,
   parseNumber,
   parsePath,
+  parseSource,
   parseSwitch,
   parseTime,
   parseTrace,
@@ -28,6 +29,8 @@ const prefix = 'LOCKMESH_';
 export const plainOptions: Readonly<Record<PlainOption, Parser>> = {
   allowSteal: parseSwitch,
   deadlockProbeAfter: parseTime,
+  discover: parseSource,
+  discoveryDelay: parseTime,
   id: String,
   insecure: parseSwitch,
   lease: parseTime,
@@ -42,6 +45,7 @@ export const plainOptions: Readonly<Record<PlainOption, Parser>> = {
   replicas: parseNumber,
   stateFile: parsePath,
   trace: parseTrace,
+  zone: String,
 };
 
 export const variables: readonly string[] = [

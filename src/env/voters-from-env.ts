@@ -23,7 +23,8 @@ export function votersFromEnv(env: Environment, options: RawOptions): RawOptions
   if (list !== undefined) return { voters: parseVoters(list) };
   if (options.voters !== undefined) return {};
   // If the variables got lost, each instance would be a mesh of one, and grant every lock.
-  const mend = `Set a list such as ${example}, or "alone" for a mesh of one process`;
+  const other = 'To let the instances find each other, set LOCKMESH_DISCOVER instead';
+  const mend = `Set a list such as ${example}, or "alone" for a mesh of one process. ${other}`;
   return refuseVariable('LOCKMESH_VOTERS', `the variable is not set. ${mend}`);
 }
 

@@ -251,6 +251,51 @@ test.each([
   expect(() => optionsFromEnv({}, env)).toThrow(`Check LOCKMESH_${name}: `);
 });
 
+const named = { DISCOVER: 'pay-peers:7400', SECRET };
+
+test.each<[Environment, object]>([
+  [named, { discover: 'pay-peers:7400', secret: SECRET }],
+  [{ DISCOVER: '/run/pay' }, { discover: '/run/pay' }],
+  [
+    { ...named, DISCOVERY_DELAY: '5s', ZONE: 'eu-1a', LISTEN_HOST: '::' },
+    {
+      discover: 'pay-peers:7400',
+      discoveryDelay: 5_000,
+      listen: { host: '::', port: 7400 },
+      secret: SECRET,
+      zone: 'eu-1a',
+    },
+  ],
+])('%j gives no id and no voters', (env, options) => {
+  expect(optionsFromEnv({}, { ...prefixed(env), HOSTNAME: 'pay-0' })).toEqual(options);
+});
+
+test.each<[Environment, string]>([
+  [{ VOTERS: 'alone' }, 'VOTERS: LOCKMESH_DISCOVER is set, too'],
+  [{ STATEFULSET_SIZE: '3' }, 'STATEFULSET_SIZE: LOCKMESH_DISCOVER is set, too'],
+  [{ ID: 'a' }, 'ID: LOCKMESH_DISCOVER is set, too'],
+  [{ STATE_FILE: '/var/a' }, 'STATE_FILE: LOCKMESH_DISCOVER is set, too'],
+  [{ DISCOVER: '/run/pay', LISTEN_PORT: '1' }, 'LISTEN_PORT: LOCKMESH_DISCOVER is set, too'],
+  [{ DISCOVER: '/run/pay', ...tls }, 'TLS_CA_FILE: LOCKMESH_DISCOVER is set, too'],
+  [{ DISCOVER: 'pay-peers' }, 'DISCOVER: discover must be a DNS name with a port'],
+  [{ DISCOVER: '/run/$APP' }, 'DISCOVER: the path has a ~ or a variable'],
+  [{ LISTEN_PORT: '81' }, 'LISTEN_PORT: listen.port must be 7400'],
+  [{ SECRET: undefined }, 'SECRET: the listener on all addresses accepts any client'],
+  [{ DISCOVER: undefined, VOTERS: 'alone', ZONE: 'a' }, 'ZONE: zone must be set together with'],
+])('discovery refuses %j', (env, message) => {
+  const read = () => optionsFromEnv({}, prefixed({ ...named, ...env }));
+  expect(read).toThrow(`Check LOCKMESH_${message}`);
+});
+
+test('a conflict between a variable and an option of the code names both', () => {
+  expect(() => optionsFromEnv({ id: 'a' }, prefixed(named))).toThrow(
+    'Check LOCKMESH_DISCOVER: the option id is set, too',
+  );
+  expect(() => optionsFromEnv({ discover: '/run/pay' }, prefixed(voter))).toThrow(
+    'Check LOCKMESH_VOTERS: the option discover is set, too',
+  );
+});
+
 test('real peers link with certificates and secrets from files', async () => {
   const ports = await freePorts(2);
   const VOTERS = ports.map((port, at) => `${at}=wss://127.0.0.1:${port}`).join();
