@@ -18,7 +18,7 @@ import {
   isFirstState,
   type MeshState,
 } from '../model/configuration.ts';
-import type { PeerId } from '../model/ids.ts';
+import type { Incarnation, PeerId } from '../model/ids.ts';
 import type { State } from '../model/message.ts';
 import type { Sender } from '../voter/sessions.ts';
 import { Agreement, type AgreementSnapshot, type Reports } from './agreement.ts';
@@ -29,6 +29,7 @@ export interface ChangesSnapshot extends AgreementSnapshot {
   readonly call: ProposalSnapshot | null;
   readonly beforeDecision: AgreementState | null;
   readonly published: string;
+  readonly acknowledged: readonly (readonly [PeerId, Incarnation])[];
 }
 
 export interface ChangeParts extends NodeParts {
@@ -45,6 +46,8 @@ export class Changes {
   #beforeDecision: AgreementState | null = null;
   /** The changing fields of the last STATE that was sent. */
   #published = '';
+  /** The peers that have acknowledged the proposal. A closed link takes nothing back. */
+  #acknowledged = new Map<PeerId, Incarnation>();
   /** Whether `review` has anything to look at. */
   #isAwake = false;
 
@@ -127,6 +130,9 @@ export class Changes {
       this.#adopt({ origin, epoch, configuration, ballot, target });
     }
     if (report.epoch === this.state.epoch) this.#beforeDecision = null;
+    if (report.hasAcknowledged && this.agrees(link)) {
+      this.#acknowledged.set(link.peer, link.incarnation);
+    }
     this.#parts.roles.followSession(link);
   }
 
@@ -166,6 +172,7 @@ export class Changes {
     host.emit({ type: 'configuration', epoch, ballot, configuration, target });
     coordinator.rounds.keepDeadlines();
     this.#agreement.adopt(state);
+    this.#acknowledged.clear();
     const freed = host.voters.change(state, (peer) => roles.isCounted(peer));
     const { leaseMs: oldLeaseMs } = host.options;
     host.options = coordinatorOptions(host.options, state);
@@ -216,9 +223,7 @@ export class Changes {
 
   #hasAcknowledged({ peer, incarnation }: Sender): boolean {
     if (peer === this.#parts.host.options.id) return this.#isAcknowledged;
-    const link = this.#parts.links.byPeer.get(peer);
-    if (link?.incarnation !== incarnation) return false;
-    return link.report?.hasAcknowledged === true && this.agrees(link);
+    return this.#acknowledged.get(peer) === incarnation;
   }
 
   /** Two members need no link once both know that they are members (rule 12.14). */
@@ -251,6 +256,7 @@ export class Changes {
       call: this.#proposer.snapshot(listened),
       beforeDecision: this.#beforeDecision,
       published: this.#published,
+      acknowledged: [...this.#acknowledged].sort(([one], [other]) => (one < other ? -1 : 1)),
     };
   }
 
@@ -259,6 +265,7 @@ export class Changes {
     this.#proposer.restore(snapshot.call);
     this.#beforeDecision = snapshot.beforeDecision;
     this.#published = snapshot.published;
+    this.#acknowledged = new Map(snapshot.acknowledged);
     this.#isAwake ||= snapshot.call !== null;
   }
 }
