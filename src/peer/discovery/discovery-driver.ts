@@ -142,10 +142,13 @@ export class DiscoveryDriver implements DiscoveryHooks {
     return this.#roster.onNote(peer, bytes, remote);
   }
 
-  checkPause(): void {
+  hasSlept(): boolean {
     const { runtime } = this.#setup;
-    if (this.#state !== 'idle') return;
-    if (this.#discovery.hasSlept(runtime.monotonic(), runtime.wall())) this.#tell({ type: 'wake' });
+    return this.#state === 'idle' && this.#discovery.hasSlept(runtime.monotonic(), runtime.wall());
+  }
+
+  checkPause(): void {
+    if (this.hasSlept()) this.#tell({ type: 'wake' });
   }
 
   /** The peer begins to close. Its vote moves while its work ends. */

@@ -186,7 +186,7 @@ export class Driver implements WatchedCore {
   }
 
   holds(claim: ClaimId): boolean {
-    return this.#isRunning() && this.#node.holds(claim, this.#time());
+    return this.#mayHold && this.#node.holds(claim, this.#time());
   }
 
   get sizes(): NodeSizes {
@@ -195,7 +195,7 @@ export class Driver implements WatchedCore {
 
   /** How long the claim stays held if no voter renews it; 0 if the claim is not held. */
   validForMs(claim: ClaimId): number {
-    return this.#isRunning() ? this.#node.validForMs(claim, this.#time()) : 0;
+    return this.#mayHold ? this.#node.validForMs(claim, this.#time()) : 0;
   }
 
   voterState(voter: PeerId): VoterState {
@@ -456,6 +456,11 @@ export class Driver implements WatchedCore {
       now: timeMs(Math.floor(this.#runtime.monotonic()) + 1),
       wall: wallMs(Math.floor(this.#runtime.wall())),
     };
+  }
+
+  /** A read of `lock.held` must call no listener, so this does not end the driver. */
+  get #mayHold(): boolean {
+    return !this.#hasEnded && this.#context.discovery?.hasSlept() !== true;
   }
 
   /** After a long pause, discovery ends this driver before it can grant a lock (rule 13.11). */

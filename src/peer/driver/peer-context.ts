@@ -45,6 +45,8 @@ export interface DiscoveryHooks {
   onNote(peer: PeerId, bytes: Uint8Array, remote: string): boolean;
   /** A link or a dial has ended. */
   onNews(): void;
+  /** Whether the next `checkPause` replaces the core. */
+  hasSlept(): boolean;
   /** Comes before each use of the core, and replaces the core after a long pause (rule 13.11). */
   checkPause(): void;
 }
