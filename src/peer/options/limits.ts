@@ -47,6 +47,9 @@ export interface ResolvedLimits {
   readonly traceLimits: TraceLimits;
 }
 
+/** With `discover`, hundreds of instances may dial one voter at once. */
+const open: Partial<LinkLimits> = { strangersMax: 1_024 };
+
 export function limitsOf(raw: RawOptions): ResolvedLimits {
   const given = raw.limits === undefined ? {} : recordOf('limits', raw.limits, limitNames);
   const checked: Record<string, number> = {};
@@ -57,7 +60,7 @@ export function limitsOf(raw: RawOptions): ResolvedLimits {
   }
   return {
     limits: overlay(defaultLimits, checked),
-    linkLimits: overlay(defaultLinkLimits, checked),
+    linkLimits: overlay(defaultLinkLimits, { ...(raw.discover !== undefined && open), ...checked }),
     traceLimits: overlay(defaultTraceLimits, checked),
   };
 }
