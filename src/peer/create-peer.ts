@@ -6,6 +6,7 @@ import type { PeerOptions } from './api/options.ts';
 import type { Peer } from './api/peer.ts';
 import { Log } from './events/log.ts';
 import { MeshPeer } from './mesh-peer.ts';
+import { isClusterWorker, withWorkerAdvice } from './options/cluster-worker.ts';
 import { type ResolvedOptions, resolveOptions } from './options/resolve-options.ts';
 import { newIdentity } from './runtime/identity.ts';
 import { NodeRuntime, type NodeRuntimeOptions } from './runtime/node-runtime.ts';
@@ -56,8 +57,12 @@ async function openNetwork(options: ResolvedOptions): Promise<Network> {
     return openSource(source, { ...access, limits: { portTimeoutMs: 0, strangersMax } });
   }
   const transport = new WebSocketTransport(access);
+  const log = new Log(logger, { peer: id, mesh: mesh.name });
+  if (listen !== null && 'server' in listen && isClusterWorker()) {
+    const fault = 'If other workers share the port of listen.server, dials reach a random worker.';
+    log.write('warn', withWorkerAdvice(fault));
+  }
   // The port comes first. While the old process has it, that process votes and writes its files.
   // So the state file is read, and recovery begins (rule 7.3), only after that process has stopped.
-  const log = new Log(logger, { peer: id, mesh: mesh.name });
   return { transport, port: await transport.takePort((message) => log.write('warn', message)) };
 }

@@ -7,7 +7,9 @@ import type { PeerWarning } from '../api/events.ts';
 import { printable } from '../api/printable.ts';
 import type { Refusal } from '../connections/refusal-reports.ts';
 import { describeNames } from '../options/call-checks.ts';
+import { folderLine } from '../options/cluster-worker.ts';
 import { messageOf } from '../options/option-checks.ts';
+import type { OtherLonePeer } from '../runtime/runtime.ts';
 import type { Emitter } from './emitter.ts';
 import type { Log } from './log.ts';
 import { describeMs, type VoterView } from './missing-quorum.ts';
@@ -205,14 +207,20 @@ export function twoVotersWarning(): PeerWarning {
   return { type: 'two-voters', message };
 }
 
-/** @param isOfThisThread whether the other peer runs in the thread of this one */
-export function lonePeersWarning(isOfThisThread: boolean): PeerWarning {
-  const where = isOfThisThread ? 'Another peer' : 'A peer in another thread';
-  const act = isOfThisThread
-    ? 'Create one peer, and use it for all calls of this process. If a bundler or a test runner ' +
-      'loads your module twice, keep the promise of the peer on globalThis, under Symbol.for().'
-    : 'Set members: true and the same voters in all threads, with the peer of the main thread as ' +
-      'the only voter.';
+export function lonePeersWarning(other: OtherLonePeer): PeerWarning {
+  if (other === 'worker') {
+    const message =
+      'This peer runs in a worker of node:cluster or PM2, and has neither discover nor voters. ' +
+      `So all workers can hold the same lock at once. Use ${folderLine} in each worker. If the ` +
+      "workers must not share locks, set id: 'local' and voters: { local: '' }.";
+    return { type: 'no-voters', message };
+  }
+  const where = other === 'this-thread' ? 'Another peer' : 'A peer in another thread';
+  const act =
+    other === 'this-thread'
+      ? 'Create one peer, and use it for all calls of this process. If a bundler or a test ' +
+        `runner loads your module twice, use ${folderLine}.`
+      : `Use ${folderLine} in each thread.`;
   const message =
     `${where} of this process has no voters either, so both can hold the same lock at once. ` +
     `${act} If the two peers must not share locks, set mesh to another name on one of them.`;

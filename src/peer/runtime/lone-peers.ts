@@ -1,12 +1,13 @@
 /**
  * Finds peers without `voters` in one process. Each is a mesh of its own, so they exclude nothing.
  * The channel reaches all worker threads, and all copies of this module, if a bundler or a test
- * runner loads it more than once.
+ * runner loads it more than once. A worker of node:cluster assumes that other workers run.
  *
  *     newcomer ──asks──▶ peers that came before ──answer──▶ newcomer: warns
  */
 
 import { BroadcastChannel, threadId } from 'node:worker_threads';
+import { isClusterWorker } from '../options/cluster-worker.ts';
 import { isRecord } from '../options/option-checks.ts';
 import type { LonePeers } from './runtime.ts';
 
@@ -29,7 +30,8 @@ export const lonePeers: LonePeers = {
     const at = now();
     const channel = new BroadcastChannel(channelName);
     channel.unref();
-    let isTold = false;
+    let isTold = isClusterWorker();
+    if (isTold) onOther('worker');
     channel.onmessage = ({ data }) => {
       const note = noteIn(data);
       if (note?.mesh !== mesh) return;
@@ -37,7 +39,7 @@ export const lonePeers: LonePeers = {
         if (at < note.at) channel.postMessage({ ...note, type: 'answer', thread: threadId });
       } else if (note.at === at && !isTold) {
         isTold = true;
-        onOther(note.thread === threadId);
+        onOther(note.thread === threadId ? 'this-thread' : 'thread');
       }
     };
     channel.postMessage({ type: 'ask', mesh, at, thread: threadId } satisfies Note);

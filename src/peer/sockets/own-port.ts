@@ -14,6 +14,7 @@ import type { AddressInfo, ListenOptions, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { ConfigError } from '../api/errors.ts';
 import type { TlsOptions } from '../api/options.ts';
+import { withWorkerAdvice } from '../options/cluster-worker.ts';
 import { messageOf } from '../options/option-checks.ts';
 import { nodeTimers } from '../runtime/node-timers.ts';
 import type { Listener, OnRefused } from '../runtime/transport.ts';
@@ -143,10 +144,10 @@ const retryMs = 100;
 const silentMs = 10 * retryMs;
 
 function describeWait(options: OwnPort): string {
-  return (
+  return withWorkerAdvice(
     `Waiting up to ${options.portTimeoutMs / 1_000} s for ${placeOf(options)}, which is in use. ` +
-    'The old process of this instance may still be stopping. If another program has the port, ' +
-    'stop that program or choose another port.'
+      'The old process of this instance may still be stopping. If another program has the port, ' +
+      'stop that program or choose another port.',
   );
 }
 
@@ -183,9 +184,9 @@ function explainListenError(error: NodeJS.ErrnoException, options: OwnPort): str
   switch (error.code) {
     case 'EADDRINUSE':
       if (options.portTimeoutMs === 0) return 'the port is in use';
-      return (
+      return withWorkerAdvice(
         `the port is still in use after ${options.portTimeoutMs / 1_000} s; ` +
-        'stop the other program or choose another port (0 picks a free one)'
+          'stop the other program or choose another port (0 picks a free one)',
       );
     case 'EACCES':
       return 'permission was denied; choose a port above 1023 or grant the right to bind this one';
