@@ -6,8 +6,9 @@ import { parseTime } from '../env/values.ts';
 import type { Observer } from '../observer/index.ts';
 import { packageVersion } from '../observer/own-report.ts';
 import type { MeshFlags } from './access.ts';
-import { withObserver } from './connect.ts';
+import { observing, withObserver, withSetup } from './connect.ts';
 import { doctor } from './doctor.ts';
+import { doctorOfAll } from './doctor-discover.ts';
 import { Failure } from './failure.ts';
 import { listLocks, showLock } from './locks.ts';
 import { type Answer, type OutputFlags, print, printAnswer } from './output.ts';
@@ -72,7 +73,7 @@ function addMeshCommands(program: Command): void {
     .option(...search)
     .action((flags) => ask(flags, (observer) => watch(observer, flags)));
   addMeshCommand(program, 'doctor', 'find faults, and say how to mend them').action((flags) =>
-    ask(flags, doctor),
+    examine(flags),
   );
   addMeshCommand(program, 'steal <name>', 'take a lock from its holder, for the next waiter')
     .option('--yes', 'do not ask first')
@@ -83,6 +84,10 @@ function addMeshCommand(program: Command, usage: string, description: string): C
   return addCommand(program, usage, description)
     .optionsGroup('To reach the mesh:')
     .option('--url <urls>', 'a voter, or several with commas (LOCKMESH_URL)')
+    .option(
+      '--discover <source>',
+      'NAME:PORT or a folder, as the peers have it (LOCKMESH_DISCOVER)',
+    )
     .option('--secret <secret>', 'other users can see this flag: prefer LOCKMESH_SECRET')
     .option('--secret-file <file>', 'a file with the secret (LOCKMESH_SECRET_FILE)')
     .option('--tls-ca-file <file>', 'the authority to trust (LOCKMESH_TLS_CA_FILE)')
@@ -104,8 +109,15 @@ async function ask(
   printAnswer(await withObserver(flags, command), flags);
 }
 
+async function examine(flags: MeshFlags): Promise<void> {
+  const answer = await withSetup(flags, (setup) => {
+    return 'source' in setup ? doctorOfAll(setup) : observing(setup, doctor);
+  });
+  printAnswer(answer, flags);
+}
+
 function addDemo(program: Command): void {
-  addCommand(program, 'demo', 'run three peers on this machine, and show takeovers on a page')
+  addCommand(program, 'demo', 'run instances that come and go, and show them on a page')
     .option('--port <port>', 'the port of the page (7480, or a free port)', wholeNumber(1, 65_535))
     .addOption(
       new Option('--once', 'run at full speed without the page, and end').conflicts('port'),

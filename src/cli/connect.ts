@@ -1,26 +1,45 @@
-/** Gives a command its connection to a voter. */
+/** Gives a command its connection to a peer. */
 
-import { createObserver, type Observer, ObserverError } from '../observer/index.ts';
-import { clientCertificate } from '../observer/remote-observer.ts';
+import { setupOf } from '../observer/create-observer.ts';
+import { type Observer, ObserverError } from '../observer/observer.ts';
+import { type ObserverSetup, RemoteObserver } from '../observer/remote-observer.ts';
+import { clientCertificate } from '../observer/session.ts';
 import { ConfigError } from '../peer/api/errors.ts';
 import { type MeshFlags, readAccess } from './access.ts';
 import { Failure } from './failure.ts';
 
-export async function withObserver<Result>(
+export function withObserver<Result>(
   flags: MeshFlags,
   work: (observer: Observer) => Promise<Result>,
 ): Promise<Result> {
-  const { urls, secret, tls } = readAccess(flags);
-  let observer: Observer | undefined;
+  return withSetup(flags, (setup) => observing(setup, work));
+}
+
+/** @throws {Failure} for the errors of the flags and of an observer */
+export async function withSetup<Result>(
+  flags: MeshFlags,
+  work: (setup: ObserverSetup) => Promise<Result>,
+): Promise<Result> {
+  const { discover, urls, secret, tls } = readAccess(flags);
+  const place = discover === undefined ? { url: urls } : { discover };
   try {
-    observer = await createObserver({ url: urls, secret, tls, timeout: flags.timeout });
-    return await work(observer);
+    return await work(setupOf({ ...place, secret, tls, timeout: flags.timeout }));
   } catch (error) {
     if (error instanceof ObserverError) throw failureOf(error);
     if (!(error instanceof ConfigError || error instanceof TypeError)) throw error;
     throw new Failure('usage', error.message, 'See: npx lockmesh --help');
+  }
+}
+
+export async function observing<Result>(
+  setup: ObserverSetup,
+  work: (observer: Observer) => Promise<Result>,
+): Promise<Result> {
+  const observer = await RemoteObserver.open(setup);
+  try {
+    return await work(observer);
   } finally {
-    await observer?.close();
+    await observer.close();
   }
 }
 

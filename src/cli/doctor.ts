@@ -3,36 +3,111 @@
 import type { MeshView } from '../observer/observer.ts';
 import type { MeshReport } from '../observer/report.ts';
 import { type Fault, findFaults, stallAgeMsMax, votingVoters } from '../report/faults.ts';
-import { type FaultKind, formatPeers, reportingPeers } from '../report/faults-model.ts';
+import { addressesOf, type Listing, reportsOf, withLinked } from '../report/faults-addresses.ts';
+import { isFolder } from '../report/faults-discovery.ts';
+import {
+  askedStatus,
+  type FaultKind,
+  formatPeers,
+  isDiscovered,
+  reportingPeers,
+} from '../report/faults-model.ts';
 import type { Line } from '../report/line.ts';
-import { askedStatus, describeEpoch } from '../report/summary.ts';
+import { describeEpoch } from '../report/summary.ts';
 import { formatCount, formatDuration } from '../report/text.ts';
 import type { Answer, Lines } from './output.ts';
 
-export async function doctor(view: Pick<MeshView, 'report'>): Promise<Answer> {
+/** @param asked the answers of all listed addresses, if they were asked */
+export async function doctor(view: Pick<MeshView, 'report'>, asked?: Listing): Promise<Answer> {
   const report = await view.report({ probe: true });
-  const faults = findFaults(report);
+  const reports = reportingPeers(report).map((peer) => peer.report);
+  const listing = asked && { ...asked, findings: withLinked(asked.findings, reports) };
+  const faults = findFaults(report, listing);
   const unchecked = report.peers.flatMap(({ id, missing }) => {
     return missing === null ? [] : [{ peer: id, reason: missing }];
   });
   const checks = unchecked.length === 0 ? passedChecks(report, faults) : describeUnchecked(report);
-  const next = faults.length === 0 ? [] : ['', 'Mend the first fault, and run this command again.'];
+  const next = faults.length === 0 ? [] : ['', nextStep(report, faults)];
   const exposed = exposedLinks(report);
   const change = askedStatus(report)?.change ? [`? ${describeEpoch(report)}`] : [];
-  const notes = [...change, ...describeExposed(exposed), ...checks];
+  const addresses = listing ? describeListing(listing, report) : [];
+  const notes = [...change, ...describeExposed(exposed), ...addresses, ...checks];
   return {
     exitCode: faults.length === 0 ? 0 : 1,
-    lines: [summarize(report, faults), '', ...faults.flatMap(describeFault), ...notes, ...next],
-    json: { at: report.at, from: report.from, faults, unchecked, exposed },
+    lines: [
+      summarize(report, faults, listing),
+      '',
+      ...faults.flatMap(describeFault),
+      ...notes,
+      ...next,
+    ],
+    json: { at: report.at, from: report.from, faults, unchecked, exposed, ...jsonOf(listing) },
   };
 }
 
-function summarize(report: MeshReport, faults: readonly Fault[]): Line {
-  const answered = reportingPeers(report).length;
-  const none = answered === report.peers.length ? 'Nothing to mend' : 'Found no fault so far';
+/** The answer if no listed address leads to a peer. */
+export function withoutPeer(faults: readonly Fault[], listing: Listing): Answer {
+  const found = faults.length === 0 ? '' : `Found ${formatCount(faults.length, 'fault')}. `;
+  const head: Line = { text: `${found}No peer of ${listing.source} answered.`, tone: 'bad' };
+  const json = { at: Date.now(), from: null, faults, unchecked: [], exposed: [] };
+  return {
+    exitCode: 3,
+    lines: [head, '', ...faults.flatMap(describeFault)].slice(0, -1),
+    json: { ...json, ...jsonOf(listing) },
+  };
+}
+
+function jsonOf(listing: Listing | undefined): object {
+  const addresses = listing?.findings.map((finding) => {
+    const peer = finding.kind === 'answers' ? finding.report.status.id : finding.id;
+    return { address: finding.address, result: finding.kind, peer };
+  });
+  return addresses ? { addresses } : {};
+}
+
+function nextStep(report: MeshReport, faults: readonly Fault[]): string {
+  const isForming = isDiscovered(report) && faults.every(({ code }) => code === 'no-quorum');
+  return `${isForming ? 'Wait' : 'Mend the first fault'}, and run this command again.`;
+}
+
+function describeListing(listing: Listing, report: MeshReport): Lines {
+  const { findings, source } = listing;
+  const outside = reportsOf(listing)
+    .map(({ status }) => status)
+    .filter(({ id, state }) => state !== 'ready' && !report.peers.some((peer) => peer.id === id));
+  const note = (names: readonly string[], text: string): string[] => {
+    return names.length === 0 ? [] : [`? ${text}: ${formatPeers(names)}.`];
+  };
+  const notes = [
+    ...note(
+      outside.map(({ id }) => id),
+      'These peers have no quorum yet',
+    ),
+    ...note(addressesOf(listing, 'linked'), 'This command gets no answer from these linked peers'),
+    ...note(
+      isFolder(source) ? [] : addressesOf(listing, 'refuses'),
+      'Nothing listens here, as while an instance starts or ends',
+    ),
+  ];
+  if (addressesOf(listing, 'answers').length < findings.length) return notes;
+  return [...notes, { text: `✓ A peer answers at each address of ${source}.`, tone: 'good' }];
+}
+
+function summarize(report: MeshReport, faults: readonly Fault[], listing?: Listing): Line {
+  const heard = listing ? reportsOf(listing).map(({ status }) => status.id) : [];
+  const count = (peers: MeshReport['peers']) =>
+    new Set([...heard, ...peers.map(({ id }) => id)]).size;
+  const [answered, all] = [count(reportingPeers(report)), count(report.peers)];
+  const none = answered === all ? 'Nothing to mend' : 'Found no fault so far';
   const found = faults.length === 0 ? none : `Found ${formatCount(faults.length, 'fault')}`;
-  const text = `${found}. ${answered} of ${formatCount(report.peers.length, 'peer')} answered.`;
-  return { text, tone: faults[0]?.code === 'no-quorum' ? 'bad' : 'strong' };
+  const text = `${found}. ${answered} of ${formatCount(all, 'peer')} answered.`;
+  return {
+    text,
+    tone:
+      faults.some(({ code }) => code === 'no-quorum' || code === 'two-meshes') && faults[0]?.urgent
+        ? 'bad'
+        : 'strong',
+  };
 }
 
 function describeFault({ urgent, what, why, mend }: Fault): Lines {
@@ -66,17 +141,19 @@ const gaps = [
   [['unasked'], 'did not fit into the report'],
 ] as const;
 
-function describeUnchecked({ peers }: MeshReport): Lines {
+function describeUnchecked(report: MeshReport): Lines {
+  const { peers } = report;
+  const rest = `Not checked there: links, clock, event loop${isDiscovered(report) ? '' : ', state file'}.`;
   return gaps.flatMap(([reasons, words]) => {
     const ids = peers.filter(({ missing }) => reasons.some((reason) => reason === missing));
     const names = formatPeers(ids.map(({ id }) => id));
-    const rest = 'Not checked there: links, clock, event loop, state file.';
     return ids.length === 0 ? [] : [`? ${names} ${words}. ${rest}`];
   });
 }
 
 /** Each check is about all peers, so all must have answered. */
 function passedChecks(report: MeshReport, faults: readonly Fault[]): Lines {
+  if (report.mesh.voters.length === 0) return [];
   const peers = reportingPeers(report);
   const pass = (text: string, ...kinds: readonly FaultKind[]): Lines => {
     const isFound = faults.some(({ code }) => kinds.includes(code));
@@ -89,16 +166,25 @@ function passedChecks(report: MeshReport, faults: readonly Fault[]): Lines {
   const hasStateFile = peers.some((peer) => peer.report.stateFile !== null);
   const links = peers.flatMap((peer) => peer.report.links).filter(({ state }) => state === 'up');
   const areSealed = links.length > 0 && links.every(({ exposed }) => exposed === false);
+  const voters = isDiscovered(report) ? 'each voter' : 'each url in its voters';
   const lately = `in the last ${formatDuration(stallAgeMsMax)}`;
   return [
     ...(idle.length === 0
       ? pass('All voters vote')
       : [`? No votes from ${formatPeers(idle)} yet.`]),
     ...(unprobed === '' ? [] : [`? ${unprobed} did not test the urls of the voters in time.`]),
-    ...(isProbed ? pass('Each peer reaches each url in its voters', 'unreachable') : []),
-    ...pass('Secrets, mesh options and versions match', 'secret', 'options', 'version'),
+    ...(isProbed ? pass(`Each peer reaches ${voters}`, 'unreachable') : []),
+    ...pass(
+      'Secrets, mesh options and versions match',
+      'secret',
+      'options',
+      'version',
+      'fixed-voters',
+    ),
     ...(areSealed ? pass('Each link is sealed, or uses TLS or loopback') : []),
-    ...pass('No voter sees two processes with one id', 'duplicate-id'),
+    ...(isDiscovered(report)
+      ? pass('No peer knows of a second mesh', 'two-meshes')
+      : pass('No voter sees two processes with one id', 'duplicate-id')),
     ...pass(`The clocks are at most ${formatDuration(clockSpreadMs(report))} apart`, 'clock'),
     ...pass(`No event loop was blocked for half a lease ${lately}`, 'stall'),
     ...(hasStateFile ? pass('The latest write of each state file succeeded', 'state-file') : []),

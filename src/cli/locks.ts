@@ -12,7 +12,7 @@ import {
   lockCells,
   lockRows,
 } from '../report/lock-rows.ts';
-import { describeLoad, describeUnanswered, verdictOf } from '../report/summary.ts';
+import { describeLoad, describeUnanswered, verdictOf, waitLines } from '../report/summary.ts';
 import { commandFor, formatCount, formatDuration } from '../report/text.ts';
 import { Failure } from './failure.ts';
 import type { Answer, Lines, OutputFlags } from './output.ts';
@@ -125,5 +125,5 @@ function lockLines(row: LockRow, report: MeshReport, others: LocksReport): Lines
 
 function outageLines(report: MeshReport): Lines {
   const verdict = verdictOf(report);
-  return verdict.grants === 'all' ? [] : [verdict, ...faultLines(report), ''];
+  return verdict.grants === 'all' ? [] : [verdict, ...waitLines(report), ...faultLines(report), ''];
 }

@@ -1,27 +1,33 @@
 /** `lockmesh status`: does the mesh grant locks? */
 
 import type { MeshReport, MeshView } from '../observer/index.ts';
+import { addressRows, describeDiscovery } from '../report/discovery.ts';
 import { findFaults } from '../report/faults.ts';
+import { askedStatus } from '../report/faults-model.ts';
 import type { Line } from '../report/line.ts';
 import {
-  askedStatus,
   describeLoad,
   describeLongestWait,
   epochLines,
   verdictOf,
   voterRows,
+  waitLines,
 } from '../report/summary.ts';
 import { formatCount, formatDuration } from '../report/text.ts';
-import type { Answer } from './output.ts';
+import type { Answer, Lines } from './output.ts';
 import { table } from './table.ts';
+
+const addressesShown = 10;
 
 export async function status(view: MeshView): Promise<Answer> {
   const [report, locks] = await Promise.all([view.report(), view.locks()]);
   const verdict = verdictOf(report);
-  const lines = [verdict, ...epochLines(report), '', ...voterTable(report)];
-  lines.push('', describeLoad(report));
+  const lines: (Line | string)[] = [verdict, ...waitLines(report), ...epochLines(report), ''];
+  const voters = voterTable(report);
+  if (voters.length > 0) lines.push(...voters, '');
+  lines.push(...discoveryLines(report), describeLoad(report));
   const members = report.peers.length - report.mesh.voters.length;
-  if (members > 0) {
+  if (members > 0 && voters.length > 0) {
     lines.push(`${formatCount(members, 'member takes', 'members take')} locks without a vote.`);
   }
   const wait = describeLongestWait(locks);
@@ -37,7 +43,19 @@ export async function status(view: MeshView): Promise<Answer> {
   return { exitCode: grants === 'all' ? 0 : 1, lines, json };
 }
 
+function discoveryLines(report: MeshReport): Lines {
+  const text = describeDiscovery(report);
+  if (text === null) return [];
+  const rows = addressRows(report).map(({ address, result, detail }) => [address, result, detail]);
+  const shown = rows.slice(0, addressesShown);
+  const more = rows.length > shown.length ? [`and ${rows.length - shown.length} more`] : [];
+  const head = ['ADDRESS', 'RESULT', 'PEER OR REASON'];
+  return [text, ...(rows.length > 0 ? table([head, ...shown], []) : []), ...more, ''];
+}
+
+/** Has no line without a mesh. */
 export function voterTable(report: MeshReport): Line[] {
+  if (report.mesh.voters.length === 0) return [];
   const rows = voterRows(report).map((voter) => [
     voter.id,
     voter.state,
@@ -49,10 +67,11 @@ export function voterTable(report: MeshReport): Line[] {
   return table([['VOTER', 'STATE', 'FOR', 'HOLDS', 'WAITS', 'ADDRESS'], ...rows], [2, 3, 4]);
 }
 
-/** Leaves out what the verdict already says. */
+/** Leaves out what the verdict and `waitLines` already say. */
 export function faultLines(report: MeshReport): Line[] {
   const isSaid = verdictOf(report).grants !== 'all';
-  const faults = findFaults(report).filter(({ code }) => !(isSaid && code === 'no-quorum'));
+  const said = [isSaid && 'no-quorum', askedStatus(report)?.discovery?.waiting?.code];
+  const faults = findFaults(report).filter(({ code }) => !said.includes(code));
   return faults.map(({ urgent, what, mend }) => {
     return { text: `${urgent ? '✕' : '!'} ${what} ${mend}`, tone: urgent ? 'bad' : 'warning' };
   });

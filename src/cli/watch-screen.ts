@@ -11,7 +11,7 @@ import {
 import { printable } from '../peer/api/printable.ts';
 import type { Line } from '../report/line.ts';
 import { isActive, type LockRow, lockRows } from '../report/lock-rows.ts';
-import { describeLoad, epochLines, verdictOf } from '../report/summary.ts';
+import { describeLoad, epochLines, verdictOf, waitLines } from '../report/summary.ts';
 import { formatTime } from '../report/text.ts';
 import { lockTable, namesAsked, showLock, unansweredLines } from './locks.ts';
 import { type Lines, paint } from './output.ts';
@@ -137,7 +137,12 @@ export class WatchScreen {
   #list(height: number): Lines {
     if (this.#latest === undefined) return [];
     const [report, locks] = this.#latest;
-    const top = [verdictOf(report), ...epochLines(report), ...faultLines(report)];
+    const top = [
+      verdictOf(report),
+      ...waitLines(report),
+      ...epochLines(report),
+      ...faultLines(report),
+    ];
     const mesh = screenRows([...top, '', ...voterTable(report)]);
     const notes = ['', describeLoad(report), ...unansweredLines(locks)];
     if (locks.truncated) notes.push('Some locks are not listed. Press / to search all locks.');

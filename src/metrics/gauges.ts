@@ -82,6 +82,13 @@ const readings: Readonly<Record<string, Reading>> = {
     help: 'Changes of the configuration that were decided.',
     read: ({ mesh }) => mesh.state.epoch,
   },
+  founded_timestamp_seconds: {
+    help: 'When the mesh of a peer with discover was founded.',
+    read: ({ peer }) => {
+      const foundedAt = peer.status().discovery?.foundedAt;
+      return foundedAt ? foundedAt / 1_000 : [];
+    },
+  },
   changing: {
     help: '1 while a change of the configuration is under way.',
     read: ({ peer }) => Number(peer.status().change !== null),

@@ -59,6 +59,7 @@ export function registerMetrics(peer: Peer, registry: MetricsRegistry): void {
   if (peers.has(key) && peers.get(key)?.peer.status().state !== 'closed') {
     refuse(`the registry has another peer ${key}. Give each peer its own id`);
   }
+  if (context.options.discovery !== null) removeReplaced(peers, mesh.options.name);
   const meter = new LockMeter(context, instruments);
   const { labels } = meter;
   runtime.meter = meter;
@@ -66,6 +67,15 @@ export function registerMetrics(peer: Peer, registry: MetricsRegistry): void {
   peer.on('lost', (_lock, { reason }) => instruments.losses.inc({ ...labels, reason }));
   const stop = sampleEventLoop(runtime, (ms) => instruments.eventLoop.observe(labels, ms / 1_000));
   peer.once('close', stop);
+}
+
+/** With `discover`, the successor of a closed peer has another id, and so other series. */
+function removeReplaced(peers: Registered['peers'], meshName: string): void {
+  for (const [key, { life, mesh, meter }] of peers) {
+    if (life.state !== 'closed' || mesh.options.name !== meshName) continue;
+    meter.removeSeries();
+    peers.delete(key);
+  }
 }
 
 function isRegistry(registry: MetricsRegistry | undefined): registry is Registry {

@@ -2,6 +2,7 @@
  * Counts and times the calls, locks and refusals of one peer.
  */
 
+import type { Counter } from 'prom-client';
 import { type ErrorCode, LockmeshError, type LostReason } from '../peer/api/errors.ts';
 import type { PeerContext } from '../peer/driver/peer-context.ts';
 import { refusalCodes } from '../peer/handshake/handshake-messages.ts';
@@ -50,7 +51,7 @@ export class LockMeter implements Meter {
     { mesh, options, runtime }: Pick<PeerContext, 'mesh' | 'options' | 'runtime'>,
     instruments: Instruments,
   ) {
-    const { acquire, eventLoop, failures, grants, handOver, hold, losses, refusals } = instruments;
+    const { acquire, eventLoop, handOver, hold } = instruments;
     const labels = { mesh: mesh.options.name, peer: options.id };
     this.labels = labels;
     this.#instruments = instruments;
@@ -58,15 +59,27 @@ export class LockMeter implements Meter {
     this.#handOvers = new HandOvers((ms) => handOver.observe(labels, ms / 1_000));
     this.#mesh = mesh;
     // Prometheus sees the first increase only if the series was 0 before.
-    grants.inc(labels, 0);
-    for (const reason of Object.keys(lostReasons)) losses.inc({ ...labels, reason }, 0);
-    for (const reason of [...Object.values(failureReasons), 'aborted', 'busy']) {
-      failures.inc({ ...labels, reason }, 0);
-    }
-    for (const reason of [...refusalCodes, 'tls']) {
-      if (reason !== 'crossing') refusals.inc({ ...labels, reason }, 0);
-    }
+    for (const [counter, series] of this.#counterSeries()) counter.inc(series, 0);
     for (const histogram of [acquire, eventLoop, handOver, hold]) histogram.zero(labels);
+  }
+
+  removeSeries(): void {
+    const { acquire, eventLoop, handOver, hold } = this.#instruments;
+    for (const [counter, series] of this.#counterSeries()) counter.remove(series);
+    for (const histogram of [acquire, eventLoop, handOver, hold]) histogram.remove(this.labels);
+  }
+
+  #counterSeries(): readonly (readonly [Counter, Record<string, string>])[] {
+    const { failures, grants, losses, refusals } = this.#instruments;
+    const of = (counter: Counter, reasons: readonly string[]) => {
+      return reasons.map((reason) => [counter, { ...this.labels, reason }] as const);
+    };
+    return [
+      [grants, this.labels],
+      ...of(losses, Object.keys(lostReasons)),
+      ...of(failures, [...Object.values(failureReasons), 'aborted', 'busy']),
+      ...of(refusals, [...refusalCodes.filter((code) => code !== 'crossing'), 'tls']),
+    ];
   }
 
   /** Only a voter of all names sees each holder before its own claims. */

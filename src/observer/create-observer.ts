@@ -3,26 +3,37 @@
  */
 
 import { ConfigError } from '../peer/api/errors.ts';
-import { numberOf, recordOf, refuse } from '../peer/options/option-checks.ts';
+import type { DialOptions } from '../peer/connections/dial.ts';
+import { numberOf, type RawOptions, recordOf, refuse } from '../peer/options/option-checks.ts';
 import { secretsOf, tlsOf } from '../peer/options/resolve-access.ts';
+import { describeSource, sourceOf } from '../peer/options/resolve-discovery.ts';
 import { describeUrl, voterUrlOf } from '../peer/options/voter-url.ts';
 import { NodeRuntime } from '../peer/runtime/node-runtime.ts';
+import type { Transport } from '../peer/runtime/transport.ts';
 import { checkTls } from '../peer/sockets/secure-options.ts';
 import { WebSocketTransport } from '../peer/sockets/websocket-transport.ts';
-import type { Observer, ObserverOptions } from './observer.ts';
+import { openSource } from '../peer/sources/open-source.ts';
+import type { DiscoverObserverOptions, Observer, ObserverOptions } from './observer.ts';
 import { defaultTimeoutMs } from './questions.ts';
 import { type ObserverSetup, RemoteObserver } from './remote-observer.ts';
 
 /**
- * Connects to a voter of any mesh. The observer needs no id and no mesh options, and takes no part
- * in the mesh. Close it to let the process end.
+ * Connects to a mesh, by the `url` of a voter or by `discover`. The observer needs no id and no
+ * mesh options, and takes no part in the mesh. Close it to let the process end.
  *
  * @throws `ConfigError` for an invalid option
- * @throws {@link ObserverError} if no url leads to a peer that accepts the observer
+ * @throws {@link ObserverError} if no address leads to a peer that accepts the observer
  */
-export async function createObserver(options: ObserverOptions): Promise<Observer> {
+export async function createObserver(
+  options: ObserverOptions | DiscoverObserverOptions,
+): Promise<Observer> {
+  return await RemoteObserver.open(setupOf(options));
+}
+
+/** @throws `ConfigError` for an invalid option */
+export function setupOf(options: unknown): ObserverSetup {
   try {
-    return await RemoteObserver.open(setupOf(options));
+    return resolve(recordOf('options', options, ['discover', 'secret', 'timeout', 'tls', 'url']));
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     // The checks are those of a peer.
@@ -31,21 +42,33 @@ export async function createObserver(options: ObserverOptions): Promise<Observer
   }
 }
 
-function setupOf(options: unknown): ObserverSetup {
-  const raw = recordOf('options', options, ['secret', 'timeout', 'tls', 'url']);
+function resolve(raw: RawOptions): ObserverSetup {
   const tls = tlsOf(raw.tls);
   if (tls !== null) checkTls(tls);
-  const given: readonly unknown[] = Array.isArray(raw.url) ? raw.url : [raw.url];
-  if (given.length === 0) refuse('url', 'at least one url', 'none');
-  const urls = given.map((url) => urlOf(url, tls !== null));
   const timeoutMs = numberOf('timeout', raw.timeout ?? defaultTimeoutMs, {
     min: 1,
     max: 3_600_000,
   });
-  const limits = { handshakeTimeoutMs: timeoutMs };
-  const transport = new WebSocketTransport({ limits, ...(tls !== null && { tls }) });
-  const runtime = new NodeRuntime({ stateFile: null, transport, watcher: null, isAlone: false });
-  return { urls, runtime, secrets: secretsOf(raw.secret), timeoutMs };
+  const access = { limits: { handshakeTimeoutMs: timeoutMs }, ...(tls !== null && { tls }) };
+  const dialling = (transport: Transport): DialOptions => {
+    const runtime = new NodeRuntime({ stateFile: null, transport, watcher: null, isAlone: false });
+    return { runtime, secrets: secretsOf(raw.secret), timeoutMs };
+  };
+  if (raw.discover === undefined) {
+    const given: readonly unknown[] = Array.isArray(raw.url) ? raw.url : [raw.url];
+    if (given.length === 0) refuse('url', 'at least one url', 'none');
+    const urls = given.map((url) => urlOf(url, tls !== null));
+    return { urls, ...dialling(new WebSocketTransport(access)) };
+  }
+  if (raw.url !== undefined) refuse('url', 'left out if discover is set', 'both');
+  const source = sourceOf(raw.discover);
+  if (source.kind === 'folder' && tls !== null) {
+    refuse('tls', 'left out if discover is a folder', 'certificates');
+  }
+  const { discovery, transport } = openSource(source, access);
+  const scheme = tls === null ? 'ws' : 'wss';
+  const list = () => discovery.list();
+  return { source: { name: describeSource(source), scheme, list }, ...dialling(transport) };
 }
 
 function urlOf(value: unknown, hasTls: boolean): string {

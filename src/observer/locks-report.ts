@@ -62,7 +62,8 @@ export async function reportLocks(asker: Asker, selection: Selection): Promise<L
     locks: withBoundedHolding(locks),
     total: locks.length + unlisted,
     truncated: unlisted > 0,
-    unanswered: [...new Set([...notVoting, ...silent])].sort(),
+    // A peer without a mesh cannot say that a lock is free.
+    unanswered: all.length === 0 ? [options.id] : [...new Set([...notVoting, ...silent])].sort(),
   };
 }
 

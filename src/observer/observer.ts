@@ -2,7 +2,7 @@
  * The calls, options and errors of an observer.
  */
 
-import type { TlsOptions } from '../peer/api/options.ts';
+import type { ListAddresses, TlsOptions } from '../peer/api/options.ts';
 import type {
   ClockReport,
   FaultCode,
@@ -28,6 +28,15 @@ export interface ObserverOptions {
    * @default 5000
    */
   readonly timeout?: number | undefined;
+}
+
+/** Options of `createObserver` for peers with `discover`. */
+export interface DiscoverObserverOptions extends Omit<ObserverOptions, 'url'> {
+  /**
+   * A DNS name with a port, a folder or a function, as the peers have it. The observer asks a
+   * listed peer that has a quorum. If that peer ends or loses its quorum, it finds another.
+   */
+  readonly discover: string | ListAddresses;
 }
 
 /** Options of `report`. */
@@ -66,7 +75,7 @@ export interface PeerView extends MeshView {
 }
 
 /**
- * What `await createObserver(options)` returns: a connection to one voter. If that breaks,
+ * What `await createObserver(options)` returns: a connection to one peer. If that breaks,
  * the next call connects again. Calls reject with an {@link ObserverError}.
  */
 export interface Observer extends MeshView, AsyncDisposable {

@@ -10,6 +10,11 @@ import type { MeshQuestion } from './questions.ts';
 /** This much may be booked before a question waits. */
 const burstMs = 500;
 
+/** Stands for the question of an observer for the report of this peer alone. */
+export const ownQuestion = { type: 'own', waitMs: 500 } as const;
+
+type Paced = MeshQuestion | typeof ownQuestion;
+
 export class Pacer {
   readonly #parts: PeerParts;
   #bookedUntilMs = 0;
@@ -19,7 +24,7 @@ export class Pacer {
   }
 
   /** Waits for the turn of the question. Resolves to `false` at once if that takes too long. */
-  async admit(question: MeshQuestion): Promise<boolean> {
+  async admit(question: Paced): Promise<boolean> {
     const { runtime } = this.#parts;
     const nowMs = runtime.monotonic();
     const delayMs = this.#bookedUntilMs - burstMs - nowMs;
@@ -29,8 +34,9 @@ export class Pacer {
     return true;
   }
 
-  #costOf(question: MeshQuestion): number {
+  #costOf(question: Paced): number {
     const { driver } = this.#parts.core;
+    if (question.type === 'own') return 3 + driver.linkStatus().length / 10;
     if (question.type === 'mesh') {
       const peers = Math.min(askedMembersMax, driver.linkStatus().length + 1);
       return peers * 3 + (question.probe ? 100 : 0);

@@ -26,6 +26,7 @@ export interface MeshReport {
 /** The mesh options in force. */
 export interface MeshSettings {
   readonly name: string;
+  /** Empty while a peer with `discover` has no mesh. */
   readonly voters: readonly string[];
   readonly quorum: number;
   readonly replicas: number;
@@ -72,7 +73,7 @@ export interface PeerReport {
   readonly startedAt: number;
   /** Where the peer listens; `null` if it does not. */
   readonly url: string | null;
-  /** A peer that is too old to know of changes has `epoch: 0`. */
+  /** An older peer has `discovery: null`. If it knows no changes, it also has `epoch: 0`. */
   readonly status: PeerStatus;
   readonly versions: PeerVersions;
   /**
@@ -197,7 +198,10 @@ export interface LocksReport {
   readonly total: number;
   /** Whether more names match than are listed. */
   readonly truncated: boolean;
-  /** The voters that did not answer, or still recover. Locks that only they know are missing. */
+  /**
+   * The voters that did not answer, or still recover. Locks that only they know are missing. A peer
+   * without a mesh lists itself.
+   */
   readonly unanswered: readonly string[];
 }
 

@@ -15,7 +15,7 @@ import { reportLocks } from './locks-report.ts';
 import { reportMesh } from './mesh-report.ts';
 import { listClaims } from './own-claims.ts';
 import { ownReport } from './own-report.ts';
-import { Pacer } from './pacer.ts';
+import { ownQuestion, Pacer } from './pacer.ts';
 import { probeVoters } from './probes.ts';
 import type { MeshQuestion, Question } from './questions.ts';
 import { isLocksReport, isMeshReport } from './report-shapes.ts';
@@ -26,7 +26,7 @@ const linkLimits = { partBytes: 32 * 1024, receivedBytesMax: messageBytesMax, qu
 const observerLimits = { partBytes: 512 * 1024, receivedBytesMax: 16 * 1024, questionsMax: 8 };
 
 /** The other questions are for peers. An observer could avoid the pacer with them. */
-const ofObservers: readonly Question['type'][] = ['mesh', 'locks', 'steal', 'steal-time'];
+const ofObservers: readonly Question['type'][] = ['mesh', 'locks', 'own', 'steal', 'steal-time'];
 
 /** A silent observer loses its place after this time, plus the time of a steal. */
 const idleMs = 60_000;
@@ -62,6 +62,7 @@ export class Service implements ObserverService {
       },
       answer: async (question) => {
         if (!ofObservers.includes(question.type)) return undefined;
+        if (question.type === 'own' && !(await this.#pacer.admit(ownQuestion))) return undefined;
         return await this.answer(question, connection.remote);
       },
       onMalformed: () => connection.destroy('The observer sent a malformed message'),

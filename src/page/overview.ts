@@ -2,14 +2,18 @@
 
 import type { EventReport, LocksReport, MeshReport, PeerEntry } from '../observer/report.ts';
 import { printable, printableName } from '../peer/api/printable.ts';
+import { addressRows, describeDiscovery } from '../report/discovery.ts';
 import { findFaults } from '../report/faults.ts';
 import { lockRows } from '../report/lock-rows.ts';
-import { epochLines, type VoterRow, verdictOf, voterRows } from '../report/summary.ts';
+import { epochLines, type VoterRow, verdictOf, voterRows, waitLines } from '../report/summary.ts';
 import type { History } from './history.ts';
 import { describeQueue, describeRow, hasQueue } from './locks.ts';
-import type { Incident, MapPeer, Overview, Voter } from './snapshot.ts';
+import type { Discovery, Incident, MapPeer, Overview, Voter } from './snapshot.ts';
 
 const incidentsMax = 6;
+const addressesMax = 10;
+
+const ofOutage = ['no-quorum', 'not-listed', 'refusing-addresses', 'silent-address'];
 
 const lostBecause: Readonly<Record<string, string>> = {
   lease: 'its lease expired',
@@ -34,6 +38,8 @@ export function describeMesh(report: MeshReport, locks: LocksReport, history: Hi
     headline,
     votes: votes.join(' '),
     epoch: epochLines(report)[0] ?? null,
+    wait: waitLines(report)[0] ?? null,
+    discovery: discoveryOf(report),
     worst: worst
       ? { ...describeRow(worst, report, locks), waiting: describeQueue(worst, locks) }
       : null,
@@ -47,6 +53,13 @@ export function describeMesh(report: MeshReport, locks: LocksReport, history: Hi
     handOvers: history.handOvers,
     incidents: findIncidents(report),
   };
+}
+
+function discoveryOf(report: MeshReport): Discovery | null {
+  const text = describeDiscovery(report);
+  const rows = addressRows(report);
+  const addresses = rows.slice(0, addressesMax);
+  return text === null ? null : { text, addresses, unlisted: rows.length - addresses.length };
 }
 
 function describePeer({ id, missing, report, roundTripMs }: PeerEntry): MapPeer {
@@ -92,8 +105,8 @@ function describeEvents(peer: string, events: readonly EventReport[]): Incident[
   const lastReady = events.findLastIndex(({ type }) => type === 'ready');
   return events.flatMap((event, index): Incident | [] => {
     const { at, type } = event;
-    // This warning speaks of the present, so it would contradict the headline.
-    if (type === 'warning' && event.warning === 'no-quorum' && index < lastReady) return [];
+    // These warnings speak of the present, so they would contradict the headline.
+    if (type === 'warning' && ofOutage.includes(event.warning) && index < lastReady) return [];
     if (type === 'warning') return { at, health: 'warning', text: `${peer}: ${event.message}` };
     if (type === 'lost') {
       const reason = lostBecause[event.reason] ?? event.reason;

@@ -3,6 +3,7 @@
  * All texts are printable, except a `key`: the exact name of a lock, for the next question.
  */
 
+import type { AddressRow } from '../report/discovery.ts';
 import type { Fault } from '../report/faults.ts';
 
 export const refreshMs = 1_000;
@@ -32,6 +33,10 @@ export interface Overview {
   readonly votes: string;
   /** A sentence on the epoch and its change; `null` for the first configuration. */
   readonly epoch: string | null;
+  /** What the asked peer waits for; `null` unless it has `discover`, and waits. */
+  readonly wait: string | null;
+  /** `null` for fixed voters. */
+  readonly discovery: Discovery | null;
   /** The lock with the longest wait; `null` if no call waits. */
   readonly worst: Row | null;
   /** Whether the counts leave out a peer that did not report. */
@@ -46,6 +51,14 @@ export interface Overview {
   /** The newest first, like `incidents`. */
   readonly handOvers: readonly HandOver[];
   readonly incidents: readonly Incident[];
+}
+
+export interface Discovery {
+  /** Sentences on the source and the founding. */
+  readonly text: string;
+  readonly addresses: readonly AddressRow[];
+  /** How many addresses are not listed. */
+  readonly unlisted: number;
 }
 
 export interface MapPeer {

@@ -3,8 +3,10 @@
  */
 
 import type { EventReport, LockReport, LocksReport, MeshReport } from '../observer/report.ts';
+import { askedStatus } from './faults-model.ts';
 import { isInUse, nameHolders } from './lock-rows.ts';
 import { describeEpoch, epochLines, verdictOf, voterRows } from './summary.ts';
+import { formatTime } from './text.ts';
 
 /** `name` and `text` are not escaped. */
 export interface Change {
@@ -77,12 +79,27 @@ function meshChanges(before: MeshReport | undefined, after: MeshReport): Change[
   const texts = before
     ? meshTexts(after).filter((text) => !meshTexts(before).includes(text))
     : [verdictOf(after).text, ...epochLines(after)];
+  texts.push(...discoveryTexts(before, after));
   const { name } = after.mesh;
   return [...changes, ...texts.map((text): Change => ({ at, type: 'mesh', name, text }))];
 }
 
 function meshTexts(report: MeshReport): string[] {
-  return [verdictOf(report).text, describeEpoch(report)];
+  return [
+    verdictOf(report).text,
+    ...(report.mesh.voters.length > 0 ? [describeEpoch(report)] : []),
+  ];
+}
+
+/** The message of a wait counts down, so only a new code is a change. */
+function discoveryTexts(before: MeshReport | undefined, after: MeshReport): string[] {
+  const old = before && askedStatus(before)?.discovery;
+  const { foundedAt = null, waiting = null } = askedStatus(after)?.discovery ?? {};
+  const isFounded = old && foundedAt !== null && foundedAt !== old.foundedAt;
+  return [
+    ...(isFounded ? [`The mesh was founded at ${formatTime(foundedAt)}.`] : []),
+    ...(waiting && waiting.code !== old?.waiting?.code ? [waiting.message] : []),
+  ];
 }
 
 export function lockChanges(before: LocksReport, after: LocksReport): Change[] {

@@ -1,7 +1,7 @@
 /** Describes why peers cannot link. */
 
 import type { MeshReport } from '../observer/report.ts';
-import { type Fault, formatPeers, isVoter, reportingPeers } from './faults-model.ts';
+import { type Fault, formatPeers, isDiscovered, isVoter, reportingPeers } from './faults-model.ts';
 import {
   groupSymptoms,
   kindOf,
@@ -38,6 +38,19 @@ const describers: Record<LinkFaultKind, (found: Case) => Description> = {
   'wrong-address': describeWrongAddress,
 };
 
+/** Peers with `discover` have no ids and urls to correct, and replace a lost voter. */
+const mendsWithDiscover: Partial<Record<LinkFaultKind, (found: Case) => string>> = {
+  options: ({ targets }) => `Give ${targets} the options mesh and discover of the other peers.`,
+  refused: ({ targets }) => `Check the log of ${targets}, and limits.membersMax on all peers.`,
+  unreachable: replaced,
+  'wrong-address': replaced,
+};
+
+function replaced({ report, targets }: Case): string {
+  const within = `within about ${formatDuration(report.mesh.lease)}`;
+  return `A mesh with a quorum replaces ${targets} ${within}. If it runs, check the network.`;
+}
+
 export function findLinkFaults(report: MeshReport): Fault[] {
   return groupSymptoms(report).map((symptoms) => {
     const [first] = symptoms;
@@ -47,7 +60,9 @@ export function findLinkFaults(report: MeshReport): Fault[] {
     const code = kindOf(first);
     const shared = targets === first.target ? first.target : first.witness;
     const { peer = shared, what, why = describeHarm(found), mend } = describers[code](found);
-    return { code, peer, urgent: symptoms.some(({ isLinked }) => !isLinked), what, why, mend };
+    const urgent = symptoms.some(({ isLinked }) => !isLinked);
+    const other = isDiscovered(report) ? mendsWithDiscover[code]?.(found) : undefined;
+    return { code, peer, urgent, what, why, mend: other ?? mend };
   });
 }
 

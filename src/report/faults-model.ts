@@ -1,15 +1,23 @@
 /** What a fault is. docs/doctor.md has a row for each code. */
 
 import type { MeshReport, PeerEntry, PeerReport } from '../observer/report.ts';
+import type { PeerStatus } from '../peer/api/status.ts';
 import { formatList } from './text.ts';
 
 /** The worst first. */
 export const faultKinds = [
+  'two-meshes',
   'no-quorum',
   'duplicate-id',
   'options',
   'secret',
   'version',
+  'fixed-voters',
+  'no-list',
+  'not-listed',
+  'silent-address',
+  'refusing-addresses',
+  'port-in-use',
   'state-file',
   'certificate',
   'dead-name',
@@ -19,6 +27,7 @@ export const faultKinds = [
   'stall',
   'clock',
   'one-way',
+  'one-zone',
   'two-voters',
 ] as const;
 
@@ -42,10 +51,19 @@ export function reportingPeers({ peers }: MeshReport): readonly ReportingPeer[] 
   return peers.filter((peer): peer is ReportingPeer => peer.report !== null);
 }
 
+export function askedStatus({ peers, from }: MeshReport): PeerStatus | undefined {
+  return peers.find(({ id }) => id === from)?.report?.status;
+}
+
+/** Whether the peers choose their voters. Then advice on ids, urls and state files is wrong. */
+export function isDiscovered(report: MeshReport): boolean {
+  return Boolean(askedStatus(report)?.discovery);
+}
+
 /** Whether a peer is a voter in force, or a voter of the change that is under way. */
-export function isVoter(peer: string, { from, mesh, peers }: MeshReport): boolean {
-  const change = peers.find(({ id }) => id === from)?.report?.status.change;
-  return mesh.voters.includes(peer) || change?.voters.includes(peer) === true;
+export function isVoter(peer: string, report: MeshReport): boolean {
+  const change = askedStatus(report)?.change;
+  return report.mesh.voters.includes(peer) || change?.voters.includes(peer) === true;
 }
 
 /** Whether a linked peer did not answer. The link may have ended while the asked peer waited. */

@@ -3,10 +3,20 @@
 import type { MeshReport } from '../observer/report.ts';
 import { printable } from '../peer/api/printable.ts';
 import { readWriteError } from '../peer/runtime/foreign-text.ts';
+import {
+  addressesOf,
+  findAddressFaults,
+  type Listing,
+  reportsOf,
+  strangerKinds,
+} from './faults-addresses.ts';
+import { findDiscoveryFaults, seekersOf } from './faults-discovery.ts';
 import { findLinkFaults, formatLead } from './faults-links.ts';
 import {
+  askedStatus,
   type Fault,
   faultKinds,
+  isDiscovered,
   isSilent,
   type ReportingPeer,
   reportingPeers,
@@ -18,14 +28,23 @@ export type { Fault } from './faults-model.ts';
 /** A pause of an event loop counts as mended after this time. */
 export const stallAgeMsMax: number = 15 * 60_000;
 
+const noListing: Listing = { source: '', findings: [] };
+
 /** A time service keeps clocks much closer than this. */
 const clockOffsetMsMax = 1_000;
 
-/** Returns the worst fault first. A port that is closed one way shows only with `probe`. */
-export function findFaults(report: MeshReport): readonly Fault[] {
+/**
+ * Returns the worst fault first. A port that is closed one way shows only with `probe`.
+ *
+ * @param listing the answers of all listed addresses, if they were asked
+ */
+export function findFaults(report: MeshReport, listing: Listing = noListing): readonly Fault[] {
   const peers = reportingPeers(report);
+  const seekers = seekersOf([...reportsOf(listing), ...peers.map((peer) => peer.report)]);
   const all = [
     ...findNoQuorum(report),
+    ...findAddressFaults(listing),
+    ...findDiscoveryFaults(seekers, addressesOf(listing, ...strangerKinds)),
     ...findLinkFaults(report),
     ...report.peers.flatMap(({ id }) => findSilence(id, report)),
     ...peers.flatMap(findStateFileFault),
@@ -71,7 +90,13 @@ function findNoQuorum(report: MeshReport): Fault[] {
   });
   const locks = voting < quorum ? 'any lock' : 'some locks';
   const votes = `${voting} of ${voters.length} voters vote, ${needed} must`;
-  const what = `${report.from} cannot get ${locks}: ${votes}.`;
+  const what = `${report.from} cannot get ${locks}: ${voters.length > 0 ? votes : 'it has no mesh yet'}.`;
+  const discovery = askedStatus(report)?.discovery;
+  if (discovery) {
+    const why = discovery.waiting?.message ?? 'Calls wait, and holders can lose their locks.';
+    const mend = 'Mend any other fault. Then the peers find or form a mesh by themselves.';
+    return [{ code: 'no-quorum', peer: null, urgent: true, what, why, mend }];
+  }
   const why = 'Calls wait or fail, and holders can lose their locks.';
   const mend =
     sound.length >= needed
@@ -127,6 +152,7 @@ function findWrongClocks(report: MeshReport): Fault[] {
   const median = clocks[Math.floor((clocks.length - 1) / 2)];
   if (median === undefined) return [];
   const allowedMs = Math.min(clockOffsetMsMax, report.mesh.lease / 2) + median.errorMs;
+  const more = isDiscovered(report) ? '' : ', and give each voter a stateFile';
   return clocks
     .filter(({ offsetMs, errorMs }) => Math.abs(offsetMs - median.offsetMs) > allowedMs + errorMs)
     .map(({ id, offsetMs }) => ({
@@ -135,12 +161,12 @@ function findWrongClocks(report: MeshReport): Fault[] {
       urgent: false,
       what: `The clock of ${id} is ${formatLead(offsetMs - median.offsetMs)} ${median.id}.`,
       why: 'If clocks are far apart, a job can run twice, and tokens can decrease after a restart.',
-      mend: 'Set both clocks by a time service (NTP), and give each voter a stateFile.',
+      mend: `Set both clocks by a time service (NTP)${more}.`,
     }));
 }
 
-function findTwoVoters({ mesh }: MeshReport): Fault[] {
-  if (mesh.voters.length !== 2) return [];
+function findTwoVoters(report: MeshReport): Fault[] {
+  if (report.mesh.voters.length !== 2 || isDiscovered(report)) return [];
   const what = 'This mesh has two voters.';
   const why = 'If either voter stops, locks cannot be granted.';
   const mend = 'Stop all peers, and add a third voter to voters. A small machine is enough.';

@@ -3,7 +3,7 @@
 import type { LocksReport, MeshReport, PeerEntry } from '../observer/report.ts';
 import { describeConfiguration } from '../peer/api/configuration-text.ts';
 import { printable, printableName } from '../peer/api/printable.ts';
-import type { PeerStatus } from '../peer/api/status.ts';
+import { askedStatus, isDiscovered } from './faults-model.ts';
 import type { Line } from './line.ts';
 import { isBlocking, lockRows } from './lock-rows.ts';
 import { commandFor, formatCount, formatDuration, formatList } from './text.ts';
@@ -23,10 +23,6 @@ export interface Verdict extends Line {
 }
 
 const refusals = ['secret', 'version', 'mesh', 'duplicate', 'stale-incarnation', 'clock-ahead'];
-
-export function askedStatus({ peers, from }: MeshReport): PeerStatus | undefined {
-  return peers.find(({ id }) => id === from)?.report?.status;
-}
 
 /** The voters, as the asked peer sees them. */
 export function voterRows({ peers, from }: MeshReport): VoterRow[] {
@@ -48,6 +44,11 @@ export function voterRows({ peers, from }: MeshReport): VoterRow[] {
 
 export function verdictOf(report: MeshReport): Verdict {
   const { voters, quorum, replicas } = report.mesh;
+  const seen = `as seen from ${printable(report.from)}`;
+  if (voters.length === 0) {
+    const text = `No lock can be granted, ${seen}. It has no mesh yet.`;
+    return { grants: 'none', spare: 0, tone: 'bad', text };
+  }
   const voting = voterRows(report).filter(({ state }) => state === 'votes').length;
   // In the worst case, all missing voters decide on the same name.
   const spare = replicas - quorum - (voters.length - voting);
@@ -60,16 +61,19 @@ export function verdictOf(report: MeshReport): Verdict {
   if (spare < 0) {
     const grants = voting < quorum ? 'none' : 'some';
     const which = grants === 'none' ? 'No lock' : 'Only some locks';
-    const text = `${which} can be granted, as seen from ${printable(report.from)}. ${votes}`;
+    const text = `${which} can be granted, ${seen}. ${votes}`;
     return { grants, spare: 0, tone: 'bad', text: text + describeRecovery(report) };
   }
   if (askedStatus(report)?.change?.blocking) {
-    const text = `Locks wait for the new voters, as seen from ${printable(report.from)}. ${votes}`;
+    const text = `Locks wait for the new voters, ${seen}. ${votes}`;
     return { grants: 'none', spare: 0, tone: 'bad', text };
   }
   const granted = { grants: 'all', spare, tone: 'strong' } as const;
   if (voters.length === 1) {
-    return { ...granted, text: 'Locks are granted by one voter alone. In production, run three.' };
+    const advice = isDiscovered(report)
+      ? 'Three or more instances get three voters.'
+      : 'In production, run three.';
+    return { ...granted, text: `Locks are granted by one voter alone. ${advice}` };
   }
   if (spare > 0) return { ...granted, text: `Locks are granted. ${votes} ${spare} may fail.` };
   return {
@@ -93,10 +97,16 @@ export function describeEpoch(report: MeshReport): string {
   return printable(describeConfiguration({ epoch, voters: report.mesh.voters, change }));
 }
 
-/** Has no line for a mesh with its first configuration. */
+/** Has no line for fixed voters with their first configuration, and none without a mesh. */
 export function epochLines(report: MeshReport): string[] {
   const { epoch, change } = askedStatus(report) ?? {};
   return epoch || change ? [describeEpoch(report)] : [];
+}
+
+/** What the asked peer waits for, if it has `discover`. The text may count down. */
+export function waitLines(report: MeshReport): string[] {
+  const waiting = askedStatus(report)?.discovery?.waiting;
+  return waiting ? [printable(waiting.message)] : [];
 }
 
 /** Counts the locks and waiters of the peers that reported. */

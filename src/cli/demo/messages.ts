@@ -5,17 +5,15 @@
 
 /** How a worker is started: the variable `DEMO_SETUP`, as JSON. */
 export interface WorkerSetup {
-  readonly id: string;
-  readonly voters: Readonly<Record<string, string>>;
-  readonly port: number;
+  /** For the screen and the register. The peer has an id of its own. */
+  readonly name: string;
+  /** The option `discover`. */
+  readonly folder: string;
   readonly registerPort: number;
   readonly lease: number;
-  readonly secret: string;
   readonly verbose: boolean;
   /** Whether a person watches the page. Then turns are slow, and there are more locks. */
   readonly isWatched: boolean;
-  /** `null` if this worker serves no page. */
-  readonly pagePort: number | null;
 }
 
 /** Main → worker: stay inside at the next grant, until you are killed, paused or stopped. */
@@ -26,7 +24,10 @@ export interface WorkerOrder {
 /** Worker → main. */
 export type WorkerNews =
   /** A quorum votes. */
-  | { readonly type: 'ready' }
+  | { readonly type: 'ready'; readonly id: string }
+  /** The ids of the voters in force. */
+  | { readonly type: 'voters'; readonly epoch: number; readonly ids: readonly string[] }
+  | { readonly type: 'lost' }
   | { readonly type: 'staying'; readonly token: number }
   | ({ readonly type: 'woke' } & Waking);
 

@@ -5,7 +5,16 @@
 
 import { hasColour, isScreen, printJson } from '../output.ts';
 
-const colours: Readonly<Record<string, number>> = { a: 36, b: 33, c: 35, register: 34 };
+const colours: Readonly<Record<string, number>> = {
+  a: 36,
+  b: 33,
+  c: 35,
+  d: 36,
+  e: 33,
+  f: 35,
+  g: 36,
+  register: 34,
+};
 const startedAt = performance.now();
 let liveShownAt = 0;
 let isLive = false;

@@ -1,10 +1,10 @@
 /**
- * The cast of the demo: a register and three workers, what has been seen of them, and a way to wait
+ * The cast of the demo: a register and the workers, what has been seen of them, and a way to wait
  * for what comes next.
  */
 
-import { randomUUID } from 'node:crypto';
-import { Child, freePorts, trouble } from './children.ts';
+import { formatList } from '../../report/text.ts';
+import { Child, trouble } from './children.ts';
 import {
   moment,
   type RegisterNews,
@@ -13,11 +13,9 @@ import {
   type WorkerOrder,
   type WorkerSetup,
 } from './messages.ts';
-import { live, say } from './screen.ts';
+import { duration, live, say } from './screen.ts';
 
 export const lease = 3_000;
-export const ids = ['a', 'b', 'c'] as const;
-export type Id = (typeof ids)[number];
 
 type News = (RegisterNews | WorkerNews) & { readonly from: string; readonly seenAt: number };
 type NewsOf<Type extends News['type']> = Extract<News, { readonly type: Type }>;
@@ -25,20 +23,24 @@ type NewsOf<Type extends News['type']> = Extract<News, { readonly type: Type }>;
 export interface StageOptions {
   readonly logFile: string;
   readonly verbose: boolean;
-  /** Where worker `a` serves the page. `null`: no page. */
-  readonly pagePort: number | null;
+  /** Where the peers find each other. */
+  readonly folder: string;
+  readonly isWatched: boolean;
 }
 
 export class Stage {
   readonly #register: Child<RegisterNews, RegisterOrder>;
-  readonly #workers = new Map<Id, Child<WorkerNews, WorkerOrder>>();
+  readonly #workers = new Map<string, Child<WorkerNews, WorkerOrder>>();
   readonly #watchers = new Set<(news: News) => void>();
   readonly options: StageOptions;
-  readonly secret: string = randomUUID();
+  /** How often a worker has lost the lock of the register. */
+  lossCount = 0;
   /** Writes by process. */
   readonly #wrote = new Map<number, number>();
   #registerPort = 0;
-  #ports: readonly number[] = [];
+  #startCount = 0;
+  readonly #namesById = new Map<string, string>();
+  #voters: { readonly epoch: number; readonly ids: readonly string[] } = { epoch: 0, ids: [] };
   /** How many more grants are shown with a line of their own. */
   #linesLeft = 0;
   #isJudged = false;
@@ -52,62 +54,77 @@ export class Stage {
     return this.#register.pid;
   }
 
-  get ports(): readonly number[] {
-    return this.#ports;
+  /** The workers that run, the oldest first. */
+  get names(): readonly string[] {
+    return [...this.#workers.keys()];
+  }
+
+  /** The workers that vote, sorted. A killed voter stays here until it is replaced. */
+  get voters(): readonly string[] {
+    return this.#voters.ids.map((id) => this.#namesById.get(id) ?? id).sort();
   }
 
   async open(): Promise<void> {
-    const { port } = await this.next('listening');
-    this.#registerPort = port;
-    const ports = await freePorts(ids.length + 1);
-    this.#ports = ports.filter((port) => port !== this.options.pagePort).slice(0, ids.length);
-    await Promise.all(ids.map((id) => this.start(id)));
+    this.#registerPort = (await this.next('listening')).port;
   }
 
-  /** Starts or restarts a worker, and waits until it is ready. */
-  async start(id: Id): Promise<void> {
-    const urls = this.#ports.map((port) => `ws://127.0.0.1:${port}`);
-    const setup: WorkerSetup = {
-      id,
-      lease,
-      port: this.#ports[ids.indexOf(id)] ?? 0,
-      registerPort: this.#registerPort,
-      secret: this.secret,
-      verbose: this.options.verbose,
-      isWatched: this.options.pagePort !== null,
-      pagePort: id === 'a' ? this.options.pagePort : null,
-      voters: Object.fromEntries(ids.map((each, index) => [each, urls[index] ?? ''])),
-    };
-    const ready = this.next('ready', (news) => news.from === id);
+  /** Starts a worker with the next name, and waits until it is ready. */
+  async start(): Promise<string> {
+    const [letter, round] = [this.#startCount % 26, Math.floor(this.#startCount / 26)];
+    const name = String.fromCharCode(97 + letter) + (round || '');
+    this.#startCount += 1;
+    const { folder, isWatched, verbose } = this.options;
+    const registerPort = this.#registerPort;
+    const setup: WorkerSetup = { name, folder, lease, registerPort, verbose, isWatched };
+    const ready = this.next('ready', (news) => news.from === name);
+    const startedAt = moment();
     const argument = JSON.stringify(setup);
-    this.#workers.set(id, new Child('worker', argument, (news) => this.#hear(id, news)));
-    await ready;
+    this.#workers.set(name, new Child('worker', argument, (news) => this.#hear(name, news)));
+    const { id } = await ready;
+    const after = duration(moment() - startedAt);
+    say(name, `starts as process ${this.worker(name).pid}, peer ${id}: ready after ${after}`);
+    return name;
   }
 
-  worker(id: Id): Child<WorkerNews, WorkerOrder> {
-    const worker = this.#workers.get(id);
-    if (worker === undefined) throw new Error(`${id} was not started`);
+  /** Ends a worker, and waits until it is gone. */
+  async end(name: string, signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
+    await this.worker(name).end(signal);
+    this.#workers.delete(name);
+  }
+
+  /** Waits until this many voters are in force, and all of them run. */
+  async untilVoters(count: number): Promise<void> {
+    const isSo = (): boolean => {
+      return this.voters.length === count && this.voters.every((name) => this.#workers.has(name));
+    };
+    if (!isSo()) await this.next('voters', isSo);
+    say('mesh', `${count === 1 ? 'the voter is' : 'the voters are'} ${formatList(this.voters)}`);
+  }
+
+  worker(name: string): Child<WorkerNews, WorkerOrder> {
+    const worker = this.#workers.get(name);
+    if (worker === undefined) throw new Error(`${name} was not started`);
     return worker;
   }
 
-  /** Waits until the current process of each worker in `some` has written `count` times. */
-  async untilWritten(count: number, some: readonly Id[] = ids): Promise<void> {
-    const written = (): boolean => some.every((id) => this.#writesOf(id) >= count);
+  /** Waits until each worker in `some` has written `count` times. */
+  async untilWritten(count: number, some: readonly string[] = this.names): Promise<void> {
+    const written = (): boolean => some.every((name) => this.#writesOf(name) >= count);
     if (!written()) await this.next('wrote', written);
   }
 
   /** Has a worker stay inside at its next grant, and waits until it does. */
-  async stays(id: Id): Promise<void> {
-    const staying = this.next('staying', (news) => news.from === id);
-    this.worker(id).order({ type: 'stay' });
+  async stays(name: string): Promise<void> {
+    const staying = this.next('staying', (news) => news.from === name);
+    this.worker(name).order({ type: 'stay' });
     const { token } = await staying;
-    say(id, `holds, token ${token}, and stays inside`);
+    say(name, `holds, token ${token}, and stays inside`);
   }
 
   /** Tells the referee that a worker is about to be paused, and pauses it. */
-  pause(id: Id): number {
-    this.#register.order({ type: 'paused', who: id });
-    this.worker(id).pause();
+  pause(name: string): number {
+    this.#register.order({ type: 'paused', who: name });
+    this.worker(name).pause();
     return moment();
   }
 
@@ -139,15 +156,18 @@ export class Stage {
   }
 
   writesLine(): string {
-    return ids.map((id) => `${id} ${this.#writesOf(id)}`).join('   ');
+    return this.names.map((name) => `${name} ${this.#writesOf(name)}`).join('   ');
   }
 
-  #writesOf(id: Id): number {
-    return this.#wrote.get(this.#workers.get(id)?.pid ?? 0) ?? 0;
+  #writesOf(name: string): number {
+    return this.#wrote.get(this.#workers.get(name)?.pid ?? 0) ?? 0;
   }
 
   #hear(from: string, news: RegisterNews | WorkerNews): void {
     if (news.type === 'wrote') this.#wrote.set(news.pid, (this.#wrote.get(news.pid) ?? 0) + 1);
+    if (news.type === 'ready') this.#namesById.set(news.id, from);
+    if (news.type === 'voters' && news.epoch > this.#voters.epoch) this.#voters = news;
+    if (news.type === 'lost') this.lossCount += 1;
     if (news.type === 'entered') this.#showGrant(news.who, news.token);
     // After the report, the user may steal the lock from a worker that is inside.
     if (news.type === 'report') this.#isJudged = true;

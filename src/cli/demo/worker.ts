@@ -1,10 +1,8 @@
 /**
- * One of the demo's three services: a peer of the mesh that takes the lock, writes to the register,
- * and gives the lock back, until SIGTERM.
+ * One instance of the demo's service: it takes the lock, writes to the register, and releases the
+ * lock, until SIGTERM. All instances give `createPeer` the same options.
  */
 
-import { once } from 'node:events';
-import { createServer } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LockmeshError } from '../../peer/api/errors.ts';
 import { createPeer } from '../../peer/create-peer.ts';
@@ -21,7 +19,7 @@ import { RegisterClient } from './register-client.ts';
 import { startSideWork } from './side-work.ts';
 
 const setup: WorkerSetup = JSON.parse(process.env.DEMO_SETUP ?? '');
-const { id, voters, port, lease, secret } = setup;
+const { name, folder, lease } = setup;
 
 const stopping = new AbortController();
 let shouldStay = false;
@@ -35,25 +33,24 @@ export async function runWorker(): Promise<void> {
     shouldStay = true;
   });
 
-  const register = await RegisterClient.connect(setup.registerPort, id);
+  const register = await RegisterClient.connect(setup.registerPort, name);
   const peer = await createPeer({
-    id,
-    voters,
+    discover: folder,
     lease,
     mesh: 'demo',
     allowSteal: true,
-    secret,
-    listen: { host: '127.0.0.1', port },
     prepareTimeout: lease / 3,
     logger: setup.verbose && { debug: () => {}, info: log, warn: log, error: log },
   });
   await peer.ready();
-  if (setup.pagePort !== null) {
-    const page = peer.page({ trustLoopback: true });
-    await once(createServer(page).listen(setup.pagePort, '127.0.0.1'), 'listening');
-  }
+  tell({ type: 'ready', id: peer.id });
+  const tellVoters = (): void => {
+    const { epoch, voters } = peer.status();
+    tell({ type: 'voters', epoch, ids: voters.map(({ id }) => id) });
+  };
+  peer.on('configuration', tellVoters);
+  tellVoters();
   if (setup.isWatched) startSideWork(peer, stopping.signal);
-  tell({ type: 'ready' });
 
   try {
     while (!stopping.signal.aborted) await visit(peer, register);
@@ -70,10 +67,12 @@ async function visit(peer: Peer, register: RegisterClient): Promise<void> {
   const lock = await peer.acquire('the register', { signal: stopping.signal });
   const { token } = lock;
   await register.ask({ type: 'enter', token });
-  await register.ask({ type: 'write', token, value: `written by ${id}` });
+  await register.ask({ type: 'write', token, value: `written by ${name}` });
   await sleep(setup.isWatched ? 700 : 5);
   if (shouldStay) await stayInside(lock, register);
-  await register.ask({ type: 'leave', token, held: lock.held });
+  const { held } = lock;
+  if (!held) tell({ type: 'lost' });
+  await register.ask({ type: 'leave', token, held });
   if (stopping.signal.aborted) return; // shows that close() gives the lock back by itself
   await lock.release();
   await sleep(5 + Math.random() * 10);
@@ -111,7 +110,7 @@ async function lookAround(
 }
 
 function log(_fields: object, message: string): void {
-  print([`log of ${id}: ${message}`], process.stderr);
+  print([`log of ${name}: ${message}`], process.stderr);
 }
 
 function tell(news: WorkerNews): void {

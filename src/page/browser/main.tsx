@@ -3,6 +3,7 @@
 import { render } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { Question } from '../snapshot.ts';
+import { Addresses } from './addresses.tsx';
 import { HandOvers, Incidents } from './events.tsx';
 import { Failure, Header, titleOf } from './header.tsx';
 import { LockDetail } from './lock-detail.tsx';
@@ -46,7 +47,8 @@ function Page() {
               </div>
               <div class="column">
                 <LockList snapshot={snapshot} question={question} onAsk={ask} />
-                <Voters {...snapshot} />
+                {snapshot.voters.length > 0 && <Voters {...snapshot} />}
+                {snapshot.discovery && <Addresses {...snapshot.discovery} />}
               </div>
               <HandOvers {...snapshot} />
               <Incidents {...snapshot} />

@@ -7,7 +7,7 @@ import { Sign } from './sign.tsx';
 const faultsMax = 4;
 
 export function Summary(overview: Overview) {
-  const { health, headline, votes, epoch, worst, held, waiting, rates, isPartial } = overview;
+  const { health, headline, votes, epoch, wait, worst, held, waiting, rates, isPartial } = overview;
   const format = (count: number): string => count.toLocaleString('en-US') + (isPartial ? '+' : '');
   const rate = rates.at(-1);
   return (
@@ -19,6 +19,7 @@ export function Summary(overview: Overview) {
             <h1 class={health === 'bad' ? 'bad' : ''}>{headline}</h1>
           </div>
           <p>{votes}</p>
+          {wait && <p class="warning">{wait}</p>}
           {epoch && <p>{epoch}</p>}
           {worst && (
             <p class={worst.isStuck ? 'warning' : ''}>
@@ -64,9 +65,10 @@ function Trend({ rates }: Pick<Overview, 'rates'>) {
   );
 }
 
-export function Faults({ faults }: Overview) {
+export function Faults({ faults, wait }: Overview) {
   // The headline already says that the quorum is missing, so its causes are enough.
-  const causes = faults.length > 1 ? faults.filter(({ code }) => code !== 'no-quorum') : faults;
+  const causes =
+    faults.length > 1 || wait ? faults.filter(({ code }) => code !== 'no-quorum') : faults;
   if (causes.length === 0) return null;
   return (
     <section class="faults" aria-label="Faults">

@@ -100,6 +100,7 @@ interface Running {
 /** The checks that only a running simulation makes. */
 const liveChecks = [
   'told-first',
+  'one-mesh',
   'survival',
   'stealing',
   'looking',

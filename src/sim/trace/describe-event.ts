@@ -2,6 +2,7 @@
 
 import type { Input } from '../../protocol/model/input.ts';
 import type { Frame } from '../../protocol/model/message.ts';
+import type { NodeOptions } from '../../protocol/model/options.ts';
 import type { Output } from '../../protocol/model/output.ts';
 import { describeInput, describeMessage, describeOutput, describeResources } from './describe.ts';
 import { isOfPeer, type PeerEvent, type TraceEvent } from './trace-event.ts';
@@ -72,7 +73,7 @@ export function titleOf(event: TraceEvent): string {
     case 'violation':
       return `${event.check}: ${event.message.split('\n', 1)[0]}`;
     case 'start':
-      return `${event.process} starts`;
+      return `${event.process} ${startOf(event.options)}`;
     case 'end':
       if (event.error !== null) return `${event.process} has an internal error`;
       return event.killed === true ? `${event.process} is killed` : `${event.process} closes`;
@@ -84,15 +85,22 @@ export function titleOf(event: TraceEvent): string {
   }
 }
 
+/** A peer with `discover` starts a new core for each mesh, and for the time between two meshes. */
+function startOf({ discovery, kept }: NodeOptions): string {
+  if (discovery === undefined) return 'starts';
+  if (!kept?.state.epoch) return 'starts without a mesh';
+  return discovery.isFounder ? 'founds a mesh' : 'joins a mesh';
+}
+
 /** The details, one to a line. */
 export function linesOfEvent(event: TraceEvent): readonly string[] {
   if (!isOfPeer(event)) return event.type === 'fault' ? [event.what] : event.message.split('\n');
   if (event.type === 'start') {
-    const { leaseMs, quorum, voters } = event.options;
-    return [
-      `incarnation ${event.incarnation}`,
-      `lease ${leaseMs} ms, ${quorum} of ${voters.join(' ')}`,
-    ];
+    const { discovery, kept } = event.options;
+    const { leaseMs, quorum, voters } = kept?.state.configuration ?? event.options;
+    const mesh = voters.length > 0 ? `${quorum} of ${voters.join(' ')}` : 'no voters';
+    const origin = discovery && kept?.state.epoch ? [`mesh ${kept.state.origin}`] : [];
+    return [`incarnation ${event.incarnation}`, `lease ${leaseMs} ms, ${mesh}`, ...origin];
   }
   if (event.type === 'end') {
     const { error, input } = event;

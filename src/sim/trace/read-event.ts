@@ -19,7 +19,12 @@ import {
 } from '../../protocol/model/ids.ts';
 import type { Input } from '../../protocol/model/input.ts';
 import type { Frame, Hop, Resource, RoundInfo } from '../../protocol/model/message.ts';
-import { defaultLimits, type Limits, type NodeOptions } from '../../protocol/model/options.ts';
+import {
+  type DiscoveryStart,
+  defaultLimits,
+  type Limits,
+  type NodeOptions,
+} from '../../protocol/model/options.ts';
 import type {
   Failure,
   LeaderView,
@@ -206,7 +211,7 @@ const nodeOptions = object<NodeOptions & { name?: string }>({
   members: flag,
   quorum: whole(1),
   voters: list(peer),
-  replicas: whole(1),
+  replicas: whole(),
   prepareTimeoutMs: whole(),
   maxClockAheadMs: whole(),
   deadlockProbeMs: ms,
@@ -220,6 +225,7 @@ const nodeOptions = object<NodeOptions & { name?: string }>({
       isBound: flag,
     }),
   ),
+  discovery: optional(object<DiscoveryStart>({ clock: stamp, isFounder: flag })),
   limits: readLimits,
 });
 
@@ -275,6 +281,11 @@ function readOptions(value: unknown): NodeOptions {
   const { length } = list(peer)(raw.voters, 'voters');
   const defaults = { allowSteal: false, deadlockProbeMs: null, replicas: length || 1 };
   const options = nodeOptions({ ...defaults, ...raw }, 'options');
+  // A peer with `discover` has its voters from `kept`.
+  if (options.discovery !== undefined && length > 0) read.reject('voters', 'empty', raw.voters);
+  if ((options.replicas === 0) !== (options.discovery !== undefined)) {
+    read.reject('replicas', '0 with discovery, and otherwise at least 1', options.replicas);
+  }
   try {
     resolveOptions(peerOptionsOf(options));
   } catch (error) {
@@ -321,16 +332,20 @@ function toArrays(frame: Frame): unknown {
 /** The peer options that lead to these core options. The addresses are placeholders. */
 export function peerOptionsOf(options: NodeOptions): PeerOptions {
   const { id, allowSteal, voters, leaseMs, maxClockDrift, members, quorum, limits } = options;
+  const own = {
+    ...{ allowSteal, limits, maxClockDrift, members },
+    lease: leaseMs,
+    maxClockAhead: options.maxClockAheadMs,
+    deadlockProbeAfter: options.deadlockProbeMs,
+    prepareTimeout: options.prepareTimeoutMs,
+  };
+  if (options.discovery !== undefined) return { ...own, discover: '/placeholder' };
   // The option `replicas` must be odd, so it cannot stand for an even number of all voters.
   const replicas = options.replicas < voters.length ? { replicas: options.replicas } : {};
   const urls = voters.map((voter): [string, string] => [voter, `ws://${voter}.invalid:7400`]);
   return {
-    ...{ id, allowSteal, limits, maxClockDrift, members, quorum, ...replicas },
-    lease: leaseMs,
+    ...{ ...own, id, quorum, ...replicas },
     listen: { host: '127.0.0.1', port: 7400 },
-    maxClockAhead: options.maxClockAheadMs,
-    deadlockProbeAfter: options.deadlockProbeMs,
-    prepareTimeout: options.prepareTimeoutMs,
     voters: Object.fromEntries(urls),
   };
 }

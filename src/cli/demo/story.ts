@@ -1,0 +1,123 @@
+/**
+ * The story of the demo. Identical workers take turns at one lock, while they are scaled up,
+ * killed, paused, replaced and scaled down.
+ */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { moment } from './messages.ts';
+import { bad, chapter, duration, good, say, table, title } from './screen.ts';
+import { lease, type Stage } from './stage.ts';
+
+const startedAt = moment();
+
+/** Begins after the start of the first worker. Resolves to the verdict. */
+export async function tellStory(stage: Stage): Promise<boolean> {
+  await scaleUp(stage);
+  await killVoter(stage, stage.voters[0] ?? '');
+  const wokeWell = await pauseHolder(stage, stage.names[1] ?? '');
+  await roll(stage);
+  await scaleDown(stage);
+  return judge(stage, wokeWell);
+}
+
+function writesWanted(stage: Stage): number {
+  return stage.options.isWatched ? 1 : 50;
+}
+
+async function scaleUp(stage: Stage): Promise<void> {
+  chapter('2  Three more instances start, and all take turns');
+  await Promise.all([stage.start(), stage.start(), stage.start()]);
+  stage.show(4);
+  await Promise.all([stage.untilVoters(3), stage.untilWritten(writesWanted(stage))]);
+  say('register', `writes: ${stage.writesLine()}`);
+}
+
+async function killVoter(stage: Stage, name: string): Promise<void> {
+  chapter('3  A voter is killed while it holds the lock');
+  await killHolder(stage, name);
+  await stage.untilVoters(3);
+}
+
+export async function killHolder(stage: Stage, name: string): Promise<void> {
+  await stage.stays(name);
+  await sleep(300);
+  const takenOver = stage.next('entered');
+  const killedAt = moment();
+  say(name, 'SIGKILL');
+  const [{ who, at, token }] = await Promise.all([takenOver, stage.end(name, 'SIGKILL')]);
+  say(who, `holds, token ${token}: ${good(`taken over after ${duration(at - killedAt)}`)}`);
+}
+
+/** Whether the holder, on waking, knew at once that it had lost. */
+async function pauseHolder(stage: Stage, name: string): Promise<boolean> {
+  chapter('4  The holder is paused beyond its lease');
+  await stage.stays(name);
+  await sleep(300);
+  const takenOver = stage.next('entered');
+  const pausedAt = stage.pause(name);
+  say(name, 'SIGSTOP');
+  const { who, at, token } = await takenOver;
+  say(who, `holds, token ${token}: ${good(`taken over after ${duration(at - pausedAt)}`)}`);
+  await sleep(Math.max(0, pausedAt + lease + 1_000 - moment()));
+  const awake = stage.next('woke');
+  const resumedAt = moment();
+  stage.worker(name).resume();
+  say(name, `SIGCONT after ${duration(resumedAt - pausedAt)}`);
+  const { at: wokeAt, held, abortedAt, reason, lateWriteTaken } = await awake;
+  const isWell = !held && !lateWriteTaken && reason === 'ERR_LOCK_LOST';
+  say(name, `awake after ${duration(wokeAt - resumedAt)}, and lock.held is ${shown(!held, held)}`);
+  say(name, `lock.signal aborts after ${duration(abortedAt - resumedAt)}, with ${reason}`);
+  const fate = lateWriteTaken ? 'taken' : 'refused';
+  say('register', `a late write of ${name}, made without looking: ${shown(!lateWriteTaken, fate)}`);
+  return isWell;
+}
+
+async function roll(stage: Stage): Promise<void> {
+  chapter('5  A rolling update replaces all instances');
+  for (const name of stage.names) {
+    await stage.start();
+    await stopHolder(stage, name);
+  }
+  await Promise.all([stage.untilVoters(3), stage.untilWritten(writesWanted(stage))]);
+}
+
+async function scaleDown(stage: Stage): Promise<void> {
+  chapter('6  The service shrinks to one instance');
+  for (const name of stage.names.slice(0, -1)) await stopHolder(stage, name);
+  await stage.untilVoters(1);
+}
+
+async function stopHolder(stage: Stage, name: string): Promise<void> {
+  await stage.stays(name);
+  const left = stage.next('left', ({ who }) => who === name);
+  const handedOver = stage.next('entered');
+  const stopped = stage.end(name, 'SIGTERM');
+  say(name, 'SIGTERM: leaves the register, and its peer closes');
+  const [{ at: leftAt }, { at, who, token }] = await Promise.all([left, handedOver]);
+  say(who, `holds, token ${token}: ${good(`handed over in ${duration(at - leftAt)}`)}`);
+  await stopped;
+}
+
+async function judge(stage: Stage, wokeWell: boolean): Promise<boolean> {
+  chapter('What the register saw');
+  const { visitors, troubles } = await stage.report();
+  const rows = visitors
+    .toSorted((one, other) => one.who.localeCompare(other.who) || one.pid - other.pid)
+    .map(({ who, pid, entered, wrote, refused }) => [who, pid, entered, wrote, refused]);
+  table([['instance', 'process', 'entered', 'wrote', 'refused'], ...rows]);
+  const enough = visitors.every(({ wrote }) => wrote >= writesWanted(stage));
+  const refused = visitors.reduce((sum, visitor) => sum + visitor.refused, 0);
+  say('register', `every enter and leave: ${stage.options.logFile}`);
+  if (!enough) say('register', bad(`a process wrote fewer than ${writesWanted(stage)} times`));
+  const { lossCount } = stage;
+  say('demo', `locks lost: ${shown(lossCount === 1, `${lossCount}`)}. Only the pause may cost one`);
+  const isSafe = troubles === 0 && enough && refused === 1 && lossCount === 1 && wokeWell;
+  const seen = troubles === 0 ? good('no overlap, no token went back') : bad('see TROUBLE above');
+  say('register', `${seen}; late writes refused: ${refused}`);
+  title(`${isSafe ? 'Safe' : 'NOT SAFE'}, in ${duration(moment() - startedAt)}`);
+  return isSafe;
+}
+
+function shown(isGood: boolean, value: boolean | string): string {
+  return isGood ? good(`${value}`) : bad(`${value}`);
+}

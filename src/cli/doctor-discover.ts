@@ -1,0 +1,47 @@
+/** `lockmesh doctor --discover`: asks each listed address, and then examines the mesh. */
+
+import { ObserverError } from '../observer/observer.ts';
+import { RemoteObserver } from '../observer/remote-observer.ts';
+import { isTelling } from '../observer/session.ts';
+import { Survey, type SurveySetup } from '../observer/survey.ts';
+import {
+  addressesOf,
+  findAddressFaults,
+  findingsOf,
+  type Listing,
+} from '../report/faults-addresses.ts';
+import type { Fault } from '../report/faults-model.ts';
+import { doctor, withoutPeer } from './doctor.ts';
+import type { Answer } from './output.ts';
+
+/** @throws {ObserverError} if the command itself is refused */
+export async function doctorOfAll(setup: SurveySetup): Promise<Answer> {
+  const { name: source } = setup.source;
+  const sightings = await new Survey(setup).hearAll();
+  if (sightings instanceof ObserverError) {
+    return withoutPeer([noListFault(sightings)], { source, findings: [] });
+  }
+  const listing: Listing = { source, findings: findingsOf(sightings) };
+  const answering = addressesOf(listing, 'answers');
+  if (answering.length === 0) {
+    // If each peer has another secret, the secret of the command is wrong.
+    for (const { answer } of sightings) {
+      if (answer instanceof ObserverError && isTelling(answer) && answer.code !== 'timeout') {
+        throw answer;
+      }
+    }
+    return withoutPeer(findAddressFaults(listing), listing);
+  }
+  const list = async () => answering;
+  const observer = await RemoteObserver.open({ ...setup, source: { ...setup.source, list } });
+  try {
+    return await doctor(observer, listing);
+  } finally {
+    await observer.close();
+  }
+}
+
+function noListFault({ what, advice }: ObserverError): Fault {
+  const why = 'If the instances get no list either, no mesh can form.';
+  return { code: 'no-list', peer: null, urgent: true, what: `${what}.`, why, mend: `${advice}.` };
+}
