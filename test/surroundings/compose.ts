@@ -14,10 +14,13 @@ export function withCompose(): Promise<void> {
   return Recipes.use([], async (recipes) => {
     const parse = (file: string) =>
       recipes.run('docker-compose', '-f', file, 'config', '--format=json');
-    recipes.write('wrong.yaml', recipes.read('compose.yaml').replace('restart:', 'restarts:'));
+    recipes.write(
+      'wrong.yaml',
+      recipes.read('compose-voters.yaml').replace('restart:', 'restarts:'),
+    );
     await assert.rejects(parse('wrong.yaml'), /restarts/);
 
-    const { services } = JSON.parse((await parse('compose.yaml')).stdout);
+    const { services } = JSON.parse((await parse('compose-voters.yaml')).stdout);
     const declared = Object.entries<Service>(services).map(([host, { environment, volumes }]) => {
       return { host, env: environment, mounts: volumes.map(({ target }) => target) };
     });

@@ -46,7 +46,7 @@ async function reloadCluster(recipes: Recipes): Promise<void> {
 }
 
 async function runEcosystem(recipes: Recipes): Promise<void> {
-  const file = 'ecosystem.config.cjs';
+  const file = 'ecosystem-voters.config.cjs';
   const ports = [...(await freePorts(6))];
   const text = recipes.read(file).replaceAll(/(?<=PORT: )\d+/g, () => `${ports.pop()}`);
   const origins = [...text.matchAll(/ PORT: (\d+)/g)].map(([, port]) => `http://127.0.0.1:${port}`);

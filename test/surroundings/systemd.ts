@@ -8,8 +8,11 @@ export function underSystemd(): Promise<void> {
     // With this flag, a warning about the unit is a failure, and other units do not count.
     const verify = (file: string) =>
       recipes.run('systemd-analyze', 'verify', '--recursive-errors=no', file);
-    assert.equal((await verify('./billing.service')).stderr, '');
-    recipes.write('wrong.service', recipes.read('billing.service').replace('Restart=', 'Retry='));
+    assert.equal((await verify('./billing-voters.service')).stderr, '');
+    recipes.write(
+      'wrong.service',
+      recipes.read('billing-voters.service').replace('Restart=', 'Retry='),
+    );
     await assert.rejects(verify('./wrong.service'), /Retry/);
   });
 }
