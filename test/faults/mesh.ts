@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { constants, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PeerOptions } from '../../src/peer/api/options.ts';
@@ -12,6 +12,7 @@ import { Stream } from '../../src/sim/world/random.ts';
 import { exposedHost } from '../harness/exposed-host.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import type { Application } from './application.ts';
+import { withCleanUp } from './clean-up.ts';
 import { now, type Setup, type ToParent, type ToProcess, watchStalls } from './messages.ts';
 import { Network } from './network.ts';
 import { RunRecord } from './run-record.ts';
@@ -46,11 +47,6 @@ export interface Row extends Plan {
 type Start = Partial<Pick<Setup, 'clockOffsetMs' | 'lockmesh'>>;
 type Order = keyof Application;
 type Answer<O extends Order> = Awaited<ReturnType<Application[O]>>;
-
-// A signal would end this process without the event 'exit', on which a mesh kills its processes.
-for (const signal of ['SIGHUP', 'SIGINT', 'SIGTERM'] as const) {
-  process.on(signal, () => process.exit(128 + constants.signals[signal]));
-}
 
 export class Mesh {
   readonly network: Network = new Network((what, directions) => {
@@ -87,19 +83,17 @@ export class Mesh {
     const unwatch = watchStalls((stall) =>
       mesh.record.stalls.push({ ...stall, process: 'parent' }),
     );
-    const end = (): void => mesh.#end();
-    process.on('exit', end);
-    try {
-      await new Promise((resolve, reject) => {
+    const end = (): void => {
+      unwatch();
+      mesh.#end();
+    };
+    await withCleanUp(end, () => {
+      return new Promise((resolve, reject) => {
         mesh.#fail = reject;
         const done = mesh.#begin().then(() => scenario(mesh));
         done.then(resolve, reject);
       });
-    } finally {
-      process.off('exit', end);
-      unwatch();
-      end();
-    }
+    });
     return mesh.record.judge();
   }
 
