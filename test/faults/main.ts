@@ -5,6 +5,10 @@ import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { changes } from './changes.ts';
+import { crowds } from './discovery/crowds.ts';
+import { times } from './discovery/fleet.ts';
+import { deployment } from './discovery/kubernetes.ts';
+import { stories } from './discovery/stories.ts';
 import { Mesh, type Row } from './mesh.ts';
 import { randomFaults } from './random-faults.ts';
 import { realScale } from './scale-real.ts';
@@ -19,14 +23,20 @@ Usage: npm run faults -- [FLAG…] [NODE…]
                   scenarios: single faults with a known outcome
                   changes: all kinds of lock, while the voters change 100 times
                   scale: large meshes, simulated and real
+                  discovery: instances that come and go, behind a real DNS server
+                  kubernetes: the Deployment of examples/deploy, with a real control plane
+                  crowd: 200 instances with discover, which start at once
   --seconds N     how long the callers work (random: 60, kinds: 4)
   --seed N        draws the faults and the calls (by chance)
   --only TEXT     runs the rows whose name contains the text
-  --little        runs changes and scale in sizes that take seconds
+  --little        runs changes, scale and crowd in sizes that take seconds
+  --defaults      runs discovery with the default lease and discoveryDelay
+  --verbose       prints the log of each peer of discovery and crowd
   --trace FOLDER  where each real peer records its steps, for npm run trace
   NODE            up to five Node programs, which the processes take in turn`;
 
 const options = {
+  defaults: { type: 'boolean' },
   help: { type: 'boolean' },
   little: { type: 'boolean' },
   only: { type: 'string', default: '' },
@@ -34,13 +44,15 @@ const options = {
   seed: { type: 'string', default: String(randomInt(1e6)) },
   suite: { type: 'string', default: 'random' },
   trace: { type: 'string' },
+  verbose: { type: 'boolean' },
 } as const;
 
 try {
   const { runs, seed, suite } = readFlags();
   console.log(`Suite ${suite}, seed ${seed}`);
-  // Scenarios mostly wait for leases, so several run at a time.
-  const lanes = Array.from({ length: suite === 'scenarios' ? 4 : 1 }, async () => {
+  // These suites mostly wait for leases, so several rows run at a time.
+  const length = ['scenarios', 'discovery'].includes(suite) ? 4 : 1;
+  const lanes = Array.from({ length }, async () => {
     for (let run = runs.shift(); run !== undefined; run = runs.shift()) await perform(run);
   });
   await Promise.all(lanes);
@@ -52,7 +64,7 @@ process.exit(); // a failed run leaves timers
 
 function readFlags(): { runs: Run[]; seed: number; suite: string } {
   const { positionals: nodes, values } = parseArgs({ allowPositionals: true, options });
-  const { help, little, only, suite, trace } = values;
+  const { defaults, help, little, only, suite, trace, verbose } = values;
   if (help) {
     console.log(usage);
     process.exit();
@@ -69,12 +81,16 @@ function readFlags(): { runs: Run[]; seed: number; suite: string } {
     return { name: row.name, run: () => Mesh.run({ ...row, nodes, seed, trace }, row.run) };
   };
   const size = little ? sizes.little : sizes.full;
+  const plan = { times: defaults ? times.defaults : times.short, nodes, isVerbose: verbose };
   const suites = new Map([
     ['random', [real(randomFaults(seconds, seed))]],
     ['kinds', [real(crowd(seconds, Math.max(3, nodes.length)))]],
     ['scenarios', scenarios.map(real)],
     ['changes', [real(changes(little ? 10 : 100))]],
     ['scale', [...simulatedScale(size), ...realScale(size).map(real)]],
+    ['discovery', stories(plan)],
+    ['kubernetes', [deployment]],
+    ['crowd', crowds({ ...plan, times: little ? times.short : times.defaults }, little ? 20 : 200)],
   ]);
   const runs = suites.get(suite)?.filter(({ name }) => name.includes(only));
   assert(runs, `--suite must be one of ${[...suites.keys()].join(', ')}, received "${suite}"`);

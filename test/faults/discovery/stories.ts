@@ -1,0 +1,174 @@
+/** The suite `discovery`: what happens to the instances of a service. Each row has a fleet. */
+
+import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Run } from '../scale-simulated.ts';
+import { Fleet, type Plan } from './fleet.ts';
+import type { Page } from './logbook.ts';
+import { mistakes } from './mistakes.ts';
+
+const rows: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = {
+  'partitions by drop': (fleet) => partitions(fleet, 'drop'),
+  'partitions by reject': (fleet) => partitions(fleet, 'reject'),
+  kills,
+  pauses,
+  'rolling updates': rollingUpdates,
+  scaling,
+  'DNS down': dnsDown,
+  ...mistakes,
+};
+
+export function stories(plan: Plan): Run[] {
+  const runs = Object.entries(rows).map(([name, row]) => {
+    return { name, run: () => Fleet.run(plan, row) };
+  });
+  return [...runs, { name: 'IPv6 only', run: () => Fleet.run({ ...plan, isIpv6: true }, ipv6) }];
+}
+
+async function scaling(fleet: Fleet): Promise<void> {
+  const { logbook } = fleet;
+  await fleet.coldStart(1);
+  await logbook.tell('1 → 2 instances', 'nothing', () => fleet.grow(1));
+  await logbook.tell('2 → 12 instances', 'nothing', () => fleet.grow(10));
+  await logbook.tell('12 → 1 instances, all voters stop at once', 'nothing', async () => {
+    await fleet.stop(...logbook.voters(), ...logbook.members().slice(1));
+    await logbook.settled(1);
+  });
+}
+
+async function rollingUpdates(fleet: Fleet): Promise<void> {
+  const { logbook, times } = fleet;
+  await fleet.coldStart(3);
+  await logbook.tell('an update of 3 instances', 'nothing', () => roll(fleet));
+  await logbook.tell('an update of 3 instances to a longer lease', 'nothing', async () => {
+    fleet.options = { ...fleet.options, lease: 2 * times.lease };
+    await roll(fleet);
+    await logbook.until('each lock lasts longer than the old lease', () => {
+      return logbook.running().every(({ home }) => home.leftMs > times.lease);
+    });
+  });
+  await logbook.tell('3 → 1 instances, and an update of the last', 'nothing', async () => {
+    await fleet.stop(...logbook.running().slice(1));
+    await roll(fleet);
+  });
+}
+
+/** As a Deployment does: an old instance stops as soon as a new one is ready. */
+async function roll(fleet: Fleet): Promise<void> {
+  const { logbook } = fleet;
+  const old = logbook.running();
+  for (const page of old) {
+    const { pid } = first(await fleet.add(1));
+    await logbook.until('it is ready', () => logbook.page(pid)?.view?.state === 'ready');
+    await fleet.stop(page);
+  }
+  await logbook.settled(old.length);
+}
+
+async function kills(fleet: Fleet): Promise<void> {
+  const { logbook } = fleet;
+  await fleet.coldStart(4);
+  await logbook.tell('the host of one of three voters fails', 'some locks', async () => {
+    const voter = first(logbook.voters());
+    await fleet.cutOff([voter], 'drop');
+    fleet.discard(await fleet.end(voter, 'SIGKILL'));
+    await logbook.settled(3);
+  });
+  await logbook.tell('one of three voters is killed', 'some locks', async () => {
+    const killed = await fleet.end(first(logbook.voters()), 'SIGKILL');
+    await logbook.settled(2);
+    fleet.discard(killed);
+  });
+  await logbook.tell('the only voter is killed, and restarts', 'the mesh', async () => {
+    fleet.start((await fleet.end(first(logbook.voters()), 'SIGKILL')).host);
+    await logbook.settled(2);
+  });
+}
+
+async function pauses(fleet: Fleet): Promise<void> {
+  const { logbook, times } = fleet;
+  await fleet.coldStart(3);
+  await logbook.tell(
+    'one of three voters is paused until it is replaced',
+    'some locks',
+    async () => {
+      const voter = first(logbook.voters());
+      fleet.instance(voter).child.kill('SIGSTOP');
+      await logbook.settled(2, [voter]);
+      fleet.instance(voter).child.kill('SIGCONT');
+      await logbook.settled(3);
+      return { losers: [voter] };
+    },
+  );
+  await fleet.stop(first(logbook.voters()));
+  await logbook.settled(2);
+  await logbook.tell(
+    'the only voter is paused for longer than a founding',
+    'the mesh',
+    async () => {
+      const { child } = fleet.instance(first(logbook.voters()));
+      child.kill('SIGSTOP');
+      await staysBlocked(fleet, logbook.members(), times.lease);
+      child.kill('SIGCONT');
+      await logbook.settled(2);
+    },
+  );
+}
+
+async function partitions(fleet: Fleet, how: 'drop' | 'reject'): Promise<void> {
+  const { logbook } = fleet;
+  // Behind a firewall that rejects, more than half of the instances would found a second mesh.
+  const [count, cut] = how === 'drop' ? [5, 3] : [4, 2];
+  await fleet.coldStart(count);
+  const name = `${how} cuts off ${cut} of ${count} instances, with one voter`;
+  await logbook.tell(name, 'some locks', async () => {
+    const away = [first(logbook.voters()), ...logbook.members()];
+    const heal = await fleet.cutOff(away, how);
+    await logbook.settled(count - cut, away);
+    await staysBlocked(fleet, away);
+    await heal();
+    await logbook.settled(count);
+    return { losers: away };
+  });
+}
+
+async function dnsDown(fleet: Fleet): Promise<void> {
+  const { logbook } = fleet;
+  await fleet.coldStart(4);
+  const resume = fleet.dns.stop();
+  await logbook.tell('DNS is down, and a voter stops', 'nothing', async () => {
+    await logbook.until('a voter notices', () => {
+      return logbook.voters().some(({ view }) => view?.waiting === 'no-list');
+    });
+    const stopped = fleet.stop(first(logbook.voters())); // a look-up delays its exit
+    await Promise.all([stopped, logbook.settled(3)]);
+    return { warnings: ['no-list'] };
+  });
+  await logbook.tell('DNS returns after the start of an instance', 'nothing', async () => {
+    const { pid } = first(await fleet.add(1));
+    await logbook.until('it has started', () => logbook.page(pid)?.view);
+    resume();
+    await logbook.settled(4);
+    return { warnings: ['no-list', 'no-quorum'] };
+  });
+}
+
+async function ipv6(fleet: Fleet): Promise<void> {
+  await fleet.coldStart(2);
+  await fleet.logbook.tell('an update of 2 instances over IPv6', 'nothing', () => roll(fleet));
+}
+
+/** These instances lose their quorum, and have none after the time that a founding takes. */
+async function staysBlocked(fleet: Fleet, pages: readonly Page[], extraMs = 0): Promise<void> {
+  const isBlocked = (): boolean => pages.every(({ view }) => view?.state !== 'ready');
+  await fleet.logbook.until('the quorum is lost', isBlocked);
+  await sleep(fleet.foundingMs + extraMs);
+  await fleet.logbook.until('they report a fault', () => {
+    assert(isBlocked(), 'An instance is ready without its voters');
+    return pages.every(({ view }) => /^(silent|refusing)-address/.test(view?.waiting ?? ''));
+  });
+}
+
+function first<T>(items: readonly T[]): T {
+  return items[0] ?? assert.fail('No such instance runs');
+}
