@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import ts from 'typescript';
 import { containersOf, type Declared } from './containers.ts';
 import { answers, type Environment, pay, Recipes, secret } from './recipes.ts';
+import { runReplicas } from './replicas.ts';
 
 /** The fields that this check reads. Each kind has some of them. */
 interface Manifest {
@@ -56,7 +57,28 @@ export function onKubernetes(): Promise<void> {
     for (const error of [/periodSecs/, /Together/, /'number' is not/]) assert.match(errors, error);
 
     await startAndUpdate(recipes, parse(text));
+
+    const discovering = parse(recipes.read('kubernetes.yaml'));
+    assert.equal(schemaErrors(recipes, discovering), '');
+    await startDeployment(recipes, discovering);
   });
+}
+
+/** `npm run faults -- --suite kubernetes` gives the same file to a real control plane. */
+function startDeployment(recipes: Recipes, manifests: readonly Manifest[]): Promise<void> {
+  const deployment = find(manifests, 'Deployment', 'billing');
+  const name = 'billing-peers';
+  requireHeadless(find(manifests, 'Service', name), deployment);
+  const [{ env } = assert.fail()] = podsOf(manifests, deployment);
+  return runReplicas(recipes, { name, count: deployment.spec.replicas, env });
+}
+
+/** Only then is a pod in the DNS before it is ready. */
+function requireHeadless({ spec: service }: Manifest, workload: Manifest): void {
+  assert.deepEqual(
+    [service.clusterIP, service.publishNotReadyAddresses, service.selector],
+    ['None', true, workload.spec.template.metadata.labels],
+  );
 }
 
 /**
@@ -86,12 +108,7 @@ function schemaErrors(recipes: Recipes, manifests: readonly Manifest[]): string 
 
 async function startAndUpdate(recipes: Recipes, manifests: readonly Manifest[]): Promise<void> {
   const set = find(manifests, 'StatefulSet', 'billing');
-  const { spec: service } = find(manifests, 'Service', set.spec.serviceName);
-  // Only then has a pod a name in the DNS before it is ready.
-  assert.deepEqual(
-    [service.clusterIP, service.publishNotReadyAddresses, service.selector],
-    ['None', true, set.spec.template.metadata.labels],
-  );
+  requireHeadless(find(manifests, 'Service', set.spec.serviceName), set);
   const workloads = [find(manifests, 'Deployment', 'billing-members'), set];
   const pods = await containersOf(
     recipes,

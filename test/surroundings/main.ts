@@ -1,11 +1,13 @@
 /**
  * Peers behind nginx, under PM2, and beside a name server that does not
  * answer. Needs nginx, and the npm registry for PM2. Network namespaces keep the look-ups on this
- * machine, so it runs as root, or where users may make namespaces.
+ * machine, so it runs as root.
  *
- * The recipes of examples/deploy also need docker-compose (2 or newer) and systemd-analyze.
+ * The recipes of examples/deploy also need docker-compose (2 or newer), dnsmasq and
+ * systemd-analyze. An argument selects the checks whose name contains it.
  */
 
+import assert from 'node:assert/strict';
 import { withCompose } from './compose.ts';
 import { inFastify, inNest } from './frameworks.ts';
 import { onKubernetes } from './kubernetes.ts';
@@ -13,16 +15,17 @@ import { withNameServer } from './name-server.ts';
 import { behindNginx } from './nginx.ts';
 import { pageChecks } from './page.ts';
 import { pageBehindNginx } from './page-proxy.ts';
-import { underPm2 } from './pm2.ts';
+import { underPm2, underPm2WithFolder } from './pm2.ts';
 import { underPrometheus, withPromtool } from './prometheus.ts';
 import { withS3 } from './s3.ts';
 import { underSystemd } from './systemd.ts';
 
 const checks = {
   'a proxy that cuts idle connections never cuts a link': behindNginx,
+  'PM2 reloads and scales its recipe with a folder, and restarts killed voters': underPm2WithFolder,
   'PM2 reloads a cluster, runs the voters of its recipe, and gives them a new secret': underPm2,
   'the manifests fit the schema of Kubernetes, and their pods start and update': onKubernetes,
-  'Compose reads its file, and its voters survive a new secret and a lost disk': withCompose,
+  'Compose reads its files, and the voters survive a new secret and a lost disk': withCompose,
   'the recipe for Fastify takes locks, and finishes its requests at a stop': inFastify,
   'the recipe for NestJS compiles, and does the same': inNest,
   'the recipe for S3 refuses a stale holder, and repeats a write after a conflict': withS3,
@@ -30,12 +33,15 @@ const checks = {
   'Prometheus scrapes three peers, and alerts while they have no quorum': underPrometheus,
   ...pageChecks,
   'the page asks for its password behind a proxy on loopback': pageBehindNginx,
-  'systemd accepts its unit': underSystemd,
+  'systemd accepts its units': underSystemd,
   'dead names hold up no look-up, and a slow address is reached': () => withNameServer('look-ups'),
   'doctor finds a name that does not resolve': () => withNameServer('dead-name'),
 } as const;
 
-for (const [name, check] of Object.entries(checks)) {
+const [, , only = ''] = process.argv;
+const chosen = Object.entries(checks).filter(([name]) => name.includes(only));
+assert(chosen.length > 0, `No check has "${only}" in its name`);
+for (const [name, check] of chosen) {
   try {
     await check();
     console.log(`ok    ${name}`);

@@ -31,10 +31,10 @@ export class Recipes {
   readonly #children: ChildProcess[] = [];
 
   /** Runs `check` in a new folder that has lockmesh and `packages`. */
-  static async use(
+  static async use<T>(
     packages: readonly string[],
-    check: (recipes: Recipes) => Promise<void>,
-  ): Promise<void> {
+    check: (recipes: Recipes) => Promise<T>,
+  ): Promise<T> {
     const recipes = new Recipes();
     const { folder } = recipes;
     try {
@@ -45,11 +45,17 @@ export class Recipes {
       }
       mkdirSync(join(folder, 'node_modules'), { recursive: true });
       symlinkSync(projectRoot(), join(folder, 'node_modules/lockmesh'));
-      await check(recipes);
+      return await check(recipes);
     } finally {
       for (const child of recipes.#children) child.kill('SIGKILL');
       rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
     }
+  }
+
+  /** The variables of the shell that runs the tools. */
+  get env(): NodeJS.ProcessEnv {
+    const home = { PM2_HOME: join(this.folder, 'home') };
+    return { ...process.env, LOCKMESH_SECRET: this.secret, ...home, ...pm2Offline };
   }
 
   read(file: string): string {
@@ -62,9 +68,7 @@ export class Recipes {
 
   /** Runs a tool to its end. Rejects unless it ends with 0. */
   run(command: string, ...args: readonly string[]): Promise<{ stdout: string; stderr: string }> {
-    const home = { PM2_HOME: join(this.folder, 'home') };
-    const env = { ...process.env, LOCKMESH_SECRET: this.secret, ...home, ...pm2Offline };
-    return promisify(execFile)(command, args, { cwd: this.folder, env });
+    return promisify(execFile)(command, args, { cwd: this.folder, env: this.env });
   }
 
   /** Starts Node. The process ends with the check at the latest. */

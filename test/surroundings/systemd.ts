@@ -1,4 +1,4 @@
-/** systemd reads the unit of examples/deploy. */
+/** systemd reads the units of examples/deploy. */
 
 import assert from 'node:assert/strict';
 import { Recipes } from './recipes.ts';
@@ -8,11 +8,10 @@ export function underSystemd(): Promise<void> {
     // With this flag, a warning about the unit is a failure, and other units do not count.
     const verify = (file: string) =>
       recipes.run('systemd-analyze', 'verify', '--recursive-errors=no', file);
-    assert.equal((await verify('./billing-voters.service')).stderr, '');
-    recipes.write(
-      'wrong.service',
-      recipes.read('billing-voters.service').replace('Restart=', 'Retry='),
-    );
+    for (const unit of ['./billing.service', './billing-voters.service']) {
+      assert.equal((await verify(unit)).stderr, '');
+    }
+    recipes.write('wrong.service', recipes.read('billing.service').replace('Restart=', 'Retry='));
     await assert.rejects(verify('./wrong.service'), /Retry/);
   });
 }

@@ -1,0 +1,66 @@
+/** The recipe for PM2 with a folder, under load. The history checker judges all grants. */
+
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { request } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { Logbook } from '../faults/discovery/logbook.ts';
+import { freePorts } from '../harness/free-ports.ts';
+import type { Recipes } from './recipes.ts';
+
+export async function runInFolder(recipes: Recipes, pm2: string): Promise<void> {
+  const file = 'ecosystem.config.cjs';
+  const [port = 0] = await freePorts(1);
+  const logbook = new Logbook(recipes.folder, 60_000);
+  const config = recipes.read(file).replace('PORT: 3000', `PORT: ${port}`);
+  recipes.write(file, config.replace('homedir()', '__dirname').replace('server.', 'probed.'));
+  recipes.write('probed.mjs', recipes.read('server.mjs') + logbook.snippet);
+
+  const command = async (count: number, ...args: readonly string[]): Promise<void> => {
+    await recipes.run(pm2, ...args);
+    await logbook.settled(count);
+  };
+  const orderly = (count: number, ...args: readonly string[]): Promise<void> => {
+    return logbook.tell(`pm2 ${args.join(' ')}`, 'nothing', () => {
+      return withPayments(port, command(count, ...args));
+    });
+  };
+  const kill = (which: string, count: number): Promise<void> => {
+    return logbook.tell(`kill -9 of ${which}`, count < 3 ? 'the mesh' : 'some locks', async () => {
+      const voter = logbook.voters()[0] ?? assert.fail('No voter runs');
+      process.kill(voter.pid, 'SIGKILL');
+      await logbook.settled(count, [voter]); // PM2 starts a new process
+    });
+  };
+  await logbook.tell('pm2 start, 4 instances', 'nothing', () => command(4, 'start', file));
+  const before = logbook.running();
+  await orderly(4, 'reload', 'billing');
+  assert(!logbook.running().some((page) => before.includes(page)), 'An old process still runs');
+  await orderly(8, 'scale', 'billing', '8');
+  await kill('one of three voters', 8);
+  await orderly(1, 'scale', 'billing', '1');
+  await orderly(2, 'scale', 'billing', '2');
+  await kill('the only voter', 2);
+  await recipes.run(pm2, 'delete', 'billing');
+  console.log(logbook.judge());
+}
+
+/** Three clients pay until `work` has ended. Each request must succeed. */
+async function withPayments(port: number, work: Promise<void>): Promise<void> {
+  let isOver = false;
+  const client = async (): Promise<void> => {
+    for (let last = 0; !isOver; ) {
+      // A new connection each time, because PM2 then chooses another process.
+      const options = { host: '127.0.0.1', port, method: 'POST', path: '/pay', agent: false };
+      const [response] = await once(request(options).end(), 'response');
+      const answer = await text(response);
+      const token = Number(/^paid with token (\d+)\n$/.exec(answer)?.[1]);
+      assert(token > last, `After token ${last}, the server answered: ${answer}`);
+      last = token;
+    }
+  };
+  const ended = work.finally(() => {
+    isOver = true;
+  });
+  await Promise.all([ended, client(), client(), client()]);
+}
