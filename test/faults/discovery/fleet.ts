@@ -16,7 +16,7 @@ export interface Times {
 }
 
 export const times: Readonly<Record<'short' | 'defaults', Times>> = {
-  short: { lease: 3_000, discoveryDelay: 2_000, cacheSeconds: 1 },
+  short: { lease: 4_000, discoveryDelay: 2_000, cacheSeconds: 1 },
   defaults: { lease: 10_000, discoveryDelay: 30_000, cacheSeconds: 30 },
 };
 

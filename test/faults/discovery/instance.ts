@@ -1,8 +1,7 @@
 /** One instance of a fleet. An uncaught error ends the process, and that fails the run. */
 
 import assert from 'node:assert/strict';
-import { pino } from 'pino';
-import { createPeer, type PeerOptions } from '../../../src/peer/index.ts';
+import { createPeer, type PeerOptions } from 'lockmesh';
 import { Probe } from './probe.ts';
 
 /** The argument of the process. */
@@ -14,7 +13,8 @@ export interface Setup {
 }
 
 const { options, logbook, isIdle, isVerbose }: Setup = JSON.parse(process.argv[2] ?? '');
-const peer = await createPeer({ ...options, logger: isVerbose && pino() });
+const logger = isVerbose && (await import('pino')).pino();
+const peer = await createPeer({ ...options, logger });
 peer.on('close', (error) => assert.ifError(error));
 // The process then ends by itself, unless the closed peer has left a timer or a socket.
 process.once('SIGTERM', () => peer.close({ drain: 10_000 }));

@@ -134,6 +134,7 @@ export class Logbook {
     console.log(`${seconds(this.#longestGap(from, to))} without a grant: ${name} (${facts})`);
     const wrong = incidents.filter(({ type, code, page }) => {
       if (type === 'acquire' || code === 'two-meshes') return true;
+      if (code === 'no-quorum' && meshes === 0) return false; // a cold start
       if (costs === 'nothing') return type !== 'warning' || !warnings.includes(code);
       if (type === 'tryAcquire') return code !== 'ERR_NO_QUORUM' && code !== 'busy';
       return type === 'loss' && costs === 'some locks' && !losers.includes(page);

@@ -73,7 +73,7 @@ export class Probe {
   async work(): Promise<void> {
     const peer = this.#peer;
     setInterval(() => this.#look(), 100).unref();
-    this.#repeat('acquire', async () => {
+    this.#repeat('acquire', 200, async () => {
       const lock = await peer.acquire(`home of ${process.pid}`);
       await this.#hold(lock, () => {
         const leftMs = Math.min(lock.deadline - Date.now(), Number.MAX_SAFE_INTEGER);
@@ -81,34 +81,38 @@ export class Probe {
         return this.#isWorking;
       });
     });
-    this.#repeat('acquire', async () => {
+    this.#repeat('acquire', 200, async () => {
       const lock = await peer.acquire('crowded');
       const until = now() + 5;
       await this.#hold(lock, () => now() < until, 5);
     });
     await peer.ready().catch(() => {}); // it has closed
-    this.#repeat('tryAcquire', async () => {
+    this.#repeat('tryAcquire', 50, async () => {
       const lock = await peer.tryAcquire(`only for ${process.pid}`);
       if (lock === null) throw Object.assign(new Error('A free lock was busy'), { code: 'busy' });
       await this.#hold(lock, () => false);
     });
     // So each home lock has rivals, and a second mesh would grant it twice.
     let turn = 0;
-    this.#repeat('tryAcquire', async () => {
+    this.#repeat('tryAcquire', 200, async () => {
       const pids = readdirSync(this.#folder);
       const lock = await peer.tryAcquire(`home of ${pids[turn++ % pids.length]}`);
       if (lock !== null) await this.#hold(lock, () => false);
     });
   }
 
-  async #repeat(type: 'acquire' | 'tryAcquire', call: () => Promise<void>): Promise<void> {
-    for (; this.#isWorking; await sleep(40)) {
+  async #repeat(
+    type: 'acquire' | 'tryAcquire',
+    pauseMs: number,
+    call: () => Promise<void>,
+  ): Promise<void> {
+    for (; this.#isWorking; await sleep(pauseMs)) {
       await call().catch(({ code, message }) => this.#note({ type, code, message }));
     }
   }
 
   /** Records moments at which the lock was certainly held, as test/faults/holder.ts does. */
-  async #hold(lock: Lock, goesOn: () => boolean, stepMs = 40): Promise<void> {
+  async #hold(lock: Lock, goesOn: () => boolean, stepMs = 100): Promise<void> {
     const hold = `${process.pid}.${++this.#lastHold}`;
     const record = (rest: Pick<HistoryOperation, 'op' | 'result' | 'token'>): boolean => {
       const at = now();

@@ -148,7 +148,8 @@ export class Site {
   }
 
   #spawn(command: readonly string[], options: SpawnOptions): ChildProcess {
-    const child = spawn('setpriv', [...mortal, ...command], options);
+    // In a session of its own, it gets its own share of the processor, as a container does.
+    const child = spawn('setpriv', [...mortal, ...command], { ...options, detached: true });
     this.#children.push(child);
     return child;
   }
