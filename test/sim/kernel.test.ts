@@ -27,7 +27,7 @@ function processOn(kernel: Kernel): Process {
     disk: null,
     watcher: { onStep() {} },
     chance: Stream.of(1, 'test'),
-    transportOf: (process) => network.transport(process, 'ws://a:1'),
+    equip: (process) => ({ transport: network.transport(process, 'ws://a:1') }),
   });
 }
 

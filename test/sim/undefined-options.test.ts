@@ -38,6 +38,7 @@ const node: Absent<Omit<SimNodeOptions, 'id'>> = {
 const peer: Absent<SimPeerOptions> = {
   allowSteal: undefined,
   deadlockProbeAfter: undefined,
+  discoveryDelay: undefined,
   lease: undefined,
   limits: undefined,
   linger: undefined,
@@ -50,10 +51,12 @@ const peer: Absent<SimPeerOptions> = {
   quorum: undefined,
   replicas: undefined,
   secret: undefined,
+  zone: undefined,
 };
 const options: Absent<SimOptions> = {
   checks: undefined,
   cold: undefined,
+  discovery: undefined,
   faults: undefined,
   goals: undefined,
   network: undefined,

@@ -38,6 +38,8 @@ export class Books extends BookTopics implements Observer {
   readonly #started = new WeakSet<Host>();
   /** The states that cores took over from earlier cores of their processes (rule 12.16). */
   readonly #kept = new WeakMap<WatchedCore, KnownState>();
+  /** The origin of each core whose mesh was founded (section 13). */
+  readonly #origins = new WeakMap<WatchedCore, number>();
   #core: CoreView | null = null;
 
   constructor(world: World) {
@@ -47,7 +49,10 @@ export class Books extends BookTopics implements Observer {
   }
 
   onStart(_host: Host, core: WatchedCore, { options }: CoreStart): void {
-    if (options.kept !== undefined) this.#kept.set(core, options.kept.state);
+    const state = options.kept?.state;
+    if (state === undefined) return;
+    this.#kept.set(core, state);
+    if ('discovery' in options && state.epoch > 0) this.#origins.set(core, state.origin);
   }
 
   onStep(seen: SeenStep): void {
@@ -103,6 +108,7 @@ export class Books extends BookTopics implements Observer {
       mesh: kept ? factsOf(first, kept) : first,
       time,
       isRestarted: this.#started.has(host),
+      origin: this.#origins.get(core) ?? null,
     };
     const view = new CoreView(host, core, at);
     this.#started.add(host);

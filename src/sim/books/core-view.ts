@@ -101,6 +101,7 @@ interface CoreBeginning {
   readonly mesh: MeshFacts;
   readonly time: Time;
   readonly isRestarted: boolean;
+  readonly origin: number | null;
 }
 
 /** How far the wall clock may fall behind before it is noticed, in ms (lease-clock.ts). */
@@ -125,6 +126,8 @@ export class CoreView {
   sentAllIn = 0;
   /** Whether there was another core on its host before. */
   readonly isRestarted: boolean;
+  /** Names its mesh among those that were founded; `null` with fixed voters, or without a mesh. */
+  readonly origin: number | null;
   readonly links: Map<PeerId, LinkView> = new Map();
   readonly claims: Map<ClaimId, Claim> = new Map();
   readonly byNumber: Map<RoundNumber, Claim> = new Map();
@@ -172,6 +175,7 @@ export class CoreView {
     this.process = host.process;
     this.mesh = mesh;
     this.isRestarted = isRestarted;
+    this.origin = at.origin;
     this.isVoter = mesh.voters.includes(core.peer);
     this.votes = new VotesHeard(mesh);
     this.entries = new EntriesKept(mesh.ofVoter.leaseMs);

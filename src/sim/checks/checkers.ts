@@ -19,6 +19,7 @@ import { Looking } from './looking.ts';
 import { LostIsFinal } from './lost-is-final.ts';
 import { Messages } from './messages.ts';
 import { Observing } from './observing.ts';
+import { OneMesh } from './one-mesh.ts';
 import { Polite } from './polite.ts';
 import { RecoveryWait } from './recovery-wait.ts';
 import { Replies } from './replies.ts';
@@ -35,6 +36,7 @@ const checkers = {
   exclusion: Exclusion,
   'told-first': ToldFirst,
   tokens: Tokens,
+  'one-mesh': OneMesh,
   answers: Answers,
   epochs: Epochs,
   rounds: Rounds,
@@ -81,6 +83,7 @@ export const guarantees: ReadonlySet<string> = new Set([
   'deadlocks',
   'exclusion',
   'lost-is-final',
+  'one-mesh',
   'rest',
   'survival',
   'told-first',

@@ -36,7 +36,7 @@ interface Cycle {
 export function watchCircles(setup: CirclesSetup, books: Books): void {
   const { world } = books;
   const { isFaulty, maxClockDrift, onViolation } = setup;
-  const hosts = [...world.hosts.values()];
+  const first = [...world.hosts.values()];
   const spans = new ClaimSpans(books);
   /** By the youngest claim. */
   let cycles = new Map<ClaimSpan, Cycle>();
@@ -51,7 +51,10 @@ export function watchCircles(setup: CirclesSetup, books: Books): void {
     if (spans.bound.size > boundMax || spans.all.size > claimsMax) return;
     const links = [...world.network.links()];
     const isBlocked = links.some(({ isHeld, tap }) => isHeld || tap !== null);
-    const staying = hosts.filter(({ isGone }) => !isGone);
+    // Guests do not count, but the instances of a deployment do.
+    const staying = [...world.hosts.values()].filter((host) => {
+      return !host.isGone && (host.instance !== null || first.includes(host));
+    });
     if (isBlocked || isFaulty() || !areWell(staying, books)) return;
     const delayMs = links.reduce((most, link) => Math.max(most, slowestMs(link.latency)), 0);
     for (const youngest of spans.bound) {

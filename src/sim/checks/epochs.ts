@@ -12,7 +12,7 @@ import { Checker, hasSentAll } from './checker.ts';
 import { describeCore } from './wording.ts';
 
 export class Epochs extends Checker {
-  /** What each epoch and each ballot stands for. */
+  /** What each epoch and each ballot stands for, in each mesh. */
   readonly #meanings = new Map<string, string>();
   readonly #told = new WeakMap<CoreView, KnownState>();
   readonly #said = new WeakMap<LinkView, KnownState>();
@@ -66,8 +66,9 @@ export class Epochs extends Checker {
     // A peer that joins late has the present configuration as its epoch 0.
     if (state.epoch > 0) meanings.set(`epoch ${state.epoch}`, textOf(state.configuration));
     for (const [name, text] of meanings) {
-      const known = this.#meanings.get(name) ?? text;
-      this.#meanings.set(name, known);
+      const key = `${name} of ${core.origin}`;
+      const known = this.#meanings.get(key) ?? text;
+      this.#meanings.set(key, known);
       if (known === text) continue;
       this.violate(`${name} stands for ${text} at ${describeCore(core)}, and for ${known} before`);
     }

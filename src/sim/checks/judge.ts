@@ -14,12 +14,16 @@ import { Goals } from './goals.ts';
 const timedChecks: ReadonlySet<string> = new Set([
   'circles',
   'exclusion',
+  'one-mesh',
   'survival',
   'told-first',
 ]);
 
 /** Those that need memory, or wall clocks that agree. */
 const fencedChecks: ReadonlySet<string> = new Set(['tokens']);
+
+/** Those that need the assumption of `discover` (section 13). */
+const oneMeshChecks: readonly string[] = ['exclusion', 'one-mesh', 'tokens', 'told-first'];
 
 interface JudgeSetup {
   readonly world: World;
@@ -38,6 +42,7 @@ export class Judge {
   readonly #goals: Goals;
   readonly #made: Fault[];
   #isTimeless = false;
+  #twoMeshesUntilMs = 0;
 
   constructor(setup: JudgeSetup) {
     const { world, steps } = setup;
@@ -68,6 +73,10 @@ export class Judge {
     this.#isTimeless = true;
   }
 
+  allowTwoMeshes(untilMs: number): void {
+    this.#twoMeshesUntilMs = untilMs;
+  }
+
   checkAtRest(): void {
     for (const tell of this.#books.rested) tell();
   }
@@ -77,6 +86,8 @@ export class Judge {
   }
 
   #isPromised(check: string): boolean {
+    const mayHaveTwo = this.#setup.world.nowMs < this.#twoMeshesUntilMs;
+    if (mayHaveTwo && oneMeshChecks.includes(check)) return false;
     const isTimed = timedChecks.has(check);
     if (!isTimed && !fencedChecks.has(check)) return true;
     const { mesh, maxClockDrift } = this.#setup;

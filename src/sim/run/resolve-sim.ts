@@ -8,16 +8,19 @@ import { hostsMax, isLatency, parsePlan } from '../plans/parse-plan.ts';
 import type { Plan } from '../plans/plan.ts';
 import { functionOf, knownOptions, msOf, numberOf, refuse } from '../refusals.ts';
 import type { Trace } from '../trace/trace-event.ts';
+import type { DiscoverySetting } from '../world/discovery.ts';
 import { type HostSetup, urlOf } from '../world/host.ts';
 import { type Latency, latencies } from '../world/latency.ts';
 import { type ClockSetting, clockPresets, drawClock } from '../world/machine-clock.ts';
 import { Stream } from '../world/random.ts';
 import { RollingHash } from '../world/rolling-hash.ts';
+import { discoveryOf } from './resolve-discovery.ts';
 import type { SimNodeOptions, SimOptions, SimPeerOptions } from './sim-options.ts';
 
 /** Complete and consistent options, in the words of the inside. */
 export interface ResolvedSim {
   readonly checks: 'all' | 'promises' | 'none';
+  readonly discovery: DiscoverySetting | null;
   readonly faults: Swarm | Plan | null;
   readonly goals: readonly string[];
   readonly isCold: boolean;
@@ -25,6 +28,8 @@ export interface ResolvedSim {
   /** Runs of equal fingerprints and seeds are equal, if their scenarios are. */
   readonly fingerprint: string;
   readonly nodes: readonly ResolvedNode[];
+  /** The option `peer`, for the instances that are added later. */
+  readonly peer: NonNullable<SimOptions['peer']>;
   readonly seeds: readonly number[];
   readonly shrinks: boolean;
   readonly timeoutMs: number;
@@ -57,6 +62,7 @@ const seedsMax = 10_000_000;
 const optionNames: Readonly<Record<keyof SimOptions, true>> = Object.freeze({
   checks: true,
   cold: true,
+  discovery: true,
   faults: true,
   goals: true,
   network: true,
@@ -84,15 +90,17 @@ const nodeNames: Readonly<Record<keyof SimNodeOptions, true>> = Object.freeze({
 export function resolveSim(options: SimOptions): ResolvedSim {
   if (options === undefined) refuse(act, 'options must be an object', options);
   knownOptions(act, options, Object.keys(optionNames));
-  const nodes = nodesOf(options);
+  const { peer = {} } = options;
+  const discovery = options.discovery === undefined ? null : discoveryOf(options.discovery);
+  const nodes = discovery === null ? nodesOf(options) : instancesOf(options, { discovery, peer });
   const latency = latencyOf(options.network ?? 'local');
   const faults = faultsOf(options.faults, nodes);
+  if (discovery !== null) requireFaultsOfInstances(faults, nodes);
+  const parts = [nodes.map(plainOf), latency, faults, options.cold === true];
   return {
-    nodes,
-    latency,
-    faults,
+    ...{ discovery, faults, latency, nodes, peer },
     checks: checksOf(options.checks),
-    fingerprint: fingerprintOf([nodes.map(plainOf), latency, faults, options.cold === true]),
+    fingerprint: fingerprintOf(discovery === null ? parts : [...parts, discovery]),
     goals: goalsOf(options.goals ?? []),
     isCold: flagOf('cold', options.cold, false),
     seeds: seedsOf(options.seeds ?? 1),
@@ -103,12 +111,10 @@ export function resolveSim(options: SimOptions): ResolvedSim {
   };
 }
 
-/** The hosts of a seed: what was not said of their clocks is drawn. */
-export function hostsOf({ nodes }: ResolvedSim, seed: number): readonly HostSetup[] {
-  return nodes.map(({ id, hasDisk, clock, peer }) => {
-    const drawn = drawClock(clockPresets['NTP ±50 ms'], Stream.of(seed, `clock/${id}`));
-    return { name: id, hasDisk, peer, clock: { ...drawn, ...clock } };
-  });
+/** The host of a node. The seed draws what the options do not say of its clocks. */
+export function hostOf({ id, hasDisk, clock, peer }: ResolvedNode, seed: number): HostSetup {
+  const drawn = drawClock(clockPresets['NTP ±50 ms'], Stream.of(seed, `clock/${id}`));
+  return { name: id, hasDisk, peer, clock: { ...drawn, ...clock } };
 }
 
 /** The mesh as plain data, for the faults and the judge. */
@@ -121,11 +127,11 @@ export function meshOf(sim: ResolvedSim, seed: number): PlanMesh {
     voters: voters.length,
     members: sim.nodes.length - voters.length,
     ...{ quorum, leaseMs, prepareTimeoutMs: first?.prepareTimeoutMs ?? 2_000 },
-    ...(replicas < voters.length ? { replicas } : {}),
+    ...(replicas < voters.length && sim.discovery === null ? { replicas } : {}),
     hasDisk: voters.every(({ hasDisk }) => hasDisk),
     isWarm: !sim.isCold,
     latency: sim.latency,
-    clocks: hostsOf(sim, seed).map(({ clock }) => clock),
+    clocks: sim.nodes.map((node) => hostOf(node, seed).clock),
     limits: { endingsMax, idleResourcesMax, lookAhead, waitersMax },
   };
 }
@@ -155,10 +161,63 @@ function nodesOf({ nodes = 3, peer = {} }: SimOptions): readonly ResolvedNode[] 
   });
 }
 
+type InstanceSim = Pick<ResolvedSim, 'discovery' | 'peer'>;
+
+function instancesOf({ nodes = 3 }: SimOptions, sim: InstanceSim): readonly ResolvedNode[] {
+  if (nodes === 0) {
+    // Invalid peer options are reported now, and not at the first instance.
+    instanceOf(sim, { id: nameAt(0), index: 0 });
+    return [];
+  }
+  const all = typeof nodes === 'number' ? countedNodes(nodes) : listedNodes(nodes);
+  return all.map(({ id, clock = {}, disk, votes }, index) => {
+    if (disk !== undefined || votes !== undefined) {
+      const wanted = 'with discovery, a node must omit votes and disk: the mesh chooses its voters';
+      refuse(act, wanted, id);
+    }
+    return { ...instanceOf(sim, { id, index }), clock: clockOf(`the clock of ${id}`, clock) };
+  });
+}
+
+/**
+ * A node with `discover`. Any instance may vote.
+ *
+ * @throws {ConfigError} for invalid peer options
+ */
+export function instanceOf(
+  { discovery, peer }: InstanceSim,
+  { id, index, peer: changed }: { id: string; index: number; peer?: SimPeerOptions },
+): ResolvedNode {
+  const own = {
+    ...peerOptionsOf(act, typeof peer === 'function' ? peer({ id }) : peer),
+    ...changed,
+  };
+  const options: PeerOptions = {
+    ...own,
+    discover: discovery?.source === 'folder' ? '/run/service/locks' : 'service-peers:7400',
+    insecure: true,
+    logger: own.logger ?? false,
+    zone: own.zone ?? `zone-${(index % (discovery?.zones ?? 1)) + 1}`,
+  };
+  const resolved = resolveOptions(options);
+  return { id, votes: true, hasDisk: false, clock: {}, peer: options, resolved };
+}
+
+function requireFaultsOfInstances(faults: Swarm | Plan | null, nodes: readonly unknown[]): void {
+  if (faults === null) return;
+  if (!isSwarm(faults)) refuse(act, 'with discovery, faults must come from swarm()', faults);
+  if (faults.guests) refuse(act, 'with discovery, swarm() must have no guests', faults.guests);
+  if (nodes.length > 0) return;
+  refuse(act, 'swarm() acts on the first instances, so nodes must be at least 1', 0);
+}
+
 /** @throws `TypeError` for an option that the simulation sets by itself */
 export function peerOptionsOf(act: string, own: SimPeerOptions = {}): SimPeerOptions {
   if (typeof own !== 'object' || own === null) refuse(act, 'peer must be an object', own);
   const set = ['id', 'insecure', 'listen', 'members', 'stateFile', 'tls', 'trace', 'voters'];
+  if ('discover' in own) {
+    refuse(act, 'peer must omit discover. Set the option discovery: {} instead', own.discover);
+  }
   const taken = Object.keys(own).find((name) => set.includes(name));
   const why = 'peer must omit the options that the simulation sets';
   if (taken !== undefined) refuse(act, why, taken);
@@ -166,11 +225,13 @@ export function peerOptionsOf(act: string, own: SimPeerOptions = {}): SimPeerOpt
 }
 
 /** `a`, `b`, `c` … */
+export function nameAt(index: number): string {
+  return index < 26 ? String.fromCharCode(97 + index) : `n${index + 1}`;
+}
+
 function countedNodes(count: number): readonly SimNodeOptions[] {
   numberOf(act, count, { what: 'nodes', least: 1, most: hostsMax, whole: true });
-  return Array.from({ length: count }, (_, index) => ({
-    id: index < 26 ? String.fromCharCode(97 + index) : `n${index + 1}`,
-  }));
+  return Array.from({ length: count }, (_, index) => ({ id: nameAt(index) }));
 }
 
 function listedNodes(nodes: readonly (string | SimNodeOptions)[]): readonly SimNodeOptions[] {

@@ -50,8 +50,59 @@ export interface SimNodeOptions {
 /** The options of `createPeer` that a simulation does not set by itself. */
 export type SimPeerOptions = Omit<
   PeerOptions,
-  'id' | 'insecure' | 'listen' | 'members' | 'stateFile' | 'tls' | 'trace' | 'voters'
+  'discover' | 'id' | 'insecure' | 'listen' | 'members' | 'stateFile' | 'tls' | 'trace' | 'voters'
 >;
+
+/** The simulated discovery of peers with `discover`. Times are in milliseconds. */
+export interface SimDiscoveryOptions {
+  /**
+   * How long a DNS server repeats an answer.
+   *
+   * @default 30_000
+   */
+  readonly cache?: number | undefined;
+  /**
+   * Whether each zone has its own DNS server. Otherwise, each question goes to one of two servers.
+   *
+   * @default false
+   */
+  readonly cachePerZone?: boolean | undefined;
+  /**
+   * The longest time until the platform lists a new instance, or stops listing a removed one. The
+   * seed draws each time.
+   *
+   * @default 2_000
+   */
+  readonly lag?: number | undefined;
+  /**
+   * The most addresses in one answer. The seed chooses them.
+   *
+   * @default no limit
+   */
+  readonly records?: number | undefined;
+  /**
+   * The probability that a new instance gets the address of a removed one, from 0 to 1.
+   *
+   * @default 0
+   */
+  readonly reuse?: number | undefined;
+  /**
+   * What `discover` names.
+   *
+   * - `dns`: a name that lists the instances.
+   * - `cluster-ip`: a name with the one address of a load balancer. No mesh can form.
+   * - `folder`: a folder on one machine. Its list is exact, so it takes none of the other options.
+   *
+   * @default 'dns'
+   */
+  readonly source?: 'dns' | 'cluster-ip' | 'folder' | undefined;
+  /**
+   * The number of zones. Instances take `zone-1`, `zone-2` … in turn, unless `peer` sets `zone`.
+   *
+   * @default 3
+   */
+  readonly zones?: number | undefined;
+}
 
 /** How to run a simulation. */
 export interface SimOptions {
@@ -69,6 +120,13 @@ export interface SimOptions {
    * @default false
    */
   readonly cold?: boolean | undefined;
+  /**
+   * Gives all peers the option `discover`, behind a simulated discovery. `nodes` are then the first
+   * instances, and may be 0. `sim.deployment` adds and removes instances. `{}` takes all defaults.
+   *
+   * @default none: the mesh has fixed voters
+   */
+  readonly discovery?: SimDiscoveryOptions | undefined;
   /**
    * The faults to inject. `swarm()` generates faults from the seed. A plan supplies only its
    * faults; its operations and its mesh are ignored. Plans are deprecated.

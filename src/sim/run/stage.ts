@@ -8,12 +8,13 @@ import type { Fault, FaultStep, PlanMesh } from '../faults/fault.ts';
 import { FaultSteps } from '../faults/fault-steps.ts';
 import { Faults } from '../faults/faults.ts';
 import type { TraceRecorder } from '../trace/recorder.ts';
-import type { Host } from '../world/host.ts';
+import { Discovery } from '../world/discovery.ts';
+import type { Host, HostSetup } from '../world/host.ts';
 import { Points } from '../world/point.ts';
 import { type SeenStep, World } from '../world/world.ts';
 import { Conditions } from './conditions.ts';
 import { EventTrail } from './event-trail.ts';
-import { hostsOf, meshOf, type ResolvedSim } from './resolve-sim.ts';
+import { hostOf, meshOf, type ResolvedSim } from './resolve-sim.ts';
 import { AcquireWaits, Waits } from './waits.ts';
 import { Witness } from './witness.ts';
 
@@ -40,7 +41,9 @@ export class Stage {
   readonly options: ResolvedSim;
   readonly seed: number;
   readonly world: World;
-  readonly hosts: readonly Host[];
+  /** The hosts of the nodes, by their index. */
+  readonly hosts: Host[] = [];
+  readonly discovery: Discovery | null;
   readonly faults: Faults;
   readonly points: Points = new Points();
   readonly conditions: Conditions;
@@ -63,7 +66,8 @@ export class Stage {
     this.options = options;
     this.seed = seed;
     this.world = world;
-    this.hosts = hostsOf(options, seed).map((host) => world.add(host));
+    this.discovery = options.discovery && new Discovery(world, options.discovery);
+    for (const node of options.nodes) this.add(hostOf(node, seed));
     this.#steps = steps;
     this.#recorder = recorder;
     // Before those that judge: what they find comes after the step in which it happened.
@@ -94,6 +98,14 @@ export class Stage {
 
   get failure(): StageFailure | null {
     return this.#failure;
+  }
+
+  /** Adds the host of a node. Discovery lists it after `lagMs`, or after a drawn time. */
+  add(setup: HostSetup, lagMs?: number): Host {
+    const instance = this.discovery?.enroll(setup.name, setup.peer.zone ?? setup.name, lagMs);
+    const host = this.world.add({ ...setup, instance });
+    this.hosts.push(host);
+    return host;
   }
 
   /** The run is over; the first failure is the one that is told. */
@@ -195,11 +207,10 @@ export class Stage {
   }
 
   #createJudge(mesh: PlanMesh): Judge {
+    const drifts = this.options.nodes.map((node) => node.resolved.mesh.maxClockDrift);
     return new Judge({
       ...{ mesh, world: this.world, steps: this.#steps },
-      maxClockDrift: Math.min(
-        ...this.options.nodes.map((node) => node.resolved.mesh.maxClockDrift),
-      ),
+      maxClockDrift: drifts.length === 0 ? 0.01 : Math.min(...drifts),
       isFaulty: () => this.#isFaulty,
       onViolation: (violation) => {
         const isMeant = this.options.checks === 'all' || guarantees.has(violation.check);

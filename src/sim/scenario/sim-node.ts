@@ -63,7 +63,7 @@ export const hostOfNode: WeakMap<SimNode, Host> = new WeakMap();
 export class SimNode {
   /** Its clocks, which may be wrong. */
   readonly clock: SimClock;
-  /** The id of its peer. */
+  /** The id of the node and its peer. With `discovery`, each process has another `peer.id`. */
   readonly id: string;
   /** The node's index in `sim.nodes`. */
   readonly index: number;
@@ -73,8 +73,8 @@ export class SimNode {
   /** Called once at the next start, or end, of a process. */
   readonly #onStart: ((peer: Peer) => void)[] = [];
   readonly #onDeath: (() => void)[] = [];
-  /** Starts the process that was crashed or stopped here. */
-  #revive: (() => void) | null = null;
+  /** They end the crashes and stops that were begun here. The last one starts the process. */
+  readonly #revivals: (() => void)[] = [];
   readonly #pauses: (() => void)[] = [];
 
   /** @internal */
@@ -94,6 +94,11 @@ export class SimNode {
   /** Whether the node has a live process with a peer. A paused node is up. */
   get isUp(): boolean {
     return this.#host.isUp;
+  }
+
+  /** The zone of an instance. Without `discovery`, each node is a zone, which has its id. */
+  get zone(): string {
+    return this.#host.instance?.zone ?? this.id;
   }
 
   /** Whether the node is paused or suspended. */
@@ -136,7 +141,19 @@ export class SimNode {
     const { network = 'reset, tail lost', disk = 'last write lost' } = options;
     wordOf(act, network, { what: 'network', of: deaths });
     wordOf(act, disk, { what: 'disk', of: disks });
-    this.#revive = this.#begin({ do: 'crash', host: this.index, network, disk, forMs: 0 });
+    this.#revivals.push(this.#begin({ do: 'crash', host: this.index, network, disk, forMs: 0 }));
+  }
+
+  /**
+   * Kills the process for good, and ends the faults of this node.
+   *
+   * @internal
+   */
+  retire(network: SimCrashOptions['network']): void {
+    if (network !== undefined || this.#host.process.isAlive) this.crash({ network });
+    this.#host.isGone = true;
+    this.resume();
+    for (const end of this.#revivals.splice(0)) end();
   }
 
   /**
@@ -159,7 +176,7 @@ export class SimNode {
     });
     if (!this.isUp) return;
     const ended = this.#waits('stops', this.#onDeath);
-    this.#revive = this.#begin({ do: 'stop', host: this.index, drainMs, forMs: 0 });
+    this.#revivals.push(this.#begin({ do: 'stop', host: this.index, drainMs, forMs: 0 }));
     await ended;
   }
 
@@ -170,17 +187,20 @@ export class SimNode {
    * @returns the new peer, once it is open; it then connects to the other peers
    * @throws `TypeError` for invalid options
    * @throws {ConfigError} for invalid peer options
+   * @throws {Error} for an instance that was removed
    */
   async restart(options: SimRestartOptions = {}): Promise<Peer> {
     const act = `restart ${this.id}`;
     knownOptions(act, options, ['peer']);
+    if (this.#host.instance !== null && this.#host.isGone) {
+      throw new Error(`Cannot ${act}: the instance was removed. Add a new one`);
+    }
     const changed = { ...this.#host.options, ...peerOptionsOf(act, options.peer) };
     resolveOptions(changed);
     await this.stop();
     this.#host.options = changed;
     const started = this.#waits<Peer>('starts', this.#onStart);
-    this.#revive?.();
-    this.#revive = null;
+    this.#revivals.splice(0).at(-1)?.();
     // Whatever else has stopped it.
     if (!this.#host.process.isAlive) this.#stage.faults.start(this.#host);
     return await started;

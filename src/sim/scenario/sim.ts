@@ -5,6 +5,7 @@ import { knownOptions, msOf, refuse } from '../refusals.ts';
 import { outside } from '../run/resolve-sim.ts';
 import type { Stage } from '../run/stage.ts';
 import type { Point } from '../world/point.ts';
+import { SimDeployment } from './sim-deployment.ts';
 import { SimLink } from './sim-link.ts';
 import { SimNode, type SimNodeName } from './sim-node.ts';
 import { beginPartition, type SimPartition, type SimPartitionOptions } from './sim-partition.ts';
@@ -42,27 +43,42 @@ export interface SimMesh {
   readonly quorum: number;
   /** How many voters each lock has. */
   readonly replicas: number;
-  /** The ids of the voters, sorted. */
+  /** The ids of the voters, sorted. With `discovery`, see `sim.deployment.voters` instead. */
   readonly voters: readonly string[];
 }
 
 /** One run of a scenario. */
 export class Sim {
-  /** The nodes, in the order of the options. */
+  /** The nodes, in the order of the options. Added instances follow, and removed ones stay. */
   readonly nodes: readonly SimNode[];
   /** The scenario's random generator. Using it does not affect other random values of the run. */
   readonly random: SimRandom;
   /** The seed of this run. */
   readonly seed: number;
   readonly #stage: Stage;
+  readonly #deployment: SimDeployment | null;
   readonly #links = new Map<string, SimLink>();
 
   /** @internal */
   constructor(stage: Stage) {
     this.#stage = stage;
     this.seed = stage.seed;
-    this.nodes = stage.hosts.map((host, index) => new SimNode(stage, host, index));
+    const nodes = stage.hosts.map((host, index) => new SimNode(stage, host, index));
+    this.nodes = nodes;
     this.random = new SimRandom(stage.seed);
+    const { discovery } = stage;
+    const find = (act: string, which: SimNodeName): SimNode => this.#find(act, which);
+    this.#deployment = discovery && new SimDeployment({ stage, discovery, nodes, find });
+  }
+
+  /**
+   * Adds, replaces and removes the instances of a simulation with the option `discovery`.
+   *
+   * @throws `TypeError` without that option
+   */
+  get deployment(): SimDeployment {
+    const wanted = 'the simulation must have the option discovery, such as discovery: {}';
+    return this.#deployment ?? refuse('use the deployment', wanted, undefined);
   }
 
   /** True time: the virtual milliseconds since the run began. Each node has its own clocks. */
@@ -132,7 +148,7 @@ export class Sim {
       return refuse('partition', 'give a shape, or groups of nodes', how);
     }
     knownOptions('partition', options, ['breaks', 'every', 'for', 'order']);
-    const order = this.#order(options.order ?? this.nodes.map(({ id }) => id));
+    const order = this.#order(options.order ?? this.#present.map(({ id }) => id));
     return beginPartition(this.#stage, { groups, shape, order }, options);
   }
 
@@ -249,13 +265,19 @@ export class Sim {
     };
     const what = 'every peer is ready and sees every voter vote';
     // One that is not well is looked at until it is, rather than all who are.
-    let [ill] = this.nodes;
+    let [ill] = this.#present;
     const areAllWell = (): boolean => {
-      if (ill !== undefined && !isWell(ill)) return false;
-      ill = this.nodes.find((node) => !isWell(node));
+      const present = this.#present;
+      if (ill !== undefined && !isWell(ill) && present.includes(ill)) return false;
+      ill = present.find((node) => !isWell(node));
       return ill === undefined;
     };
     await this.until(areAllWell, { what, timeout: ms });
+  }
+
+  /** The nodes without the removed instances. */
+  get #present(): readonly SimNode[] {
+    return this.#deployment?.instances ?? this.nodes;
   }
 
   #find(act: string, which: SimNodeName): SimNode {

@@ -11,6 +11,8 @@ import type {
   WatchedCore,
   WatchedStep,
 } from '../../peer/runtime/runtime.ts';
+import { peerId } from '../../protocol/model/ids.ts';
+import type { Instance } from './discovery.ts';
 import { Disk } from './disk.ts';
 import type { Effects } from './effects.ts';
 import type { Kernel } from './kernel.ts';
@@ -30,6 +32,8 @@ export interface HostSetup {
   readonly hasDisk: boolean;
   /** What the monotonic clock shows at true time 0, in microseconds; drawn if not said. */
   readonly startUs?: number;
+  /** Set if the peer has the option `discover`. */
+  readonly instance?: Instance | undefined;
 }
 
 /** What a host needs of its world. */
@@ -59,10 +63,16 @@ export function urlOf(machine: string): string {
   return `ws://${machine}:7400`;
 }
 
+/** The name of the node in the id of a peer. With `discover`, an id is `CHANCE.NODE.START`. */
+export function nodeOfPeer(id: string): string {
+  return id.split('.')[1] ?? id;
+}
+
 export class Host {
   readonly name: string;
   readonly machine: Machine;
   readonly disk: Disk | null;
+  readonly instance: Instance | null;
   /** Of the next start. */
   options: PeerOptions;
   /** Whether its process never starts again. */
@@ -75,11 +85,13 @@ export class Host {
   #core: WatchedCore | null = null;
   #starts = 0;
 
-  constructor(world: HostWorld, { name, peer, clock, hasDisk, startUs }: HostSetup) {
+  constructor(world: HostWorld, setup: HostSetup) {
+    const { name, peer, clock, hasDisk, startUs, instance = null } = setup;
     const { kernel, seed } = world;
     this.#world = world;
     this.name = name;
     this.options = peer;
+    this.instance = instance;
     const bootUs = startUs ?? Stream.of(seed, `boot/${name}`).below(1_000_000_000);
     this.machine = new Machine(kernel, name, { ...clock, startUs: bootUs });
     this.disk = hasDisk ? new Disk(kernel) : null;
@@ -115,8 +127,8 @@ export class Host {
    * @throws what `createPeer` throws
    */
   async start(): Promise<Peer> {
-    const { network, effects } = this.#world;
-    if (this.#starts > 0) {
+    const { network, effects, seed } = this.#world;
+    if (this.#starts > 0 || !this.#process.isAlive) {
       effects.count('processes restarted');
       this.#process.die();
       this.#process = this.#createProcess();
@@ -125,7 +137,12 @@ export class Host {
     this.#starts += 1;
     const { process } = this;
     this.#world.kernel.noteMicrotasks();
-    const resolved = resolveOptions({ logger: false, ...this.options });
+    const resolved = resolveOptions({ logger: false, ...this.options }, () => {
+      // The random part comes first, so that the order of ids differs from the order of starts.
+      const chance = Stream.of(seed, `id/${this.name}/${this.#starts}`).between(10, 99);
+      const id = peerId(`${chance}.${this.name}.${this.#starts}`);
+      return { id, zone: this.instance?.zone ?? this.name };
+    });
     const peer = await MeshPeer.open(resolved, process);
     // Killed while it was starting: what opened is garbage.
     if (this.#process !== process || !process.isAlive) return await new Promise(() => {});
@@ -182,7 +199,10 @@ export class Host {
       machine: this.machine,
       disk: this.disk,
       chance: Stream.of(seed, `node/${this.name}/${this.#starts}`),
-      transportOf: (process) => network.transport(process, urlOf(this.name)),
+      equip: (process) =>
+        this.instance?.equip(process) ?? {
+          transport: network.transport(process, urlOf(this.name)),
+        },
     });
   }
 }

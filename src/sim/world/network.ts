@@ -43,6 +43,8 @@ interface NetworkSetup {
 }
 
 export class Network {
+  /** Called with each new link. */
+  readonly onLink: Set<(link: Link) => void> = new Set();
   readonly #setup: NetworkSetup;
   readonly #links = new Map<string, Link>();
   readonly #listeners = new Map<string, Listening>();
@@ -50,6 +52,8 @@ export class Network {
   readonly #remembered = new Map<Link, Map<number, Uint8Array>>();
   /** Machines that do not answer, not even to refuse a connection. */
   readonly #dark = new Set<string>();
+  /** The machine behind each address of discovery. */
+  readonly #routes = new Map<string, string>();
   #ports = 40_000;
 
   constructor(setup: NetworkSetup) {
@@ -64,7 +68,13 @@ export class Network {
     const { seed, latency } = this.#setup;
     const link = new Link({ from, to }, keyOf(seed, `net/${name}`), latency);
     this.#links.set(name, link);
+    for (const tell of this.onLink) tell(link);
     return link;
+  }
+
+  /** From now on, a dial of this host name goes to this machine. */
+  route(hostname: string, machine: string): void {
+    this.#routes.set(hostname, machine);
   }
 
   /** All directions that have been spoken of. */
@@ -128,11 +138,15 @@ export class Network {
     for (const [url, listening] of [...this.#listeners]) {
       if (listening.actor === actor) this.#listeners.delete(url);
     }
-    if (how === 'silent') this.#dark.add(actor.name);
+    if (how === 'silent') this.darken(actor.name);
     for (const pair of [...this.#pairs]) {
       for (const end of [pair.dialler, pair.acceptor]) if (end.actor === actor) end.die(how);
       this.#forgetIfGone(pair);
     }
+  }
+
+  darken(machine: string): void {
+    this.#dark.add(machine);
   }
 
   relight(machine: string): void {
@@ -154,7 +168,8 @@ export class Network {
   }
 
   #dial(from: Actor, url: string, isProgram: boolean): Connection {
-    const to = machineOf(url);
+    const { hostname } = new URL(url);
+    const to = this.#routes.get(hostname) ?? hostname;
     const dial = { from, url, there: this.link(from.name, to), back: this.link(to, from.name) };
     const wire = this.#wire(from.name, isProgram, () => this.#forget(end));
     const end = new End(wire, from, { link: dial.there, remote: `${to}:7400` });
@@ -231,8 +246,4 @@ export class Network {
 
 function dialParcel(kind: 'dial' | 'answer', wire: Wire, dialler: End): Parcel {
   return { kind, wire, bytes: null, isMoot: () => dialler.isGone };
-}
-
-function machineOf(url: string): string {
-  return new URL(url).hostname;
 }

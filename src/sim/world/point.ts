@@ -5,7 +5,7 @@
  */
 
 import type { Message } from '../../protocol/model/message.ts';
-import type { Host } from './host.ts';
+import { type Host, nodeOfPeer } from './host.ts';
 import type { Observer, SeenStep } from './world.ts';
 
 /**
@@ -71,7 +71,7 @@ export const pointNames: readonly Point[] = [
 export interface Passing {
   readonly point: Point;
   readonly host: Host;
-  /** The peer to or from which the message went, or whose link it is; `null` for other points. */
+  /** The node to or from which the message went, or whose link it is; `null` for other points. */
   readonly other: string | null;
 }
 
@@ -108,7 +108,7 @@ export class Points implements Observer {
 
   #note({ host, step: { input, outputs } }: SeenStep): void {
     const pass = (point: Point, other: string | null = null): void => {
-      this.#passed.push({ point, host, other });
+      this.#passed.push({ point, host, other: other && nodeOfPeer(other) });
     };
     if (input.type === 'link-up') pass('link up', input.peer);
     if (input.type === 'link-down') pass('link down', input.peer);

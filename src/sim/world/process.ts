@@ -1,7 +1,9 @@
 /** One process, the simulated `Runtime` of a peer. After its death, none of its tasks run. */
 
+import type { DiscoverySource } from '../../peer/runtime/discovery-source.ts';
 import type { Runtime, StepWatcher, Storage, Timer } from '../../peer/runtime/runtime.ts';
 import type { Transport } from '../../peer/runtime/transport.ts';
+import type { Equipment } from './discovery.ts';
 import type { Disk } from './disk.ts';
 import type { Kernel } from './kernel.ts';
 import type { Machine } from './machine.ts';
@@ -14,7 +16,7 @@ interface ProcessSetup {
   readonly disk: Disk | null;
   readonly watcher: StepWatcher;
   readonly chance: Stream;
-  readonly transportOf: (process: Process) => Transport;
+  readonly equip: (process: Process) => Equipment;
 }
 
 interface PendingTimer {
@@ -28,6 +30,7 @@ interface PendingTimer {
 export class Process implements Runtime, Actor {
   readonly machine: Machine;
   readonly transport: Transport;
+  readonly discovery: DiscoverySource | undefined;
   readonly storage: Storage | null;
   readonly watcher: StepWatcher;
   /** What is garbage-collected differs from run to run. */
@@ -58,7 +61,9 @@ export class Process implements Runtime, Actor {
     this.#kernel = setup.kernel;
     this.#chance = setup.chance;
     this.storage = setup.disk?.storageOf(this) ?? null;
-    this.transport = setup.transportOf(this);
+    const { discovery, transport } = setup.equip(this);
+    this.transport = transport;
+    this.discovery = discovery;
   }
 
   get name(): string {
@@ -86,6 +91,7 @@ export class Process implements Runtime, Actor {
 
   ran(): void {
     this.machine.ran();
+    this.#notePromises();
   }
 
   monotonic(): number {
@@ -122,7 +128,10 @@ export class Process implements Runtime, Actor {
   }
 
   endOfTurn(callback: () => void): void {
-    this.#kernel.atEndOfTurn(this, callback);
+    this.#kernel.atEndOfTurn(this, () => {
+      this.#notePromises();
+      callback();
+    });
   }
 
   /** The machine's clock runs differently from now on: timers ring when it says so. */
@@ -131,6 +140,11 @@ export class Process implements Runtime, Actor {
       if (timer.scheduled) timer.scheduled.isCancelled = true;
       this.#schedule(timer);
     }
+  }
+
+  /** A peer with `discover` awaits its dials and lists, so any event may settle a promise. */
+  #notePromises(): void {
+    if (this.discovery !== undefined) this.#kernel.noteMicrotasks();
   }
 
   #set(ms: number, kind: PendingTimer['kind'], callback: () => void): Timer {

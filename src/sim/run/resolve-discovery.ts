@@ -1,0 +1,35 @@
+/** Validates the option `discovery` of a simulation, and adds its defaults. */
+
+import { hostsMax } from '../plans/parse-plan.ts';
+import { knownOptions, msOf, numberOf, refuse, wordOf } from '../refusals.ts';
+import type { DiscoverySetting } from '../world/discovery.ts';
+import type { SimDiscoveryOptions } from './sim-options.ts';
+
+const act = 'simulate discovery';
+const ofNames = ['cache', 'cachePerZone', 'lag', 'records', 'reuse', 'zones'] as const;
+
+/** @throws `TypeError` for invalid options */
+export function discoveryOf(options: SimDiscoveryOptions): DiscoverySetting {
+  knownOptions(act, options, [...ofNames, 'source']);
+  const sources = { what: 'source', of: ['dns', 'cluster-ip', 'folder'] } as const;
+  const source = wordOf(act, options.source ?? 'dns', sources);
+  const isFolder = source === 'folder';
+  const misplaced = ofNames.find((name) => isFolder && options[name] !== undefined);
+  if (misplaced !== undefined) refuse(act, 'a folder takes no other option', misplaced);
+  const { cache = isFolder ? 0 : 30_000, cachePerZone = false, lag = 2_000, reuse = 0 } = options;
+  if (typeof cachePerZone !== 'boolean') {
+    refuse(act, 'cachePerZone must be true or false', cachePerZone);
+  }
+  const countOf = (what: string, value: unknown): number => {
+    return numberOf(act, value, { what, least: 1, most: hostsMax, whole: true });
+  };
+  return {
+    source,
+    lagMs: Math.round(msOf(act, lag, 'lag')),
+    cacheMs: msOf(act, cache, 'cache'),
+    isCachePerZone: cachePerZone,
+    recordsMax: options.records === undefined ? Infinity : countOf('records', options.records),
+    reuse: numberOf(act, reuse, { what: 'reuse', least: 0, most: 1 }),
+    zones: countOf('zones', options.zones ?? (isFolder ? 1 : 3)),
+  };
+}

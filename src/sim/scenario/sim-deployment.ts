@@ -1,0 +1,343 @@
+/** The instances of a service with `discover`, as an orchestrator adds and removes them. */
+
+import { hostsMax } from '../plans/parse-plan.ts';
+import { functionOf, knownOptions, msOf, numberOf, refuse } from '../refusals.ts';
+import { hostOf, instanceOf, nameAt, peerOptionsOf } from '../run/resolve-sim.ts';
+import type { SimPeerOptions } from '../run/sim-options.ts';
+import type { Stage } from '../run/stage.ts';
+import type { Discovery } from '../world/discovery.ts';
+import type { Host } from '../world/host.ts';
+import { Stream } from '../world/random.ts';
+import { isolate, type SimGroup, type SimIsolateOptions } from './sim-isolation.ts';
+import type { SimStopOptions } from './sim-node.ts';
+import { type SimCrashOptions, SimNode, type SimNodeName } from './sim-node.ts';
+import type { SimService } from './sim-process.ts';
+import { waitUntil } from './sim-waiting.ts';
+
+/** Options of {@link SimDeployment.add}. */
+export interface SimAddOptions {
+  /**
+   * How long the process takes to start, in milliseconds. Its address refuses until then.
+   *
+   * @default drawn from the seed, 250 to 5,000
+   */
+  readonly boot?: number | undefined;
+  /**
+   * The time until discovery lists the instance, in milliseconds, caches not included.
+   *
+   * @default drawn from the seed, up to the `lag` of the option `discovery`
+   */
+  readonly lag?: number | undefined;
+  /** Options of the peer that differ from those of the other instances, such as its `zone`. */
+  readonly peer?: SimPeerOptions | undefined;
+}
+
+/** Options of {@link SimDeployment.kill}. */
+export interface SimKillOptions extends Pick<SimCrashOptions, 'network'> {
+  /**
+   * How long discovery still lists the instance, in milliseconds, caches not included.
+   *
+   * @default drawn from the seed, up to the `lag` of the option `discovery`
+   */
+  readonly lag?: number | undefined;
+}
+
+/** Options of {@link SimDeployment.roll}. */
+export interface SimRollOptions extends SimStopOptions {
+  /** Peer options that change with this release. All later instances have them, too. */
+  readonly peer?: SimPeerOptions | undefined;
+}
+
+/** Where and how long the answers of discovery are wrong. */
+export interface SimAnswerOptions {
+  /**
+   * How long the fault lasts, in milliseconds.
+   *
+   * @default until `sim.heal()`
+   */
+  readonly for?: number | undefined;
+  /**
+   * The zone whose instances get the wrong answers.
+   *
+   * @default all zones
+   */
+  readonly zone?: string | undefined;
+}
+
+/** What a deployment needs of its `Sim`. */
+interface DeploymentSetup {
+  readonly stage: Stage;
+  readonly discovery: Discovery;
+  /** The deployment adds its new nodes to this list. */
+  readonly nodes: SimNode[];
+  find(act: string, which: SimNodeName): SimNode;
+}
+
+/** A process that has not ended this long after its stop is killed, as in Kubernetes. */
+const graceMs = 30_000;
+
+/** The instances of a simulation with the option `discovery`. Each instance is a node. */
+export class SimDeployment {
+  readonly #setup: DeploymentSetup;
+  readonly #stage: Stage;
+  readonly #chance: Stream;
+  readonly #services: SimService<unknown>[] = [];
+  /** The instances whose addresses are silent for good. */
+  readonly #ended = new Set<SimNode>();
+  /** The peer options that `roll` has changed. */
+  #release: SimPeerOptions = {};
+
+  /** @internal */
+  constructor(setup: DeploymentSetup) {
+    this.#setup = setup;
+    this.#stage = setup.stage;
+    this.#chance = Stream.of(setup.stage.seed, 'deployment');
+  }
+
+  /** The instances that the platform keeps, oldest first. A crashed instance is one of them. */
+  get instances(): readonly SimNode[] {
+    return this.#setup.nodes.filter((node) => !this.#hostOf(node).isGone);
+  }
+
+  /** The instances whose peers are ready and vote. */
+  get voters(): readonly SimNode[] {
+    return this.instances.filter((node) => {
+      return isReady(node) && node.peer.status().voters.some(({ id }) => id === node.peer.id);
+    });
+  }
+
+  /**
+   * Runs a program on each instance, also on those that are added later. See {@link SimNode.run}.
+   *
+   * @throws `TypeError` if `service` is not a function
+   */
+  run(service: SimService<unknown>): void {
+    this.#services.push(functionOf('run on all instances', service, 'the program'));
+    for (const node of this.instances) void node.run(service);
+  }
+
+  /**
+   * Adds an instance. It gets the next free id of `a`, `b`, `c` …, and the next zone.
+   *
+   * @throws `TypeError` for invalid options, or more than 256 instances
+   * @throws {ConfigError} for invalid peer options
+   */
+  add(options: SimAddOptions = {}): SimNode {
+    const [act, stage, { nodes }] = ['add an instance', this.#stage, this.#setup];
+    knownOptions(act, options, ['boot', 'lag', 'peer']);
+    const bootMs = msOf(act, options.boot ?? this.#chance.between(250, 5_000), 'boot');
+    const lagMs = options.lag === undefined ? undefined : msOf(act, options.lag, 'lag');
+    requireCount(act, this.instances.length + 1);
+    const peer = { ...this.#release, ...peerOptionsOf(act, options.peer) };
+    const index = nodes.length;
+    let free = index;
+    while (stage.world.hosts.has(nameAt(free))) free += 1;
+    const resolved = instanceOf(stage.options, { id: nameAt(free), index, peer });
+    const host = stage.add(hostOf(resolved, stage.seed), lagMs);
+    const node = new SimNode(stage, host, index);
+    nodes.push(node);
+    for (const service of this.#services) void node.run(service);
+    const { process } = host;
+    stage.later(bootMs, () => {
+      if (process.isAlive) stage.faults.start(host);
+    });
+    return node;
+  }
+
+  /**
+   * Stops an instance in order, as {@link SimNode.stop} does, and removes it. Its address is then
+   * silent. The stop begins within 2 s, or after a pause. If the process has not ended 30 s after
+   * its `drain`, it is killed.
+   *
+   * @returns once the process has ended
+   * @throws `TypeError` for an unknown node, or invalid options
+   */
+  async remove(which: SimNodeName, options: SimStopOptions = {}): Promise<void> {
+    const act = 'remove an instance';
+    const node = this.#setup.find(act, which);
+    knownOptions(act, options, ['drain']);
+    const drain = msOf(act, options.drain ?? 0, 'drain');
+    const host = this.#hostOf(node);
+    const { process } = host;
+    if (!host.isGone && node.isUp) {
+      const signalMs = this.#chance.between(0, this.#chance.pick([0, 20, 2_000]));
+      process.sleep(signalMs, () => void node.stop({ drain }));
+      this.#stage.later(drain + graceMs, () => this.kill(node.id));
+    }
+    host.isGone = true;
+    if (node.isUp) {
+      await waitUntil(this.#stage, () => !process.isAlive, { what: `${node.id} has stopped` });
+    }
+    this.kill(node.id);
+  }
+
+  /**
+   * Kills the process of an instance, and removes the instance. Its address is then silent. After
+   * {@link SimNode.crash}, in contrast, the instance stays listed and its address refuses.
+   *
+   * @throws `TypeError` for an unknown node, or invalid options
+   */
+  kill(which: SimNodeName, options: SimKillOptions = {}): void {
+    const act = 'kill an instance';
+    const node = this.#setup.find(act, which);
+    knownOptions(act, options, ['lag', 'network']);
+    const lagMs = options.lag === undefined ? undefined : msOf(act, options.lag, 'lag');
+    if (this.#ended.has(node)) return;
+    const host = this.#hostOf(node);
+    node.retire(options.network);
+    this.#ended.add(node);
+    if (host.instance !== null) this.#setup.discovery.dismiss(host.instance, node.id, lagMs);
+  }
+
+  /**
+   * Adds instances, or removes random ones in order, until there are `count`.
+   *
+   * @returns once the removed processes have ended. The new ones may still start
+   * @throws `TypeError` for an invalid count, or invalid options
+   */
+  async scale(count: number, options: SimStopOptions = {}): Promise<void> {
+    requireCount('scale', count);
+    knownOptions('scale', options, ['drain']);
+    msOf('scale', options.drain ?? 0, 'drain');
+    const spare = this.#chance.shuffled(this.instances).slice(count);
+    while (this.instances.length < count) this.add();
+    await Promise.all(spare.map(({ id }) => this.remove(id, options)));
+  }
+
+  /**
+   * Replaces all instances, a quarter at a time. It removes old instances once their replacements
+   * are ready.
+   *
+   * @returns once the last old process has ended
+   * @throws `TypeError` for invalid options
+   * @throws {ConfigError} for invalid peer options
+   */
+  async roll(options: SimRollOptions = {}): Promise<void> {
+    knownOptions('roll', options, ['drain', 'peer']);
+    const drain = msOf('roll', options.drain ?? 0, 'drain');
+    const peer = { ...this.#release, ...peerOptionsOf('roll', options.peer) };
+    instanceOf(this.#stage.options, { id: nameAt(0), index: 0, peer });
+    this.#release = peer;
+    const old = this.#chance.shuffled(this.instances);
+    const size = Math.ceil(old.length / 4);
+    const removals: Promise<void>[] = [];
+    while (old.length > 0) {
+      const batch = old.splice(0, size);
+      const added = batch.map(() => this.add());
+      const isDone = (node: SimNode): boolean => isReady(node) || this.#hostOf(node).isGone;
+      const what = `${added.map(({ id }) => id).join(', ')} are ready`;
+      await waitUntil(this.#stage, () => added.every(isDone), { what });
+      removals.push(...batch.map(({ id }) => this.remove(id, { drain })));
+    }
+    await Promise.all(removals);
+  }
+
+  /**
+   * Separates a zone, or some nodes, from the other instances. In contrast to `sim.partition`, this
+   * also holds for instances that are added later.
+   *
+   * @throws `TypeError` for an unknown zone or node, or invalid options
+   */
+  isolate(group: SimGroup, options: SimIsolateOptions = {}): void {
+    const act = 'isolate';
+    knownOptions(act, options, ['for', 'from', 'refuses']);
+    const { from, refuses = false } = options;
+    if (typeof refuses !== 'boolean') refuse(act, 'refuses must be true or false', refuses);
+    const isInside = this.#testOf(group);
+    const isOutside = from === undefined ? () => true : this.#testOf(from);
+    const what = `${group} is separated from ${from ?? 'all others'}`;
+    this.#spoil(act, { what, for: options.for }, () => {
+      return isolate(this.#stage.world, { isInside, isOutside, refuses });
+    });
+  }
+
+  /**
+   * Takes a running instance off the list for good. This breaks the assumption of `discover`.
+   *
+   * @throws `TypeError` for an unknown node, and in a folder
+   */
+  unlist(which: SimNodeName): void {
+    const act = 'unlist an instance';
+    const { instance } = this.#hostOf(this.#setup.find(act, which));
+    const source = this.#stage.options.discovery?.source;
+    if (source !== 'dns') refuse(act, "the source of discovery must be 'dns'", source);
+    if (instance !== null) this.#setup.discovery.unlist(instance);
+  }
+
+  /**
+   * Lets discovery fail.
+   *
+   * @throws `TypeError` for an unknown zone, or invalid options
+   */
+  failAnswers(options: SimAnswerOptions = {}): void {
+    this.#disturb('fails', options);
+  }
+
+  /**
+   * Lets discovery repeat its present list. This breaks the assumption of `discover`.
+   *
+   * @throws `TypeError` for an unknown zone, or invalid options
+   */
+  freezeAnswers(options: SimAnswerOptions = {}): void {
+    this.#disturb('is frozen', options);
+  }
+
+  /**
+   * A run fails if two meshes can hold locks at once. This call allows that for `ms` from now, and
+   * replaces an earlier call. Use it to test how your service bears two holders.
+   *
+   * @throws `TypeError` for an invalid time
+   */
+  allowTwoMeshes(ms: number): void {
+    const untilMs = this.#stage.nowMs + msOf('allow two meshes', ms);
+    this.#stage.judge?.allowTwoMeshes(untilMs);
+  }
+
+  #disturb(how: 'fails' | 'is frozen', options: SimAnswerOptions): void {
+    const act = 'disturb discovery';
+    knownOptions(act, options, ['for', 'zone']);
+    const zone = options.zone === undefined ? null : this.#zoneOf(act, options.zone);
+    const what = `discovery ${how} in ${zone ?? 'all zones'}`;
+    this.#spoil(act, { what, for: options.for }, () => this.#setup.discovery.disturb(zone, how));
+  }
+
+  #spoil(act: string, fault: { what: string; for: unknown }, begin: () => () => void): void {
+    const [stage, { what }] = [this.#stage, fault];
+    const forMs = fault.for === undefined ? null : msOf(act, fault.for, 'for');
+    const ends = [stage.world.onFault(() => ({ what, hosts: [], lasts: true })), begin()];
+    stage.trail.note(what);
+    const undo = stage.spoil(() => {
+      for (const end of ends) end();
+    });
+    if (forMs !== null) stage.later(forMs, undo);
+  }
+
+  #testOf(group: SimGroup): (host: Host) => boolean {
+    if (!Array.isArray(group)) {
+      const zone = this.#zoneOf('isolate', group);
+      return ({ instance }) => instance?.zone === zone;
+    }
+    const ids = group.map((which) => this.#setup.find('isolate', which).id);
+    return ({ name }) => ids.includes(name);
+  }
+
+  #zoneOf(act: string, zone: unknown): string {
+    const length = this.#stage.options.discovery?.zones ?? 0;
+    const usual = Array.from({ length }, (_, at) => `zone-${at + 1}`);
+    const known = [...new Set([...usual, ...this.#setup.nodes.map((node) => node.zone)])];
+    const found = known.find((each) => each === zone);
+    return found ?? refuse(act, `a zone must be one of ${known.join(', ')}`, zone);
+  }
+
+  #hostOf({ id, index }: SimNode): Host {
+    return this.#stage.hosts[index] ?? refuse('find the node', 'it must be of this run', id);
+  }
+}
+
+function isReady(node: SimNode): boolean {
+  return node.isUp && node.peer.health().ready;
+}
+
+function requireCount(act: string, count: number): void {
+  numberOf(act, count, { what: 'the number of instances', least: 0, most: hostsMax, whole: true });
+}

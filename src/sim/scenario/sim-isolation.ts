@@ -1,0 +1,65 @@
+/** A partition between zones. It also holds for the machines that are added while it lasts. */
+
+import type { Host } from '../world/host.ts';
+import type { Link } from '../world/link.ts';
+import type { World } from '../world/world.ts';
+import type { SimNodeName } from './sim-node.ts';
+
+/** The name of a zone, or a list of nodes. */
+export type SimGroup = string | readonly SimNodeName[];
+
+/** Options of {@link SimDeployment.isolate}. */
+export interface SimIsolateOptions {
+  /**
+   * How long the partition lasts, in milliseconds.
+   *
+   * @default until `sim.heal()`
+   */
+  readonly for?: number | undefined;
+  /**
+   * The other side of the partition.
+   *
+   * @default all other instances
+   */
+  readonly from?: SimGroup | undefined;
+  /**
+   * Whether a firewall resets the connections, and refuses new ones. This breaks the assumption of
+   * `discover`. Otherwise, the other side is silent.
+   *
+   * @default false
+   */
+  readonly refuses?: boolean | undefined;
+}
+
+interface Isolation {
+  isInside(host: Host): boolean;
+  isOutside(host: Host): boolean;
+  readonly refuses: boolean;
+}
+
+/** @returns what ends the partition */
+export function isolate(world: World, { isInside, isOutside, refuses }: Isolation): () => void {
+  const { hosts, network } = world;
+  const cuts: Link[] = [];
+  const leaves = (from: string, to: string): boolean => {
+    const [one, other] = [hosts.get(from), hosts.get(to)];
+    if (one === undefined || other === undefined) return false;
+    return isInside(one) && !isInside(other) && isOutside(other);
+  };
+  const cut = (link: Link): void => {
+    if (!leaves(link.from, link.to) && !leaves(link.to, link.from)) return;
+    cuts.push(link);
+    if (refuses) link.refuse();
+    else link.hold();
+  };
+  for (const link of [...network.links()]) cut(link);
+  if (refuses) for (const { from, to } of cuts) network.reset(from, to, [0, 0]);
+  network.onLink.add(cut);
+  return () => {
+    network.onLink.delete(cut);
+    for (const link of cuts) {
+      if (refuses) link.accept();
+      else link.release();
+    }
+  };
+}
