@@ -3,6 +3,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { discoverySeeds, titleOf } from '../campaign/scenario.ts';
 import { projectRoot } from '../project-root.ts';
 import { type Bug, bugNamed, bugs } from './bugs.ts';
 import { plant } from './plant.ts';
@@ -10,7 +11,8 @@ import { type Finding, type Run, search } from './search.ts';
 import { Thread } from './thread.ts';
 
 process.once('uncaughtException', ({ message }) => {
-  console.error(`${message}\nUsage: npm run bugs -- [--search] [--seeds N] [--workers N] [NAME…]`);
+  const usage = 'npm run bugs -- [--search] [--seeds N] [--story TEXT] [--workers N] [NAME…]';
+  console.error(`${message}\nUsage: ${usage}`);
   process.exit(2);
 });
 
@@ -19,11 +21,12 @@ const { values: flags, positionals: names } = parseArgs({
   options: {
     search: { type: 'boolean', default: false },
     seeds: { type: 'string', default: '1000' },
+    story: { type: 'string', default: '' },
     workers: { type: 'string', default: '2' },
   },
 });
 const seedsFile = join(projectRoot(), 'test/bugs/seeds.json');
-const searched = flags.search ? Array.from({ length: countOf('seeds') }, (_, at) => at + 1) : [];
+const searchedCount = flags.search ? countOf('seeds') : 0;
 const chosen = names.length > 0 ? names.map(bugNamed) : bugs.filter(isForCampaign);
 const queue = chosen.values();
 const found: Bug[] = [];
@@ -51,6 +54,9 @@ async function work(): Promise<void> {
 async function tryBug(bug: Bug, withoutBug: Run): Promise<string> {
   const thread = new Thread(plant(bug));
   const recorded = readSeeds()[bug.name];
+  const from = bug.rules.some((rule) => rule.startsWith('13')) ? discoverySeeds.from : 1;
+  const range = Array.from({ length: searchedCount }, (_, at) => from + at);
+  const searched = range.filter((seed) => titleOf(seed).includes(flags.story));
   const seeds = new Set(recorded === undefined ? searched : [recorded, ...searched]);
   if (seeds.size === 0) return 'NO SEED: run with --search';
   const finding = await search(bug.check, seeds, { withBug: campaignIn(thread), withoutBug });

@@ -13,10 +13,10 @@ import {
   type Trace,
   traceToHtml,
 } from '../../src/sim/index.ts';
-import { runSeed, storyOf } from './scenario.ts';
+import { discoverySeeds, runSeed, titleOf } from './scenario.ts';
 import type { Outcome } from './worker.ts';
 
-const usage = `Usage: npm run sim -- [--seeds N] [--from SEED] [--story TEXT] [--twice]
+const usage = `Usage: npm run sim -- [--seeds N] [--from SEED | --discovery] [--story TEXT] [--twice]
        npm run sim -- --seed SEED [--twice] [--trace FILE] [--html FILE]`;
 
 /** From so many seeds on, the campaign must reach every goal, and grant enough under faults. */
@@ -30,9 +30,9 @@ process.exitCode = problems.length > 0 ? 1 : 0;
 
 /** Runs one seed. A failure shows the fewest random faults that cause it. */
 async function explain(seed: number): Promise<readonly string[]> {
-  if (flags.from || flags.seeds || flags.story)
-    refuse('--seed runs one seed: remove --from, --seeds and --story');
-  const title = `Seed ${seed}: ${storyOf(seed)[0]}`;
+  if (flags.discovery || flags.from || flags.seeds || flags.story)
+    refuse('--seed runs one seed: remove --discovery, --from, --seeds and --story');
+  const title = `Seed ${seed}: ${titleOf(seed)}`;
   const trace = (events: Trace): void => {
     if (flags.trace) writeFileSync(flags.trace, formatTrace(events));
     if (flags.html) writeFileSync(flags.html, traceToHtml(events, { title }));
@@ -48,13 +48,15 @@ async function explain(seed: number): Promise<readonly string[]> {
 
 async function campaign(): Promise<readonly string[]> {
   if (flags.trace || flags.html) refuse('--trace and --html record one run: add --seed');
-  const from = countOf('from', '1');
+  if (flags.discovery && flags.from) refuse('--discovery sets the first seed: remove --from');
+  const from = flags.discovery ? discoverySeeds.from : countOf('from', '1');
   const all = Array.from({ length: countOf('seeds', '500') }, (_, at) => from + at);
-  const chosen = all.filter((seed) => storyOf(seed)[0].includes(flags.story));
+  const chosen = all.filter((seed) => titleOf(seed).includes(flags.story));
   if (chosen.length === 0) refuse(`No story of these seeds has "${flags.story}" in its title`);
   const seeds = chosen.values();
   const reports: SimReport[] = [];
   const failed: number[] = [];
+  const gaps = new Map<string, number>();
   const work = async (): Promise<void> => {
     const worker = new Worker(new URL('./worker.js', import.meta.url), { workerData: flags });
     for (const seed of seeds) {
@@ -62,21 +64,27 @@ async function campaign(): Promise<readonly string[]> {
       const outcome: Outcome = (await once(worker, 'message'))[0];
       if ('check' in outcome) {
         failed.push(seed);
-        console.log(
-          `Seed ${seed} (${storyOf(seed)[0]}) fails ${outcome.check}: ${outcome.message}`,
-        );
-      } else reports.push(outcome);
+        console.log(`Seed ${seed} (${titleOf(seed)}) fails ${outcome.check}: ${outcome.message}`);
+        continue;
+      }
+      reports.push(outcome);
+      const [title, { gapMs }] = [titleOf(seed), outcome];
+      if (gapMs !== undefined) gaps.set(title, Math.max(gaps.get(title) ?? 0, gapMs));
     }
     await worker.terminate();
   };
   await Promise.all(Array.from({ length: availableParallelism() }, work));
-  const missed = summarize(reports);
+  for (const [title, ms] of [...gaps].sort()) {
+    console.log(`  ${title}: at most ${(ms / 1_000).toFixed(1)} s without a grant`);
+  }
+  const needsGoals = flags.story === '' && from < discoverySeeds.from;
+  const missed = summarize(reports, needsGoals);
   console.log(`seeds: ${reports.length} passed, ${failed.length} failed`);
   return failed.length === 0 ? missed : [`To see why: npm run sim -- --seed ${failed[0]}`];
 }
 
 /** Prints what happened. @returns what so many seeds should have reached, and have not */
-function summarize(reports: readonly SimReport[]): readonly string[] {
+function summarize(reports: readonly SimReport[], needsGoals = false): readonly string[] {
   const sum = (of: (report: SimReport) => number | undefined): number => {
     return reports.reduce((total, report) => total + (of(report) ?? 0), 0);
   };
@@ -89,7 +97,7 @@ function summarize(reports: readonly SimReport[]): readonly string[] {
   console.log(`${Math.round(sum(({ simulatedMs }) => simulatedMs) / 1_000)} s simulated`);
   console.log(`${grants} grants, ${underFault} of them under a fault`);
   console.log(`${reached.size} of ${goalNames.length} goals reached`);
-  if (reports.length < goalSeeds || flags.story !== '') return [];
+  if (reports.length < goalSeeds || !needsGoals) return [];
   const missed = goalNames
     .filter((goal) => !reached.has(goal))
     .map((goal) => `Not reached: ${goal}`);
@@ -100,6 +108,7 @@ function readFlags() {
   try {
     return parseArgs({
       options: {
+        discovery: { type: 'boolean', default: false },
         from: { type: 'string' },
         html: { type: 'string' },
         seed: { type: 'string' },
@@ -116,8 +125,8 @@ function readFlags() {
 
 function countOf(flag: 'from' | 'seed' | 'seeds', usual = ''): number {
   const text = flags[flag] ?? usual;
-  if (/^[1-9]\d{0,6}$/.test(text)) return Number(text);
-  return refuse(`--${flag} must be a whole number from 1 to 9999999, received ${text}`);
+  if (/^[1-9]\d{0,7}$/.test(text)) return Number(text);
+  return refuse(`--${flag} must be a whole number from 1 to 99999999, received ${text}`);
 }
 
 function refuse(why: string): never {

@@ -15,9 +15,11 @@ import {
 } from '../../src/sim/index.ts';
 import { listens } from '../../src/sim/run/resolve-sim.ts';
 import { Stream } from '../../src/sim/world/random.ts';
+import { type DeployedStory, runDeployed } from './deployed-run.ts';
 import { end } from './ending.ts';
 import { Run } from './run.ts';
 import { faultsOfChange, storiesOfChange } from './stories-of-change.ts';
+import { storiesOfDiscovery } from './stories-of-discovery.ts';
 import { storiesOfFaults } from './stories-of-faults.ts';
 import { storiesOfUse } from './stories-of-use.ts';
 import type { Story } from './story.ts';
@@ -53,8 +55,27 @@ export function storyOf(seed: number): readonly [string, Story] {
   return stories[(seed % slots) >> 1] ?? ['random calls', randomCalls];
 }
 
+/** These seeds play the stories of discovery in turn. The free slots play the stories of chaos. */
+export const discoverySeeds = { from: 10_000_000, slots: 64 };
+
+function deployedStoryOf(seed: number): readonly [string, DeployedStory] | undefined {
+  if (seed < discoverySeeds.from) return undefined;
+  const all = Object.entries(storiesOfDiscovery);
+  const ofChaos = all.filter(([title]) => title.startsWith('chaos'));
+  return all[seed % discoverySeeds.slots] ?? ofChaos[seed % ofChaos.length];
+}
+
+export function titleOf(seed: number): string {
+  return (deployedStoryOf(seed) ?? storyOf(seed))[0];
+}
+
+/** A story of discovery also reports its longest time without a grant. */
+export type SeedReport = SimReport & { readonly gapMs?: number };
+
 /** @throws {SimFailure} */
-export function runSeed(seed: number, more: SimOptions = {}): Promise<SimReport> {
+export function runSeed(seed: number, more: SimOptions = {}): Promise<SeedReport> {
+  const deployed = deployedStoryOf(seed);
+  if (deployed !== undefined) return runDeployed(deployed[1], seed, more);
   const [, story] = storyOf(seed);
   const chance = Stream.of(seed, 'campaign');
   const drawn = drawMesh(seed, story.mesh ?? {});

@@ -1,0 +1,148 @@
+/** The program of each instance in a story of discovery, and what its application may rely on. */
+
+import { type Lock, LockLostError, LockmeshError, type Peer } from '../../src/peer/index.ts';
+import type { SimProcess } from '../../src/sim/index.ts';
+import type { DeployedRun } from './deployed-run.ts';
+
+/** A lock that its application has not released. */
+interface Holding {
+  readonly lock: Lock;
+  readonly process: SimProcess;
+}
+
+/** Each instance fires the job at these multiples of its wall clock. */
+const fireMs = 5_000;
+
+export class Service {
+  /** The types of all warnings so far. */
+  readonly warnings: Set<string> = new Set();
+  /** The latest token of `x` on each node. */
+  readonly tokens: Map<string, number> = new Map();
+  /** The leader that each peer sees. */
+  readonly leaders: Map<Peer, () => string | undefined> = new Map();
+  readonly #run: DeployedRun;
+  readonly #holdings = new Map<string, Holding>();
+  readonly #fires = new Set<number>();
+  readonly #ending = new AbortController();
+
+  constructor(run: DeployedRun) {
+    this.#run = run;
+  }
+
+  /** Ends all calls, and leaves the peers open. */
+  end(): void {
+    this.#ending.abort();
+  }
+
+  async serve(given: SimProcess): Promise<void> {
+    const run = this.#run;
+    const { id, peer } = given;
+    const process = { ...given, signal: AbortSignal.any([given.signal, this.#ending.signal]) };
+    peer.on('warning', ({ type }) => this.warnings.add(type));
+    peer.on('lost', (_, error) => run.check('orderly', !run.isOrderly, `${id}: ${error.message}`));
+    if (!run.story.holdsNothing) {
+      this.#repeat(process, 'waits', () => this.#hold(process, 'x', 2_000 * process.random()));
+      this.#repeat(process, 'waits', () => this.#hold(process, peer.id, 3_600_000));
+      this.#elect(process);
+    }
+    await peer.ready().catch((error: unknown) => this.#onError(process, 'waits', error));
+    this.#repeat(process, 'tries', () => this.#try(process));
+    if (!run.story.holdsNothing) this.#schedule(process);
+  }
+
+  #repeat(process: SimProcess, kind: 'waits' | 'tries', call: () => Promise<unknown>): void {
+    const repeat = async (): Promise<void> => {
+      while (!process.signal.aborted) {
+        await call().catch((error: unknown) => this.#onError(process, kind, error));
+        await process.sleep(20);
+      }
+    };
+    void repeat();
+  }
+
+  /** A call that waits outlasts a founding. A try may fail, unless the story is orderly. */
+  #onError({ id, signal }: SimProcess, kind: 'waits' | 'tries', error: unknown): void {
+    const run = this.#run;
+    const code = error instanceof LockmeshError ? error.code : null;
+    if (signal.aborted && (error === signal.reason || code === 'ERR_PEER_CLOSED')) return;
+    // The swarm closes a peer without a signal to its program.
+    if (code === 'ERR_PEER_CLOSED' && run.story.faults !== undefined) return;
+    const isExcused =
+      error instanceof LockLostError || (kind === 'tries' && code === 'ERR_NO_QUORUM');
+    run.check('calls', isExcused, `A call that ${kind} on ${id} fails with ${error}`);
+    run.check('orderly', !run.isOrderly, `A call on ${id} fails with ${error}`);
+  }
+
+  async #hold(process: SimProcess, name: string, ms: number): Promise<void> {
+    const { id, peer, random, signal, sleep } = process;
+    const lock = await peer.acquire(name, { signal });
+    if (name === 'x') this.tokens.set(id, lock.token);
+    await this.#work({ lock, process }, name, ms);
+    // The peer drains meanwhile, if it has time for that.
+    if (signal.aborted && lock.held) await sleep(6_000 * random() ** 2);
+    await lock.release();
+  }
+
+  /** Holds a lock for a time, or until it is lost, or the process stops. */
+  async #work(holding: Holding, name: string, ms: number): Promise<void> {
+    const { lock, process } = holding;
+    const run = this.#run;
+    run.onGrant();
+    const before = this.#holdings.get(name);
+    this.#holdings.set(name, holding);
+    if (before !== undefined && run.hasOneMesh) this.#compare(before, holding, name);
+    const signal = AbortSignal.any([process.signal, lock.signal]);
+    await process.sleep(ms, { signal }).catch(() => {});
+    if (!lock.signal.aborted && this.#holdings.get(name) === holding) this.#holdings.delete(name);
+  }
+
+  /** The checks of the cores cannot see the locks of a core that has resigned. */
+  #compare(before: Holding, { process }: Holding, name: string): void {
+    const run = this.#run;
+    const node = run.sim.node(before.process.id);
+    if (!node.isUp || node.peer !== before.process.peer) return;
+    const what = `${process.id} gets ${name}, but ${node.id}`;
+    run.check('exclusion', !before.lock.held, `${what} still holds it`);
+    const isTold = before.lock.signal.aborted || node.isPaused;
+    run.check('told-first', isTold, `${what} has not been told of its loss`);
+  }
+
+  async #try({ id, peer, signal, sleep }: SimProcess): Promise<void> {
+    const run = this.#run;
+    const periodMs = run.tryMs * Math.max(1, run.deployment.instances.length / 4);
+    await sleep(periodMs - 20, { signal });
+    const lock = await peer.tryAcquire(`try ${peer.id}`);
+    run.check('orderly', lock !== null || !run.isOrderly, `${id} does not get a free lock`);
+    if (lock !== null) run.onGrant();
+    await lock?.release();
+  }
+
+  #elect(process: SimProcess): void {
+    const { id, peer, signal } = process;
+    const election = peer.elect('leader', { value: id });
+    this.leaders.set(peer, () => election.current?.value);
+    this.#ending.signal.addEventListener('abort', () => void election.close());
+    const lead = (_: AbortSignal, lock: Lock): Promise<void> => {
+      return this.#work({ lock, process }, 'leader', 3_600_000);
+    };
+    this.#repeat(process, 'waits', () => election.run(lead, { signal }));
+  }
+
+  /** A closing peer leaves the fires that it remembers to the voters. */
+  #schedule(process: SimProcess): void {
+    const { peer, signal, sleep, wall } = process;
+    const run = this.#run;
+    let due = 0;
+    const work = (): void => {
+      const isNew = !this.#fires.has(due);
+      run.check('orderly', isNew || !run.isOrderly, `The job of ${due} runs twice`);
+      this.#fires.add(due);
+    };
+    const fire = peer.singleton('job', work, { per: 'fire', remember: 2 * fireMs });
+    this.#repeat(process, 'tries', async () => {
+      due = (Math.floor(wall() / fireMs) + 1) * fireMs;
+      await sleep(due - wall(), { signal });
+      await fire(due);
+    });
+  }
+}
