@@ -193,8 +193,8 @@ export class MeshPeer implements Peer {
     if (options.tls !== null && isForServersOnly(options.tls)) {
       peer.#warner.warn(certificateWarning());
     }
-    peer.#leaveLonePeers = runtime.lonePeers?.join(options.mesh.name, (isOfThisThread) => {
-      peer.#warner.warn(lonePeersWarning(isOfThisThread));
+    peer.#leaveLonePeers = runtime.lonePeers?.join(options.mesh.name, (other) => {
+      peer.#warner.warn(lonePeersWarning(other));
     });
     // The caller gets the peer within this turn, and can listen from then on.
     runtime.endOfTurn(() => peer.#emitter.open());

@@ -64,7 +64,8 @@ const messages = [
     contextOf('account:1'),
   ).message,
   reentrantWarning('invoice:42').message,
-  lonePeersWarning(true).message,
+  lonePeersWarning('worker').message,
+  lonePeersWarning('this-thread').message,
 ];
 
 test('quotes messages as the peer writes them', () => {

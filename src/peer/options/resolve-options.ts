@@ -11,6 +11,7 @@ import type { Logger } from '../api/logger.ts';
 import type { PeerOptions, TlsOptions } from '../api/options.ts';
 import type { TraceListener } from '../api/trace-record.ts';
 import type { QueryScope } from '../api/web-locks.ts';
+import { withWorkerAdvice } from './cluster-worker.ts';
 import { limitsOf, type ResolvedLimits } from './limits.ts';
 import {
   booleanOf,
@@ -199,7 +200,8 @@ function requireDistinct(urls: ReadonlyMap<PeerId, string>): void {
     const key = url === '' ? '' : new URL(url).href;
     const other = seen.get(key);
     if (other !== undefined && key !== '') {
-      refuse(`voters.${voter}`, `different from the url of ${other}`, describeUrl(url));
+      const received = withWorkerAdvice(describeUrl(url));
+      refuse(`voters.${voter}`, `different from the url of ${other}`, received);
     }
     seen.set(key, voter);
   }

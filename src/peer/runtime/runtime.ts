@@ -57,16 +57,20 @@ export interface Collector {
   repeat(ms: number, callback: () => void): Timer;
 }
 
+/** Where another peer without `voters` runs. `worker` is another worker of node:cluster. */
+export type OtherLonePeer = 'this-thread' | 'thread' | 'worker';
+
 /** Peers without `voters` in one process, in all its threads. */
 export interface LonePeers {
   /**
    * Adds a peer.
    *
    * @param mesh the name of its mesh
-   * @param onOther called once if another peer of that name came before, and has not left
+   * @param onOther called once if another peer of that name came before, and has not left, or
+   * if this process is a worker of node:cluster
    * @returns removes the peer
    */
-  join(mesh: string, onOther: (isOfThisThread: boolean) => void): () => void;
+  join(mesh: string, onOther: (other: OtherLonePeer) => void): () => void;
 }
 
 /** Keeps a few bytes across restarts. */
