@@ -116,7 +116,7 @@ export interface PeerLimits {
    * Accepted connections whose clients have not yet proved their identity. Beyond this number, the
    * oldest is closed.
    *
-   * @default 64
+   * @default 64; 1_024 with `discover`
    */
   readonly strangersMax?: number | undefined;
   /**
@@ -259,7 +259,7 @@ export interface PeerOptions {
   /**
    * A waiting claim fails with `ERR_NO_QUORUM` if fewer voters than the quorum answer for this
    * long, in milliseconds. A smaller value fails faster in a partition. A larger one survives
-   * longer partitions.
+   * longer partitions. With `discover`, only non-blocking claims fail this way.
    *
    * @default 2_000, or a fifth of `lease` if that is less
    */
