@@ -47,7 +47,7 @@ export class Roster {
   /** The addresses of the linked peers. */
   addresses: ReadonlySet<string> = new Set();
   /** When `review` is next due, by the monotonic clock. */
-  wakeAt = Infinity;
+  wakeAt: number = Infinity;
   readonly #context: PeerContext;
   readonly #host: RosterHost;
   readonly #linked = new Map<PeerId, Linked>();

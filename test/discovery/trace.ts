@@ -1,0 +1,178 @@
+/**
+ * Plays a trace of founding: pure `Discovery` machines whose questions are answered at once. Below
+ * `----` stands what the commands above it brought about. A mesh has its founder as its only voter.
+ *
+ *     source [folder] [delay=30000]       the first command; the lease is 10 s
+ *     start a [clock=5] · crash a         a crashed peer's address refuses
+ *     list a b · list a b for c           the answer of discovery, for all peers or for one
+ *     cut a · mend a                      a cut peer is silent for all others
+ *     pause a 60000 · hold a · release a  a holds a lock, or ends it
+ *     run 1000 · questions                the latter prints who has asked whom since its last use
+ */
+
+import { Discovery } from '../../src/protocol/discovery/discovery.ts';
+import type { FoundedMesh, Result } from '../../src/protocol/discovery/report.ts';
+import type {
+  DiscoveryInput,
+  DiscoveryOutput,
+  Standing,
+} from '../../src/protocol/discovery/standing.ts';
+import { peerId, stamp } from '../../src/protocol/model/ids.ts';
+
+interface Peer {
+  readonly id: string;
+  readonly discovery: Discovery;
+  mesh: FoundedMesh | null;
+  clock: number;
+  list: readonly string[] | null;
+  isCut: boolean;
+  holdsLocks: boolean;
+  wakesAt: number;
+  shown: string;
+}
+
+const leaseMs = 10_000;
+const stepMs = 50;
+
+export function playTrace(text: string): string {
+  const player = new Player();
+  const blocks = text.trimEnd().split(/\n{2,}/);
+  const played = blocks.map((block) => {
+    const [input = ''] = block.split(/\n----(?:\n|$)/);
+    const commands = input.split('\n').filter((line) => !line.startsWith('#'));
+    if (commands.length === 0) return input;
+    const lines = commands.flatMap((command) => player.play(command.split(' ')));
+    return `${input}\n----\n${lines.join('\n') || '(nothing)'}`;
+  });
+  return `${played.join('\n\n')}\n`;
+}
+
+class Player {
+  readonly #peers = new Map<string, Peer>();
+  readonly #questions = new Set<string>();
+  #source = { isExact: false, delayMs: 30_000 };
+  #list: readonly string[] = [];
+  #lines: string[] = [];
+  #now = 0;
+  #meshes = 0;
+
+  play([command, ...words]: readonly string[]): string[] {
+    const [id = '', more = ''] = words;
+    const option = (name: string, fallback: number): number =>
+      Number(words.find((word) => word.startsWith(`${name}=`))?.split('=')[1] ?? fallback);
+    const set = (fields: Partial<Peer>, of = id) =>
+      Object.assign(this.#peers.get(of) ?? {}, fields);
+    this.#lines = [];
+    if (command === 'source') {
+      this.#source = { isExact: words.includes('folder'), delayMs: option('delay', 30_000) };
+    } else if (command === 'start') this.#start(id, option('clock', 0));
+    else if (command === 'crash') this.#peers.delete(id);
+    else if (command === 'list' && !words.includes('for')) this.#list = words;
+    else if (command === 'list') set({ list: words.slice(0, -2) }, words.at(-1));
+    else if (command === 'cut' || command === 'mend') set({ isCut: command === 'cut' });
+    else if (command === 'hold' || command === 'release') set({ holdsLocks: command === 'hold' });
+    else if (command === 'pause') set({ wakesAt: this.#now + Number(more) });
+    else if (command === 'run') this.#run(Number(id));
+    else if (command !== 'questions') throw new Error(`Unknown command: ${command}`);
+    else {
+      this.#lines.push([...this.#questions].sort().join(' '));
+      this.#questions.clear();
+    }
+    return this.#lines;
+  }
+
+  #start(id: string, clock: number): void {
+    const own = { id: peerId(id), startedAt: this.#now, leaseMs };
+    const discovery = new Discovery({ ...own, ...this.#source }, this.#now);
+    const state = {
+      mesh: null,
+      list: null,
+      isCut: false,
+      holdsLocks: false,
+      wakesAt: 0,
+      shown: '',
+    };
+    this.#peers.set(id, { id, discovery, clock, ...state });
+  }
+
+  #run(ms: number): void {
+    for (const end = this.#now + ms; this.#now < end; this.#now += stepMs) {
+      for (const peer of this.#peers.values()) {
+        if (peer.wakesAt <= this.#now) this.#tell(peer, { type: 'wake' });
+      }
+    }
+  }
+
+  #tell(peer: Peer, input: DiscoveryInput): void {
+    const outputs = peer.discovery.step(input, this.#standingOf(peer));
+    for (const output of outputs) this.#move(peer, output);
+    const code = peer.discovery.wait?.code ?? '';
+    if (code !== peer.shown && !['', 'asking', 'joining'].includes(code)) {
+      peer.shown = code;
+      this.#print(peer, `waits: ${code}`);
+    }
+    for (const output of outputs) {
+      if (output.type === 'list')
+        this.#tell(peer, { type: 'listed', list: peer.list ?? this.#list });
+      if (output.type !== 'ask') continue;
+      const { address } = output;
+      this.#tell(peer, { type: 'result', address, result: this.#ask(peer, address) });
+    }
+  }
+
+  #move(peer: Peer, output: DiscoveryOutput): void {
+    if (output.type === 'list' || output.type === 'ask') return;
+    if (output.type === 'two-meshes') return this.#print(peer, 'reports two meshes');
+    peer.holdsLocks = false;
+    peer.shown = '';
+    if (output.type === 'resign') {
+      peer.mesh = null;
+      return this.#print(peer, `resigns: ${output.reason}`);
+    }
+    peer.mesh = output.type === 'join' ? output.mesh : this.#newMesh(peer);
+    peer.clock = Math.max(peer.clock, output.clock);
+    this.#print(peer, `${output.type}s mesh ${peer.mesh.state.origin}, clock ${peer.clock}`);
+  }
+
+  #newMesh({ id }: Peer): FoundedMesh {
+    const voters = { voters: [peerId(id)], addresses: [id], quorum: 1, replicas: 1 };
+    const configuration = {
+      ...voters,
+      leaseMs,
+      maxClockDrift: 0,
+      allowSteal: false,
+      members: true,
+    };
+    const state = { origin: ++this.#meshes, epoch: 1, configuration, ballot: 0, target: null };
+    return { foundedAt: this.#now, state };
+  }
+
+  #ask(peer: Peer, address: string): Result {
+    const other = this.#peers.get(address);
+    this.#questions.add(`${peer.id}→${address}`);
+    if (other === undefined) return { kind: 'refuses' };
+    if (!this.#reaches(peer, other)) return { kind: 'silent', detail: '' };
+    const report = other.discovery.report(this.#standingOf(other));
+    this.#tell(other, { type: 'asked', report: peer.discovery.report(this.#standingOf(peer)) });
+    return { kind: 'answers', report };
+  }
+
+  #reaches(peer: Peer, other: Peer): boolean {
+    return peer === other || (!peer.isCut && !other.isCut && other.wakesAt <= this.#now);
+  }
+
+  #standingOf(peer: Peer): Standing {
+    const { holdsLocks, id, mesh } = peer;
+    const linked = [...this.#peers.values()].filter((it) => {
+      return it.mesh?.state.origin === mesh?.state.origin && this.#reaches(peer, it);
+    });
+    const hasQuorum = linked.some((it) => it.id === mesh?.state.configuration.voters[0]);
+    const times = { now: this.#now, wall: this.#now, clock: stamp(peer.clock) };
+    const own = { addresses: [id], mesh, hasQuorum, holdsLocks };
+    return { ...times, ...own, linked: new Set(linked.map((it) => it.id)) };
+  }
+
+  #print({ id }: Peer, what: string): void {
+    this.#lines.push(`${(this.#now / 1_000).toFixed(2)} s: ${id} ${what}`);
+  }
+}
