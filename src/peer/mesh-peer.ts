@@ -371,7 +371,7 @@ export class MeshPeer implements Peer {
   }
 
   #onMeshOutput(output: MeshOutput): void {
-    this.#discovery?.onNews();
+    if (output.type === 'voter' || output.type === 'configuration') this.#discovery?.onNews();
     switch (output.type) {
       case 'looked':
         return this.#queries.onReply(output);
