@@ -61,12 +61,13 @@ export class Contacts {
     }
   }
 
-  /** @returns whether a listed address is gone that was never asked */
-  forgetOld(now: number): boolean {
+  /** @returns whether a listed address of another peer is gone that was never asked */
+  forgetOld(now: number, own: readonly string[]): boolean {
     let hasMissed = false;
     for (const contact of this.#byAddress.values()) {
       if (isListed(contact, now) || isHeard(contact, now) || contact.question !== null) continue;
       this.#byAddress.delete(contact.address);
+      if (own.includes(contact.address)) continue;
       hasMissed ||= contact.listedAt > longAgo && contact.askedAt === longAgo;
     }
     return hasMissed;

@@ -154,8 +154,8 @@ export class Discovery {
     this.#leads = false;
     this.wait = null;
     if (!this.#isPolling) return;
-    if (this.contacts.forgetOld(this.#own.now)) this.#restart();
     const { addresses, linked } = this.#own;
+    if (this.contacts.forgetOld(this.#own.now, addresses)) this.#restart();
     const others = this.contacts.all.filter(({ address }) => !addresses.includes(address));
     const guide = this.#own.hasQuorum ? undefined : this.#guideAmong(others);
     if (this.#own.hasQuorum) this.wait = this.#listFault;
