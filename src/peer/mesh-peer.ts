@@ -355,12 +355,14 @@ export class MeshPeer implements Peer {
         this.#proposals.reject(new ChangeError('restarted'));
         this.#onQuorum(false);
       },
-      onRestarted: () => {
-        this.#changes.onRestarted();
-        this.#manager.onRestarted();
-        this.#queries.onRestarted();
-        this.#elections.onRestarted();
-      },
+      // A listener may make a call, which the next of these lines would give to the core again.
+      onRestarted: () =>
+        this.#emitter.defer(() => {
+          this.#changes.onRestarted();
+          this.#manager.onRestarted();
+          this.#queries.onRestarted();
+          this.#elections.onRestarted();
+        }),
       onFatal: (error) => this.#fail(error),
     };
   }

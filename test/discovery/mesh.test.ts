@@ -6,7 +6,7 @@ import { isSettled } from '../harness/world.ts';
 import { delay, folder, foundingMs, lease, Service, votersOf } from './mesh-world.ts';
 
 describe('a cold start', () => {
-  test('grants the first lock after discoveryDelay and one lease, and says so meanwhile', async () => {
+  test('grants a lock after discoveryDelay and one lease, and says so meanwhile', async () => {
     const service = new Service();
     const { world } = service;
     const [a, b] = [await service.start('a'), await service.start('b')];
@@ -25,6 +25,16 @@ describe('a cold start', () => {
       foundedAt: b.status().discovery?.foundedAt,
       waiting: null,
     });
+  });
+
+  test('lets the listeners of its events make calls', async () => {
+    const service = new Service(folder);
+    const a = await service.start('a');
+    const calls: Promise<unknown>[] = [a.acquire('first')];
+    a.on('configuration', () => calls.push(a.acquire('x')));
+    a.on('ready', () => calls.push(a.query({ scope: 'mesh' })));
+    await service.world.advance(300);
+    expect(await service.world.run(Promise.all(calls))).toHaveLength(3);
   });
 
   test('in a folder waits for no lease', async () => {

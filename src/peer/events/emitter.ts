@@ -45,6 +45,17 @@ export class Emitter {
     else this.#early.push(() => this.#listeners[name].call(...args));
   }
 
+  /** Keeps listeners from running while `act` runs. Its events follow at once. */
+  defer(act: () => void): void {
+    if (this.#early !== null) return act();
+    this.#early = [];
+    try {
+      act();
+    } finally {
+      this.open();
+    }
+  }
+
   /** Emits the queued events. Later events are emitted at once. */
   open(): void {
     const early = this.#early ?? [];
