@@ -2,6 +2,7 @@
 
 import { ObserverError } from '../observer/observer.ts';
 import { RemoteObserver } from '../observer/remote-observer.ts';
+import type { PeerReport } from '../observer/report.ts';
 import { isTelling } from '../observer/session.ts';
 import { Survey, type SurveySetup } from '../observer/survey.ts';
 import {
@@ -32,13 +33,19 @@ export async function doctorOfAll(setup: SurveySetup): Promise<Answer> {
     }
     return withoutPeer(findAddressFaults(listing), listing);
   }
-  const list = async () => answering;
+  // A member would pass the question on, and leave the peers half of the time to answer.
+  const voters = listing.findings.filter((each) => each.kind === 'answers' && votes(each.report));
+  const list = async () => (voters.length > 0 ? voters.map(({ address }) => address) : answering);
   const observer = await RemoteObserver.open({ ...setup, source: { ...setup.source, list } });
   try {
     return await doctor(observer, listing);
   } finally {
     await observer.close();
   }
+}
+
+function votes({ status: { state, voters } }: PeerReport): boolean {
+  return state === 'ready' && voters.some(({ self }) => self);
 }
 
 function noListFault({ what, advice }: ObserverError): Fault {

@@ -30,7 +30,7 @@ export async function doctor(view: Pick<MeshView, 'report'>, asked?: Listing): P
   const next = faults.length === 0 ? [] : ['', nextStep(report, faults)];
   const exposed = exposedLinks(report);
   const change = askedStatus(report)?.change ? [`? ${describeEpoch(report)}`] : [];
-  const addresses = listing ? describeListing(listing, report) : [];
+  const addresses = listing ? describeListing(listing, report, faults) : [];
   const notes = [...change, ...describeExposed(exposed), ...addresses, ...checks];
   return {
     exitCode: faults.length === 0 ? 0 : 1,
@@ -70,7 +70,8 @@ function nextStep(report: MeshReport, faults: readonly Fault[]): string {
   return `${isForming ? 'Wait' : 'Mend the first fault'}, and run this command again.`;
 }
 
-function describeListing(listing: Listing, report: MeshReport): Lines {
+function describeListing(listing: Listing, report: MeshReport, faults: readonly Fault[]): Lines {
+  const isSaid = faults.some(({ code }) => code === 'refusing-addresses');
   const { findings, source } = listing;
   const outside = reportsOf(listing)
     .map(({ status }) => status)
@@ -85,7 +86,7 @@ function describeListing(listing: Listing, report: MeshReport): Lines {
     ),
     ...note(addressesOf(listing, 'linked'), 'This command gets no answer from these linked peers'),
     ...note(
-      isFolder(source) ? [] : addressesOf(listing, 'refuses'),
+      isSaid || isFolder(source) ? [] : addressesOf(listing, 'refuses'),
       'Nothing listens here, as while an instance starts or ends',
     ),
   ];

@@ -136,7 +136,7 @@ export class Survey {
     const { name } = this.#setup.source;
     return new ObserverError(printable(`Cannot ask ${name}: ${why.replace(/\.$/, '')}`), {
       ...{ code: 'unreachable', url: '', peer: null, fault },
-      advice: 'Check that the instances run, and that they have this value in discover',
+      advice: 'Use the discover of running instances',
     });
   }
 

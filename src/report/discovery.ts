@@ -19,7 +19,7 @@ export function describeDiscovery(report: MeshReport): string | null {
   const discovery = askedStatus(report)?.discovery;
   if (!discovery) return null;
   const { foundedAt, list, source } = discovery;
-  const listed = `${printable(source)} lists ${formatCount(list.length, 'address', 'addresses')}.`;
+  const listed = `Discovery: ${printable(source)} lists ${formatCount(list.length, 'address', 'addresses')}.`;
   if (foundedAt === null) return listed;
   const age = formatDuration(report.at - foundedAt);
   return `${listed} The mesh was founded ${age} ago, at ${formatTime(foundedAt)}.`;

@@ -95,7 +95,7 @@ function findNoList(seekers: readonly Seeker[]): Fault[] {
       code: 'no-list',
       peer: first.id,
       urgent: seekers.some(({ isReady }) => !isReady),
-      what: `${first.source} gives no list to ${who}.`,
+      what: `No list comes from ${first.source} to ${who}.`,
       why: 'No mesh can form, and new instances may not join.',
       mend: first.waiting?.message ?? '',
     },
@@ -107,7 +107,7 @@ const listAll =
   'Service with publishNotReadyAddresses.';
 
 function describeNotListed({ id, list, source }: Seeker): Fault {
-  const what = `${source} lists ${formatPeers(list) || 'nothing'}, but no address of ${id}.`;
+  const what = `${id} is missing from ${source}, which lists ${formatPeers(list) || 'nothing'}.`;
   const why = 'Only a listed peer forms a mesh.';
   return { code: 'not-listed', peer: null, urgent: true, what, why, mend: listAll };
 }
@@ -123,7 +123,7 @@ function findUnlisted(seekers: readonly Seeker[]): Fault[] {
     return isReady && isOld && address !== null && !listed.has(address);
   });
   if (unlisted.length === 0) return [];
-  const what = `${voter.source} does not list ${formatPeers(unlisted.map(({ id }) => id))}.`;
+  const what = `The list of ${voter.source} lacks ${formatPeers(unlisted.map(({ id }) => id))}.`;
   const why = 'In a partition, a second mesh can form beside an unlisted voter.';
   return [{ code: 'not-listed', peer: null, urgent: false, what, why, mend: listAll }];
 }

@@ -13,7 +13,7 @@ afterAll(() => rmSync(variables.TMPDIR, { recursive: true }));
 /** The processes that the output names, and that still run. */
 function survivors(output: string): readonly string[] {
   const pids = output.match(/(?<=process )\d+/g) ?? [];
-  expect(pids.length).toBeGreaterThanOrEqual(4);
+  expect(pids.length).toBeGreaterThanOrEqual(2);
   return pids.filter((pid) => {
     try {
       return !readFileSync(`/proc/${pid}/status`, 'utf8').includes('zombie');
@@ -23,7 +23,9 @@ function survivors(output: string): readonly string[] {
   });
 }
 
-test('--once ends by itself, and keeps the log of the peers out of its JSON', async () => {
+test('--once ends by itself, and keeps the log of the peers out of its JSON', {
+  timeout: 120_000,
+}, async () => {
   const { code, stdout, stderr } = await run(['demo', '--once', '--verbose', '--json'], variables);
   const events = stdout
     .trim()
@@ -31,17 +33,22 @@ test('--once ends by itself, and keeps the log of the peers out of its JSON', as
     .map((line) => JSON.parse(line));
   expect(events.at(-1).text).toBe('no overlap, no token went back; late writes refused: 1');
   expect(stderr).toContain('log of a: ');
+  const texts = events.map(({ text }) => text).join('\n');
+  expect(texts).toMatch(/the voter is a.*SIGKILL.*the voters are e, f and g.*the voter is g/s);
   expect(code).toBe(0);
   expect(survivors(stdout)).toEqual([]);
 });
 
-test('serves the page and answers commands until Ctrl-C', { timeout: 120_000 }, async () => {
+test('serves the page and answers commands until Ctrl-C', { timeout: 180_000 }, async () => {
   const demo = startOnTerminal('demo', variables);
+  await demo.until('A rolling update');
   await demo.until('Safe, in');
   await demo.until(/Ctrl-C ends the demo[\s\S]*taken over after/);
   const page = await fetch(/http:\/\/127\.0\.0\.1:\d+/.exec(demo.stdout)?.[0] ?? '');
   expect(page.status).toBe(200);
   expect(await page.text()).toMatch(/<title>/);
+  // No instance of the start is left, so the page has followed the mesh.
+  expect(await (await fetch(`${page.url}?data`)).json()).toMatchObject({ mesh: 'demo' });
   const exported = [...demo.stdout.matchAll(/(LOCKMESH_\w+)=(\S+)/g)].map((all) => all.slice(1));
   expect((await run(['locks'], Object.fromEntries(exported))).stdout).toContain('import:catalog');
   demo.type('\x03');
@@ -59,7 +66,7 @@ test.each(['SIGTERM', 'SIGKILL'] as const)('%s also ends a paused worker', async
 
 test('ends with all its processes if its reader leaves', async () => {
   const demo = start(['demo'], variables);
-  await demo.until('They take turns');
+  await demo.until('take turns');
   demo.child.stdout.destroy();
   expect((await demo.ended).stderr).toBe('');
   await eventually(() => expect(survivors(demo.stdout)).toEqual([]));

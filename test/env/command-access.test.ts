@@ -24,6 +24,26 @@ test.each<[Record<string, string>, string]>([
   expect(readAccess({ timeout: 1 }).urls.join(' ')).toBe(urls);
 });
 
+test.each<[Record<string, string>, object, string | undefined]>([
+  [{ DISCOVER: 'pay:7400' }, {}, 'pay:7400'],
+  [{ DISCOVER: 'pay:7400' }, { discover: '/run/pay' }, '/run/pay'],
+  [{ DISCOVER: 'pay:7400' }, { url: 'ws://a' }, undefined],
+  [{ DISCOVER: 'pay:7400', URL: 'ws://a' }, {}, undefined],
+  [{ URL: 'ws://a' }, { discover: '/run/pay' }, '/run/pay'],
+])('with %j and the flags %j, a command discovers by %s', (env, flags, discover) => {
+  for (const [name, text] of Object.entries(env)) vi.stubEnv(`LOCKMESH_${name}`, text);
+  const urls = discover === undefined ? ['ws://a'] : [];
+  expect(readAccess({ timeout: 1, ...flags })).toMatchObject({ discover, urls });
+});
+
+test.each([
+  [{ discover: 'pay' }, 'Check --discover: the value must be a DNS name with a port'],
+  [{ discover: '10.0.0.1:7400' }, 'For one address, use --url'],
+  [{ discover: '/run/pay', url: 'ws://a' }, '--discover and --url exclude each other'],
+])('a command refuses the flags %j', (flags, message) => {
+  expect(() => readAccess({ timeout: 1, ...flags })).toThrow(message);
+});
+
 test('a command refuses a variable with a damaged name', () => {
   vi.stubEnv('\uFEFFLOCKMESH_URL', 'ws://a');
   expect(() => readAccess({ timeout: 1 })).toThrow('Check LOCKMESH_URL: the name has a byte-order');
