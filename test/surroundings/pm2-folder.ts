@@ -39,8 +39,9 @@ export async function runInFolder(recipes: Recipes, pm2: string): Promise<void> 
   await orderly(8, 'scale', 'billing', '8');
   await kill('one of three voters', 8);
   await orderly(1, 'scale', 'billing', '1');
+  await kill('the only instance', 1);
   await orderly(2, 'scale', 'billing', '2');
-  await kill('the only voter', 2);
+  await kill('the only voter, while the other instance holds a lock', 2);
   await recipes.run(pm2, 'delete', 'billing');
   console.log(logbook.judge());
 }

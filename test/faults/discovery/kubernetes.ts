@@ -37,7 +37,7 @@ async function run(recipes: Recipes, site: Site): Promise<string> {
       });
       await logbook.settled(count);
       // The cache may hide the first pods, and two voters may share a node for a time.
-      return { warnings: ['no-list', 'no-quorum', 'not-listed', 'one-zone'] };
+      return { warnings: ['no-list', 'not-listed', 'one-zone'] };
     });
   };
   const scale = 'scale deployment/billing --replicas';

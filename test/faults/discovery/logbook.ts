@@ -132,9 +132,9 @@ export class Logbook {
     const counts = count(incidents.map(({ type, code }) => `${type} ${code}`));
     const facts = [`${founded} founded`, ...counts].join(', ');
     console.log(`${seconds(this.#longestGap(from, to))} without a grant: ${name} (${facts})`);
-    const wrong = incidents.filter(({ type, code, page }) => {
+    const wrong = incidents.filter(({ at, code, page, type }) => {
       if (type === 'acquire' || code === 'two-meshes') return true;
-      if (code === 'no-quorum' && meshes === 0) return false; // a cold start
+      if (code === 'no-quorum' && at < page.readyAt) return false; // a slow start
       if (costs === 'nothing') return type !== 'warning' || !warnings.includes(code);
       if (type === 'tryAcquire') return code !== 'ERR_NO_QUORUM' && code !== 'busy';
       return type === 'loss' && costs === 'some locks' && !losers.includes(page);

@@ -27,6 +27,8 @@ export function stories(plan: Plan): Run[] {
 
 async function scaling(fleet: Fleet): Promise<void> {
   const { logbook } = fleet;
+  // All instances dial two new voters at once, and tryAcquire waits only for a fifth of a lease.
+  fleet.options = { ...fleet.options, lease: undefined };
   await fleet.coldStart(1);
   await logbook.tell('1 → 2 instances', 'nothing', () => fleet.grow(1));
   await logbook.tell('2 → 12 instances', 'nothing', () => fleet.grow(10));
@@ -149,7 +151,7 @@ async function dnsDown(fleet: Fleet): Promise<void> {
     await logbook.until('it has started', () => logbook.page(pid)?.view);
     resume();
     await logbook.settled(4);
-    return { warnings: ['no-list', 'no-quorum'] };
+    return { warnings: ['no-list'] };
   });
 }
 
