@@ -52,7 +52,7 @@ export class Books extends BookTopics implements Observer {
     const state = options.kept?.state;
     if (state === undefined) return;
     this.#kept.set(core, state);
-    if ('discovery' in options && state.epoch > 0) this.#origins.set(core, state.origin);
+    if (options.discovery !== undefined && state.epoch > 0) this.#origins.set(core, state.origin);
   }
 
   onStep(seen: SeenStep): void {

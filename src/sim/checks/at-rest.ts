@@ -49,7 +49,9 @@ export class AtRest extends Checker {
 
   #checkProcess(host: Host): void {
     const { timerCount } = host.process;
-    if (timerCount > 1) this.violate(`at rest, ${host.name} has ${timerCount} timers set`);
+    // Discovery has its own timer.
+    if (timerCount > (host.instance === null ? 1 : 2))
+      this.violate(`at rest, ${host.name} has ${timerCount} timers set`);
     const status = host.peer?.status();
     if (status === undefined || status.held + status.pending === 0) return;
     const { held, pending } = status;

@@ -29,8 +29,14 @@ export class RecoveryWait extends Checker {
   readonly #started = new Map<Host, NodeOptions>();
   /** The options with which each host last left recovery, while it has the same state file. */
   readonly #voted = new Map<Host, NodeOptions>();
+  /** The first core of each founded mesh. It has forgotten no vote (rule 13.8). */
+  readonly #founders = new Map<number, CoreView>();
 
   watch(books: Books): void {
+    books.begun.push((core) => {
+      if (core.origin !== null && !this.#founders.has(core.origin))
+        this.#founders.set(core.origin, core);
+    });
     const onStart = (host: Host, _: unknown, { options }: { options: NodeOptions }): void => {
       this.#started.set(host, options);
       // Without a mark, the disk may have been wiped.
@@ -45,7 +51,7 @@ export class RecoveryWait extends Checker {
     });
     books.told.push((core, output) => {
       const ends = output.type === 'voter' && output.voter === core.core.peer && core.isVoting;
-      if (!ends || core.hasChangedRole) return;
+      if (!ends || core.hasChangedRole || this.#founders.get(core.origin ?? 0) === core) return;
       this.#check(core);
       const options = this.#started.get(core.host);
       if (options !== undefined) this.#voted.set(core.host, options);
