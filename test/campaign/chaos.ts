@@ -1,7 +1,7 @@
 /** Random faults and random scaling for the stories of discovery. They keep its assumption. */
 
 import type { SimNode } from '../../src/sim/index.ts';
-import type { DeployedRun } from './deployed-run.ts';
+import { type DeployedRun, isReady } from './deployed-run.ts';
 
 type Act = (run: DeployedRun, node: SimNode, ms: number) => unknown;
 
@@ -66,6 +66,24 @@ export async function chaos(
   await run.pass(100);
   await deployment.scale(3);
   await run.pass(30);
+}
+
+/** Scales and rolls in quick succession. Each step begins when all instances are ready. */
+export async function orderlyChaos(run: DeployedRun): Promise<void> {
+  const { deployment, sim } = run;
+  const { random } = sim;
+  for (let step = 0; step < 15; step += 1) {
+    if (random.chance(0.25)) await deployment.roll(drainOf(run));
+    else await deployment.scale(random.pick([1, 1, 2, 3, 4, 6]), drainOf(run));
+    await run.until(() => deployment.instances.every(isReady), 60);
+    // A member gets its vote after one lease.
+    await run.pass(
+      ...random.pick<[number, number]>([
+        [0, 1],
+        [8, 11],
+      ]),
+    );
+  }
 }
 
 export function drainOf({ sim }: DeployedRun): { readonly drain: number } {

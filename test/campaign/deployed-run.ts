@@ -17,7 +17,7 @@ import {
   Violation,
 } from '../../src/sim/index.ts';
 import { Stream } from '../../src/sim/world/random.ts';
-import { Service } from './service.ts';
+import { Service, tryMs } from './service.ts';
 
 /** Times are in seconds. */
 export interface DeployedStory extends Pick<SimOptions, 'discovery' | 'faults' | 'nodes' | 'peer'> {
@@ -27,7 +27,7 @@ export interface DeployedStory extends Pick<SimOptions, 'discovery' | 'faults' |
   readonly isOrderly?: true;
   /** The instances of a mesh that has settled before the story: their number, or their zones. */
   readonly warm?: number | readonly number[];
-  /** The instances only try locks, so a founder need not wait for a holder. */
+  /** The instances release each lock at once, so a founder need not wait for a holder. */
   readonly holdsNothing?: true;
   /** No mesh forms, and the peers give this warning. */
   readonly isBlockedBy?: WarningType;
@@ -75,20 +75,18 @@ export class DeployedRun {
   readonly story: DeployedStory;
   readonly deployment: SimDeployment;
   readonly service: Service = new Service(this);
-  /** The time between two tries of an instance. A measured gap can be this much too long. */
-  readonly tryMs: number;
   isOrderly = false;
   hasOneMesh = true;
   gapMs = 0;
   readonly #fail: (error: unknown) => void;
-  /** `null` while no gap is measured. */
-  #grantedAtMs: number | null = null;
+  #measures = true;
+  /** When the first free lock since the last grant was asked for. */
+  #demandAtMs: number | null = null;
 
   constructor(sim: Sim, story: DeployedStory, fail: (error: unknown) => void) {
     this.sim = sim;
     this.story = story;
     this.deployment = sim.deployment;
-    this.tryMs = story.holdsNothing ? 100 : 500;
     this.#fail = fail;
   }
 
@@ -98,18 +96,22 @@ export class DeployedRun {
       this.#fail(new Violation(check, `At ${this.sim.now} ms: ${message}`, this.sim.now));
   }
 
+  /** A try starts a gap. Without a try, a gap starts only if no running instance is ready. */
+  onDemand(isTry: boolean): void {
+    const serves = (node: SimNode): boolean => isReady(node) && !node.isPaused;
+    if (isTry || !this.deployment.instances.some(serves)) this.#demandAtMs ??= this.sim.now;
+  }
+
   onGrant(): void {
-    if (this.#grantedAtMs === null) return;
     this.#measure();
-    this.#grantedAtMs = this.sim.now;
+    this.#demandAtMs = null;
   }
 
   async play(): Promise<void> {
-    const { deployment, service, sim, story } = this;
+    const { deployment, service, story } = this;
     deployment.run((process) => service.serve(process));
     if (story.warm !== undefined) await this.warm(story.warm);
     this.isOrderly = story.isOrderly ?? false;
-    this.#grantedAtMs = sim.now;
     void this.#watch();
     await story.play(this);
     await this.pass(90);
@@ -123,12 +125,12 @@ export class DeployedRun {
   /** Starts instances, and waits until their mesh has settled. No gap is measured meanwhile. */
   async warm(instances: number | readonly number[]): Promise<void> {
     const { isOrderly } = this;
-    [this.#grantedAtMs, this.isOrderly] = [null, false];
+    [this.#measures, this.isOrderly] = [false, false];
     if (typeof instances === 'number') await this.deployment.scale(instances);
     else for (const zone of instances) this.add(zone);
     await this.until(() => this.deployment.instances.every(isReady), 60);
     await this.pass(25, 40);
-    [this.#grantedAtMs, this.isOrderly] = [this.sim.now, isOrderly];
+    [this.#measures, this.isOrderly] = [true, isOrderly];
   }
 
   /** Lets `least` to `most` seconds pass. */
@@ -203,17 +205,20 @@ export class DeployedRun {
 
   async #watch(): Promise<void> {
     for (;;) {
-      await this.sim.sleep(this.tryMs);
-      if (this.#grantedAtMs === null) continue;
-      if (this.deployment.instances.some(({ isUp }) => isUp)) this.#measure();
-      else this.#grantedAtMs = this.sim.now;
+      await this.pass(1);
+      if (this.deployment.instances.some(({ isUp }) => isUp)) this.onDemand(false);
+      else this.#demandAtMs = null;
+      this.#measure();
     }
   }
 
   #measure(): void {
-    this.gapMs = Math.max(this.gapMs, this.sim.now - (this.#grantedAtMs ?? this.sim.now));
-    const mostMs = (this.story.gap ?? Infinity) * 1_000 + 3 * this.tryMs;
-    if (this.gapMs <= mostMs) return;
+    if (!this.#measures || this.#demandAtMs === null) return;
+    this.gapMs = Math.max(this.gapMs, this.sim.now - this.#demandAtMs);
+    // If a peer without a quorum asks first, a peer with one may ask only at its next try.
+    const { gap = Infinity, isOrderly } = this.story;
+    const leastMs = isOrderly ? 1_000 : 1.5 * tryMs + 500;
+    if (this.gapMs <= (gap * 1_000 || leastMs)) return;
     this.check('gap', false, `No grant for ${Math.round(this.gapMs)} ms. ${this.#describe()}`);
   }
 
@@ -234,7 +239,7 @@ export class DeployedRun {
       instances.map(({ peer }) => service.leaders.get(peer)?.());
     const hasOneLeader = (): boolean => new Set(seen()).size === 1 && seen()[0] !== undefined;
     if (!this.story.holdsNothing) await this.until(hasOneLeader, 25);
-    this.#grantedAtMs = null;
+    this.#measures = false;
     service.end();
     await this.pass(30);
     sim.checkAtRest();

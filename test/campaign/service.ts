@@ -1,5 +1,6 @@
 /** The program of each instance in a story of discovery, and what its application may rely on. */
 
+import { setMaxListeners } from 'node:events';
 import { type Lock, LockLostError, LockmeshError, type Peer } from '../../src/peer/index.ts';
 import type { SimProcess } from '../../src/sim/index.ts';
 import type { DeployedRun } from './deployed-run.ts';
@@ -11,7 +12,10 @@ interface Holding {
 }
 
 /** Each instance fires the job at these multiples of its wall clock. */
-const fireMs = 5_000;
+const fireMs = 10_000;
+
+/** From one try of an instance to its next. With more than four instances, it is longer. */
+export const tryMs = 3_000;
 
 export class Service {
   /** The types of all warnings so far. */
@@ -24,9 +28,11 @@ export class Service {
   readonly #holdings = new Map<string, Holding>();
   readonly #fires = new Set<number>();
   readonly #ending = new AbortController();
+  #probes = 0;
 
   constructor(run: DeployedRun) {
     this.#run = run;
+    setMaxListeners(0, this.#ending.signal);
   }
 
   /** Ends all calls, and leaves the peers open. */
@@ -41,12 +47,19 @@ export class Service {
     peer.on('warning', ({ type }) => this.warnings.add(type));
     peer.on('lost', (_, error) => run.check('orderly', !run.isOrderly, `${id}: ${error.message}`));
     if (!run.story.holdsNothing) {
-      this.#repeat(process, 'waits', () => this.#hold(process, 'x', 2_000 * process.random()));
+      this.#repeat(process, 'waits', () => this.#hold(process, 'x', 6_000 * process.random()));
       this.#repeat(process, 'waits', () => this.#hold(process, peer.id, 3_600_000));
       this.#elect(process);
     }
-    await peer.ready().catch((error: unknown) => this.#onError(process, 'waits', error));
-    this.#repeat(process, 'tries', () => this.#try(process));
+    await this.#probe(process, 'waits');
+    peer.on('unready', () => void this.#probe(process, 'waits'));
+    peer.on('ready', () => void this.#probe(process, 'tries'));
+    peer.on('configuration', () => void this.#probe(process, 'tries'));
+    this.#repeat(process, 'tries', async () => {
+      const crowd = Math.max(1, run.deployment.instances.length / 4);
+      await process.sleep(tryMs * crowd, { signal: process.signal });
+      await this.#probe(process, 'tries');
+    });
     if (!run.story.holdsNothing) this.#schedule(process);
   }
 
@@ -107,21 +120,31 @@ export class Service {
     run.check('told-first', isTold, `${what} has not been told of its loss`);
   }
 
-  async #try({ id, peer, signal, sleep }: SimProcess): Promise<void> {
-    const run = this.#run;
-    const periodMs = run.tryMs * Math.max(1, run.deployment.instances.length / 4);
-    await sleep(periodMs - 20, { signal });
-    const lock = await peer.tryAcquire(`try ${peer.id}`);
-    run.check('orderly', lock !== null || !run.isOrderly, `${id} does not get a free lock`);
-    if (lock !== null) run.onGrant();
-    await lock?.release();
+  /** Asks for a lock that no other caller wants. The time without a grant counts from here. */
+  async #probe(process: SimProcess, kind: 'waits' | 'tries'): Promise<void> {
+    const { id, peer, signal } = process;
+    const [run, name] = [this.#run, `free ${this.#probes++}`];
+    if (signal.aborted) return;
+    run.onDemand(kind === 'tries');
+    try {
+      const lock = await (kind === 'waits'
+        ? peer.acquire(name, { signal })
+        : peer.tryAcquire(name));
+      run.check('orderly', lock !== null || !run.isOrderly, `${id} does not get a free lock`);
+      if (lock !== null) run.onGrant();
+      await lock?.release();
+    } catch (error) {
+      this.#onError(process, kind, error);
+      if (signal.aborted && run.isOrderly) run.onGrant();
+    }
   }
 
   #elect(process: SimProcess): void {
     const { id, peer, signal } = process;
     const election = peer.elect('leader', { value: id });
     this.leaders.set(peer, () => election.current?.value);
-    this.#ending.signal.addEventListener('abort', () => void election.close());
+    const close = (): void => void process.sleep(1).then(() => election.close());
+    this.#ending.signal.addEventListener('abort', close);
     const lead = (_: AbortSignal, lock: Lock): Promise<void> => {
       return this.#work({ lock, process }, 'leader', 3_600_000);
     };
@@ -138,7 +161,7 @@ export class Service {
       run.check('orderly', isNew || !run.isOrderly, `The job of ${due} runs twice`);
       this.#fires.add(due);
     };
-    const fire = peer.singleton('job', work, { per: 'fire', remember: 2 * fireMs });
+    const fire = peer.singleton('job', work, { per: 'fire', remember: fireMs });
     this.#repeat(process, 'tries', async () => {
       due = (Math.floor(wall() / fireMs) + 1) * fireMs;
       await sleep(due - wall(), { signal });

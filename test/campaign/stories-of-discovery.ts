@@ -4,7 +4,7 @@
  */
 
 import { type SimNode, type SimPeerOptions, swarm } from '../../src/sim/index.ts';
-import { chaos, drainOf, ofMachines, ofPlatforms } from './chaos.ts';
+import { chaos, drainOf, ofMachines, ofPlatforms, orderlyChaos } from './chaos.ts';
 import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
 
 type Play = DeployedStory['play'];
@@ -90,7 +90,7 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
   'cold-3': { gap: 50, play: scale(3) },
   'cold-30': { gap: 50, play: scale(30) },
   'cold-3-no-cache': { ...noCache, gap: 20, play: scale(3) },
-  'cold-folder': { ...folder, gap: 0.7, holdsNothing: true, play: scale(4) },
+  'cold-folder': { ...folder, gap: 1, holdsNothing: true, play: scale(4) },
   'cold-growing': {
     gap: 55,
     async play(run) {
@@ -160,7 +160,10 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
   'host-dies-spread': {
     gap: 0,
     warm: [1, 1, 1, 1, 2, 3],
-    play: (run) => run.killZone('zone-1', 120_000),
+    play(run) {
+      run.killZone('zone-1', 120_000);
+      return run.pass(60);
+    },
   },
   'host-dies-1-of-1': {
     gap: 195,
@@ -303,7 +306,7 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
   },
   'crash-folder-without-holders': {
     ...folder,
-    gap: 0.7,
+    gap: 1,
     holdsNothing: true,
     warm: 2,
     play: crashVoters(1),
@@ -315,9 +318,10 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
       const { deployment, service } = run;
       const [voter, founder] = [run.pick('voter'), run.pick('member')];
       deployment.isolate([founder.id]);
-      await run.pass(10);
+      // A single jump would count as a pause (rule 13.11).
+      for (let count = 0; count < 15; count += 1)
+        await run.pass(2).then(() => voter.clock.jump(20_000));
       const member = deployment.add();
-      voter.clock.jump(600_000);
       await run.until(() => service.tokens.has(member.id), 60);
       deployment.kill(voter.id);
       await run.pass(10);
@@ -336,4 +340,5 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
     play: (run) => chaos(run, [...ofPlatforms, ...ofMachines], [0.002, 0.02, 0.5, 15, 30]),
   },
   swarm: { nodes: 4, faults: swarm({ for: 100_000 }), play: (run) => run.pass(200) },
+  'chaos-in-order': { ...orderly, warm: 2, play: orderlyChaos },
 };
