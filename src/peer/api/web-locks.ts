@@ -55,7 +55,8 @@ export interface LocksSnapshot {
   /**
    * The ids of the voters that did not answer: they are unreachable, or were silent for
    * `prepareTimeout`. Also those that started less than one lease ago and do not know all locks
-   * yet. Locks that only these voters know are missing.
+   * yet. Locks that only these voters know are missing. A peer with `discover` and without a mesh
+   * gives its own id.
    */
   unanswered: string[];
 }

@@ -17,7 +17,7 @@ import type { DiscoveryStatus } from '../api/status.ts';
 import type { DriverSupervisor } from '../driver/driver-supervisor.ts';
 import type { DiscoveryHooks, PeerContext } from '../driver/peer-context.ts';
 import type { Proposals } from '../driver/proposals.ts';
-import { messageOf } from '../options/option-checks.ts';
+import { isRecord, messageOf } from '../options/option-checks.ts';
 import type { ResolvedDiscovery } from '../options/resolve-discovery.ts';
 import { Alarm } from '../runtime/alarm.ts';
 import type { DiscoverySource } from '../runtime/discovery-source.ts';
@@ -55,7 +55,8 @@ export class DiscoveryDriver implements DiscoveryHooks {
   #addresses: readonly string[] = [];
   /** `null` without a mesh. */
   #foundedAt: number | null = null;
-  #hasQuorum = false;
+  /** Of the voters in force. */
+  #reachesVoters = false;
   #phase: Note['phase'] = 'open';
   #closedAt = 0;
   /** Set while `close()` waits for the hand-over. */
@@ -115,7 +116,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
   }
 
   onQuorum(isPresent: boolean): void {
-    this.#hasQuorum = isPresent;
+    this.#reachesVoters = isPresent;
     this.onNews();
   }
 
@@ -241,7 +242,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
       case 'list':
         return void source.list().then(
           (list) => this.#tell({ type: 'listed', list }),
-          (error: unknown) => this.#tell({ type: 'list-failed', detail: messageOf(error) }),
+          (error: unknown) => this.#tell(listFailure(error)),
         );
       case 'ask': {
         const { address } = output;
@@ -332,8 +333,19 @@ export class DiscoveryDriver implements DiscoveryHooks {
     return `${this.#setup.options.tls === null ? 'ws' : 'wss'}://${address}`;
   }
 
+  get #hasQuorum(): boolean {
+    return this.#reachesVoters && !this.#roster.isStuck;
+  }
+
   get #wish(): Wish {
     const { allowSteal, leaseMs, maxClockDrift } = this.#setup.options.mesh;
     return { allowSteal, leaseMs, maxClockDrift };
   }
+}
+
+/** A name does not resolve until its first instance is listed. That is an answer of discovery. */
+function listFailure(error: unknown): DiscoveryInput {
+  const cause = error instanceof Error ? error.cause : undefined;
+  const isEmpty = isRecord(cause) && cause.code === 'ENOTFOUND';
+  return { type: 'list-failed', detail: messageOf(error), isEmpty };
 }

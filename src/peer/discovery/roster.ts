@@ -59,6 +59,8 @@ export class Roster {
   #retryAt = 0;
   #epoch = { key: '', atMs: 0 };
   #isOneZone = false;
+  /** Since when too few voters of the target have a link. */
+  #blockedAtMs = Infinity;
 
   constructor(context: PeerContext, host: RosterHost) {
     this.#context = context;
@@ -68,6 +70,13 @@ export class Roster {
   /** The ids of the linked peers, by address. */
   get peers(): ReadonlyMap<string | null | undefined, PeerId> {
     return new Map([...this.#linked].map(([id, { note }]) => [note?.address, id]));
+  }
+
+  /** A target that may be decided cannot be abandoned (rule 12.12). Only a founding ends that. */
+  get isStuck(): boolean {
+    const { mesh, runtime } = this.#context;
+    const blockedMs = runtime.monotonic() - this.#blockedAtMs;
+    return mesh.state.target !== null && blockedMs >= mesh.options.leaseMs;
   }
 
   onLinkUp(peer: PeerId): void {
@@ -101,9 +110,13 @@ export class Roster {
     this.addresses = new Set([...this.#linked.values()].flatMap(({ note }) => note?.address ?? []));
     const key = `${mesh.state.origin} ${mesh.state.epoch}`;
     if (key !== this.#epoch.key) this.#epoch = { key, atMs: now };
+    const { target } = mesh.state;
+    const isThere = (id: PeerId): boolean => id === options.id || this.#linked.has(id);
+    const isBlocked = target !== null && target.voters.filter(isThere).length < target.quorum;
+    this.#blockedAtMs = isBlocked ? Math.min(this.#blockedAtMs, now) : Infinity;
     const own = this.#host.note();
     this.wakeAt = this.#retryAt > now ? this.#retryAt : Infinity;
-    const isFree = this.#proposal === null && mesh.state.target === null && this.#retryAt <= now;
+    const isFree = this.#proposal === null && target === null && this.#retryAt <= now;
     if (hasQuorum && isFree && mesh.voters.includes(options.id)) {
       this.#choose(this.#electorate(own, links));
     }
@@ -139,9 +152,11 @@ export class Roster {
       if (id === own.id) return { id, link: 'up', note: own };
       return { id, link: this.#linkOf(links.get(id), now), note: this.#voterNotes.get(id) ?? null };
     });
+    // Two peers that cannot reach each other would otherwise get and lose their votes without end.
+    const fromMs = voters.length === 1 ? this.#epoch.atMs : 0;
     const members = [...this.#linked].flatMap(([id, { note, sinceMs }]) => {
       if (note === null || configuration.voters.includes(id) || this.#shunned.has(id)) return [];
-      return { id, note, linkedMs: now - sinceMs };
+      return { id, note, linkedMs: now - Math.max(sinceMs, fromMs) };
     });
     return { self: own.id, configuration, voters, members };
   }

@@ -32,6 +32,7 @@ import {
   describeRequest,
   tryAnyRequestOf,
   tryRequestOf,
+  whyNotStolen,
 } from './lock-request.ts';
 import { isTraced, traceAcquire } from './tracing.ts';
 
@@ -201,7 +202,8 @@ export class LockManager implements LockKeeper {
         stopListening: listen(signal, (reason) => this.#abort(call, reason)),
         failures: null,
         isAnswered: false,
-        askedAt: 0,
+        // `#ask` may replace the core after a pause, and the call has not waited by then.
+        askedAt: Infinity,
         since: 0,
       };
       // If the core grants a claim at once, the later alternatives are not needed.
@@ -330,7 +332,13 @@ export class LockManager implements LockKeeper {
     this.#isCoreEnding = false;
     this.#unfinished.clear();
     const { now } = this.core.driver.time;
-    for (const [claim, call] of [...this.#waiting]) this.#ask(claim, call, now - call.askedAt);
+    for (const [claim, call] of [...this.#waiting]) {
+      // A peer with discover learns the options in force only when it joins (rule 13.20).
+      const isSteal = call.request.patience === 'steal';
+      const why = isSteal ? whyNotStolen(call.request, this.#setup.mesh.allowsSteal) : null;
+      if (why === null) this.#ask(claim, call, Math.max(0, now - call.askedAt));
+      else this.#abort(call, new TypeError(`Cannot acquire: ${why}`));
+    }
   }
 
   rejectWaiting(error: LockmeshError): void {

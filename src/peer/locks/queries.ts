@@ -48,7 +48,10 @@ export class Queries {
     for (const [name, { id, callers, next }] of this.#open) {
       if (id !== reply.look) continue;
       this.#open.delete(name);
-      for (const { resolve } of callers) resolve(reply);
+      // Without a mesh, no voter can be named, and an empty list would mean a complete answer.
+      const { mesh, options } = this.#context;
+      const unanswered = mesh.founded === 0 ? [options.id] : reply.unanswered;
+      for (const { resolve } of callers) resolve({ ...reply, unanswered });
       if (next.length > 0) this.#ask(name, next);
       return;
     }

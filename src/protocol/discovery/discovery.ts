@@ -26,6 +26,9 @@ const quickPollMs = 100;
 const dialsMax = 4;
 const dialMs = 500;
 
+/** For how long discovery may fail before the wait of rule 13.7 begins again: one slow look-up. */
+const blindMs = 8_000;
+
 export class Discovery {
   readonly contacts: Contacts = new Contacts();
   /** Why the peer has no quorum, or why a voter has no list. */
@@ -45,6 +48,8 @@ export class Discovery {
   /** The serial of the look-up that gave the list; 0 without a list. */
   #listSerial = 0;
   #listFault: Wait | null = null;
+  /** When discovery last answered, with a list or without. */
+  #answeredAt = longAgo;
   #leads = false;
   /** The longest lease of the last mesh; 0 until this peer may know a token. */
   #meshLeaseMs = 0;
@@ -68,6 +73,8 @@ export class Discovery {
     if (hasSlept) this.#move(this.#membership.resign(own, 'pause'));
     if (before.hasQuorum || own.hasQuorum || own.now - before.now > freshMs) this.#restart();
     if (this.#isPolling && !wasPolling) this.#forgetAll();
+    // A peer without a list cannot see a silent address, so its wait begins with an answer.
+    if (own.now - this.#answeredAt > blindMs) this.#restart();
     this.wakeAt = own.now + Math.min(pollMs, this.#pauseMsMax / 4);
     this.#take(input);
     this.#review();
@@ -77,7 +84,9 @@ export class Discovery {
   /** Whether the platform may have replaced this peer since its last step (rule 13.11). */
   hasSlept(now: number, wall: number): boolean {
     const own = this.#own;
-    return own.mesh !== null && Math.max(now - own.now, wall - own.wall) > this.#pauseMsMax;
+    // The state of a mesh that the last step has founded comes only with the next step.
+    const hasMesh = own.mesh !== null || this.#outputs.some(({ type }) => type === 'found');
+    return hasMesh && Math.max(now - own.now, wall - own.wall) > this.#pauseMsMax;
   }
 
   /** The own address that discovery lists, or the only own address. */
@@ -111,10 +120,14 @@ export class Discovery {
         this.#lookUp.isPending = false;
         this.#listSerial = this.#lookUp.serial;
         this.#listFault = null;
+        this.#answeredAt = this.#own.now;
         return this.contacts.setList(input.list, hashOfText(this.#options.id) >>> 0, this.#own.now);
       case 'list-failed':
         this.#lookUp.isPending = false;
         this.#listFault = { code: 'no-list', detail: input.detail };
+        if (!input.isEmpty) return;
+        this.#answeredAt = this.#own.now;
+        this.#listSerial = 0;
         return;
       case 'result':
         return this.#onResult(this.contacts.get(input.address), input.result);
@@ -195,8 +208,10 @@ export class Discovery {
     const silence = silenceAmong(contacts, now);
     if (silence !== null) this.#restart();
     const address = this.#listedAddress;
+    // One failed look-up must not end a founding, or a source that fails often would allow none.
+    const isStale = this.#listFault !== null && now - this.#answeredAt > freshMs;
     // Rule 13.6.
-    if (address === undefined || this.#listSerial === 0 || this.#listFault !== null) {
+    if (address === undefined || this.#listSerial === 0 || isStale) {
       this.#founding.withdraw();
       return this.#whyUnlisted();
     }
@@ -213,8 +228,9 @@ export class Discovery {
         this.#move(this.#membership.resign(this.#own, 'founding'));
         return this.#found(contacts);
       case 'list':
-        this.#list();
-        return { code: 'asking' };
+        // After a failure, the next look-up comes at its usual time.
+        if (this.#listFault === null) this.#list();
+        return this.#listFault ?? { code: 'asking' };
       case 'open':
         this.#move([{ type: 'found', address, clock: progress.clock }]);
         // All peers hear of the new mesh at once.
@@ -281,6 +297,7 @@ export class Discovery {
     this.#lookUp.askedAt = longAgo;
     this.#listSerial = 0;
     this.#listFault = null;
+    this.#answeredAt = longAgo;
   }
 
   #restart(): void {

@@ -34,7 +34,11 @@ export function leavesAt(departure: Departure): number {
     const isDismissed = voters.every((it) => !linked.has(it) || linked.get(it)?.dismisses);
     return isDismissed ? closedAt : until(graceMs);
   }
-  if (![...linked.values()].some(needsVoters)) return closedAt;
+  if (![...linked.values()].some(needsVoters)) {
+    // The members dial a voter only when they hear of it, so a new voter cannot know them yet.
+    if (state.target !== null) return until(graceMs);
+    return state.epoch === 1 ? closedAt : Math.min(epochAt + graceMs, until(graceMs));
+  }
   const stays = (voter: PeerId): boolean => linked.get(voter)?.phase === 'open';
   const goesOn = ({ quorum, voters }: Configuration): boolean =>
     voters.filter(stays).length >= quorum;

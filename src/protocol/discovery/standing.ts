@@ -32,7 +32,8 @@ export interface Standing {
 export type DiscoveryInput =
   | { readonly type: 'wake' }
   | { readonly type: 'listed'; readonly list: readonly string[] }
-  | { readonly type: 'list-failed'; readonly detail: string }
+  /** `isEmpty`: the source has answered that it knows no such name. */
+  | { readonly type: 'list-failed'; readonly detail: string; readonly isEmpty?: boolean }
   | { readonly type: 'result'; readonly address: string; readonly result: Result }
   /** Another peer has asked. Its answer is the report from before this step. */
   | { readonly type: 'asked'; readonly report: Report };
