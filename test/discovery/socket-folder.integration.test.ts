@@ -17,7 +17,9 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { createPeer } from '../../src/peer/create-peer.ts';
 import type { Connection } from '../../src/peer/runtime/transport.ts';
+import { WebSocketTransport } from '../../src/peer/sockets/websocket-transport.ts';
 import { openSource } from '../../src/peer/sources/open-source.ts';
+import { SocketFolder } from '../../src/peer/sources/socket-folder.ts';
 import { dial, leaveSocket, temporaryFolder } from './real-sources.ts';
 
 async function listenIn(path: string) {
@@ -92,9 +94,10 @@ test('the list says why the file cannot return, until it can', async () => {
 
 test('a listener that closes while it restores its file leaves no file', async () => {
   const folder = temporaryFolder();
-  const { discovery, file, listener } = await listenIn(folder);
-  rmSync(file);
-  await Promise.all([discovery.list(), listener.close()]);
+  const files = new SocketFolder(folder);
+  const listener = await new WebSocketTransport({ files }).listen(() => {});
+  rmSync(join(folder, ...readdirSync(folder)));
+  await Promise.all([files.list(), listener.close()]);
   expect(readdirSync(folder)).toEqual([]);
 });
 

@@ -7,7 +7,7 @@ import { sourceOf } from '../../src/peer/options/resolve-discovery.ts';
 import { nodeTimers } from '../../src/peer/runtime/node-timers.ts';
 import { checkName } from '../../src/peer/sources/dns-name.ts';
 import { openSource } from '../../src/peer/sources/open-source.ts';
-import { answerLookUps, type DnsAnswer } from './real-sources.ts';
+import { answerLookUps, type DnsAnswer, temporaryFolder } from './real-sources.ts';
 
 function list(discover: unknown): Promise<readonly string[]> {
   return openSource(sourceOf(discover)).discovery.list();
@@ -19,6 +19,15 @@ function skipWaits(): void {
   const spy = vi.spyOn(nodeTimers, 'setTimeout').mockImplementation((end) => setTimeout(end, 0));
   onTestFinished(() => spy.mockRestore());
 }
+
+test('a source that answers at once cannot keep the event loop from its sockets', async () => {
+  for (const discover of [temporaryFolder(), () => []]) {
+    const turn = vi.fn();
+    setImmediate(turn);
+    await list(discover);
+    expect(turn).toHaveBeenCalled();
+  }
+});
 
 describe('a DNS name', () => {
   test.each([

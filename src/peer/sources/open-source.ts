@@ -2,6 +2,7 @@
 
 import type { Source } from '../options/resolve-discovery.ts';
 import type { DiscoverySource } from '../runtime/discovery-source.ts';
+import { nodeTimers } from '../runtime/node-timers.ts';
 import {
   WebSocketTransport,
   type WebSocketTransportOptions,
@@ -24,7 +25,11 @@ export function openSource(
 ): OpenSource {
   if (source.kind === 'folder') {
     const files = new SocketFolder(source.path);
-    return { discovery: files, transport: new WebSocketTransport({ ...options, files }) };
+    const discovery: DiscoverySource = {
+      list: () => nextTurn().then(() => files.list()),
+      addressesOf: (url) => [url.slice('ws://'.length)],
+    };
+    return { discovery, transport: new WebSocketTransport({ ...options, files }) };
   }
   const address = options.listen && 'port' in options.listen ? options.listen : undefined;
   const transport = new WebSocketTransport({
@@ -34,8 +39,17 @@ export function openSource(
     ...(source.kind === 'name' && { servername: source.name.replace(/\.$/, '') }),
   });
   const discovery: DiscoverySource = {
-    list: () => (source.kind === 'name' ? listName(source) : callList(source.list)),
+    list: () =>
+      source.kind === 'name' ? listName(source) : nextTurn().then(() => callList(source.list)),
     addressesOf: (url) => ownAddresses(url, address?.host),
   };
   return { discovery, transport };
+}
+
+/**
+ * A busy peer asks again as soon as it has an answer. If the answers came within one turn of the
+ * event loop, the process would never read its sockets.
+ */
+function nextTurn(): Promise<void> {
+  return new Promise((resolve) => nodeTimers.setImmediate(resolve));
 }

@@ -8,7 +8,6 @@ import { chmodSync, lstatSync, readdirSync, renameSync, unlinkSync } from 'node:
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { ConfigError } from '../api/errors.ts';
-import type { DiscoverySource } from '../runtime/discovery-source.ts';
 import { randomHex } from '../runtime/node-runtime.ts';
 import { nodeTimers } from '../runtime/node-timers.ts';
 import type { Listener } from '../runtime/transport.ts';
@@ -26,7 +25,7 @@ const temporaryMsMax = 60_000;
 
 type Open = (path: string) => Promise<Listener>;
 
-export class SocketFolder implements DiscoverySource, SocketFiles {
+export class SocketFolder implements SocketFiles {
   readonly #path: string;
   readonly #name = `${randomHex(5)}.sock`;
   /** `null` unless this peer listens. */
@@ -45,10 +44,6 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
     } catch (error) {
       throw folderErrorOf(this.#path, error);
     }
-  }
-
-  addressesOf(url: string): readonly string[] {
-    return [url.slice('ws://'.length)];
   }
 
   /** @throws {ConfigError} if the folder is unfit */
