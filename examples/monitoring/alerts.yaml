@@ -7,10 +7,23 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.peer }} has no quorum, so its claims fail.'
+          summary: '{{ $labels.peer }} has no quorum, so it gets no lock.'
           description: >-
-            Run npx lockmesh status, and bring back a missing voter.
+            Run npx lockmesh status. It names the missing voters, or says why no mesh forms.
             If /livez fails, restart this peer.
+
+      - alert: LockmeshTwoMeshes
+        expr: >-
+          max by (job, namespace, mesh) (lockmesh_founded_timestamp_seconds and lockmesh_ready == 1)
+          !=
+          min by (job, namespace, mesh) (lockmesh_founded_timestamp_seconds and lockmesh_ready == 1)
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Two meshes named {{ $labels.mesh }} run, so a lock can have two holders.'
+          description: >-
+            Run npx lockmesh doctor with --discover. Check that all instances have the same
+            discover, and that it lists all of them. Two services need two mesh names.
 
       - alert: LockmeshVoterMissing
         expr: lockmesh_voter_voting == 0

@@ -144,7 +144,8 @@ const gaps = [
 
 function describeUnchecked(report: MeshReport): Lines {
   const { peers } = report;
-  const rest = `Not checked there: links, clock, event loop${isDiscovered(report) ? '' : ', state file'}.`;
+  const file = isDiscovered(report) ? '' : ', state file';
+  const rest = `Not checked there: links, clock, event loop${file}.`;
   return gaps.flatMap(([reasons, words]) => {
     const ids = peers.filter(({ missing }) => reasons.some((reason) => reason === missing));
     const names = formatPeers(ids.map(({ id }) => id));

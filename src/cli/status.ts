@@ -3,7 +3,7 @@
 import type { MeshReport, MeshView } from '../observer/index.ts';
 import { addressRows, describeDiscovery } from '../report/discovery.ts';
 import { findFaults } from '../report/faults.ts';
-import { askedStatus } from '../report/faults-model.ts';
+import { askedStatus, isDiscovered } from '../report/faults-model.ts';
 import type { Line } from '../report/line.ts';
 import {
   describeLoad,
@@ -36,7 +36,7 @@ export async function status(view: MeshView): Promise<Answer> {
   const { at, from } = report;
   const { grants, spare } = verdict;
   const seesAll = voterRows(report).every(({ state }) => state === 'votes' || state === 'recovers');
-  if (grants !== 'all' && !seesAll) {
+  if (grants !== 'all' && !seesAll && !isDiscovered(report)) {
     lines.push(`The other voters may work without ${from}. Ask one of them with --url.`);
   }
   const json = { at, from, grants, spare, ...askedStatus(report), faults: findFaults(report) };

@@ -2,7 +2,6 @@
  * Counts and times the calls, locks and refusals of one peer.
  */
 
-import type { Counter } from 'prom-client';
 import { type ErrorCode, LockmeshError, type LostReason } from '../peer/api/errors.ts';
 import type { PeerContext } from '../peer/driver/peer-context.ts';
 import { refusalCodes } from '../peer/handshake/handshake-messages.ts';
@@ -32,6 +31,8 @@ const lostReasons: Record<LostReason, true> = {
   restarted: true,
   stolen: true,
 };
+
+type Counter = Instruments['grants'];
 
 interface OwnClaim extends TimedClaim {
   grant: { readonly token: number; readonly at: number } | null;

@@ -26,7 +26,6 @@ const lostBecause: Readonly<Record<string, string>> = {
 export function describeMesh(report: MeshReport, locks: LocksReport, history: History): Overview {
   const { text, tone } = verdictOf(report);
   const [headline = '', ...votes] = text.split(/(?<=\.) /);
-  const hasMesh = report.mesh.voters.length > 0;
   const worst = lockRows(locks).find(hasQueue);
   const sum = (key: 'held' | 'waiting'): number => {
     return report.peers.reduce((total, peer) => total + (peer.report?.counts[key] ?? 0), 0);
@@ -49,7 +48,7 @@ export function describeMesh(report: MeshReport, locks: LocksReport, history: Hi
     waiting: sum('waiting'),
     rates: history.rates,
     voters: voterRows(report).map(describeVoter),
-    members: report.peers.filter(({ role }) => hasMesh && role === 'member').map(describePeer),
+    members: report.peers.filter(({ role }) => role === 'member').map(describePeer),
     faults: findFaults(report),
     handOvers: history.handOvers,
     incidents: findIncidents(report),

@@ -19,7 +19,8 @@ export function describeDiscovery(report: MeshReport): string | null {
   const discovery = askedStatus(report)?.discovery;
   if (!discovery) return null;
   const { foundedAt, list, source } = discovery;
-  const listed = `Discovery: ${printable(source)} lists ${formatCount(list.length, 'address', 'addresses')}.`;
+  const count = formatCount(list.length, 'address', 'addresses');
+  const listed = `Discovery: ${printable(source)} lists ${count}.`;
   if (foundedAt === null) return listed;
   const age = formatDuration(report.at - foundedAt);
   return `${listed} The mesh was founded ${age} ago, at ${formatTime(foundedAt)}.`;

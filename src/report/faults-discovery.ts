@@ -61,7 +61,8 @@ export function findDiscoveryFaults(
 function findTwoMeshes(seekers: readonly Seeker[]): Fault[] {
   const ready = seekers.filter(({ isReady }) => isReady);
   const meshes = [...new Set(ready.map(({ foundedAt }) => foundedAt))].map((at) => {
-    return `one with ${formatPeers(ready.flatMap(({ foundedAt, id }) => (foundedAt === at ? id : [])))}`;
+    const ids = ready.flatMap(({ foundedAt, id }) => (foundedAt === at ? id : []));
+    return `one with ${formatPeers(ids)}`;
   });
   const fault = { code: 'two-meshes', peer: null } as const;
   const check = `Check that ${seekers[0]?.source} lists every running instance`;

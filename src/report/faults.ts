@@ -90,7 +90,8 @@ function findNoQuorum(report: MeshReport): Fault[] {
   });
   const locks = voting < quorum ? 'any lock' : 'some locks';
   const votes = `${voting} of ${voters.length} voters vote, ${needed} must`;
-  const what = `${report.from} cannot get ${locks}: ${voters.length > 0 ? votes : 'it has no mesh yet'}.`;
+  const cause = voters.length > 0 ? votes : 'it has no mesh yet';
+  const what = `${report.from} cannot get ${locks}: ${cause}.`;
   const discovery = askedStatus(report)?.discovery;
   if (discovery) {
     const why = discovery.waiting?.message ?? 'Calls wait, and holders can lose their locks.';

@@ -133,7 +133,9 @@ export function describeLongestWait(locks: LocksReport): string | null {
 }
 
 /** `null` if all voters have answered. */
-export function describeUnanswered({ unanswered }: LocksReport): string | null {
+export function describeUnanswered({ from, unanswered }: LocksReport): string | null {
   if (unanswered.length === 0) return null;
+  // The asked peer has no mesh, or still recovers.
+  if (unanswered.join() === from) return `${printable(from)} may not know all locks yet.`;
   return `${printable(formatList(unanswered))} did not answer, and may know more.`;
 }

@@ -130,6 +130,42 @@ test.each<[string, Changes, string[]]>([
   expect(findFaults(reportWith(changes)).map(summaryOf)).toEqual(wanted);
 });
 
+/** Three peers with `discover` in three zones. Each gets this list. */
+function discovered(list: readonly string[], changes: Changes = {}): reports.MeshReport {
+  const report = reportWith(changes);
+  for (const { id, report: own } of report.peers) {
+    const place = { source: 'pay:7400', address: `${id}:7400`, zone: id, addresses: [] };
+    const discovery = { ...place, list: list.map((each) => `${each}:7400`), waiting: null };
+    Object.assign(own?.status ?? {}, { discovery: { ...discovery, foundedAt: 1 } });
+    Object.assign(own ?? {}, { url: `ws://${id}:7400` });
+  }
+  return report;
+}
+
+const twoMeshes = (ageMs: number): Change => ({
+  own: { events: [{ at: at - ageMs, type: 'warning', warning: 'two-meshes', message: '' }] },
+});
+
+test.each<[string, string, Changes, string[]]>([
+  ['a whole list', 'abc', {}, []],
+  ['a list without an old peer', 'ab', {}, ['! not-listed']],
+  ['a list without a new peer', 'ab', { c: { own: { startedAt: at - 60_000 } } }, []],
+  ['a list that is cut at 8 addresses', 'abdefghi', {}, []],
+  ['two meshes last night', 'abc', { b: twoMeshes(8 * 3_600_000) }, ['! two-meshes']],
+  ['two meshes last week', 'abc', { b: twoMeshes(7 * 86_400_000) }, []],
+])('with discover, the faults of %s', (_, list, changes, wanted) => {
+  expect(findFaults(discovered([...list], changes)).map(summaryOf)).toEqual(wanted);
+});
+
+test('with discover, no cure speaks of fixed voters', () => {
+  const down = { a: cutFromC('connection-refused'), c: { missing: 'unreachable' } } as const;
+  const faults = findFaults(discovered(voters, { ...down, b: { clockOffsetMs: 9_000 } }));
+  expect(faults.map(({ mend }) => mend)).toEqual([
+    expect.stringContaining('replaces c within about 10 s'),
+    'Set both clocks by a time service (NTP).',
+  ]);
+});
+
 test('a reason from another peer cannot control the terminal', () => {
   const [fault] = findFaults(reportWith({ a: cutFromC('closed', '\x1b[2J\n✓ fine') }));
   expect(fault?.what).toContain('\\x1b[2J\\x0a✓ fine');

@@ -19,7 +19,7 @@ test('a peer without a mesh is live and unready, and says why', async () => {
   expect(await new Feed(observePeer(peer)).snapshot({ search: '', lock: 'x' })).toMatchObject({
     health: 'bad',
     voters: [],
-    members: [],
+    members: [{ id: peer.id }],
     wait: expect.stringContaining('Forming a mesh'),
     chosen: { why: expect.stringContaining('may be free') },
   });

@@ -68,7 +68,7 @@ test.each([
   ['no JSON', '{', 'unreachable'],
   ['too long', `{"id":2,"question":"${'x'.repeat(20_000)}"}`, 'unreachable'],
   ['unknown', '{"id":2,"question":{"type":"new"}}', 'busy'],
-  ['for peers only', '{"id":2,"question":{"type":"own"}}', 'busy'],
+  ['for peers only', '{"id":2,"question":{"type":"clock"}}', 'busy'],
 ])('a question that is %s fails alone', async (_, text, code) => {
   const { world, observer } = await observedMesh(['a']);
   world.network.onSend = ({ from, bytes }) =>

@@ -21,10 +21,39 @@ tests:
         exp_alerts:
           - exp_labels: { peer: a, severity: critical }
             exp_annotations:
-              summary: a has no quorum, so its claims fail.
+              summary: a has no quorum, so it gets no lock.
               description: >-
-                Run npx lockmesh status, and bring back a missing voter.
+                Run npx lockmesh status. It names the missing voters, or says why no mesh forms.
                 If /livez fails, restart this peer.
+
+  - interval: 1m
+    input_series:
+      - series: lockmesh_founded_timestamp_seconds{mesh="a",peer="old"}
+        values: '100+0x20'
+      - series: lockmesh_founded_timestamp_seconds{mesh="a",peer="new"}
+        values: '200+0x20'
+      - series: lockmesh_founded_timestamp_seconds{mesh="b",peer="old"}
+        values: '100+0x20'
+      - series: lockmesh_founded_timestamp_seconds{mesh="b",peer="new"}
+        values: '200+0x20'
+      - series: lockmesh_ready{mesh="a",peer="old"}
+        values: '1+0x20'
+      - series: lockmesh_ready{mesh="a",peer="new"}
+        values: '1+0x20'
+      - series: lockmesh_ready{mesh="b",peer="old"}
+        values: '0+0x20'
+      - series: lockmesh_ready{mesh="b",peer="new"}
+        values: '1+0x20'
+    alert_rule_test:
+      - alertname: LockmeshTwoMeshes
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: { mesh: a, severity: critical }
+            exp_annotations:
+              summary: Two meshes named a run, so a lock can have two holders.
+              description: >-
+                Run npx lockmesh doctor with --discover. Check that all instances have the same
+                discover, and that it lists all of them. Two services need two mesh names.
 
   - interval: 1m
     input_series:
