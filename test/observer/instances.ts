@@ -71,7 +71,9 @@ export class Service {
   }
 
   async startSettled(count: number, options: PeerOptions = {}): Promise<readonly Peer[]> {
-    const peers: Peer[] = [];
+    const peers = [await this.start(options)];
+    // Many starts in one process can pause it, and a pause restarts the founding.
+    await peers[0]?.ready();
     while (peers.length < count) peers.push(await this.start(options));
     await untilSettled(peers);
     return peers;
