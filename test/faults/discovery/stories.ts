@@ -22,7 +22,15 @@ export function stories(plan: Plan): Run[] {
   const runs = Object.entries(rows).map(([name, row]) => {
     return { name, run: () => Fleet.run(plan, row) };
   });
-  return [...runs, { name: 'IPv6 only', run: () => Fleet.run({ ...plan, isIpv6: true }, ipv6) }];
+  const breakAssumption = async (): Promise<string> => {
+    await assert.rejects(Fleet.run(plan, twoMeshes), /The verdict on the history is illegal/);
+    return 'the history is illegal, as it must be';
+  };
+  return [
+    ...runs,
+    { name: 'IPv6 only', run: () => Fleet.run({ ...plan, isIpv6: true }, ipv6) },
+    { name: 'the DNS omits a running voter behind a partition', run: breakAssumption },
+  ];
 }
 
 async function scaling(fleet: Fleet): Promise<void> {
@@ -158,6 +166,26 @@ async function dnsDown(fleet: Fleet): Promise<void> {
 async function ipv6(fleet: Fleet): Promise<void> {
   await fleet.coldStart(2);
   await fleet.logbook.tell('an update of 2 instances over IPv6', 'nothing', () => roll(fleet));
+}
+
+/** The assumption of discovery is false here. So this row also shows that the checks can fail. */
+async function twoMeshes(fleet: Fleet): Promise<void> {
+  const { dns, logbook } = fleet;
+  await fleet.coldStart(2);
+  const [voter, member] = [first(logbook.voters()), first(logbook.members())];
+  const heal = await fleet.cutOff([voter], 'drop');
+  dns.unlist(fleet.instance(voter).host.address);
+  await logbook.settled(1, [voter]);
+  await sleep(1_000); // each instance tries the home lock of the other
+  await heal();
+  await logbook.settled(2);
+  assert.deepEqual(logbook.voters(), [member], 'The newer mesh must remain');
+  for (const { incidents } of [voter, member]) {
+    assert(
+      incidents.some(({ code }) => code === 'two-meshes'),
+      'An instance did not warn',
+    );
+  }
 }
 
 /** These instances lose their quorum, and have none after the time that a founding takes. */
