@@ -358,6 +358,8 @@ export class MeshPeer implements Peer {
       // A listener may make a call, which the next of these lines would give to the core again.
       onRestarted: () =>
         this.#emitter.defer(() => {
+          // Discovery may have made a member of a voter that was in recovery.
+          if (!this.#mesh.voters.includes(this.#options.id)) this.#setReady({ ownVote: true });
           this.#changes.onRestarted();
           this.#manager.onRestarted();
           this.#queries.onRestarted();

@@ -16,7 +16,8 @@ export function nodeOptionsOf(
   return {
     ...mesh,
     ...{ id, incarnation, prepareTimeoutMs, deadlockProbeMs, maxClockAheadMs, limits, durableMark },
-    ...(setBackFrom !== undefined && { setBackFrom }),
+    // A founder has no other voter to recover from. It has merged the clocks of all reports.
+    ...(setBackFrom !== undefined && entry === undefined && { setBackFrom }),
     ...(oldLeaseMs !== undefined && { oldLeaseMs }),
     ...(kept !== undefined && { kept }),
     ...(options.discovery !== null && { discovery: entry ?? { clock: noStamp, isFounder: false } }),
