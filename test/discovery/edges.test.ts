@@ -76,6 +76,55 @@ describe('after a long pause', () => {
   });
 });
 
+describe('a peer whose clock was set back', () => {
+  /** Starts a peer whose wall clock `jump` moves ahead, and then back. */
+  async function startUnsteady(service: Service, machine: string) {
+    const { world } = service;
+    const runtimeOf = world.runtime.bind(world);
+    let aheadMs = 0;
+    world.runtime = (name, place) => {
+      const runtime = runtimeOf(name, place);
+      return name === machine ? { ...runtime, wall: () => runtime.wall() + aheadMs } : runtime;
+    };
+    const peer = await service.start(machine);
+    const jump = async (): Promise<void> => {
+      aheadMs = delay + 1_000;
+      // A claim moves the hybrid clock to the wall clock.
+      peer.tryAcquire('early').catch(() => {});
+      await world.settle();
+      aheadMs = 0;
+      await world.advance(500);
+    };
+    return { jump, peer };
+  }
+
+  test('can found a mesh', async () => {
+    const service = new Service({ maxClockAhead: 1_000, discoveryDelay: 2 * delay });
+    await service.start('a');
+    const { jump, peer: b } = await startUnsteady(service, 'b');
+    await service.world.advance(delay + foundingMs);
+    await jump();
+    expect(service.warningTypes).toContain('restarted');
+    service.crash('a');
+    await service.start('a');
+    await service.world.run(b.acquire('x'), delay + foundingMs);
+  });
+
+  test('and that was in recovery is ready in the next mesh', async () => {
+    const service = new Service({ maxClockAhead: 1_000, discoveryDelay: 2 * delay });
+    await service.start('a');
+    await service.start('b');
+    const { jump, peer: c } = await startUnsteady(service, 'c');
+    await service.world.advance(delay + foundingMs + lease);
+    await jump();
+    expect(c.status().voters.at(-1)).toMatchObject({ id: 'c3', state: 'recovering' });
+    service.crash('a');
+    service.listed.delete('a');
+    await service.world.run(c.acquire('x'), delay + foundingMs);
+    expect(c.status().state).toBe('ready');
+  });
+});
+
 describe('before a peer has joined', () => {
   async function startApart() {
     const service = new Service();
