@@ -1,7 +1,7 @@
 /** Schedules of discovery that chance seldom finds. */
 
 import { describe, expect, test } from 'vitest';
-import type { World } from '../harness/world.ts';
+import { openPeer, voterOptions, type World } from '../harness/world.ts';
 import { delay, foundingMs, lease, Service, votersOf } from './mesh-world.ts';
 
 /** Lets one thing happen at a time, in no time. */
@@ -184,4 +184,16 @@ describe('if look-ups fail', () => {
     await world.advance(2 * lease);
     expect([lock.held, b.status().held]).toEqual([true, 0]);
   });
+});
+
+test('no mesh forms beside a listed peer with fixed voters, which keeps its locks', async () => {
+  const service = new Service();
+  const { world } = service;
+  const old = await openPeer(world, { ...voterOptions('old', ['old']), lease, secret: 'a secret' });
+  const lock = await world.run(old.acquire('x'), lease);
+  service.listed.add('old');
+  const a = await service.start('a');
+  await world.advance(2 * foundingMs);
+  expect(a.status().discovery?.waiting?.message).toMatch(/old runs without the option discover/);
+  expect(lock.held).toBe(true);
 });
