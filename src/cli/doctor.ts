@@ -27,11 +27,12 @@ export async function doctor(view: Pick<MeshView, 'report'>, asked?: Listing): P
     return missing === null ? [] : [{ peer: id, reason: missing }];
   });
   const checks = unchecked.length === 0 ? passedChecks(report, faults) : describeUnchecked(report);
-  const next = faults.length === 0 ? [] : ['', nextStep(report, faults)];
   const exposed = exposedLinks(report);
   const change = askedStatus(report)?.change ? [`? ${describeEpoch(report)}`] : [];
   const addresses = listing ? describeListing(listing, report, faults) : [];
   const notes = [...change, ...describeExposed(exposed), ...addresses, ...checks];
+  const next =
+    faults.length === 0 ? [] : [...(notes.length > 0 ? [''] : []), nextStep(report, faults)];
   return {
     exitCode: faults.length === 0 ? 0 : 1,
     lines: [
