@@ -18,7 +18,12 @@ export function crowds(plan: Plan, size: number): Run[] {
       fleet.options = { discover: join(fleet.site.folder, 'locks'), zone: undefined };
       for (let at = 0; at < size; at++) fleet.start(fleet.site.hub);
     }),
-    row('with a DNS name', (fleet) => fleet.add(size)),
+    // dnsmasq forks for each answer of this size, and would be the first to fail on two cores.
+    row('with a function', (fleet) => {
+      fleet.options = { ...fleet.options, listen: { port: 7400 } };
+      fleet.listFile = fleet.dns.file;
+      return fleet.add(size);
+    }),
   ];
 }
 

@@ -52,6 +52,7 @@ export class Fleet {
   readonly times: Times;
   /** What new instances start with. */
   options: PeerOptions;
+  listFile: Setup['listFile'] = null;
   readonly #plan: Plan;
   readonly #instances = new Map<number, Instance>();
 
@@ -109,10 +110,17 @@ export class Fleet {
   start(host: Host, changed: PeerOptions = {}): Instance {
     const { nodes = [], isIdle = false, isVerbose = false } = this.#plan;
     const options = { zone: host.address, ...this.options, ...changed };
-    const setup: Setup = { options, logbook: this.logbook.folder, isIdle, isVerbose };
+    const setup: Setup = {
+      options,
+      listFile: this.listFile,
+      logbook: this.logbook.folder,
+      isIdle,
+      isVerbose,
+    };
     const node = nodes[this.#instances.size % nodes.length] ?? process.execPath;
     const child = this.site.start(host, [node, program, JSON.stringify(setup)], {
       stdio: ['ignore', 'inherit', 'pipe'],
+      detached: !isIdle, // a crowd would leave no share of the processor to other programs
     });
     const instance = { pid: child.pid ?? 0, host, child, errors: '', mayEnd: false };
     this.#instances.set(instance.pid, instance);

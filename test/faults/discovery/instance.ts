@@ -1,21 +1,29 @@
 /** One instance of a fleet. An uncaught error ends the process, and that fails the run. */
 
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { createPeer, type PeerOptions } from 'lockmesh';
 import { Probe } from './probe.ts';
 
 /** The argument of the process. */
 export interface Setup {
   readonly options: PeerOptions;
+  /** If set, `discover` is a function that reads the addresses from this file. */
+  readonly listFile: string | null;
   readonly logbook: string;
   readonly isIdle: boolean;
   readonly isVerbose: boolean;
 }
 
-const { options, logbook, isIdle, isVerbose }: Setup = JSON.parse(process.argv[2] ?? '');
+const { options, listFile, logbook, isIdle, isVerbose }: Setup = JSON.parse(process.argv[2] ?? '');
 const logger = isVerbose && (await import('pino')).pino();
-const peer = await createPeer({ ...options, logger });
+const discover = listFile === null ? options.discover : () => addressesIn(listFile);
+const peer = await createPeer({ ...options, discover, logger });
 peer.on('close', (error) => assert.ifError(error));
 // The process then ends by itself, unless the closed peer has left a timer or a socket.
 process.once('SIGTERM', () => peer.close({ drain: 10_000 }));
 new Probe(peer, logbook)[isIdle ? 'idle' : 'work']();
+
+function addressesIn(file: string): string[] {
+  return (readFileSync(file, 'utf8').match(/^\S+/gm) ?? []).map((ip) => `${ip}:7400`);
+}

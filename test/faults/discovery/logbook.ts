@@ -175,7 +175,8 @@ export class Logbook {
       const warning = incidents.findLast(({ type }) => type === 'warning');
       return `${pid}: ${JSON.stringify(view)} ${warning?.message ?? ''}`;
     });
-    return lines.slice(0, 20).join('\n');
+    const states = count(this.running().map(({ view }) => `${view?.waiting ?? view?.state}`));
+    return [states.join(', '), ...lines.slice(0, 12)].join('\n');
   }
 
   /** Reads the new lines. @returns the pages of all processes, in the order of their start */

@@ -32,6 +32,11 @@ export class NameServer {
     [this.#origin, this.#cache] = servers;
   }
 
+  /** Has the records, in the format of /etc/hosts. */
+  get file(): string {
+    return join(this.#site.folder, 'records');
+  }
+
   list(...addresses: readonly string[]): void {
     for (const address of addresses) this.#addresses.add(address);
     this.#publish();
@@ -50,7 +55,7 @@ export class NameServer {
 
   #publish(): void {
     const lines = [...this.#addresses].map((address) => `${address} ${this.#name}.${domain}\n`);
-    renameSync(this.#site.write('next', lines.join('')), join(this.#site.folder, 'records'));
+    renameSync(this.#site.write('next', lines.join('')), this.file);
     this.#origin.kill('SIGHUP');
   }
 }

@@ -149,7 +149,7 @@ export class Site {
 
   #spawn(command: readonly string[], options: SpawnOptions): ChildProcess {
     // In a session of its own, it gets its own share of the processor, as a container does.
-    const child = spawn('setpriv', [...mortal, ...command], { ...options, detached: true });
+    const child = spawn('setpriv', [...mortal, ...command], { detached: true, ...options });
     this.#children.push(child);
     return child;
   }
