@@ -5,6 +5,7 @@
 
 import type { Lock } from '../../peer/api/lock.ts';
 import type { Peer } from '../../peer/api/peer.ts';
+import { peerParts } from '../../peer/peer-parts.ts';
 import { type Stamp, stamp } from '../../protocol/model/ids.ts';
 import type { Books } from '../books/books.ts';
 import type { Claim } from '../books/core-view.ts';
@@ -20,11 +21,17 @@ export class ToldFirst extends Checker {
    * token, as that is what it sees.
    */
   readonly #untold = new Map<Host, Map<Stamp, Claim>>();
+  /** Losses of this turn that a resigning peer has reported before its core (rule 13.11). */
+  readonly #toldEarly = new Set<Stamp>();
 
   watch(books: Books): void {
     books.granted.push((claim) => this.#onGranted(claim));
     books.lost.push((claim) => {
-      if (claim.core.host.peer !== null) this.#expect(claim);
+      const { peer } = claim.core.host;
+      // A peer that waits for its hand-over has taken all locks back already (rule 13.16).
+      const handsOver =
+        claim.core.origin !== null && peer && peerParts.get(peer)?.life.state === 'closing';
+      if (peer !== null && !handsOver) this.#expect(claim);
     });
     books.stepped.push((_core, seen) => this.#onStepped(seen));
     books.turned.push(() => this.#onTurn());
@@ -42,6 +49,7 @@ export class ToldFirst extends Checker {
   }
 
   #onTurn(): void {
+    if (this.#toldEarly.size > 0) this.#toldEarly.clear();
     if (this.#untold.size === 0) return;
     for (const untold of this.#untold.values()) {
       for (const claim of untold.values()) {
@@ -78,7 +86,7 @@ export class ToldFirst extends Checker {
     const untold = this.#untold.get(host);
     const token = stamp(lock.token);
     const claim = untold?.get(token);
-    if (claim === undefined) return;
+    if (claim === undefined) return void this.#toldEarly.add(token);
     untold?.delete(token);
     if (!lock.held && lock.signal.aborted) return;
     const odd = lock.held ? 'its lock still says that it is held' : 'its signal has not aborted';
@@ -87,7 +95,7 @@ export class ToldFirst extends Checker {
 
   #expect(claim: Claim): void {
     const { core, grant } = claim;
-    if (grant === null) return;
+    if (grant === null || this.#toldEarly.has(grant.token)) return;
     const untold = this.#untold.get(core.host) ?? new Map();
     this.#untold.set(core.host, untold.set(grant.token, claim));
   }
