@@ -16,7 +16,7 @@ import {
 import { discoverySeeds, runSeed, titleOf } from './scenario.ts';
 import type { Outcome } from './worker.ts';
 
-const usage = `Usage: npm run sim -- [--seeds N] [--from SEED | --discovery] [--story TEXT] [--twice]
+const usage = `Usage: npm run sim -- [--seeds N] [--from SEED|--discovery] [--story TEXT] [--twice]
        npm run sim -- --seed SEED [--twice] [--trace FILE] [--html FILE]`;
 
 /** From so many seeds on, the campaign must reach every goal, and grant enough under faults. */

@@ -9,6 +9,8 @@ import type { DeployedRun } from './deployed-run.ts';
 interface Holding {
   readonly lock: Lock;
   readonly process: SimProcess;
+  /** What `lock.deadline` said when the peer last lost its quorum. */
+  deadline?: number;
 }
 
 /** Each instance fires the job at these multiples of its wall clock. */
@@ -46,6 +48,11 @@ export class Service {
     const process = { ...given, signal: AbortSignal.any([given.signal, this.#ending.signal]) };
     peer.on('warning', ({ type }) => this.warnings.add(type));
     peer.on('lost', (_, error) => run.check('orderly', !run.isOrderly, `${id}: ${error.message}`));
+    peer.on('unready', () => {
+      for (const holding of this.#holdings.values()) {
+        if (holding.process === process) holding.deadline = holding.lock.deadline;
+      }
+    });
     if (!run.story.holdsNothing) {
       this.#repeat(process, 'waits', () => this.#hold(process, 'x', 6_000 * process.random()));
       this.#repeat(process, 'waits', () => this.#hold(process, peer.id, 3_600_000));
@@ -118,6 +125,10 @@ export class Service {
     run.check('exclusion', !before.lock.held, `${what} still holds it`);
     const isTold = before.lock.signal.aborted || node.isPaused;
     run.check('told-first', isTold, `${what} has not been told of its loss`);
+    const earlyMs = (before.deadline ?? 0) - before.process.wall();
+    const isEarly =
+      earlyMs > 0 && earlyMs < Infinity && before.lock.signal.reason instanceof LockLostError;
+    run.check('deadline', !isEarly, `${what} counted on it for ${earlyMs} ms more`);
   }
 
   /** Asks for a lock that no other caller wants. The time without a grant counts from here. */

@@ -85,6 +85,32 @@ function rollBack(...releases: readonly (readonly [SimPeerOptions, SimPeerOption
   };
 }
 
+/** The only voter ends while its clock is ahead. One other peer knows its tokens. */
+function clockAhead(isFounderCut: boolean): DeployedStory {
+  const play: Play = async (run) => {
+    const { deployment, service } = run;
+    const [voter, founder] = [run.pick('voter'), run.pick('member')];
+    if (isFounderCut) deployment.isolate([founder.id]);
+    // A single jump would count as a pause (rule 13.11).
+    for (let count = 0; count < 15; count += 1) {
+      await run.pass(2);
+      voter.clock.jump(20_000);
+    }
+    const member = isFounderCut ? deployment.add() : founder;
+    service.tokens.clear();
+    await run.until(() => service.tokens.has(member.id), 60);
+    deployment.kill(voter.id);
+    await run.pass(10);
+    const before = service.tokens.get(member.id) ?? 0;
+    service.tokens.clear();
+    run.sim.heal();
+    await run.until(() => service.tokens.size > 0, 90);
+    const after = Math.min(...service.tokens.values());
+    run.check('tokens', after > before, `The token ${after} follows ${before}`);
+  };
+  return { warm: 2, play };
+}
+
 export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
   'cold-1': { gap: 45, play: scale(1) },
   'cold-3': { gap: 50, play: scale(3) },
@@ -311,28 +337,7 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
     warm: 2,
     play: crashVoters(1),
   },
-  // The founder has not seen the tokens of a voter whose clock was ahead. A member has.
-  'clock-ahead': {
-    warm: 2,
-    async play(run) {
-      const { deployment, service } = run;
-      const [voter, founder] = [run.pick('voter'), run.pick('member')];
-      deployment.isolate([founder.id]);
-      // A single jump would count as a pause (rule 13.11).
-      for (let count = 0; count < 15; count += 1)
-        await run.pass(2).then(() => voter.clock.jump(20_000));
-      const member = deployment.add();
-      await run.until(() => service.tokens.has(member.id), 60);
-      deployment.kill(voter.id);
-      await run.pass(10);
-      const before = service.tokens.get(member.id) ?? 0;
-      service.tokens.clear();
-      run.sim.heal();
-      await run.until(() => service.tokens.size > 0, 90);
-      const after = Math.min(...service.tokens.values());
-      run.check('tokens', after > before, `The token ${after} follows ${before}`);
-    },
-  },
+  'clock-ahead-of-founder': clockAhead(true),
   'chaos-of-machines': { play: (run) => chaos(run, [...ofPlatforms, ...ofMachines]) },
   'chaos-in-bursts': {
     ...noCache,
@@ -341,4 +346,19 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
   },
   swarm: { nodes: 4, faults: swarm({ for: 100_000 }), play: (run) => run.pass(200) },
   'chaos-in-order': { ...orderly, warm: 2, play: orderlyChaos },
+  // The jump counts as a pause, so the voter resigns while the others still count on its vote.
+  'voter-resigns': { gap: 0, warm: 3, play: (run) => run.pick('voter').clock.jump(31_000) },
+  // Both meshes of the voter have the same configuration. The member knows only the first.
+  'founds-twice': {
+    gap: 80,
+    warm: 2,
+    async play(run) {
+      const [voter, { id }] = [run.pick('voter'), run.pick('member')];
+      run.deployment.unlist(id);
+      run.deployment.isolate([id], { for: run.ms(85, 95) });
+      voter.pause(35_000);
+      await run.pass(30);
+    },
+  },
+  'clock-ahead': clockAhead(false),
 };
