@@ -102,7 +102,7 @@ export class Discovery {
     const hasList = !hasQuorum && this.#listFault === null && !this.#options.isExact;
     return {
       ...{ id, startedAt, address: this.address, mesh, hasQuorum },
-      // The wall clock of a peer that no mesh has accepted must not raise all tokens.
+      // A peer that never had a quorum or a vote knows no token.
       clock: meshLeaseMs > 0 ? own.clock : noStamp,
       leaseMs: Math.max(leaseMs, meshLeaseMs),
       leads: this.#leads,
@@ -167,43 +167,54 @@ export class Discovery {
     this.#leads = false;
     this.wait = null;
     if (!this.#isPolling) return;
-    const { addresses, linked } = this.#own;
-    if (this.contacts.forgetOld(this.#own.now, addresses)) this.#restart();
+    const { addresses, hasQuorum, now } = this.#own;
+    if (this.contacts.forgetOld(now, addresses)) this.#restart();
     const others = this.contacts.all.filter(({ address }) => !addresses.includes(address));
-    const guide = this.#own.hasQuorum ? undefined : this.#guideAmong(others);
-    if (this.#own.hasQuorum) this.wait = this.#listFault;
-    else this.wait = guide?.report ? this.#follow(guide.report) : this.#found(others);
+    if (hasQuorum) this.wait = this.#listFault;
     // A voter asks each address outside its mesh (rule 13.4).
-    if (this.#own.hasQuorum) this.#ask(others.filter(({ address }) => !linked.has(address)));
-    else this.#ask(guide ? [guide] : others);
-    if (this.#isDue(this.#lookUp.askedAt + this.#pollMs)) this.#list();
+    const unlinked = (): Contact[] =>
+      others.filter(({ address }) => !this.#own.linked.has(address));
+    this.#ask(hasQuorum ? unlinked() : this.#seek(others));
+    if (this.#isDue(this.#lookUp.askedAt + this.#pollMs)) this.#lookUpList();
   }
 
-  /** A peer that has a quorum, or else the first in line to found (rules 13.9, 13.19). */
-  #guideAmong(contacts: readonly Contact[]): Contact | undefined {
-    let first: Pick<Report, 'id' | 'startedAt' | 'isFounding'> = {
+  /** Follows another peer, or tries to found (rule 13.19). @returns whom to ask */
+  #seek(contacts: readonly Contact[]): readonly Contact[] {
+    const heard = contacts.filter((it) => isHeard(it, this.#own.now));
+    const guide =
+      heard.find(({ report }) => report?.hasQuorum) ??
+      this.#firstInLine(heard.filter(({ report }) => report?.leads));
+    if (guide?.report) {
+      const { hasQuorum, id, wait } = guide.report;
+      this.wait = hasQuorum ? { code: 'joining', detail: id } : wait;
+      // Younger peers may follow this peer in turn.
+      this.#leads = !hasQuorum;
+    } else this.wait = this.#tryToFound(contacts);
+    // If no peer can found, only the oldest asks all.
+    const only = guide ?? (this.#leads ? undefined : this.#firstInLine(heard));
+    if (only === undefined) return contacts;
+    // This peer does not watch all addresses now, so its wait does not count.
+    this.#restart();
+    return [only];
+  }
+
+  /** A peer that has announced a founding comes first, then the oldest (rule 13.9). */
+  #firstInLine(contacts: readonly Contact[]): Contact | undefined {
+    let best: Pick<Report, 'id' | 'startedAt' | 'isFounding'> = {
       ...this.#options,
       isFounding: this.#founding.isAnnounced,
     };
-    let guide: Contact | undefined;
+    let first: Contact | undefined;
     for (const contact of contacts) {
       const { report } = contact;
-      if (report === null || !isHeard(contact, this.#own.now)) continue;
-      if (report.hasQuorum) return contact;
-      const order = Number(first.isFounding) - Number(report.isFounding) || byAge(report, first);
-      if (report.leads && order < 0) [first, guide] = [report, contact];
+      if (report === null) continue;
+      const order = Number(best.isFounding) - Number(report.isFounding) || byAge(report, best);
+      if (order < 0) [best, first] = [report, contact];
     }
-    return guide;
+    return first;
   }
 
-  /** This peer does not watch all addresses now, so its wait does not count. */
-  #follow({ hasQuorum, id, wait }: Report): Wait | null {
-    this.#restart();
-    this.#leads = !hasQuorum;
-    return hasQuorum ? { code: 'joining', detail: id } : wait;
-  }
-
-  #found(contacts: readonly Contact[]): Wait | null {
+  #tryToFound(contacts: readonly Contact[]): Wait | null {
     const { holdsLocks, now } = this.#own;
     const silence = silenceAmong(contacts, now);
     if (silence !== null) this.#restart();
@@ -226,10 +237,10 @@ export class Discovery {
         return progress.wait;
       case 'announce':
         this.#move(this.#membership.resign(this.#own, 'founding'));
-        return this.#found(contacts);
+        return this.#tryToFound(contacts);
       case 'list':
         // After a failure, the next look-up comes at its usual time.
-        if (this.#listFault === null) this.#list();
+        if (this.#listFault === null) this.#lookUpList();
         return this.#listFault ?? { code: 'asking' };
       case 'open':
         this.#move([{ type: 'found', address, clock: progress.clock }]);
@@ -275,7 +286,7 @@ export class Discovery {
     return contact.askedAt + (founding.isCurrent(contact) ? quickPollMs : 0);
   }
 
-  #list(): void {
+  #lookUpList(): void {
     if (this.#lookUp.isPending) return;
     this.#lookUp = { askedAt: this.#own.now, serial: ++this.#serial, isPending: true };
     this.#outputs.push({ type: 'list' });

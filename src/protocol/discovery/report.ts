@@ -8,7 +8,7 @@ export type Wish = Pick<MeshOptions, 'allowSteal' | 'leaseMs' | 'maxClockDrift'>
 
 export interface Instance {
   readonly id: PeerId;
-  /** By its own wall clock. It only orders the peers, so a wrong clock does no harm. */
+  /** By its own wall clock. It only orders the peers, so a wrong clock breaks no guarantee. */
   readonly startedAt: number;
   /** `null` if its port is in use. */
   readonly address: string | null;
