@@ -159,7 +159,7 @@ export interface LockLostDetails {
  * - `lease`: too few voters answered for one lease. The message says so if a pause of this process,
  *   or a wall clock that jumped ahead, has ended the lease.
  * - `max-hold`: the lock was held for its `maxHold`.
- * - `restarted`: this peer restarted within its process. A `restarted` warning says why.
+ * - `restarted`: this peer restarted within its process, or left its mesh. The log says why.
  * - `stolen`: a stealing claim took the lock. The error is a {@link LockStolenError}.
  * - `failed`: this peer closed because of a fault. `cause` says which.
  */

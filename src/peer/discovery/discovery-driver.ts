@@ -115,6 +115,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
     return message ? message.charAt(0).toLowerCase() + message.slice(1, -1) : null;
   }
 
+  /** After a new epoch, the loss of the quorum comes up to a second late (change-watch.ts). */
   onQuorum(isPresent: boolean): void {
     this.#reachesVoters = isPresent;
     this.onNews();

@@ -41,7 +41,7 @@ export function describeWait(wait: Wait, setting: Setting): string {
     case 'no-list':
       return `${start}: ${wait.detail.replace(/\.$/, '')}`;
     case 'port-in-use':
-      return `${start}: the port of this peer is in use, and no other peer answers. ${portCure}`;
+      return `${start}: the port of this peer is in use, and no other peer can found. ${portCure}`;
     case 'not-listed':
       return (
         `${start}: ${source} lists ${fewOf(list)}, but not this peer ` +
@@ -49,8 +49,8 @@ export function describeWait(wait: Wait, setting: Setting): string {
       );
     case 'refusing-addresses':
       return (
-        `${start}: ${wait.refusing} of ${wait.listed} addresses refuse the connection. Check the ` +
-        'firewall, and instances that fail to start'
+        `${start}: ${wait.refusing} of ${wait.listed} addresses refuse the connection. Restart ` +
+        'the instances that have ended, or check the firewall'
       );
     case 'silent-address':
       return (
@@ -114,7 +114,7 @@ export function twoMeshesWarning(forMs: number, source: Source): PeerWarning {
 
 export function pauseWarning(): PeerWarning {
   const message =
-    'This peer leaves its mesh, and loses its locks: it was paused for longer than ' +
+    'This peer leaves its mesh, and loses its locks: it was paused for longer than both ' +
     'discoveryDelay and the lease, or its wall clock jumped ahead as far. Other instances may ' +
     'have replaced it. It now looks for a mesh.';
   return { type: 'restarted', message };

@@ -62,7 +62,8 @@ export class Questions {
   /** Answers the questions on an authenticated connection. */
   accept(connection: Connection): void {
     const { options, runtime } = this.#context;
-    if (this.#isClosed || this.#expiries.size >= 2 * options.linkLimits.membersMax) {
+    if (this.#isClosed) return connection.destroy('Peer closed');
+    if (this.#expiries.size >= 2 * options.linkLimits.membersMax) {
       return connection.destroy('Too many peers ask (limits.membersMax)');
     }
     const asker = { connection };

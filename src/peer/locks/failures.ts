@@ -103,7 +103,9 @@ const lostBecause: Readonly<Record<LostReason, string>> = {
     'it was held for as long as its maxHold. Stop the protected work. If the work needs more ' +
     'time, raise maxHold',
   stolen: 'another claim has stolen it. Stop the protected work',
-  restarted: 'this peer restarted within its process. Stop the protected work. The log says why',
+  restarted:
+    'this peer restarted within its process, or left its mesh. Stop the protected work. The log ' +
+    'says why',
   failed: 'this peer closed because of a fault. Stop the protected work. See error.cause',
 };
 
