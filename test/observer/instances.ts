@@ -71,10 +71,12 @@ export class Service {
   }
 
   async startSettled(count: number, options: PeerOptions = {}): Promise<readonly Peer[]> {
-    const peers = [await this.start(options)];
-    // Many starts in one process can pause it, and a pause restarts the founding.
-    await peers[0]?.ready();
-    while (peers.length < count) peers.push(await this.start(options));
+    const peers: Peer[] = [];
+    while (peers.length < count) {
+      peers.push(await this.start(options));
+      // Many starts in a row would block the one event loop of all these peers.
+      await peers.at(-1)?.ready();
+    }
     await untilSettled(peers);
     return peers;
   }
