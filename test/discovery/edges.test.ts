@@ -177,7 +177,7 @@ describe('if look-ups fail', () => {
     isDown = false;
     const c = await service.start('c');
     listed.delete('c');
-    const lock = await world.run(c.acquire('x'));
+    const lock = await world.run(c.acquire('x'), 500);
     await world.run(a.close());
     listed.delete('a');
     void b.acquire('x').catch(() => {});

@@ -46,5 +46,5 @@ test.each<[string, DiscoveryInput]>([
   ['lists all', { type: 'listed', list }],
   ['fails', { type: 'list-failed', detail: 'no answer' }],
 ])('only the oldest peer asks all others while the source %s', (_, later) => {
-  expect(pairsAfter(later)).toBe(2 * (list.length - 1));
+  expect(pairsAfter(later)).toBe(list.length - 1);
 });

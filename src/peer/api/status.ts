@@ -41,7 +41,7 @@ export interface AddressStatus {
    * - `answers`: a peer of this service runs there.
    * - `refuses`: nothing listens there.
    * - `silent`: any other result, also a wrong secret.
-   * - `unasked`: this peer has no result. While a mesh forms, only its oldest peer asks all.
+   * - `unasked`: this peer has no recent result. While a mesh forms, only its oldest peer asks all.
    */
   readonly result: 'answers' | 'refuses' | 'silent' | 'unasked';
   /** The id of the peer that answers, or why the address is silent; otherwise `null`. */

@@ -104,8 +104,9 @@ export class DiscoveryDriver implements DiscoveryHooks {
 
   status(): DiscoveryStatus {
     const own = { addresses: this.#addresses, foundedAt: this.#foundedAt };
-    const links = { hasQuorum: this.#hasQuorum, peers: this.#roster.peers };
-    const { options, settings } = this.#setup;
+    const { options, runtime, settings } = this.#setup;
+    const nowMs = runtime.monotonic();
+    const links = { hasQuorum: this.#hasQuorum, peers: this.#roster.peers, nowMs };
     return describeDiscovery(this.#discovery, { ...settings, ...own, ...links, id: options.id });
   }
 
@@ -242,7 +243,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
     switch (output.type) {
       case 'list':
         return void source.list().then(
-          (list) => this.#tell({ type: 'listed', list }),
+          (list) => this.#tell({ type: 'listed', list: list.toSorted() }),
           (error: unknown) => this.#tell(listFailure(error)),
         );
       case 'ask': {

@@ -9,15 +9,19 @@ import { describeWait, type Setting } from './explanations.ts';
 
 export interface DiscoveryView extends Omit<Setting, 'list'> {
   readonly id: string;
+  readonly nowMs: number;
   readonly zone: string;
   readonly foundedAt: number | null;
   /** The ids of the linked peers, by address. */
   readonly peers: ReadonlyMap<string | null | undefined, string>;
 }
 
+/** A peer that still asks an address repeats its question sooner than this. */
+const oldMs = 10_000;
+
 export function describeDiscovery(discovery: Discovery, view: DiscoveryView): DiscoveryStatus {
   const { address, contacts, wait } = discovery;
-  const list = contacts.list.toSorted();
+  const list = [...contacts.list];
   const addresses = contacts.all.map((contact) => describeAddress(contact, view));
   return {
     source: describeSource(view.source),
@@ -33,10 +37,14 @@ export function describeDiscovery(discovery: Discovery, view: DiscoveryView): Di
   };
 }
 
-function describeAddress({ address, result }: Contact, view: DiscoveryView): AddressStatus {
-  const known = view.addresses.includes(address) ? view.id : view.peers.get(address);
+function describeAddress(contact: Contact, view: DiscoveryView): AddressStatus {
+  const { address, report, result } = contact;
+  // A peer that has asked since its last result is running, too.
+  const known = view.addresses.includes(address)
+    ? view.id
+    : (view.peers.get(address) ?? report?.id);
   if (known !== undefined) return { address, result: 'answers', detail: known };
-  if (result === null) return { address, result: 'unasked', detail: null };
-  if (result.kind === 'answers') return { address, result: 'answers', detail: result.report.id };
+  const isOld = view.nowMs - contact.askedAt > oldMs;
+  if (result === null || isOld) return { address, result: 'unasked', detail: null };
   return { address, result: result.kind, detail: result.kind === 'silent' ? result.detail : null };
 }

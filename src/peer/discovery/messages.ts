@@ -43,13 +43,35 @@ export interface Sender {
   readonly port: number | null;
 }
 
-export function encodeMessage(message: (Report | Note) & Sender): Uint8Array {
+/** `list` is `null` if it equals that of the last report on this connection. */
+type SentReport = Omit<Report, 'list'> & Sender & { readonly list: Report['list'] | null };
+
+export function encodeMessage(message: SentReport | (Note & Sender)): Uint8Array {
   return Buffer.concat([Uint8Array.of(noteMark), encode(message)]);
 }
 
-/** @param remote where the message came from, as in `Connection` */
-export function parseReport(bytes: Uint8Array, remote: string): (Report & Sender) | undefined {
-  return parse(bytes, remote, isReport);
+/** The reports of one connection. A list may have hundreds of addresses, and seldom changes. */
+export class ReportCodec {
+  readonly #remote: string;
+  #sent: Report['list'] = [];
+  #received: Report['list'] = [];
+
+  /** @param remote as in `Connection` */
+  constructor(remote: string) {
+    this.#remote = remote;
+  }
+
+  encode(report: Report & Sender): Uint8Array {
+    const list = report.list === this.#sent ? null : report.list;
+    this.#sent = report.list;
+    return encodeMessage({ ...report, list });
+  }
+
+  parse(bytes: Uint8Array): (Report & Sender) | undefined {
+    const report = parse(bytes, this.#remote, isReport);
+    this.#received = report?.list ?? this.#received;
+    return report && { ...report, list: this.#received };
+  }
 }
 
 export function parseNote(bytes: Uint8Array, remote: string): (Note & Sender) | undefined {
@@ -124,7 +146,7 @@ const isWait = anyOf<Wait>(
   objectOf({ code: oneOf('silent-address'), address: isAddress, forMs: isAmount, detail: isText }),
 );
 
-const isReport = objectOf<Report & Sender>({
+const isReport = objectOf<SentReport>({
   ...sender,
   mesh: orNull(objectOf<FoundedMesh>({ foundedAt: isTime, state: isState })),
   hasQuorum: isFlag,
@@ -133,7 +155,7 @@ const isReport = objectOf<Report & Sender>({
   leads: isFlag,
   isFounding: isFlag,
   wait: orNull(isWait),
-  list: listOf(isAddress),
+  list: orNull(listOf(isAddress)),
 });
 
 const isNote = objectOf<Note & Sender>({

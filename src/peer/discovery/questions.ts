@@ -8,7 +8,7 @@ import { Dial, DialError } from '../connections/dial.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import { readCause } from '../runtime/foreign-text.ts';
 import type { Connection } from '../runtime/transport.ts';
-import { encodeMessage, parseReport, type Sender } from './messages.ts';
+import { ReportCodec, type Sender } from './messages.ts';
 
 export interface QuestionsHost {
   urlOf(address: string): string;
@@ -20,7 +20,7 @@ export interface QuestionsHost {
 }
 
 /** An address is silent if it takes longer to connect, or to answer. */
-const timeoutMs = 3_000;
+const timeoutMs = 5_000;
 
 /** The asking side closes an unused connection. The other side waits twice as long. */
 const idleMs = 5_000;
@@ -34,6 +34,7 @@ export class Questions {
   readonly #context: PeerContext;
   readonly #host: QuestionsHost;
   readonly #dials = new Map<string, Dial>();
+  readonly #codecs = new WeakMap<Dial, ReportCodec>();
   /** When each connection, in either direction, is closed unless it is used. */
   readonly #expiries = new Map<Pick<Dial, 'connection'>, number>();
   #isClosed = false;
@@ -67,15 +68,16 @@ export class Questions {
       return connection.destroy('Too many peers ask (limits.membersMax)');
     }
     const asker = { connection };
+    const reports = new ReportCodec(connection.remote);
     this.#expiries.set(asker, runtime.monotonic() + 2 * idleMs);
     connection.attach({
       onOpen() {},
       onMessage: (bytes) => {
-        const theirs = parseReport(bytes, connection.remote);
+        const theirs = reports.parse(bytes);
         if (theirs === undefined) return connection.destroy(unreadable);
         this.#expiries.set(asker, runtime.monotonic() + 2 * idleMs);
         const own = this.#host.report();
-        connection.send(encodeMessage(own));
+        connection.send(reports.encode(own));
         if (theirs.service === own.service) this.#host.onAsked(theirs);
       },
       onClose: () => this.#expiries.delete(asker),
@@ -106,9 +108,11 @@ export class Questions {
     const dial = this.#dials.get(address) ?? (await this.#dial(address));
     this.#expiries.set(dial, Infinity);
     const own = this.#host.report();
-    const bytes = await this.#roundTrip(address, dial, encodeMessage(own));
+    const reports = this.#codecs.get(dial) ?? new ReportCodec(address);
+    this.#codecs.set(dial, reports);
+    const bytes = await this.#roundTrip(address, dial, reports.encode(own));
     this.#expiries.set(dial, runtime.monotonic() + idleMs);
-    const theirs = parseReport(bytes, address);
+    const theirs = reports.parse(bytes);
     if (theirs === undefined) throw new DialError({ code: 'other-service', detail: unreadable });
     if (theirs.service === own.service) return theirs;
     const detail = `${theirs.id} belongs to ${theirs.service}, and this peer to ${own.service}`;

@@ -264,7 +264,7 @@ export class Driver implements WatchedCore {
       onScheduled: () =>
         this.#guard(() => {
           this.#openTurn();
-          discovery?.onNews();
+          if (this.#context.mesh.founded !== 0) discovery?.onNews();
         }),
     };
   }

@@ -31,9 +31,16 @@ export class Contacts {
   }
 
   get(address: string): Contact {
-    const contact = this.#byAddress.get(address) ?? {
-      ...{ address, report: null, question: null, result: null },
-      ...{ listedAt: longAgo, heardAt: longAgo, askedAt: longAgo },
+    const known = this.#byAddress.get(address);
+    if (known !== undefined) return known;
+    const contact: Contact = {
+      address,
+      listedAt: longAgo,
+      heardAt: longAgo,
+      report: null,
+      askedAt: longAgo,
+      question: null,
+      result: null,
     };
     this.#byAddress.set(address, contact);
     return contact;
@@ -46,6 +53,7 @@ export class Contacts {
 
   /** @param first where the questions begin. Each peer has its own, so no address gets them all. */
   setList(list: readonly string[], first: number, now: number): void {
+    if (list.length === this.list.length && list.every((it, at) => it === this.list[at])) return;
     for (const address of this.list) this.get(address).listedAt = now;
     this.list = list;
     const at = first % Math.max(1, list.length);

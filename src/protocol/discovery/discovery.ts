@@ -11,6 +11,7 @@ import { unreachable } from '../model/assert.ts';
 import { noStamp } from '../model/clock.ts';
 import { hashOfText } from '../model/hash.ts';
 import { type Contact, Contacts, freshMs, isHeard, isListed, longAgo } from './contacts.ts';
+import { dialMs, freeDials, needsDial } from './dials.ts';
 import { Founding } from './founding.ts';
 import { Membership } from './membership.ts';
 import { byAge, type Report, type Result, votersIn, type Wait } from './report.ts';
@@ -22,9 +23,8 @@ const pollMs = 1_000;
 /** The same in a folder without a quorum, and for a peer that a founder waits for. */
 const quickPollMs = 100;
 
-/** New connections that may be under way. One that takes longer than `dialMs` does not count. */
-const dialsMax = 4;
-const dialMs = 500;
+/** The peers of a folder share their processors, so each of them slows the poll down. */
+const pollMsPerPeer = 20;
 
 /** For how long discovery may fail before the wait of rule 13.7 begins again: one slow look-up. */
 const blindMs = 8_000;
@@ -175,12 +175,13 @@ export class Discovery {
     const unlinked = (): Contact[] =>
       others.filter(({ address }) => !this.#own.linked.has(address));
     this.#ask(hasQuorum ? unlinked() : this.#seek(others));
-    if (this.#isDue(this.#lookUp.askedAt + this.#pollMs)) this.#lookUpList();
+    if (this.#isDue(this.#lookUp.askedAt + this.#lookUpMs)) this.#lookUpList();
   }
 
   /** Follows another peer, or tries to found (rule 13.19). @returns whom to ask */
   #seek(contacts: readonly Contact[]): readonly Contact[] {
-    const heard = contacts.filter((it) => isHeard(it, this.#own.now));
+    // A slow guide stays until its question ends. Otherwise, a busy machine would get more dials.
+    const heard = contacts.filter((it) => isHeard(it, this.#own.now) || it.question !== null);
     const guide =
       heard.find(({ report }) => report?.hasQuorum) ??
       this.#firstInLine(heard.filter(({ report }) => report?.leads));
@@ -195,7 +196,8 @@ export class Discovery {
     if (only === undefined) return contacts;
     // This peer does not watch all addresses now, so its wait does not count.
     this.#restart();
-    return [only];
+    // The oldest peer asks this peer anyway, and its question tells as much as its answer.
+    return this.#isDue(only.heardAt + 1.5 * this.#pollMs) ? [only] : [];
   }
 
   /** A peer that has announced a founding comes first, then the oldest (rule 13.9). */
@@ -263,13 +265,10 @@ export class Discovery {
 
   #ask(contacts: readonly Contact[]): void {
     const { now } = this.#own;
-    const isNew = ({ result }: Contact): boolean => result?.kind !== 'answers';
-    let dials = contacts.filter(
-      (it) => it.question && isNew(it) && now < it.askedAt + dialMs,
-    ).length;
     const due = contacts.filter((it) => !it.question && this.#isDue(this.#nextQuestionAt(it)));
+    let dials = freeDials(contacts, now);
     for (const contact of due.sort((one, other) => one.askedAt - other.askedAt)) {
-      if (isNew(contact) && ++dials > dialsMax) {
+      if (needsDial(contact) && dials-- <= 0) {
         this.wakeAt = Math.min(this.wakeAt, now + dialMs);
         continue;
       }
@@ -339,7 +338,13 @@ export class Discovery {
   }
 
   get #pollMs(): number {
-    return this.#options.isExact && !this.#own.hasQuorum ? quickPollMs : pollMs;
+    return Math.min(pollMs, this.#lookUpMs);
+  }
+
+  get #lookUpMs(): number {
+    if (!this.#options.isExact || this.#own.hasQuorum) return pollMs;
+    const crowdMs = pollMsPerPeer * this.contacts.list.length;
+    return Math.min(blindMs / 2, Math.max(quickPollMs, crowdMs));
   }
 
   get #pauseMsMax(): number {
