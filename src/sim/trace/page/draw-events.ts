@@ -164,7 +164,7 @@ function drawGutter(context, height) {
   for (let lane = 0; lane < lanes.length; lane++) {
     const y = laneY(lane);
     context.fillStyle = colours.ink;
-    context.fillText(cut(lanes[lane], 9), gutter - 14, y);
+    context.fillText(endOf(lanes[lane]), gutter - 14, y);
     context.fillStyle = colours['h' + (lane % 8)];
     context.fillRect(gutter - 7, y - 10, 4, 20);
   }
@@ -176,6 +176,11 @@ function drawGutter(context, height) {
   rows.forEach((resource, row) => {
     context.fillText(cut(resources[resource], 12), gutter - 10, rowY(row));
   });
+}
+
+/** The ids of peers with discover differ only at their end. */
+function endOf(id) {
+  return id.length > 9 ? '…' + id.slice(-6) : id;
 }
 
 function cut(text, most) {
