@@ -83,6 +83,7 @@ async function kills(fleet: Fleet): Promise<void> {
     await fleet.cutOff([voter], 'drop');
     fleet.discard(await fleet.end(voter, 'SIGKILL'));
     await logbook.settled(3);
+    return { losers: [voter] }; // on a slow machine, its lease ends before the kill
   });
   await logbook.tell('one of three voters is killed', 'some locks', async () => {
     const killed = await fleet.end(first(logbook.voters()), 'SIGKILL');
