@@ -18,13 +18,25 @@ export function crowds(plan: Plan, size: number): Run[] {
       fleet.options = { discover: join(fleet.site.folder, 'locks'), zone: undefined };
       for (let at = 0; at < size; at++) fleet.start(fleet.site.hub);
     }),
-    // dnsmasq forks for each answer of this size, and would be the first to fail on two cores.
-    row('with a function', (fleet) => {
-      fleet.options = { ...fleet.options, listen: { port: 7400 } };
-      fleet.listFile = fleet.dns.file;
-      return fleet.add(size);
+    row('with a function', (fleet) => withFunction(fleet).add(size)),
+    row('that join in fives', async (fleet) => {
+      for (let started = 5; started <= size; started += 5) {
+        await withFunction(fleet).add(5);
+        await fleet.logbook.until(`${started} instances are ready`, () => {
+          return (
+            fleet.logbook.running().filter(({ readyAt }) => readyAt < now()).length === started
+          );
+        });
+      }
     }),
   ];
+}
+
+/** dnsmasq forks for each answer of this size, and would be the first to fail on two cores. */
+function withFunction(fleet: Fleet): Fleet {
+  fleet.options = { ...fleet.options, listen: { port: 7400 } };
+  fleet.listFile = fleet.dns.file;
+  return fleet;
 }
 
 async function measure(

@@ -78,9 +78,10 @@ export class Logbook {
     this.#failure ??= error;
   }
 
+  /** Looks more rarely if there are many files, because that takes processor time. */
   async until(what: string, isTrue: () => unknown): Promise<void> {
     const deadline = now() + this.#patienceMs;
-    for (; ; await sleep(50)) {
+    for (; ; await sleep(Math.max(50, 5 * this.#files.size))) {
       assert.ifError(this.#failure);
       this.#read();
       if (await isTrue()) return;
