@@ -1,7 +1,7 @@
 /**
  * A network of its own: hosts on one bridge, each in a network namespace. It has no route to the
  * machine. The namespaces have no names, so the kernel removes them with their last process, and
- * each process dies with its parent. So nothing stays behind, even after SIGKILL.
+ * each process dies with its parent. So both end even after SIGKILL.
  */
 
 import assert from 'node:assert/strict';
