@@ -184,7 +184,9 @@ export class SimDeployment {
     const lagMs = options.lag === undefined ? undefined : msOf(act, options.lag, 'lag');
     if (this.#ended.has(node)) return;
     const host = this.#hostOf(node);
-    node.retire(options.network);
+    node.crash({ network: options.network });
+    host.isGone = true;
+    host.onRemoved();
     this.#ended.add(node);
     if (host.instance !== null) this.#setup.discovery.dismiss(host.instance, node.id, lagMs);
   }

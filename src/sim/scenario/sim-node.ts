@@ -86,6 +86,10 @@ export class SimNode {
     this.id = host.name;
     this.clock = new SimClock(stage, host, index);
     host.onStarted = (peer) => this.#started(peer);
+    host.onRemoved = () => {
+      this.resume();
+      for (const end of this.#revivals.splice(0)) end();
+    };
     stage.onDeath.add((dead) => {
       if (dead === host) for (const tell of this.#onDeath.splice(0)) tell();
     });
@@ -142,18 +146,6 @@ export class SimNode {
     wordOf(act, network, { what: 'network', of: deaths });
     wordOf(act, disk, { what: 'disk', of: disks });
     this.#revivals.push(this.#begin({ do: 'crash', host: this.index, network, disk, forMs: 0 }));
-  }
-
-  /**
-   * Kills the process for good, and ends the faults of this node.
-   *
-   * @internal
-   */
-  retire(network: SimCrashOptions['network']): void {
-    if (network !== undefined || this.#host.process.isAlive) this.crash({ network });
-    this.#host.isGone = true;
-    this.resume();
-    for (const end of this.#revivals.splice(0)) end();
   }
 
   /**

@@ -79,6 +79,8 @@ export class Host {
   isGone = false;
   /** Told of each peer that has started here. */
   onStarted: (peer: Peer) => void = () => {};
+  /** Called when its instance is removed for good, so that its faults end. */
+  onRemoved: () => void = () => {};
   readonly #world: HostWorld;
   #process: Process;
   #peer: MeshPeer | null = null;
