@@ -235,10 +235,11 @@ export class DeployedRun {
       return change === null && voters.length === size && voting.length === size;
     };
     await this.until(() => instances.every(isSettled), 45);
+    const observers = instances.filter(({ peer }) => service.leaders.has(peer));
     const seen = (): readonly unknown[] =>
-      instances.map(({ peer }) => service.leaders.get(peer)?.());
+      observers.map(({ peer }) => service.leaders.get(peer)?.());
     const hasOneLeader = (): boolean => new Set(seen()).size === 1 && seen()[0] !== undefined;
-    if (!this.story.holdsNothing) await this.until(hasOneLeader, 25);
+    if (observers.length > 0) await this.until(hasOneLeader, 25);
     this.#measures = false;
     service.end();
     await this.pass(30);

@@ -19,6 +19,9 @@ const fireMs = 10_000;
 /** From one try of an instance to its next. With more than four instances, it is longer. */
 export const tryMs = 3_000;
 
+/** More steps of changes than a second of scaling needs. */
+const changesMax = 60;
+
 export class Service {
   /** The types of all warnings so far. */
   readonly warnings: Set<string> = new Set();
@@ -53,7 +56,10 @@ export class Service {
         if (holding.process === process) holding.deadline = holding.lock.deadline;
       }
     });
-    if (!run.story.holdsNothing) {
+    // A crowd of busy instances would make a run slow.
+    const isCrowd = run.deployment.instances.length > 8;
+    const isBusy = !run.story.holdsNothing && (!isCrowd || run.sim.node(id).index % 4 === 0);
+    if (isBusy) {
       this.#repeat(process, 'waits', () => this.#hold(process, 'x', 6_000 * process.random()));
       this.#repeat(process, 'waits', () => this.#hold(process, peer.id, 3_600_000));
       this.#elect(process);
@@ -61,13 +67,19 @@ export class Service {
     await this.#probe(process, 'waits');
     peer.on('unready', () => void this.#probe(process, 'waits'));
     peer.on('ready', () => void this.#probe(process, 'tries'));
-    peer.on('configuration', () => void this.#probe(process, 'tries'));
+    const changedAt: number[] = [];
+    peer.on('configuration', () => {
+      changedAt.push(run.sim.now);
+      const isCalm = run.sim.now - (changedAt.at(-changesMax) ?? -Infinity) > 1_000;
+      run.check('churn', isCalm, `${id} sees ${changesMax} steps of changes within a second`);
+      void this.#probe(process, 'tries');
+    });
     this.#repeat(process, 'tries', async () => {
       const crowd = Math.max(1, run.deployment.instances.length / 4);
       await process.sleep(tryMs * crowd, { signal: process.signal });
       await this.#probe(process, 'tries');
     });
-    if (!run.story.holdsNothing) this.#schedule(process);
+    if (isBusy) this.#schedule(process);
   }
 
   #repeat(process: SimProcess, kind: 'waits' | 'tries', call: () => Promise<unknown>): void {

@@ -361,4 +361,18 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
     },
   },
   'clock-ahead': clockAhead(false),
+  // A partition hides the voter. The founder's answer omits it, but a younger peer's answer has it.
+  'voter-in-one-answer': {
+    gap: 0,
+    warm: [3],
+    async play(run) {
+      const founder = run.add(2, { boot: 70_000, lag: 0 });
+      await replaceVoter(run, 1, 20_000);
+      await run.pass(3);
+      run.deployment.freezeAnswers({ zone: 'zone-2' });
+      run.deployment.isolate('zone-1');
+      await run.until(() => founder.isUp, 70);
+      run.add(3);
+    },
+  },
 };
