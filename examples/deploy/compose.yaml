@@ -3,7 +3,7 @@ services:
     build: .
     scale: 3
     restart: unless-stopped
-    stop_grace_period: 45s
+    stop_grace_period: 60s
     environment:
       LOCKMESH_DISCOVER: billing:7400 # the name of the service lists its containers
       LOCKMESH_DISCOVERY_DELAY: '0' # Docker's DNS has no cache

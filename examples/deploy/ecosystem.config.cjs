@@ -7,7 +7,7 @@ module.exports = {
       script: 'server.mjs',
       exec_mode: 'cluster',
       instances: 4,
-      kill_timeout: 45_000,
+      kill_timeout: 60_000,
       env: { HOST: '127.0.0.1', PORT: 3000, LOCKMESH_DISCOVER: `${homedir()}/.billing-locks` },
     },
   ],

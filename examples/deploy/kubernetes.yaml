@@ -31,7 +31,7 @@ spec:
     metadata:
       labels: { app: billing }
     spec:
-      terminationGracePeriodSeconds: 45
+      terminationGracePeriodSeconds: 60
       topologySpreadConstraints: # the failure of one node then takes only one voter
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
