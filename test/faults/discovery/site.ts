@@ -92,7 +92,7 @@ export class Site {
   ): Promise<() => Promise<unknown>> {
     const verdict = how === 'drop' ? 'drop' : 'meta l4proto tcp reject with tcp reset';
     const block = (hosts: readonly Host[], senders: readonly Host[]) => {
-      const from = `${this.#isIpv6 ? 'ip6' : 'ip'} saddr { ${senders.map((each) => each.address)} }`;
+      const from = `ip${this.#isIpv6 ? 6 : ''} saddr { ${senders.map((each) => each.address)} }`;
       // A reset passes, because it is the answer of the other firewall.
       const resets = how === 'drop' ? '' : 'tcp flags rst accept;';
       const chain = `type filter hook input priority 0; ${resets} ${from} ${verdict};`;
