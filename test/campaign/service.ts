@@ -93,12 +93,12 @@ export class Service {
   }
 
   /** A call that waits outlasts a founding. A try may fail, unless the story is orderly. */
-  #onError({ id, signal }: SimProcess, kind: 'waits' | 'tries', error: unknown): void {
+  #onError({ id, peer, signal }: SimProcess, kind: 'waits' | 'tries', error: unknown): void {
     const run = this.#run;
     const code = error instanceof LockmeshError ? error.code : null;
     if (signal.aborted && (error === signal.reason || code === 'ERR_PEER_CLOSED')) return;
     // The swarm closes a peer without a signal to its program.
-    if (code === 'ERR_PEER_CLOSED' && run.story.faults !== undefined) return;
+    if (run.story.faults !== undefined && peer.status().state.startsWith('clos')) return;
     const isExcused =
       error instanceof LockLostError || (kind === 'tries' && code === 'ERR_NO_QUORUM');
     run.check('calls', isExcused, `A call that ${kind} on ${id} fails with ${error}`);

@@ -350,7 +350,7 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
   'voter-resigns': { gap: 0, warm: 3, play: (run) => run.pick('voter').clock.jump(31_000) },
   // Both meshes of the voter have the same configuration. The member knows only the first.
   'founds-twice': {
-    gap: 80,
+    gap: 85,
     warm: 2,
     async play(run) {
       const [voter, { id }] = [run.pick('voter'), run.pick('member')];
