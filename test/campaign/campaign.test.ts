@@ -3,8 +3,9 @@
 import { expect, test } from 'vitest';
 import { runSim, type Scenario, swarm } from '../../src/sim/index.ts';
 import { failureOf } from './failure-of.ts';
-import { runSeed, slots, storyOf } from './scenario.ts';
+import { discoverySeeds, runSeed, slots, storyOf, titleOf } from './scenario.ts';
 import { storiesOfChange } from './stories-of-change.ts';
+import { storiesOfDiscovery } from './stories-of-discovery.ts';
 import { storiesOfFaults } from './stories-of-faults.ts';
 import { storiesOfUse } from './stories-of-use.ts';
 
@@ -15,6 +16,12 @@ const stories = Object.entries({ ...storiesOfUse, ...storiesOfFaults });
 test('each story has a slot, and some slots are left for random calls', () => {
   const told = [...stories.map(([title]) => title), ...Object.keys(storiesOfChange)];
   expect(new Set(titles)).toEqual(new Set(['random calls', ...told]));
+});
+
+test('each story of discovery has a slot', () => {
+  const { from, slots: length } = discoverySeeds;
+  const played = Array.from({ length }, (_, at) => titleOf(from + at));
+  expect(new Set(played)).toEqual(new Set(Object.keys(storiesOfDiscovery)));
 });
 
 test.each(stories.filter(([, { goal }]) => goal))(
