@@ -20,7 +20,7 @@ describe('runSim() refuses', () => {
   const plan = smallPlan();
 
   test.each([
-    ['an unknown option', { node: 3 }, 'options may have checks, cold, faults, goals, network'],
+    ['an unknown option', { node: 3 }, 'options may have checks, cold, discovery, faults'],
     ['no nodes', { nodes: 0 }, 'nodes must be a whole number from 1 to 256, received 0'],
     ['half a node', { nodes: 1.5 }, 'nodes must be a whole number from 1 to 256, received 1.5'],
     ['a bad id', { nodes: ['A 1'] }, 'beginning with a letter, received "A 1"'],
