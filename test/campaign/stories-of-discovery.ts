@@ -298,9 +298,10 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
   'evicted-fresh-dns': evict(),
   'evicted-no-dns': evict('failAnswers'),
   'evicted-frozen-dns': evict('freezeAnswers'),
+  // A hand-over can take two leases. It must end before the platform kills, after 30 s.
   'roll-lease': {
     ...orderly,
-    play: rollBack([{ lease: 5_000 }, { lease: 10_000 }], [{ lease: 20_000 }, { lease: 10_000 }]),
+    play: rollBack([{ lease: 5_000 }, { lease: 10_000 }], [{ lease: 13_000 }, { lease: 10_000 }]),
   },
   'roll-options': {
     ...orderly,
