@@ -1,7 +1,5 @@
 /** The socket files of a folder (rule 13.18), below the peer. */
 
-/** The socket files of a folder (rule 13.18), below the peer. */
-
 import fs, {
   chmodSync,
   chownSync,
@@ -70,7 +68,8 @@ test('a source that only lists creates no folder', async () => {
 
 test.each(['file', 'folder'])('a deleted %s returns, and connections stay', async (what) => {
   const folder = temporaryFolder();
-  const { file, listener, received, transport } = await listenIn(folder);
+  const { discovery, file, listener, received, transport } = await listenIn(folder);
+  discovery.stayListed?.(true);
   const { connection } = await dial(transport, listener.url);
   rmSync(what === 'file' ? file : folder, { recursive: true });
   await vi.waitFor(() => expect(existsSync(file)).toBe(true), 10_000);

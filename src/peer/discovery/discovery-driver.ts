@@ -182,6 +182,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
   #wake(): void {
     this.#guard(() => {
       this.#doChores();
+      this.#setup.source.stayListed?.(this.#isVoter);
       this.#step({ type: 'wake' });
       this.#roster.review(this.#hasQuorum);
       this.#alarm.set(Math.min(this.#discovery.wakeAt, this.#roster.wakeAt));
@@ -224,7 +225,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
     if (now < this.#choresAt && (this.#addresses.length > 0 || url === null)) return;
     this.#choresAt = now + choresMs;
     this.#questions.closeUnused();
-    const isMember = this.#hasQuorum && !this.#setup.mesh.voters.includes(this.#setup.options.id);
+    const isMember = this.#hasQuorum && !this.#isVoter;
     if (url === null) this.#retryPort();
     else if (!isMember || this.#addresses.length === 0) this.#addresses = source.addressesOf(url);
   }
@@ -333,6 +334,10 @@ export class DiscoveryDriver implements DiscoveryHooks {
 
   #urlOf(address: string): string {
     return `${this.#setup.options.tls === null ? 'ws' : 'wss'}://${address}`;
+  }
+
+  get #isVoter(): boolean {
+    return this.#setup.mesh.voters.includes(this.#setup.options.id);
   }
 
   get #hasQuorum(): boolean {

@@ -4,6 +4,7 @@ import type { Wait } from '../../protocol/discovery/report.ts';
 import { unreachable } from '../../protocol/model/assert.ts';
 import type { PeerWarning, WarningType } from '../api/events.ts';
 import { describeMs } from '../events/missing-quorum.ts';
+import { isLoopback } from '../options/resolve-access.ts';
 import { describeSource, type Source } from '../options/resolve-discovery.ts';
 
 export interface Setting {
@@ -45,7 +46,7 @@ export function describeWait(wait: Wait, setting: Setting): string {
     case 'not-listed':
       return (
         `${start}: ${source} lists ${fewOf(list)}, but not this peer ` +
-        `(${fewOf(addresses)}). ${listingCures[setting.source.kind]}`
+        `(${fewOf(addresses.toSorted(loopbackLast))}). ${listingCures[setting.source.kind]}`
       );
     case 'refusing-addresses':
       return (
@@ -122,6 +123,11 @@ export function pauseWarning(): PeerWarning {
 
 function isFolder({ source }: Setting): boolean {
   return source.kind === 'folder';
+}
+
+function loopbackLast(one: string, other: string): number {
+  const rank = (address: string): number => Number(isLoopback(address.replace(/:\d+$/, '')));
+  return rank(one) - rank(other);
 }
 
 function fewOf(addresses: readonly string[]): string {

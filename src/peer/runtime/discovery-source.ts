@@ -6,4 +6,6 @@ export interface DiscoverySource {
   list(): Promise<readonly string[]>;
   /** The addresses at which a listener of this process with this url accepts connections. */
   addressesOf(url: string): readonly string[];
+  /** Comes about once a second, and at each change of role. A folder restores its own file. */
+  stayListed?(isVoter: boolean): void;
 }

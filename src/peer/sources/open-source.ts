@@ -28,6 +28,7 @@ export function openSource(
     const discovery: DiscoverySource = {
       list: () => nextTurn().then(() => files.list()),
       addressesOf: (url) => [url.slice('ws://'.length)],
+      stayListed: (isVoter) => files.stayListed(isVoter),
     };
     return { discovery, transport: new WebSocketTransport({ ...options, files }) };
   }

@@ -17,7 +17,7 @@ import { checkPath, folderErrorOf, prepareFolder } from './folder-checks.ts';
 const socketName = /^[\da-f]{10}\.sock$/;
 const temporaryName = /^[\da-f]{10}\.temp$/;
 
-/** From one check of the own file to the next. */
+/** From one check of a voter's file to the next. A founder waits for longer than this. */
 const checkMs = 100;
 
 /** A running peer renames its temporary file within milliseconds. */
@@ -30,6 +30,8 @@ export class SocketFolder implements SocketFiles {
   readonly #name = `${randomHex(5)}.sock`;
   /** `null` unless this peer listens. */
   #own: OwnFile | null = null;
+  /** Runs only in a voter. Hundreds of members would keep the machine busy. */
+  #timer: NodeJS.Timeout | undefined;
 
   constructor(path: string) {
     this.#path = path;
@@ -46,6 +48,17 @@ export class SocketFolder implements SocketFiles {
     }
   }
 
+  stayListed(isVoter: boolean): void {
+    // The next `list` reports a fault.
+    const keep = (): void => void this.#own?.keep().catch(() => {});
+    keep();
+    if (isVoter) this.#timer ??= nodeTimers.setInterval(keep, checkMs).unref();
+    else {
+      nodeTimers.clearInterval(this.#timer);
+      this.#timer = undefined;
+    }
+  }
+
   /** @throws {ConfigError} if the folder is unfit */
   async listen(open: Open): Promise<Listener> {
     const own = new OwnFile(this.#path, this.#name, open);
@@ -59,12 +72,11 @@ export class SocketFolder implements SocketFiles {
       throw new ConfigError(`Cannot create peer: ${message}`, { field: 'discover', cause });
     }
     this.#own = own;
-    const timer = nodeTimers.setInterval(() => own.keep().catch(() => {}), checkMs).unref();
     return {
       url: `ws://${this.#name}`,
       close: () => {
-        nodeTimers.clearInterval(timer);
         this.#own = null;
+        this.stayListed(false);
         return own.close();
       },
     };

@@ -8,7 +8,9 @@ import type { Contact } from './contacts.ts';
 /** A dial that takes this long lets another begin, because its address may be dead. */
 export const dialMs = 500;
 
-const slowDialsMax = 3;
+/** A list may have dead addresses. A folder has none, so a slow dial there shows a busy machine. */
+const slowDialsMax = { exact: 1, other: 3 } as const;
+
 const dialsMax = 16;
 
 /** A peer that has answered has an open connection. */
@@ -17,17 +19,15 @@ export function needsDial({ result }: Contact): boolean {
 }
 
 /** How many more dials may begin now. The first is alone, and each two results allow one more. */
-export function freeDials(contacts: readonly Contact[], now: number): number {
-  let [results, running, slow] = [0, 0, 0];
-  for (const contact of contacts) {
-    const { askedAt, question, result } = contact;
-    if (result !== null && result.kind !== 'silent') results += 1;
-    if (question === null || !needsDial(contact)) continue;
-    const isSlow = now >= askedAt + dialMs;
-    // An address that was silent before must not keep new addresses waiting.
-    if (isSlow && result?.kind === 'silent') continue;
-    running += 1;
-    if (isSlow) slow += 1;
-  }
-  return Math.min(dialsMax, 1 + Math.floor(results / 2)) + Math.min(slowDialsMax, slow) - running;
+export function freeDials(contacts: readonly Contact[], now: number, isExact: boolean): number {
+  const results = contacts.filter(({ result }) => result !== null && result.kind !== 'silent');
+  const running = contacts.filter((it) => it.question !== null && needsDial(it));
+  const slow = running.filter(({ askedAt }) => now >= askedAt + dialMs);
+  const allowed = Math.min(dialsMax, 1 + Math.floor(results.length / 2));
+  return allowed + Math.min(slowDialsMax[isExact ? 'exact' : 'other'], slow.length) - running.length;
+}
+
+/** Sorts the peers first that are known to run, then those that have waited longest. */
+export function byUrgency(one: Contact, other: Contact): number {
+  return Number(one.report === null) - Number(other.report === null) || one.askedAt - other.askedAt;
 }

@@ -11,7 +11,7 @@ import { unreachable } from '../model/assert.ts';
 import { noStamp } from '../model/clock.ts';
 import { hashOfText } from '../model/hash.ts';
 import { type Contact, Contacts, freshMs, isHeard, isListed, longAgo } from './contacts.ts';
-import { dialMs, freeDials, needsDial } from './dials.ts';
+import { byUrgency, dialMs, freeDials, needsDial } from './dials.ts';
 import { Founding } from './founding.ts';
 import { Membership } from './membership.ts';
 import { byAge, type Report, type Result, votersIn, type Wait } from './report.ts';
@@ -266,16 +266,15 @@ export class Discovery {
   #ask(contacts: readonly Contact[]): void {
     const { now } = this.#own;
     const due = contacts.filter((it) => !it.question && this.#isDue(this.#nextQuestionAt(it)));
-    let dials = freeDials(contacts, now);
-    for (const contact of due.sort((one, other) => one.askedAt - other.askedAt)) {
-      if (needsDial(contact) && dials-- <= 0) {
-        this.wakeAt = Math.min(this.wakeAt, now + dialMs);
-        continue;
-      }
+    let dials = freeDials(contacts, now, this.#options.isExact);
+    for (const contact of due.sort(byUrgency)) {
+      if (needsDial(contact) && dials-- <= 0) continue;
       contact.askedAt = now;
       contact.question = { serial: ++this.#serial, wasListed: isListed(contact, now) };
       this.#outputs.push({ type: 'ask', address: contact.address });
     }
+    // A dial that becomes slow may let a waiting one begin.
+    if (dials < 0) for (const it of contacts) if (it.question) this.#isDue(it.askedAt + dialMs);
   }
 
   #nextQuestionAt(contact: Contact): number {
