@@ -341,9 +341,9 @@ export class Discovery {
   }
 
   get #lookUpMs(): number {
-    if (!this.#options.isExact || this.#own.hasQuorum) return pollMs;
+    if (!this.#options.isExact) return pollMs;
     const crowdMs = pollMsPerPeer * this.contacts.list.length;
-    return Math.min(blindMs / 2, Math.max(quickPollMs, crowdMs));
+    return Math.min(blindMs / 2, Math.max(this.#own.hasQuorum ? pollMs : quickPollMs, crowdMs));
   }
 
   get #pauseMsMax(): number {
