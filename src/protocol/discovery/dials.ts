@@ -24,7 +24,9 @@ export function freeDials(contacts: readonly Contact[], now: number, isExact: bo
   const running = contacts.filter((it) => it.question !== null && needsDial(it));
   const slow = running.filter(({ askedAt }) => now >= askedAt + dialMs);
   const allowed = Math.min(dialsMax, 1 + Math.floor(results.length / 2));
-  return allowed + Math.min(slowDialsMax[isExact ? 'exact' : 'other'], slow.length) - running.length;
+  return (
+    allowed + Math.min(slowDialsMax[isExact ? 'exact' : 'other'], slow.length) - running.length
+  );
 }
 
 /** Sorts the peers first that are known to run, then those that have waited longest. */
