@@ -25,7 +25,13 @@ export type { Group, VoterGroups } from './model/groups.ts';
 export * from './model/ids.ts';
 export * from './model/input.ts';
 export * from './model/message.ts';
-export { defaultLimits, type Limits, type MeshOptions, type NodeOptions } from './model/options.ts';
+export {
+  type DiscoveryStart,
+  defaultLimits,
+  type Limits,
+  type MeshOptions,
+  type NodeOptions,
+} from './model/options.ts';
 export * from './model/output.ts';
 export type { Precedence } from './model/precedence.ts';
 export { isName, nameBytesMax, namesMax } from './model/resources.ts';
