@@ -31,9 +31,13 @@ export function withPromtool(): Promise<void> {
 
 export function underPrometheus(): Promise<void> {
   return Recipes.use([], async (recipes) => {
-    const [port, ...ports] = await freePorts(10);
+    const [port, http, metrics, ...ports] = await freePorts(12);
     const voters = votersOf(recipes, ports);
-    const targets = voters.map(({ target }) => target);
+    // Only a peer with discover has the time of a founding, which one alert rule needs.
+    writeServer(recipes, 'discover', metrics);
+    const folder = join(recipes.folder, 'locks');
+    recipes.start(['discover.mjs'], { HOST: host, PORT: `${http}`, LOCKMESH_DISCOVER: folder });
+    const targets = [...voters.map(({ target }) => target), `${host}:${metrics}`];
     const config = {
       global: { evaluation_interval: '500ms', scrape_interval: '1s' },
       rule_files: ['alerts.yaml'],
@@ -58,16 +62,20 @@ export function underPrometheus(): Promise<void> {
   });
 }
 
-/** Each voter runs the server of examples/deploy, with the metrics of docs/monitoring.md. */
+/** The server of examples/deploy, with the metrics of docs/monitoring.md. */
+function writeServer(recipes: Recipes, name: string, metricsPort: number | undefined): void {
+  const page = readFileSync(join(projectRoot(), 'docs/monitoring.md'), 'utf8');
+  const [, code = ''] = /## Metrics.*?```ts\n[^\n]*'node:http';\n(.*?)```/s.exec(page) ?? [];
+  recipes.write(`${name}.mjs`, recipes.read('server.mjs') + code.replace('9464', `${metricsPort}`));
+}
+
 function votersOf(recipes: Recipes, ports: readonly number[]): readonly Voter[] {
   const client = 'node_modules/prom-client';
   symlinkSync(join(projectRoot(), client), join(recipes.folder, client));
-  const page = readFileSync(join(projectRoot(), 'docs/monitoring.md'), 'utf8');
-  const [, code = ''] = /## Metrics.*?```ts\n[^\n]*'node:http';\n(.*?)```/s.exec(page) ?? [];
   const ids = ['a', 'b', 'c'];
   return ids.map((id, at) => {
     const [http, metrics] = [ports[3 + at], ports[6 + at]];
-    recipes.write(`${id}.mjs`, recipes.read('server.mjs') + code.replace('9464', `${metrics}`));
+    writeServer(recipes, id, metrics);
     const env = {
       HOST: host,
       PORT: `${http}`,
