@@ -34,7 +34,13 @@ export type * from './run/sim-options.ts';
 export type { Sim, SimAtOptions, SimMesh } from './scenario/sim.ts';
 export type { SimChannel } from './scenario/sim-channel.ts';
 export type { SimClock } from './scenario/sim-clock.ts';
-export type * from './scenario/sim-deployment.ts';
+export type {
+  SimAddOptions,
+  SimAnswerOptions,
+  SimDeployment,
+  SimKillOptions,
+  SimRollOptions,
+} from './scenario/sim-deployment.ts';
 export type { SimGroup, SimIsolateOptions } from './scenario/sim-isolation.ts';
 export type { SimDrop, SimLink, SimMessageType } from './scenario/sim-link.ts';
 export { type SimMatchers, type SimVerdict, simMatchers } from './scenario/sim-matchers.ts';
