@@ -168,6 +168,10 @@ describe('createPeer rejects', () => {
     expect(existsSync(folder)).toBe(false);
   });
 
+  test.runIf(process.platform === 'linux')('a folder that cannot be created', async () => {
+    await expectRefusal('/proc/missing/locks', /cannot be created there\. Choose another folder/);
+  });
+
   test.runIf(process.platform === 'linux')('a folder on NFS', async () => {
     const folder = temporaryFolder();
     const stats = { ...fs.statfsSync(folder), type: 0x6969 };

@@ -1,6 +1,7 @@
 /** Decides whether a folder can hold the socket files of a mesh (rule 13.18). */
 
 import { mkdirSync, statfsSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { printable } from '../api/printable.ts';
 import { messageOf } from '../options/option-checks.ts';
 
@@ -51,9 +52,28 @@ export function checkPath(folder: string, name: string): void {
 
 /** Creates a missing folder. The mode of an existing folder stays. @throws if it is unfit */
 export function prepareFolder(folder: string): void {
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  makeFolder(folder, folder);
   const fault = faultOf(folder);
   if (fault !== null) throw new FolderError(folder, fault);
+}
+
+/** Node's recursive `mkdirSync` never returns below /proc, where each new folder gives ENOENT. */
+function makeFolder(path: string, folder: string): void {
+  const exists = (): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
+  if (exists()) return;
+  makeFolder(dirname(path), folder);
+  try {
+    mkdirSync(path, { mode: 0o700 });
+  } catch (error) {
+    // Another peer may have been first.
+    if (exists()) return;
+    if (codeOf(error) !== 'ENOENT') throw error;
+    throw new FolderError(folder, 'cannot be created there. Choose another folder.', error);
+  }
+}
+
+function codeOf(error: unknown): unknown {
+  return error instanceof Error && 'code' in error ? error.code : undefined;
 }
 
 function faultOf(folder: string): string | null {
@@ -81,8 +101,7 @@ function faultOf(folder: string): string | null {
 /** Explains an error of the file system. */
 export function folderErrorOf(folder: string, error: unknown): FolderError {
   if (error instanceof FolderError) return error;
-  const code = error instanceof Error && 'code' in error ? error.code : undefined;
-  return new FolderError(folder, explain(code, printable(messageOf(error))), error);
+  return new FolderError(folder, explain(codeOf(error), printable(messageOf(error))), error);
 }
 
 function explain(code: unknown, message: string): string {
