@@ -29,6 +29,8 @@ async function openOld(world: World, id: string, more: PeerOptions) {
   });
   const { MeshPeer } = await import('../../src/peer/mesh-peer.ts');
   vi.doUnmock(path);
+  // Otherwise the next test file of this worker would import this copy, and speak version 2.
+  vi.resetModules();
   const options = resolveOptions({ ...more, listen: undefined, members: true, logger: false });
   return await MeshPeer.open(options, world.runtime(id));
 }
