@@ -8,16 +8,12 @@
  * soon after `nextWake()`. More of either is harmless.
  */
 
-import { Changes, type ChangesSnapshot } from './change/changes.ts';
+import { Changes } from './change/changes.ts';
 import { coordinatorOptions, voterOptions } from './change/joint-options.ts';
-import {
-  type ClaimView,
-  Coordinator,
-  type CoordinatorSnapshot,
-} from './coordinator/coordinator.ts';
+import { type ClaimView, Coordinator } from './coordinator/coordinator.ts';
 import type { Host } from './coordinator/host.ts';
 import type { Link } from './links/link.ts';
-import { type LinksSnapshot, LinkTable } from './links/link-table.ts';
+import { LinkTable } from './links/link-table.ts';
 import { VoterRoles } from './links/voter-roles.ts';
 import { greater, HybridClock, noStamp, stampAt } from './model/clock.ts';
 import {
@@ -26,15 +22,7 @@ import {
   isFirstState,
   type MeshState,
 } from './model/configuration.ts';
-import {
-  type ClaimId,
-  type LeaseTimeMs,
-  later,
-  type PeerId,
-  type Stamp,
-  type TimeMs,
-  timeMs,
-} from './model/ids.ts';
+import { type ClaimId, later, type PeerId, type Stamp, type TimeMs, timeMs } from './model/ids.ts';
 import type { FrameArrived, Input, Time } from './model/input.ts';
 import { type LeaseClock, leaseNow, startLeaseClock, stepLeaseClock } from './model/lease-clock.ts';
 import { ListeningClock } from './model/listening-clock.ts';
@@ -44,50 +32,13 @@ import type { NodeOptions } from './model/options.ts';
 import type { Output, VoterState } from './model/output.ts';
 import type { Precedence } from './model/precedence.ts';
 import { type Slots, VoterSet } from './model/voter-set.ts';
+import type { NodeSizes, NodeSnapshot } from './node-state.ts';
 import { holdersAhead } from './voter/answers.ts';
-import { Recovery, type RecoverySnapshot } from './voter/recovery.ts';
+import { Recovery } from './voter/recovery.ts';
 import type { Sender } from './voter/sessions.ts';
-import { Voter, type VoterSnapshot } from './voter/voter.ts';
+import { Voter } from './voter/voter.ts';
 
-/**
- * The whole state of a node as plain data. Its times are relative to the time of the snapshot. Its
- * fields are opaque: they follow the inner structure of the core, and change with it.
- */
-export interface NodeSnapshot extends LinksSnapshot {
-  readonly clock: Stamp;
-  /** The lease clock itself is absolute, because stamps in transit refer to it. */
-  readonly lease: LeaseTimeMs;
-  readonly steppedInMs: number;
-  readonly leadMs: number;
-  /** How much of the current turn has counted as listening time. */
-  readonly countedMs: number;
-  readonly voter: VoterSnapshot;
-  readonly coordinator: CoordinatorSnapshot;
-  readonly recovery: RecoverySnapshot | null;
-  readonly persistAsked: Stamp;
-  readonly slots: Slots;
-  readonly changes: ChangesSnapshot;
-}
-
-/** How many things a node keeps. */
-export interface NodeSizes {
-  /** The entries of the voter. */
-  readonly entries: number;
-  /** The voter's buckets of ended tokens. */
-  readonly tracked: number;
-  /** The sessions of the voter, its own included. */
-  readonly sessions: number;
-  /** The claims of this peer, cached locks included. */
-  readonly rounds: number;
-  /** The endings of rounds that the coordinator remembers. */
-  readonly endings: number;
-  /** The endings that its votes wait for. */
-  readonly awaiting: number;
-  /** The elections that this peer observes. */
-  readonly elections: number;
-  /** The elections that the voter reports, counted for each observer. */
-  readonly observed: number;
-}
+export type { NodeSizes, NodeSnapshot };
 
 const nothing: readonly Output[] = Object.freeze([]);
 
