@@ -43,7 +43,6 @@ import {
   viewVoters,
 } from './driver/status.ts';
 import { Elections } from './elections/elections.ts';
-import { Singletons } from './elections/singleton.ts';
 import { ChangeWatch } from './events/change-watch.ts';
 import { Emitter } from './events/emitter.ts';
 import { Journal } from './events/journal.ts';
@@ -58,6 +57,7 @@ import {
   twoVotersWarning,
   Warner,
 } from './events/warnings.ts';
+import { Singletons } from './jobs/singleton.ts';
 import { lazyPage } from './lazy-page.ts';
 import { LockManager } from './locks/lock-manager.ts';
 import { MeshLocks } from './locks/mesh-locks.ts';

@@ -17,14 +17,14 @@ import type {
   StandingSingletonOptions,
   UntimedFire,
 } from '../api/singleton.ts';
+import type { CampaignHost } from '../elections/campaign.ts';
+import { StandingSingleton } from '../elections/standing-singleton.ts';
 import { unawaited } from '../events/unawaited.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
 import { acquireRequestOf } from '../locks/lock-request.ts';
 import { lockName, type NameKind, nameOf, recordOf, refuse } from '../options/call-checks.ts';
 import { isRecord } from '../options/option-checks.ts';
 import { Alarm } from '../runtime/alarm.ts';
-import type { CampaignHost } from './campaign.ts';
-import { StandingSingleton } from './standing-singleton.ts';
 
 export class Singletons {
   readonly #host: CampaignHost;
