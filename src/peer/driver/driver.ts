@@ -33,18 +33,12 @@ import {
 } from '../events/warnings.ts';
 import { Alarm } from '../runtime/alarm.ts';
 import type { Runtime, WatchedCore } from '../runtime/runtime.ts';
+import { Departures } from './departures.ts';
 import type { DriverEvents } from './driver-events.ts';
 import { type Interruption, Interruptions } from './interruptions.ts';
 import { MarkSaver } from './mark-saver.ts';
 import { nodeOptionsOf } from './node-options.ts';
 import { type CoreContext, noteMark } from './peer-context.ts';
-
-/** The releases of one turn, which leave at its end. */
-interface Departure {
-  readonly resolve: () => void;
-  /** Whether older messages were waiting. They may take long, so `sent` waits only one turn. */
-  readonly isBehind: boolean;
-}
 
 /** The first claims of a burst leave at once, so that voters answer while the caller makes more. */
 const burstSize = 32;
@@ -71,10 +65,7 @@ export class Driver implements WatchedCore {
   #expectedAt = Number.POSITIVE_INFINITY;
   #isTurnOpen = false;
   #claimsInTurn = 0;
-  /** `null` while no release waits to be sent. */
-  #departure: Departure | null = null;
-  /** The promise of the latest departure. */
-  #sent: Promise<void> = Promise.resolve();
+  readonly #departures: Departures;
   /** Whether messages of earlier turns wait, because a frame or a link was full. */
   #isBehind = false;
   #announced: Promise<void> | null = null;
@@ -89,6 +80,7 @@ export class Driver implements WatchedCore {
     this.startedMs = runtime.monotonic();
     this.#runtime = runtime;
     this.#events = events;
+    this.#departures = new Departures(runtime);
     this.#marks = new MarkSaver(durable, runtime, {
       onSaved: (mark) => this.tell({ type: 'persisted', mark }),
       onFailed: (error) =>
@@ -160,15 +152,12 @@ export class Driver implements WatchedCore {
       this.#crash(error);
     }
     if (input.type !== 'release' || this.#hasEnded || !this.#node.unsent) return;
-    if (this.#departure !== null) return;
-    this.#sent = new Promise((resolve) => {
-      this.#departure = { resolve, isBehind: this.#isBehind };
-    });
+    this.#departures.add(this.#isBehind);
   }
 
   /** Resolves once the releases of this turn have been sent. One promise serves all of them. */
   sent(): Promise<void> {
-    return this.#sent;
+    return this.#departures.sent;
   }
 
   /** Resolves once the news of the latest grants has left; `null` if it has (rule 5.11). */
@@ -407,23 +396,11 @@ export class Driver implements WatchedCore {
     const goesOn = hasSent && this.#isBehind;
     if (goesOn) this.#openTurn();
     // Behind a backlog, a TLS socket keeps the frame for one turn. An exit would lose it.
-    if (!goesOn || this.#departure?.isBehind) this.#depart(hasBacklog ? 'next-turn' : 'now');
+    if (!goesOn || this.#departures.isBehind)
+      this.#departures.depart(hasBacklog ? 'next-turn' : 'now');
     const wakeAt = this.#nextWakeAt();
     this.#expectedAt = wakeAt ?? Number.POSITIVE_INFINITY;
     this.#alarm.set(wakeAt);
-  }
-
-  /** Resolves the promise of `sent`. */
-  #depart(when: 'now' | 'next-turn'): void {
-    const departure = this.#departure;
-    if (departure === null) return;
-    this.#departure = null;
-    const resolve = (): void => {
-      departure.resolve();
-      this.#runtime.watcher?.onSent?.();
-    };
-    if (when === 'now') resolve();
-    else this.#runtime.endOfTurn(resolve);
   }
 
   #onAlarm(): void {
@@ -488,7 +465,7 @@ export class Driver implements WatchedCore {
   #end(error: unknown): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
-    this.#depart('next-turn');
+    this.#departures.depart('next-turn');
     this.#runtime.watcher?.onEnd?.(this, { time: this.#time(), error, input: this.#stepping });
   }
 }
