@@ -44,7 +44,7 @@ const none: readonly string[] = [];
 describe('src', () => {
   test.each([
     ['fast-check', ['src/sim/commands/lock-commands.ts', 'src/sim/plans/plan-arbitrary.ts']],
-    ['msgpackr', ['src/peer/codec/codec.ts']],
+    ['msgpackr', ['src/peer/codec/codec.ts', 'src/peer/codec/result-codec.ts']],
     ['pino', ['src/peer/events/log.ts']],
     [
       'prom-client',
@@ -58,7 +58,10 @@ describe('src', () => {
   });
 
   test.each([
-    ['src/protocol', 'model collections queue voter coordinator links change wire discovery'],
+    [
+      'src/protocol',
+      'model collections queue voter coordinator links records change wire discovery',
+    ],
     [
       'src/peer',
       'api codec options runtime sockets sources trace handshake connections events driver ' +

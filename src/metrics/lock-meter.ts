@@ -115,6 +115,8 @@ export class LockMeter implements Meter {
     }
   }
 
+  onFire(): void {}
+
   onRefused(reason: string): void {
     this.#instruments.refusals.inc({ ...this.labels, reason });
   }

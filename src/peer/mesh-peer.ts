@@ -20,7 +20,9 @@ import type { CloseOptions, Peer, ReadyOptions } from './api/peer.ts';
 import type { Semaphore } from './api/semaphore.ts';
 import type {
   RunCoordinator,
+  RunCoordinatorOptions,
   RunningSingleton,
+  RunOnceOptions,
   SingletonFire,
   SingletonOptions,
   StandingSingletonOptions,
@@ -57,7 +59,8 @@ import {
   twoVotersWarning,
   Warner,
 } from './events/warnings.ts';
-import { Singletons } from './jobs/singleton.ts';
+import { recordsWarning } from './jobs/job-warnings.ts';
+import { createJobs, type PeerJobs } from './jobs/peer-jobs.ts';
 import { lazyPage } from './lazy-page.ts';
 import { LockManager } from './locks/lock-manager.ts';
 import { MeshLocks } from './locks/mesh-locks.ts';
@@ -91,7 +94,7 @@ export class MeshPeer implements Peer {
   readonly #proposals: Proposals;
   readonly #discovery: DiscoveryDriver | null;
   readonly #elections: Elections;
-  readonly #singletons: Singletons;
+  readonly #jobs: PeerJobs;
   readonly #permitLines: PermitLines;
   readonly #unreleased: Unreleased | null;
   /** Removes this peer from the list of peers that have no `voters`. */
@@ -151,7 +154,7 @@ export class MeshPeer implements Peer {
     this.#permitLines = new PermitLines(runtime);
     this.#queries = new Queries(context, manager);
     this.#elections = new Elections({ ...context, manager });
-    this.#singletons = new Singletons({ ...context, manager });
+    this.#jobs = createJobs({ ...context, core: this.#core, manager }, journal.pauses);
     this.locks = new MeshLocks(manager, this.#queries, mesh);
     const proposals = new Proposals(context, this.#core);
     this.#proposals = proposals;
@@ -253,11 +256,15 @@ export class MeshPeer implements Peer {
     work: ((lock: Lock) => unknown) | LeaderWork<unknown>,
     options: SingletonOptions | StandingSingletonOptions,
   ): SingletonFire<unknown> | RunningSingleton {
-    return this.#singletons.make(name, work, options);
+    return this.#jobs.singletons.make(name, work, options);
   }
 
-  runCoordinator(): RunCoordinator {
-    return this.#singletons.runCoordinator();
+  runCoordinator(options?: RunCoordinatorOptions): RunCoordinator {
+    return this.#jobs.runCoordinator(options);
+  }
+
+  runOnce<T>(name: string, work: (lock: Lock) => T, options?: RunOnceOptions): Promise<Awaited<T>> {
+    return this.#jobs.runOnce.run(name, work, options) as Promise<Awaited<T>>;
   }
 
   query(options?: QueryOptions): Promise<LocksSnapshot> {
@@ -354,6 +361,7 @@ export class MeshPeer implements Peer {
         this.#elections.onRestarting();
         this.#proposals.reject(new ChangeError('restarted'));
         this.#onQuorum(false);
+        this.#setReady({ records: true });
       },
       // A listener may make a call, which the next of these lines would give to the core again.
       onRestarted: () =>
@@ -388,6 +396,13 @@ export class MeshPeer implements Peer {
       case 'configuration':
         if (!this.#mesh.voters.includes(this.#options.id)) this.#setReady({ ownVote: true });
         return this.#changes.onState();
+      case 'recorded':
+        return this.#jobs.onRecorded(output);
+      case 'records':
+        if (this.#readiness.isCopying && output.missing.length > 0) {
+          this.#warner.warn(recordsWarning(output.missing));
+        }
+        return this.#setReady({ records: output.state === 'complete' });
       case 'proposed':
         return this.#proposals.onResult(output);
       case 'quorum':
@@ -467,7 +482,7 @@ export class MeshPeer implements Peer {
     if (this.#discovery === null) this.#proposals.reject(errorFor('Cannot change the mesh'));
     this.#queries.close(errorFor('Cannot query'));
     this.#elections.close(errorFor('Cannot lead'));
-    this.#singletons.close(errorFor('Cannot run'));
+    this.#jobs.singletons.close(errorFor('Cannot run'));
   }
 }
 

@@ -34,9 +34,16 @@ export {
 } from './model/options.ts';
 export * from './model/output.ts';
 export type { Precedence } from './model/precedence.ts';
+export type { RecordContent, RecordSlot, RecordVersion, StoredRecord } from './model/record.ts';
 export { isName, nameBytesMax, namesMax } from './model/resources.ts';
 export type { Slots } from './model/voter-set.ts';
 export { Node, type NodeSizes, type NodeSnapshot } from './node.ts';
+export type { OldPeersSnapshot } from './records/old-peers.ts';
+export type { SlotSnapshot } from './records/record-table.ts';
+export type { RecordsSnapshot } from './records/records.ts';
+export type { CountedAnswer, RequestSnapshot, RequestsSnapshot } from './records/requests.ts';
+export type { CopyState, RestorationSnapshot } from './records/restoration.ts';
+export type { Transfer, TransfersSnapshot } from './records/transfers.ts';
 export type { DurableMarkSnapshot } from './voter/durable-mark.ts';
 export type { EndedBucket } from './voter/ended-floors.ts';
 export type { EntrySnapshot, LastAnswer } from './voter/entry.ts';

@@ -5,6 +5,7 @@ import type { CoordinatorSnapshot } from './coordinator/coordinator.ts';
 import type { LinksSnapshot } from './links/link-table.ts';
 import type { LeaseTimeMs, Stamp } from './model/ids.ts';
 import type { Slots } from './model/voter-set.ts';
+import type { RecordsSnapshot } from './records/records.ts';
 import type { RecoverySnapshot } from './voter/recovery.ts';
 import type { VoterSnapshot } from './voter/voter.ts';
 
@@ -26,6 +27,7 @@ export interface NodeSnapshot extends LinksSnapshot {
   readonly persistAsked: Stamp;
   readonly slots: Slots;
   readonly changes: ChangesSnapshot;
+  readonly records: RecordsSnapshot;
 }
 
 /** How many things a node keeps. */

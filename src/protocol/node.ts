@@ -22,17 +22,27 @@ import {
   isFirstState,
   type MeshState,
 } from './model/configuration.ts';
-import { type ClaimId, later, type PeerId, type Stamp, type TimeMs, timeMs } from './model/ids.ts';
+import {
+  type ClaimId,
+  type LeaseTimeMs,
+  later,
+  type PeerId,
+  type Stamp,
+  type TimeMs,
+  timeMs,
+} from './model/ids.ts';
 import type { FrameArrived, Input, Time } from './model/input.ts';
 import { type LeaseClock, leaseNow, startLeaseClock, stepLeaseClock } from './model/lease-clock.ts';
 import { ListeningClock } from './model/listening-clock.ts';
-import type { Message } from './model/message.ts';
+import { isRecordMessage, type Message } from './model/message.ts';
 import type { Now } from './model/now.ts';
 import type { NodeOptions } from './model/options.ts';
 import type { Output, VoterState } from './model/output.ts';
 import type { Precedence } from './model/precedence.ts';
 import { type Slots, VoterSet } from './model/voter-set.ts';
 import type { NodeSizes, NodeSnapshot } from './node-state.ts';
+import type { RecordTable } from './records/record-table.ts';
+import { Records } from './records/records.ts';
 import { holdersAhead } from './voter/answers.ts';
 import { Recovery } from './voter/recovery.ts';
 import type { Sender } from './voter/sessions.ts';
@@ -57,6 +67,7 @@ export class Node {
   readonly #voter: Voter;
   readonly #roles: VoterRoles;
   readonly #changes: Changes;
+  readonly #records: Records;
   /** The messages between this peer's own voter and coordinator. */
   readonly #local: Message[] = [];
   #outputs: Output[] = [];
@@ -87,14 +98,20 @@ export class Node {
       post: (to, message) =>
         to === id ? this.#local.push(message) : this.#links.post(to, message),
       sendAtOnce: (to) => this.#links.sendAtOnce(to),
-      emit: (output) => this.#outputs.push(output),
+      emit: (output) => {
+        if (output.type === 'lost') this.#records.onClaimEnded(output.claim);
+        this.#outputs.push(output);
+      },
       stateOf: (voter) => this.#roles.stateOf(voter),
       holdersAhead: (round) => {
         const entry = this.#voter.sessions.entryOf(this.#self, round);
         return entry === undefined ? [] : holdersAhead(entry, this.#at.now);
       },
     };
-    this.#links = new LinkTable(host, (link) => this.#roles.onUnlinked(link));
+    this.#links = new LinkTable(host, (link) => {
+      this.#roles.onUnlinked(link);
+      this.#records.onUnlinked(link.peer);
+    });
     this.#coordinator = new Coordinator(host);
     this.#voter = new Voter(voterOptions(options, kept.state), (to, message) => {
       // Another incarnation would take the answer for one to its own round (rule 4.9).
@@ -103,7 +120,9 @@ export class Node {
     const parts = { host, links: this.#links, voter: this.#voter, coordinator: this.#coordinator };
     this.#roles = new VoterRoles(parts);
     const receiveOwn = (): void => this.#receiveOwn();
-    this.#changes = new Changes({ ...parts, roles: this.#roles, receiveOwn }, kept);
+    const records = new Records({ ...parts, roles: this.#roles });
+    this.#records = records;
+    this.#changes = new Changes({ ...parts, roles: this.#roles, records, receiveOwn }, kept);
     this.#roles.openOwnSession();
   }
 
@@ -121,6 +140,10 @@ export class Node {
     this.#roles.checkRecovery();
     this.#take(input);
     this.#receiveOwn();
+    if (this.#records.isInUse) {
+      this.#records.review();
+      this.#receiveOwn();
+    }
     this.#changes.review();
     this.#emitChanges();
     this.#links.endStep();
@@ -139,6 +162,11 @@ export class Node {
     return { queues: this.#voter.table.queues, claims: this.#coordinator.claims };
   }
 
+  /** @internal The records that this peer has (section 14), as of its latest step. */
+  get records(): Pick<RecordTable, 'all' | 'get' | 'isSure' | 'names' | 'size'> {
+    return this.#records.table;
+  }
+
   /** Whether the node needs a `flush` at the end of the turn. */
   get unsent(): boolean {
     return this.#links.hasUnsent;
@@ -151,6 +179,7 @@ export class Node {
       this.#coordinator.rounds.lossAt - this.#leaseClock.shiftMs,
       this.#voter.expiryAt,
       this.#links.dueAt,
+      this.#records.dueAt,
       this.#changes.dueAt + this.#listening.deafMs,
       this.#roles.recovery?.endsAt ?? Infinity,
     );
@@ -261,7 +290,12 @@ export class Node {
         return this.#roles.onOptionsDiffer(input);
       case 'persisted':
         return this.#voter.onPersisted(input.mark, this.#at.now);
+      case 'read':
+      case 'write':
+      case 'inherit':
+        return this.#records.onCall(input);
       default:
+        if (input.type === 'release') this.#records.onClaimEnded(input.claim);
         this.#coordinator.onCall(input);
         return this.#coordinator.decideChanged();
     }
@@ -284,8 +318,11 @@ export class Node {
     const [first] = messages;
     if (this.#roles.isVoter) this.#voter.sessions.renew(link, this.#at.now);
     // HELLO comes before the echo, because it names the session that the echo renews.
-    if (first?.type === 'hello') this.#roles.onHello(link, first);
-    else if (this.#roles.recovery !== null && this.#voters.has(peer)) {
+    if (first?.type === 'hello') {
+      this.#records.beforeHello(link);
+      this.#roles.onHello(link, first);
+      this.#records.afterHello(link);
+    } else if (this.#roles.recovery !== null && this.#voters.has(peer)) {
       const own = { ...this.#at, clock: this.#clock, voters: this.#voters };
       this.#roles.recovery.onFrame({ ...own, peer, recovering: link.recovering, echo }, own.now);
     }
@@ -359,6 +396,7 @@ export class Node {
       case 'state':
         return;
       default:
+        if (isRecordMessage(message)) return this.#records.onMessage(from.peer, message);
         if (!this.#roles.isCounted(from.peer)) return;
         this.#coordinator.onVoterMessage(from.peer, message);
         return this.#coordinator.decideChanged();
@@ -400,6 +438,7 @@ export class Node {
       persistAsked: this.#persistAsked,
       slots: this.#voters.slots,
       changes: this.#changes.snapshot(at.listened),
+      records: this.#records.snapshot(now),
     };
   }
 
@@ -416,6 +455,7 @@ export class Node {
     node.#coordinator.restore(snapshot.coordinator);
     node.#roles.recovery = snapshot.recovery && Recovery.restore(snapshot.recovery, now);
     node.#changes.restore(snapshot.changes);
+    node.#records.restore(snapshot.records);
     node.#persistAsked = snapshot.persistAsked;
     node.#at.now = later(now, snapshot.steppedInMs);
     return node;

@@ -47,6 +47,8 @@ const limits: Absent<PeerLimits> = {
   idleResourcesMax: undefined,
   lookAhead: undefined,
   membersMax: undefined,
+  recordBytesMax: undefined,
+  recordsMax: undefined,
   strangersMax: undefined,
   traceBacklogBytesMax: undefined,
   traceFileBytesMax: undefined,
@@ -141,9 +143,12 @@ test('a semaphore, an election and a singleton do what they do without options',
   const campaign: Absent<CampaignOptions> = { signal: undefined };
   expect(await peer.elect('leader', elect).run(() => 'led', campaign)).toBe('led');
 
-  const fire: Absent<Omit<SingletonOptions, 'per'>> = { remember: undefined };
+  const fire: Absent<Omit<SingletonOptions, 'per'>> = { overlap: undefined, remember: undefined };
   expect(await peer.singleton('nightly', () => 'done', { per: 'fire', ...fire })()).toBe('done');
-  const always: Absent<Omit<StandingSingletonOptions, 'per'>> = { remember: undefined };
+  const always: Absent<Omit<StandingSingletonOptions, 'per'>> = {
+    overlap: undefined,
+    remember: undefined,
+  };
   const running = peer.singleton('poller', () => 'done', { per: 'always', ...always });
   await running.stop();
   await peer.close();

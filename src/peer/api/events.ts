@@ -24,6 +24,9 @@ export type VoterState =
  * - `certificate`: other peers refuse the certificate of this peer, because it is for servers only.
  * - `clock-ahead`: the tokens of another peer are further ahead of the wall clock here than
  *   `maxClockAhead` allows. This peer closed the link.
+ * - `job-skipped`: no instance runs a fire, because an earlier run still works and `overlap` is
+ *   false. Or this instance skipped a fire that is older than the fires that the mesh remembers.
+ * - `job-time`: a job was called with a time far in the future, or with `new Date()`.
  * - `malformed`: another process sent bytes that are not of this protocol. This peer closed the
  *   connection.
  * - `mesh-options`: this voter does not vote, because a running voter has other mesh options. Stop
@@ -37,6 +40,8 @@ export type VoterState =
  * - `not-listed`: this peer cannot form a mesh, because `discover` does not list its address.
  * - `one-zone`: most voters run in one `zone`. If that zone fails, no lock is granted.
  * - `port-in-use`: a peer with `discover` cannot listen. It takes locks, but cannot vote.
+ * - `records`: this voter restarted while another voter was missing, so the mesh may have
+ *   forgotten a run of a job, or a result of `runOnce`.
  * - `reentrant`: a call within a callback of `locks.request` waits for a name that the callback
  *   holds. If the callback waits for the call, the call fails after one lease.
  * - `refused`: this peer refused another peer, or was refused. The message says why, for example
@@ -45,6 +50,7 @@ export type VoterState =
  * - `restarted`: this peer restarted within its process, and lost its locks. Other peers know of a
  *   newer start of its id, or its own tokens were too far ahead of the wall clock. With `discover`:
  *   it has left its mesh after a long pause.
+ * - `run-once`: a result of `runOnce` did not reach the other instances, so the work may run again.
  * - `silent-address`: no mesh can form, because a listed address may still grant locks.
  * - `singleton`: the work of a singleton with `per: 'always'` threw an error. It will run again.
  * - `state-file`: this voter cannot write its state file. It casts no new votes until it can.
@@ -58,6 +64,8 @@ export type VoterState =
 export type WarningType =
   | 'certificate'
   | 'clock-ahead'
+  | 'job-skipped'
+  | 'job-time'
   | 'malformed'
   | 'mesh-options'
   | 'no-list'
@@ -66,10 +74,12 @@ export type WarningType =
   | 'not-listed'
   | 'one-zone'
   | 'port-in-use'
+  | 'records'
   | 'reentrant'
   | 'refused'
   | 'refusing-addresses'
   | 'restarted'
+  | 'run-once'
   | 'silent-address'
   | 'singleton'
   | 'state-file'

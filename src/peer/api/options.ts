@@ -113,6 +113,21 @@ export interface PeerLimits {
    */
   readonly membersMax?: number | undefined;
   /**
+   * The size of the names and values of all records that this peer keeps. A result of `runOnce`
+   * takes a third more than its bytes. Beyond this size, a call with a new name fails with
+   * `ERR_OVERLOADED`.
+   *
+   * @default 67_108_864
+   */
+  readonly recordBytesMax?: number | undefined;
+  /**
+   * Records that this peer keeps: two for each job, and one for each remembered text and each
+   * result of `runOnce`. Beyond this number, a call with a new name fails with `ERR_OVERLOADED`.
+   *
+   * @default 100_000
+   */
+  readonly recordsMax?: number | undefined;
+  /**
    * Accepted connections whose clients have not yet proved their identity. Beyond this number, the
    * oldest is closed.
    *

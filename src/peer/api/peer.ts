@@ -17,7 +17,9 @@ import type { PageHandler, PageOptions } from './page.ts';
 import type { Semaphore } from './semaphore.ts';
 import type {
   RunCoordinator,
+  RunCoordinatorOptions,
   RunningSingleton,
+  RunOnceOptions,
   SingletonFire,
   SingletonOptions,
   StandingSingletonOptions,
@@ -126,10 +128,10 @@ export interface Peer extends AsyncDisposable {
   elect(name: string, options?: ElectOptions): Election;
 
   /**
-   * Returns a function that runs `work` on one instance only, if all instances call it at about the
-   * same time. Pass it to the scheduler of every instance.
+   * Returns a function that runs `work` at most once for each fire, on one of the instances that
+   * call it. Pass it to the scheduler of every instance. The voters remember the runs, in memory.
    *
-   * @param name of the work, of up to 992 bytes. The names of its locks begin with it
+   * @param name of the job, of up to 992 bytes. An application's lock may have the same name
    * @param work receives the lock, which is held while it runs. It does not run again for the same
    * fire, even if it fails
    * @throws `TypeError` for an invalid name, function or option
@@ -152,13 +154,32 @@ export interface Peer extends AsyncDisposable {
     options: StandingSingletonOptions,
   ): RunningSingleton;
 
-  /** Makes a `runCoordinator` for node-cron, so that one instance runs each job. */
-  runCoordinator(): RunCoordinator;
+  /**
+   * Makes a `runCoordinator` for node-cron, so that one instance runs each fire.
+   *
+   * @throws `TypeError` for an invalid option
+   */
+  runCoordinator(options?: RunCoordinatorOptions): RunCoordinator;
+
+  /**
+   * Runs `work` for one caller in the mesh. All callers get its result, until `options.keep` has
+   * passed. If the work throws or its instance crashes, the next caller that waits runs its work.
+   *
+   * @param name of the result. An application's lock may have the same name
+   * @param work receives a lock that is held while it runs. Its result must be plain data of at
+   * most 64 KiB, which may have dates, maps, sets and bytes. Any other result reaches only the
+   * callers on this instance, with the `warning` `run-once`
+   * @throws what this caller's work throws; {@link LockLostError} if the lock is lost while it runs
+   * @throws {OverloadedError} if the voters have no room for the result
+   * @throws what `acquire` throws, except `LockTimeoutError`
+   */
+  runOnce<T>(name: string, work: (lock: Lock) => T, options?: RunOnceOptions): Promise<Awaited<T>>;
 
   /**
    * Waits until a quorum of voters votes, for every name. If this peer is a voter, it must vote,
-   * too. In a rolling restart, wait for this before the next instance restarts: then held locks are
-   * kept. Calls for locks need not wait for it, because the other voters may grant a lock earlier.
+   * too, and have its records. In a rolling restart, wait for this before the next instance
+   * restarts: then held locks and the runs of jobs are kept. Calls for locks need not wait for it,
+   * because the other voters may grant a lock earlier.
    *
    * @throws {PeerClosedError} if the peer is closed, before or during the call
    * @throws {ConfigError} if another running process has this peer's id
@@ -211,9 +232,7 @@ export interface Peer extends AsyncDisposable {
    * A callback may await `close()`. The call then takes its `drain` and that second, and the lock
    * of the callback expires. A `drain` of `Infinity` does not wait for the calling callback.
    *
-   * `close()` does not wait for a `singleton` fire that is only remembered: the other voters
-   * remember it for one more lease. A closed peer does not keep the process alive. Further calls
-   * return the same promise.
+   * A closed peer does not keep the process alive. Further calls return the same promise.
    *
    * @returns a promise that resolves once all links are closed
    * @throws `TypeError` for invalid options, and then does nothing

@@ -1,5 +1,5 @@
 /**
- * The types of `peer.singleton` and `peer.runCoordinator`.
+ * The types of `peer.singleton`, `peer.runCoordinator` and `peer.runOnce`.
  */
 
 /** Options of `peer.singleton` for a job of a scheduler. */
@@ -7,15 +7,46 @@ export interface SingletonOptions {
   /** `fire`: the work runs once for each time at which the instances call it. */
   readonly per: 'fire';
   /**
-   * How long a fire is remembered after an instance has won it, in milliseconds. This must be
-   * longer than the difference between the clocks of the instances. The fire is always remembered
-   * while the work runs. For `setInterval`, this must also be longer than the interval, because the
-   * instances start their intervals at different times. If the instance that runs the work stops,
-   * another one takes over after this time.
+   * How long the mesh remembers a run, in milliseconds. A due time is remembered for at least a
+   * day, so this matters only for other fires. It must be longer than the difference between the
+   * clocks of the instances. For `setInterval`, it must also be longer than the interval, because
+   * the instances start their intervals at different times. If fires without a time come more
+   * often than this, a deploy may cost one.
    *
    * @default the lease of the peer
    */
   readonly remember?: number | undefined;
+  /**
+   * With `false`, a fire is skipped while an earlier run works on any instance. The `warning`
+   * `job-skipped` reports that.
+   *
+   * @default true
+   */
+  readonly overlap?: boolean | undefined;
+}
+
+/** Options of `peer.runCoordinator`. */
+export interface RunCoordinatorOptions {
+  /**
+   * With `false`, a fire is skipped while an earlier run of its task works on any instance.
+   * node-cron's own option `noOverlap` sees only one instance.
+   *
+   * @default true
+   */
+  readonly overlap?: boolean | undefined;
+}
+
+/** Options of `peer.runOnce`. */
+export interface RunOnceOptions {
+  /**
+   * For how long after the end of the work later callers get its result, in milliseconds. The mesh
+   * may keep it a little longer. A caller with a smaller value takes only a younger result.
+   *
+   * @default 0, only the callers that wait for the work get its result
+   */
+  readonly keep?: number | undefined;
+  /** Ends the wait of this caller. It does not stop work that has started. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** Options of `peer.singleton` for work that always runs. */
@@ -24,6 +55,8 @@ export interface StandingSingletonOptions {
   readonly per: 'always';
   /** Only for `per: 'fire'`. */
   readonly remember?: undefined | undefined;
+  /** Only for `per: 'fire'`. */
+  readonly overlap?: undefined | undefined;
 }
 
 /** A date: an object with `getTime()`. */
@@ -42,19 +75,19 @@ export type UntimedFire =
 /**
  * When the work was due: a date, milliseconds since 1970, a text, or an object with a `date`. It
  * must be the same on all instances. The arguments that croner and cron pass to a job are valid,
- * and count as no time.
+ * and count as no time. So does `new Date()`. A number below 10^11 counts as a text.
  */
 export type Fire = DateLike | number | string | { readonly date: DateLike } | UntimedFire;
 
 /**
  * Runs the work, unless another instance runs it or has run it.
  *
- * @param fire when the work was due. Without a time, each call on the instance that ran the last
- * fire is a new fire, also while the last one still runs. Both then have the same lock. The other
- * instances do nothing while the last fire is remembered
- * @returns what the work returns; `undefined` if another instance has won the fire
+ * @param fire when the work was due. Without a time, each call of an instance accounts for one
+ * recent run of another instance. A call that finds no such run is a new fire
+ * @returns what the work returns; `undefined` if this instance does not run the fire
  * @throws what the work throws; {@link LockLostError} at once if the lock is lost while the work
- * runs; what `peer.tryAcquire` throws
+ * runs; {@link NoQuorumError} if too few voters answer; {@link OverloadedError} if the voters have
+ * no room for the job's record; {@link PeerClosedError}; `TypeError` for an invalid fire
  */
 export type SingletonFire<T> = (fire?: Fire) => Promise<Awaited<T> | undefined>;
 
@@ -64,15 +97,13 @@ export type SingletonFire<T> = (fire?: Fire) => Promise<Awaited<T> | undefined>;
  */
 export interface RunCoordinator {
   /**
-   * Whether this instance runs the job `key`. True on one of the instances that ask within `ttlMs`.
+   * Whether this instance runs the fire `key`. True on one instance. A key that ends with the due
+   * time, as node-cron's keys do, is remembered for a day. Any other is remembered for `ttlMs`.
    *
-   * @throws what `peer.tryAcquire` throws. node-cron then skips the fire
+   * @throws as a {@link SingletonFire} does before its work. node-cron then skips the fire
    */
   shouldRun(key: string, ttlMs: number): Promise<boolean>;
-  /**
-   * The job has ended. The fire is remembered until `ttlMs` has passed. A closing peer waits up to
-   * a second for this call, as for the end of a callback.
-   */
+  /** The run has ended. A closing peer waits for this call, as for the end of a callback. */
   onComplete(key: string): void;
 }
 

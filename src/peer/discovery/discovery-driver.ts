@@ -263,7 +263,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
         return this.#moveTo(output.mesh, output.clock);
       case 'found':
         this.#log.onFound();
-        return this.#moveTo(this.#newMesh(output.address), output.clock);
+        return this.#moveTo(this.#newMesh(output.address), output.clock, output.survivors);
       case 'two-meshes':
         return this.#log.onTwoMeshes(output.since);
       default:
@@ -272,10 +272,10 @@ export class DiscoveryDriver implements DiscoveryHooks {
   }
 
   /** The clock of the new core passes all tokens that this peer has heard of (rule 13.10). */
-  #moveTo(mesh: FoundedMesh | null, clock: Stamp): void {
+  #moveTo(mesh: FoundedMesh | null, clock: Stamp, survivors?: readonly PeerId[]): void {
     const core = this.#setup.core();
     this.#foundedAt = mesh?.foundedAt ?? null;
-    core.moveTo(mesh?.state ?? null, greater(clock, core.driver.parts.node.clock));
+    core.moveTo(mesh?.state ?? null, greater(clock, core.driver.parts.node.clock), survivors);
     this.onNews();
   }
 

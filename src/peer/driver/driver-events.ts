@@ -1,15 +1,25 @@
 /** What a driver reports to the rest of its peer, and what it starts with. */
 
-import type { ClaimId, Incarnation } from '../../protocol/model/ids.ts';
+import type { Incarnation } from '../../protocol/model/ids.ts';
 import type { DiscoveryStart } from '../../protocol/model/options.ts';
 import type { Output } from '../../protocol/model/output.ts';
 import type { Node } from '../../protocol/node.ts';
 import type { Succession } from '../connections/succession.ts';
 
-export type ClaimOutput = Extract<Output, { claim: ClaimId }>;
+export type ClaimOutput = Extract<Output, { type: 'granted' | 'failed' | 'lost' | 'wanted' }>;
 export type MeshOutput = Extract<
   Output,
-  { type: 'looked' | 'leader' | 'voter' | 'quorum' | 'configuration' | 'proposed' }
+  {
+    type:
+      | 'looked'
+      | 'leader'
+      | 'voter'
+      | 'quorum'
+      | 'configuration'
+      | 'proposed'
+      | 'recorded'
+      | 'records';
+  }
 >;
 
 /** The driver calls none of these after `close` or `onCrash`. */

@@ -6,7 +6,13 @@
 
 import { stampAt } from '../../protocol/model/clock.ts';
 import type { MeshState } from '../../protocol/model/configuration.ts';
-import { type Incarnation, incarnation, type Stamp, wallMs } from '../../protocol/model/ids.ts';
+import {
+  type Incarnation,
+  incarnation,
+  type PeerId,
+  type Stamp,
+  wallMs,
+} from '../../protocol/model/ids.ts';
 import { ConfigError, InternalError, type LockmeshError } from '../api/errors.ts';
 import type { PeerWarning } from '../api/events.ts';
 import { Succession } from '../connections/succession.ts';
@@ -82,11 +88,12 @@ export class DriverSupervisor implements Core {
    * Replaces the core with one in this mesh, or in none. The new core is a member, or the founder.
    *
    * @param clock where the hybrid clock of the new core starts at least
+   * @param survivors the peers that may bring records to a founder
    */
-  moveTo(state: MeshState | null, clock: Stamp): void {
+  moveTo(state: MeshState | null, clock: Stamp, survivors: readonly PeerId[] = []): void {
     const isFounder = state?.configuration.voters.includes(this.#context.options.id) ?? false;
     const kept = state === null ? undefined : { state, promised: 0, isBound: false };
-    this.#restart(this.driver.incarnation, null, { kept, entry: { clock, isFounder } });
+    this.#restart(this.driver.incarnation, null, { kept, entry: { clock, isFounder, survivors } });
     // A founder must report its quorum before it answers another founder (rule 13.9).
     this.driver.tell({ type: 'wake' });
   }
@@ -157,7 +164,10 @@ export class DriverSupervisor implements Core {
       incarnation(newest + 1),
       start ?? { kept: old.parts.node.kept },
     );
+    // This process may be the only one that still has a record (rule 14.7).
+    const slots = old.parts.node.records.all();
     this.#starting = this.#handOver(old, this.driver);
+    if (slots.length > 0) this.driver.tell({ type: 'inherit', slots });
     this.#events.onRestarted();
   }
 

@@ -193,7 +193,7 @@ export class Driver implements WatchedCore {
 
   /** For observers and discovery. */
   get parts(): {
-    node: Pick<Node, 'tables' | 'awaited' | 'kept' | 'clock'>;
+    node: Pick<Node, 'tables' | 'awaited' | 'kept' | 'clock' | 'records'>;
     links: Pick<Connections, 'toReporter' | 'write' | 'send'>;
   } {
     return { node: this.#node, links: this.#links };
@@ -333,6 +333,8 @@ export class Driver implements WatchedCore {
       case 'leader':
       case 'quorum':
       case 'proposed':
+      case 'recorded':
+      case 'records':
         return this.#events.onMeshOutput(output);
       case 'configuration': {
         const { type: _, ...state } = output;

@@ -44,9 +44,11 @@ export class Interruptions {
     const jumpMs = time.wall - this.#last.wall - elapsedMs;
     const pauseMs = time.now - Math.max(expectedAt, this.#last.now);
     this.#last = time;
-    if (pauseMs >= Math.min(stallMs, this.#mesh.options.leaseMs / 2))
-      this.#journal.noteStall(pauseMs);
+    const notedMs = Math.min(stallMs, this.#mesh.options.leaseMs / 2);
+    if (pauseMs >= notedMs) this.#journal.noteStall(pauseMs);
     const ms = Math.max(jumpMs, pauseMs);
+    // A pause may have begun right after the last step.
+    if (ms >= notedMs) this.#journal.pauses.add(time.now, jumpMs > pauseMs ? jumpMs : elapsedMs);
     if (ms < this.#mesh.options.leaseMs / 2) return;
     this.#latest = { kind: jumpMs > pauseMs ? 'jump' : 'pause', ms, at: time.now };
   }

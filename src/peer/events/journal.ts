@@ -5,6 +5,7 @@ import type { Refusal } from '../connections/refusal-reports.ts';
 import type { FaultCode } from '../runtime/cause.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { Emitter } from './emitter.ts';
+import { Pauses } from './pauses.ts';
 
 const itemsMax = 32;
 
@@ -16,6 +17,7 @@ export class Journal {
   readonly stalls: StallReport[] = [];
   readonly refusals: (Refusal & { readonly at: number })[] = [];
   readonly refusalCounts: Map<FaultCode, number> = new Map();
+  readonly pauses: Pauses = new Pauses();
   readonly #now: () => number;
 
   constructor(runtime: Runtime, emitter: Emitter) {

@@ -30,6 +30,8 @@ interface Needs {
   readonly ownVote: boolean;
   /** This peer can write its state file, or has none. */
   readonly stateFile: boolean;
+  /** This peer has copied the records that it forgot, so the next voter may restart (14.5). */
+  readonly records: boolean;
 }
 
 export interface ReadinessSetup {
@@ -61,6 +63,7 @@ export class Readiness {
       quorum: false,
       ownVote: !options.mesh.voters.includes(options.id),
       stateFile: true,
+      records: true,
     };
     this.#watch = new QuorumWatch(runtime, {
       onMissing: () => {
@@ -85,12 +88,16 @@ export class Readiness {
     return this.#wasReady ? 'unready' : 'starting';
   }
 
+  get isCopying(): boolean {
+    return !this.#needs.records;
+  }
+
   /** Returns whether the readiness changed. */
   set(changed: Partial<Needs>): boolean {
     this.#needs = { ...this.#needs, ...changed };
     this.#watch.set(this.#needs.quorum);
-    const { ownVote, quorum, stateFile } = this.#needs;
-    const isReady = quorum && ownVote && stateFile;
+    const { ownVote, quorum, records, stateFile } = this.#needs;
+    const isReady = quorum && ownVote && stateFile && records;
     if (isReady === this.#isReady) return false;
     this.#isReady = isReady;
     this.#wasReady ||= isReady;
@@ -134,6 +141,9 @@ export class Readiness {
     const mesh = this.#setup.mesh.options;
     const whyNoMesh = this.#setup.whyNoMesh();
     if (whyNoMesh !== null) return whyNoMesh;
+    const { ownVote, quorum, records } = this.#needs;
+    if (quorum && ownVote && !records)
+      return 'it still copies the records of jobs from other peers';
     if (this.#awaitsServer) {
       const cause = 'the HTTP server in listen.server does not listen yet';
       return `${cause}. Call its listen() before ready()`;

@@ -62,8 +62,8 @@ export function errorOf(failure: Failure, context: FailureContext): LockmeshErro
   switch (failure.reason) {
     case 'busy':
     case 'timeout':
-      // Too few voters answered a non-blocking claim to know whether the lock is taken.
-      return context.request.patience === 'try' && !isBusy(failure, context.quorum)
+      // Too few voters answered to know whether the lock is taken, and the caller set no timeout.
+      return !hasOwnTimeout(context.request) && !isBusy(failure, context.quorum)
         ? noQuorumError(failure.standing, context)
         : timeoutError(failure.standing, context);
     case 'no-quorum':
@@ -76,6 +76,10 @@ export function errorOf(failure: Failure, context: FailureContext): LockmeshErro
     default:
       return unreachable(failure);
   }
+}
+
+function hasOwnTimeout({ patience, shownAs }: ClaimRequest): boolean {
+  return patience !== 'try' && shownAs === undefined;
 }
 
 export interface LossContext {

@@ -72,7 +72,7 @@ export class HeldLock implements Lock, HeldByCaller {
 
   constructor(keeper: LockKeeper, resources: readonly Resource[], grant: Grant) {
     this.acquiredAt = grant.at;
-    this.names = namesOf(resources);
+    this.names = grant.shownAs === undefined ? namesOf(resources) : [grant.shownAs];
     this.name = this.names[0] ?? '';
     this.token = grant.token;
     this.#claim = grant.claim;
@@ -88,6 +88,10 @@ export class HeldLock implements Lock, HeldByCaller {
       workCount: 0,
       scans: 0,
     };
+  }
+
+  get claim(): ClaimId {
+    return this.#claim;
   }
 
   get contended(): AbortSignal {
@@ -189,7 +193,8 @@ export class HeldLock implements Lock, HeldByCaller {
   standIn(original: () => HeldLock | undefined): HeldLock {
     const grant = { claim: this.#claim, token: this.token, at: this.acquiredAt };
     const record = this.#record;
-    const other = new HeldLock(this.#keeper, record.resources, { ...grant, record });
+    const shownAs = this.names.length === 1 ? this.name : undefined;
+    const other = new HeldLock(this.#keeper, record.resources, { ...grant, record, shownAs });
     other.#original = original;
     return other;
   }
@@ -265,6 +270,8 @@ export interface Grant {
   readonly token: number;
   /** In milliseconds since 1970. */
   readonly at: number;
+  /** The name that the caller sees, if it is not that of the resource. */
+  readonly shownAs?: string | undefined;
   /** Set only for a stand-in. */
   readonly record?: LockRecord;
 }

@@ -262,7 +262,8 @@ export class LockManager implements LockKeeper {
     if (call === undefined) return this.core.driver.tell({ type: 'release', claim });
     markAnswered(call);
     const at = this.core.driver.time.wall;
-    const lock = new HeldLock(this, resourcesOf(claim, call), { claim, token, at });
+    const { shownAs } = call.request;
+    const lock = new HeldLock(this, resourcesOf(claim, call), { claim, token, at, shownAs });
     if (call.callSite !== null) this.callSites?.set(claim, call.callSite);
     this.held.set(claim, lock);
     this.grantCount += 1;

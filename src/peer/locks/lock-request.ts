@@ -36,6 +36,8 @@ export interface ClaimRequest {
   readonly hasWaited?: boolean;
   /** Whether the claim waits to lead. That may take for ever, so metrics leave the wait out. */
   readonly isCampaign?: true;
+  /** Set for a claim of a job or of `runOnce`: the name that its lock and its errors show. */
+  readonly shownAs?: string;
   /** The value that observers see while the holder leads; absent outside of an election. */
   readonly value?: string;
   /** The claims that the caller holds meanwhile; absent for none. */
@@ -129,8 +131,8 @@ export function tryAnyRequestOf(requests: unknown, options: unknown): ClaimReque
 }
 
 /** The requested names, for an error message. */
-export function describeRequest({ isAny, resources }: ClaimRequest): string {
-  const names = describeNames(namesOf(resources));
+export function describeRequest({ isAny, resources, shownAs }: ClaimRequest): string {
+  const names = describeNames(shownAs === undefined ? namesOf(resources) : [shownAs]);
   return isAny && resources.length > 1 ? `any of ${names}` : names;
 }
 

@@ -42,7 +42,7 @@ export const limitNames: readonly string[] = Object.freeze(
 );
 
 export interface ResolvedLimits {
-  readonly limits: Limits;
+  readonly limits: Required<Limits>;
   readonly linkLimits: LinkLimits;
   readonly traceLimits: TraceLimits;
 }

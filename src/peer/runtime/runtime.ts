@@ -101,6 +101,8 @@ export interface StepWatcher {
   close?(): Promise<void>;
 }
 
+export type FireOutcome = 'succeeded' | 'failed' | 'completed' | 'overlap' | 'too-old';
+
 /** Collects the metrics of a peer. */
 export interface Meter {
   /** Makes a call for a lock, and passes its result on. */
@@ -109,6 +111,8 @@ export interface Meter {
   onStep(input: Input, outputs: readonly Output[]): void;
   /** Receives every refusal, also those that the log leaves out. */
   onRefused(code: string): void;
+  /** A run of a job has ended on this peer, or this peer has skipped a fire that no peer runs. */
+  onFire(job: string, outcome: FireOutcome): void;
 }
 
 export interface CoreStart {

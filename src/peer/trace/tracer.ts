@@ -12,6 +12,7 @@ import type {
   WatchedCore,
   WatchedStep,
 } from '../runtime/runtime.ts';
+import { hideInInput, hideInOutput } from './hide-records.ts';
 
 /**
  * Raise this if the format changes, and keep reading the older formats. Formats 1 and 2 have the
@@ -51,14 +52,20 @@ export class Tracer implements StepWatcher {
   onStep(core: WatchedCore, { input, time, outputs }: WatchedStep): void {
     const { peer, incarnation, sequence, now, wall } = this.#head(core, time);
     const type = 'step';
-    this.#sink.take({ type, peer, incarnation, sequence, now, wall, input, outputs });
+    const step = { input: hideInInput(input), outputs: outputs.map(hideInOutput) };
+    this.#sink.take({ type, peer, incarnation, sequence, now, wall, ...step });
   }
 
   onEnd(core: WatchedCore, { time, error, input }: CoreEnd): void {
     const head = this.#head(core, time);
     this.#counts.delete(core);
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    this.#sink.take({ ...head, type: 'end', error: error === null ? null : text, input });
+    this.#sink.take({
+      ...head,
+      type: 'end',
+      error: error === null ? null : text,
+      input: input && hideInInput(input),
+    });
   }
 
   close(): Promise<void> {

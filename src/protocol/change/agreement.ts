@@ -27,6 +27,8 @@ export interface Reports {
   heardAt(voter: PeerId): number;
   /** The peers that have entries at this voter, and have not acknowledged the proposal. */
   unacknowledged(): readonly PeerId[];
+  /** Whether a quorum of the target has the records of this voter (rule 14.6). */
+  hasHandedOver(): boolean;
   /** The linked peers that speak version 2 of the wire. */
   ofVersion2(): readonly PeerId[];
 }
@@ -135,6 +137,7 @@ export class Agreement implements AgreementState {
     if (this.hasAccepted || target === null || this.promised > this.state.ballot) return;
     if (!target.hasQuorum(this.#supports)) return;
     if (this.#reports.unacknowledged().length > 0) return;
+    if (!this.#reports.hasHandedOver()) return;
     this.promised = this.state.ballot;
     this.hasAccepted = true;
     this.isBound = true;

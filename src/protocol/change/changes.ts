@@ -20,6 +20,7 @@ import {
 } from '../model/configuration.ts';
 import type { Incarnation, PeerId } from '../model/ids.ts';
 import type { State } from '../model/message.ts';
+import type { Records } from '../records/records.ts';
 import type { Sender } from '../voter/sessions.ts';
 import { Agreement, type AgreementSnapshot, type Reports } from './agreement.ts';
 import { coordinatorOptions, voterOptions } from './joint-options.ts';
@@ -34,6 +35,7 @@ export interface ChangesSnapshot extends AgreementSnapshot {
 
 export interface ChangeParts extends NodeParts {
   readonly roles: VoterRoles;
+  readonly records: Records;
   /** Delivers the messages between this peer's own voter and coordinator. */
   readonly receiveOwn: () => void;
 }
@@ -60,7 +62,7 @@ export class Changes {
     this.#isAwake = !this.#isUntouched;
   }
 
-  #reports({ host, links, voter }: NodeParts): Reports {
+  #reports({ host, links, records, voter }: ChangeParts): Reports {
     return {
       stateOf: (peer) => links.byPeer.get(peer)?.report ?? undefined,
       isLinked: (peer) => {
@@ -75,6 +77,7 @@ export class Changes {
         const senders = voter.sessions.withEntries();
         return senders.filter((sender) => !this.#hasAcknowledged(sender)).map(({ peer }) => peer);
       },
+      hasHandedOver: () => records.hasHandedOver,
       ofVersion2: () => {
         return [...links.byPeer.values()].filter(isOfVersion2).map(({ peer }) => peer);
       },
@@ -186,6 +189,7 @@ export class Changes {
     roles.followSessions(asked);
     if (isNewEpoch) coordinator.rounds.raiseUndecided();
     coordinator.decideChanged();
+    this.#parts.records.onState();
   }
 
   #publish(): void {

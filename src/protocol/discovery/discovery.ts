@@ -10,6 +10,7 @@
 import { unreachable } from '../model/assert.ts';
 import { noStamp } from '../model/clock.ts';
 import { hashOfText } from '../model/hash.ts';
+import type { PeerId } from '../model/ids.ts';
 import { type Contact, Contacts, freshMs, isHeard, isListed, longAgo } from './contacts.ts';
 import { byUrgency, dialMs, freeDials, needsDial } from './dials.ts';
 import { Founding } from './founding.ts';
@@ -245,7 +246,14 @@ export class Discovery {
         if (this.#listFault === null) this.#lookUpList();
         return this.#listFault ?? { code: 'asking' };
       case 'open':
-        this.#move([{ type: 'found', address, clock: progress.clock }]);
+        this.#move([
+          {
+            type: 'found',
+            address,
+            clock: progress.clock,
+            survivors: survivorsAmong(contacts, now),
+          },
+        ]);
         // All peers hear of the new mesh at once.
         for (const contact of contacts) contact.askedAt = now - pollMs;
         return null;
@@ -351,6 +359,12 @@ export class Discovery {
     const inForceMs = this.#own.mesh?.state.configuration.leaseMs ?? leaseMs;
     return isExact ? Infinity : Math.max(delayMs, inForceMs);
   }
+}
+
+/** Only a peer that has had a quorum or a vote reports its clock. */
+function survivorsAmong(contacts: readonly Contact[], now: number): PeerId[] {
+  const reports = contacts.flatMap((it) => (isHeard(it, now) && it.report) || []);
+  return reports.filter(({ clock }) => clock !== noStamp).map(({ id }) => id);
 }
 
 /** A silent peer may still grant locks (rule 13.7). */

@@ -44,5 +44,11 @@ export type DiscoveryOutput =
   | { readonly type: 'ask'; readonly address: string }
   | { readonly type: 'resign'; readonly reason: 'founding' | 'pause' | 'newer-mesh' }
   | { readonly type: 'join'; readonly mesh: FoundedMesh; readonly clock: Stamp }
-  | { readonly type: 'found'; readonly address: string; readonly clock: Stamp }
+  /** `survivors` have been in an earlier mesh, and may bring its records (rule 14.7). */
+  | {
+      readonly type: 'found';
+      readonly address: string;
+      readonly clock: Stamp;
+      readonly survivors: readonly PeerId[];
+    }
   | { readonly type: 'two-meshes'; readonly since: number };

@@ -6,7 +6,14 @@
 import type { HybridClock } from '../model/clock.ts';
 import type { PeerId } from '../model/ids.ts';
 import type { LinkUp } from '../model/input.ts';
-import { type Frame, type Hello, latestStamp, type Message, type State } from '../model/message.ts';
+import {
+  type Frame,
+  type Hello,
+  latestStamp,
+  type Message,
+  type Offer,
+  type State,
+} from '../model/message.ts';
 import type { Now } from '../model/now.ts';
 import type { CoreOptions } from '../model/options.ts';
 import type { Output, UnlinkReason } from '../model/output.ts';
@@ -84,9 +91,9 @@ export class LinkTable {
     if (link?.greeted) this.#queue(link, message);
   }
 
-  /** STATE does not wait for the peer's HELLO (rule 12.2). */
-  postState(link: Link, state: State): void {
-    this.#queue(link, state);
+  /** STATE does not wait for the peer's HELLO (rule 12.2). OFFER is the first answer to it. */
+  postState(link: Link, message: State | Offer): void {
+    this.#queue(link, message);
   }
 
   /** Rule 12.8. */

@@ -16,6 +16,7 @@ import {
 } from '../model/ids.ts';
 import type { Frame, Hop, Message, State, Vote } from '../model/message.ts';
 import type { Now } from '../model/now.ts';
+import { sizeOf } from '../model/record.ts';
 import { bytesOfSight } from '../voter/views.ts';
 
 /** Proxies and firewalls cut idle connections, whatever the lease is (rule 6.2). */
@@ -226,6 +227,14 @@ function bytesOf(message: Message): number {
     case 'probe':
     case 'chase':
       return message.path.reduce((sum, hop) => sum + bytesOfHop(hop), 128);
+    case 'read':
+      return 3 * message.name.length + 32;
+    case 'write':
+      return 3 * sizeOf(message.name, message.record) + 80;
+    case 'record':
+      return 3 * sizeOf('', message.record) + 80;
+    case 'copy':
+      return message.slots.reduce((sum, it) => sum + 3 * sizeOf(it.name, it.record) + 80, 32);
     default:
       return 32;
   }

@@ -4,6 +4,7 @@ import type { Configuration } from './configuration.ts';
 import type { ClaimId, Incarnation, LookNumber, PeerId, Stamp, TimeMs, WallMs } from './ids.ts';
 import type { Frame, Patience, Resource } from './message.ts';
 import type { Precedence } from './precedence.ts';
+import type { RecordContent, RecordSlot } from './record.ts';
 
 export interface Time {
   /** The monotonic clock. */
@@ -74,6 +75,31 @@ export interface UnobserveElection {
   readonly type: 'unobserve';
   readonly name: string;
 }
+
+/**
+ * Reads a record for a held claim on that name (rule 14.2). The node answers once, with `recorded`,
+ * unless the claim ends or makes another request first.
+ */
+export interface ReadRecord {
+  readonly type: 'read';
+  readonly claim: ClaimId;
+  readonly name: string;
+}
+
+/** Writes a record with the token of a held claim. The node answers as for `read`. */
+export interface WriteRecord extends RecordContent {
+  readonly type: 'write';
+  readonly claim: ClaimId;
+  readonly name: string;
+}
+
+/** Gives a new node the records of the last node of its process (rule 14.7). */
+export interface InheritRecords {
+  readonly type: 'inherit';
+  readonly slots: readonly RecordSlot[];
+}
+
+export type RecordCall = ReadRecord | WriteRecord | InheritRecords;
 
 /**
  * Asks the mesh to change to this configuration. The node answers once, with `proposed`. Each
@@ -155,6 +181,7 @@ export type Call =
 
 export type Input =
   | Call
+  | RecordCall
   | Propose
   | LinkUp
   | LinkDown

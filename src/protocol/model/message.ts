@@ -16,6 +16,7 @@ import type {
   SessionNumber,
   Stamp,
 } from './ids.ts';
+import type { RecordSlot, StoredRecord } from './record.ts';
 
 export type Mode = 'exclusive' | 'shared';
 
@@ -283,6 +284,62 @@ export interface Chase extends ProbePath {
   readonly isShared: boolean;
 }
 
+/** Asks a voter for a record, and for a promise (rule 14.3). */
+export interface Read {
+  readonly type: 'read';
+  readonly request: number;
+  readonly name: string;
+  /** The token of the reader's lock. */
+  readonly token: Stamp;
+}
+
+/** Asks a peer to keep a record. Only a voter answers. */
+export interface Write {
+  readonly type: 'write';
+  /** 0 if a single voter passes the write on (rule 14.7). */
+  readonly request: number;
+  readonly name: string;
+  readonly record: StoredRecord;
+}
+
+/** A voter's answer to READ or WRITE. */
+export interface RecordAnswer {
+  readonly type: 'record';
+  readonly request: number;
+  /** `stale`: the voter has promised a greater token. `full`: it has no room (rule 14.9). */
+  readonly outcome: 'ok' | 'stale' | 'full';
+  /** For a READ, the voter's record. */
+  readonly record: StoredRecord | null;
+  /** Whether a peer of version 2 may hold locks at this voter (rule 14.10). */
+  readonly hasOldPeer: boolean;
+}
+
+/** The mesh uses records. The receiver repeats the requests that the sender has not answered. */
+export interface Offer {
+  readonly type: 'offer';
+}
+
+/** Asks for all records of the receiver (rule 14.5). */
+export interface Fetch {
+  readonly type: 'fetch';
+}
+
+/** Some records and promises of the sender (rules 14.5, 14.6). */
+export interface Copy {
+  readonly type: 'copy';
+  readonly slots: readonly RecordSlot[];
+  /** Set on the last answer to a FETCH. `partial`: the sender may have forgotten records too. */
+  readonly ends: 'partial' | 'complete' | null;
+}
+
+/** A COPY has arrived, and the next one may follow. */
+export interface Copied {
+  readonly type: 'copied';
+}
+
+/** The messages of section 14. Only links of version 3 carry them. */
+export type RecordMessage = Read | Write | RecordAnswer | Offer | Fetch | Copy | Copied;
+
 /** From a coordinator to a voter. */
 export type CoordinatorMessage =
   | Settled
@@ -307,7 +364,15 @@ export type VoterMessage =
   | Leader
   | Chase;
 
-export type Message = Hello | State | Recovered | Watch | Look | CoordinatorMessage | VoterMessage;
+export type Message =
+  | Hello
+  | State
+  | Recovered
+  | Watch
+  | Look
+  | CoordinatorMessage
+  | VoterMessage
+  | RecordMessage;
 
 /** The unit that a link carries. A frame without messages only renews the leases. */
 export interface Frame {
@@ -320,6 +385,22 @@ export interface Frame {
   /** The sender's hybrid clock. */
   readonly clock: Stamp;
   readonly messages: readonly Message[];
+}
+
+/** Whether a message belongs to section 14. */
+export function isRecordMessage(message: Message): message is RecordMessage {
+  switch (message.type) {
+    case 'read':
+    case 'write':
+    case 'record':
+    case 'offer':
+    case 'fetch':
+    case 'copy':
+    case 'copied':
+      return true;
+    default:
+      return false;
+  }
 }
 
 /** The greatest stamp that a message carries; 0 if it carries none. */
@@ -335,7 +416,13 @@ export function latestStamp(message: Message): number {
     case 'release':
     case 'revoke':
     case 'leader':
+    case 'read':
       return message.token;
+    case 'write':
+    case 'record':
+      return message.record?.token ?? 0;
+    case 'copy':
+      return Math.max(0, ...message.slots.flatMap((it) => [it.promised, it.record?.token ?? 0]));
     case 'probe':
     case 'chase':
       return message.ticket;

@@ -34,6 +34,8 @@ export interface DiscoveryStart {
   readonly clock: Stamp;
   /** Whether this core opens the mesh. It has forgotten no vote, so it needs no recovery. */
   readonly isFounder: boolean;
+  /** For a founder: the peers of earlier meshes, which may bring records (rule 14.7). */
+  readonly survivors?: readonly PeerId[];
 }
 
 /** The options that the parts of a core may read. The others belong to `VoterSet`. */
@@ -55,14 +57,19 @@ export interface Limits {
   readonly idleResourcesMax: number;
   /** Elections of which a voter tells one peer (rule 8.7). */
   readonly electionsMax: number;
+  /** Records that a peer keeps, and the size of their names and values (rule 14.9). */
+  readonly recordsMax?: number;
+  readonly recordBytesMax?: number;
 }
 
-export const defaultLimits: Limits = Object.freeze({
+export const defaultLimits: Required<Limits> = Object.freeze({
   claimsMax: 100_000,
   electionsMax: 10_000,
   endingsMax: 10_000,
   entriesMax: 1_000_000,
   idleResourcesMax: 10_000,
   lookAhead: 8,
+  recordBytesMax: 64 * 1_024 * 1_024,
+  recordsMax: 100_000,
   waitersMax: 10_000,
 });

@@ -3,6 +3,7 @@
 import type { MeshState } from './configuration.ts';
 import type { ClaimId, LookNumber, PeerId, RoundNumber, Stamp } from './ids.ts';
 import type { Frame, Hop, Leading, RoundInfo } from './message.ts';
+import type { StoredRecord } from './record.ts';
 
 export interface Granted {
   readonly type: 'granted';
@@ -30,6 +31,32 @@ export interface Lost {
 export interface Wanted {
   readonly type: 'wanted';
   readonly claim: ClaimId;
+}
+
+/** The result of `read` or `write`. The claim is still held. */
+export interface Recorded {
+  readonly type: 'recorded';
+  readonly claim: ClaimId;
+  /**
+   * - `ok`: a quorum has `record`, or has no record.
+   * - `stale`: a voter knows a greater token. Take the lock again (rule 14.3).
+   * - `full`: too many voters have no room (rule 14.9).
+   * - `old-voters`: too many voters speak version 2 of the wire (rule 14.10).
+   *
+   * A write that fails may still take effect.
+   */
+  readonly outcome: 'ok' | 'stale' | 'full' | 'old-voters';
+  readonly record: StoredRecord | null;
+  /** Whether a peer of version 2 may hold locks (rule 14.10). */
+  readonly hasOldPeer: boolean;
+}
+
+/** This voter has learned in recovery that it must copy records, or has all of them (14.5). */
+export interface RecordsChanged {
+  readonly type: 'records';
+  readonly state: 'copying' | 'complete';
+  /** The peers that did not answer for a lease. Records that only they have are lost. */
+  readonly missing: readonly PeerId[];
 }
 
 /** The result of a query (rule 10.5). */
@@ -152,6 +179,8 @@ export type Output =
   | Failed
   | Lost
   | Wanted
+  | Recorded
+  | RecordsChanged
   | Looked
   | LeaderChanged
   | SendFrame

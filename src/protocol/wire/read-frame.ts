@@ -25,6 +25,7 @@ import {
   valueBytesMax,
 } from '../model/resources.ts';
 import type { FieldSource } from './fields.ts';
+import { readRecordMessage } from './records.ts';
 import { readState } from './state.ts';
 import { lengths, tags } from './tags.ts';
 
@@ -127,7 +128,7 @@ function readMessage(from: FieldSource): Message | undefined {
   }
 }
 
-/** Reads the messages of new links, queries, elections and deadlock probes. */
+/** Reads the messages of new links, queries, elections, deadlock probes and records. */
 function readRareMessage(from: FieldSource, tag: number): Message | undefined {
   switch (tag) {
     case tags.hello: {
@@ -173,7 +174,7 @@ function readRareMessage(from: FieldSource, tag: number): Message | undefined {
     case tags.chase:
       return readProbe(from, 'chase');
     default:
-      return undefined;
+      return readRecordMessage(from, tag);
   }
 }
 

@@ -29,9 +29,16 @@ export const tags = {
   probe: 21,
   chase: 22,
   state: 23,
+  read: 24,
+  write: 25,
+  record: 26,
+  offer: 27,
+  fetch: 28,
+  copy: 29,
+  copied: 30,
 } as const;
 
 /** The number of values in each message, including the tag. The index is the tag. */
 export const lengths: readonly number[] = Object.freeze([
-  0, 4, 2, 1, 4, 8, 6, 4, 5, 3, 3, 3, 2, 3, 2, 3, 3, 4, 3, 3, 4, 7, 8, 8,
+  0, 4, 2, 1, 4, 8, 6, 4, 5, 3, 3, 3, 2, 3, 2, 3, 3, 4, 3, 3, 4, 7, 8, 8, 4, 4, 5, 1, 1, 3, 1,
 ]);

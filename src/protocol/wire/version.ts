@@ -10,7 +10,8 @@
  *   8.8), downgrades (rule 8.9), PROBE and CHASE (rules 9.1 to 9.4), voter groups and WATCH (rules
  *   10.1 to 10.4), LOOK and VIEW (rule 10.5).
  * - 3: only fresh votes grant a round (rule 5.10), so a holder may pass that round (rule 4.11).
- *   Exposed links are sealed. STATE changes the configuration (section 12).
+ *   Exposed links are sealed. STATE changes the configuration (section 12). Voters keep records
+ *   (section 14).
  */
 
 export interface VersionRange {

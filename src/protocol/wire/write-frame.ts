@@ -1,16 +1,19 @@
 /** Writes a frame value by value. tags.ts shows the layout. */
 
 import { unreachable } from '../model/assert.ts';
-import type {
-  Frame,
-  Holder,
-  Hop,
-  Message,
-  Prepare,
-  Resource,
-  RoundInfo,
+import {
+  type Frame,
+  type Holder,
+  type Hop,
+  isRecordMessage,
+  type Message,
+  type Prepare,
+  type RecordMessage,
+  type Resource,
+  type RoundInfo,
 } from '../model/message.ts';
 import type { FieldSink } from './fields.ts';
+import { writeRecordMessage } from './records.ts';
 import { writeState } from './state.ts';
 import { lengths, tags } from './tags.ts';
 
@@ -49,11 +52,14 @@ function writeMessage(message: Message, to: FieldSink): void {
       return writeState(message, to);
     default:
       begin(to, tags[message.type]);
-      return writeFields(message, to);
+      return isRecordMessage(message) ? writeRecordMessage(message, to) : writeFields(message, to);
   }
 }
 
-type OtherMessage = Exclude<Message, { type: 'prepare' | 'vote' | 'commit' | 'release' | 'state' }>;
+type OtherMessage = Exclude<
+  Message,
+  { type: 'prepare' | 'vote' | 'commit' | 'release' | 'state' } | RecordMessage
+>;
 
 function writeFields(message: OtherMessage, to: FieldSink): void {
   switch (message.type) {

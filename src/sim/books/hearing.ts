@@ -1,7 +1,11 @@
 /** Updates the view of a core with a message that the core received. */
 
 import { roundId } from '../../protocol/model/ids.ts';
-import type { CoordinatorMessage, Message } from '../../protocol/model/message.ts';
+import {
+  type CoordinatorMessage,
+  isRecordMessage,
+  type Message,
+} from '../../protocol/model/message.ts';
 import type { Output } from '../../protocol/model/output.ts';
 import type { CoreView, LinkView } from './core-view.ts';
 import type { KeptSession } from './kept-entry.ts';
@@ -45,7 +49,7 @@ export function hear(core: CoreView, link: LinkView, message: Message): void {
       return;
     }
     default:
-      if (link.session !== null) keep(core, link.session, message);
+      if (link.session !== null && !isRecordMessage(message)) keep(core, link.session, message);
   }
 }
 

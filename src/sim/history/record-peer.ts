@@ -14,7 +14,7 @@ import type { TlsOptions } from '../../peer/api/options.ts';
 import type { PageHandler, PageOptions } from '../../peer/api/page.ts';
 import type { CloseOptions, Peer, ReadyOptions } from '../../peer/api/peer.ts';
 import type { Semaphore } from '../../peer/api/semaphore.ts';
-import type { RunCoordinator } from '../../peer/api/singleton.ts';
+import type { RunCoordinator, RunCoordinatorOptions } from '../../peer/api/singleton.ts';
 import type { PeerHealth, PeerStatus } from '../../peer/api/status.ts';
 import type {
   LockRequestOptions,
@@ -42,7 +42,7 @@ export interface RecordPeerOptions {
 /**
  * Wraps `peer`, and records each call, grant, read of `held` and end of a lock in `recorder`.
  * At each grant, it also checks whether the other recorded locks on those names are still held.
- * Elections, singletons and run coordinators are not recorded.
+ * Elections, singletons, run coordinators and `runOnce` are not recorded.
  */
 export function recordPeer(
   peer: Peer,
@@ -114,8 +114,12 @@ class RecordedPeer implements Peer {
     return this.#peer.singleton.bind(this.#peer) as Peer['singleton'];
   }
 
-  runCoordinator(): RunCoordinator {
-    return this.#peer.runCoordinator();
+  runCoordinator(options?: RunCoordinatorOptions): RunCoordinator {
+    return this.#peer.runCoordinator(options);
+  }
+
+  get runOnce(): Peer['runOnce'] {
+    return this.#peer.runOnce.bind(this.#peer);
   }
 
   query(options?: QueryOptions): Promise<LocksSnapshot> {

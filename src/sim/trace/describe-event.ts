@@ -43,6 +43,9 @@ const kinds: Readonly<Record<Input['type'], EventKind>> = Object.freeze({
   observe: 'call',
   unobserve: 'call',
   propose: 'call',
+  read: 'call',
+  write: 'call',
+  inherit: 'other',
   'link-up': 'link',
   'link-down': 'link',
   'options-differ': 'link',
@@ -142,6 +145,11 @@ function actOf({ input, outputs }: PeerEvent & { readonly type: 'step' }): strin
       return `observes the election ${input.name} no more`;
     case 'propose':
       return `proposes the voters ${input.configuration.voters.join(', ')}`;
+    case 'read':
+    case 'write':
+      return `${input.type}s the record ${input.name} (claim ${input.claim})`;
+    case 'inherit':
+      return `takes ${input.slots.length} records from its last core`;
     case 'link-up':
       return `linked with ${input.peer}`;
     case 'link-down':
@@ -180,6 +188,8 @@ function outcomeOf(output: Output): readonly string[] {
       return [`claim ${output.claim} lost: ${output.reason}`];
     case 'wanted':
       return [`claim ${output.claim} is wanted by others`];
+    case 'recorded':
+      return [`record of claim ${output.claim}: ${output.outcome}`];
     case 'looked':
       return [`sees ${output.sights.length} claims`];
     case 'leader':

@@ -25,6 +25,11 @@ import type { Failure, Output, WaitReport } from '../../protocol/model/output.ts
 import type { NodeSnapshot } from '../../protocol/node.ts';
 import { type EntrySnapshot, notice, wasSent } from '../../protocol/voter/entry.ts';
 import { describeConfiguration, describeMeshState, describeState } from './describe-change.ts';
+import {
+  describeRecordCall,
+  describeRecordMessage,
+  describeRecordOutput,
+} from './describe-records.ts';
 
 /** How tokens and other stamps are written. */
 export type ShowStamp = (stamp: Stamp) => string;
@@ -93,7 +98,7 @@ export function describeMessage(message: Message, show: ShowStamp = describeStam
       return `leader ${name} token=${show(token)} ${leading(leader)}`;
     }
     default:
-      return unreachable(message);
+      return describeRecordMessage(message, show);
   }
 }
 
@@ -143,7 +148,7 @@ export function describeInput(input: Input, show: ShowStamp = describeStamp): st
     case 'persisted':
       return `persisted mark=${show(input.mark)}`;
     default:
-      return unreachable(input);
+      return describeRecordCall(input, show);
   }
 }
 
@@ -185,7 +190,7 @@ export function describeOutput(output: Output, show: ShowStamp = describeStamp):
     case 'persist':
       return `persist mark=${show(output.mark)}`;
     default:
-      return unreachable(output);
+      return describeRecordOutput(output, show);
   }
 }
 

@@ -33,6 +33,7 @@ import type {
   WaitReport,
 } from '../../protocol/model/output.ts';
 import { precedences } from '../../protocol/model/precedence.ts';
+import type { RecordSlot, StoredRecord } from '../../protocol/model/record.ts';
 import { isName, isValue } from '../../protocol/model/resources.ts';
 import { writeFrame } from '../../protocol/wire/write-frame.ts';
 import * as read from './readers.ts';
@@ -69,6 +70,11 @@ const configuration = object<Configuration>({
 
 const adopted = { epoch: whole(), configuration, ballot: whole(), target: nullable(configuration) };
 
+const content = { value: text, keepMs: whole(), isHistory: flag };
+const record = nullable(
+  object<StoredRecord>({ ...content, token: stamp, serial: whole(), ageMs: whole() }),
+);
+
 const input = union<Input, 'type'>('input', 'type', {
   acquire: {
     claim,
@@ -89,6 +95,9 @@ const input = union<Input, 'type'>('input', 'type', {
   observe: { name, floor: stamp },
   unobserve: { name },
   propose: { configuration },
+  read: { claim, name },
+  write: { claim, name, ...content },
+  inherit: { slots: list(object<RecordSlot>({ name, promised: stamp, record })) },
   'link-up': linkUp,
   'link-down': { peer },
   'options-differ': {
@@ -174,6 +183,13 @@ const output = union<Output, 'type'>('output', 'type', {
   failed: { claim, failure },
   lost: { claim, reason: oneOf('lease', 'max-hold', 'stolen') },
   wanted: { claim },
+  recorded: {
+    claim,
+    outcome: oneOf('ok', 'stale', 'full', 'old-voters'),
+    record,
+    hasOldPeer: flag,
+  },
+  records: { state: oneOf('copying', 'complete'), missing: list(peer) },
   looked: { look: whole(1), sights: list(sight), unanswered: list(peer), isCut: flag },
   leader: { name, leader: nullable(leader) },
   frame: { to: peer, frame: readFrame },
@@ -225,7 +241,9 @@ const nodeOptions = object<NodeOptions & { name?: string }>({
       isBound: flag,
     }),
   ),
-  discovery: optional(object<DiscoveryStart>({ clock: stamp, isFounder: flag })),
+  discovery: optional(
+    object<DiscoveryStart>({ clock: stamp, isFounder: flag, survivors: optional(list(peer)) }),
+  ),
   limits: readLimits,
 });
 
@@ -295,7 +313,13 @@ function readOptions(value: unknown): NodeOptions {
 }
 
 function readLimits(value: unknown): Limits {
-  const raw = read.record(value, 'limits');
+  // Older traces have no limits for records.
+  const { recordBytesMax, recordsMax } = defaultLimits;
+  const raw: Record<string, unknown> = {
+    recordBytesMax,
+    recordsMax,
+    ...read.record(value, 'limits'),
+  };
   const given = Object.keys(defaultLimits).map((key) => [key, whole(1)(raw[key], key)]);
   return Object.fromEntries(given);
 }

@@ -1,0 +1,17 @@
+/** The recent times in which this process did not run: pauses, and suspensions of its machine. */
+
+const pausesMax = 64;
+
+export class Pauses {
+  /** `endedAt` is by the monotonic clock. */
+  readonly #recent: { readonly endedAt: number; readonly ms: number }[] = [];
+
+  add(endedAt: number, ms: number): void {
+    if (this.#recent.push({ endedAt, ms }) > pausesMax) this.#recent.shift();
+  }
+
+  /** The whole length of the pauses that have ended after `at`. */
+  since(at: number): number {
+    return this.#recent.reduce((sum, { endedAt, ms }) => (endedAt > at ? sum + ms : sum), 0);
+  }
+}

@@ -1,0 +1,108 @@
+/**
+ * Matches the calls of one peer with the runs of one job, if a call does not name its fire. Each
+ * call accounts for one run of another peer. A call that finds none is a new fire (rules 15.4, 15.5).
+ *
+ *     runs in the record     1   2   3   4
+ *     calls of this peer     ✓   ✓   ↑ the next call matches run 3, unless that run is too old
+ */
+
+import type { Pauses } from '../events/pauses.ts';
+import { isWholeSecond, nowMsMax } from './fire.ts';
+import type { JobRecord, RecentRun } from './job-record.ts';
+
+export interface TalliedCall {
+  /** By the monotonic clock. */
+  readonly at: number;
+  readonly wall: number;
+  readonly rememberMs: number;
+  /** The age of the record at the time of the call. */
+  readonly recordAgeMs: number;
+  readonly pauses: Pauses;
+}
+
+/** No cron expression fires more often. */
+const secondMs = 1_000;
+
+export class CallTally {
+  /** Whether this peer has warned that the callers of this job pass their own clocks. */
+  hasWarned = false;
+  /** The origin of the record that `#matched` counts in. */
+  #origin = 0;
+  /** The number of the latest run that a call has accounted for. */
+  #matched = 0;
+  /** So many runs have been unmatched after each call since `#lagSince`. */
+  #lag = 0;
+  #lagSince = 0;
+
+  /** Accounts for all runs up to the one with this time, if the record still has that run. */
+  matchTime(record: JobRecord, time: number): void {
+    const at = record.runs.findLastIndex((run) => run[1] === time);
+    if (at >= 0) this.matchUpTo(record, numberAt(record, at));
+  }
+
+  /** Accounts for a run whose winner has read its own clock for the same fire (rule 15.5). */
+  matchNear(record: JobRecord, time: number, call: TalliedCall): boolean {
+    const isNear = ([, other, isNow]: RecentRun): boolean => {
+      if (isNow === 1) return Math.abs(other - time) < secondMs;
+      return Math.abs(other - time) <= nowMsMax && !isWholeSecond(other) && !isWholeSecond(time);
+    };
+    const at = record.runs.findIndex((run, it) => isNear(run) && this.#isOpen(record, it, call));
+    if (at >= 0) this.matchUpTo(record, numberAt(record, at));
+    return at >= 0;
+  }
+
+  /** Accounts for the oldest open run. @returns whether there was one */
+  matchAny(record: JobRecord, call: TalliedCall): boolean {
+    const isFirstCall = this.#origin !== record.origin;
+    const at = record.runs.findIndex((_, it) => this.#isOpen(record, it, call));
+    if (at < 0) return false;
+    // The record has dropped the older runs, which may be as young as its oldest.
+    this.matchUpTo(record, at === 0 && !isFirstCall ? this.#matched + 1 : numberAt(record, at));
+    if (isFirstCall) this.matchUpTo(record, lastPastIn(record, call));
+    this.#dropSteadyLag(record, call);
+    return true;
+  }
+
+  matchUpTo({ count, origin }: JobRecord, number: number): void {
+    if (this.#origin !== origin) [this.#origin, this.#matched, this.#lag] = [origin, 0, 0];
+    this.#matched = Math.max(this.#matched, number);
+    if (this.#matched >= count) this.#lag = 0;
+  }
+
+  /** Whether no call has accounted for a run, and the run is younger than `remember`. */
+  #isOpen(record: JobRecord, at: number, call: TalliedCall): boolean {
+    const run = record.runs[at];
+    const matched = this.#origin === record.origin ? this.#matched : 0;
+    if (run === undefined || numberAt(record, at) <= matched) return false;
+    return call.recordAgeMs + run[0] - pausedSince(run, call) < call.rememberMs;
+  }
+
+  /** A scheduler that makes up for missed fires lowers its lag. Any other has dropped them. */
+  #dropSteadyLag(record: JobRecord, call: TalliedCall): void {
+    const lag = record.count - this.#matched;
+    if (this.#lag === 0 || lag < this.#lag) [this.#lag, this.#lagSince] = [lag, call.at];
+    const steadyMs = call.at - this.#lagSince - call.pauses.since(this.#lagSince);
+    if (this.#lag === 0 || steadyMs < call.rememberMs) return;
+    this.matchUpTo(record, Math.min(this.#matched + this.#lag, lastPastIn(record, call)));
+    this.#lag = 0;
+  }
+}
+
+function numberAt({ count, runs }: JobRecord, at: number): number {
+  return count - runs.length + 1 + at;
+}
+
+function pausedSince([ageMs]: RecentRun, { at, pauses, recordAgeMs }: TalliedCall): number {
+  return pauses.since(at - recordAgeMs - ageMs);
+}
+
+/**
+ * The number of the latest run for which no later call of this peer can come. Such a call does come
+ * if the winner's clock is ahead, or if the scheduler makes up for a pause.
+ */
+function lastPastIn(record: JobRecord, call: TalliedCall): number {
+  const isPast = (run: RecentRun): boolean =>
+    run[1] <= call.wall + secondMs / 2 - pausedSince(run, call);
+  const at = record.runs.findLastIndex(isPast);
+  return at < 0 ? 0 : numberAt(record, at);
+}

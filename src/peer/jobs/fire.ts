@@ -1,0 +1,57 @@
+/** Tells what a scheduler has passed to a job: a time, a text, or nothing (rule 15.2). */
+
+import type { DateLike, Fire, UntimedFire } from '../api/singleton.ts';
+import { refuse } from '../options/call-checks.ts';
+import { isRecord } from '../options/option-checks.ts';
+
+export type JobFire =
+  | { readonly kind: 'untimed' }
+  | { readonly kind: 'text'; readonly value: string | number }
+  /** `isNow`: the caller may have read its own clock, so other instances pass other times. */
+  | { readonly kind: 'time'; readonly value: number; readonly isNow: boolean };
+
+/** `new Date()` is this close to the clock, also after a garbage collection. */
+export const nowMsMax = 25;
+
+/** A later fire is far in the future. No clock of a mesh is so far ahead, by default. */
+export const aheadMsMax = 3_600_000;
+
+/** In 1973. A smaller number is a counter, or counts seconds. */
+const timeMin = 1e11;
+
+/** The latest `Date`. */
+const timeMax = 8.64e15;
+
+/** @throws `TypeError` for an invalid fire */
+export function fireOf(fire: Fire | undefined, wall: number): JobFire {
+  if (fire === undefined || isUntimed(fire)) return { kind: 'untimed' };
+  const at: unknown = isRecord(fire) && 'date' in fire ? fire.date : fire;
+  if (typeof at === 'string') return { kind: 'text', value: at };
+  const value = isDateLike(at) ? at.getTime() : at;
+  if (typeof value !== 'number' || !Number.isFinite(value)) {
+    if (isDateLike(at))
+      throw new TypeError('Cannot run: the fire must be a valid date, received Invalid Date');
+    const expected = 'a date, a time in milliseconds, a text, or an object with a date';
+    return refuse('run', `the fire must be ${expected}`, fire);
+  }
+  if (!Number.isInteger(value) || value < timeMin || value > timeMax)
+    return { kind: 'text', value };
+  return {
+    kind: 'time',
+    value,
+    isNow: !isWholeSecond(value) && Math.abs(wall - value) <= nowMsMax,
+  };
+}
+
+/** Each due time of a cron expression is a whole second. */
+export function isWholeSecond(time: number): boolean {
+  return time % 1_000 === 0;
+}
+
+function isUntimed(fire: Fire): fire is UntimedFire {
+  return typeof fire === 'function' || (isRecord(fire) && 'currentRun' in fire);
+}
+
+function isDateLike(value: unknown): value is DateLike {
+  return isRecord(value) && typeof value.getTime === 'function';
+}

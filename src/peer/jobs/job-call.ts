@@ -1,0 +1,107 @@
+/** One call of a job. It judges by the job's record whether its fire is new (section 15). */
+
+import type { RecordContent, StoredRecord } from '../../protocol/model/record.ts';
+import type { Pauses } from '../events/pauses.ts';
+import type { CallTally } from './call-tally.ts';
+import { hasTime, isTooOld } from './due-times.ts';
+import type { JobFire } from './fire.ts';
+import { contentOf, intervalOf, type JobRecord, readJobRecord, withRun } from './job-record.ts';
+import type { CallStart, RecordAccess } from './record-access.ts';
+import { recordName } from './record-names.ts';
+
+export interface Job {
+  readonly name: string;
+  /** A safe integer. */
+  readonly rememberMs: number;
+  /** Whether a run may begin while another one works. */
+  readonly overlap: boolean;
+}
+
+export interface FireOfJob {
+  readonly job: Job;
+  readonly fire: JobFire;
+  /** The name of the lock that the work gets. Older peers remember the fire by this lock. */
+  readonly lockName: string;
+}
+
+export interface CallSetup {
+  readonly records: RecordAccess;
+  readonly pauses: Pauses;
+  readonly tally: CallTally;
+  readonly wall: number;
+}
+
+/** `matched`: the fire has run, with another instance's reading of the clock (rule 15.5). */
+export type Verdict = 'new' | 'done' | 'matched' | 'too-old';
+
+export class JobCall implements FireOfJob {
+  readonly job: Job;
+  readonly fire: JobFire;
+  readonly lockName: string;
+  /** Each text has its own record, because a job may have any number of them at once. */
+  readonly recordName: string;
+  readonly #setup: CallSetup;
+  readonly #start: CallStart;
+  /** The tokens under which this call has tried to record its fire. */
+  readonly #tokens: number[] = [];
+  /** The record with this call's run. */
+  #written: JobRecord | null = null;
+
+  constructor({ job, fire, lockName }: FireOfJob, setup: CallSetup) {
+    this.job = job;
+    this.fire = fire;
+    this.lockName = lockName;
+    this.recordName =
+      fire.kind === 'text' ? recordName('fire', lockName) : recordName('job', job.name);
+    this.#setup = setup;
+    this.#start = setup.records.start(this.recordName);
+  }
+
+  get intervalMs(): number | null {
+    return this.#written && intervalOf(this.#written);
+  }
+
+  judge(stored: StoredRecord | null): Verdict {
+    if (stored === null || this.#isOwn(stored)) return 'new';
+    const { fire, job } = this;
+    const { pauses, records, tally, wall } = this.#setup;
+    const { at } = this.#start;
+    const recordAgeMs = records.ageAt(this.#start, stored);
+    if (fire.kind === 'text') return recordAgeMs < stored.keepMs ? 'done' : 'new';
+    const record = readJobRecord(stored);
+    const call = { at, wall, rememberMs: job.rememberMs, recordAgeMs, pauses };
+    if (fire.kind === 'untimed') return tally.matchAny(record, call) ? 'done' : 'new';
+    if (hasTime(record, fire.value)) {
+      tally.matchTime(record, fire.value);
+      return 'done';
+    }
+    if (fire.isNow ? tally.matchAny(record, call) : tally.matchNear(record, fire.value, call)) {
+      return 'matched';
+    }
+    return isTooOld(record, fire.value, wall) ? 'too-old' : 'new';
+  }
+
+  /** The record with this call's run, which is written with `token`. */
+  contentFor(stored: StoredRecord | null, token: number): RecordContent {
+    const { fire, job } = this;
+    const isOwn = stored !== null && this.#isOwn(stored);
+    this.#tokens.push(token);
+    if (fire.kind === 'text')
+      return { value: `${token}`, keepMs: job.rememberMs, isHistory: false };
+    const before = readJobRecord(stored);
+    const run = { fire, token, wall: this.#setup.wall };
+    this.#written = isOwn ? before : withRun(before, stored?.ageMs ?? 0, run);
+    return contentOf(this.#written, job.rememberMs);
+  }
+
+  onWritten(): void {
+    if (this.#written !== null) this.#setup.tally.matchUpTo(this.#written, this.#written.count);
+  }
+
+  /** Whether an earlier attempt of this call wrote the record, and did not learn that (15.1). */
+  #isOwn(stored: StoredRecord): boolean {
+    if (this.#tokens.length === 0) return false;
+    const token = this.fire.kind === 'text' ? Number(stored.value) : readJobRecord(stored).latest;
+    return this.#tokens.includes(token);
+  }
+}

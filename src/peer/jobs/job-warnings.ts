@@ -1,0 +1,61 @@
+/** The warnings about jobs, results and records. */
+
+import type { PeerWarning } from '../api/events.ts';
+import { describeMs } from '../events/missing-quorum.ts';
+import { describeNames } from '../options/call-checks.ts';
+import { describeValue, messageOf } from '../options/option-checks.ts';
+import { isoOf } from '../runtime/iso-time.ts';
+import type { JobFire } from './fire.ts';
+
+export function overlapWarning(job: string, fire: JobFire): PeerWarning {
+  const message =
+    `Skipped ${describeFire(job, fire)}: an earlier run has not ended, and overlap is false. If ` +
+    'this repeats, make the work faster or schedule it less often. lockmesh jobs shows that run.';
+  return { type: 'job-skipped', message };
+}
+
+export function tooOldWarning(job: string, fire: JobFire): PeerWarning {
+  const message =
+    `Skipped ${describeFire(job, fire)}: it is older than the fires that the mesh remembers, so ` +
+    'it may have run already. Check the clock of this machine. To run it anyway, pass it as a text.';
+  return { type: 'job-skipped', message };
+}
+
+export function futureWarning(job: string, aheadMs: number): PeerWarning {
+  const message =
+    `Job ${describeNames([job])} was called with a time ${describeMs(aheadMs)} in the future. If ` +
+    'a later call passes this time, that call is skipped. Pass the time at which the fire was ' +
+    'due, in milliseconds since 1970.';
+  return { type: 'job-time', message };
+}
+
+export function ownClockWarning(job: string): PeerWarning {
+  const message =
+    `The instances call job ${describeNames([job])} with different times, as new Date() gives. ` +
+    'This peer counts such calls as calls without a time, and skips one for each run on another ' +
+    'instance. Pass the time at which the fire was due, a text for each fire, or nothing.';
+  return { type: 'job-time', message };
+}
+
+export function unsharedWarning(name: string, cause: unknown): PeerWarning {
+  const message =
+    `Cannot share the result of ${describeNames([name])}: ${messageOf(cause)}. Only the callers ` +
+    'on this instance get it, and the next caller runs the work again. A result must be plain ' +
+    'data of at most 64 KiB.';
+  return { type: 'run-once', message, cause };
+}
+
+export function recordsWarning(missing: readonly string[]): PeerWarning {
+  const message =
+    `This voter could not copy the records of jobs from ${missing.join(', ')} for one lease, and ` +
+    'continues with those of the other peers. A recent fire or runOnce may run again. Restart a ' +
+    'voter only while all other voters are ready.';
+  return { type: 'records', message };
+}
+
+function describeFire(job: string, fire: JobFire): string {
+  const of = `of job ${describeNames([job])}`;
+  if (fire.kind === 'untimed') return `a fire ${of}`;
+  const isTime = fire.kind === 'time';
+  return `the fire ${isTime ? isoOf(fire.value) : describeValue(fire.value)} ${of}`;
+}

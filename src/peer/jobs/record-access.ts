@@ -1,0 +1,134 @@
+/** Takes the lock of a record, and reads and writes the record through the core (rule 14.2). */
+
+import type { ClaimId } from '../../protocol/model/ids.ts';
+import type { ReadRecord, WriteRecord } from '../../protocol/model/input.ts';
+import type { Recorded } from '../../protocol/model/output.ts';
+import {
+  compareVersions,
+  type RecordContent,
+  type StoredRecord,
+} from '../../protocol/model/record.ts';
+import { NoQuorumError, OverloadedError } from '../api/errors.ts';
+import type { DriverSupervisor } from '../driver/driver-supervisor.ts';
+import type { PeerContext } from '../driver/peer-context.ts';
+import { lostError } from '../locks/failures.ts';
+import type { HeldLock } from '../locks/held-lock.ts';
+import type { LockManager } from '../locks/lock-manager.ts';
+import type { ClaimRequest } from '../locks/lock-request.ts';
+import { describeNames } from '../options/call-checks.ts';
+import { Alarm } from '../runtime/alarm.ts';
+
+export interface RecordHost extends PeerContext {
+  readonly core: DriverSupervisor;
+  readonly manager: LockManager;
+}
+
+/** What this peer had of a record when a call began. */
+export interface CallStart {
+  /** By the monotonic clock. */
+  readonly at: number;
+  readonly known: StoredRecord | null;
+  /** Whether a quorum has had `known`. */
+  readonly isSure: boolean;
+}
+
+/** A voter may need a lease to recover, and another lease to copy its records (rule 14.5). */
+const leasesMax = 3;
+
+/** An exclusive claim on one of lockmesh's own names, which callers know as `shownAs`. */
+export function claimOn(name: string, shownAs: string): ClaimRequest {
+  const never = Number.POSITIVE_INFINITY;
+  const resources = [{ name, mode: 'exclusive' }] as const;
+  const limits = { timeoutMs: never, maxHoldMs: never, lingerMs: 0, signal: undefined };
+  return { resources, patience: 'wait', shownAs, ...limits };
+}
+
+export class RecordAccess {
+  readonly #host: RecordHost;
+  readonly #waiting = new Map<ClaimId, (result: Recorded) => void>();
+
+  constructor(host: RecordHost) {
+    this.#host = host;
+  }
+
+  start(name: string): CallStart {
+    const { core, runtime } = this.#host;
+    const { records } = core.driver.parts.node;
+    const at = runtime.monotonic();
+    const record = records.get(name)?.record ?? null;
+    // The core's time is that of its last step, and up to 1 ms ahead.
+    const sinceMs = Math.max(0, Math.floor(at) + 1 - core.driver.time.now);
+    const known = record && { ...record, ageMs: record.ageMs + sinceMs };
+    return { at, known, isSure: records.isSure(name) };
+  }
+
+  /** The age of a record when the call began. It is negative for a later write (rule 14.8). */
+  ageAt({ at, known }: CallStart, record: StoredRecord): number {
+    const { mesh, runtime } = this.#host;
+    const waitedMs = (runtime.monotonic() - at) / (1 - mesh.options.maxClockDrift);
+    const ageMs = record.ageMs - Math.ceil(waitedMs) - 1;
+    return known && compareVersions(known, record) === 0 ? Math.max(ageMs, known.ageMs) : ageMs;
+  }
+
+  /** @throws as `write` */
+  read(lock: HeldLock, name: string): Promise<Recorded> {
+    return this.#ask(lock, { type: 'read', claim: lock.claim, name });
+  }
+
+  /**
+   * @returns a result with the outcome `ok` or `old-voters`
+   * @throws why the lock has ended; `NoQuorumError` or `OverloadedError`
+   */
+  write(lock: HeldLock, name: string, content: RecordContent): Promise<Recorded> {
+    return this.#ask(lock, { type: 'write', claim: lock.claim, name, ...content });
+  }
+
+  /** Writes a record that only people read, and waits for no answer. */
+  send(lock: HeldLock, name: string, content: RecordContent): void {
+    this.#host.core.driver.tell({ type: 'write', claim: lock.claim, name, ...content });
+  }
+
+  onRecorded(result: Recorded): void {
+    this.#waiting.get(result.claim)?.(result);
+  }
+
+  noQuorumError(lock: HeldLock, why: string): NoQuorumError {
+    const { quorum, voters: group } = this.#host.mesh.options;
+    const details = { names: lock.names, quorum, group, voters: [] };
+    return new NoQuorumError(`Cannot run ${describeNames(lock.names)}: ${why}`, details);
+  }
+
+  async #ask(lock: HeldLock, call: ReadRecord | WriteRecord): Promise<Recorded> {
+    const { core, mesh, runtime } = this.#host;
+    const waitMs = leasesMax * mesh.options.leaseMs;
+    const why = `too few voters answered for ${waitMs} ms. Check status(), and the network`;
+    let giveUp = (_error: unknown): void => {};
+    const answer = new Promise<Recorded>((resolve, reject) => {
+      this.#waiting.set(call.claim, resolve);
+      giveUp = reject;
+    });
+    const alarm = new Alarm(runtime, () => giveUp(this.noQuorumError(lock, why)));
+    const stopListening = lock.whenEnded(giveUp);
+    try {
+      alarm.set(runtime.monotonic() + waitMs);
+      if (lock.held) core.driver.tell(call);
+      else lock.throwIfLost();
+      return checked(await answer, lock);
+    } finally {
+      answer.catch(() => {});
+      this.#waiting.delete(call.claim);
+      stopListening();
+      alarm.cancel();
+    }
+  }
+}
+
+function checked(result: Recorded, lock: HeldLock): Recorded {
+  // Only a later holder, or a peer from another mesh, brings a greater token.
+  if (result.outcome === 'stale') throw lostError(lock, 'lease');
+  if (result.outcome !== 'full') return result;
+  const message =
+    `Cannot run ${describeNames(lock.names)}: the voters have no room for its record. Use fewer ` +
+    'names, keep them for less time, or raise limits.recordsMax and limits.recordBytesMax';
+  throw new OverloadedError(message, { names: lock.names, by: 'voters' });
+}

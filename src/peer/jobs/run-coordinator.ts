@@ -1,0 +1,71 @@
+/** Answers node-cron's question whether this instance runs a fire. */
+
+import { nameBytesMax } from '../../protocol/model/resources.ts';
+import type { RunCoordinator, RunCoordinatorOptions } from '../api/singleton.ts';
+import { type NameKind, nameOf, optionsOf, refuse } from '../options/call-checks.ts';
+import { Alarm } from '../runtime/alarm.ts';
+import { timeOfIso } from '../runtime/iso-time.ts';
+import type { FireOfJob } from './job-call.ts';
+import { keptMs, overlapOf } from './job-options.ts';
+import type { Jobs, JobsHost } from './jobs.ts';
+
+const cron = 'cron:';
+
+const cronKey: NameKind = Object.freeze({
+  act: 'run',
+  what: 'key',
+  bytesMax: nameBytesMax - cron.length,
+});
+
+/** @throws `TypeError` for an invalid option */
+export function createRunCoordinator(
+  { life, runtime }: JobsHost,
+  jobs: Jobs,
+  options: RunCoordinatorOptions | undefined,
+): RunCoordinator {
+  const act = 'make a run coordinator';
+  const overlap = overlapOf(optionsOf(options, act, ['overlap']).overlap, act);
+  /** Ends the run of each key. */
+  const running = new Map<string, () => void>();
+  return {
+    shouldRun: async (key, ttlMs) => {
+      const lockName = `${cron}${nameOf(key, cronKey)}`;
+      if (typeof ttlMs !== 'number' || !(ttlMs >= 0)) {
+        return refuse('run', 'ttlMs must be 0 or more ms', ttlMs);
+      }
+      const { fire, name } = partsOf(lockName);
+      const job = { name, rememberMs: keptMs(ttlMs), overlap };
+      const run = await jobs.begin({ job, fire, lockName });
+      if (run === null) return false;
+      const complete = (): void => {
+        running.delete(key);
+        stopListening();
+        alarm.cancel();
+        run.end('completed');
+      };
+      // node-cron always calls `onComplete`. A program with its own keys need not.
+      const endsAt = fire.kind === 'text' && overlap ? runtime.monotonic() + ttlMs : undefined;
+      const alarm = new Alarm(runtime, () => {
+        if (runtime.monotonic() < (endsAt ?? 0)) alarm.set(endsAt);
+        else complete();
+      });
+      let stopListening = (): void => {};
+      running.set(key, complete);
+      alarm.set(endsAt === Infinity ? undefined : endsAt);
+      // A closing peer waits for `onComplete`.
+      stopListening = run.lock.whenEnded(() =>
+        life.state === 'open' ? complete() : alarm.cancel(),
+      );
+      return true;
+    },
+    onComplete: (key) => running.get(key)?.(),
+  };
+}
+
+/** A key of node-cron is the name of the task, a colon, and the due time. Any other is a text. */
+function partsOf(key: string): Pick<FireOfJob, 'fire'> & { readonly name: string } {
+  const [, name, date = ''] = /^(.*):(\d{4}-\d\d-\d\dT[\d:.]{12}Z)$/s.exec(key) ?? [];
+  const value = timeOfIso(date);
+  if (name === undefined || !(value > 0)) return { name: key, fire: { kind: 'text', value: '' } };
+  return { name, fire: { kind: 'time', value, isNow: false } };
+}

@@ -1,0 +1,28 @@
+/** A record inside one core. Only its age travels, so each core dates it by its own clock. */
+
+import {
+  compareVersions,
+  type RecordContent,
+  type RecordVersion,
+  type StoredRecord,
+} from '../model/record.ts';
+
+export interface DatedRecord extends RecordVersion, RecordContent {
+  /** By the monotonic clock. The write happened at this time, or earlier (rule 14.8). */
+  readonly writtenAt: number;
+}
+
+export function dated({ ageMs, ...record }: StoredRecord, now: number): DatedRecord {
+  return { ...record, writtenAt: now - ageMs };
+}
+
+export function aged({ writtenAt, ...record }: DatedRecord, now: number): StoredRecord {
+  return { ...record, ageMs: now - writtenAt };
+}
+
+/** The later write (rule 14.1). Of two copies of one write, the earlier date is more exact. */
+export function newer(one: DatedRecord | null, other: DatedRecord | null): DatedRecord | null {
+  if (one === null || other === null) return one ?? other;
+  const order = compareVersions(one, other) || other.writtenAt - one.writtenAt;
+  return order < 0 ? other : one;
+}

@@ -1,0 +1,57 @@
+/** The peers of wire version 2. They keep no records, and remember a fire by a lock (14.10). */
+
+import type { Host } from '../coordinator/host.ts';
+import type { Link } from '../links/link.ts';
+import type { PeerId } from '../model/ids.ts';
+
+/** For how long each peer may still hold a lock; Infinity while it is known to be old. */
+export type OldPeersSnapshot = readonly (readonly [PeerId, inMs: number])[];
+
+export class OldPeers {
+  readonly #host: Host;
+  readonly #until = new Map<PeerId, number>();
+
+  constructor(host: Host) {
+    this.#host = host;
+  }
+
+  /** Whether an old peer runs, or may still hold a lock. */
+  get isAny(): boolean {
+    this.#forgetEnded();
+    return this.#until.size > 0;
+  }
+
+  has(peer: PeerId): boolean {
+    return this.#until.get(peer) === Infinity;
+  }
+
+  onHello({ peer, version }: Link): void {
+    if (version < 3) this.#until.set(peer, Infinity);
+    else this.#end(peer);
+  }
+
+  /** A voter counts as old until it links with a later version. A member may never return. */
+  onUnlinked(peer: PeerId): void {
+    if (!this.#host.voters.has(peer)) this.#end(peer);
+  }
+
+  #end(peer: PeerId): void {
+    if (!this.has(peer)) return;
+    this.#forgetEnded();
+    this.#until.set(peer, this.#host.at.now + this.#host.options.leaseMs);
+  }
+
+  #forgetEnded(): void {
+    for (const [peer, until] of this.#until)
+      if (until <= this.#host.at.now) this.#until.delete(peer);
+  }
+
+  snapshot(now: number): OldPeersSnapshot {
+    const running = [...this.#until].filter(([, until]) => until > now);
+    return running.map(([peer, until]) => [peer, until - now] as const).sort();
+  }
+
+  restore(snapshot: OldPeersSnapshot): void {
+    for (const [peer, inMs] of snapshot) this.#until.set(peer, this.#host.at.now + inMs);
+  }
+}

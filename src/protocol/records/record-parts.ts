@@ -1,0 +1,23 @@
+/** What the parts of section 14 share. */
+
+import type { NodeParts, VoterRoles } from '../links/voter-roles.ts';
+import type { PeerId } from '../model/ids.ts';
+import type { OldPeers } from './old-peers.ts';
+import type { RecordTable } from './record-table.ts';
+
+export interface RecordParts extends NodeParts {
+  readonly roles: VoterRoles;
+  readonly table: RecordTable;
+  readonly oldPeers: OldPeers;
+}
+
+/** Whether a message about records reaches this peer now (rule 14.10). */
+export function isReachable({ host, links }: NodeParts, peer: PeerId): boolean {
+  const link = links.byPeer.get(peer);
+  return peer === host.options.id || (link?.greeted === true && link.version >= 3);
+}
+
+/** The other peers that a message about records reaches, in the order in which they linked. */
+export function reachablePeers(parts: NodeParts): PeerId[] {
+  return [...parts.links.byPeer.keys()].filter((peer) => isReachable(parts, peer));
+}

@@ -1,0 +1,198 @@
+/**
+ * The records and promises of one peer, with their limits (rules 14.1, 14.8, 14.9). The table has
+ * no timer: it drops what has expired when it is used.
+ *
+ *     (none) ──read, write, copy──▶ live ──expires──▶ history ──no room, too old──▶ (none)
+ *                                     ▲└──expires, and is no history──▶ (none)
+ *                                     └──── read, write, copy ◀── history
+ */
+
+import { Deadlines } from '../collections/deadlines.ts';
+import { Table } from '../collections/table.ts';
+import { greater, noStamp } from '../model/clock.ts';
+import type { Stamp } from '../model/ids.ts';
+import type { Now } from '../model/now.ts';
+import { type CoreOptions, defaultLimits } from '../model/options.ts';
+import {
+  compareVersions,
+  type RecordContent,
+  type RecordSlot,
+  type StoredRecord,
+  sizeOf,
+} from '../model/record.ts';
+import { aged, type DatedRecord, dated, newer } from './dated-record.ts';
+
+export interface TableHost {
+  readonly options: CoreOptions;
+  readonly at: Now;
+}
+
+interface Slot {
+  readonly name: string;
+  promised: Stamp;
+  record: DatedRecord | null;
+  /** Whether this peer knows that a quorum has had the record. */
+  isSure: boolean;
+  expiresAt: number;
+}
+
+export interface SlotSnapshot extends RecordSlot {
+  readonly isSure: boolean;
+  /** `null` for history. */
+  readonly expiresInMs: number | null;
+}
+
+/** A monthly job still shows its last run. */
+const historyMs = 35 * 24 * 3_600_000;
+
+/** History may take this share of `recordsMax`, in addition to it. */
+const historyShare = 1 / 5;
+
+/** A record of a job is smaller, so a full voter never stops a job that it knows. */
+const smallBytesMax = 4_096;
+
+export class RecordTable {
+  readonly #host: TableHost;
+  readonly #isLocked: (name: string) => boolean;
+  readonly #live = new Table<string, Slot>();
+  /** In the order of expiry. */
+  readonly #history = new Table<string, Slot>();
+  /** Has each live slot once, at or before its expiry. */
+  readonly #deadlines = new Deadlines<Slot>(() => true);
+  /** Of the live slots. */
+  #bytes = 0;
+
+  constructor(host: TableHost, isLocked: (name: string) => boolean) {
+    this.#host = host;
+    this.#isLocked = isLocked;
+  }
+
+  /** The slots that count against `recordsMax`. */
+  get size(): number {
+    return this.#live.size;
+  }
+
+  names(): string[] {
+    return [...this.#history.keys(), ...this.#live.keys()];
+  }
+
+  get(name: string): RecordSlot | undefined {
+    const slot = this.#find(name);
+    if (slot === undefined) return undefined;
+    const { promised, record } = slot;
+    return { name, promised, record: record && aged(record, this.#host.at.now) };
+  }
+
+  all(): RecordSlot[] {
+    return this.names().flatMap((name) => this.get(name) ?? []);
+  }
+
+  /** Whether this peer has read or written the record of this name at a quorum. */
+  isSure(name: string): boolean {
+    return this.#find(name)?.isSure ?? false;
+  }
+
+  /** Whether a voter may take a promise or a record for this name (rule 14.9). */
+  hasRoom(name: string, record: RecordContent | null): boolean {
+    const { recordBytesMax, recordsMax } = this.#limits;
+    const slot = this.#find(name);
+    if (slot === undefined && this.#live.size >= recordsMax) return false;
+    const bytes = sizeOf(name, record);
+    if (slot !== undefined && bytes <= smallBytesMax) return true;
+    const growth = bytes - (slot ? sizeOf(name, slot.record) : 0);
+    return growth <= 0 || this.#bytes + growth <= recordBytesMax;
+  }
+
+  /** Keeps the greater promise and the later record. That is safe for any write (rule 14.1). */
+  merge({ name, promised, record }: RecordSlot): void {
+    const { at, options } = this.#host;
+    const slot = this.#revive(name);
+    const next = newer(slot.record, record && dated(record, at.now));
+    slot.isSure &&= compareVersions(next, slot.record) === 0;
+    this.#bytes += sizeOf(name, next) - sizeOf(name, slot.record);
+    slot.record = next;
+    slot.promised = greater(slot.promised, greater(promised, next?.token ?? noStamp));
+    // A call that is made in time may need up to a lease to arrive (rule 14.8).
+    const keptUntil = next === null ? at.now : Math.max(at.now, next.writtenAt + next.keepMs);
+    slot.expiresAt = Math.max(slot.expiresAt, keptUntil + options.leaseMs);
+  }
+
+  /** Keeps a record that a quorum has, if there is room (rule 14.7). */
+  learn(name: string, record: StoredRecord): void {
+    if (!this.hasRoom(name, record)) return;
+    this.merge({ name, promised: noStamp, record });
+    const slot = this.#revive(name);
+    slot.isSure ||= compareVersions(slot.record, record) === 0;
+  }
+
+  /** Rules 14.8 and 14.9. */
+  expire(): void {
+    const { at, options } = this.#host;
+    for (let slot = this.#deadlines.takeDue(at.now); slot; slot = this.#deadlines.takeDue(at.now)) {
+      if (slot.expiresAt <= at.now && this.#isLocked(slot.name)) {
+        slot.expiresAt = at.now + options.leaseMs;
+      }
+      if (slot.expiresAt > at.now) this.#deadlines.add(slot.expiresAt, slot);
+      else this.#retire(slot);
+    }
+    this.#history.keepNewest(Math.floor(historyShare * this.#limits.recordsMax));
+    for (let slot = this.#history.firstValue(); slot; slot = this.#history.firstValue()) {
+      if (this.#isHistory(slot)) return;
+      this.#history.delete(slot.name);
+    }
+  }
+
+  #retire(slot: Slot): void {
+    this.#live.delete(slot.name);
+    this.#bytes -= sizeOf(slot.name, slot.record);
+    if (this.#isHistory(slot)) this.#history.set(slot.name, slot);
+  }
+
+  #isHistory({ record }: Slot): boolean {
+    return record?.isHistory === true && this.#host.at.now - record.writtenAt < historyMs;
+  }
+
+  #find(name: string): Slot | undefined {
+    return this.#live.get(name) ?? this.#history.get(name);
+  }
+
+  /** The live slot of a name. A new slot lives for at least a lease. */
+  #revive(name: string): Slot {
+    const live = this.#live.get(name);
+    if (live !== undefined) return live;
+    const { at, options } = this.#host;
+    const old = this.#history.delete(name) ?? { promised: noStamp, record: null, isSure: false };
+    return this.#add({ ...old, name, expiresAt: at.now + options.leaseMs });
+  }
+
+  #add(slot: Slot): Slot {
+    this.#live.set(slot.name, slot);
+    this.#bytes += sizeOf(slot.name, slot.record);
+    this.#deadlines.add(slot.expiresAt, slot);
+    return slot;
+  }
+
+  get #limits(): { readonly recordBytesMax: number; readonly recordsMax: number } {
+    const { recordBytesMax = defaultLimits.recordBytesMax, recordsMax = defaultLimits.recordsMax } =
+      this.#host.options.limits;
+    return { recordBytesMax, recordsMax };
+  }
+
+  snapshot(now: number): SlotSnapshot[] {
+    const saved = ({ expiresAt, record, ...slot }: Slot): SlotSnapshot => {
+      const expiresInMs = this.#live.has(slot.name) ? expiresAt - now : null;
+      return { ...slot, record: record && aged(record, now), expiresInMs };
+    };
+    return [...this.#history.values(), ...this.#live.values()].map(saved);
+  }
+
+  restore(slots: readonly SlotSnapshot[]): void {
+    const { now } = this.#host.at;
+    for (const { expiresInMs, record, ...saved } of slots) {
+      const expiresAt = now + (expiresInMs ?? 0);
+      const slot = { ...saved, record: record && dated(record, now), expiresAt };
+      if (expiresInMs === null) this.#history.set(slot.name, slot);
+      else this.#add(slot);
+    }
+  }
+}

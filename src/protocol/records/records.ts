@@ -1,0 +1,208 @@
+/**
+ * The records of a mesh (protocol.md, section 14). This file answers READ and WRITE, and routes the
+ * other messages to the parts.
+ *
+ *     holder ─▶ requests ──READ, WRITE──▶ table ──▶ transfers ──COPY──▶ restoration of a voter
+ *
+ * A mesh that never uses a record sends none of these messages (rule 14.11).
+ */
+
+import type { Link } from '../links/link.ts';
+import type { NodeParts, VoterRoles } from '../links/voter-roles.ts';
+import { unreachable } from '../model/assert.ts';
+import { noStamp } from '../model/clock.ts';
+import type { ClaimId, PeerId } from '../model/ids.ts';
+import type { RecordCall } from '../model/input.ts';
+import type { Read, RecordAnswer, RecordMessage, Write } from '../model/message.ts';
+import type { RecordSlot } from '../model/record.ts';
+import { OldPeers, type OldPeersSnapshot } from './old-peers.ts';
+import { type RecordParts, reachablePeers } from './record-parts.ts';
+import { RecordTable, type SlotSnapshot } from './record-table.ts';
+import { Requests, type RequestsSnapshot } from './requests.ts';
+import { Restoration, type RestorationSnapshot } from './restoration.ts';
+import { Transfers, type TransfersSnapshot } from './transfers.ts';
+
+export interface RecordsSnapshot {
+  readonly isInUse: boolean;
+  readonly slots: readonly SlotSnapshot[];
+  readonly oldPeers: OldPeersSnapshot;
+  readonly requests: RequestsSnapshot;
+  readonly transfers: TransfersSnapshot;
+  readonly restoration: RestorationSnapshot | null;
+}
+
+/** A single voter passes each write on to so many peers (rule 14.7). */
+const heirsMax = 2;
+
+export class Records {
+  /** Whether this peer has heard of any record. */
+  isInUse = false;
+  readonly table: RecordTable;
+  readonly #parts: RecordParts;
+  readonly #requests: Requests;
+  readonly #transfers: Transfers;
+  /** `null` once this peer is complete: it has all records that it must have. */
+  #restoration: Restoration | null;
+
+  constructor(node: NodeParts & { readonly roles: VoterRoles }) {
+    this.table = new RecordTable(node.host, (name) => node.voter.table.queues.has(name));
+    this.#parts = { ...node, table: this.table, oldPeers: new OldPeers(node.host) };
+    this.#requests = new Requests(this.#parts);
+    this.#transfers = new Transfers(this.#parts);
+    this.#restoration = node.roles.isVoter ? new Restoration(this.#parts) : null;
+  }
+
+  get dueAt(): number {
+    return this.isInUse ? (this.#restoration?.dueAt ?? Infinity) : Infinity;
+  }
+
+  /** Whether this voter may accept the target, as far as records go (rule 14.6). */
+  get hasHandedOver(): boolean {
+    return !this.isInUse || (this.#restoration === null && this.#transfers.hasHandedOver);
+  }
+
+  onCall(call: RecordCall): void {
+    this.#use();
+    if (call.type !== 'inherit') return this.#requests.begin(call);
+    // A clock that was set back (rule 7.6) must not meet the tokens of the old clock again.
+    const { last } = this.#parts.host.clock;
+    for (const slot of call.slots) if (slot.promised <= last) this.table.merge(slot);
+  }
+
+  onClaimEnded(claim: ClaimId): void {
+    if (this.isInUse) this.#requests.drop(claim);
+  }
+
+  onMessage(peer: PeerId, message: RecordMessage): void {
+    const { host } = this.#parts;
+    this.#use();
+    switch (message.type) {
+      case 'read':
+      case 'write':
+        return this.#serve(peer, message);
+      case 'record':
+        return this.#requests.onAnswer(peer, message);
+      case 'offer':
+        return this.#requests.askAgain(peer);
+      case 'fetch':
+        return this.#transfers.start(peer, { isAsked: true, isComplete: !this.#restoration });
+      case 'copy':
+        for (const slot of message.slots) this.table.merge(slot);
+        if (message.ends !== null) this.#restoration?.onCopy(peer, message.ends);
+        return host.post(peer, { type: 'copied' });
+      case 'copied':
+        return this.#transfers.onCopied(peer);
+      default:
+        return unreachable(message);
+    }
+  }
+
+  /** OFFER goes before SETTLED, so a voter knows of the records when its recovery ends. */
+  beforeHello(link: Link): void {
+    this.#parts.oldPeers.onHello(link);
+    if (this.isInUse && link.version >= 3) this.#parts.links.postState(link, { type: 'offer' });
+  }
+
+  afterHello({ peer }: Link): void {
+    if (this.isInUse) this.#requests.askAgain(peer);
+  }
+
+  onUnlinked(peer: PeerId): void {
+    this.#parts.oldPeers.onUnlinked(peer);
+    if (!this.isInUse) return;
+    this.#requests.onUnlinked(peer);
+    this.#transfers.onUnlinked(peer);
+    this.#restoration?.onUnlinked(peer);
+  }
+
+  /** This peer has adopted a newer state, and has sent it (rule 14.6). */
+  onState(): void {
+    if (!this.isInUse) return;
+    this.#transfers.onState();
+    this.#requests.onState();
+    this.review();
+  }
+
+  /** Takes the steps that have become possible. The node calls this at the end of each step. */
+  review(): void {
+    const { options, voters } = this.#parts.host;
+    this.table.expire();
+    const missing = this.#restoration?.review() ?? null;
+    if (missing !== null) this.#complete(missing);
+    if (voters.target === null || this.#restoration !== null) return;
+    if (voters.inForce.voters.includes(options.id)) this.#transfers.handOver();
+  }
+
+  #complete(missing: readonly PeerId[]): void {
+    const { emit, options } = this.#parts.host;
+    this.#restoration = null;
+    emit({ type: 'records', state: 'complete', missing });
+    this.#offer();
+    this.#requests.askAgain(options.id);
+  }
+
+  #use(): void {
+    if (this.isInUse) return;
+    const { host, roles } = this.#parts;
+    this.isInUse = true;
+    if (roles.recovery !== null) host.emit({ type: 'records', state: 'copying', missing: [] });
+    this.#offer();
+  }
+
+  #offer(): void {
+    for (const peer of reachablePeers(this.#parts)) this.#parts.host.post(peer, { type: 'offer' });
+  }
+
+  /** Rule 14.3. A peer that must not answer still keeps a write. OFFER repeats the request. */
+  #serve(peer: PeerId, message: Read | Write): void {
+    const { host, oldPeers, roles } = this.#parts;
+    const { name, request } = message;
+    const written = message.type === 'write' ? message.record : null;
+    const promised = message.type === 'write' ? message.record.token : message.token;
+    const outcome = this.#take({ name, promised, record: written });
+    if (!roles.isVoter || this.#restoration !== null) return;
+    const isRead = outcome === 'ok' && written === null;
+    const record = isRead ? (this.table.get(name)?.record ?? null) : null;
+    host.post(peer, { type: 'record', request, outcome, record, hasOldPeer: oldPeers.isAny });
+    if (outcome === 'ok' && message.type === 'write') this.#passOn(peer, message);
+  }
+
+  #take(slot: RecordSlot): RecordAnswer['outcome'] {
+    if (slot.promised < (this.table.get(slot.name)?.promised ?? noStamp)) return 'stale';
+    if (!this.table.hasRoom(slot.name, slot.record)) return 'full';
+    this.table.merge(slot);
+    return 'ok';
+  }
+
+  /** A single voter may crash in the work that this write allows, so it sends at once (14.7). */
+  #passOn(writer: PeerId, write: Write): void {
+    const { host } = this.#parts;
+    if (host.voters.all.length > 1) return;
+    for (const heir of reachablePeers(this.#parts).slice(0, heirsMax)) {
+      if (heir === writer) continue;
+      host.post(heir, { ...write, request: 0 });
+      if (write.record.keepMs > 0) host.sendAtOnce(heir);
+    }
+  }
+
+  snapshot(now: number): RecordsSnapshot {
+    return {
+      isInUse: this.isInUse,
+      slots: this.table.snapshot(now),
+      oldPeers: this.#parts.oldPeers.snapshot(now),
+      requests: this.#requests.snapshot(now),
+      transfers: this.#transfers.snapshot(),
+      restoration: this.#restoration?.snapshot(now) ?? null,
+    };
+  }
+
+  restore(snapshot: RecordsSnapshot): void {
+    this.isInUse = snapshot.isInUse;
+    this.table.restore(snapshot.slots);
+    this.#parts.oldPeers.restore(snapshot.oldPeers);
+    this.#requests.restore(snapshot.requests);
+    this.#transfers.restore(snapshot.transfers);
+    this.#restoration = snapshot.restoration && new Restoration(this.#parts);
+    if (snapshot.restoration !== null) this.#restoration?.restore(snapshot.restoration);
+  }
+}

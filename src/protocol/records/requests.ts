@@ -1,0 +1,208 @@
+/**
+ * The reads and writes of this peer's holders (rules 14.2, 14.4). A request has no timer. It ends
+ * with its result, with its claim, or with the next request of that claim.
+ *
+ *     read ──a quorum has the latest record──▶ recorded
+ *       └──otherwise──▶ write ──a quorum has it──▶ recorded
+ */
+
+import { Table } from '../collections/table.ts';
+import { grantedToken } from '../coordinator/round.ts';
+import type { Group } from '../model/groups.ts';
+import type { ClaimId, PeerId, Stamp } from '../model/ids.ts';
+import type { ReadRecord, WriteRecord } from '../model/input.ts';
+import type { RecordAnswer } from '../model/message.ts';
+import type { Recorded } from '../model/output.ts';
+import { compareVersions, type RecordVersion, type StoredRecord } from '../model/record.ts';
+import { aged, type DatedRecord, dated, newer } from './dated-record.ts';
+import { isReachable, type RecordParts } from './record-parts.ts';
+
+/** A voter's answer on its present link. `version` is that of the record that a reader got. */
+export interface CountedAnswer {
+  readonly voter: PeerId;
+  readonly isFull: boolean;
+  readonly version: RecordVersion | null;
+}
+
+export interface RequestSnapshot {
+  readonly claim: ClaimId;
+  readonly name: string;
+  readonly token: Stamp;
+  /** Each new start has a new number, so no earlier answer counts. */
+  number: number;
+  phase: 'read' | 'write';
+  /** The latest record of the answers, or the record to write. */
+  record: StoredRecord | null;
+  answers: readonly CountedAnswer[];
+  hasOldPeer: boolean;
+}
+
+interface Request extends Omit<RequestSnapshot, 'record'> {
+  record: DatedRecord | null;
+}
+
+export interface RequestsSnapshot {
+  readonly lastNumber: number;
+  readonly open: readonly RequestSnapshot[];
+}
+
+export class Requests {
+  readonly #parts: RecordParts;
+  readonly #byClaim = new Table<ClaimId, Request>();
+  readonly #byNumber = new Table<number, Request>();
+  #lastNumber = 0;
+
+  constructor(parts: RecordParts) {
+    this.#parts = parts;
+  }
+
+  /** Ignores a claim that is not held, because its caller gets the output `lost`. */
+  begin(call: ReadRecord | WriteRecord): void {
+    const { coordinator, host, table } = this.#parts;
+    const { claim, name } = call;
+    const round = coordinator.claims.held(claim)?.round;
+    if (!round) return;
+    this.drop(claim);
+    const token = grantedToken(round);
+    const own = table.get(name)?.record;
+    const record = own ? dated(own, host.at.now) : null;
+    const unasked = { number: 0, answers: [], hasOldPeer: false };
+    const request: Request = { claim, name, token, phase: 'read', record, ...unasked };
+    this.#byClaim.set(claim, request);
+    if (call.type === 'read') return this.#start(request);
+    const { value, keepMs, isHistory } = call;
+    this.#write(request, { value, keepMs, isHistory, writtenAt: host.at.now });
+  }
+
+  drop(claim: ClaimId): void {
+    const request = this.#byClaim.delete(claim);
+    if (request !== undefined) this.#byNumber.delete(request.number);
+  }
+
+  onAnswer(voter: PeerId, answer: RecordAnswer): void {
+    const { outcome, record } = answer;
+    const request = this.#byNumber.get(answer.request);
+    if (request === undefined || hasAnswered(request, voter)) return;
+    if (outcome === 'stale') return this.#finish(request, 'stale');
+    const version = record && { token: record.token, serial: record.serial };
+    request.answers = [...request.answers, { voter, isFull: outcome === 'full', version }];
+    request.record = newer(request.record, record && dated(record, this.#parts.host.at.now));
+    request.hasOldPeer ||= answer.hasOldPeer;
+    this.#review(request);
+  }
+
+  /** A peer has linked, or answers from now on. */
+  askAgain(peer: PeerId): void {
+    for (const request of [...this.#byClaim.values()]) {
+      const isOfGroup = this.#parts.host.voters.votersOf(request.name).includes(peer);
+      if (isOfGroup && !hasAnswered(request, peer)) this.#ask(request, peer);
+      this.#review(request);
+    }
+  }
+
+  /** The voter may restart, and forget what it has answered (rule 14.4). */
+  onUnlinked(peer: PeerId): void {
+    for (const request of [...this.#byClaim.values()]) {
+      request.answers = request.answers.filter(({ voter }) => voter !== peer);
+      this.#review(request);
+    }
+  }
+
+  /** Only answers in the present state count (rule 14.6). */
+  onState(): void {
+    for (const request of [...this.#byClaim.values()]) this.#start(request);
+  }
+
+  #write(request: Request, content: Omit<DatedRecord, keyof RecordVersion>): void {
+    request.phase = 'write';
+    request.record = { ...content, token: request.token, serial: this.#lastNumber + 1 };
+    this.#start(request);
+  }
+
+  #start(request: Request): void {
+    this.#byNumber.delete(request.number);
+    request.number = ++this.#lastNumber;
+    request.answers = [];
+    this.#byNumber.set(request.number, request);
+    for (const voter of this.#parts.host.voters.votersOf(request.name)) this.#ask(request, voter);
+    this.#review(request);
+  }
+
+  #ask({ name, number: request, phase, record, token }: Request, voter: PeerId): void {
+    const { at, post } = this.#parts.host;
+    if (!isReachable(this.#parts, voter)) return;
+    if (phase === 'read' || record === null) post(voter, { type: 'read', request, name, token });
+    else post(voter, { type: 'write', request, name, record: aged(record, at.now) });
+  }
+
+  #review(request: Request): void {
+    const { answers, name, phase, record, token } = request;
+    const { groups } = this.#parts.host.voters.groupsOf([{ name, mode: 'exclusive' }]);
+    const isQuorum = (some: readonly CountedAnswer[]): boolean =>
+      groups.every((group) =>
+        this.#hasQuorum(group, (it) => some.some(({ voter }) => voter === it)),
+      );
+    const counted = answers.filter(({ isFull, voter }) => !isFull && this.#counts(voter));
+    if (!isQuorum(counted)) {
+      const failure = groups.map((group) => this.#failureIn(group, request)).find(Boolean);
+      if (failure) this.#finish(request, failure);
+      return;
+    }
+    const latest = counted.filter(({ version }) => compareVersions(version, record) === 0);
+    if (phase === 'write' || record === null || isQuorum(latest)) this.#finish(request, 'ok');
+    else if (record.token > token) this.#finish(request, 'stale');
+    // Every later holder must read this record, or a later one (rule 14.2).
+    else this.#write(request, record);
+  }
+
+  /** Why the linked voters of a group cannot be a quorum, if waiting does not mend that. */
+  #failureIn(group: Group, { answers }: Request): 'full' | 'old-voters' | null {
+    const { host, oldPeers } = this.#parts;
+    const isFull = (peer: PeerId): boolean => answers.some((it) => it.voter === peer && it.isFull);
+    if (this.#hasQuorum(group, (it) => isReachable(this.#parts, it) && !isFull(it))) return null;
+    const voters = group.indexes.map((index) => host.voters.voterAt(index));
+    if (voters.some(isFull)) return 'full';
+    return voters.some((voter) => oldPeers.has(voter)) ? 'old-voters' : null;
+  }
+
+  #hasQuorum({ indexes, quorum }: Group, test: (voter: PeerId) => boolean): boolean {
+    return indexes.filter((index) => test(this.#parts.host.voters.voterAt(index))).length >= quorum;
+  }
+
+  /** An answer counts as long as a vote does (rule 14.4). */
+  #counts(voter: PeerId): boolean {
+    const { coordinator, host } = this.#parts;
+    const session = coordinator.rounds.leases.currentOf(host.voters.indexOf(voter));
+    return session !== undefined && session.limit > host.at.lease;
+  }
+
+  #finish(request: Request, outcome: Recorded['outcome']): void {
+    const { host, oldPeers, table } = this.#parts;
+    const { claim, name } = request;
+    this.drop(claim);
+    const record = outcome === 'ok' && request.record ? aged(request.record, host.at.now) : null;
+    if (record !== null) table.learn(name, record);
+    const hasOldPeer = request.hasOldPeer || oldPeers.isAny;
+    host.emit({ type: 'recorded', claim, outcome, record, hasOldPeer });
+  }
+
+  snapshot(now: number): RequestsSnapshot {
+    const open = [...this.#byClaim.values()].map(({ record, ...request }) => {
+      return { ...request, record: record && aged(record, now) };
+    });
+    return { lastNumber: this.#lastNumber, open };
+  }
+
+  restore({ lastNumber, open }: RequestsSnapshot): void {
+    this.#lastNumber = lastNumber;
+    for (const { record, ...saved } of open) {
+      const request = { ...saved, record: record && dated(record, this.#parts.host.at.now) };
+      this.#byClaim.set(request.claim, request);
+      this.#byNumber.set(request.number, request);
+    }
+  }
+}
+
+function hasAnswered({ answers }: Request, peer: PeerId): boolean {
+  return answers.some(({ voter }) => voter === peer);
+}

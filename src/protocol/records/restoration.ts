@@ -1,0 +1,106 @@
+/**
+ * A voter that has just started may have forgotten records. It copies them from other peers, and
+ * answers no read or write until then (rules 14.5, 14.7).
+ *
+ *     recovery ends ─▶ FETCH ──enough complete copies──────────────────────────▶ complete
+ *                        └──all have answered, or are missing ─▶ FETCH again ─▶ complete
+ */
+
+import type { Groups } from '../model/groups.ts';
+import type { PeerId } from '../model/ids.ts';
+import { isReachable, type RecordParts, reachablePeers } from './record-parts.ts';
+
+/** `partial`: the peer has sent what it has, and is not complete itself. */
+export type CopyState = 'asked' | 'partial' | 'complete';
+
+export interface RestorationSnapshot {
+  readonly copies: readonly (readonly [PeerId, CopyState])[];
+  readonly isSecondRound: boolean;
+  readonly waitsForMs: number;
+}
+
+export class Restoration {
+  readonly #parts: RecordParts;
+  /** The peers that may bring records of an earlier mesh to its founder. */
+  readonly #survivors: readonly PeerId[];
+  #copies = new Map<PeerId, CopyState>();
+  #isSecondRound = false;
+  /** Until when this voter waits for an unlinked peer. Recovery has waited for it already. */
+  #waitsUntil = -Infinity;
+
+  constructor(parts: RecordParts) {
+    this.#parts = parts;
+    this.#survivors = parts.host.options.discovery?.survivors ?? [];
+    if (this.#survivors.length > 0) this.#wait();
+  }
+
+  get dueAt(): number {
+    return this.#waitsUntil > this.#parts.host.at.now ? this.#waitsUntil : Infinity;
+  }
+
+  onCopy(peer: PeerId, state: CopyState): void {
+    if (this.#copies.has(peer)) this.#copies.set(peer, state);
+  }
+
+  onUnlinked(peer: PeerId): void {
+    if (this.#copies.get(peer) === 'complete') return;
+    this.#copies.delete(peer);
+    if (!this.#parts.host.voters.has(peer) && !this.#survivors.includes(peer)) return;
+    this.#isSecondRound = false;
+    this.#wait();
+  }
+
+  /** Asks for copies. @returns `null` while it waits, and then the peers that it did without */
+  review(): readonly PeerId[] | null {
+    const { host, roles } = this.#parts;
+    if (!roles.isVoter) return [];
+    if (roles.recovery !== null) return null;
+    if (this.#isCovered(host.voters.inForce) && this.#isCovered(host.voters.target)) return [];
+    const sources = this.#sources();
+    for (const peer of sources) if (!this.#copies.has(peer)) this.#ask(peer);
+    if (sources.some((peer) => this.#copies.get(peer) === 'asked')) return null;
+    const missing = sources.filter((peer) => !this.#copies.has(peer));
+    if (missing.length > 0 && host.at.now < this.#waitsUntil) return null;
+    const partial = sources.filter((peer) => this.#copies.get(peer) === 'partial');
+    if (partial.length === 0 || this.#isSecondRound) return missing;
+    // Only two partial copies from each show that these voters were incomplete at one time.
+    this.#isSecondRound = true;
+    for (const peer of partial) this.#ask(peer);
+    return null;
+  }
+
+  /** Whether each quorum has a voter whose complete copy has arrived. */
+  #isCovered(groups: Groups | null): boolean {
+    return groups?.meetsEachQuorum((voter) => this.#copies.get(voter) === 'complete') ?? true;
+  }
+
+  /** If one voter decides, no other voter needs to have its records. So all peers are asked. */
+  #sources(): PeerId[] {
+    const { host, oldPeers } = this.#parts;
+    const others = host.voters.decidesAlone ? reachablePeers(this.#parts) : [];
+    const all = new Set([...host.voters.all, ...this.#survivors, ...others]);
+    return [...all].filter((peer) => peer !== host.options.id && !oldPeers.has(peer)).sort();
+  }
+
+  #ask(peer: PeerId): void {
+    if (!isReachable(this.#parts, peer)) return;
+    this.#copies.set(peer, 'asked');
+    this.#parts.host.post(peer, { type: 'fetch' });
+  }
+
+  #wait(): void {
+    const { at, options } = this.#parts.host;
+    this.#waitsUntil = at.now + options.leaseMs;
+  }
+
+  snapshot(now: number): RestorationSnapshot {
+    const waitsForMs = Math.max(0, this.#waitsUntil - now);
+    return { copies: [...this.#copies].sort(), isSecondRound: this.#isSecondRound, waitsForMs };
+  }
+
+  restore({ copies, isSecondRound, waitsForMs }: RestorationSnapshot): void {
+    this.#copies = new Map(copies);
+    this.#isSecondRound = isSecondRound;
+    this.#waitsUntil = waitsForMs > 0 ? this.#parts.host.at.now + waitsForMs : -Infinity;
+  }
+}

@@ -1,0 +1,111 @@
+/**
+ * Sends all records of this peer to another peer: to a voter that has asked (rule 14.5), or to the
+ * voters of a target (rule 14.6). Only one COPY is under way on a link, so votes do not wait.
+ */
+
+import type { PeerId } from '../model/ids.ts';
+import { copySlotsMax, type RecordSlot, sizeOf } from '../model/record.ts';
+import { isReachable, type RecordParts } from './record-parts.ts';
+
+/** A transfer always has one COPY that waits for its COPIED. */
+export interface Transfer {
+  /** The names that are not sent yet, last first; `null` once the last COPY has left. */
+  names: string[] | null;
+  readonly isAsked: boolean;
+  /** Whether this peer had all its records when the transfer began. */
+  readonly isComplete: boolean;
+}
+
+export interface TransfersSnapshot {
+  readonly running: readonly (readonly [PeerId, Transfer])[];
+  readonly served: readonly PeerId[];
+}
+
+/** A COPY takes no further slot beyond this size. */
+const copyBytes = 64 * 1_024;
+
+export class Transfers {
+  readonly #parts: RecordParts;
+  readonly #running = new Map<PeerId, Transfer>();
+  /** The voters of the target whose transfer began in the present state, on the present link. */
+  #served = new Set<PeerId>();
+
+  constructor(parts: RecordParts) {
+    this.#parts = parts;
+  }
+
+  /** Whether a quorum of the target has all that this voter had when it entered joint. */
+  get hasHandedOver(): boolean {
+    const { options, voters } = this.#parts.host;
+    const has = (it: PeerId): boolean => this.#served.has(it) && !this.#running.has(it);
+    return voters.target?.hasQuorum((voter) => voter === options.id || has(voter)) ?? false;
+  }
+
+  /** Call this only on a voter in force that has all its records. */
+  handOver(): void {
+    const { options, voters } = this.#parts.host;
+    for (const voter of voters.target?.voters ?? []) {
+      if (voter === options.id || this.#served.has(voter)) continue;
+      if (!isReachable(this.#parts, voter)) continue;
+      this.#served.add(voter);
+      this.start(voter, { isAsked: false, isComplete: true });
+    }
+  }
+
+  /** Replaces a running transfer to that peer, and answers its FETCH too. */
+  start(peer: PeerId, { isAsked, isComplete }: Omit<Transfer, 'names'>): void {
+    const before = this.#running.get(peer);
+    const isOwed = before?.isAsked === true && before.names !== null;
+    const names = this.#parts.table.names().reverse();
+    this.#running.set(peer, { names, isAsked: isAsked || isOwed, isComplete });
+    if (before === undefined) this.onCopied(peer);
+  }
+
+  /** Sends the next COPY, or ends the transfer. */
+  onCopied(peer: PeerId): void {
+    const transfer = this.#running.get(peer);
+    if (transfer === undefined) return;
+    const { isAsked, isComplete, names } = transfer;
+    if (names === null) return void this.#running.delete(peer);
+    const slots = this.#takeSlots(names);
+    if (names.length === 0) transfer.names = null;
+    const ends = names.length > 0 || !isAsked ? null : isComplete ? 'complete' : 'partial';
+    this.#parts.host.post(peer, { type: 'copy', slots, ends });
+  }
+
+  onUnlinked(peer: PeerId): void {
+    this.#running.delete(peer);
+    this.#served.delete(peer);
+  }
+
+  onState(): void {
+    this.#served.clear();
+  }
+
+  #takeSlots(names: string[]): RecordSlot[] {
+    const slots: RecordSlot[] = [];
+    for (let bytes = 0; bytes < copyBytes && slots.length < copySlotsMax; ) {
+      const name = names.pop();
+      if (name === undefined) break;
+      const slot = this.#parts.table.get(name);
+      if (slot === undefined) continue;
+      slots.push(slot);
+      bytes += sizeOf(name, slot.record);
+    }
+    return slots;
+  }
+
+  snapshot(): TransfersSnapshot {
+    const running = [...this.#running].map(([peer, it]) => [peer, copyOf(it)] as const);
+    return { running: running.sort(), served: [...this.#served].sort() };
+  }
+
+  restore({ running, served }: TransfersSnapshot): void {
+    for (const [peer, transfer] of running) this.#running.set(peer, copyOf(transfer));
+    this.#served = new Set(served);
+  }
+}
+
+function copyOf(transfer: Transfer): Transfer {
+  return { ...transfer, names: transfer.names && [...transfer.names] };
+}
