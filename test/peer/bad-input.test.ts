@@ -105,7 +105,7 @@ testRejected('election.run', runOf, [
 testRejected('a fire', (peer, at) => peer.singleton('x', noop, fire)(at as number), [
   [[null], 'Cannot run: the fire must be a date, a time in milliseconds, a text, or an object'],
   [[Number.NaN], 'with a date, received NaN'],
-  [[new Date(Number.NaN)], 'with a date, received an object'],
+  [[new Date(Number.NaN)], 'the fire must be a valid date, received Invalid Date'],
   [[{}], 'with a date, received an object'],
   [[{ date: 5n }], 'with a date, received an object'],
   [['\ud800'], 'Cannot run: name and fire must have no lone surrogate, received "x@'],

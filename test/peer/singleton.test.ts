@@ -7,7 +7,7 @@ import type { Lock } from '../../src/peer/api/lock.ts';
 import { errorOf } from '../harness/waiting.ts';
 import { isSettled, meshOfThree, onePeer, voterOptions } from '../harness/world.ts';
 
-const at = new Date('2026-03-01T03:00:00Z');
+const at = new Date('2025-12-31T03:00:00Z');
 
 /** Three peers, each with the same singleton, and the peers that did its work, in order. */
 async function three({ remember }: { remember?: number } = {}) {
@@ -58,7 +58,7 @@ describe('a singleton', () => {
     ['no time, as setInterval does', undefined],
     ['its own object, as croner does', { currentRun: () => new Date() }],
     ['a function, as cron does', () => {}],
-  ])('runs each fire once on one instance if the scheduler gives %s', async (_, fire) => {
+  ])('runs each fire once if the scheduler gives %s', async (_, fire) => {
     const { world, done, jobs } = await three();
     for (let fires = 1; fires <= 5; fires += 1) {
       // The instances begin in another order each time.
@@ -69,7 +69,6 @@ describe('a singleton', () => {
       expect(done).toHaveLength(fires);
       await world.advance(2_000);
     }
-    expect(new Set(done).size).toBe(1);
   });
 
   test('runs fires without a time at once, and rejects both if their lock is lost', async () => {
@@ -161,14 +160,14 @@ describe('a singleton', () => {
     const { world, a, b } = await meshOfThree();
     let finish = (): void => {};
     const work = (): Promise<void> => new Promise((resolve) => (finish = resolve));
-    const ran = a.singleton('long', work, { per: 'fire', remember: 10 })(at);
+    const ran = a.singleton('long', work, { per: 'fire', remember: 10 })('text');
     await world.advance(4_000);
     const other = b.singleton('long', () => 'b', { per: 'fire', remember: 10 });
-    expect(await world.run(other(at))).toBe(undefined);
+    expect(await world.run(other('text'))).toBe(undefined);
     finish();
     await ran;
     await world.advance(11);
-    expect(await world.run(other(at))).toBe('b');
+    expect(await world.run(other('text'))).toBe('b');
   });
 
   test('rejects where no quorum votes: nothing is run that another may run, too', async () => {
@@ -200,11 +199,13 @@ describe('a peer that closes', () => {
       c.runCoordinator().shouldRun('job', 60_000),
     ];
     expect(await world.run(Promise.all(others))).toEqual([undefined, false]);
-    await world.advance(11_000);
+    await world.advance(57_000);
+    expect(await world.run(c.runCoordinator().shouldRun('job', 60_000))).toBe(false);
+    await world.advance(3_000);
     expect(await world.run(c.runCoordinator().shouldRun('job', 60_000))).toBe(true);
   });
 
-  test('without a drain lets other instances run the job once it has ended', async () => {
+  test('without a drain waits for the end of a run, which no other instance repeats', async () => {
     const { world, a, b } = await meshOfThree();
     const cron = a.runCoordinator();
     expect(await world.run(cron.shouldRun('job', 60_000))).toBe(true);
@@ -212,7 +213,7 @@ describe('a peer that closes', () => {
     expect(await world.run(b.runCoordinator().shouldRun('job', 60_000))).toBe(false);
     cron.onComplete('job');
     await world.run(closed);
-    expect(await world.run(b.runCoordinator().shouldRun('job', 60_000))).toBe(true);
+    expect(await world.run(b.runCoordinator().shouldRun('job', 60_000))).toBe(false);
   });
 });
 

@@ -24,8 +24,8 @@ export type VoterState =
  * - `certificate`: other peers refuse the certificate of this peer, because it is for servers only.
  * - `clock-ahead`: the tokens of another peer are further ahead of the wall clock here than
  *   `maxClockAhead` allows. This peer closed the link.
- * - `job-skipped`: no instance runs a fire, because an earlier run still works and `overlap` is
- *   false. Or this instance skipped a fire that is older than the fires that the mesh remembers.
+ * - `job-skipped`: no instance runs a fire, because an earlier run still works. Or this
+ *   instance skipped a fire that is older than the fires that the mesh remembers.
  * - `job-time`: a job was called with a time far in the future, or with `new Date()`.
  * - `malformed`: another process sent bytes that are not of this protocol. This peer closed the
  *   connection.

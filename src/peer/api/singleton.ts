@@ -18,7 +18,8 @@ export interface SingletonOptions {
   readonly remember?: number | undefined;
   /**
    * With `false`, a fire is skipped while an earlier run works on any instance. The `warning`
-   * `job-skipped` reports that.
+   * `job-skipped` reports that. With `true`, runs without a time still overlap only on one
+   * instance: a call on another instance waits for about a lease, and is then skipped.
    *
    * @default true
    */

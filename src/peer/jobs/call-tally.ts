@@ -1,6 +1,6 @@
 /**
  * Matches the calls of one peer with the runs of one job, if a call does not name its fire. Each
- * call accounts for one run of another peer. A call that finds none is a new fire (rules 15.4, 15.5).
+ * call accounts for one run of another peer. A call that finds none is a new fire (rule 15.4).
  *
  *     runs in the record     1   2   3   4
  *     calls of this peer     ✓   ✓   ↑ the next call matches run 3, unless that run is too old
@@ -26,6 +26,8 @@ const secondMs = 1_000;
 export class CallTally {
   /** Whether this peer has warned that the callers of this job pass their own clocks. */
   hasWarned = false;
+  /** The calls that wait for the end of a run, and have accounted for none yet. */
+  waitingCalls = 0;
   /** The origin of the record that `#matched` counts in. */
   #origin = 0;
   /** The number of the latest run that a call has accounted for. */
@@ -55,7 +57,10 @@ export class CallTally {
   matchAny(record: JobRecord, call: TalliedCall): boolean {
     const isFirstCall = this.#origin !== record.origin;
     const at = record.runs.findIndex((_, it) => this.#isOpen(record, it, call));
-    if (at < 0) return false;
+    if (at < 0) {
+      this.matchUpTo(record, record.count);
+      return false;
+    }
     // The record has dropped the older runs, which may be as young as its oldest.
     this.matchUpTo(record, at === 0 && !isFirstCall ? this.#matched + 1 : numberAt(record, at));
     if (isFirstCall) this.matchUpTo(record, lastPastIn(record, call));
@@ -74,12 +79,14 @@ export class CallTally {
     const run = record.runs[at];
     const matched = this.#origin === record.origin ? this.#matched : 0;
     if (run === undefined || numberAt(record, at) <= matched) return false;
+    // The run is young for a call that waits, so that call and this one may trade their runs.
+    if (this.waitingCalls > 0) return true;
     return call.recordAgeMs + run[0] - pausedSince(run, call) < call.rememberMs;
   }
 
   /** A scheduler that makes up for missed fires lowers its lag. Any other has dropped them. */
   #dropSteadyLag(record: JobRecord, call: TalliedCall): void {
-    const lag = record.count - this.#matched;
+    const lag = Math.max(0, record.count - this.#matched - this.waitingCalls);
     if (this.#lag === 0 || lag < this.#lag) [this.#lag, this.#lagSince] = [lag, call.at];
     const steadyMs = call.at - this.#lagSince - call.pauses.since(this.#lagSince);
     if (this.#lag === 0 || steadyMs < call.rememberMs) return;

@@ -46,6 +46,8 @@ export class JobCall implements FireOfJob {
   readonly #tokens: number[] = [];
   /** The record with this call's run. */
   #written: JobRecord | null = null;
+  /** The count of runs at each time that this call has found its fire new. */
+  readonly #counts: number[] = [];
 
   constructor({ job, fire, lockName }: FireOfJob, setup: CallSetup) {
     this.job = job;
@@ -61,6 +63,20 @@ export class JobCall implements FireOfJob {
     return this.#written && intervalOf(this.#written);
   }
 
+  /** Whether a run has begun since this call first found its fire new. */
+  get isOvertaken(): boolean {
+    return this.#counts[0] !== this.#counts.at(-1);
+  }
+
+  /** This call will still account for a run, so its peer is not behind meanwhile (15.10). */
+  whileWaiting<T>(wait: () => Promise<T>): Promise<T> {
+    const { tally } = this.#setup;
+    tally.waitingCalls += 1;
+    return wait().finally(() => {
+      tally.waitingCalls -= 1;
+    });
+  }
+
   judge(stored: StoredRecord | null): Verdict {
     if (stored === null || this.#isOwn(stored)) return 'new';
     const { fire, job } = this;
@@ -70,7 +86,11 @@ export class JobCall implements FireOfJob {
     if (fire.kind === 'text') return recordAgeMs < stored.keepMs ? 'done' : 'new';
     const record = readJobRecord(stored);
     const call = { at, wall, rememberMs: job.rememberMs, recordAgeMs, pauses };
-    if (fire.kind === 'untimed') return tally.matchAny(record, call) ? 'done' : 'new';
+    if (fire.kind === 'untimed') {
+      if (tally.matchAny(record, call)) return 'done';
+      this.#counts.push(record.count);
+      return 'new';
+    }
     if (hasTime(record, fire.value)) {
       tally.matchTime(record, fire.value);
       return 'done';

@@ -59,7 +59,7 @@ export function withRun(record: JobRecord, ageMs: number, run: NewRun): JobRecor
   };
 }
 
-/** A name that has run once without a time may never be used again, so it takes no room for long. */
+/** A name that has run once without a time may never come again, so it is kept for less. */
 export function contentOf(record: JobRecord, rememberMs: number): RecordContent {
   const isRecurring = record.count > 1 || record.series.length > 0;
   const keepMs = Math.max(rememberMs, isRecurring ? dayMs : 0);

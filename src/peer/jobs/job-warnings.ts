@@ -9,15 +9,15 @@ import type { JobFire } from './fire.ts';
 
 export function overlapWarning(job: string, fire: JobFire): PeerWarning {
   const message =
-    `Skipped ${describeFire(job, fire)}: an earlier run has not ended, and overlap is false. If ` +
-    'this repeats, make the work faster or schedule it less often. lockmesh jobs shows that run.';
+    `Skipped ${describeFire(job, fire)}: an earlier run has not ended. If this repeats, make ` +
+    'the work faster or schedule it less often. lockmesh jobs shows that run.';
   return { type: 'job-skipped', message };
 }
 
 export function tooOldWarning(job: string, fire: JobFire): PeerWarning {
   const message =
     `Skipped ${describeFire(job, fire)}: it is older than the fires that the mesh remembers, so ` +
-    'it may have run already. Check the clock of this machine. To run it anyway, pass it as a text.';
+    'it may have run already. Check the clock of this machine. To run it anyway, pass a text.';
   return { type: 'job-skipped', message };
 }
 

@@ -7,6 +7,7 @@
  */
 
 import { Table } from '../../protocol/collections/table.ts';
+import { sharedOnly } from '../../protocol/model/resources.ts';
 import { LockLostError, NoQuorumError } from '../api/errors.ts';
 import type { Pauses } from '../events/pauses.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
@@ -31,6 +32,12 @@ export interface Run {
   end(outcome: RunOutcome): void;
 }
 
+/** `busy`: the fire has no time, and another peer still runs an earlier one. */
+type Decision = Run | null | 'busy';
+
+/** The lock of a peer that has crashed ends within so many leases. */
+const waitLeases = 1.25;
+
 /** How often a call begins again after it has lost a lock, or has missed a quorum in between. */
 const attemptsMax = 5;
 
@@ -41,8 +48,8 @@ export class Jobs {
   readonly #host: JobsHost;
   /** By the name of the job, because a program may make its singleton anew for each fire. */
   readonly #tallies = new Table<string, CallTally>();
-  /** The locks that keep older peers from the fires without a time, by name (rule 15.8). */
-  readonly #remembered = new Map<string, RunLock>();
+  /** The runs of this peer that have no time share one lock for each job (rules 15.8, 15.10). */
+  readonly #untimed = new Map<string, RunLock>();
 
   constructor(host: JobsHost) {
     this.#host = host;
@@ -57,8 +64,29 @@ export class Jobs {
       fire.kind !== 'untimed' && typeof fire.value === 'number' ? fire.value - wall : 0;
     if (aheadMs > aheadMsMax) warner.warnSeldom(futureWarning(job.name, aheadMs), job.name);
     const call = new JobCall(of, { records, pauses, wall, tally: this.#tallyOf(job.name) });
+    const decision = await this.#attempt(call, false);
+    return decision === 'busy' ? call.whileWaiting(() => this.#afterOtherRun(call)) : decision;
+  }
+
+  /** Begins again whenever no other peer runs a fire without a time (rule 15.10). */
+  async #afterOtherRun(call: JobCall): Promise<Run | null> {
+    const { manager, mesh, runtime } = this.#host;
+    const claim = claimOn(recordName('run', call.job.name), call.job.name);
+    const wait = { ...claim, resources: sharedOnly(claim.resources), hasWaited: true };
+    const deadline = runtime.monotonic() + waitLeases * mesh.options.leaseMs;
+    while (runtime.monotonic() < deadline) {
+      const timeoutMs = Math.max(1, Math.ceil(deadline - runtime.monotonic()));
+      const lock = await manager.obtain({ ...wait, timeoutMs }, true);
+      void lock?.release();
+      const decision = await this.#attempt(call, true);
+      if (decision !== 'busy') return decision;
+    }
+    return call.isOvertaken ? null : this.#skip(call, 'overlap');
+  }
+
+  async #attempt(call: JobCall, hasBegun: boolean): Promise<Decision> {
     for (let attempt = 1; ; attempt++) {
-      const lock = await this.#lockRecord(call, attempt > 1);
+      const lock = await this.#lockRecord(call, hasBegun || attempt > 1);
       try {
         return await this.#decide(call, lock);
       } catch (error) {
@@ -79,7 +107,7 @@ export class Jobs {
     return lock;
   }
 
-  async #decide(call: JobCall, recordLock: HeldLock): Promise<Run | null> {
+  async #decide(call: JobCall, recordLock: HeldLock): Promise<Decision> {
     const { records } = this.#host;
     const { hasOldPeer, outcome, record } = await records.read(recordLock, call.recordName);
     const verdict = call.judge(record);
@@ -93,39 +121,38 @@ export class Jobs {
       if (written.outcome !== 'ok') throw records.noQuorumError(recordLock, 'a voter has left');
       call.onWritten();
     };
-    const ofFire = await this.#lockFire(call, hasOldPeer ? null : recordLock.token);
+    const isUntimed = call.fire.kind === 'untimed';
+    const needsNoLock = isUntimed && !hasOldPeer && !call.job.overlap;
+    const ofFire = needsNoLock ? undefined : await this.#lockFire(call, hasOldPeer);
     if (ofFire === null) {
       // An older peer has run the fire, and its lock will end.
-      if (hasOldPeer && call.fire.kind !== 'untimed') await write();
-      return null;
+      if (hasOldPeer && !isUntimed) await write();
+      return isUntimed && !hasOldPeer ? 'busy' : null;
     }
-    const locks = [ofFire];
+    const locks = ofFire ? [ofFire] : [];
     try {
-      const main = call.job.overlap ? ofFire : await this.#lockJob(call);
+      const main = ofFire && call.job.overlap ? ofFire : await this.#lockJob(call);
       if (main !== null && main !== ofFire) locks.push(main);
       await write();
       for (const { lock } of locks) lock.throwIfLost();
-      if (hasOldPeer) ofFire.rememberFor(call.job.rememberMs);
+      if (hasOldPeer) ofFire?.rememberFor(call.job.rememberMs);
       return main === null ? this.#skip(call, 'overlap') : this.#start(call, main, locks.splice(0));
     } finally {
       for (const lock of locks) lock.end();
     }
   }
 
-  /**
-   * Takes the lock of the fire; `null` if it is held.
-   *
-   * @param token makes a name for a fire without a time; `null` if older peers must see the lock
-   */
-  async #lockFire({ fire, lockName }: JobCall, token: number | null): Promise<RunLock | null> {
+  /** Takes the lock of the fire; `null` if another peer holds it. */
+  async #lockFire(call: JobCall, hasOldPeer: boolean): Promise<RunLock | null> {
+    const { fire, job, lockName } = call;
     if (fire.kind !== 'untimed') return this.#try(lockName, lockName);
-    if (token !== null) return this.#try(recordName('run', `${lockName}@${token}`), lockName);
-    const last = this.#remembered.get(lockName);
+    const name = hasOldPeer ? lockName : recordName('run', job.name);
+    const last = this.#untimed.get(name);
     if (last?.lock.held) return last.begin();
-    const next = await this.#try(lockName, lockName, () => {
-      if (this.#remembered.get(lockName)?.lock.held === false) this.#remembered.delete(lockName);
+    const next = await this.#try(name, lockName, () => {
+      if (this.#untimed.get(name)?.lock.held === false) this.#untimed.delete(name);
     });
-    if (next !== null) this.#remembered.set(lockName, next);
+    if (next !== null) this.#untimed.set(name, next);
     return next;
   }
 

@@ -2,6 +2,7 @@
 
 import { nameBytesMax } from '../../protocol/model/resources.ts';
 import type { RunCoordinator, RunCoordinatorOptions } from '../api/singleton.ts';
+import { isClosedByProgram } from '../events/unawaited.ts';
 import { type NameKind, nameOf, optionsOf, refuse } from '../options/call-checks.ts';
 import { Alarm } from '../runtime/alarm.ts';
 import { timeOfIso } from '../runtime/iso-time.ts';
@@ -35,8 +36,16 @@ export function createRunCoordinator(
       }
       const { fire, name } = partsOf(lockName);
       const job = { name, rememberMs: keptMs(ttlMs), overlap };
-      const run = await jobs.begin({ job, fire, lockName });
+      const wasOpen = life.state === 'open';
+      const run = await jobs.begin({ job, fire, lockName }).catch((error: unknown) => {
+        if (wasOpen && isClosedByProgram(error)) return null;
+        throw error;
+      });
       if (run === null) return false;
+      if (!run.lock.held) {
+        run.end('failed');
+        return false;
+      }
       const complete = (): void => {
         running.delete(key);
         stopListening();
