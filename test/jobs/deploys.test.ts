@@ -1,0 +1,88 @@
+/** The mesh remembers a fire while its processes come and go (protocol.md, section 14). */
+
+import { expect, test } from 'vitest';
+import { folder, Service } from '../discovery/mesh-world.ts';
+import { meshOf, openPeer, voterOptions } from '../harness/world.ts';
+import { changingMesh } from '../peer/change-world.ts';
+import { due, JobWorld, lease, threeWithJob } from './job-world.ts';
+
+test('through a restart of each fixed voter, with no call in between', async () => {
+  const { a, b, c, job } = await threeWithJob();
+  await job.fire([a], due);
+  const next = [await job.restart(a), await job.restart(b), await job.restart(c)];
+  expect([await job.fire(next, due), await job.fire(next, due + 1_000)]).toEqual([0, 1]);
+  expect(job.warningsOf('records')).toEqual([]);
+});
+
+test('if the only other voter that knew it has restarted', async () => {
+  const { world, a, b, c, job } = await threeWithJob();
+  world.network.cut('c', 'a', 'b');
+  await job.fire([a], due);
+  world.network.mend('c', 'a', 'b');
+  await world.advance(2_000);
+  const next = await job.restart(b);
+  world.network.crash('a');
+  expect(await job.fire([next, c], due)).toBe(0);
+});
+
+test('a voter that restarts while another is missing warns, and goes on', async () => {
+  const { a, b, c, job } = await threeWithJob();
+  await job.fire([a], due);
+  await job.world.run(c.close());
+  const next = await job.restart(b, lease + 100);
+  expect(job.warningsOf('records')).toEqual([expect.stringContaining('from c for one lease')]);
+  expect([await job.fire([next], due), await job.fire([next], due + 1_000)]).toEqual([0, 1]);
+});
+
+test('the first job of a mesh does not wait for a voter that has stopped', async () => {
+  const { a, b, c, job } = await threeWithJob();
+  await job.world.run(c.close());
+  expect([await job.fire([a, b], due), job.warningsOf('records')]).toEqual([1, []]);
+});
+
+test('a single voter gets it back from its members', async () => {
+  const { world, a, m } = await meshOf(['a', 'm']);
+  const job = new JobWorld(world);
+  await job.fire([a], due);
+  await world.run(a.close());
+  const next = await openPeer(world, { ...voterOptions('a', ['a']), members: true });
+  await world.run(next.ready(), lease + 100);
+  expect(await job.fire([next, m], due)).toBe(0);
+});
+
+test('through a change of all voters', async () => {
+  const { world, m, n, replaceAll } = await changingMesh();
+  const job = new JobWorld(world);
+  await job.fire([m], due);
+  await world.run(m.close());
+  await replaceAll();
+  expect([await job.fire([n], due), await job.fire([n], due + 1_000)]).toEqual([0, 1]);
+});
+
+test('through a rolling update with discover', async () => {
+  const service = new Service();
+  const job = new JobWorld(service.world);
+  const old = await service.form('a', 'b', 'c');
+  await job.fire(old, due);
+  const next = [];
+  for (const [at, peer] of old.entries()) {
+    next.push(await service.start('def'.charAt(at)));
+    await service.world.advance(1_500);
+    service.listed.delete('abc'.charAt(at));
+    await service.world.run(peer.close(), 1_500);
+  }
+  expect([await job.fire(next, due), await job.fire(next, due + 1_000)]).toEqual([0, 1]);
+});
+
+test('if the only voter crashes in the work, before the other instance has called', async () => {
+  const service = new Service(folder);
+  const job = new JobWorld(service.world);
+  const [a, b] = await service.form('a', 'b');
+  job.holdWork();
+  void job.call(a, due).catch(() => {});
+  await service.world.settle();
+  service.crash('a');
+  service.listed.delete('a');
+  expect(await service.world.run(job.call(b, due), 3_000)).toBe(false);
+  expect(job.runs).toEqual([a.id]);
+});

@@ -1,0 +1,229 @@
+/** Which call runs a fire (protocol.md, section 15). */
+
+import { describe, expect, test } from 'vitest';
+import { errorOf } from '../harness/waiting.ts';
+import { isSettled } from '../harness/world.ts';
+import { due, lease, threeWithJob } from './job-world.ts';
+
+describe('a fire with a due time', () => {
+  test('is not repeated by an instance that makes up for hundreds of fires', async () => {
+    const { a, b, job } = await threeWithJob();
+    const times = Array.from({ length: 200 }, (_, at) => due - 1_000 * (200 - at));
+    for (const time of times) await job.fire([a], time);
+    await job.world.advance(2 * lease);
+    const late = await job.world.run(Promise.all(times.map((time) => job.call(b, time))));
+    expect([job.runs.length, late.includes(true), job.warnings]).toEqual([200, false, []]);
+  });
+
+  test('runs if it comes late, and no instance has run it', async () => {
+    const { a, b, job } = await threeWithJob();
+    for (const second of [0, 1, 2, 4, 5]) await job.fire([a], due + 1_000 * second);
+    expect(await job.fire([b, a], due + 3_000)).toBe(1);
+  });
+
+  test('is skipped with a warning if it is older than a full record', async () => {
+    const { a, b, job } = await threeWithJob();
+    for (let at = 70; at > 0; at--) await job.fire([a], due - 1_000 * 2 * at ** 3);
+    expect(await job.fire([b], due - 1_000 * 2 * 70 ** 3)).toBe(0);
+    expect(job.warningsOf('job-skipped')).toEqual([expect.stringContaining('it is older than')]);
+    expect(await job.fire([b], due)).toBe(1);
+  });
+
+  test('far in the future warns, runs once, and blocks no later fire', async () => {
+    const { a, b, job } = await threeWithJob();
+    for (let at = 1; at <= 70; at++) expect(await job.fire([a, b], 2 * due + at ** 3)).toBe(1);
+    expect(job.warningsOf('job-time')[0]).toMatch(/^Job "job" was called with a time .* future/);
+    expect(await job.fire([b, a], due)).toBe(1);
+    expect(await job.fire([b, a], due + 1_000)).toBe(1);
+  });
+
+  test('runs for each exact time that all instances pass, however close they are', async () => {
+    const { peers, job } = await threeWithJob();
+    for (let at = 0; at < 12; at++) {
+      await job.world.advance(5);
+      expect(await job.fire([...peers.slice(at % 3), ...peers], job.wall)).toBe(1);
+    }
+    expect(job.warnings).toEqual([]);
+  });
+
+  test('runs once if each instance reads its own clock, and warns once', async () => {
+    const { a, b, job } = await threeWithJob();
+    // The first instance reads a whole second, then the second one does, and then neither.
+    for (const [ofA, ofB] of [
+      [0, 2],
+      [-2, 0],
+      [1, 3],
+      [1, 300],
+    ] as const) {
+      await job.world.advance(2_000 - (job.wall % 1_000) + ofA);
+      const ran = await job.fire([a], new Date(job.wall));
+      await job.world.advance(ofB - ofA);
+      expect(ran + (await job.fire([b], new Date(job.wall)))).toBe(1);
+    }
+    expect(job.warningsOf('job-time')).toEqual([expect.stringContaining('as new Date() gives')]);
+  });
+});
+
+describe('a text', () => {
+  test.each([['noon'], [12]])('such as %j is remembered for remember, no longer', async (text) => {
+    const { a, b, c, job } = await threeWithJob();
+    job.options = { remember: 60_000 };
+    expect(await job.fire([a, b], text)).toBe(1);
+    await job.world.run(a.close());
+    await job.world.advance(59_990);
+    expect(await job.fire([b, c], text)).toBe(0);
+    await job.world.advance(20);
+    expect(await job.fire([b, c], text)).toBe(1);
+  });
+
+  test('may fill the name of its lock', async () => {
+    const { peers, job } = await threeWithJob();
+    for (const end of 'xy') expect(await job.fire(peers, `${'ü'.repeat(509)}${end}`)).toBe(1);
+  });
+});
+
+describe('a fire without a time', () => {
+  test('is the next one of the others when its last winner has stopped', async () => {
+    const { a, b, c, job } = await threeWithJob();
+    expect(await job.fire([a, b, c])).toBe(1);
+    await job.world.run(a.close());
+    await job.world.advance(2_000);
+    expect(await job.fire([c, b])).toBe(1);
+  });
+
+  test('is not repeated by a scheduler that makes up for a pause', async () => {
+    const { a, b, job } = await threeWithJob();
+    await job.fire([a, b]);
+    for (let at = 0; at < 40; at++) await job.fire([a]);
+    await job.world.run(Promise.all(Array.from({ length: 40 }, () => job.call(b))));
+    expect(job.runs).toHaveLength(41);
+    expect(await job.fire([b, a])).toBe(1);
+  });
+
+  test('is not repeated after a pause that is longer than remember', async () => {
+    const { a, b, job } = await threeWithJob();
+    job.options = { remember: 2_000 };
+    await job.fire([a]);
+    job.world.stall(5_000);
+    expect(await job.fire([b])).toBe(0);
+  });
+
+  test('costs no fire later if the scheduler has dropped some', async () => {
+    const { a, b, job } = await threeWithJob();
+    await job.fire([a, b]);
+    for (let second = 0; second < 16; second++) {
+      await job.world.advance(1_000);
+      expect(await job.fire(second < 4 ? [a] : [a, b])).toBe(1);
+    }
+    await job.world.advance(1_000);
+    expect(await job.fire([b])).toBe(1);
+  });
+
+  test('leaves the name of the job to the locks of the application', async () => {
+    const { world, a } = await threeWithJob();
+    const guarded = a.singleton('job', (own) => a.locks.request('job', () => own.name), {
+      per: 'fire',
+    });
+    expect([await world.run(guarded()), await world.run(guarded())]).toEqual(['job', 'job']);
+  });
+
+  test('waits for a run on another instance, and runs if that instance has crashed', async () => {
+    const { world, a, b, c, job } = await threeWithJob();
+    const finish = job.holdWork();
+    void job.call(a).catch(() => {});
+    await job.fire([b, c]);
+    world.network.crash('a');
+    job.work = () => {};
+    const next = [b, c, b, c].map((peer) => job.call(peer));
+    expect(await isSettled(world, Promise.race(next))).toBe(false);
+    await world.run(Promise.all(next), 1.25 * lease);
+    expect(job.runs).toHaveLength(3);
+    finish();
+  });
+
+  test('is skipped with a warning while a long run works on another instance', async () => {
+    const { world, a, b, job } = await threeWithJob();
+    job.holdWork();
+    void job.call(a);
+    await job.fire([b]);
+    expect(await world.run(job.call(b), 1.3 * lease)).toBe(false);
+    expect([job.runs, job.warningsOf('job-skipped').length]).toEqual([['a'], 1]);
+  });
+
+  test('runs once, and warns of nothing, while long runs overlap on one instance', async () => {
+    const { world, a, b, job } = await threeWithJob();
+    const finish = job.holdWork();
+    const calls = [job.call(a), job.call(b)];
+    for (let second = 0; second < 30; second++) {
+      for (const peer of second % 7 < 3 ? [b, a] : [a, b]) {
+        await world.advance(500);
+        calls.push(job.call(peer));
+      }
+    }
+    await world.settle();
+    finish();
+    await world.run(Promise.all(calls));
+    expect([job.runs, job.warnings]).toEqual([Array(31).fill('a'), []]);
+  });
+});
+
+describe('overlap: false', () => {
+  test.each([
+    ['a due time', (at: number) => due + 1_000 * at],
+    ['a text', (at: number) => `fire ${at}`],
+    ['no time', () => undefined],
+  ])('skips a fire with %s while a run works, and reports it once', async (_, fireAt) => {
+    const { world, a, peers, job } = await threeWithJob();
+    job.options = { overlap: false };
+    const finish = job.holdWork();
+    const first = job.call(a, fireAt(0));
+    await job.fire(peers.slice(1), fireAt(0));
+    expect(await job.fire(peers.toReversed(), fireAt(1))).toBe(0);
+    expect(job.warningsOf('job-skipped')).toEqual([expect.stringContaining('has not ended')]);
+    finish();
+    await world.run(first);
+    expect(await job.fire(peers.toReversed(), fireAt(2))).toBe(1);
+  });
+
+  test('keeps the runs of one task of node-cron apart, also beyond its lease', async () => {
+    const { world, a, b } = await threeWithJob();
+    const [one, other] = [
+      a.runCoordinator({ overlap: false }),
+      b.runCoordinator({ overlap: false }),
+    ];
+    const key = (task: string, second: number) => `${task}:2026-01-01T00:00:0${second}.000Z`;
+    expect(await world.run(one.shouldRun(key('x', 0), 100))).toBe(true);
+    await world.advance(1_000);
+    expect(await world.run(other.shouldRun(key('x', 1), 100))).toBe(false);
+    expect(await world.run(other.shouldRun(key('y', 1), 100))).toBe(true);
+    one.onComplete(key('x', 0));
+    expect(await world.run(other.shouldRun(key('x', 0), 100))).toBe(false);
+    expect(await world.run(other.shouldRun(key('x', 2), 100))).toBe(true);
+  });
+
+  test('must be a boolean', async () => {
+    const { a } = await threeWithJob();
+    const overlap = 'no' as never;
+    const why = 'overlap must be true or false, received "no"';
+    expect(() => a.runCoordinator({ overlap })).toThrow(why);
+    expect(() => a.singleton('x', () => {}, { per: 'fire', overlap })).toThrow(why);
+  });
+});
+
+test('full voters refuse a new job, and go on with the known ones', async () => {
+  const { world, a, peers, job } = await threeWithJob({ limits: { recordsMax: 4 } });
+  await job.fire(peers, due);
+  await world.run(a.singleton('second', () => {}, { per: 'fire' })(due));
+  const error = await world.run(errorOf(a.singleton('third', () => {}, { per: 'fire' })(due)));
+  expect(error).toMatchObject({ code: 'ERR_OVERLOADED', names: ['third'] });
+  expect(String(error)).toContain('raise limits.recordsMax');
+  expect(await job.fire(peers, due + 1_000)).toBe(1);
+});
+
+test('a draining peer runs the fire that it has begun to decide', async () => {
+  const { world, a, job } = await threeWithJob();
+  const call = job.call(a, due);
+  const closed = a.close({ drain: 60_000 });
+  expect(await world.run(call)).toBe(true);
+  await world.run(closed);
+});

@@ -1,0 +1,138 @@
+/** One caller runs the work, and all callers get its result (rule 15.9). */
+
+import { expect, test, vi } from 'vitest';
+import type { TraceRecord } from '../../src/peer/api/trace-record.ts';
+import { Tracer } from '../../src/peer/trace/tracer.ts';
+import { errorOf } from '../harness/waiting.ts';
+import { framesFrom, meshOfThree, onePeer } from '../harness/world.ts';
+import { lease, threeWithJob } from './job-world.ts';
+
+const never = (): Promise<never> => new Promise(() => {});
+
+test('callers on all peers share one run, also without keep', async () => {
+  const { world, peers } = await meshOfThree();
+  const work = vi.fn(async () => 'token');
+  const calls = [...peers, ...peers].map((peer) => peer.runOnce('x', work));
+  expect(await world.run(Promise.all(calls))).toEqual(Array(6).fill('token'));
+  expect(work).toHaveBeenCalledTimes(1);
+  await world.run(peers[1].runOnce('x', work));
+  expect(work).toHaveBeenCalledTimes(2);
+});
+
+test('the result outlives its instance, until keep has passed', async () => {
+  const { world, a, b, c } = await meshOfThree();
+  const keep = 60_000;
+  await world.run(a.runOnce('x', () => 'first', { keep }));
+  await world.run(a.close());
+  await world.advance(keep - 10);
+  expect(await world.run(b.runOnce('x', () => 'second', { keep }))).toBe('first');
+  await world.advance(20);
+  expect(await world.run(b.runOnce('x', () => 'second', { keep }))).toBe('second');
+  await world.advance(20);
+  expect(await world.run(c.runOnce('x', () => 'third', { keep: 10 }))).toBe('third');
+});
+
+test('a peer that has the result sends no message', async () => {
+  const { world, a } = await meshOfThree();
+  await world.run(a.runOnce('x', () => 1, { keep: 1_000 }));
+  const frames = framesFrom(world, 'a');
+  expect([await world.run(a.runOnce('x', () => 2, { keep: 1_000 })), frames]).toEqual([1, []]);
+});
+
+test.each([
+  [undefined],
+  [null],
+  [2n ** 60n],
+  ['ü'.repeat(32_000)],
+  [{ at: new Date(5), set: new Set([1]), map: new Map([[1, { a: [undefined] }]]) }],
+  [{ bytes: Buffer.from('ab'), typed: Uint8Array.of(1, 2) }],
+])('other peers get an equal value (%#)', async (result) => {
+  const { world, a, b } = await meshOfThree();
+  await world.run(a.runOnce('x', () => result, { keep: 1_000 }));
+  expect(await world.run(b.runOnce('x', never, { keep: 1_000 }))).toStrictEqual(result);
+});
+
+test.each([
+  ['x'.repeat(70_000), /it has 7000\d bytes, and the limit is 65536/],
+  [{ refresh: () => {} }, /it has a function/],
+  [new (class Token {})(), /an instance of a class/],
+])(
+  'a result that cannot be shared reaches its caller, with a warning (%#)',
+  async (result, why) => {
+    const { world, a, b } = await meshOfThree();
+    const onWarning = vi.fn();
+    a.on('warning', onWarning);
+    expect(await world.run(a.runOnce('x', () => result, { keep: 1_000 }))).toBe(result);
+    expect(onWarning.mock.calls).toMatchObject([
+      [{ type: 'run-once', message: expect.stringMatching(why) }],
+    ]);
+    expect(await world.run(b.runOnce('x', () => 'again', { keep: 1_000 }))).toBe('again');
+  },
+);
+
+test('if the work throws, only its caller gets the error, and the next one runs', async () => {
+  const { world, a, b } = await meshOfThree();
+  const failed = errorOf(a.runOnce('x', () => Promise.reject(new Error('no network'))));
+  const work = vi.fn(() => 'token');
+  const others = [a.runOnce('x', work), b.runOnce('x', work), a.runOnce('x', work)];
+  expect(await world.run(Promise.all(others))).toEqual(Array(3).fill('token'));
+  expect([String(await failed), work.mock.calls.length]).toEqual(['Error: no network', 1]);
+});
+
+test('if its instance crashes, the next caller runs the work', async () => {
+  const { world, a, b } = await meshOfThree();
+  void a.runOnce('x', never).catch(() => {});
+  await world.settle();
+  const next = b.runOnce('x', (lock) => lock.name);
+  world.network.crash('a');
+  expect(await world.run(next, lease + 100)).toBe('x');
+});
+
+test('a signal ends the wait of its own caller only', async () => {
+  const { world, a, b, job } = await threeWithJob();
+  const finish = job.holdWork();
+  void a.runOnce('x', async () => job.work());
+  await world.settle();
+  const stop = new AbortController();
+  const { signal } = stop;
+  const calls = [{ signal }, {}, { signal }].map((options) => b.runOnce('x', never, options));
+  const results = Promise.allSettled(calls);
+  stop.abort();
+  await world.settle();
+  finish();
+  const states = (await world.run(results)).map(({ status }) => status);
+  expect(states).toEqual(['rejected', 'fulfilled', 'rejected']);
+});
+
+test('work that waits for its own name fails, and does not hang', async () => {
+  const { world, peer } = await onePeer();
+  const nested = errorOf(peer.runOnce('x', () => peer.runOnce('x', () => 1)));
+  expect(await world.run(nested, 2 * lease)).toMatchObject({ code: 'ERR_REENTRANT' });
+});
+
+test('all callers of a peer without a quorum fail together', async () => {
+  const { world, a } = await meshOfThree();
+  world.network.cut('a', 'b', 'c');
+  const errors = Promise.all([1, 2, 3].map(() => errorOf(a.runOnce('x', never))));
+  expect(await world.run(errors, 2_100)).toMatchObject(Array(3).fill({ code: 'ERR_NO_QUORUM' }));
+});
+
+test.each([
+  [['', never], 'a name must have 1 to 1024 bytes'],
+  [['x', 'work'], 'the work must be a function, received "work"'],
+  [['x', never, { keep: -1 }], 'keep must be 0 or more milliseconds, received -1'],
+  [['x', never, { ttl: 5 }], 'options may have keep, signal, received "ttl"'],
+])('invalid arguments are refused (%#)', async (args, why) => {
+  const { peer } = await onePeer();
+  const call = peer.runOnce(...(args as Parameters<typeof peer.runOnce>));
+  await expect(call).rejects.toThrow(`Cannot run once: ${why}`);
+});
+
+test('a trace does not show the result', async () => {
+  const records: TraceRecord[] = [];
+  const sink = { onTrouble() {}, take: (it: TraceRecord) => records.push(it), async close() {} };
+  const { world, a, b } = await meshOfThree({}, { watcher: new Tracer(sink) });
+  await world.run(Promise.all([a, b].map((peer) => peer.runOnce('x', () => 'secret'))));
+  const values = JSON.stringify(records).match(/"value":"[^"]*"/g);
+  expect(new Set(values)).toEqual(new Set(['"value":"************"']));
+});
