@@ -306,8 +306,12 @@ export interface Write {
 export interface RecordAnswer {
   readonly type: 'record';
   readonly request: number;
-  /** `stale`: the voter has promised a greater token. `full`: it has no room (rule 14.9). */
-  readonly outcome: 'ok' | 'stale' | 'full';
+  /**
+   * - `stale`: the voter has promised a greater token.
+   * - `full`: it has no room (rule 14.9).
+   * - `copy`: as `ok`, but the voter has got a COPY of the record since its last WRITE (rule 14.2).
+   */
+  readonly outcome: 'ok' | 'stale' | 'full' | 'copy';
   /** For a READ, the voter's record. */
   readonly record: StoredRecord | null;
   /** Whether a peer of version 2 may hold locks at this voter (rule 14.10). */

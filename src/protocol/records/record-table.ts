@@ -33,11 +33,14 @@ interface Slot {
   record: DatedRecord | null;
   /** Whether this peer knows that a quorum has had the record. */
   isSure: boolean;
+  /** Whether a copy has arrived since the last write (rule 14.2). */
+  isCopy: boolean;
   expiresAt: number;
 }
 
 export interface SlotSnapshot extends RecordSlot {
   readonly isSure: boolean;
+  readonly isCopy: boolean;
   /** `null` for history. */
   readonly expiresInMs: number | null;
 }
@@ -92,6 +95,10 @@ export class RecordTable {
     return this.#find(name)?.isSure ?? false;
   }
 
+  isCopy(name: string): boolean {
+    return this.#find(name)?.isCopy ?? false;
+  }
+
   /** Whether a voter may take a promise or a record for this name (rule 14.9). */
   hasRoom(name: string, record: RecordContent | null): boolean {
     const { recordBytesMax, recordsMax } = this.#limits;
@@ -111,10 +118,17 @@ export class RecordTable {
     slot.isSure &&= compareVersions(next, slot.record) === 0;
     this.#bytes += sizeOf(name, next) - sizeOf(name, slot.record);
     slot.record = next;
+    slot.isCopy &&= record === null || record.token < slot.promised;
     slot.promised = greater(slot.promised, greater(promised, next?.token ?? noStamp));
     // A call that is made in time may need up to a lease to arrive (rule 14.8).
     const keptUntil = next === null ? at.now : Math.max(at.now, next.writtenAt + next.keepMs);
     slot.expiresAt = Math.max(slot.expiresAt, keptUntil + options.leaseMs);
+  }
+
+  /** As `merge`, for a slot of another core. */
+  copy(slot: RecordSlot): void {
+    this.merge(slot);
+    this.#revive(slot.name).isCopy = true;
   }
 
   /** Keeps a record that a quorum has, if there is room (rule 14.7). */
@@ -161,7 +175,12 @@ export class RecordTable {
     const live = this.#live.get(name);
     if (live !== undefined) return live;
     const { at, options } = this.#host;
-    const old = this.#history.delete(name) ?? { promised: noStamp, record: null, isSure: false };
+    const old = this.#history.delete(name) ?? {
+      promised: noStamp,
+      record: null,
+      isSure: false,
+      isCopy: false,
+    };
     return this.#add({ ...old, name, expiresAt: at.now + options.leaseMs });
   }
 

@@ -66,7 +66,7 @@ export class Records {
     if (call.type !== 'inherit') return this.#requests.begin(call);
     // A clock that was set back (rule 7.6) must not meet the tokens of the old clock again.
     const { last } = this.#parts.host.clock;
-    for (const slot of call.slots) if (slot.promised <= last) this.table.merge(slot);
+    for (const slot of call.slots) if (slot.promised <= last) this.table.copy(slot);
   }
 
   onClaimEnded(claim: ClaimId): void {
@@ -87,7 +87,7 @@ export class Records {
       case 'fetch':
         return this.#transfers.start(peer, { isAsked: true, isComplete: !this.#restoration });
       case 'copy':
-        for (const slot of message.slots) this.table.merge(slot);
+        for (const slot of message.slots) this.table.copy(slot);
         if (message.ends !== null) this.#restoration?.onCopy(peer, message.ends);
         return host.post(peer, { type: 'copied' });
       case 'copied':
@@ -127,6 +127,7 @@ export class Records {
   review(): void {
     const { options, voters } = this.#parts.host;
     this.table.expire();
+    this.#requests.reviewStalled();
     const missing = this.#restoration?.review() ?? null;
     if (missing !== null) this.#complete(missing);
     if (voters.target === null || this.#restoration !== null) return;
@@ -163,7 +164,14 @@ export class Records {
     if (!roles.isVoter || this.#restoration !== null) return;
     const isRead = outcome === 'ok' && written === null;
     const record = isRead ? (this.table.get(name)?.record ?? null) : null;
-    host.post(peer, { type: 'record', request, outcome, record, hasOldPeer: oldPeers.isAny });
+    const isCopy = record !== null && this.table.isCopy(name);
+    host.post(peer, {
+      type: 'record',
+      request,
+      outcome: isCopy ? 'copy' : outcome,
+      record,
+      hasOldPeer: oldPeers.isAny,
+    });
     if (outcome === 'ok' && message.type === 'write') this.#passOn(peer, message);
   }
 

@@ -50,6 +50,8 @@ export class Requests {
   readonly #parts: RecordParts;
   readonly #byClaim = new Table<ClaimId, Request>();
   readonly #byNumber = new Table<number, Request>();
+  /** The requests with an answer that is too old. The next echo may let it count (rule 14.4). */
+  readonly #stalled = new Set<Request>();
   #lastNumber = 0;
 
   constructor(parts: RecordParts) {
@@ -76,7 +78,13 @@ export class Requests {
 
   drop(claim: ClaimId): void {
     const request = this.#byClaim.delete(claim);
-    if (request !== undefined) this.#byNumber.delete(request.number);
+    if (request === undefined) return;
+    this.#byNumber.delete(request.number);
+    this.#stalled.delete(request);
+  }
+
+  reviewStalled(): void {
+    for (const request of this.#stalled) this.#review(request);
   }
 
   onAnswer(voter: PeerId, answer: RecordAnswer): void {
@@ -84,7 +92,9 @@ export class Requests {
     const request = this.#byNumber.get(answer.request);
     if (request === undefined || hasAnswered(request, voter)) return;
     if (outcome === 'stale') return this.#finish(request, 'stale');
-    const version = record && { token: record.token, serial: record.serial };
+    // A copy has passed no promise, so it does not show that a quorum took the write (rule 14.2).
+    const version =
+      record && outcome === 'ok' ? { token: record.token, serial: record.serial } : null;
     request.answers = [...request.answers, { voter, isFull: outcome === 'full', version }];
     request.record = newer(request.record, record && dated(record, this.#parts.host.at.now));
     request.hasOldPeer ||= answer.hasOldPeer;
@@ -144,6 +154,7 @@ export class Requests {
       );
     const counted = answers.filter(({ isFull, voter }) => !isFull && this.#counts(voter));
     if (!isQuorum(counted)) {
+      if (answers.some(({ voter }) => !this.#counts(voter))) this.#stalled.add(request);
       const failure = groups.map((group) => this.#failureIn(group, request)).find(Boolean);
       if (failure) this.#finish(request, failure);
       return;
@@ -199,6 +210,7 @@ export class Requests {
       const request = { ...saved, record: record && dated(record, this.#parts.host.at.now) };
       this.#byClaim.set(request.claim, request);
       this.#byNumber.set(request.number, request);
+      this.#stalled.add(request);
     }
   }
 }

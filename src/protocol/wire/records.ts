@@ -19,7 +19,7 @@ const integerMax: number = Number.MAX_SAFE_INTEGER;
 const ageMsMax = 2 ** 50;
 
 /** The index of each value is its number on the wire. */
-const outcomes = ['ok', 'stale', 'full'] as const;
+const outcomes = ['ok', 'stale', 'full', 'copy'] as const;
 const endings = [null, 'partial', 'complete'] as const;
 
 /** Writes the fields after the tag. */
@@ -86,7 +86,7 @@ export function readRecordMessage(from: FieldSource, tag: number): RecordMessage
     }
     case tags.record: {
       const request = from.integer('record: request', 0, integerMax);
-      const outcome = outcomes[from.integer('record: outcome', 0, 2)] ?? 'ok';
+      const outcome = outcomes[from.integer('record: outcome', 0, 3)] ?? 'ok';
       const hasOldPeer = from.integer('record: old peer', 0, 1) === 1;
       const record = readOptionalRecord(from, 'record');
       return { type: 'record', request, outcome, record, hasOldPeer };

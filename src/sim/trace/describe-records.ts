@@ -3,7 +3,7 @@
 import { unreachable } from '../../protocol/model/assert.ts';
 import type { Stamp } from '../../protocol/model/ids.ts';
 import type { RecordCall } from '../../protocol/model/input.ts';
-import type { RecordMessage } from '../../protocol/model/message.ts';
+import type { RecordAnswer, RecordMessage } from '../../protocol/model/message.ts';
 import type { Recorded, RecordsChanged } from '../../protocol/model/output.ts';
 import type { RecordSlot, StoredRecord } from '../../protocol/model/record.ts';
 
@@ -45,7 +45,7 @@ export function describeRecordOutput(output: Recorded | RecordsChanged, show: Sh
   return `records ${output.state}${missing}`;
 }
 
-function describeResult(result: Omit<Recorded, 'type' | 'claim'>, show: Show): string {
+function describeResult(result: Recorded | RecordAnswer, show: Show): string {
   const old = result.hasOldPeer ? ' old-peer' : '';
   return `${result.outcome}${describe(result.record, show)}${old}`;
 }
