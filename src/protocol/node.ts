@@ -167,6 +167,11 @@ export class Node {
     return this.#records.table;
   }
 
+  /** @internal Whether a peer of version 2 may hold locks (rule 14.10). */
+  get hasOldPeer(): boolean {
+    return this.#records.hasOldPeer;
+  }
+
   /** Whether the node needs a `flush` at the end of the turn. */
   get unsent(): boolean {
     return this.#links.hasUnsent;

@@ -34,20 +34,24 @@ test('a voter that restarts while another is missing warns, and goes on', async 
   expect([await job.fire([next], due), await job.fire([next], due + 1_000)]).toEqual([0, 1]);
 });
 
-test('the first job of a mesh does not wait for a voter that has stopped', async () => {
-  const { a, b, c, job } = await threeWithJob();
-  await job.world.run(c.close());
+test('the first job of a mesh does not wait for a voter that is silent', async () => {
+  const { a, b, job } = await threeWithJob();
+  job.world.network.silence('c', 'a', 'b');
   expect([await job.fire([a, b], due), job.warningsOf('records')]).toEqual([1, []]);
 });
 
-test('a single voter gets it back from its members', async () => {
+test('a single voter gets it back from a member that has started since', async () => {
   const { world, a, m } = await meshOf(['a', 'm']);
   const job = new JobWorld(world);
+  const options = { ...voterOptions('a', ['a']), members: true };
   await job.fire([a], due);
+  await world.run(m.close());
+  const member = await openPeer(world, { ...options, id: 'n', listen: undefined });
+  await world.run(member.ready(), 100);
   await world.run(a.close());
-  const next = await openPeer(world, { ...voterOptions('a', ['a']), members: true });
+  const next = await openPeer(world, options);
   await world.run(next.ready(), lease + 100);
-  expect(await job.fire([next, m], due)).toBe(0);
+  expect(await job.fire([next, member], due)).toBe(0);
 });
 
 test('through a change of all voters', async () => {
@@ -72,6 +76,16 @@ test('through a rolling update with discover', async () => {
     await service.world.run(peer.close(), 1_500);
   }
   expect([await job.fire(next, due), await job.fire(next, due + 1_000)]).toEqual([0, 1]);
+});
+
+test('but a peer that was paused brings back no result that has expired', async () => {
+  const service = new Service();
+  const { world } = service;
+  const [a] = await service.form('a', 'b', 'c');
+  await world.run(a.runOnce('x', () => 'old', { keep: 60_000 }));
+  world.stall(600_000);
+  await world.advance(20_000);
+  expect(await world.run(a.runOnce('x', () => 'new', { keep: 60_000 }))).toBe('new');
 });
 
 test('if the only voter crashes in the work, before the other instance has called', async () => {

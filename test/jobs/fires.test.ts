@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest';
 import { errorOf } from '../harness/waiting.ts';
-import { isSettled } from '../harness/world.ts';
+import { framesFrom, isSettled } from '../harness/world.ts';
 import { due, lease, threeWithJob } from './job-world.ts';
 
 describe('a fire with a due time', () => {
@@ -32,9 +32,33 @@ describe('a fire with a due time', () => {
   test('far in the future warns, runs once, and blocks no later fire', async () => {
     const { a, b, job } = await threeWithJob();
     for (let at = 1; at <= 70; at++) expect(await job.fire([a, b], 2 * due + at ** 3)).toBe(1);
-    expect(job.warningsOf('job-time')[0]).toMatch(/^Job "job" was called with a time .* future/);
+    expect(job.warningsOf('job-time')[0]).toMatch(
+      / of job "job", which is over an hour in the future/,
+    );
     expect(await job.fire([b, a], due)).toBe(1);
     expect(await job.fire([b, a], due + 1_000)).toBe(1);
+  });
+
+  test('is not stopped by many wrong times in the next hour', async () => {
+    const { a, b, job } = await threeWithJob();
+    for (let at = 0; at < 70; at++) await job.fire([a], due + 1_800_000 + 5 * at ** 3);
+    expect(await job.fire([b, a], due)).toBe(1);
+  });
+
+  test('runs for each round time, also if only one instance passes it', async () => {
+    const { peers, job } = await threeWithJob();
+    for (const peer of [...peers, ...peers]) {
+      await job.world.advance(50);
+      expect(await job.fire([peer], job.wall)).toBe(1);
+    }
+  });
+
+  test('is learned by all losers with the same read lock', async () => {
+    const { world, a, b, c, job } = await threeWithJob();
+    const frames = framesFrom(world, 'c');
+    await world.run(Promise.all([a, b, c].map((peer) => job.call(peer, due))));
+    const reads = frames.flatMap(({ messages }) => messages.filter(({ type }) => type === 'read'));
+    expect([job.runs, reads]).toMatchObject([['a'], [{ token: 0 }, { token: 0 }]]);
   });
 
   test('runs for each exact time that all instances pass, however close they are', async () => {
@@ -106,6 +130,23 @@ describe('a fire without a time', () => {
     await job.fire([a]);
     job.world.stall(5_000);
     expect(await job.fire([b])).toBe(0);
+  });
+
+  test('is not repeated if a first call is late, and its clock is behind', async () => {
+    const { world, a, b, job } = await threeWithJob();
+    await job.fire([a]);
+    await world.advance(1_000);
+    await job.fire([a]);
+    world.wallAtZero -= 400;
+    expect([await job.fire([b]), await job.fire([b])]).toEqual([0, 0]);
+  });
+
+  test('runs on a new instance whose clock has jumped ahead', async () => {
+    const { world, a, b, job } = await threeWithJob();
+    for (let at = 0; at < 3; at++) await job.fire([a]);
+    world.wallAtZero += 1_800_000;
+    await world.advance(60_000);
+    expect(await job.fire([b])).toBe(1);
   });
 
   test('costs no fire later if the scheduler has dropped some', async () => {
@@ -218,6 +259,28 @@ test('full voters refuse a new job, and go on with the known ones', async () => 
   expect(error).toMatchObject({ code: 'ERR_OVERLOADED', names: ['third'] });
   expect(String(error)).toContain('raise limits.recordsMax');
   expect(await job.fire(peers, due + 1_000)).toBe(1);
+});
+
+test.each([[due], ['text'], [undefined]])('close() at any step loses no fire %j', async (fire) => {
+  for (let steps = 0, isMore = true; isMore; steps += 3) {
+    const { world, a, b, job } = await threeWithJob();
+    await world.run(a.runOnce('in use', () => {}));
+    void job.call(a, fire).catch(() => {});
+    for (let step = 0; step < steps && isMore; step++) isMore = await world.step();
+    await world.run(a.close());
+    await job.fire([b], fire);
+    expect(job.runs).toHaveLength(1);
+  }
+});
+
+test('a coordinator whose onComplete is never called keeps one lock of each task', async () => {
+  const { world, a } = await threeWithJob();
+  const coordinator = a.runCoordinator();
+  for (const second of '123')
+    await world.run(coordinator.shouldRun(`x:2026-01-01T00:00:0${second}.000Z`, 500));
+  await world.advance(1_000);
+  expect(a.status().held).toBe(1);
+  await world.run(a.close({ drain: Infinity }));
 });
 
 test('a draining peer runs the fire that it has begun to decide', async () => {

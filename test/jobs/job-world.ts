@@ -5,7 +5,7 @@ import type { PeerOptions } from '../../src/peer/api/options.ts';
 import type { Peer } from '../../src/peer/api/peer.ts';
 import type { Fire, SingletonOptions } from '../../src/peer/api/singleton.ts';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
-import { meshOfThree, openPeer, voterOptions, type World } from '../harness/world.ts';
+import { type Mesh, meshOfThree, openPeer, voterOptions, type World } from '../harness/world.ts';
 
 export const lease = 10_000;
 
@@ -29,7 +29,7 @@ export class JobWorld {
     return Math.floor(this.world.wallAtZero + this.world.now);
   }
 
-  /** Makes the singleton anew, as a scheduled method does. Resolves with whether the peer ran it. */
+  /** Makes the singleton anew, as a scheduled method does. @returns whether the peer ran it */
   async call(peer: Peer, fire?: Fire): Promise<boolean> {
     if (!this.#heard.has(peer)) peer.on('warning', (warning) => this.warnings.push(warning));
     this.#heard.add(peer);
@@ -76,7 +76,9 @@ export class JobWorld {
   }
 }
 
-export async function threeWithJob(options: PeerOptions = {}) {
+export async function threeWithJob(
+  options: PeerOptions = {},
+): Promise<Mesh<readonly ['a', 'b', 'c']> & { readonly job: JobWorld }> {
   const mesh = await meshOfThree(options);
   return { ...mesh, job: new JobWorld(mesh.world) };
 }

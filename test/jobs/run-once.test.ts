@@ -54,8 +54,8 @@ test.each([
 
 test.each([
   ['x'.repeat(70_000), /it has 7000\d bytes, and the limit is 65536/],
-  [{ refresh: () => {} }, /it has a function/],
-  [new (class Token {})(), /an instance of a class/],
+  [{ refresh: () => {} }, /result.refresh would arrive changed/],
+  [new (class Token {})(), /: result would arrive changed/],
 ])(
   'a result that cannot be shared reaches its caller, with a warning (%#)',
   async (result, why) => {
@@ -110,6 +110,37 @@ test('work that waits for its own name fails, and does not hang', async () => {
   expect(await world.run(nested, 2 * lease)).toMatchObject({ code: 'ERR_REENTRANT' });
 });
 
+test('two calls on one peer that wait for each other fail as a deadlock', async () => {
+  const { world, peer } = await onePeer();
+  const nest = (outer: string, inner: string) =>
+    peer.runOnce(outer, async () => {
+      await new Promise(setImmediate);
+      return peer.runOnce(inner, () => 1);
+    });
+  const both = await world.run(Promise.allSettled([nest('x', 'y'), nest('y', 'x')]), 2 * lease);
+  expect(both).toMatchObject([{ value: 1 }, { reason: { code: 'ERR_DEADLOCK' } }]);
+});
+
+test('a caller that joins a long wait judges the result by its own call', async () => {
+  const { world, a, b, job } = await threeWithJob();
+  await world.run(a.runOnce('x', () => 'old', { keep: 1_000 }));
+  const finish = job.holdWork();
+  const fail = async () => Promise.reject(await job.work());
+  void a.runOnce('x', fail).catch(() => {});
+  await world.advance(500);
+  const early = b.runOnce('x', never, { keep: 1_000 });
+  await world.advance(5_000);
+  const late = b.runOnce('x', () => 'new', { keep: 1_000 });
+  finish();
+  expect(await world.run(Promise.all([early, late]))).toEqual(['old', 'new']);
+});
+
+test('an object without a prototype, and -0, count as plain data', async () => {
+  const { world, a, b } = await meshOfThree();
+  await world.run(a.runOnce('x', () => ({ __proto__: null, zero: -0 }), { keep: 1_000 }));
+  expect(await world.run(b.runOnce('x', never, { keep: 1_000 }))).toEqual({ zero: 0 });
+});
+
 test('all callers of a peer without a quorum fail together', async () => {
   const { world, a } = await meshOfThree();
   world.network.cut('a', 'b', 'c');
@@ -121,7 +152,7 @@ test.each([
   [['', never], 'a name must have 1 to 1024 bytes'],
   [['x', 'work'], 'the work must be a function, received "work"'],
   [['x', never, { keep: -1 }], 'keep must be 0 or more milliseconds, received -1'],
-  [['x', never, { ttl: 5 }], 'options may have keep, signal, received "ttl"'],
+  [['x', never, { ttl: 5 }], 'options may have holding, keep, signal, received "ttl"'],
 ])('invalid arguments are refused (%#)', async (args, why) => {
   const { peer } = await onePeer();
   const call = peer.runOnce(...(args as Parameters<typeof peer.runOnce>));

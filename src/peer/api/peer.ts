@@ -170,7 +170,7 @@ export interface Peer extends AsyncDisposable {
    * most 64 KiB, which may have dates, maps, sets and bytes. Any other result reaches only the
    * callers on this instance, with the `warning` `run-once`
    * @throws what this caller's work throws; {@link LockLostError} if the lock is lost while it runs
-   * @throws {OverloadedError} if the voters have no room for the result
+   * @throws {OverloadedError} if the voters have no room for the name
    * @throws what `acquire` throws, except `LockTimeoutError`
    */
   runOnce<T>(name: string, work: (lock: Lock) => T, options?: RunOnceOptions): Promise<Awaited<T>>;

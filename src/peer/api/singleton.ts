@@ -2,6 +2,8 @@
  * The types of `peer.singleton`, `peer.runCoordinator` and `peer.runOnce`.
  */
 
+import type { Lock } from './lock.ts';
+
 /** Options of `peer.singleton` for a job of a scheduler. */
 export interface SingletonOptions {
   /** `fire`: the work runs once for each time at which the instances call it. */
@@ -39,9 +41,12 @@ export interface RunCoordinatorOptions {
 
 /** Options of `peer.runOnce`. */
 export interface RunOnceOptions {
+  /** As for `acquire`: the locks that the caller keeps while it waits. */
+  readonly holding?: readonly Lock[] | undefined;
   /**
    * For how long after the end of the work later callers get its result, in milliseconds. The mesh
-   * may keep it a little longer. A caller with a smaller value takes only a younger result.
+   * may keep it a little longer, and does not count a time in which all its machines were
+   * suspended. A caller with a smaller value takes only a younger result.
    *
    * @default 0, only the callers that wait for the work get its result
    */

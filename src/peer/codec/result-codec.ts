@@ -16,11 +16,32 @@ const options = { moreTypes: true, useRecords: true, copyBuffers: true };
 export function encodeResult(result: unknown): string {
   const bytes = new Packr(options).pack(result);
   if (bytes.length > resultBytesMax) {
-    throw new Error(`it has ${bytes.length} bytes, and the limit is ${resultBytesMax}`);
+    throw new Error(
+      `it has ${bytes.length} bytes, and the limit is ${resultBytesMax}. Return less`,
+    );
   }
   const text = bytes.toString('base64');
-  if (isDeepStrictEqual(decodeResult(text), result)) return text;
-  throw new Error('it has a function, an instance of a class, or another value that is no data');
+  const path = changedIn(result, decodeResult(text), 'result');
+  if (path === null) return text;
+  throw new Error(`${path} would arrive changed. Return plain data, without functions or classes`);
+}
+
+/** The path of the first value that `copy` does not have. It ignores the sign of 0. */
+function changedIn(value: unknown, copy: unknown, path: string): string | null {
+  if (value === copy) return null;
+  if (!isPlain(value) || !isPlain(copy)) return isDeepStrictEqual(value, copy) ? null : path;
+  for (const key of Object.keys(value)) {
+    const changed = changedIn(value[key], copy[key], `${path}.${key}`);
+    if (changed !== null) return changed;
+  }
+  return null;
+}
+
+function isPlain(value: unknown): value is Readonly<Record<string, unknown>> {
+  if (typeof value !== 'object' || value === null) return false;
+  // A test runner may give each file its own `Object`.
+  const prototype: unknown = Object.getPrototypeOf(value);
+  return Array.isArray(value) || prototype === null || Object.getPrototypeOf(prototype) === null;
 }
 
 export function decodeResult(text: string): unknown {

@@ -13,6 +13,7 @@ import {
   type Stamp,
   wallMs,
 } from '../../protocol/model/ids.ts';
+import type { RecordSlot } from '../../protocol/model/record.ts';
 import { ConfigError, InternalError, type LockmeshError } from '../api/errors.ts';
 import type { PeerWarning } from '../api/events.ts';
 import { Succession } from '../connections/succession.ts';
@@ -165,10 +166,11 @@ export class DriverSupervisor implements Core {
       start ?? { kept: old.parts.node.kept },
     );
     // This process may be the only one that still has a record (rule 14.7).
-    const slots = old.parts.node.records.all();
+    const slots = recordsOf(old, this.driver.time.now);
     this.#starting = this.#handOver(old, this.driver);
-    if (slots.length > 0) this.driver.tell({ type: 'inherit', slots });
     this.#events.onRestarted();
+    // The first step of a core emits events, so it must follow the repeated claims.
+    if (slots.length > 0) this.driver.tell({ type: 'inherit', slots });
   }
 
   /** The old driver has the port that the new one will listen on, unless discovery has it. */
@@ -190,6 +192,14 @@ export class DriverSupervisor implements Core {
     });
     if (this.#closing === undefined) await driver.start();
   }
+}
+
+/** The old core has not seen the pause that may have ended it. */
+function recordsOf(old: Driver, now: number): RecordSlot[] {
+  const sinceMs = now - old.time.now;
+  return old.parts.node.records.all().map(({ record, ...slot }) => {
+    return { ...slot, record: record && { ...record, ageMs: record.ageMs + sinceMs } };
+  });
 }
 
 /**

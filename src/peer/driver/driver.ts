@@ -193,7 +193,7 @@ export class Driver implements WatchedCore {
 
   /** For observers and discovery. */
   get parts(): {
-    node: Pick<Node, 'tables' | 'awaited' | 'kept' | 'clock' | 'records'>;
+    node: Pick<Node, 'tables' | 'awaited' | 'kept' | 'clock' | 'records' | 'hasOldPeer'>;
     links: Pick<Connections, 'toReporter' | 'write' | 'send'>;
   } {
     return { node: this.#node, links: this.#links };

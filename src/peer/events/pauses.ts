@@ -10,6 +10,12 @@ export class Pauses {
     if (this.#recent.push({ endedAt, ms }) > pausesMax) this.#recent.shift();
   }
 
+  /** The time before `at` since which this process has run for `ms`. */
+  before(at: number, ms: number): number {
+    const earlier = this.#recent.filter(({ endedAt }) => endedAt <= at);
+    return earlier.reduceRight((from, it) => (it.endedAt > from ? from - it.ms : from), at - ms);
+  }
+
   /** The whole length of the pauses that have ended after `at`. */
   since(at: number): number {
     return this.#recent.reduce((sum, { endedAt, ms }) => (endedAt > at ? sum + ms : sum), 0);

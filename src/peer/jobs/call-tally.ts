@@ -7,8 +7,8 @@
  */
 
 import type { Pauses } from '../events/pauses.ts';
-import { isWholeSecond, nowMsMax } from './fire.ts';
-import type { JobRecord, RecentRun } from './job-record.ts';
+import { isRound, nowMsMax } from './fire.ts';
+import { type JobRecord, numberAt, type RecentRun } from './job-record.ts';
 
 export interface TalliedCall {
   /** By the monotonic clock. */
@@ -44,9 +44,10 @@ export class CallTally {
 
   /** Accounts for a run whose winner has read its own clock for the same fire (rule 15.5). */
   matchNear(record: JobRecord, time: number, call: TalliedCall): boolean {
+    const mayBeNow = Math.abs(time - call.wall) <= nowMsMax;
     const isNear = ([, other, isNow]: RecentRun): boolean => {
-      if (isNow === 1) return Math.abs(other - time) < secondMs;
-      return Math.abs(other - time) <= nowMsMax && !isWholeSecond(other) && !isWholeSecond(time);
+      if (isNow === 1) return mayBeNow || Math.abs(other - time) < secondMs;
+      return Math.abs(other - time) <= nowMsMax && !isRound(other) && !isRound(time);
     };
     const at = record.runs.findIndex((run, it) => isNear(run) && this.#isOpen(record, it, call));
     if (at >= 0) this.matchUpTo(record, numberAt(record, at));
@@ -95,12 +96,10 @@ export class CallTally {
   }
 }
 
-function numberAt({ count, runs }: JobRecord, at: number): number {
-  return count - runs.length + 1 + at;
-}
-
-function pausedSince([ageMs]: RecentRun, { at, pauses, recordAgeMs }: TalliedCall): number {
-  return pauses.since(at - recordAgeMs - ageMs);
+/** A scheduler makes its late calls right after a pause. A pause before that excuses nothing. */
+function pausedSince([ageMs]: RecentRun, call: TalliedCall): number {
+  const { at, pauses, recordAgeMs, rememberMs } = call;
+  return pauses.since(Math.max(at - recordAgeMs - ageMs, pauses.before(at, rememberMs)));
 }
 
 /**
@@ -109,7 +108,7 @@ function pausedSince([ageMs]: RecentRun, { at, pauses, recordAgeMs }: TalliedCal
  */
 function lastPastIn(record: JobRecord, call: TalliedCall): number {
   const isPast = (run: RecentRun): boolean =>
-    run[1] <= call.wall + secondMs / 2 - pausedSince(run, call);
+    run[1] <= call.wall + nowMsMax - pausedSince(run, call);
   const at = record.runs.findLastIndex(isPast);
   return at < 0 ? 0 : numberAt(record, at);
 }

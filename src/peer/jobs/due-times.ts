@@ -24,30 +24,27 @@ export function hasTime({ series }: DueTimes, time: number): boolean {
   });
 }
 
-/** A horizon from clocks that were far ahead must not stop the job once they are corrected. */
 export function isTooOld({ horizon }: DueTimes, time: number, wall: number): boolean {
-  return time <= horizon && horizon <= wall + 2 * aheadMsMax;
+  return time <= horizonAt(horizon, wall);
 }
 
 export function withTime({ series, horizon }: DueTimes, time: number, wall: number): DueTimes {
   const all = joined(series, time);
   if (all.length <= seriesMax) return { series: all, horizon };
-  const limit = wall + aheadMsMax;
-  const past = all.filter(([first]) => first <= limit).sort((one, other) => one[1] - other[1]);
+  const past = all.filter(([first]) => first <= wall).sort((one, other) => one[1] - other[1]);
   const [oldest] = past;
-  // Times far in the future may take half of the room, and never move the horizon.
+  // Times in the future may take half of the room, and never move the horizon.
   if (oldest === undefined || past.length <= seriesMax / 2) {
-    return {
-      series: all.toSpliced(
-        all.findIndex(([first]) => first > limit),
-        1,
-      ),
-      horizon,
-    };
+    const future = all.find(([first]) => first > wall);
+    return { series: all.filter((each) => each !== future), horizon };
   }
-  const before = horizon > limit + aheadMsMax ? 0 : horizon;
-  const dropped = Math.min(oldest[1], limit);
-  return { series: all.filter((each) => each !== oldest), horizon: Math.max(before, dropped) };
+  const moved = Math.max(horizonAt(horizon, wall), Math.min(oldest[1], wall));
+  return { series: all.filter((each) => each !== oldest), horizon: moved };
+}
+
+/** A horizon from clocks that were far ahead must not stop the job once they are corrected. */
+function horizonAt(horizon: number, wall: number): number {
+  return horizon > wall + aheadMsMax ? 0 : horizon;
 }
 
 /** Extends a series, makes a series of three single times, or adds a single time. */

@@ -39,13 +39,13 @@ export function fireOf(fire: Fire | undefined, wall: number): JobFire {
   return {
     kind: 'time',
     value,
-    isNow: !isWholeSecond(value) && Math.abs(wall - value) <= nowMsMax,
+    isNow: !isRound(value) && Math.abs(wall - value) <= nowMsMax,
   };
 }
 
-/** Each due time of a cron expression is a whole second. */
-export function isWholeSecond(time: number): boolean {
-  return time % 1_000 === 0;
+/** The due times of a cron expression are round, and so are most that a program computes. */
+export function isRound(time: number): boolean {
+  return time % 50 === 0;
 }
 
 function isUntimed(fire: Fire): fire is UntimedFire {

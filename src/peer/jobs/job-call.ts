@@ -5,7 +5,15 @@ import type { Pauses } from '../events/pauses.ts';
 import type { CallTally } from './call-tally.ts';
 import { hasTime, isTooOld } from './due-times.ts';
 import type { JobFire } from './fire.ts';
-import { contentOf, intervalOf, type JobRecord, readJobRecord, withRun } from './job-record.ts';
+import {
+  contentOf,
+  intervalOf,
+  type JobRecord,
+  numberAt,
+  olderBy,
+  readJobRecord,
+  withRun,
+} from './job-record.ts';
 import type { CallStart, RecordAccess } from './record-access.ts';
 import { recordName } from './record-names.ts';
 
@@ -40,8 +48,8 @@ export class JobCall implements FireOfJob {
   readonly lockName: string;
   /** Each text has its own record, because a job may have any number of them at once. */
   readonly recordName: string;
+  readonly start: CallStart;
   readonly #setup: CallSetup;
-  readonly #start: CallStart;
   /** The tokens under which this call has tried to record its fire. */
   readonly #tokens: number[] = [];
   /** The record with this call's run. */
@@ -56,7 +64,7 @@ export class JobCall implements FireOfJob {
     this.recordName =
       fire.kind === 'text' ? recordName('fire', lockName) : recordName('job', job.name);
     this.#setup = setup;
-    this.#start = setup.records.start(this.recordName);
+    this.start = setup.records.start(this.recordName);
   }
 
   get intervalMs(): number | null {
@@ -78,11 +86,11 @@ export class JobCall implements FireOfJob {
   }
 
   judge(stored: StoredRecord | null): Verdict {
-    if (stored === null || this.#isOwn(stored)) return 'new';
+    if (stored === null || stored.value === '' || this.#isOwn(stored)) return 'new';
     const { fire, job } = this;
     const { pauses, records, tally, wall } = this.#setup;
-    const { at } = this.#start;
-    const recordAgeMs = records.ageAt(this.#start, stored);
+    const { at } = this.start;
+    const recordAgeMs = records.ageAt(this.start, stored);
     if (fire.kind === 'text') return recordAgeMs < stored.keepMs ? 'done' : 'new';
     const record = readJobRecord(stored);
     const call = { at, wall, rememberMs: job.rememberMs, recordAgeMs, pauses };
@@ -110,18 +118,32 @@ export class JobCall implements FireOfJob {
       return { value: `${token}`, keepMs: job.rememberMs, isHistory: false };
     const before = readJobRecord(stored);
     const run = { fire, token, wall: this.#setup.wall };
-    this.#written = isOwn ? before : withRun(before, stored?.ageMs ?? 0, run);
+    this.#written = isOwn
+      ? olderBy(before, stored.ageMs)
+      : withRun(olderBy(before, stored?.ageMs ?? 0), run);
     return contentOf(this.#written, job.rememberMs);
   }
 
-  onWritten(): void {
-    if (this.#written !== null) this.#setup.tally.matchUpTo(this.#written, this.#written.count);
+  /** Makes the record as it was before this call's write; `null` if it has this call's run. */
+  undoFor(stored: StoredRecord | null): (() => RecordContent) | null {
+    if (stored !== null && this.#isOwn(stored)) return null;
+    if (this.fire.kind === 'text') return () => ({ value: '', keepMs: 0, isHistory: false });
+    return () => contentOf(olderBy(readJobRecord(stored), stored?.ageMs ?? 0), this.job.rememberMs);
   }
 
-  /** Whether an earlier attempt of this call wrote the record, and did not learn that (15.1). */
+  onWritten(): void {
+    const record = this.#written;
+    if (record !== null) this.#setup.tally.matchUpTo(record, numberAt(record, this.#ownIn(record)));
+  }
+
+  /** Whether an earlier attempt of this call has recorded the fire, and did not learn it (15.1). */
   #isOwn(stored: StoredRecord): boolean {
     if (this.#tokens.length === 0) return false;
-    const token = this.fire.kind === 'text' ? Number(stored.value) : readJobRecord(stored).latest;
-    return this.#tokens.includes(token);
+    if (this.fire.kind === 'text') return this.#tokens.includes(Number(stored.value));
+    return this.#ownIn(readJobRecord(stored)) >= 0;
+  }
+
+  #ownIn({ runs }: JobRecord): number {
+    return runs.findIndex(([, , , token]) => this.#tokens.includes(token));
   }
 }

@@ -7,14 +7,13 @@ import type { JobFire } from './fire.ts';
 /**
  * `ageMs` counts back from the write of the record. `time` is the fire's time, or else the wall
  * clock of the winner. `isNow` is 1 for a time that the winner may have read from its clock.
+ * `token` is that of the record's lock, by which the winner knows its own run.
  */
-export type RecentRun = readonly [ageMs: number, time: number, isNow: 0 | 1];
+export type RecentRun = readonly [ageMs: number, time: number, isNow: 0 | 1, token: number];
 
 export interface JobRecord extends DueTimes {
   /** The token of the first write. A record with another origin counts its runs anew. */
   readonly origin: number;
-  /** The token under which the latest run was recorded. */
-  readonly latest: number;
   /** The number of the latest run, from 1. */
   readonly count: number;
   /** The latest run is the last. */
@@ -34,7 +33,7 @@ const runsMax = 32;
 /** A job that runs on five days of the week shows its weekend among so many gaps. */
 const gapsMax = 8;
 
-const noRecord: JobRecord = { ...noDueTimes, origin: 0, latest: 0, count: 0, runs: [] };
+const noRecord: JobRecord = { ...noDueTimes, origin: 0, count: 0, runs: [] };
 
 /** Old history has no due times. Otherwise, a repeated fire would depend on the voters' room. */
 export function readJobRecord(stored: StoredRecord | null): JobRecord {
@@ -43,20 +42,27 @@ export function readJobRecord(stored: StoredRecord | null): JobRecord {
   return stored.ageMs > 2 * Math.max(dayMs, stored.keepMs) ? { ...record, ...noDueTimes } : record;
 }
 
-/** @param ageMs the age of `record` */
-export function withRun(record: JobRecord, ageMs: number, run: NewRun): JobRecord {
-  const { fire, token, wall } = run;
+/** The record for a write that comes `ms` after its last one. */
+export function olderBy(record: JobRecord, ms: number): JobRecord {
+  const runs = record.runs.map(([ageMs, ...rest]): RecentRun => [ageMs + ms, ...rest]);
+  return { ...record, runs };
+}
+
+export function withRun(record: JobRecord, { fire, token, wall }: NewRun): JobRecord {
   const isTimed = fire.kind === 'time';
-  const earlier = record.runs.slice(1 - runsMax);
-  const runs = earlier.map(([age, ...rest]): RecentRun => [age + ageMs, ...rest]);
+  const run: RecentRun = [0, isTimed ? fire.value : wall, isTimed && fire.isNow ? 1 : 0, token];
   return {
     ...record,
     ...(isTimed && withTime(record, fire.value, wall)),
     origin: record.origin || token,
-    latest: token,
     count: record.count + 1,
-    runs: [...runs, [0, isTimed ? fire.value : wall, isTimed && fire.isNow ? 1 : 0]],
+    runs: [...record.runs.slice(1 - runsMax), run],
   };
+}
+
+/** The number of the run at this index of `runs`. */
+export function numberAt({ count, runs }: JobRecord, at: number): number {
+  return count - runs.length + 1 + at;
 }
 
 /** A name that has run once without a time may never come again, so it is kept for less. */

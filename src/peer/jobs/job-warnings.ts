@@ -1,31 +1,35 @@
 /** The warnings about jobs, results and records. */
 
 import type { PeerWarning } from '../api/events.ts';
-import { describeMs } from '../events/missing-quorum.ts';
 import { describeNames } from '../options/call-checks.ts';
 import { describeValue, messageOf } from '../options/option-checks.ts';
 import { isoOf } from '../runtime/iso-time.ts';
 import type { JobFire } from './fire.ts';
 
-export function overlapWarning(job: string, fire: JobFire): PeerWarning {
-  const message =
-    `Skipped ${describeFire(job, fire)}: an earlier run has not ended. If this repeats, make ` +
-    'the work faster or schedule it less often. lockmesh jobs shows that run.';
+export type Skip = 'overlap' | 'too-old' | 'late';
+
+const skippedBecause: Readonly<Record<Skip, string>> = {
+  overlap:
+    'an earlier run has not ended. If this repeats, make the work faster or schedule it less ' +
+    'often. lockmesh jobs shows that run.',
+  'too-old':
+    'it is older than the fires that the mesh remembers, so it may have run already. Check the ' +
+    'clock of this machine. To run it anyway, pass a text.',
+  late:
+    'the call had to wait, and an instance with an older lockmesh may have run the fire ' +
+    'meanwhile. Upgrade all instances.',
+};
+
+export function skippedWarning(job: string, fire: JobFire, reason: Skip): PeerWarning {
+  const message = `Skipped ${describeFire(job, fire)}: ${skippedBecause[reason]}`;
   return { type: 'job-skipped', message };
 }
 
-export function tooOldWarning(job: string, fire: JobFire): PeerWarning {
+export function futureWarning(job: string, fire: JobFire): PeerWarning {
   const message =
-    `Skipped ${describeFire(job, fire)}: it is older than the fires that the mesh remembers, so ` +
-    'it may have run already. Check the clock of this machine. To run it anyway, pass a text.';
-  return { type: 'job-skipped', message };
-}
-
-export function futureWarning(job: string, aheadMs: number): PeerWarning {
-  const message =
-    `Job ${describeNames([job])} was called with a time ${describeMs(aheadMs)} in the future. If ` +
-    'a later call passes this time, that call is skipped. Pass the time at which the fire was ' +
-    'due, in milliseconds since 1970.';
+    `This instance was called for ${describeFire(job, fire)}, which is over an hour in the ` +
+    'future. A later call with this time is skipped. Pass the time at which the fire was due, ' +
+    'in milliseconds since 1970.';
   return { type: 'job-time', message };
 }
 
@@ -40,8 +44,7 @@ export function ownClockWarning(job: string): PeerWarning {
 export function unsharedWarning(name: string, cause: unknown): PeerWarning {
   const message =
     `Cannot share the result of ${describeNames([name])}: ${messageOf(cause)}. Only the callers ` +
-    'on this instance get it, and the next caller runs the work again. A result must be plain ' +
-    'data of at most 64 KiB.';
+    'on this instance get it, and the next caller runs the work again.';
   return { type: 'run-once', message, cause };
 }
 

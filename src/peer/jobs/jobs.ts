@@ -1,39 +1,30 @@
 /**
- * Decides which call runs a fire (section 15). Each call takes the lock of the job's record for a
- * moment. The winner writes its run before the work starts.
+ * Decides which call runs a fire (section 15). One call takes the lock of the job's record for a
+ * moment, and writes its run before the work starts. The other calls then read together.
  *
- *     lock ─▶ read ──the fire is new──▶ take the run's locks ─▶ write ─▶ unlock ─▶ work
- *               └──it has run──▶ unlock
+ *     try the lock ─▶ read ──the fire is new──▶ take the run's locks ─▶ write ─▶ unlock ─▶ work
+ *        │             ▲
+ *        │             └── wait for the lock ◀──the fire is new──┐
+ *        └──busy──▶ wait for a shared lock ─▶ read ──────────────┴──it has run──▶ skip
  */
 
 import { Table } from '../../protocol/collections/table.ts';
+import type { Recorded } from '../../protocol/model/output.ts';
+import type { StoredRecord } from '../../protocol/model/record.ts';
 import { sharedOnly } from '../../protocol/model/resources.ts';
-import { LockLostError, NoQuorumError } from '../api/errors.ts';
-import type { Pauses } from '../events/pauses.ts';
+import { LockLostError, NoQuorumError, PeerClosedError } from '../api/errors.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
+import type { ClaimRequest } from '../locks/lock-request.ts';
 import { CallTally } from './call-tally.ts';
 import { aheadMsMax } from './fire.ts';
 import { type FireOfJob, JobCall } from './job-call.ts';
-import { futureWarning, overlapWarning, ownClockWarning, tooOldWarning } from './job-warnings.ts';
-import { contentOfLastRun, type LastRun, type RunOutcome } from './last-run.ts';
-import { claimOn, type RecordAccess, type RecordHost } from './record-access.ts';
-import { recordName } from './record-names.ts';
-import { RunLock } from './run-lock.ts';
+import { futureWarning, ownClockWarning, type Skip, skippedWarning } from './job-warnings.ts';
+import { claimOn, type JobsHost } from './record-access.ts';
+import { type Run, startRun } from './run.ts';
+import { RunLocks, type Taken } from './run-locks.ts';
 
-export interface JobsHost extends RecordHost {
-  readonly records: RecordAccess;
-  readonly pauses: Pauses;
-}
-
-/** A fire that this peer has won. */
-export interface Run {
-  readonly lock: HeldLock;
-  /** Call this once, when the work has ended. */
-  end(outcome: RunOutcome): void;
-}
-
-/** `busy`: the fire has no time, and another peer still runs an earlier one. */
-type Decision = Run | null | 'busy';
+/** A text is the name of a lock that must end first. */
+type Decision = Run | null | string;
 
 /** The lock of a peer that has crashed ends within so many leases. */
 const waitLeases = 1.25;
@@ -41,18 +32,17 @@ const waitLeases = 1.25;
 /** How often a call begins again after it has lost a lock, or has missed a quorum in between. */
 const attemptsMax = 5;
 
-/** So much of a text is shown as the last fire. */
-const shownTextMax = 100;
-
 export class Jobs {
   readonly #host: JobsHost;
+  readonly #locks: RunLocks;
   /** By the name of the job, because a program may make its singleton anew for each fire. */
   readonly #tallies = new Table<string, CallTally>();
-  /** The runs of this peer that have no time share one lock for each job (rules 15.8, 15.10). */
-  readonly #untimed = new Map<string, RunLock>();
+  /** The latest undecided call of this peer, by the name of its record. */
+  readonly #latest = new Map<string, Promise<Decision>>();
 
   constructor(host: JobsHost) {
     this.#host = host;
+    this.#locks = new RunLocks(host);
   }
 
   /** @returns `null` if this call must not run the fire */
@@ -60,144 +50,157 @@ export class Jobs {
     const { pauses, records, runtime, warner } = this.#host;
     const { fire, job } = of;
     const wall = Math.floor(runtime.wall());
-    const aheadMs =
-      fire.kind !== 'untimed' && typeof fire.value === 'number' ? fire.value - wall : 0;
-    if (aheadMs > aheadMsMax) warner.warnSeldom(futureWarning(job.name, aheadMs), job.name);
+    if (fire.kind !== 'untimed' && typeof fire.value === 'number') {
+      if (fire.value > wall + aheadMsMax)
+        warner.warnSeldom(futureWarning(job.name, fire), job.name);
+    }
     const call = new JobCall(of, { records, pauses, wall, tally: this.#tallyOf(job.name) });
-    const decision = await this.#attempt(call, false);
-    return decision === 'busy' ? call.whileWaiting(() => this.#afterOtherRun(call)) : decision;
+    const decision = await this.#inTurn(call);
+    if (typeof decision !== 'string') return decision;
+    return call.whileWaiting(() => this.#afterEndOf(decision, call));
   }
 
-  /** Begins again whenever no other peer runs a fire without a time (rule 15.10). */
-  async #afterOtherRun(call: JobCall): Promise<Run | null> {
+  /** A tally needs the calls of its peer in their order. Without a quorum, all fail together. */
+  async #inTurn(call: JobCall): Promise<Decision> {
+    const before = this.#host.life.state === 'open' && this.#latest.get(call.recordName);
+    const next = (): Promise<Decision> => this.#attempt(call, true);
+    const onError = (error: unknown): Promise<Decision> =>
+      error instanceof NoQuorumError ? Promise.reject(error) : next();
+    const decision = before ? before.then(next, onError) : this.#attempt(call, false);
+    this.#latest.set(call.recordName, decision);
+    try {
+      return await decision;
+    } finally {
+      if (this.#latest.get(call.recordName) === decision) this.#latest.delete(call.recordName);
+    }
+  }
+
+  /** Begins again whenever that lock is free. Its holder may have crashed (rule 15.10). */
+  async #afterEndOf(lockName: string, call: JobCall): Promise<Run | null> {
     const { manager, mesh, runtime } = this.#host;
-    const claim = claimOn(recordName('run', call.job.name), call.job.name);
-    const wait = { ...claim, resources: sharedOnly(claim.resources), hasWaited: true };
+    const wait = { ...shared(claimOn(lockName, call.job.name)), hasWaited: true };
     const deadline = runtime.monotonic() + waitLeases * mesh.options.leaseMs;
     while (runtime.monotonic() < deadline) {
       const timeoutMs = Math.max(1, Math.ceil(deadline - runtime.monotonic()));
       const lock = await manager.obtain({ ...wait, timeoutMs }, true);
       void lock?.release();
       const decision = await this.#attempt(call, true);
-      if (decision !== 'busy') return decision;
+      if (typeof decision !== 'string') return decision;
     }
     return call.isOvertaken ? null : this.#skip(call, 'overlap');
   }
 
-  async #attempt(call: JobCall, hasBegun: boolean): Promise<Decision> {
+  /** @param hasWaited whether the call began earlier, so that a draining peer still serves it */
+  async #attempt(call: JobCall, hasWaited: boolean): Promise<Decision> {
+    const claim = claimOn(call.recordName, call.job.name);
+    const tried = this.#host.manager.obtain({ ...claim, patience: 'try', hasWaited }, true);
+    let lock = await tried.catch((error: unknown) => unlessFinal(error, null));
+    if (lock === null && (await this.#hasRun(call, await this.#waitFor(shared(claim)))))
+      return null;
     for (let attempt = 1; ; attempt++) {
-      const lock = await this.#lockRecord(call, hasBegun || attempt > 1);
+      lock ??= await this.#waitFor(claim);
       try {
         return await this.#decide(call, lock);
       } catch (error) {
-        const mayPass = error instanceof LockLostError || error instanceof NoQuorumError;
-        if (!mayPass || attempt === attemptsMax) throw error;
+        if (attempt === attemptsMax) throw error;
+        unlessFinal(error, null);
       } finally {
         void lock.release();
+        lock = null;
       }
     }
   }
 
   /** Waits for a holder, also for one that has crashed. Waits at most a lease for a quorum. */
-  async #lockRecord({ job, recordName }: JobCall, isAgain: boolean): Promise<HeldLock> {
+  async #waitFor(claim: ClaimRequest): Promise<HeldLock> {
     const { manager, mesh } = this.#host;
-    const request = { ...claimOn(recordName, job.name), timeoutMs: mesh.options.leaseMs };
-    let lock = await manager.obtain({ ...request, hasWaited: isAgain }, true);
-    while (lock === null) lock = await manager.obtain({ ...request, hasWaited: true }, true);
-    return lock;
+    for (;;) {
+      const request = { ...claim, timeoutMs: mesh.options.leaseMs, hasWaited: true };
+      const lock = await manager.obtain(request, true);
+      if (lock !== null) return lock;
+    }
+  }
+
+  /** Reads under a shared lock. If the result is in doubt, the call takes the lock alone. */
+  async #hasRun(call: JobCall, lock: HeldLock): Promise<boolean> {
+    try {
+      const { record } = await this.#host.records.read(lock, call.recordName);
+      return !this.#isNew(call, record);
+    } catch (error) {
+      return unlessFinal(error, false);
+    } finally {
+      void lock.release();
+    }
+  }
+
+  #isNew(call: JobCall, record: StoredRecord | null): boolean {
+    const verdict = call.judge(record);
+    if (verdict === 'too-old') this.#skip(call, verdict);
+    if (verdict === 'matched') this.#warnOfOwnClock(call);
+    return verdict === 'new';
   }
 
   async #decide(call: JobCall, recordLock: HeldLock): Promise<Decision> {
-    const { records } = this.#host;
-    const { hasOldPeer, outcome, record } = await records.read(recordLock, call.recordName);
-    const verdict = call.judge(record);
-    if (verdict === 'too-old') return this.#skip(call, verdict);
-    if (verdict === 'matched') this.#warnOfOwnClock(call);
-    if (verdict !== 'new') return null;
-    const write = async (): Promise<void> => {
-      if (outcome === 'old-voters') return;
-      const content = call.contentFor(record, recordLock.token);
-      const written = await records.write(recordLock, call.recordName, content);
-      if (written.outcome !== 'ok') throw records.noQuorumError(recordLock, 'a voter has left');
-      call.onWritten();
-    };
-    const isUntimed = call.fire.kind === 'untimed';
-    const needsNoLock = isUntimed && !hasOldPeer && !call.job.overlap;
-    const ofFire = needsNoLock ? undefined : await this.#lockFire(call, hasOldPeer);
-    if (ofFire === null) {
-      // An older peer has run the fire, and its lock will end.
-      if (hasOldPeer && !isUntimed) await write();
-      return isUntimed && !hasOldPeer ? 'busy' : null;
+    const read = await this.#host.records.read(recordLock, call.recordName);
+    if (!this.#isNew(call, read.record)) return null;
+    const { hasOldPeer } = read;
+    if ((hasOldPeer || call.start.hasOldPeer) && this.#isLate(call))
+      return this.#skip(call, 'late');
+    const taken = await this.#locks.take(call, hasOldPeer);
+    if (taken.state === 'busy') {
+      if (!hasOldPeer) return call.fire.kind === 'text' ? null : taken.name;
+      // An older peer has run the fire, and its lock will end (rule 15.8).
+      if (call.fire.kind !== 'untimed') await this.#record(call, recordLock, { read, taken });
+      return null;
     }
-    const locks = ofFire ? [ofFire] : [];
+    const { end, main, ofFire } = taken;
     try {
-      const main = ofFire && call.job.overlap ? ofFire : await this.#lockJob(call);
-      if (main !== null && main !== ofFire) locks.push(main);
-      await write();
-      for (const { lock } of locks) lock.throwIfLost();
-      if (hasOldPeer) ofFire?.rememberFor(call.job.rememberMs);
-      return main === null ? this.#skip(call, 'overlap') : this.#start(call, main, locks.splice(0));
+      await this.#record(call, recordLock, { read, taken });
+    } catch (error) {
+      end();
+      throw error;
+    }
+    if (hasOldPeer) ofFire?.rememberFor(call.job.rememberMs);
+    if (main !== null) return startRun(this.#host, call, { lock: main.lock, end });
+    end();
+    return this.#skip(call, 'overlap');
+  }
+
+  /** Writes the call's run. A closing peer takes it back, so that another can run it (15.1). */
+  async #record(
+    call: JobCall,
+    lock: HeldLock,
+    { read, taken }: { readonly read: Recorded; readonly taken: Taken },
+  ): Promise<void> {
+    if (read.outcome === 'old-voters') return;
+    const { records } = this.#host;
+    const undo = call.undoFor(read.record);
+    lock.beginWork();
+    try {
+      const content = call.contentFor(read.record, lock.token);
+      const { outcome } = await records.write(lock, call.recordName, content);
+      if (outcome !== 'ok') throw records.noQuorumError(lock, 'a voter has left');
+      if (taken.state === 'held') taken.main?.lock.throwIfLost();
+      call.onWritten();
+    } catch (error) {
+      if (error instanceof PeerClosedError && undo) records.send(lock, call.recordName, undo());
+      throw error;
     } finally {
-      for (const lock of locks) lock.end();
+      lock.endWork();
     }
   }
 
-  /** Takes the lock of the fire; `null` if another peer holds it. */
-  async #lockFire(call: JobCall, hasOldPeer: boolean): Promise<RunLock | null> {
-    const { fire, job, lockName } = call;
-    if (fire.kind !== 'untimed') return this.#try(lockName, lockName);
-    const name = hasOldPeer ? lockName : recordName('run', job.name);
-    const last = this.#untimed.get(name);
-    if (last?.lock.held) return last.begin();
-    const next = await this.#try(name, lockName, () => {
-      if (this.#untimed.get(name)?.lock.held === false) this.#untimed.delete(name);
-    });
-    if (next !== null) this.#untimed.set(name, next);
-    return next;
+  /** Whether an older peer's lock on the fire may have ended since the call (rule 15.8). */
+  #isLate({ job, start }: JobCall): boolean {
+    const { mesh, options, runtime } = this.#host;
+    const lastsMs = Math.min(job.rememberMs, mesh.options.leaseMs);
+    return runtime.monotonic() - start.at > Math.max(options.prepareTimeoutMs, lastsMs / 2);
   }
 
-  /** Rule 15.6. */
-  #lockJob({ job, lockName }: JobCall): Promise<RunLock | null> {
-    return this.#try(recordName('running', job.name), lockName);
-  }
-
-  /** A draining peer still serves the claim, because its call has begun. */
-  async #try(name: string, shownAs: string, onOver?: () => void): Promise<RunLock | null> {
-    const { manager, runtime } = this.#host;
-    const request = { ...claimOn(name, shownAs), patience: 'try', hasWaited: true } as const;
-    const lock = await manager.obtain(request, true);
-    return lock && new RunLock(runtime, lock, onOver).begin();
-  }
-
-  /** Rule 15.7. */
-  #start({ fire, intervalMs, job }: JobCall, { lock }: RunLock, locks: readonly RunLock[]): Run {
-    const { options, records, runtime } = this.#host;
-    const value = fire.kind === 'untimed' ? null : fire.value;
-    const run: LastRun = {
-      peer: options.id,
-      fire: fire.kind === 'text' ? `${value}`.slice(0, shownTextMax) : value,
-      startedAt: Math.floor(runtime.wall()),
-      end: null,
-      lock: lock.resources[0]?.name ?? '',
-      intervalMs,
-    };
-    const name = recordName('last', job.name);
-    const startedMs = runtime.monotonic();
-    records.send(lock, name, contentOfLastRun(run));
-    const end = (outcome: RunOutcome): void => {
-      const afterMs = Math.round(runtime.monotonic() - startedMs);
-      records.send(lock, name, contentOfLastRun({ ...run, end: { outcome, afterMs } }));
-      for (const each of locks) each.end();
-      runtime.meter?.onFire(job.name, outcome);
-    };
-    return { lock, end };
-  }
-
-  #skip({ fire, job }: JobCall, reason: 'overlap' | 'too-old'): null {
+  #skip({ fire, job }: JobCall, reason: Skip): null {
     const { runtime, warner } = this.#host;
-    const warning = (reason === 'overlap' ? overlapWarning : tooOldWarning)(job.name, fire);
-    warner.warnSeldom(warning, `${reason} ${job.name}`);
-    runtime.meter?.onFire(job.name, reason);
+    warner.warnSeldom(skippedWarning(job.name, fire, reason), `${reason} ${job.name}`);
+    runtime.meter?.onFire(job.name, reason === 'late' ? 'too-old' : reason);
     return null;
   }
 
@@ -214,4 +217,14 @@ export class Jobs {
     this.#tallies.keepNewest(this.#host.options.limits.recordsMax);
     return tally;
   }
+}
+
+function shared(claim: ClaimRequest): ClaimRequest {
+  return { ...claim, resources: sharedOnly(claim.resources) };
+}
+
+/** Returns `fallback` after a lost lock or a missing quorum, because the next claim may succeed. */
+function unlessFinal<T>(error: unknown, fallback: T): T {
+  if (error instanceof LockLostError || error instanceof NoQuorumError) return fallback;
+  throw error;
 }

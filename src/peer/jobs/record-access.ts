@@ -11,6 +11,7 @@ import {
 import { NoQuorumError, OverloadedError } from '../api/errors.ts';
 import type { DriverSupervisor } from '../driver/driver-supervisor.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
+import type { Pauses } from '../events/pauses.ts';
 import { lostError } from '../locks/failures.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
 import type { LockManager } from '../locks/lock-manager.ts';
@@ -23,6 +24,11 @@ export interface RecordHost extends PeerContext {
   readonly manager: LockManager;
 }
 
+export interface JobsHost extends RecordHost {
+  readonly records: RecordAccess;
+  readonly pauses: Pauses;
+}
+
 /** What this peer had of a record when a call began. */
 export interface CallStart {
   /** By the monotonic clock. */
@@ -30,6 +36,8 @@ export interface CallStart {
   readonly known: StoredRecord | null;
   /** Whether a quorum has had `known`. */
   readonly isSure: boolean;
+  /** Whether this peer knew of a peer of version 2 (rule 14.10). */
+  readonly hasOldPeer: boolean;
 }
 
 /** A voter may need a lease to recover, and another lease to copy its records (rule 14.5). */
@@ -53,13 +61,13 @@ export class RecordAccess {
 
   start(name: string): CallStart {
     const { core, runtime } = this.#host;
-    const { records } = core.driver.parts.node;
+    const { hasOldPeer, records } = core.driver.parts.node;
     const at = runtime.monotonic();
     const record = records.get(name)?.record ?? null;
     // The core's time is that of its last step, and up to 1 ms ahead.
     const sinceMs = Math.max(0, Math.floor(at) + 1 - core.driver.time.now);
     const known = record && { ...record, ageMs: record.ageMs + sinceMs };
-    return { at, known, isSure: records.isSure(name) };
+    return { at, known, isSure: records.isSure(name), hasOldPeer };
   }
 
   /** The age of a record when the call began. It is negative for a later write (rule 14.8). */

@@ -8,7 +8,8 @@ import { Alarm } from '../runtime/alarm.ts';
 import { timeOfIso } from '../runtime/iso-time.ts';
 import type { FireOfJob } from './job-call.ts';
 import { keptMs, overlapOf } from './job-options.ts';
-import type { Jobs, JobsHost } from './jobs.ts';
+import type { Jobs } from './jobs.ts';
+import type { JobsHost } from './record-access.ts';
 
 const cron = 'cron:';
 
@@ -28,6 +29,8 @@ export function createRunCoordinator(
   const overlap = overlapOf(optionsOf(options, act, ['overlap']).overlap, act);
   /** Ends the run of each key. */
   const running = new Map<string, () => void>();
+  /** For each task, ends the one run that has outlasted its `ttlMs`. */
+  const overdue = new Map<string, () => void>();
   return {
     shouldRun: async (key, ttlMs) => {
       const lockName = `${cron}${nameOf(key, cronKey)}`;
@@ -48,19 +51,23 @@ export function createRunCoordinator(
       }
       const complete = (): void => {
         running.delete(key);
+        if (overdue.get(name) === complete) overdue.delete(name);
         stopListening();
         alarm.cancel();
         run.end('completed');
       };
-      // node-cron always calls `onComplete`. A program with its own keys need not.
-      const endsAt = fire.kind === 'text' && overlap ? runtime.monotonic() + ttlMs : undefined;
+      // A program need not call `onComplete`. Still, a long task of node-cron must report its end.
+      const endsAt = runtime.monotonic() + ttlMs;
       const alarm = new Alarm(runtime, () => {
-        if (runtime.monotonic() < (endsAt ?? 0)) alarm.set(endsAt);
-        else complete();
+        if (runtime.monotonic() < endsAt) return alarm.set(endsAt);
+        if (fire.kind === 'text') return complete();
+        overdue.get(name)?.();
+        overdue.set(name, complete);
+        run.lock.remember();
       });
       let stopListening = (): void => {};
       running.set(key, complete);
-      alarm.set(endsAt === Infinity ? undefined : endsAt);
+      if (overlap && endsAt < Infinity) alarm.set(endsAt);
       // A closing peer waits for `onComplete`.
       stopListening = run.lock.whenEnded(() =>
         life.state === 'open' ? complete() : alarm.cancel(),

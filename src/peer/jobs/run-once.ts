@@ -6,18 +6,16 @@
  *     lock ─▶ read ──no fresh result──▶ work ─▶ write ─▶ unlock
  */
 
-import type { StoredRecord } from '../../protocol/model/record.ts';
 import { LockLostError, type NoQuorumError } from '../api/errors.ts';
 import type { Lock } from '../api/lock.ts';
 import { decodeResult, encodeResult } from '../codec/result-codec.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
+import type { ClaimRequest } from '../locks/lock-request.ts';
 import { lockName, nameOf, optionsOf, refuse, signalOf } from '../options/call-checks.ts';
 import { listen } from '../runtime/listen.ts';
-import { isWithin } from '../runtime/reentrancy.ts';
 import { durationOf } from './job-options.ts';
 import { unsharedWarning } from './job-warnings.ts';
-import type { JobsHost } from './jobs.ts';
-import { type CallStart, claimOn } from './record-access.ts';
+import { type CallStart, claimOn, type JobsHost } from './record-access.ts';
 import { recordName } from './record-names.ts';
 
 interface Call {
@@ -26,15 +24,18 @@ interface Call {
   readonly work: (lock: Lock) => unknown;
   readonly keepMs: number;
   readonly signal: AbortSignal | undefined;
+  /** With the locks that the caller holds (rule 9.1). */
+  readonly request: ClaimRequest;
   readonly start: CallStart;
   /** Set once the work has started. */
   lock: HeldLock | null;
 }
 
-/** A result, with its age when it reached this peer; 0 if the work has just run here. */
 interface Result {
   readonly value: unknown;
-  readonly ageMs: number;
+  /** By the monotonic clock; Infinity if the work has just run here. */
+  readonly writtenAt: number;
+  readonly keepMs: number;
 }
 
 /** The call of this peer that has the claim. Other callers wait for it. */
@@ -60,26 +61,29 @@ export class RunOnce {
     const call = this.#callOf(name, work, options);
     const { isSure, known } = call.start;
     call.signal?.throwIfAborted();
-    if (this.#host.life.state !== 'open') return (await this.#lead(call)).value;
-    if (isSure && known && isFresh(call, known, known.ageMs)) return decodeResult(known.value);
+    const isOpen = this.#host.life.state === 'open';
+    if (isOpen && isSure && known && isFresh(call, known, known.ageMs))
+      return decodeResult(known.value);
+    // A caller with locks needs its own claim, or no probe would find its deadlock (section 9).
+    if (!isOpen || call.request.holding?.length) return (await this.#lead(call)).value;
     for (;;) {
       const leader = this.#leaders.get(call.name);
       if (leader === undefined) return (await this.#leadOthers(call)).value;
-      // The work would wait for itself. Its own claim finds that out (rule 9.5).
-      if (leader.call.lock && isWithin(leader.call.lock)) return (await this.#lead(call)).value;
       const result = await follow(leader, call.signal);
-      if (result !== null && result.ageMs <= call.keepMs) return result.value;
+      if (result && isFresh(call, result, call.start.at - result.writtenAt)) return result.value;
     }
   }
 
   #callOf(given: unknown, work: (lock: Lock) => unknown, options: unknown): Call {
     const name = nameOf(given, { ...lockName, act });
     if (typeof work !== 'function') refuse(act, 'the work must be a function', work);
-    const { keep = 0, signal } = optionsOf(options, act, ['keep', 'signal']);
+    const { holding, keep = 0, signal } = optionsOf(options, act, ['holding', 'keep', 'signal']);
     const checked = { keepMs: durationOf(keep, 'keep', act), signal: signalOf(signal, act) };
     const ofRecord = recordName('once', name);
+    const claim = { ...claimOn(ofRecord, name), signal: checked.signal };
+    const request = this.#host.manager.scope.withHolding(claim, holding);
     const start = this.#host.records.start(ofRecord);
-    return { name, recordName: ofRecord, work, ...checked, start, lock: null };
+    return { name, recordName: ofRecord, work, ...checked, request, start, lock: null };
   }
 
   #leadOthers(call: Call): Promise<Result> {
@@ -90,9 +94,8 @@ export class RunOnce {
 
   async #lead(call: Call): Promise<Result> {
     const { manager } = this.#host;
-    const request = { ...claimOn(call.recordName, call.name), signal: call.signal };
     for (let attempt = 1; ; attempt++) {
-      const lock = await manager.obtain(manager.scope.withHolding(request));
+      const lock = await manager.obtain(call.request);
       try {
         return await this.#readOrRun(call, lock);
       } catch (error) {
@@ -109,12 +112,15 @@ export class RunOnce {
     const { outcome, record } = await records.read(lock, call.recordName);
     if (outcome === 'old-voters') throw this.#oldVotersError(lock);
     const ageMs = record === null ? 0 : records.ageAt(call.start, record);
-    if (record && isFresh(call, record, ageMs)) return { value: decodeResult(record.value), ageMs };
+    if (record && isFresh(call, record, ageMs)) {
+      const { keepMs, value } = record;
+      return { value: decodeResult(value), writtenAt: call.start.at - ageMs, keepMs };
+    }
     call.signal?.throwIfAborted();
     call.lock = lock;
     const value = await manager.scope.run(lock, call.work);
     await this.#share(call, lock, value);
-    return { value, ageMs: 0 };
+    return { value, writtenAt: Infinity, keepMs: call.keepMs };
   }
 
   /** The work has run, so its caller gets the result whatever happens here. */
@@ -136,8 +142,8 @@ export class RunOnce {
   }
 }
 
-function isFresh({ keepMs }: Call, record: StoredRecord, ageMs: number): boolean {
-  return ageMs < Math.min(keepMs, record.keepMs);
+function isFresh({ keepMs }: Call, result: Pick<Result, 'keepMs'>, ageMs: number): boolean {
+  return ageMs < Math.min(keepMs, result.keepMs);
 }
 
 /** @returns `null` if the leader's work has failed, or the leader has given up */

@@ -20,7 +20,9 @@ import { lockName, type NameKind, nameOf, recordOf, refuse } from '../options/ca
 import { isRecord } from '../options/option-checks.ts';
 import { fireOf } from './fire.ts';
 import { durationOf, overlapOf } from './job-options.ts';
-import type { Jobs, JobsHost, Run } from './jobs.ts';
+import type { Jobs } from './jobs.ts';
+import type { JobsHost } from './record-access.ts';
+import type { Run } from './run.ts';
 
 export class Singletons {
   readonly #host: JobsHost;

@@ -289,14 +289,14 @@ export interface Read {
   readonly type: 'read';
   readonly request: number;
   readonly name: string;
-  /** The token of the reader's lock. */
+  /** The token of the reader's lock; 0 from a shared reader, which asks for no promise. */
   readonly token: Stamp;
 }
 
 /** Asks a peer to keep a record. Only a voter answers. */
 export interface Write {
   readonly type: 'write';
-  /** 0 if a single voter passes the write on (rule 14.7). */
+  /** 0 if a voter passes the write on (rule 14.7). */
   readonly request: number;
   readonly name: string;
   readonly record: StoredRecord;

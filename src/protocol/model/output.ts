@@ -39,7 +39,8 @@ export interface Recorded {
   readonly claim: ClaimId;
   /**
    * - `ok`: a quorum has `record`, or has no record.
-   * - `stale`: a voter knows a greater token. Take the lock again (rule 14.3).
+   * - `stale`: a voter knows a greater token, or a shared reader cannot be sure of the record.
+   *   Take the lock again, exclusively (rule 14.3).
    * - `full`: too many voters have no room (rule 14.9).
    * - `old-voters`: too many voters speak version 2 of the wire (rule 14.10).
    *

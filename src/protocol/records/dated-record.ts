@@ -12,12 +12,14 @@ export interface DatedRecord extends RecordVersion, RecordContent {
   readonly writtenAt: number;
 }
 
-export function dated({ ageMs, ...record }: StoredRecord, now: number): DatedRecord {
-  return { ...record, writtenAt: now - ageMs };
+export function dated(record: StoredRecord, now: number): DatedRecord {
+  const { token, serial, value, keepMs, isHistory } = record;
+  return { token, serial, value, keepMs, isHistory, writtenAt: now - record.ageMs };
 }
 
-export function aged({ writtenAt, ...record }: DatedRecord, now: number): StoredRecord {
-  return { ...record, ageMs: now - writtenAt };
+export function aged(record: DatedRecord, now: number): StoredRecord {
+  const { token, serial, value, keepMs, isHistory } = record;
+  return { token, serial, value, keepMs, isHistory, ageMs: now - record.writtenAt };
 }
 
 /** The later write (rule 14.1). Of two copies of one write, the earlier date is more exact. */

@@ -18,6 +18,10 @@ export function isReachable({ host, links }: NodeParts, peer: PeerId): boolean {
 }
 
 /** The other peers that a message about records reaches, in the order in which they linked. */
-export function reachablePeers(parts: NodeParts): PeerId[] {
-  return [...parts.links.byPeer.keys()].filter((peer) => isReachable(parts, peer));
+export function reachablePeers(parts: NodeParts, countMax: number = Infinity): PeerId[] {
+  const peers: PeerId[] = [];
+  for (const peer of parts.links.byPeer.keys()) {
+    if (isReachable(parts, peer) && peers.push(peer) === countMax) break;
+  }
+  return peers;
 }

@@ -75,8 +75,11 @@ export class RecordTable {
     return this.#live.size;
   }
 
+  /** Large records come last, so a hand-over that is cut short has moved those of the jobs. */
   names(): string[] {
-    return [...this.#history.keys(), ...this.#live.keys()];
+    const slots = [...this.#history.values(), ...this.#live.values()];
+    const rankOf = ({ name, record }: Slot): number => Number(sizeOf(name, record) > smallBytesMax);
+    return slots.sort((one, other) => rankOf(one) - rankOf(other)).map(({ name }) => name);
   }
 
   get(name: string): RecordSlot | undefined {
@@ -95,6 +98,11 @@ export class RecordTable {
     return this.#find(name)?.isSure ?? false;
   }
 
+  promiseOf(name: string): Stamp {
+    return this.#find(name)?.promised ?? noStamp;
+  }
+
+  /** Whether a copy has arrived since the last write (rule 14.2). */
   isCopy(name: string): boolean {
     return this.#find(name)?.isCopy ?? false;
   }
@@ -175,13 +183,9 @@ export class RecordTable {
     const live = this.#live.get(name);
     if (live !== undefined) return live;
     const { at, options } = this.#host;
-    const old = this.#history.delete(name) ?? {
-      promised: noStamp,
-      record: null,
-      isSure: false,
-      isCopy: false,
-    };
-    return this.#add({ ...old, name, expiresAt: at.now + options.leaseMs });
+    const slot = this.#history.delete(name) ?? emptySlot(name);
+    slot.expiresAt = at.now + options.leaseMs;
+    return this.#add(slot);
   }
 
   #add(slot: Slot): Slot {
@@ -214,4 +218,8 @@ export class RecordTable {
       else this.#add(slot);
     }
   }
+}
+
+function emptySlot(name: string): Slot {
+  return { name, promised: noStamp, record: null, isSure: false, isCopy: false, expiresAt: 0 };
 }

@@ -31,7 +31,7 @@ export interface RecordsSnapshot {
   readonly restoration: RestorationSnapshot | null;
 }
 
-/** A single voter passes each write on to so many peers (rule 14.7). */
+/** A voter that decides alone passes its records on to so many peers (rule 14.7). */
 const heirsMax = 2;
 
 export class Records {
@@ -54,6 +54,10 @@ export class Records {
 
   get dueAt(): number {
     return this.isInUse ? (this.#restoration?.dueAt ?? Infinity) : Infinity;
+  }
+
+  get hasOldPeer(): boolean {
+    return this.#parts.oldPeers.isAny;
   }
 
   /** Whether this voter may accept the target, as far as records go (rule 14.6). */
@@ -130,8 +134,9 @@ export class Records {
     this.#requests.reviewStalled();
     const missing = this.#restoration?.review() ?? null;
     if (missing !== null) this.#complete(missing);
-    if (voters.target === null || this.#restoration !== null) return;
-    if (voters.inForce.voters.includes(options.id)) this.#transfers.handOver();
+    if (this.#restoration !== null || !voters.inForce.voters.includes(options.id)) return;
+    if (voters.target !== null) this.#transfers.serve(voters.target.voters);
+    else if (voters.decidesAlone) this.#transfers.serve(this.#heirs());
   }
 
   #complete(missing: readonly PeerId[]): void {
@@ -147,6 +152,8 @@ export class Records {
     const { host, roles } = this.#parts;
     this.isInUse = true;
     if (roles.recovery !== null) host.emit({ type: 'records', state: 'copying', missing: [] });
+    // No peer had a record when this voter's recovery ended, so it has forgotten none (14.11).
+    else if (this.#restoration?.dueAt === Infinity) return this.#complete([]);
     this.#offer();
   }
 
@@ -162,6 +169,7 @@ export class Records {
     const promised = message.type === 'write' ? message.record.token : message.token;
     const outcome = this.#take({ name, promised, record: written });
     if (!roles.isVoter || this.#restoration !== null) return;
+    if (request === 0) return;
     const isRead = outcome === 'ok' && written === null;
     const record = isRead ? (this.table.get(name)?.record ?? null) : null;
     const isCopy = record !== null && this.table.isCopy(name);
@@ -176,21 +184,26 @@ export class Records {
   }
 
   #take(slot: RecordSlot): RecordAnswer['outcome'] {
-    if (slot.promised < (this.table.get(slot.name)?.promised ?? noStamp)) return 'stale';
+    if (slot.promised === noStamp) return 'ok';
+    if (slot.promised < this.table.promiseOf(slot.name)) return 'stale';
     if (!this.table.hasRoom(slot.name, slot.record)) return 'full';
     this.table.merge(slot);
     return 'ok';
   }
 
-  /** A single voter may crash in the work that this write allows, so it sends at once (14.7). */
+  /** This voter may crash in the work that this write allows, so it sends at once (rule 14.7). */
   #passOn(writer: PeerId, write: Write): void {
     const { host } = this.#parts;
-    if (host.voters.all.length > 1) return;
-    for (const heir of reachablePeers(this.#parts).slice(0, heirsMax)) {
+    if (!host.voters.decidesAlone) return;
+    for (const heir of this.#heirs()) {
       if (heir === writer) continue;
       host.post(heir, { ...write, request: 0 });
       if (write.record.keepMs > 0) host.sendAtOnce(heir);
     }
+  }
+
+  #heirs(): PeerId[] {
+    return reachablePeers(this.#parts, heirsMax);
   }
 
   snapshot(now: number): RecordsSnapshot {

@@ -8,12 +8,14 @@
 
 import { Table } from '../collections/table.ts';
 import { grantedToken } from '../coordinator/round.ts';
+import { noStamp } from '../model/clock.ts';
 import type { Group } from '../model/groups.ts';
 import type { ClaimId, PeerId, Stamp } from '../model/ids.ts';
 import type { ReadRecord, WriteRecord } from '../model/input.ts';
 import type { RecordAnswer } from '../model/message.ts';
 import type { Recorded } from '../model/output.ts';
 import { compareVersions, type RecordVersion, type StoredRecord } from '../model/record.ts';
+import { isExclusive } from '../model/resources.ts';
 import { aged, type DatedRecord, dated, newer } from './dated-record.ts';
 import { isReachable, type RecordParts } from './record-parts.ts';
 
@@ -62,10 +64,12 @@ export class Requests {
   begin(call: ReadRecord | WriteRecord): void {
     const { coordinator, host, table } = this.#parts;
     const { claim, name } = call;
-    const round = coordinator.claims.held(claim)?.round;
-    if (!round) return;
+    const held = coordinator.claims.held(claim);
+    if (!held?.round) return;
     this.drop(claim);
-    const token = grantedToken(round);
+    // Shared readers must not refuse each other, so they ask for no promise (rule 14.3).
+    const isShared = call.type === 'read' && !held.resources.some(isExclusive);
+    const token = isShared ? noStamp : grantedToken(held.round);
     const own = table.get(name)?.record;
     const record = own ? dated(own, host.at.now) : null;
     const unasked = { number: 0, answers: [], hasOldPeer: false };
@@ -169,11 +173,15 @@ export class Requests {
   /** Why the linked voters of a group cannot be a quorum, if waiting does not mend that. */
   #failureIn(group: Group, { answers }: Request): 'full' | 'old-voters' | null {
     const { host, oldPeers } = this.#parts;
-    const isFull = (peer: PeerId): boolean => answers.some((it) => it.voter === peer && it.isFull);
-    if (this.#hasQuorum(group, (it) => isReachable(this.#parts, it) && !isFull(it))) return null;
     const voters = group.indexes.map((index) => host.voters.voterAt(index));
+    const hasOld = voters.some((voter) => oldPeers.has(voter));
+    const isFull = (peer: PeerId): boolean => answers.some((it) => it.voter === peer && it.isFull);
+    // The lock of an old peer may end while the request waits for a recovery (rule 14.10).
+    const mayAnswer = (peer: PeerId): boolean =>
+      isReachable(this.#parts, peer) && !(hasOld && host.stateOf(peer) === 'recovering');
+    if (this.#hasQuorum(group, (voter) => mayAnswer(voter) && !isFull(voter))) return null;
     if (voters.some(isFull)) return 'full';
-    return voters.some((voter) => oldPeers.has(voter)) ? 'old-voters' : null;
+    return hasOld ? 'old-voters' : null;
   }
 
   #hasQuorum({ indexes, quorum }: Group, test: (voter: PeerId) => boolean): boolean {

@@ -1,6 +1,7 @@
 /**
- * Sends all records of this peer to another peer: to a voter that has asked (rule 14.5), or to the
- * voters of a target (rule 14.6). Only one COPY is under way on a link, so votes do not wait.
+ * Sends all records of this peer to another peer: to a voter that has asked (rule 14.5), to the
+ * voters of a target (rule 14.6), or to an heir (rule 14.7). Only one COPY is under way on a link,
+ * so votes do not wait.
  */
 
 import type { PeerId } from '../model/ids.ts';
@@ -22,12 +23,12 @@ export interface TransfersSnapshot {
 }
 
 /** A COPY takes no further slot beyond this size. */
-const copyBytes = 64 * 1_024;
+const copyBytes = 256 * 1_024;
 
 export class Transfers {
   readonly #parts: RecordParts;
   readonly #running = new Map<PeerId, Transfer>();
-  /** The voters of the target whose transfer began in the present state, on the present link. */
+  /** The peers whose transfer began in the present state, on the present link. */
   #served = new Set<PeerId>();
 
   constructor(parts: RecordParts) {
@@ -41,14 +42,13 @@ export class Transfers {
     return voters.target?.hasQuorum((voter) => voter === options.id || has(voter)) ?? false;
   }
 
-  /** Call this only on a voter in force that has all its records. */
-  handOver(): void {
-    const { options, voters } = this.#parts.host;
-    for (const voter of voters.target?.voters ?? []) {
-      if (voter === options.id || this.#served.has(voter)) continue;
-      if (!isReachable(this.#parts, voter)) continue;
-      this.#served.add(voter);
-      this.start(voter, { isAsked: false, isComplete: true });
+  /** Sends the records to each of these peers once. Only a complete voter may call this. */
+  serve(peers: readonly PeerId[]): void {
+    for (const peer of peers) {
+      if (peer === this.#parts.host.options.id || this.#served.has(peer)) continue;
+      if (!isReachable(this.#parts, peer)) continue;
+      this.#served.add(peer);
+      this.start(peer, { isAsked: false, isComplete: true });
     }
   }
 

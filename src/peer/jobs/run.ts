@@ -1,0 +1,42 @@
+/** A fire that this peer has won. It reports its start and its end as the last run (rule 15.7). */
+
+import type { HeldLock } from '../locks/held-lock.ts';
+import type { JobCall } from './job-call.ts';
+import { contentOfLastRun, type LastRun, type RunOutcome } from './last-run.ts';
+import type { JobsHost } from './record-access.ts';
+import { recordName } from './record-names.ts';
+
+export interface Run {
+  readonly lock: HeldLock;
+  /** Call this once, when the work has ended. */
+  end(outcome: RunOutcome): void;
+}
+
+/** So much of a text is shown as the last fire. */
+const shownTextMax = 100;
+
+export function startRun(
+  { options, records, runtime }: JobsHost,
+  { fire, intervalMs, job }: JobCall,
+  { lock, end: endLocks }: { readonly lock: HeldLock; end(): void },
+): Run {
+  const value = fire.kind === 'untimed' ? null : fire.value;
+  const run: LastRun = {
+    peer: options.id,
+    fire: fire.kind === 'text' ? `${value}`.slice(0, shownTextMax) : value,
+    startedAt: Math.floor(runtime.wall()),
+    end: null,
+    lock: lock.resources[0]?.name ?? '',
+    intervalMs,
+  };
+  const name = recordName('last', job.name);
+  const startedMs = runtime.monotonic();
+  records.send(lock, name, contentOfLastRun(run));
+  const end = (outcome: RunOutcome): void => {
+    const afterMs = Math.round(runtime.monotonic() - startedMs);
+    records.send(lock, name, contentOfLastRun({ ...run, end: { outcome, afterMs } }));
+    endLocks();
+    runtime.meter?.onFire(job.name, outcome);
+  };
+  return { lock, end };
+}
