@@ -321,6 +321,8 @@ export interface RecordAnswer {
 /** The mesh uses records. The receiver repeats the requests that the sender has not answered. */
 export interface Offer {
   readonly type: 'offer';
+  /** Whether the mesh begins to use records now, so that no voter has any to copy (14.11). */
+  readonly isFirst: boolean;
 }
 
 /** Asks for all records of the receiver (rule 14.5). */

@@ -66,7 +66,7 @@ export class Records {
   }
 
   onCall(call: RecordCall): void {
-    this.#use();
+    this.#use(true);
     if (call.type !== 'inherit') return this.#requests.begin(call);
     // A clock that was set back (rule 7.6) must not meet the tokens of the old clock again.
     const { last } = this.#parts.host.clock;
@@ -79,7 +79,7 @@ export class Records {
 
   onMessage(peer: PeerId, message: RecordMessage): void {
     const { host } = this.#parts;
-    this.#use();
+    this.#use(message.type === 'offer' && message.isFirst);
     switch (message.type) {
       case 'read':
       case 'write':
@@ -104,7 +104,8 @@ export class Records {
   /** OFFER goes before SETTLED, so a voter knows of the records when its recovery ends. */
   beforeHello(link: Link): void {
     this.#parts.oldPeers.onHello(link);
-    if (this.isInUse && link.version >= 3) this.#parts.links.postState(link, { type: 'offer' });
+    if (!this.isInUse || link.version < 3) return;
+    this.#parts.links.postState(link, { type: 'offer', isFirst: false });
   }
 
   afterHello({ peer }: Link): void {
@@ -139,26 +140,29 @@ export class Records {
     else if (voters.decidesAlone) this.#transfers.serve(this.#heirs());
   }
 
-  #complete(missing: readonly PeerId[]): void {
+  #complete(missing: readonly PeerId[], isFirst: boolean = false): void {
     const { emit, options } = this.#parts.host;
     this.#restoration = null;
     emit({ type: 'records', state: 'complete', missing });
-    this.#offer();
+    this.#offer(isFirst);
     this.#requests.askAgain(options.id);
   }
 
-  #use(): void {
+  /** @param isFirst whether the mesh begins to use records now (rule 14.11) */
+  #use(isFirst: boolean): void {
     if (this.isInUse) return;
     const { host, roles } = this.#parts;
     this.isInUse = true;
     if (roles.recovery !== null) host.emit({ type: 'records', state: 'copying', missing: [] });
-    // No peer had a record when this voter's recovery ended, so it has forgotten none (14.11).
-    else if (this.#restoration?.dueAt === Infinity) return this.#complete([]);
-    this.#offer();
+    // This voter had no link with a peer that knew. Its other links may be about to come.
+    else if (!isFirst) this.#restoration?.wait();
+    else if (this.#restoration?.dueAt === Infinity) return this.#complete([], true);
+    this.#offer(isFirst);
   }
 
-  #offer(): void {
-    for (const peer of reachablePeers(this.#parts)) this.#parts.host.post(peer, { type: 'offer' });
+  #offer(isFirst: boolean): void {
+    const { post } = this.#parts.host;
+    for (const peer of reachablePeers(this.#parts)) post(peer, { type: 'offer', isFirst });
   }
 
   /** Rule 14.3. A peer that must not answer still keeps a write. OFFER repeats the request. */

@@ -31,7 +31,7 @@ export class Restoration {
   constructor(parts: RecordParts) {
     this.#parts = parts;
     this.#survivors = parts.host.options.discovery?.survivors ?? [];
-    if (this.#survivors.length > 0) this.#wait();
+    if (this.#survivors.length > 0) this.wait();
   }
 
   get dueAt(): number {
@@ -47,7 +47,7 @@ export class Restoration {
     this.#copies.delete(peer);
     if (!this.#parts.host.voters.has(peer) && !this.#survivors.includes(peer)) return;
     this.#isSecondRound = false;
-    this.#wait();
+    this.wait();
   }
 
   /** Asks for copies. @returns `null` while it waits, and then the peers that it did without */
@@ -88,7 +88,8 @@ export class Restoration {
     this.#parts.host.post(peer, { type: 'fetch' });
   }
 
-  #wait(): void {
+  /** Gives each unlinked peer a lease from now. */
+  wait(): void {
     const { at, options } = this.#parts.host;
     this.#waitsUntil = at.now + options.leaseMs;
   }

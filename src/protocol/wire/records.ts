@@ -48,6 +48,7 @@ export function writeRecordMessage(message: RecordMessage, to: FieldSink): void 
       }
       return to.integer(endings.indexOf(message.ends));
     case 'offer':
+      return to.integer(message.isFirst ? 1 : 0);
     case 'fetch':
     case 'copied':
       return;
@@ -98,7 +99,7 @@ export function readRecordMessage(from: FieldSource, tag: number): RecordMessage
       return { type: 'copy', slots, ends: endings[from.integer('copy: ends', 0, 2)] ?? null };
     }
     case tags.offer:
-      return { type: 'offer' };
+      return { type: 'offer', isFirst: from.integer('offer: first', 0, 1) === 1 };
     case tags.fetch:
       return { type: 'fetch' };
     case tags.copied:

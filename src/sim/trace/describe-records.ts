@@ -29,6 +29,7 @@ export function describeRecordMessage(message: RecordMessage, show: Show): strin
     case 'copy':
       return `copy ${describeSlots(message.slots, show)}${message.ends ? ` ${message.ends}` : ''}`;
     case 'offer':
+      return message.isFirst ? 'offer first' : 'offer';
     case 'fetch':
     case 'copied':
       return message.type;
