@@ -48,7 +48,9 @@ export function knownRuns(driver: Pick<Driver, 'parts' | 'time'>, now: number): 
     if (!run) return [];
     const ageMs = record.ageMs + sinceMs + (run.end?.afterMs ?? 0);
     const isLocked = tables.queues.has(run.lock);
-    return { ...run, job: name.slice(prefix.length), token: record.token, ageMs, isLocked };
+    const known = { job: name.slice(prefix.length), token: record.token, ageMs, isLocked };
+    // In Node 20, a spread here doubles the time for all jobs.
+    return Object.assign(run, known);
   });
 }
 

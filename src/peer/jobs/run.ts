@@ -15,6 +15,9 @@ export interface Run {
 /** So much of a text is shown as the last fire. */
 const shownTextMax = 100;
 
+/** Runs without a time share a lock. The end of an earlier run must not replace a later run. */
+const latestRuns = new WeakMap<HeldLock, LastRun>();
+
 export function startRun(
   { options, records, runtime }: JobsHost,
   { fire, intervalMs, job }: JobCall,
@@ -31,10 +34,12 @@ export function startRun(
   };
   const name = recordName('last', job.name);
   const startedMs = runtime.monotonic();
+  latestRuns.set(lock, run);
   records.send(lock, name, contentOfLastRun(run));
   const end = (outcome: RunOutcome): void => {
     const afterMs = Math.round(runtime.monotonic() - startedMs);
-    records.send(lock, name, contentOfLastRun({ ...run, end: { outcome, afterMs } }));
+    if (latestRuns.get(lock) === run)
+      records.send(lock, name, contentOfLastRun({ ...run, end: { outcome, afterMs } }));
     endLocks();
     runtime.meter?.onFire(job.name, outcome);
   };
