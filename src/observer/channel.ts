@@ -50,9 +50,9 @@ const partBytesMin = 16 * 1024;
 /** The report of 10,000 names with a holder and a waiter each has about 200,000 values. */
 export const valuesMax = 500_000;
 
-/** For a message that is no answer. Only a question for claims is long: it lists names. */
+/** For a message that is no answer. Only a question that lists names is long. */
 const shortLimits: JsonLimits = { bytesMax: 16 * 1024, valuesMax: 1_000 };
-const claimsHead = /^\{"id":\d+,"question":\{"type":"claims",/;
+const namesHead = /^\{"id":\d+,"question":\{"type":"(claims|named-runs|locked)",/;
 const answerHead = /^\{"id":(\d+),"value":/;
 const headBytes = 64;
 
@@ -140,7 +140,7 @@ export class Channel {
     const bytesMax = this.#setup.receivedBytesMax;
     let limits = shortLimits;
     if (answers !== null) limits = { bytesMax, valuesMax };
-    else if (claimsHead.test(head)) limits = { bytesMax, valuesMax: limitMax + limits.valuesMax };
+    else if (namesHead.test(head)) limits = { bytesMax, valuesMax: limitMax + limits.valuesMax };
     return { state: 'kept', answers, gauge: new JsonGauge(limits), parts: [] };
   }
 

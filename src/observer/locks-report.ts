@@ -82,7 +82,7 @@ function rankOf({ holders, waiters }: ListedQueue | LockReport): number {
 }
 
 /** The voters of a group know the same names, so each group counts once. */
-function totalOf(answers: readonly Answer<VoterQueues>[]): number {
+export function totalOf(answers: readonly Answer<Pick<VoterQueues, 'totals'>>[]): number {
   const byGroup = new Map<string, number>();
   for (const [group, count] of answers.flatMap(({ value }) => Object.entries(value.totals))) {
     byGroup.set(group, Math.max(count, byGroup.get(group) ?? 0));

@@ -11,13 +11,13 @@ import { ObserverError, type PeerView } from './observer.ts';
 import { ownReport } from './own-report.ts';
 import {
   defaultTimeoutMs,
-  locksQuestionOf,
+  listQuestionOf,
   type MeshQuestion,
   meshQuestionOf,
   waitWithin,
 } from './questions.ts';
 import type { ClockReport } from './report.ts';
-import { isLocksReport, isMeshReport } from './report-shapes.ts';
+import { isJobsReport, isLocksReport, isMeshReport } from './report-shapes.ts';
 import { serviceOf } from './service.ts';
 
 /**
@@ -42,7 +42,9 @@ export function observePeer(peer: Peer): PeerView {
     own: () => ownReport(parts),
     clocks: () => measureClocks(asker),
     report: async (options) => ask(meshQuestionOf(options, defaultTimeoutMs), isMeshReport),
-    locks: async (options) => ask(locksQuestionOf(options, defaultTimeoutMs), isLocksReport),
+    locks: async (options) =>
+      ask(listQuestionOf('locks', options, defaultTimeoutMs), isLocksReport),
+    jobs: async (options) => ask(listQuestionOf('jobs', options, defaultTimeoutMs), isJobsReport),
   };
 }
 

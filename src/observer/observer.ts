@@ -7,6 +7,7 @@ import type {
   ClockReport,
   FaultCode,
   FaultFacts,
+  JobsReport,
   LocksReport,
   MeshReport,
   PeerReport,
@@ -55,6 +56,9 @@ export interface LocksOptions {
   readonly limit?: number | undefined;
 }
 
+/** Options of `jobs`. They choose among the names of jobs. */
+export type JobsOptions = LocksOptions;
+
 /**
  * Reads a mesh through one of its peers. A ready member passes the question to a voter. Invalid
  * arguments reject with a `TypeError`.
@@ -64,6 +68,8 @@ export interface MeshView {
   report(options?: ReportOptions): Promise<MeshReport>;
   /** Lists holders and waiters. */
   locks(options?: LocksOptions): Promise<LocksReport>;
+  /** Lists the last run of each job. */
+  jobs(options?: JobsOptions): Promise<JobsReport>;
 }
 
 /** What `observePeer(peer)` returns: the view from a peer of this process. */
@@ -93,7 +99,7 @@ export interface Observer extends MeshView, AsyncDisposable {
  * - `unreachable`: no connection was made, or the connection broke. `fault` says why.
  * - `secret`: the peer has another secret, or only one side has a secret.
  * - `other-service`: the other side is not a lockmesh peer.
- * - `too-old`: the peer has a version of lockmesh without observers.
+ * - `too-old`: the peer has a version of lockmesh without observers, or without a list of jobs.
  * - `version`: the peer and the observer have no protocol version in common.
  * - `busy`: the peer has too many observers or questions, or the answer is too large.
  * - `timeout`: the peer is connected, but did not answer in time.

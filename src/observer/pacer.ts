@@ -42,6 +42,11 @@ export class Pacer {
       return peers * 3 + (question.probe ? 100 : 0);
     }
     const { name, limit } = question.selection;
+    if (question.type === 'jobs') {
+      // One such question must not make the peer decline the next question.
+      const { length } = driver.parts.node.records.names();
+      return Math.min(burstMs, 10 + length / 25 + Math.min(limit, length) / 20);
+    }
     const { entries } = driver.sizes;
     return 10 + entries / 500 + (name === null ? Math.min(limit, entries) / 10 : 0);
   }

@@ -25,15 +25,15 @@ export interface Selection {
 /** The peer asks other peers, and waits `waitMs` for each of their answers. */
 export type MeshQuestion =
   | { readonly type: 'mesh'; readonly probe: boolean; readonly waitMs: number }
-  | { readonly type: 'locks'; readonly selection: Selection; readonly waitMs: number };
+  | { readonly type: 'locks' | 'jobs'; readonly selection: Selection; readonly waitMs: number };
 
 export type Question =
   | MeshQuestion
   | { readonly type: 'steal'; readonly name: string; readonly waitMs: number }
   | { readonly type: 'own' | 'clock' | 'steal-time' }
   | { readonly type: 'probes'; readonly waitMs: number }
-  | { readonly type: 'queues'; readonly selection: Selection }
-  | { readonly type: 'claims'; readonly names: readonly string[] };
+  | { readonly type: 'queues' | 'runs'; readonly selection: Selection }
+  | { readonly type: 'claims' | 'named-runs' | 'locked'; readonly names: readonly string[] };
 
 export const defaultTimeoutMs = 5_000;
 
@@ -50,12 +50,12 @@ const isSelection = objectOf<Selection>({ name: orNull(isShort), search: isShort
 
 export const isQuestion: Shape<Question> = anyOf<Question>(
   objectOf({ type: oneOf('mesh'), probe: isFlag, waitMs: isWait }),
-  objectOf({ type: oneOf('locks'), selection: isSelection, waitMs: isWait }),
+  objectOf({ type: oneOf('locks', 'jobs'), selection: isSelection, waitMs: isWait }),
   objectOf({ type: oneOf('steal'), name: isShort, waitMs: isWait }),
   objectOf({ type: oneOf('own', 'clock', 'steal-time') }),
   objectOf({ type: oneOf('probes'), waitMs: isWait }),
-  objectOf({ type: oneOf('queues'), selection: isSelection }),
-  objectOf({ type: oneOf('claims'), names: listOf(isShort) }),
+  objectOf({ type: oneOf('queues', 'runs'), selection: isSelection }),
+  objectOf({ type: oneOf('claims', 'named-runs', 'locked'), names: listOf(isShort) }),
 );
 
 /** An answer needs several exchanges in a row. A silent peer must not make the caller time out. */
@@ -71,13 +71,17 @@ export function meshQuestionOf(options: unknown, timeoutMs: number): MeshQuestio
 }
 
 /** @throws `TypeError` */
-export function locksQuestionOf(options: unknown, timeoutMs: number): MeshQuestion {
-  const act = 'list locks';
+export function listQuestionOf(
+  type: 'locks' | 'jobs',
+  options: unknown,
+  timeoutMs: number,
+): MeshQuestion {
+  const act = `list ${type}`;
   const { name, search = '', limit = 100 } = optionsOf(options, act, ['limit', 'name', 'search']);
   if (!isShort(search)) {
     return refuse(act, `search must be a string of at most ${nameBytesMax} characters`, search);
   }
   if (!isLimit(limit)) return refuse(act, 'limit must be a whole number from 1 to 10,000', limit);
   const only = name === undefined ? null : nameOf(name, { ...lockName, act });
-  return { type: 'locks', selection: { name: only, search, limit }, waitMs: waitWithin(timeoutMs) };
+  return { type, selection: { name: only, search, limit }, waitMs: waitWithin(timeoutMs) };
 }

@@ -5,10 +5,16 @@
 import type { DialOptions } from '../peer/connections/dial.ts';
 import { lockName, nameOf } from '../peer/options/call-checks.ts';
 import { isAmount, type Shape } from '../peer/options/shapes.ts';
-import { type LocksOptions, type Observer, ObserverError, type ReportOptions } from './observer.ts';
-import { locksQuestionOf, meshQuestionOf, type Question, waitWithin } from './questions.ts';
-import type { LocksReport, MeshReport, StealReport } from './report.ts';
-import { isLocksReport, isMeshReport, isStealReport } from './report-shapes.ts';
+import {
+  type JobsOptions,
+  type LocksOptions,
+  type Observer,
+  ObserverError,
+  type ReportOptions,
+} from './observer.ts';
+import { listQuestionOf, meshQuestionOf, type Question, waitWithin } from './questions.ts';
+import type { JobsReport, LocksReport, MeshReport, StealReport } from './report.ts';
+import { isJobsReport, isLocksReport, isMeshReport, isStealReport } from './report-shapes.ts';
 import { isTelling, Session } from './session.ts';
 import { Survey, type SurveySetup } from './survey.ts';
 
@@ -20,6 +26,9 @@ export type ObserverSetup = UrlSetup | SurveySetup;
 
 /** In a rolling update, the next peer may be the next to end. */
 const attemptsMax = 3;
+
+/** The first version of the wire protocol with records (rule 14.10). */
+const recordsVersion = 3;
 
 export class RemoteObserver implements Observer {
   url = '';
@@ -51,9 +60,22 @@ export class RemoteObserver implements Observer {
   }
 
   async locks(options?: LocksOptions): Promise<LocksReport> {
-    const locks = await this.#read(locksQuestionOf(options, this.#setup.timeoutMs), isLocksReport);
+    const question = listQuestionOf('locks', options, this.#setup.timeoutMs);
+    const locks = await this.#read(question, isLocksReport);
     this.#isDoubted ||= locks.unanswered.length > 0;
     return locks;
+  }
+
+  async jobs(options?: JobsOptions): Promise<JobsReport> {
+    const question = listQuestionOf('jobs', options, this.#setup.timeoutMs);
+    try {
+      const jobs = await this.#read(question, isJobsReport);
+      this.#isDoubted ||= jobs.unanswered.length > 0;
+      return jobs;
+    } catch (error) {
+      const isDeclined = error instanceof ObserverError && error.code === 'busy';
+      throw (isDeclined && (await this.#explainAge(error.peer))) || error;
+    }
   }
 
   async steal(name: string): Promise<StealReport> {
@@ -73,6 +95,14 @@ export class RemoteObserver implements Observer {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  /** An older peer declines a question for jobs, as a busy peer does. Only its version tells. */
+  async #explainAge(peer: string | null): Promise<ObserverError | undefined> {
+    const mesh = await this.report().catch(() => null);
+    const versions = mesh?.peers.find(({ id }) => id === peer)?.report?.versions;
+    if (versions === undefined || versions.protocol.max >= recordsVersion) return undefined;
+    return this.#session?.error('too-old', `${peer} has a version of lockmesh that lists no jobs`);
   }
 
   /** With discovery, a peer that ends is normal. Then another peer gets the question. */

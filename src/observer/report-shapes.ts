@@ -24,6 +24,8 @@ import type {
   EventReport,
   FaultFacts,
   HolderReport,
+  JobReport,
+  JobsReport,
   LocksReport,
   MeshReport,
   PeerReport,
@@ -265,6 +267,27 @@ export const isLocksReport: Shape<LocksReport> = objectOf<LocksReport>({
       waiterCount: isAmount,
     }),
   ),
+  total: isAmount,
+  truncated: isFlag,
+  unanswered: isIds,
+});
+
+export const isJob: Shape<JobReport> = objectOf<JobReport>({
+  name: isText,
+  fire: orNull(anyOf<number | string>(isAmount, isText)),
+  startedAt: isTime,
+  peer: isText,
+  outcome: oneOf('running', 'succeeded', 'failed', 'completed', 'unreported'),
+  tookMs: orNull(isAmount),
+  lock: isText,
+  intervalMs: orNull(isAmount),
+  overdue: isFlag,
+});
+
+export const isJobsReport: Shape<JobsReport> = objectOf<JobsReport>({
+  at: isTime,
+  from: isPeerId,
+  jobs: listOf(isJob),
   total: isAmount,
   truncated: isFlag,
   unanswered: isIds,

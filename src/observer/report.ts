@@ -3,7 +3,8 @@
  *
  * Times (`at`, `since`, `startedAt`) are milliseconds since 1970, by the wall clock of the
  * asked peer. So an age is `report.at - since`. Names and messages can hold any character: escape
- * them before you show them. No report holds a secret, or the value of an election.
+ * them before you show them. No report holds a secret, the value of an election, or the result of
+ * `runOnce`.
  */
 
 import type { VoterState } from '../peer/api/events.ts';
@@ -225,7 +226,8 @@ export interface HolderReport {
   /**
    * - `held`: the application uses the lock.
    * - `cached`: the lock is released, and its peer keeps it for the next call (`linger`).
-   * - `remembered`: the run of a job is done. The lock keeps other peers from repeating the run.
+   * - `remembered`: the run of a job is done. The lock keeps peers of wire version 2 from repeating
+   *   the run, so it occurs only while the mesh has such peers.
    * - `leader`: the peer leads an election, or runs a standing singleton.
    * - `permit`: the lock is a permit of a semaphore, named `semaphore#slot`.
    * - `unknown`: the holder's peer did not confirm the lock. See its entry in the mesh report.
@@ -242,6 +244,51 @@ export interface WaiterReport {
   readonly since: number;
   /** The names that the caller holds meanwhile, as far as its peer knows (`holding`). */
   readonly holding: readonly string[];
+}
+
+/** The jobs that match a question. */
+export interface JobsReport {
+  readonly at: number;
+  /** The id of the asked peer. */
+  readonly from: string;
+  /**
+   * Overdue jobs first, then those whose last run is `failed` or `unreported`, then the others.
+   * In each part, jobs with an interval or a text as their fire come first, sorted by name.
+   */
+  readonly jobs: readonly JobReport[];
+  /** How many jobs match, listed or not. */
+  readonly total: number;
+  /** Whether more jobs match than are listed. */
+  readonly truncated: boolean;
+  /** As in {@link LocksReport}. Runs that only these voters know are missing. */
+  readonly unanswered: readonly string[];
+}
+
+/** A job, with the run that started last. */
+export interface JobReport {
+  /** The name of the singleton. A task of node-cron has `cron:` before its name. */
+  readonly name: string;
+  /** The due time as the scheduler passed it, or the start of the text; `null` without either. */
+  readonly fire: number | string | null;
+  readonly startedAt: number;
+  /** The peer of the run. It may have ended since. */
+  readonly peer: string;
+  /**
+   * - `running`: the run holds its lock. After a crash, that lasts for up to one lease.
+   * - `succeeded`, `failed`: the work has returned, or has thrown.
+   * - `completed`: the run has ended. node-cron does not report whether the work has thrown.
+   * - `unreported`: the run has neither its lock nor an end. Its process crashed or closed, or the
+   *   run lost its lock.
+   */
+  readonly outcome: 'running' | 'succeeded' | 'failed' | 'completed' | 'unreported';
+  /** `null` unless the run has reported its end. */
+  readonly tookMs: number | null;
+  /** The name of the lock that the run holds while it works. */
+  readonly lock: string;
+  /** The longest of the last 8 times between two fires; `null` after one fire, and for texts. */
+  readonly intervalMs: number | null;
+  /** Whether the run started more than 1.1 times `intervalMs`, plus one minute, ago. */
+  readonly overdue: boolean;
 }
 
 /** The result of a steal. */

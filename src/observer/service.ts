@@ -11,6 +11,7 @@ import { unreachable } from '../protocol/model/assert.ts';
 import { type PeerId, peerId } from '../protocol/model/ids.ts';
 import type { Asker } from './asker.ts';
 import { Channel, messageBytesMax } from './channel.ts';
+import { reportJobs } from './jobs-report.ts';
 import { reportLocks } from './locks-report.ts';
 import { reportMesh } from './mesh-report.ts';
 import { listClaims } from './own-claims.ts';
@@ -18,15 +19,25 @@ import { ownReport } from './own-report.ts';
 import { ownQuestion, Pacer } from './pacer.ts';
 import { probeVoters } from './probes.ts';
 import type { MeshQuestion, Question } from './questions.ts';
-import { isLocksReport, isMeshReport } from './report-shapes.ts';
+import { isJobsReport, isLocksReport, isMeshReport } from './report-shapes.ts';
 import { steal, stealTimeOf } from './steal.ts';
 import { listQueues } from './voter-queues.ts';
+import { listNamedRuns, listRuns } from './voter-runs.ts';
 
 const linkLimits = { partBytes: 32 * 1024, receivedBytesMax: messageBytesMax, questionsMax: 128 };
 const observerLimits = { partBytes: 512 * 1024, receivedBytesMax: 16 * 1024, questionsMax: 8 };
 
 /** The other questions are for peers. An observer could avoid the pacer with them. */
-const ofObservers: readonly Question['type'][] = ['mesh', 'locks', 'own', 'steal', 'steal-time'];
+const ofObservers: readonly Question['type'][] = [
+  'mesh',
+  'locks',
+  'jobs',
+  'own',
+  'steal',
+  'steal-time',
+];
+
+const reportShapes = { mesh: isMeshReport, locks: isLocksReport, jobs: isJobsReport };
 
 /** A silent observer loses its place after this time, plus the time of a steal. */
 const idleMs = 60_000;
@@ -118,6 +129,7 @@ export class Service implements ObserverService {
     switch (question.type) {
       case 'mesh':
       case 'locks':
+      case 'jobs':
         return this.#collect(question);
       case 'steal': {
         if (observer === undefined) return undefined;
@@ -137,6 +149,14 @@ export class Service implements ObserverService {
         return listQueues(this.#parts, question.selection);
       case 'claims':
         return listClaims(this.#parts, question.names);
+      case 'runs':
+        return listRuns(this.#parts, question.selection);
+      case 'named-runs':
+        return listNamedRuns(this.#parts, question.names);
+      case 'locked': {
+        const { queues } = this.#parts.core.driver.parts.node.tables;
+        return question.names.filter((name) => queues.has(name));
+      }
       default:
         return unreachable(question);
     }
@@ -158,7 +178,7 @@ export class Service implements ObserverService {
     const voter = this.#voterToAsk();
     const waitMs = voter === undefined ? question.waitMs : question.waitMs / 2;
     if (voter !== undefined) {
-      const shape = question.type === 'mesh' ? isMeshReport : isLocksReport;
+      const shape = reportShapes[question.type];
       const answer = await this.asker(4 * waitMs).ask<unknown>(
         voter,
         { ...question, waitMs },
@@ -166,9 +186,9 @@ export class Service implements ObserverService {
       );
       if (answer !== null) return answer.value;
     }
-    return question.type === 'mesh'
-      ? reportMesh(this.asker(waitMs), question.probe)
-      : reportLocks(this.asker(waitMs), question.selection);
+    if (question.type === 'mesh') return reportMesh(this.asker(waitMs), question.probe);
+    const list = question.type === 'jobs' ? reportJobs : reportLocks;
+    return list(this.asker(waitMs), question.selection);
   }
 
   /** A member has no links to other members. If it is not ready, its own view explains more. */

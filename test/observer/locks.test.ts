@@ -19,13 +19,13 @@ test('each lock has its kind, and the value of an election stays hidden', async 
     expect(Object.fromEntries(locks.map(({ name, holders }) => [name, holders[0]]))).toMatchObject({
       held: { kind: 'held', peer: 'm' },
       cached: { kind: 'cached' },
-      'job@1': { kind: 'remembered' },
       'smtp#0': { kind: 'permit', permits: 1 },
       boss: { kind: 'leader' },
     });
+    expect(locks.map(({ name }) => name)).not.toContain('job@1');
     expect(JSON.stringify([locks, await world.run(view.report())])).not.toContain('private');
   }
-  expect(observePeer(m).own().counts).toMatchObject({ held: 3, waiting: 1, grants: 5 });
+  expect(observePeer(m).own().counts).toMatchObject({ held: 3, waiting: 1, grants: 6 });
 });
 
 test('the longest wait comes first, with the ages and with what the waiter holds', async () => {
