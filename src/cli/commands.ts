@@ -10,7 +10,8 @@ import { observing, withObserver, withSetup } from './connect.ts';
 import { doctor } from './doctor.ts';
 import { doctorOfAll } from './doctor-discover.ts';
 import { Failure } from './failure.ts';
-import { listLocks, showLock } from './locks.ts';
+import { listJobs, showJob } from './jobs.ts';
+import { type LocksFlags, listLocks, showLock } from './locks.ts';
 import { type Answer, type OutputFlags, print, printAnswer } from './output.ts';
 import { status } from './status.ts';
 import { steal } from './steal.ts';
@@ -22,7 +23,7 @@ For the flags of a command: npx lockmesh COMMAND --help`;
 
 export function createProgram(): Command {
   const program = new Command('lockmesh')
-    .description('Shows the locks and voters of a running mesh.')
+    .description('Shows the locks, jobs and voters of a running mesh.')
     .version(packageVersion, '-V, --version', 'print the version of lockmesh')
     .enablePositionalOptions() // `--search -V` is a search
     .addHelpText('after', exitCodes)
@@ -64,10 +65,16 @@ function addMeshCommands(program: Command): void {
     .option(...search)
     .action((name, flags) => {
       if (name === undefined) return ask(flags, (observer) => listLocks(observer, flags));
-      if (flags.all || flags.search !== undefined) {
-        throw new Failure('usage', '--all and --search take no name', 'Leave out the name.');
-      }
+      refuseListFlags(flags);
       return ask(flags, (observer) => showLock(observer, name));
+    });
+  addMeshCommand(program, 'jobs [name]', 'list the last run of each job, or explain one job')
+    .option('--all', 'list up to 10,000 jobs')
+    .option(...search)
+    .action((name, flags) => {
+      if (name === undefined) return ask(flags, (observer) => listJobs(observer, flags));
+      refuseListFlags(flags);
+      return ask(flags, (observer) => showJob(observer, name));
     });
   addMeshCommand(program, 'watch', 'follow voters and locks as they change')
     .option(...search)
@@ -78,6 +85,11 @@ function addMeshCommands(program: Command): void {
   addMeshCommand(program, 'steal <name>', 'take a lock from its holder, for the next waiter')
     .option('--yes', 'do not ask first')
     .action((name, flags) => ask(flags, (observer) => steal(observer, name, flags.yes === true)));
+}
+
+function refuseListFlags({ all, search }: LocksFlags): void {
+  if (!all && search === undefined) return;
+  throw new Failure('usage', '--all and --search take no name', 'Leave out the name.');
 }
 
 function addMeshCommand(program: Command, usage: string, description: string): Command {

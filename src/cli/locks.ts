@@ -1,6 +1,6 @@
 /** `lockmesh locks`: who holds each lock, and who waits? */
 
-import type { LocksReport, MeshReport, MeshView } from '../observer/index.ts';
+import type { JobsReport, LocksReport, MeshReport, MeshView } from '../observer/index.ts';
 import { printableName } from '../peer/api/printable.ts';
 import { explainLock } from '../report/explain-lock.ts';
 import type { Line } from '../report/line.ts';
@@ -27,7 +27,7 @@ export interface LocksFlags extends OutputFlags {
 /** Far more names than rows, because permits share a row and cached locks have none. */
 export const namesAsked = 1_000;
 const namesMax = 10_000;
-const rowsShown = 20;
+export const rowsShown = 20;
 
 export async function listLocks(
   view: MeshView,
@@ -100,8 +100,8 @@ export function lockTable(rows: readonly LockRow[], at: number): Line[] {
   });
 }
 
-export function unansweredLines(locks: LocksReport): Line[] {
-  const text = describeUnanswered(locks);
+export function unansweredLines(list: LocksReport | JobsReport, what?: 'jobs'): Line[] {
+  const text = describeUnanswered(list, what);
   return text === null ? [] : [{ text, tone: 'warning' }];
 }
 
@@ -123,7 +123,7 @@ function lockLines(row: LockRow, report: MeshReport, others: LocksReport): Lines
   return [...lines, ...steps.map((step, index) => `${index + 1}  ${step}`)];
 }
 
-function outageLines(report: MeshReport): Lines {
+export function outageLines(report: MeshReport): Lines {
   const verdict = verdictOf(report);
   return verdict.grants === 'all' ? [] : [verdict, ...waitLines(report), ...faultLines(report), ''];
 }

@@ -3,6 +3,7 @@
 import type { LockReport, LocksReport, MeshReport } from '../observer/report.ts';
 import { printable, printableName } from '../peer/api/printable.ts';
 import { holderIds, isBlocking, isInUse, type LockRow, nameHolders } from './lock-rows.ts';
+import { purposeOf } from './own-locks.ts';
 import { countWaiters, verdictOf } from './summary.ts';
 import { commandFor, formatCount, formatDuration, formatTime } from './text.ts';
 
@@ -26,9 +27,10 @@ export function explainLock(
   const waiters = row.waiterCount === 0 ? '' : ` ${count}.`;
   const who = describeHolders(row, others.at) + waiters;
   const passing = whyItPasses(row, report);
-  if (passing !== null) return { who, why: printable(passing), steps: [] };
-  const why = findDeadlock(row, others, report.mesh.lease) ?? whyItStays(row);
-  return { who, why: printable(why), steps: stepsToFree(row, report).map(printable) };
+  const reason = passing ?? findDeadlock(row, others, report.mesh.lease) ?? whyItStays(row);
+  const purpose = purposeOf(row.name);
+  const why = printable(purpose ? `${purpose.sentence} ${reason}` : reason);
+  return { who, why, steps: passing === null ? stepsToFree(row, report).map(printable) : [] };
 }
 
 export function describeHolders(lock: LockReport, at: number): string {
@@ -52,7 +54,7 @@ function whyItPasses({ holders }: LockRow, report: MeshReport): string | null {
     return `${peer} has released the lock, and caches it. The next caller gets it at once.`;
   }
   if (kind === 'remembered') {
-    return `${peer} has finished this run. The lock keeps other peers from repeating it.`;
+    return `${peer} has finished this run. The lock keeps older peers from repeating it.`;
   }
   const isGone = holders.every((each) => {
     const entry = report.peers.find(({ id }) => id === each.peer);

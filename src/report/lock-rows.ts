@@ -2,6 +2,7 @@
 
 import type { HolderReport, LockReport, LocksReport } from '../observer/report.ts';
 import { printable, printableName } from '../peer/api/printable.ts';
+import { purposeOf } from './own-locks.ts';
 import { formatCount, formatDuration, formatList } from './text.ts';
 
 /** One lock, or all held permits of a semaphore under the name of the semaphore. */
@@ -53,7 +54,7 @@ export function lockCells(lock: LockReport, at: number): [string, string, string
     : formatCount(lock.waiterCount, 'candidate');
   return [
     printableName(lock.name),
-    holder ? nameHolders(lock) + noteOn(holder, lock.holderCount) : 'no holder',
+    holder ? nameHolders(lock) + noteOn(holder, lock) : 'no holder',
     holder ? formatDuration(at - holder.since) : '',
     waiter ? wait : '',
   ];
@@ -69,9 +70,12 @@ export function nameHolders(lock: LockReport): string {
   return ids.length > 3 ? formatCount(ids.length, 'peer') : printable(formatList(ids));
 }
 
-function noteOn({ kind, mode, permits }: HolderReport, count: number): string {
+function noteOn({ kind, mode, permits }: HolderReport, lock: LockReport): string {
+  const count = lock.holderCount;
   if (kind === 'permit') return ` (${count} of ${formatCount(permits ?? count, 'permit')})`;
   if (kind === 'unknown') return ' (unconfirmed)';
   if (kind !== 'held') return ` (${kind})`;
+  const purpose = purposeOf(lock.name);
+  if (purpose !== undefined) return ` (${purpose.note})`;
   return mode === 'shared' ? ' (shared)' : '';
 }

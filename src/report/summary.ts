@@ -133,9 +133,12 @@ export function describeLongestWait(locks: LocksReport): string | null {
 }
 
 /** `null` if all voters have answered. */
-export function describeUnanswered({ from, unanswered }: LocksReport): string | null {
+export function describeUnanswered(
+  { from, unanswered }: Pick<LocksReport, 'from' | 'unanswered'>,
+  what: 'locks' | 'jobs' = 'locks',
+): string | null {
   if (unanswered.length === 0) return null;
   // The asked peer has no mesh, or still recovers.
-  if (unanswered.join() === from) return `${printable(from)} may not know all locks yet.`;
+  if (unanswered.join() === from) return `${printable(from)} may not know all ${what} yet.`;
   return `${printable(formatList(unanswered))} did not answer, and may know more.`;
 }

@@ -38,6 +38,14 @@ export function formatTime(at: number): string {
   return new Date(at).toTimeString().slice(0, 8);
 }
 
+/** `03:12:46` on the day of `now`, `Dec 24 03:12:46` in its year, or else with the year too. */
+export function formatMoment(at: number, now: number): string {
+  const [date, today] = [new Date(at), new Date(now)];
+  if (date.toDateString() === today.toDateString()) return formatTime(at);
+  const day = date.toDateString().slice(4, date.getFullYear() === today.getFullYear() ? 10 : 20);
+  return `${day} ${formatTime(at)}`;
+}
+
 /** `1 lock` or `10,000 locks`. */
 export function formatCount(count: number, one: string, many: string = `${one}s`): string {
   return `${count.toLocaleString('en-US')} ${count === 1 ? one : many}`;

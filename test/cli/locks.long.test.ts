@@ -149,12 +149,10 @@ test('status says that only some locks are granted, if a group has no quorum', a
   expect(await run(['status'], env)).toMatchObject({ code: 1, stdout });
 });
 
-test('locks does not show the finished run of a job as held', async () => {
+test('the finished run of a job holds no lock', async () => {
   const { b, env } = await startMesh();
   await b.singleton('report', () => {}, { per: 'fire', remember: 60_000 })();
-  expect((await run(['locks'], env)).stdout).not.toContain('report');
-  const [{ name }] = JSON.parse((await run(['locks', '--json'], env)).stdout).locks;
-  expect((await run(['locks', name], env)).stdout).toContain('b has finished this run.');
+  expect(JSON.parse((await run(['locks', '--json'], env)).stdout).locks).toEqual([]);
 });
 
 test('locks says that the lock of a crashed holder expires', async () => {
