@@ -5,6 +5,7 @@ import type { LocksOptions, MeshView } from '../observer/observer.ts';
 import type { LocksReport, MeshReport } from '../observer/report.ts';
 import { isActive, type LockRow, lockRows } from '../report/lock-rows.ts';
 import { History } from './history.ts';
+import { JobsFeed } from './jobs-feed.ts';
 import {
   describeAbsent,
   describeChosen,
@@ -30,17 +31,22 @@ interface Look {
 
 export class Feed {
   readonly #view: MeshView;
+  readonly #jobs: JobsFeed;
   readonly #history = new History();
   readonly #looks = new SharedAnswers<Look>();
   readonly #searches = new SharedAnswers<LocksReport>();
 
   constructor(view: MeshView) {
     this.#view = view;
+    this.#jobs = new JobsFeed(view);
   }
 
-  async snapshot({ search, lock }: Question): Promise<Snapshot> {
+  async snapshot({ search, lock, job = '' }: Question): Promise<Snapshot> {
     const look = await this.#looks.get('', () => this.#look());
-    const found = await this.#search(search.toLowerCase(), look.locks);
+    const [found, jobs] = await Promise.all([
+      this.#search(search.toLowerCase(), look.locks),
+      this.#jobs.card(job),
+    ]);
     const rows = lockRows(found)
       .filter((row) => search !== '' || isActive(row))
       .sort((one, other) => Number(hasQueue(other)) - Number(hasQueue(one)));
@@ -50,13 +56,18 @@ export class Feed {
       rows: rows.slice(0, rowsMax).map((row) => describeRow(row, look.report, found)),
       note: describeList(found, rows.length, search),
       chosen: key === undefined ? null : await this.#choose(key, found, look),
+      jobs,
     };
   }
 
   async #look(): Promise<Look> {
     const reporting = this.#view.report();
     await Promise.race([reporting, sleep(headStartMs, null, { ref: false })]);
-    const [report, locks] = await Promise.all([reporting, this.#view.locks({ limit })]);
+    const [report, locks] = await Promise.all([
+      reporting,
+      this.#view.locks({ limit }),
+      this.#jobs.refresh(),
+    ]);
     this.#history.add(report, locks);
     return { report, locks, overview: describeMesh(report, locks, this.#history) };
   }

@@ -64,7 +64,8 @@ async function answer(request: IncomingMessage, feed: Feed): Promise<Answer> {
   ) {
     return { status: 403, body: 'Another site cannot read this data. Open the page itself.' };
   }
-  const question = { search: query.get('search') ?? '', lock: query.get('lock') ?? '' };
+  const textOf = (field: string): string => query.get(field) ?? '';
+  const question = { search: textOf('search'), lock: textOf('lock'), job: textOf('job') };
   if (Object.values(question).some((text) => Buffer.byteLength(text) > nameBytesMax)) {
     return { status: 400, body: `A name has at most ${nameBytesMax} bytes. Use a shorter name.` };
   }

@@ -1,10 +1,11 @@
 /**
- * What the browser asks and gets. The size of an answer does not grow with the number of locks.
- * All texts are printable, except a `key`: the exact name of a lock, for the next question.
+ * What the browser asks and gets. The size of an answer does not grow with the number of locks
+ * or jobs. All texts are printable, except a `key`: the exact name of a lock, to ask for it.
  */
 
 import type { AddressRow } from '../report/discovery.ts';
 import type { Fault } from '../report/faults.ts';
+import type { JobCells } from '../report/job-rows.ts';
 
 export const refreshMs = 1_000;
 
@@ -14,6 +15,8 @@ export interface Question {
   readonly search: string;
   /** The key of the chosen lock. If it is empty, the first row is chosen. */
   readonly lock: string;
+  /** The search among the jobs. */
+  readonly job?: string;
 }
 
 export interface Snapshot extends Overview {
@@ -21,6 +24,24 @@ export interface Snapshot extends Overview {
   /** Says what the rows leave out. */
   readonly note: string;
   readonly chosen: ChosenLock | null;
+  /** `null` if no job is known. */
+  readonly jobs: Jobs | null;
+}
+
+export interface Jobs {
+  /** Counts all jobs, whatever the search is, like `alarm`. */
+  readonly summary: string;
+  /** Says how many jobs are overdue; `null` if there are none. */
+  readonly alarm: string | null;
+  readonly rows: readonly JobRow[];
+  /** Says what the rows leave out. It may be empty. */
+  readonly note: string;
+}
+
+export interface JobRow extends JobCells {
+  /** Of the last run; `null` while it works. */
+  readonly health: Health | null;
+  readonly isOverdue: boolean;
 }
 
 /** The part that is equal for all tabs. */

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import type { Lock, Peer } from 'lockmesh';
 import type { Page } from 'playwright-core';
-import { untilAborted } from '../harness/waiting.ts';
+import { errorOf, untilAborted } from '../harness/waiting.ts';
 import type { Site } from '../page/site.ts';
 import { inChromium, inspect, password, see } from './chromium.ts';
 
@@ -11,6 +11,7 @@ export const pageChecks: Readonly<Record<string, () => Promise<void>>> = {
   'the page shows a stuck lock, its hand-over and a lost quorum': () => inChromium(inAnIncident),
   'the page works by keyboard, and survives a lost connection': () => inChromium(byKeyboard),
   'the page shows markup and control characters as text': () => inChromium(withOddNames),
+  'the page shows the last runs of 300 jobs, and finds one': () => inChromium(withJobs),
   'the page stays small with 10,000 locks and 50 members': () => inChromium(atScale),
 };
 
@@ -162,6 +163,36 @@ async function withOddNames(page: Page, site: Site): Promise<void> {
   assert.equal(await page.locator('body img, body script').count(), 0);
   assert.doesNotMatch(await page.locator('main').innerHTML(), /[\p{Cc}\p{Cf}]/u);
   await inspectVariants(page, 'odd-names');
+}
+
+async function withJobs(page: Page, site: Site): Promise<void> {
+  const [a, b, c] = await site.startVoters();
+  const fire = (peer: Peer, name: string, work: (lock: Lock) => unknown = () => {}) => {
+    const due = Math.floor(Date.now() / 1_000) * 1_000;
+    return errorOf(peer.singleton(name, work, { per: 'fire', overlap: false })(due));
+  };
+  const hang = ({ signal }: Lock) => untilAborted(signal);
+  const url = await site.serve(a.page({ trustLoopback: true }));
+  await page.goto(url);
+  await see(page, 'Locks', 'No lock is held');
+  assert.equal(await page.getByRole('region', { name: 'Jobs' }).count(), 0);
+  void [fire(b, 'import:catalog', hang), fire(c, 'reindex', hang)];
+  await fire(c, 'mail:<img src=x>\u202e', () => Promise.reject(new Error('a private error')));
+  await b.runOnce('token', () => 'a private result', { keep: 60_000 });
+  await see(page, 'Locks', 'lockmesh:running:reindexorders-3 runs a job alone');
+  await (await a.acquire('lockmesh:running:reindex', { steal: true })).release();
+  await Promise.all(Array.from({ length: 297 }, (_, at) => fire(b, `digest:tenant-${at}`)));
+  await see(page, 'Jobs', /300 jobs: 1 failed and 1 with no end.*20 of 300 jobs/);
+  await see(page, 'Jobs', /mail:<img src=x>\\u202e failed.* agoorders-3/);
+  await inspectVariants(page, 'jobs');
+  const data = await (await fetch(`${url}?data`)).text();
+  assert.ok(data.length < 16_000 && !data.includes('private'));
+  await page.getByRole('searchbox', { name: 'Find a job' }).pressSequentially('no/such');
+  await see(page, 'Jobs', 'No known job has "no/such" in its name.');
+  await page.keyboard.press('Escape');
+  await page.keyboard.type('Catalog');
+  await page.reload();
+  await see(page, 'Jobs', /Fireimport:catalog running/);
 }
 
 async function atScale(page: Page, site: Site): Promise<void> {

@@ -2,6 +2,7 @@
 
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { Question, Row, Snapshot } from '../snapshot.ts';
+import { Search } from './search.tsx';
 
 interface Props {
   readonly snapshot: Snapshot;
@@ -21,6 +22,8 @@ export function LockList({ snapshot: { rows, note, chosen }, question, onAsk }: 
   function onKey(event: KeyboardEvent): void {
     if (event.ctrlKey || event.metaKey || event.altKey || event.isComposing) return;
     const isTyping = event.target === field.current;
+    // The other field searches the jobs. There, Escape clears only that search.
+    if (!isTyping && event.target instanceof HTMLInputElement) return;
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     const next = isTyping ? 0 : place + (step ?? 0);
     if (event.key === '/' && !isTyping) field.current?.focus();
@@ -39,21 +42,12 @@ export function LockList({ snapshot: { rows, note, chosen }, question, onAsk }: 
   });
   return (
     <section class="card locks" aria-label="Locks">
-      <label class="search">
-        <svg viewBox="0 0 16 16" aria-hidden="true">
-          <path d="M11 11a5.5 5.5 0 1 0-.1.1L15 15" />
-        </svg>
-        <input
-          ref={field}
-          type="search"
-          aria-label="Find a lock"
-          placeholder="Find a lock by name"
-          maxLength={256}
-          spellcheck={false}
-          value={question.search}
-          onInput={({ currentTarget }) => onAsk({ search: currentTarget.value, lock: '' })}
-        />
-      </label>
+      <Search
+        what="lock"
+        field={field}
+        value={question.search}
+        onSearch={(search) => onAsk({ ...question, search, lock: '' })}
+      />
       <table aria-label="Locks" hidden={rows.length === 0}>
         <Head />
         <tbody ref={body}>

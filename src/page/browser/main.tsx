@@ -6,6 +6,7 @@ import type { Question } from '../snapshot.ts';
 import { Addresses } from './addresses.tsx';
 import { HandOvers, Incidents } from './events.tsx';
 import { Failure, Header, titleOf } from './header.tsx';
+import { JobList } from './jobs.tsx';
 import { LockDetail } from './lock-detail.tsx';
 import { LockList } from './lock-list.tsx';
 import { MeshMap } from './mesh-map.tsx';
@@ -50,6 +51,13 @@ function Page() {
                 {snapshot.voters.length > 0 && <Voters {...snapshot} />}
                 {snapshot.discovery && <Addresses {...snapshot.discovery} />}
               </div>
+              {snapshot.jobs && (
+                <JobList
+                  jobs={snapshot.jobs}
+                  search={question.job ?? ''}
+                  onSearch={(job) => ask({ ...question, job })}
+                />
+              )}
               <HandOvers {...snapshot} />
               <Incidents {...snapshot} />
             </div>
@@ -71,7 +79,8 @@ function Page() {
 /** The address keeps the question, so that an operator can share a link to a lock. */
 function questionInAddress(): Question {
   const fields = new URLSearchParams(location.hash.slice(1));
-  return { search: fields.get('search') ?? '', lock: fields.get('lock') ?? '' };
+  const textOf = (field: string): string => fields.get(field) ?? '';
+  return { search: textOf('search'), lock: textOf('lock'), job: textOf('job') };
 }
 
 render(<Page />, document.body);

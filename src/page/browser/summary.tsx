@@ -1,12 +1,12 @@
 /** The top of the page: whether the mesh works, and what hurts. */
 
 import { formatCount } from '../../report/text.ts';
-import type { Overview } from '../snapshot.ts';
+import type { Overview, Snapshot } from '../snapshot.ts';
 import { Sign } from './sign.tsx';
 
 const faultsMax = 4;
 
-export function Summary(overview: Overview) {
+export function Summary({ jobs, ...overview }: Snapshot) {
   const { health, headline, votes, epoch, wait, worst, held, waiting, rates, isPartial } = overview;
   const format = (count: number): string => count.toLocaleString('en-US') + (isPartial ? '+' : '');
   const rate = rates.at(-1);
@@ -26,6 +26,7 @@ export function Summary(overview: Overview) {
               <a href={linkTo(worst.key)}>{worst.name}</a> {worst.waiting}
             </p>
           )}
+          {jobs?.alarm && <p class="warning">{jobs.alarm}</p>}
         </div>
       </div>
       <dl>

@@ -29,7 +29,8 @@ export function useSnapshot(question: Question, isPaused: boolean): Latest {
     // A paused page still answers a new question.
     if (isPaused && question === asked.current) return;
     let isCurrent = true;
-    let timer = setTimeout(refresh, question.search === asked.current.search ? 0 : typingMs);
+    const isTyping = question.search !== asked.current.search || question.job !== asked.current.job;
+    let timer = setTimeout(refresh, isTyping ? typingMs : 0);
     async function refresh(): Promise<void> {
       const change = await ask(question);
       if (!isCurrent) return;
