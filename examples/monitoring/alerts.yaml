@@ -57,6 +57,21 @@ groups:
           summary: 'A call on {{ $labels.peer }} has waited for over 10 minutes.'
           description: Run npx lockmesh locks, and check the holder.
 
+      # A voter without a quorum may have old runs. The interval is unknown until the second fire.
+      - alert: LockmeshJobStopped
+        expr: >-
+          time() - max by (job, namespace, mesh, job_name) (
+            lockmesh_job_last_start_timestamp_seconds and ignoring (job_name) lockmesh_ready == 1
+          )
+          > 1.1 * max by (job, namespace, mesh, job_name) (lockmesh_job_interval_seconds) + 60
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The job {{ $labels.job_name }} last started {{ humanizeDuration $value }} ago.'
+          description: >-
+            Run npx lockmesh jobs. Check that the instances still schedule the job, and that its
+            last run does not hang. If you have removed the job, silence this alert.
+
       - alert: LockmeshSlowLink
         expr: >-
           lockmesh_round_trip_seconds > ignoring (voter) group_left lockmesh_lease_seconds / 10

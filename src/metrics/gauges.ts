@@ -4,7 +4,9 @@
 
 import type { Registry } from 'prom-client';
 import { observePeer } from '../observer/observe-peer.ts';
+import type { JobReport, JobsReport } from '../observer/report.ts';
 import type { Peer } from '../peer/api/peer.ts';
+import { printableName } from '../peer/api/printable.ts';
 import type { VoterStatus } from '../peer/api/status.ts';
 import type { Life } from '../peer/driver/peer-context.ts';
 import type { CurrentMesh } from '../peer/options/current-mesh.ts';
@@ -17,17 +19,18 @@ export interface MeasuredPeer {
   readonly life: Readonly<Life>;
   readonly mesh: CurrentMesh;
   readonly meter: LockMeter;
+  jobs(): Promise<JobsReport | null>;
 }
 
 interface Reading {
   readonly help: string;
-  /** The label for the ids in the values; `voter` by default. */
-  readonly label?: string;
+  /** The labels for the ids in the values; `voter` by default. */
+  readonly labels?: readonly string[];
   read(measured: MeasuredPeer): Values | Promise<Values>;
 }
 
-/** One value, or a value for each peer. */
-type Values = number | readonly (readonly [id: string, value: number])[];
+/** One value, or a value for each peer or job. Further ids are for further labels. */
+type Values = number | readonly (readonly [id: string, value: number, ...ids: string[]])[];
 
 const readings: Readonly<Record<string, Reading>> = {
   locks_held: {
@@ -95,10 +98,43 @@ const readings: Readonly<Record<string, Reading>> = {
   },
   change_waiting_for: {
     help: '1 for each peer that the change waits for.',
-    label: 'other',
+    labels: ['other'],
     read: ({ peer }) => peer.status().change?.waitingFor.map((id) => [id, 1] as const) ?? [],
   },
+  jobs: {
+    help: 'Jobs whose last run is known, with or without a series.',
+    read: async ({ jobs }) => (await jobs())?.total ?? [],
+  },
+  job_last_start_timestamp_seconds: {
+    help: 'When the last run of a job started.',
+    ...secondsByJob('startedAt'),
+  },
+  job_last_duration_seconds: {
+    help: 'How long the last run of a job took, if it has ended.',
+    ...secondsByJob('tookMs'),
+  },
+  job_interval_seconds: {
+    help: 'The longest of the recent times between two fires of a job.',
+    ...secondsByJob('intervalMs'),
+  },
+  job_last_run_info: {
+    help: '1, with the peer and the outcome of the last run of a job.',
+    labels: ['job_name', 'ran_on', 'outcome'],
+    read: ofJobs(({ name, peer, outcome }) => [[printableName(name), 1, peer, outcome]]),
+  },
 };
+
+/** Prometheus sets the label `job` itself. */
+function secondsByJob(field: 'startedAt' | 'tookMs' | 'intervalMs'): Omit<Reading, 'help'> {
+  const read = ofJobs(({ name, [field]: ms }) => {
+    return ms === null ? [] : [[printableName(name), ms / 1_000]];
+  });
+  return { labels: ['job_name'], read };
+}
+
+function ofJobs(read: (job: JobReport) => Exclude<Values, number>): Reading['read'] {
+  return async ({ jobs }) => (await jobs())?.jobs.flatMap(read) ?? [];
+}
 
 /** A peer that was closed on purpose has no values, because it misses no voter. */
 function ofVoters(read: (voters: readonly VoterStatus[]) => Values): Reading['read'] {
@@ -112,16 +148,20 @@ async function secondsByVoter(peer: Peer, field: 'roundTripMs' | 'clockOffsetMs'
   return clocks.map((clock) => [clock.peer, clock[field] / 1_000]);
 }
 
+function labelsOf(names: readonly string[], ids: readonly string[]): Record<string, string> {
+  return Object.fromEntries(names.map((name, at) => [name, ids[at] ?? '']));
+}
+
 export function registerGauges(
   registry: Registry,
   { Gauge }: Client,
   peers: ReadonlyMap<string, MeasuredPeer>,
 ): void {
-  for (const [name, { help, label = 'voter', read }] of Object.entries(readings)) {
+  for (const [name, { help, labels: names = ['voter'], read }] of Object.entries(readings)) {
     new Gauge({
       name: `lockmesh_${name}`,
       help,
-      labelNames: ['mesh', 'peer', label],
+      labelNames: ['mesh', 'peer', ...names],
       registers: [registry],
       async collect() {
         const all = await Promise.all(
@@ -130,7 +170,9 @@ export function registerGauges(
         this.reset();
         for (const [labels, values] of all) {
           if (typeof values === 'number') this.set(labels, values);
-          else for (const [id, value] of values) this.set({ ...labels, [label]: id }, value);
+          else
+            for (const [id, value, ...ids] of values)
+              this.set({ ...labels, ...labelsOf(names, [id, ...ids]) }, value);
         }
       },
     });

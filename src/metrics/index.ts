@@ -12,6 +12,7 @@ import type { Runtime } from '../peer/runtime/runtime.ts';
 import { type Client, clientFor } from './client.ts';
 import { type MeasuredPeer, registerGauges } from './gauges.ts';
 import { createInstruments, type Instruments } from './instruments.ts';
+import { jobsReader } from './jobs-reader.ts';
 import { LockMeter } from './lock-meter.ts';
 
 /** A `Registry` of prom-client, or of its successor `@prometheus-io/client`. */
@@ -63,7 +64,7 @@ export function registerMetrics(peer: Peer, registry: MetricsRegistry): void {
   const meter = new LockMeter(context, instruments);
   const { labels } = meter;
   runtime.meter = meter;
-  peers.set(key, { peer, life, mesh, meter });
+  peers.set(key, { peer, life, mesh, meter, jobs: jobsReader(context) });
   peer.on('lost', (_lock, { reason }) => instruments.losses.inc({ ...labels, reason }));
   const stop = sampleEventLoop(runtime, (ms) => instruments.eventLoop.observe(labels, ms / 1_000));
   peer.once('close', stop);

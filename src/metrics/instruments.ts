@@ -13,6 +13,7 @@ export interface Instruments {
   readonly failures: Counter;
   readonly losses: Counter;
   readonly refusals: Counter;
+  readonly fires: Counter;
   readonly acquire: Histogram;
   readonly hold: Histogram;
   readonly handOver: Histogram;
@@ -36,6 +37,7 @@ export function createInstruments(registry: Registry, { Counter, Histogram }: Cl
     failures: new Counter(describe('failures_total', 'Calls that got no lock.', 'reason')),
     losses: new Counter(describe('losses_total', 'Locks lost before their release.', 'reason')),
     refusals: new Counter(describe('refusals_total', 'Refused connections.', 'reason')),
+    fires: new Counter(describe('job_fires_total', 'Runs that ended, and skips.', 'outcome')),
     acquire: seconds('acquire_duration', 'Time from a call to its grant.'),
     hold: seconds('hold_duration', 'Time from a grant to its release or loss.'),
     handOver: seconds(

@@ -1,11 +1,11 @@
 /**
- * Counts and times the calls, locks and refusals of one peer.
+ * Counts and times the calls, locks, fires and refusals of one peer.
  */
 
 import { type ErrorCode, LockmeshError, type LostReason } from '../peer/api/errors.ts';
 import type { PeerContext } from '../peer/driver/peer-context.ts';
 import { refusalCodes } from '../peer/handshake/handshake-messages.ts';
-import type { Meter } from '../peer/runtime/runtime.ts';
+import type { FireOutcome, Meter } from '../peer/runtime/runtime.ts';
 import type { ClaimId } from '../protocol/model/ids.ts';
 import type { Input } from '../protocol/model/input.ts';
 import type { Granted, Output } from '../protocol/model/output.ts';
@@ -30,6 +30,14 @@ const lostReasons: Record<LostReason, true> = {
   'max-hold': true,
   restarted: true,
   stolen: true,
+};
+
+const fireOutcomes: Record<FireOutcome, true> = {
+  completed: true,
+  failed: true,
+  overlap: true,
+  succeeded: true,
+  'too-old': true,
 };
 
 type Counter = Instruments['grants'];
@@ -71,13 +79,14 @@ export class LockMeter implements Meter {
   }
 
   #counterSeries(): readonly (readonly [Counter, Record<string, string>])[] {
-    const { failures, grants, losses, refusals } = this.#instruments;
-    const of = (counter: Counter, reasons: readonly string[]) => {
-      return reasons.map((reason) => [counter, { ...this.labels, reason }] as const);
+    const { failures, fires, grants, losses, refusals } = this.#instruments;
+    const of = (counter: Counter, values: readonly string[], label = 'reason') => {
+      return values.map((value) => [counter, { ...this.labels, [label]: value }] as const);
     };
     return [
       [grants, this.labels],
       ...of(losses, Object.keys(lostReasons)),
+      ...of(fires, Object.keys(fireOutcomes), 'outcome'),
       ...of(failures, [...Object.values(failureReasons), 'aborted', 'busy']),
       ...of(refusals, [...refusalCodes.filter((code) => code !== 'crossing'), 'tls']),
     ];
@@ -115,7 +124,10 @@ export class LockMeter implements Meter {
     }
   }
 
-  onFire(): void {}
+  /** A series for each job would never end, and Prometheus would miss its first increase. */
+  onFire(_job: string, outcome: FireOutcome): void {
+    this.#instruments.fires.inc({ ...this.labels, outcome });
+  }
 
   onRefused(reason: string): void {
     this.#instruments.refusals.inc({ ...this.labels, reason });

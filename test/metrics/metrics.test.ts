@@ -134,6 +134,34 @@ test('show losses by reason, and a missing quorum', async () => {
   });
 });
 
+test('each voter reports the last run of a job, also after its peer has ended', async () => {
+  const { world, m, of, registry } = await measuredMesh();
+  const work = () => new Promise<void>((done) => world.runtime('x').setTimer(2_000, done));
+  const report = m.singleton('report\n', work, { per: 'fire', overlap: false });
+  const running = report();
+  await world.advance(1_000);
+  await world.run(report());
+  expect(await registry.metrics()).toContain('ran_on="m",outcome="running"} 1');
+  await world.run(running, 9_000);
+  const startedAt = Math.floor(world.wallAtZero + world.now) / 1_000;
+  await world.run(report(), 2_000);
+  await world.run(m.runOnce('token', () => 'private', { keep: 60_000 }));
+  const { 'job_fires_total succeeded': succeeded, jobs, ...others } = await of('m');
+  expect([succeeded, jobs]).toEqual([2, undefined]);
+  expect(others).toMatchObject({ 'job_fires_total overlap': 1, 'job_fires_total failed': 0 });
+  await world.run(m.close());
+
+  const metrics = await registry.metrics();
+  const labels = String.raw`{mesh="lockmesh",peer="b",job_name="report\\x0a"`;
+  expect(metrics.match(/(?<=^lockmesh_job_)(last|interval).*peer="b".*/gm)).toEqual([
+    `last_start_timestamp_seconds${labels}} ${startedAt}`,
+    `last_duration_seconds${labels}} 2`,
+    `interval_seconds${labels}} 9`,
+    `last_run_info${labels},ran_on="m",outcome="succeeded"} 1`,
+  ]);
+  expect(metrics).not.toMatch(/private|token/);
+});
+
 test('a peer that was closed on purpose reports no voter as missing', async () => {
   const { world, a, m, of } = await measuredMesh();
   await world.run(a.acquire('x'));

@@ -123,6 +123,57 @@ tests:
               summary: A call on a has waited for over 10 minutes.
               description: Run npx lockmesh locks, and check the holder.
 
+  # In the minutes 20 to 22, the peer new replaces the peer old. The peer cut has no quorum.
+  - interval: 1m
+    input_series:
+      - series: lockmesh_ready{peer="old"}
+        values: '1+0x19 stale'
+      - series: lockmesh_ready{peer="new"}
+        values: '_x23 1+0x20'
+      - series: lockmesh_ready{peer="cut"}
+        values: '0+0x40'
+      # a stops at the deploy. b misses the fires of the deploy, and goes on.
+      - series: lockmesh_job_last_start_timestamp_seconds{peer="old",job_name="a"}
+        values: '0+60x19 stale'
+      - series: lockmesh_job_last_start_timestamp_seconds{peer="new",job_name="a"}
+        values: '_x23 1140+0x20'
+      - series: lockmesh_job_interval_seconds{peer="old",job_name="a"}
+        values: '60+0x19 stale'
+      - series: lockmesh_job_interval_seconds{peer="new",job_name="a"}
+        values: '_x23 60+0x20'
+      - series: lockmesh_job_last_start_timestamp_seconds{peer="old",job_name="b"}
+        values: '0+60x19 stale'
+      - series: lockmesh_job_last_start_timestamp_seconds{peer="new",job_name="b"}
+        values: '_x23 1140+0x1 1500+60x18'
+      - series: lockmesh_job_interval_seconds{peer="old",job_name="b"}
+        values: '60+0x19 stale'
+      - series: lockmesh_job_interval_seconds{peer="new",job_name="b"}
+        values: '_x23 60+0x20'
+      # A name that ran once, an hourly job, and an old run that only the cut peer lists.
+      - series: lockmesh_job_last_start_timestamp_seconds{peer="new",job_name="once"}
+        values: '_x23 0+0x20'
+      - series: lockmesh_job_last_start_timestamp_seconds{peer="new",job_name="hourly"}
+        values: '_x23 0+0x20'
+      - series: lockmesh_job_interval_seconds{peer="new",job_name="hourly"}
+        values: '_x23 3600+0x20'
+      - series: lockmesh_job_last_start_timestamp_seconds{peer="cut",job_name="missed"}
+        values: '0+0x40'
+      - series: lockmesh_job_interval_seconds{peer="cut",job_name="missed"}
+        values: '60+0x40'
+    alert_rule_test:
+      - alertname: LockmeshJobStopped
+        eval_time: 25m
+        exp_alerts: []
+      - alertname: LockmeshJobStopped
+        eval_time: 39m
+        exp_alerts:
+          - exp_labels: { job_name: a, severity: warning }
+            exp_annotations:
+              summary: The job a last started 20m 0s ago.
+              description: >-
+                Run npx lockmesh jobs. Check that the instances still schedule the job, and that its
+                last run does not hang. If you have removed the job, silence this alert.
+
   - interval: 1m
     input_series:
       - series: lockmesh_round_trip_seconds{peer="a",voter="c"}

@@ -12,7 +12,12 @@ import { answers, pay, Recipes, secret, until } from './recipes.ts';
 const rulesFile = join(projectRoot(), 'examples/monitoring/alerts.yaml');
 const testsFile = join(projectRoot(), 'test/surroundings/alerts-test.yaml');
 const rules = readFileSync(rulesFile, 'utf8');
+const manual = readFileSync(join(projectRoot(), 'docs/monitoring.md'), 'utf8');
 const host = '127.0.0.1';
+
+const jobThatStops = `
+const report = peer.singleton('report', () => {}, { per: 'fire' });
+await peer.ready().then(() => report()).then(() => report());`;
 
 interface Voter {
   readonly origin: string;
@@ -25,8 +30,32 @@ export function withPromtool(): Promise<void> {
     await recipes.run('promtool', 'check', 'rules', rulesFile);
     await recipes.run('promtool', 'test', 'rules', testsFile);
     const tested = readFileSync(testsFile, 'utf8').match(/(?<=alertname: )\w+/g);
-    assert.deepEqual(tested, rules.match(/(?<=alert: )\w+/g));
+    assert.deepEqual([...new Set(tested)], rules.match(/(?<=alert: )\w+/g));
+    await testRuleOfManual(recipes);
   });
+}
+
+/** The rule for one job fires if its last run is too old, and if no run is known. */
+async function testRuleOfManual(recipes: Recipes): Promise<void> {
+  const [, rule = ''] = /```yaml\n(.*?)```/s.exec(manual) ?? [];
+  recipes.write('own.yaml', `groups:\n- name: own\n  rules:\n${rule.replace(/^/gm, '  ')}`);
+  const series = 'lockmesh_job_last_start_timestamp_seconds{job_name="payroll"}';
+  const firesAfter = (hours: number, isFiring: boolean) => {
+    const exp_alerts = isFiring ? [{ exp_labels: { job_name: 'payroll' } }] : [];
+    return { alertname: 'PayrollStopped', eval_time: `${hours}h`, exp_alerts };
+  };
+  const input_series = [{ series, values: '0+0x1000' }];
+  const tests = [
+    {
+      interval: '5m',
+      input_series,
+      alert_rule_test: [firesAfter(73, false), firesAfter(76, true)],
+    },
+    { interval: '5m', alert_rule_test: [firesAfter(1, true)] },
+  ];
+  const file = { rule_files: ['own.yaml'], evaluation_interval: '5m', tests };
+  recipes.write('own-test.yaml', JSON.stringify(file));
+  await recipes.run('promtool', 'test', 'rules', join(recipes.folder, 'own-test.yaml'));
 }
 
 export function underPrometheus(): Promise<void> {
@@ -35,6 +64,7 @@ export function underPrometheus(): Promise<void> {
     const voters = votersOf(recipes, ports);
     // Only a peer with discover has the time of a founding, which one alert rule needs.
     writeServer(recipes, 'discover', metrics);
+    recipes.write('discover.mjs', recipes.read('discover.mjs') + jobThatStops);
     const folder = join(recipes.folder, 'locks');
     recipes.start(['discover.mjs'], { HOST: host, PORT: `${http}`, LOCKMESH_DISCOVER: folder });
     const targets = [...voters.map(({ target }) => target), `${host}:${metrics}`];
@@ -45,7 +75,8 @@ export function underPrometheus(): Promise<void> {
     };
     recipes.write('prometheus.yaml', JSON.stringify(config));
     // promtool tests the real waiting times.
-    recipes.write('alerts.yaml', rules.replaceAll(/for: \w+/g, 'for: 1s'));
+    const hurried = rules.replaceAll(/for: \w+/g, 'for: 1s').replace(') + 60', ') + 1');
+    recipes.write('alerts.yaml', hurried);
     const flags = ['--config.file=prometheus.yaml', '--storage.tsdb.path=data', '--log.level=warn'];
     const prometheus = spawn('prometheus', [...flags, `--web.listen-address=${host}:${port}`], {
       cwd: recipes.folder,
@@ -55,6 +86,10 @@ export function underPrometheus(): Promise<void> {
     const ended = once(prometheus, 'exit');
     try {
       await loseAndRegainQuorum(`http://${host}:${port}`, voters);
+      for (const target of [voters[0]?.target, `${host}:${metrics}`]) {
+        const input = await (await fetch(`http://${target}/metrics`)).text();
+        execFileSync('promtool', ['check', 'metrics'], { input });
+      }
     } finally {
       prometheus.kill();
       await ended;
@@ -64,8 +99,7 @@ export function underPrometheus(): Promise<void> {
 
 /** The server of examples/deploy, with the metrics of docs/monitoring.md. */
 function writeServer(recipes: Recipes, name: string, metricsPort: number | undefined): void {
-  const page = readFileSync(join(projectRoot(), 'docs/monitoring.md'), 'utf8');
-  const [, code = ''] = /## Metrics.*?```ts\n[^\n]*'node:http';\n(.*?)```/s.exec(page) ?? [];
+  const [, code = ''] = /## Metrics.*?```ts\n[^\n]*'node:http';\n(.*?)```/s.exec(manual) ?? [];
   recipes.write(`${name}.mjs`, recipes.read('server.mjs') + code.replace('9464', `${metricsPort}`));
 }
 
@@ -101,13 +135,12 @@ async function loseAndRegainQuorum(prometheus: string, voters: readonly Voter[])
   for (const { origin } of voters) await answers(`${origin}/readyz`);
   await Promise.all([...voters, ...voters].map(({ origin }) => pay(origin)));
   await answers(`${prometheus}/-/ready`);
-  await finds('count(lockmesh_grants_total == 2) == 3');
+  await finds('count(lockmesh_grants_total{peer=~"a|b|c"} == 2) == 3');
   await finds('count(lockmesh_round_trip_seconds) == 6');
   await finds('sum(lockmesh_handover_duration_seconds_count) > 0');
   for (const metric of new Set(rules.match(/lockmesh_\w+/g))) await finds(metric);
   await finds(`absent(${firing('LockmeshNoQuorum')})`);
-  const input = await (await fetch(`http://${voters[0]?.target}/metrics`)).text();
-  execFileSync('promtool', ['check', 'metrics'], { input });
+  await finds('ALERTS{alertname="LockmeshJobStopped",alertstate="firing",job_name="report"}');
 
   for (const child of children.slice(1)) child.kill('SIGKILL');
   await finds(firing('LockmeshNoQuorum'));
