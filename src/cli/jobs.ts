@@ -77,7 +77,8 @@ function jobLines(job: JobReport, at: number): Lines {
     completed: `The run completed after ${took}. node-cron does not report whether it failed.`,
     unreported: `The run reported no end: ${noEndMeans}. Check its work.`,
   };
-  const start = `${name} last started ${started}, at ${formatMoment(job.startedAt, at)}, on ${peer}.`;
+  const moment = formatMoment(job.startedAt, at);
+  const start = `${name} last started ${started}, at ${moment}, on ${peer}.`;
   const lines: (Line | string)[] = [{ text: start, tone: 'strong' }, endings[job.outcome]];
   if (job.fire !== null) lines.push(`Its fire was ${fire}.`);
   if (job.intervalMs === null)

@@ -52,7 +52,7 @@ test('each job says when and where it last ran, and how it ended', async () => {
   }
 });
 
-test('a job is overdue a tenth and a minute after its interval, but not after one fire', async () => {
+test('a job is overdue after 1.1 intervals and a minute, and never after one fire', async () => {
   const { world, observer, a } = await observedMesh(['a']);
   await world.run(Promise.all([fire(a, 'tick'), fire(a, 'single')]), 100_000);
   await world.run(fire(a, 'tick'), 169_000);
