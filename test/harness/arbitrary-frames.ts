@@ -11,10 +11,12 @@ import {
   lookNumber,
   type Message,
   peerId,
+  type RecordMessage,
   type Resource,
   type RoundInfo,
   roundId,
   roundNumber,
+  type StoredRecord,
   sessionNumber,
   stamp,
 } from '../../src/protocol/index.ts';
@@ -103,6 +105,36 @@ const anyPrepare = fc.record({
   value: fc.oneof(fc.constant(null), anyValue),
 });
 
+const anyRecord: fc.Arbitrary<StoredRecord> = fc.record({
+  token: anyStamp,
+  serial: anyCount,
+  value: anyValue,
+  keepMs: anyCount,
+  isHistory: fc.boolean(),
+  ageMs: fc.integer({ min: 0, max: 2 ** 50 }),
+});
+
+const anySlot = fc.record({ name: anyName, promised: anyStamp, record: fc.option(anyRecord) });
+
+const anyRecordMessage: fc.Arbitrary<RecordMessage> = fc.oneof(
+  fc.record({ type: fc.constant('read'), request: anyCount, name: anyName, token: anyStamp }),
+  fc.record({ type: fc.constant('write'), request: anyCount, name: anyName, record: anyRecord }),
+  fc.record({
+    type: fc.constant('record'),
+    request: anyCount,
+    outcome: fc.constantFrom('ok', 'stale', 'full', 'copy'),
+    record: fc.option(anyRecord),
+    hasOldPeer: fc.boolean(),
+  }),
+  fc.record({
+    type: fc.constant('copy'),
+    slots: fc.array(anySlot, { maxLength: 4 }),
+    ends: fc.constantFrom(null, 'partial', 'complete'),
+  }),
+  fc.record({ type: fc.constant('offer'), isFirst: fc.boolean() }),
+  fc.record({ type: fc.constantFrom('fetch', 'copied') }),
+);
+
 export const anyMessage: fc.Arbitrary<Message> = fc.oneof(
   fc.record({
     type: fc.constant('hello'),
@@ -157,6 +189,7 @@ export const anyMessage: fc.Arbitrary<Message> = fc.oneof(
   fc.record({ type: fc.constant('watch'), ...ofRound, incarnation: fromOne.map(incarnation) }),
   anyProbe,
   anyChase,
+  { arbitrary: anyRecordMessage, weight: 5 },
   fc.record({
     type: fc.constant('look'),
     look: anyLook,

@@ -101,21 +101,6 @@ const record = { token: stamp(9), serial: 2, value: 'v', keepMs: 500, isHistory:
 /** At least one of each; the type makes it so. */
 const samples: { readonly [Type in Message['type']]: readonly Extract<Message, { type: Type }>[] } =
   {
-    read: [{ type: 'read', request: 3, name: 'x', token: stamp(9) }],
-    write: [{ type: 'write', request: 4, name: 'x', record }],
-    record: [
-      { type: 'record', request: 3, outcome: 'ok', record, hasOldPeer: false },
-      { type: 'record', request: 4, outcome: 'stale', record: null, hasOldPeer: true },
-      { type: 'record', request: 5, outcome: 'full', record: null, hasOldPeer: false },
-    ],
-    offer: [{ type: 'offer' }],
-    fetch: [{ type: 'fetch' }],
-    copy: [
-      { type: 'copy', slots: [{ name: 'x', promised: stamp(11), record }], ends: null },
-      { type: 'copy', slots: [{ name: 'y', promised: stamp(7), record: null }], ends: 'partial' },
-      { type: 'copy', slots: [], ends: 'complete' },
-    ],
-    copied: [{ type: 'copied' }],
     hello: [
       { type: 'hello', incarnation: of, session: sessionNumber(3), recovering: true },
       { type: 'hello', incarnation: of, session: sessionNumber(0), recovering: false },
@@ -216,6 +201,25 @@ const samples: { readonly [Type in Message['type']]: readonly Extract<Message, {
     commit: [{ type: 'commit', round, token }],
     abort: [{ type: 'abort', round }],
     release: [{ type: 'release', round, token }],
+    read: [{ type: 'read', request: 3, name: 'x', token: stamp(9) }],
+    write: [{ type: 'write', request: 4, name: 'x', record }],
+    record: [
+      { type: 'record', request: 3, outcome: 'ok', record, hasOldPeer: false },
+      { type: 'record', request: 4, outcome: 'stale', record: null, hasOldPeer: true },
+      { type: 'record', request: 5, outcome: 'full', record: null, hasOldPeer: false },
+      { type: 'record', request: 6, outcome: 'copy', record, hasOldPeer: false },
+    ],
+    offer: [
+      { type: 'offer', isFirst: true },
+      { type: 'offer', isFirst: false },
+    ],
+    fetch: [{ type: 'fetch' }],
+    copy: [
+      { type: 'copy', slots: [{ name: 'x', promised: stamp(11), record }], ends: null },
+      { type: 'copy', slots: [{ name: 'y', promised: stamp(7), record: null }], ends: 'partial' },
+      { type: 'copy', slots: [], ends: 'complete' },
+    ],
+    copied: [{ type: 'copied' }],
   };
 
 const empty: Frame = {

@@ -186,7 +186,7 @@ describe('parseFrame()', () => {
   });
 
   test.each([
-    ['an unknown message', [99], /^message: tag should be a whole .* 1 to 23, is 99/],
+    ['an unknown message', [99], /^message: tag should be a whole .* 1 to 30, is 99/],
     ['no message', null, /^message should be an array of 1 to 8, is null/],
     ['an empty message', [], /^message should be an array of 1 to 8, is an array of 0/],
     ['a field too many', [3, 0], 'recovered should be an array of 1, is an array of 2'],
@@ -238,6 +238,21 @@ describe('parseFrame()', () => {
     ],
     ['an election without a name', [19, '', 1], 'observe: name should be a name, is ""'],
     ['neither on nor off', [19, 'x', 2], /^observe: on should be a whole number from 0 to 1/],
+    ['a record without a name', [24, 1, '', 1], 'read: name should be a name, is ""'],
+    ['half a record', [25, 1, 'x', [1, 1]], /^write: record should be an array of 6/],
+    [
+      'a record that is too long',
+      [25, 1, 'x', [1, 1, 0, 0, 0, 'v'.repeat(90_001)]],
+      /^write: value should be text of at most 90000 bytes/,
+    ],
+    ['a record that is too old', [25, 1, 'x', [1, 1, 2 ** 51, 0, 0, '']], /^write: age should be/],
+    ['an unknown outcome', [26, 1, 4, 0, []], /^record: outcome should be a whole .* 0 to 3/],
+    [
+      'a copy with too many slots',
+      [29, Array(1_001).fill(['x', 1, []]), 0],
+      /^copy: slots should be an array of 0 to 1000/,
+    ],
+    ['an unknown end of a copy', [29, [], 3], /^copy: ends should be a whole .* 0 to 2/],
   ])('refuses a message: %s', (_, message, error) => {
     const result = parseFrame(encode([1, 1, 0, 0, [message]]));
     expect(result.ok ? '' : result.error).toMatch(error);
