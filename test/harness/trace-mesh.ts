@@ -31,7 +31,7 @@ const epochMs = 1_704_067_200_000;
 export interface Member {
   readonly id: PeerId;
   /** The highest version of the wire that it offers. */
-  readonly version: number;
+  version: number;
   options: NodeOptions;
   node: Node;
   /** The mark in its state file; `null` without one. */
@@ -88,6 +88,7 @@ export class TraceMesh {
           endingsMax: count('endings', defaultLimits.endingsMax),
           idleResourcesMax: count('idle', defaultLimits.idleResourcesMax),
           lookAhead: count('lookAhead', defaultLimits.lookAhead),
+          recordsMax: count('records', defaultLimits.recordsMax),
           waitersMax: count('waiters', defaultLimits.waitersMax),
         },
         durableMark: isDurable ? stamp(0) : null,
@@ -162,6 +163,10 @@ export class TraceMesh {
         this.print(`${member.id} ${describeOutput(output)}`);
         member.mark = output.mark;
         return this.step(member, { type: 'persisted', mark: output.mark });
+      }
+      case 'recorded': {
+        const value = output.record === null ? '' : ` "${output.record.value}"`;
+        return this.print(`${member.id} ${describeOutput(output)}${value}`);
       }
       // What each peer sees of the others is the driver's news, and would drown the story.
       case 'voter':
@@ -290,12 +295,16 @@ export class TraceMesh {
 
   /** Its clock is too far ahead: the next incarnation starts at the wall clock (rule 7.6). */
   #setBack(member: Member): void {
-    const { kept } = member.node;
     const setBackFrom = member.node.snapshot(this.#timeOf(member)).clock;
-    this.#startAnew(member, member.mark === null ? null : stamp(0), {
-      setBackFrom,
-      ...(kept && { kept }),
-    });
+    this.replace(member, member.mark === null ? null : stamp(0), { setBackFrom });
+  }
+
+  /** A new core in the same process. It gets the state and the records (rules 12.16, 14.7). */
+  replace(member: Member, mark: Stamp | null = member.mark, more: Partial<NodeOptions> = {}): void {
+    const { kept, records } = member.node;
+    const slots = records.all();
+    this.#startAnew(member, mark, { ...more, ...(kept && { kept }) });
+    if (slots.length > 0) this.step(member, { type: 'inherit', slots });
   }
 
   #startAnew(member: Member, durableMark: Stamp | null, more: Partial<NodeOptions>): void {
@@ -335,6 +344,13 @@ export class TraceMesh {
   tellState(member: Member): void {
     const lines = describeNode(member.node.snapshot(this.#timeOf(member)));
     for (const line of lines) this.print(`${member.id}: ${line}`);
+  }
+
+  tellRecords({ id, node }: Member): void {
+    const slots = node.records.all().map(({ name, record }) => {
+      return record === null ? `${name} (a promise)` : `${name} "${record.value}"`;
+    });
+    this.print(`${id} has ${slots.join(', ') || 'no record'}`);
   }
 
   print(line: string): void {

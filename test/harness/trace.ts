@@ -8,22 +8,33 @@
  *         [maxHold=500] [linger=500] [value=here] [holding=1,2 [guess]] [anyOf=1,2]
  *         answers with the claim's number
  *     a release 1 · a heed 1 · a downgrade 1 · a holds 1 · state a
+ *     a read 1 x · a write 1 x VALUE [keep=60000] [history]      the record x, for claim 1
+ *     records a                     what a has in its table
  *     a observe x · a unobserve x
  *     a look 1 [x]                  at what voters know, of one name or of all
  *     a propose a b d [lease=1000 quorum=3 replicas=1 allowSteal=0]      other voters or options
  *     deliver a b [3] · deliver all · hold a b · free a b        frames under way from a to b
  *     lose a b · repeat a b                                      the next of them
  *     cut a b [seen=a] · join a b · crash b · restart b [forget]
+ *     upgrade b                     restarts with the latest version of the wire
+ *     replace b                     a new core in the same process, which inherits the records
  *     differ a b [lease=1000]       each hears that the other has other mesh options
  *     change b [lease=1000]         restarts with other mesh options, and without members
  *     pass 100 · run 100            time goes on; nothing, or everything, is delivered meanwhile
  *     tick a 100 · wall a 100       a's clocks, or only its wall clock, go on by themselves
  *     pause a · resume a · wake a
+ *     rewind a 100                  a's clocks stood still for so long, while it was paused
  *     block a                       a is paused after its next step, before the turn ends
  *     quiet · brief · loud          print nothing, no messages, or everything
  */
 
-import { type ClaimId, claimId, type Resource, stamp } from '../../src/protocol/index.ts';
+import {
+  type ClaimId,
+  claimId,
+  protocolVersions,
+  type Resource,
+  stamp,
+} from '../../src/protocol/index.ts';
 import { type Member, TraceMesh } from './trace-mesh.ts';
 
 /** The text of a trace, with the outputs as they are now. */
@@ -79,6 +90,13 @@ class Player {
       case 'restart':
         mesh.restart(mesh.member(first), second === 'forget');
         return true;
+      case 'replace':
+        mesh.replace(mesh.member(first));
+        return true;
+      case 'upgrade':
+        mesh.member(first).version = protocolVersions.max;
+        mesh.restart(mesh.member(first), false);
+        return true;
       case 'change':
         mesh.change(mesh.member(first), second);
         return true;
@@ -90,6 +108,9 @@ class Player {
         return true;
       case 'resume':
         mesh.resume(mesh.member(first));
+        return true;
+      case 'records':
+        mesh.tellRecords(mesh.member(first));
         return true;
       case 'state':
         mesh.tellState(mesh.member(first));
@@ -137,6 +158,9 @@ class Player {
       case 'wall':
         mesh.member(first).wallMs += Number(second);
         return true;
+      case 'rewind':
+        mesh.member(first).monotonicMs -= Number(second);
+        return true;
       case 'wake':
         mesh.step(mesh.member(first), { type: 'wake' });
         return true;
@@ -179,6 +203,16 @@ class Player {
       case 'downgrade':
         this.#mesh.downgrade(member, Number(rest[0]));
         return true;
+      case 'read':
+        this.#mesh.step(member, {
+          type: 'read',
+          claim: claimId(Number(rest[0])),
+          name: rest[1] ?? '',
+        });
+        return true;
+      case 'write':
+        this.#write(member, rest);
+        return true;
       case 'observe':
         this.#mesh.step(member, { type: 'observe', name: rest[0] ?? '', floor: stamp(0) });
         return true;
@@ -212,6 +246,17 @@ class Player {
     if (plain.includes('apart')) return;
     this.#mesh.meet();
     this.#mesh.takePrinted();
+  }
+
+  #write(member: Member, words: readonly string[]): void {
+    const { plain, named } = readWords(words);
+    const [claim, name = '', value = '', flag] = plain;
+    const content = {
+      value,
+      keepMs: Number(named.get('keep') ?? 60_000),
+      isHistory: flag === 'history',
+    };
+    this.#mesh.step(member, { type: 'write', claim: claimId(Number(claim)), name, ...content });
   }
 
   #acquire(member: Member, words: readonly string[]): void {
