@@ -5,7 +5,7 @@
 import { describeMessage } from '../../src/sim/trace/describe.ts';
 import { nameOf, type Status } from './callers.ts';
 import { describeConfiguration } from './decisions.ts';
-import type { Mesh, Pause } from './mesh.ts';
+import type { Call, Mesh, Pause } from './mesh.ts';
 import { type Budget, type Change, type Claim, idOf } from './scope.ts';
 
 export interface Action {
@@ -102,7 +102,10 @@ function networkActions(mesh: Mesh, from: number, to: number): Action[] {
 
 function processActions(mesh: Mesh, peer: number): Action[] {
   const id = idOf(peer);
-  const mayCrash = (): boolean => mesh.scope.victims.includes(id) && mesh.isRunning(peer);
+  const { isRolling, victims } = mesh.scope;
+  const isVictim = (): boolean =>
+    isRolling ? victims.at(-mesh.left('restarts')) === id : victims.includes(id);
+  const mayCrash = (): boolean => isVictim() && mesh.isRunning(peer) && mesh.marks.mayFail(peer);
   const jump = (ms: number): Action => ({
     name: `jump ${id} ${ms}`,
     peer,
@@ -175,9 +178,28 @@ function propose(mesh: Mesh, { peer, target }: Change, index: number): Action {
   };
 }
 
+function isEarly(mesh: Mesh, claim: number, peer: number): boolean {
+  const { epoch } = mesh.coreOf(peer).snapshot.changes.state;
+  return (
+    mesh.hasBudgetLeft ||
+    mesh.callers.statusOf(claim - 1) !== 'over' ||
+    epoch < mesh.scope.changes.length
+  );
+}
+
 function callerActions(mesh: Mesh, claim: Claim, index: number): Action[] {
   const { peer, resources, patience = 'wait', downgrades = false, hangs = false } = claim;
   const is = (status: Status): boolean => mesh.callers.statusOf(index) === status;
+  const isNext = (call: Call): boolean => is('held') && mesh.marks.nextCall(index) === call;
+  const request = (call: 'read' | 'write'): Action => ({
+    name: `${call} ${index + 1}`,
+    peer,
+    spends: [],
+    isDue: true,
+    isPossible: () => isNext(call),
+    take: () => mesh.call(index, call),
+    describe: () => `${idOf(peer)} ${call}s the record for ${nameOf(index)}`,
+  });
   const locks = resources.map(({ name, mode }) => `${name} ${mode}`).join(', ');
   return [
     {
@@ -185,16 +207,18 @@ function callerActions(mesh: Mesh, claim: Claim, index: number): Action[] {
       peer,
       spends: [],
       isDue: true,
-      isPossible: () => is('unasked') && mesh.isRunning(peer),
+      isPossible: () =>
+        is('unasked') && mesh.isRunning(peer) && !(claim.isLate && isEarly(mesh, index, peer)),
       take: () => mesh.call(index, 'acquire'),
       describe: () => `${idOf(peer)} makes ${nameOf(index)}: ${locks} (${patience})`,
     },
+    ...(claim.record ? [request('read'), request('write')] : []),
     {
       name: `release ${index + 1}`,
       peer,
       spends: [],
       isDue: true,
-      isPossible: () => (is('held') && !hangs) || is('lapsed'),
+      isPossible: () => (isNext('release') && !hangs) || is('lapsed'),
       take: () => mesh.call(index, 'release'),
       describe: () => `${idOf(peer)} releases ${nameOf(index)}`,
     },
@@ -212,7 +236,7 @@ function callerActions(mesh: Mesh, claim: Claim, index: number): Action[] {
       peer,
       spends: ['giveUps'],
       isDue: false,
-      isPossible: () => is('waiting'),
+      isPossible: () => is('waiting') || (is('held') && mesh.marks.isWaiting(index)),
       take: () => mesh.call(index, 'release'),
       describe: () => `${idOf(peer)} gives up ${nameOf(index)}`,
     },

@@ -7,7 +7,7 @@
 import type { Frame, Message, NodeSnapshot, VoterReply } from '../../src/protocol/index.ts';
 
 export function canonicalSnapshot(snapshot: NodeSnapshot): NodeSnapshot {
-  const { coordinator, recovery, voter } = snapshot;
+  const { coordinator, records, recovery, voter } = snapshot;
   const links = snapshot.links.map((link) => ({
     ...link,
     sequenceSent: 0,
@@ -21,6 +21,10 @@ export function canonicalSnapshot(snapshot: NodeSnapshot): NodeSnapshot {
     ...round,
     replies: round.replies.map((reply) => reply && canonicalReply(reply)),
   }));
+  const open = records.requests.open.map((request) => ({
+    ...request,
+    answers: request.answers.toSorted((a, b) => compare(a.voter, b.voter)),
+  }));
   return {
     ...snapshot,
     links: links.sort((a, b) => compare(a.peer, b.peer)),
@@ -28,6 +32,7 @@ export function canonicalSnapshot(snapshot: NodeSnapshot): NodeSnapshot {
     recovery: recovery && { ...recovery, unsettled: recovery.unsettled?.toSorted() ?? null },
     voter: { ...voter, sessions: { ...voter.sessions, sessions } },
     coordinator: { ...coordinator, endings: coordinator.endings.toSorted(byKey), rounds },
+    records: { ...records, requests: { ...records.requests, open } },
   };
 }
 

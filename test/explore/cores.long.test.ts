@@ -59,8 +59,8 @@ function inSequence(event: Event, node: Node, time: Time): Event {
 
 test.each(releaseScopes)('restored cores behave like live ones in $name', (scope) => {
   expect.hasAssertions();
-  // The paths through a change are long.
-  const seeds = scope.changes.length > 0 ? 1 : 3;
+  // The paths through a change, or through copies of records, are long.
+  const seeds = scope.changes.length > 0 || scope.knowsRecords ? 1 : 3;
   for (let seed = 1; seed <= seeds; seed += 1) {
     const random = Stream.of(seed, scope.name);
     const actions = actionsOf(new Mesh(scope, new ComparedCores()));

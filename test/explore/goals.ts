@@ -7,7 +7,7 @@ import { unreachable } from '../../src/protocol/model/assert.ts';
 import type { Status } from './callers.ts';
 import type { Core } from './cores.ts';
 import type { Mesh } from './mesh.ts';
-import type { Goal } from './scope.ts';
+import type { Goal, RecordGoal } from './scope.ts';
 
 export function isReached(mesh: Mesh, goal: Goal): boolean {
   const { callers, peers } = mesh;
@@ -51,8 +51,39 @@ export function isReached(mesh: Mesh, goal: Goal): boolean {
     case 'abandoned':
       return someCore(mesh, (core) => stateOf(core).ballot > 0 && stateOf(core).target === null);
     default:
+      return isReachedByRecords(mesh, goal);
+  }
+}
+
+function isReachedByRecords(mesh: Mesh, goal: RecordGoal): boolean {
+  const { marks, peers, scope } = mesh;
+  const someHolder = (matches: (claim: number, core: Core) => boolean): boolean =>
+    scope.claims.some(({ peer }, claim) => {
+      return mesh.callers.statusOf(claim) === 'held' && matches(claim, mesh.coreOf(peer));
+    });
+  switch (goal) {
+    case 'mark read':
+      return someHolder((claim) => marks.hasReadAMark(claim));
+    case 'mark read after a change':
+      return someHolder((claim, core) => marks.hasReadAMark(claim) && stateOf(core).epoch > 0);
+    case 'written back':
+      return someHolder((claim, { snapshot }) => {
+        const [request] = snapshot.records.requests.open;
+        return marks.stepOf(claim) === 'reading' && request?.phase === 'write';
+      });
+    case 'copied':
+      return someCore(mesh, hasCopied);
+    case 'copied by each voter':
+      return peers.slice(0, scope.voters).every((peer) => hasCopied(mesh.coreOf(peer)));
+    default:
       return unreachable(goal);
   }
+}
+
+/** Whether a restarted voter is complete, and has a record. */
+function hasCopied({ options, snapshot: { records } }: Core): boolean {
+  const hasRecord = records.slots.some(({ record }) => record !== null);
+  return options.incarnation > 1 && records.restoration === null && hasRecord;
 }
 
 /** Whether the voter has given a plain yes to a holder that is not first (rules 4.10, 4.11). */

@@ -30,7 +30,7 @@ function runOut(mesh: Mesh, hung: readonly number[]): void {
   if (leftover !== null) throw new Violation(leftover);
 }
 
-/** Lets each holder release its lock, or downgrade it if it hangs. Returns whether one did. */
+/** Lets each holder make its next call, or downgrade if it hangs. Returns whether one did. */
 function makeCalls(mesh: Mesh, hung: readonly number[]): boolean {
   let hasCalled = false;
   for (const claim of mesh.callers.claims) {
@@ -42,21 +42,25 @@ function makeCalls(mesh: Mesh, hung: readonly number[]): boolean {
   return hasCalled;
 }
 
-function nextCall({ callers, scope }: Mesh, claim: number, hangs: boolean): Call | null {
+function nextCall({ callers, marks, scope }: Mesh, claim: number, hangs: boolean): Call | null {
   const status = callers.statusOf(claim);
   if (status === 'held' && hangs) {
     return scope.claims[claim]?.downgrades && !callers.isDowngraded(claim) ? 'downgrade' : null;
   }
-  return status === 'held' || status === 'lapsed' ? 'release' : null;
+  if (status === 'held') return marks.nextCall(claim);
+  return status === 'lapsed' ? 'release' : null;
 }
 
 function findLeftover(mesh: Mesh, hung: readonly number[]): string | null {
   const unfinished = mesh.decisions.findUnfinished();
   if (unfinished !== null) return unfinished;
-  for (const [claim, { peer }] of mesh.scope.claims.entries()) {
+  for (const [claim, { isLate, peer }] of mesh.scope.claims.entries()) {
     const status = mesh.callers.statusOf(claim);
-    const isDone = status === 'over' || (status === 'held' && hung.includes(claim));
-    if (!isDone && mesh.isRunning(peer)) return `${nameOf(claim)} is ${status} for ever`;
+    const isUnmade = status === 'unasked' && isLate;
+    const isDone = isUnmade || status === 'over' || (status === 'held' && hung.includes(claim));
+    if (isDone || !mesh.isRunning(peer)) continue;
+    const state = mesh.marks.isWaiting(claim) ? mesh.marks.stepOf(claim) : status;
+    return `${nameOf(claim)} is ${state} for ever`;
   }
   if (hung.length > 0) return null;
   const keeper = mesh.peers.find((peer) => mesh.isRunning(peer) && mesh.coreOf(peer).kept > 0);

@@ -15,6 +15,7 @@ import {
 import { Callers, Violation } from './callers.ts';
 import type { Core, Cores, Effect } from './cores.ts';
 import { Decisions } from './decisions.ts';
+import { Marks } from './marks.ts';
 import { Network } from './network.ts';
 import { Numbering } from './numbering.ts';
 import {
@@ -41,7 +42,7 @@ export interface Pause {
   readonly isSuspended: boolean;
 }
 
-export type Call = 'acquire' | 'release' | 'downgrade';
+export type Call = 'acquire' | 'release' | 'downgrade' | 'read' | 'write';
 
 export class Mesh {
   readonly state: State = new State();
@@ -51,6 +52,7 @@ export class Mesh {
   readonly network: Network;
   readonly callers: Callers;
   readonly decisions: Decisions;
+  readonly marks: Marks;
   /** The core of each peer. */
   readonly running: Int32Array;
   readonly #cores: Cores;
@@ -63,15 +65,15 @@ export class Mesh {
   /** For each peer, the mark in its state file, and the mark that its core wants there. */
   readonly #written: Int32Array;
   readonly #wanted: Int32Array;
-  readonly #marks = new Numbering<Stamp>();
+  readonly #stamps = new Numbering<Stamp>();
   /** For each claim, its peer and the event of each call. */
-  readonly #calls: readonly Record<Call | 'peer', number>[];
+  readonly #calls: readonly Record<Exclude<Call, 'read' | 'write'> | 'peer', number>[];
 
   constructor(scope: Scope, cores: Cores) {
     const { state } = this;
     const { budgets, hasFiles } = scope;
     const count = scope.voters + scope.members;
-    const noMark = this.#marks.numberOf(0, () => stamp(0));
+    const noMark = this.#stamps.numberOf(0, () => stamp(0));
     this.scope = scope;
     this.peers = Array.from({ length: count }, (_, peer) => peer);
     this.directions = this.peers.flatMap((from) =>
@@ -80,6 +82,7 @@ export class Mesh {
     this.network = new Network(state, cores, count);
     this.callers = new Callers(state, scope);
     this.decisions = new Decisions(this);
+    this.marks = new Marks(this);
     this.#cores = cores;
     this.running = state.reserve(count).fill(crashed);
     this.#linked = state.reserve(scope.changes.length > 0 || scope.members > 0 ? count : 0);
@@ -104,6 +107,10 @@ export class Mesh {
     this.settle();
     while (this.coreOf(0).options.members && this.coreOf(0).snapshot.recovery !== null) {
       this.pass(stepMs);
+      this.settle();
+    }
+    if (this.scope.knowsRecords) {
+      this.#step(0, this.#cores.event({ input: { type: 'inherit', slots: [] } }));
       this.settle();
     }
     this.#hasTimePassed[0] = 0;
@@ -152,6 +159,9 @@ export class Mesh {
   call(claim: number, call: Call): void {
     const calls = this.#calls[claim];
     if (calls === undefined) throw new RangeError(`No claim has the index ${claim}`);
+    if (call === 'read' || call === 'write') {
+      return this.#step(calls.peer, this.#cores.event({ input: this.marks.begin(claim, call) }));
+    }
     if (call === 'downgrade') this.callers.downgrade(claim);
     else this.callers.setStatus(claim, call === 'acquire' ? 'waiting' : 'over');
     this.#step(calls.peer, calls[call]);
@@ -174,7 +184,7 @@ export class Mesh {
 
   finishWrite(peer: number): void {
     this.#written[peer] = this.#wanted[peer] ?? 0;
-    const mark = this.#marks.at(this.#written[peer]);
+    const mark = this.#stamps.at(this.#written[peer]);
     this.#step(peer, this.#cores.event({ input: { type: 'persisted', mark } }));
   }
 
@@ -250,7 +260,7 @@ export class Mesh {
   }
 
   #start(peer: number, options: NodeOptions, wall: number): void {
-    const durableMark = this.scope.hasFiles ? this.#marks.at(this.#written[peer]) : null;
+    const durableMark = this.scope.hasFiles ? this.#stamps.at(this.#written[peer]) : null;
     this.running[peer] = this.#cores.start({ ...options, durableMark }, wall);
     for (const other of this.peers) {
       if (other !== peer && this.isRunning(other)) this.#connect(peer, other);
@@ -318,13 +328,15 @@ export class Mesh {
         const how = effect.reason === 'stolen' ? 'stolen' : 'lost';
         return this.callers.ended(effect.claim - 1, how, this.decisions.isQuorumGone);
       }
+      case 'recorded':
+        return this.marks.recorded(effect);
       case 'configuration':
         this.decisions.adopted(peer, effect);
         return this.#dialNewVoters(peer);
       case 'unlink':
         return this.#unlink(peer, peerOf(effect.peer), effect.reason);
       case 'persist':
-        this.#wanted[peer] = this.#marks.numberOf(effect.mark, () => effect.mark);
+        this.#wanted[peer] = this.#stamps.numberOf(effect.mark, () => effect.mark);
         return;
       default:
         // The other outputs only inform the application.

@@ -1,5 +1,5 @@
 /**
- * Each part of the rules for a change is needed, and the explorer notices if the core lacks it.
+ * Each part of the rules for changes and records is needed, and the explorer notices its lack.
  */
 
 import { expect, onTestFinished, test } from 'vitest';

@@ -1,20 +1,12 @@
 /**
  * For each planted bug in the change of the configuration: a scope in which the explorer finds it,
- * and the words of the violation. The preludes keep the searches small.
+ * and the words of the violation. The preludes keep the searches small. The list ends with the
+ * bugs in the records.
  */
 
 import { longMs } from './change-scopes.ts';
-import { type Claim, change, claim, type Scope, scope } from './scope.ts';
-
-export interface Mutant {
-  /** Has the name of the bug. */
-  readonly scope: Scope;
-  readonly failure: string;
-}
-
-function mutant(name: string, failure: string, changes: Partial<Scope>): Mutant {
-  return { scope: scope(name, { goals: [], ...changes }), failure };
-}
+import { recordMutants } from './record-mutants.ts';
+import { type Claim, change, claim, type Mutant, mutant, type Scope } from './scope.ts';
 
 /** Claims of the same lock, one for each letter. */
 function claimsOf(ids: string): readonly Claim[] {
@@ -188,4 +180,5 @@ export const mutants: readonly Mutant[] = [
     ],
     islands: 'ab',
   }),
+  ...recordMutants,
 ];

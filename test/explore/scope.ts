@@ -30,6 +30,10 @@ export interface Claim {
   readonly downgrades?: boolean;
   /** The caller keeps the lock until it is lost, or until all other claims are answered. */
   readonly hangs?: boolean;
+  /** The caller waits until all budgets are spent, and the claim before and all changes end. */
+  readonly isLate?: boolean;
+  /** The holder reads the record of its lock. A writer then adds its own mark (marks.ts). */
+  readonly record?: 'reads' | 'writes';
 }
 
 /** A voter proposes this configuration once, at any time. */
@@ -59,7 +63,15 @@ export type Goal =
   | 'changed'
   | 'changed twice'
   | 'held after a change'
-  | 'abandoned';
+  | 'abandoned'
+  | RecordGoal;
+
+export type RecordGoal =
+  | 'mark read'
+  | 'mark read after a change'
+  | 'written back'
+  | 'copied'
+  | 'copied by each voter';
 
 export interface Scope {
   readonly name: string;
@@ -75,6 +87,8 @@ export interface Scope {
   readonly budgets: Readonly<Partial<Record<Budget, number>>>;
   /** The ids of the peers that may crash or restart, such as `'ac'`. */
   readonly victims: string;
+  /** The victims restart in their order, each one once. */
+  readonly isRolling: boolean;
   /** If false, a peer sees the end of a connection only together with the start of the next. */
   readonly seesDown: boolean;
   /** The steps in which the time of one beat passes. */
@@ -91,6 +105,8 @@ export interface Scope {
   readonly hasFiles: boolean;
   /** The search starts before the peers have met. */
   readonly isCold: boolean;
+  /** The peers have heard of records before the search starts, so the voters are complete. */
+  readonly knowsRecords: boolean;
   /**
    * The names of the actions that lead to where the search starts. They spend budgets, too. A step
    * such as `'settle ab cd'` delivers all messages within these groups.
@@ -118,6 +134,14 @@ export function claim(id: string, locks: string, habits: Partial<Claim> = {}): C
     return { name, mode: letter === name ? 'exclusive' : 'shared' };
   });
   return { peer: peerOf(id), resources, ...habits };
+}
+
+/** Claims of x, one for each letter. A capital letter only reads the record, the others write. */
+export function recordClaims(ids: string): readonly Claim[] {
+  return [...ids].map((letter) => {
+    const id = letter.toLowerCase();
+    return claim(id, 'x', { record: letter === id ? 'writes' : 'reads' });
+  });
 }
 
 /** The peer `id` proposes that a majority of `voters` decides. Each letter is one voter. */
@@ -155,6 +179,7 @@ export function scope(name: string, changes: Partial<Scope> = {}): Scope {
     changes: [],
     budgets: {},
     victims: ids,
+    isRolling: false,
     seesDown: true,
     beatMs: [stepMs, stepMs],
     slowMax: 0,
@@ -163,10 +188,22 @@ export function scope(name: string, changes: Partial<Scope> = {}): Scope {
     oldPeer: '',
     hasFiles: false,
     isCold: false,
+    knowsRecords: false,
     prelude: [],
     goals: rival,
     ...changes,
   };
+}
+
+/** A scope in which the search finds a planted bug, and the words of the violation. */
+export interface Mutant {
+  /** Has the name of the bug. */
+  readonly scope: Scope;
+  readonly failure: string;
+}
+
+export function mutant(name: string, failure: string, changes: Partial<Scope>): Mutant {
+  return { scope: scope(name, { goals: [], ...changes }), failure };
 }
 
 /** The options of a peer's first start. */

@@ -3,6 +3,7 @@
  */
 
 import { changeScopes, largeChangeScopes } from './change-scopes.ts';
+import { largeRecordScopes, recordScopes } from './record-scopes.ts';
 import { type Claim, claim, rival, type Scope, scope, usual } from './scope.ts';
 
 /** The same scope with a quorum of two voters, and of all three. */
@@ -286,6 +287,7 @@ export const releaseScopes: readonly Scope[] = [
   }),
 
   ...changeScopes,
+  ...recordScopes,
 ];
 
 /** Too large for CI. Search them by name, as far as time and memory allow. */
@@ -326,4 +328,5 @@ export const largeScopes: readonly Scope[] = [
     seesDown: false,
   }),
   ...largeChangeScopes,
+  ...largeRecordScopes,
 ];

@@ -8,7 +8,7 @@ import { plant } from '../bugs/plant.ts';
 import { Thread } from '../bugs/thread.ts';
 import { Cores } from './cores.ts';
 import type { Mesh } from './mesh.ts';
-import { change, claim, type Scope, scope } from './scope.ts';
+import { change, claim, recordClaims, type Scope, scope } from './scope.ts';
 import { releaseScopes } from './scopes.ts';
 import { type Result, search } from './search.ts';
 import { StateTable } from './state-table.ts';
@@ -61,6 +61,7 @@ test.each([
   scope('a break', { voters: 2, budgets: { breaks: 1 } }),
   scope('a restart', { claims: [claim('a', 'x')], budgets: { restarts: 1 }, victims: 'c' }),
   scope('a change', { voters: 1, members: 1, changes: [change('a', 'b')] }),
+  scope('a record', { voters: 2, claims: recordClaims('aB') }),
 ])('the reduction loses no outcome of $name', (searched) => {
   const cores = new Cores();
   const full = outcomesOf(searched, cores, false);
