@@ -1,7 +1,7 @@
 /** The mesh remembers a fire while its processes come and go (protocol.md, section 14). */
 
 import { expect, test } from 'vitest';
-import { folder, Service } from '../discovery/mesh-world.ts';
+import { folder, Service, votersOf } from '../discovery/mesh-world.ts';
 import { meshOf, openPeer, voterOptions } from '../harness/world.ts';
 import { changingMesh } from '../peer/change-world.ts';
 import { due, JobWorld, lease, threeWithJob } from './job-world.ts';
@@ -99,4 +99,31 @@ test('if the only voter crashes in the work, before the other instance has calle
   service.listed.delete('a');
   expect(await service.world.run(job.call(b, due), 3_000)).toBe(false);
   expect(job.runs).toEqual([a.id]);
+});
+
+test('if its records need many copies', async () => {
+  const { world, a, b, c, job } = await threeWithJob();
+  const names = Array.from({ length: 12 }, (_, at) => `result ${at}`);
+  const once = (peer: typeof a, text: string) =>
+    world.run(
+      Promise.all(names.map((it) => peer.runOnce(it, () => text.repeat(60_000), { keep: 1e6 }))),
+    );
+  await once(a, 'x');
+  const [, , next] = [await job.restart(a), await job.restart(b), await job.restart(c)];
+  expect((await once(next, 'y')).map((result) => result[0])).toEqual(Array(12).fill('x'));
+});
+
+test('if only a survivor knows it, and another peer founds the next mesh', async () => {
+  const service = new Service(folder);
+  const job = new JobWorld(service.world);
+  const [a, b, c, d, e] = await service.form('a', 'b', 'c', 'd', 'e');
+  expect(votersOf(d)).toEqual([a.id, b.id, c.id]);
+  await job.fire([e], due);
+  for (const machine of 'abc') {
+    service.crash(machine);
+    service.listed.delete(machine);
+  }
+  await service.world.advance(1_000);
+  expect(votersOf(e)).toEqual([d.id]);
+  expect(await job.fire([d], due)).toBe(0);
 });
