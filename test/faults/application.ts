@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { ScheduledTask } from 'node-cron';
 import type { PeerStatus } from '../../src/peer/api/status.ts';
 import type { MeshChange } from '../../src/peer/options/resolve-change.ts';
 import { peerParts } from '../../src/peer/peer-parts.ts';
@@ -34,6 +35,7 @@ export class Application {
   readonly #expectedErrors = new Set(expectedErrors);
   readonly #taken: Holder[] = [];
   readonly #callers: Promise<unknown>[] = [];
+  #tasks: ScheduledTask[] = [];
   #unwatchStalls: (() => void) | undefined;
   #kinds = Object.entries(kinds);
   #isWorking = false;
@@ -44,8 +46,9 @@ export class Application {
     const { parent, peer } = context;
     peer.on('close', (error) => assert.ifError(error));
     peer.on('warning', ({ type, message }) => {
-      // A mesh with members has no quorum for one lease after its start.
-      if (type !== 'no-quorum') parent.report({ type: 'incident', what: message });
+      // A mesh with members has no quorum for one lease after its start. One kind causes overlaps.
+      if (type === 'no-quorum' || type === 'job-skipped') return;
+      parent.report({ type: 'incident', what: message });
     });
     peer.on('voter', (voter, state) => {
       if (state === 'unreachable' && !this.#isClosing) parent.report({ type: state, voter });
@@ -212,26 +215,46 @@ export class Application {
     await Promise.all(this.#taken.splice(0).map((holder) => holder.release()));
   }
 
-  /** Gives node-cron two jobs for each second: one by `runCoordinator`, one by `singleton`. */
+  /** Gives node-cron four jobs for each second: one for each way to name a fire. */
   async cron(): Promise<void> {
     const { parent, peer } = this.#context;
     const { schedule } = await import('node-cron');
     const run = (job: string, date: Date): void => {
       parent.report({ type: 'fire', key: `${job} ${date.getTime() / 1_000}` });
     };
+    const single = (job: string, fireOf: (date: Date) => Date | string | undefined) => {
+      const wins = peer.singleton(job, () => true, { per: 'fire' });
+      return schedule('* * * * * *', ({ date }) => {
+        this.#callers.push(wins(fireOf(date)).then((hasWon) => hasWon && run(job, date)));
+      });
+    };
     const options = { name: 'job', distributed: true, runCoordinator: peer.runCoordinator() };
-    schedule('* * * * * *', ({ date }) => run('coordinated', date), options);
-    schedule('* * * * * *', ({ date }) => {
-      return peer.singleton('single', () => run('single', date), { per: 'fire' })(date);
-    });
+    this.#tasks = [
+      schedule('* * * * * *', ({ date }) => run('coordinated', date), options),
+      single('timed', (date) => date),
+      single('text', (date) => date.toISOString()),
+      single('untimed', () => undefined),
+    ];
+  }
+
+  /** Calls `count` jobs in one turn of the event loop. @returns the jobs that this peer has run */
+  async fireMany(count: number, due: number): Promise<number[]> {
+    const { peer } = this.#context;
+    const ran: number[] = [];
+    const call = (_: unknown, job: number): Promise<unknown> => {
+      return peer.singleton(`tenant ${job}`, () => ran.push(job), { per: 'fire' })(due);
+    };
+    await Promise.all(Array.from({ length: count }, call));
+    return ran;
   }
 
   /** Closes the peer while its callers wait and hold. */
-  async close(): Promise<void> {
+  async close(drain = 0): Promise<void> {
     this.#isClosing = true;
     this.#unwatchStalls?.();
     this.#expectedErrors.add('ERR_PEER_CLOSED');
-    await Promise.all([this.rest(), this.#context.peer.close()]);
+    for (const task of this.#tasks) void task.destroy();
+    await Promise.all([this.rest(), this.#context.peer.close({ drain })]);
   }
 
   async #call(): Promise<void> {

@@ -11,9 +11,6 @@ import { requireSingleFires } from './scenarios.ts';
 /** Longer than the pauses of a busy machine. */
 const lease = 20_000;
 
-/** A closed peer keeps its fires for a lease, and a change waits for that (rule 12.11). */
-const fires = ['runCoordinator', 'singleton, fire'];
-
 /** They stay throughout: m holds x, and n waits for it. */
 const members = ['m', 'n'];
 
@@ -74,7 +71,7 @@ export function changes(count: number): Row {
 
 async function work(mesh: Mesh, name: string): Promise<void> {
   await mesh.tell(name, 'forbid', 'ERR_LOCK_LOST', 'ERR_NO_QUORUM');
-  await mesh.tell(name, 'work', 45, members.includes(name) ? [] : fires);
+  await mesh.tell(name, 'work', 45);
 }
 
 class Changer {

@@ -1,7 +1,4 @@
-/**
- * The kinds of call. They use only what the released version offers, because the upgrade test runs
- * them on its peers, too.
- */
+/** The kinds of call. The upgrade test runs them on the peers of the releases, too. */
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -11,6 +8,9 @@ import { type Call, names } from './call.ts';
 import type { Context } from './holder.ts';
 
 export const permits = 4;
+
+/** The kinds that the releases do not offer. */
+export const newKinds: readonly string[] = ['overlap: false', 'runOnce'];
 
 type Kind = (call: Call, context: Context) => Promise<unknown>;
 
@@ -77,7 +77,8 @@ export const kinds: Readonly<Record<string, Kind>> = {
     await call.ask(wanted, poller.stop());
   },
   'singleton, fire': (call, { parent, peer }) => {
-    const at = currentFire();
+    // A punctual time within a second would count as the caller's own clock (rule 15.5).
+    const at = currentFire() - 1_000;
     const key = `report ${at}`;
     const work = (lock: Lock): Promise<unknown> => {
       parent.report({ type: 'fire', key });
@@ -92,6 +93,27 @@ export const kinds: Readonly<Record<string, Kind>> = {
     parent.report({ type: 'fire', key });
     coordinator.onComplete(key);
     call.outcome = 'granted';
+  },
+  'overlap: false': (call, { peer, random }) => {
+    const wanted = [{ name: 'import' }];
+    const work = async (lock: Lock): Promise<void> => {
+      const holder = await call.work(lock, wanted);
+      await sleep(20);
+      holder.record('look');
+    };
+    // Each call is a new fire, so only an overlap makes it busy.
+    const job = peer.singleton('import', work, { per: 'fire', overlap: false });
+    return call.ask(wanted, job(`${peer.id} ${random.next()}`));
+  },
+  runOnce: async (call, { parent, peer }) => {
+    const key = `rates ${currentFire()}`;
+    const work = async (lock: Lock): Promise<string> => {
+      parent.report({ type: 'fire', key });
+      await call.work(lock, [{ name: key }]);
+      return key;
+    };
+    call.outcome = 'got the result';
+    assert.equal(await call.ask([{ name: key }], peer.runOnce(key, work, { keep: 60_000 })), key);
   },
   query: async (call, { peer }) => {
     const { held } = await call.ask([{ name: 'query' }], peer.query({ scope: 'mesh' }), 0);

@@ -9,6 +9,7 @@ import { crowds } from './discovery/crowds.ts';
 import { times } from './discovery/fleet.ts';
 import { deployment } from './discovery/kubernetes.ts';
 import { stories } from './discovery/stories.ts';
+import { manyJobs } from './many-jobs.ts';
 import { Mesh, type Row } from './mesh.ts';
 import { randomFaults } from './random-faults.ts';
 import { realScale } from './scale-real.ts';
@@ -22,6 +23,7 @@ Usage: npm run faults -- [FLAG…] [NODE…]
                   kinds: all kinds of lock, without faults
                   scenarios: single faults with a known outcome
                   changes: all kinds of lock, while the voters change 100 times
+                  jobs: 5,000 jobs that are due at once, through a restart
                   scale: large meshes, simulated and real
                   discovery: instances that come and go, behind a real DNS server
                   kubernetes: the Deployment of examples/deploy, with a real control plane
@@ -87,6 +89,7 @@ function readFlags(): { runs: Run[]; seed: number; suite: string } {
     ['kinds', [real(crowd(seconds, Math.max(3, nodes.length)))]],
     ['scenarios', scenarios.map(real)],
     ['changes', [real(changes(little ? 10 : 100))]],
+    ['jobs', [real(manyJobs)]],
     ['scale', [...simulatedScale(size), ...realScale(size).map(real)]],
     ['discovery', stories(plan)],
     ['kubernetes', [deployment]],

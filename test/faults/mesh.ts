@@ -168,9 +168,9 @@ export class Mesh {
   }
 
   /** Closes the peers of a process. The process must then end by itself. */
-  async close(name: string): Promise<void> {
+  async close(name: string, drainMs = 0): Promise<void> {
     this.#away.set(name, this.record.beginFault('close', [name]));
-    await this.tell(name, 'close');
+    await this.tell(name, 'close', drainMs);
     await this.until(`${name} ends by itself`, () => this.#process(name).exitCode !== null);
   }
 
