@@ -1,14 +1,17 @@
 /**
  * The upgrade test. For each release, today's peers replace its peers one after the other, while
  * all of them work. Then voters are rolled back, until the mesh has all versions. Then all are
- * killed and start again. The programs of each release must also work with today's code.
+ * killed and start again. A second mesh runs scheduled jobs through the same upgrade. The programs
+ * of each release must also work with today's code.
  */
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { newKinds } from '../faults/kinds.ts';
 import { Mesh } from '../faults/mesh.ts';
 import { requireDoctor } from './doctor.ts';
+import { requireJobs } from './jobs.ts';
 import { requirePrograms } from './programs.ts';
 import { type BuiltRelease, build, releases } from './released.ts';
 import { requireReports } from './reports.ts';
@@ -32,6 +35,11 @@ const today: Version = {
 
 console.log(`Building the releases ${releases.map(({ commit }) => commit).join(' and ')}`);
 const built = await Promise.all(releases.map(build));
+// These meshes are nearly idle, so they run beside the others.
+const jobs = built.map(async (release) => {
+  const summary = await requireJobs(startOf(release).lockmesh, startOf(today).lockmesh);
+  console.log(`ok: from ${release.commit}, ${summary}`);
+});
 for (const release of built) {
   console.log(`All start as ${release.commit}`);
   const start = () => startOf(release);
@@ -40,6 +48,7 @@ for (const release of built) {
   await requireDoctor(release.entry);
   console.log(`ok: doctor says that a voter of ${release.commit} cannot report`);
 }
+await Promise.all(jobs);
 await Promise.all(built.map(requirePrograms));
 console.log("ok: the programs of each release work with today's code");
 
@@ -54,12 +63,12 @@ async function upgrade(mesh: Mesh, release: Version): Promise<void> {
     await mesh.close(name);
     await mesh.start(name, startOf(version));
     await mesh.converge();
-    await mesh.tell(name, 'work', callers);
+    await mesh.tell(name, 'work', callers, newKinds);
     running.set(name, version);
     await requireReports(mesh, (id) => (running.get(id) ?? release).canReport);
     await sleep(workMs);
   };
-  await mesh.tellAll('work', callers);
+  await mesh.tellAll('work', callers, newKinds);
   await sleep(workMs);
   for (const name of mesh.names) await replace(name, today);
   // The release reads a state file of today. With the other release, three versions run at once.
