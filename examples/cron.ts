@@ -27,7 +27,7 @@ console.log(
   `by node-cron, each of ${runs.size} fires is run once: ${[...runs.values()].every(isOne)}`,
 );
 
-// With any other scheduler, call a singleton with the time at which the job was due.
+// With any other scheduler, call a singleton. Pass the due time if the scheduler has one.
 const done: string[] = [];
 const jobs = peers.map((peer) =>
   peer.singleton('nightly', () => void done.push(peer.id), { per: 'fire' }),

@@ -19,6 +19,7 @@ declare const log: Record<'info' | 'warn' | 'error', (...args: unknown[]) => voi
 declare function checkThatNoPaymentIsLost(): void;
 interface Fenced { signal: AbortSignal; fence: number }
 declare function pay(invoice: object, options: Fenced): Promise<void>;
+declare function refreshToken(signal: AbortSignal): Promise<string>;
 declare function startService(peer: import('lockmesh').Peer): Promise<void>;
 declare function work(options?: { signal?: AbortSignal; fence?: number }): Promise<void>;
 
@@ -34,6 +35,19 @@ declare module '@aws-sdk/client-s3' {
   interface Output { Body: { transformToString(): Promise<string> }; ETag: string }
   export class S3Client { send(command: object): Promise<Output> }
   export class S3ServiceException extends Error { $metadata: { httpStatusCode?: number } }
+}
+
+declare module 'cron' {
+  interface Options { cronTime: string; onTick(): void | Promise<void>; start: boolean }
+  export const CronJob: { from(options: Options): { stop(): void } };
+}
+
+declare module 'croner' {
+  export class Cron { constructor(pattern: string, job: () => void); stop(): void }
+}
+
+declare module 'node-schedule' {
+  export function scheduleJob(rule: string, job: (due: Date) => void): { cancel(): boolean };
 }
 
 declare module 'ioredis' {
