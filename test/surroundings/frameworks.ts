@@ -9,7 +9,7 @@ import { projectRoot } from '../project-root.ts';
 import { answers, pay, Recipes, until } from './recipes.ts';
 
 const installed = join(projectRoot(), 'node_modules');
-const nest = ['common', 'core', 'platform-express'].map((name) => `@nestjs/${name}@12.6.3`);
+export const nest: readonly string[] = ['@nestjs/common@12.6.3', '@nestjs/core@12.6.3'];
 
 /** The function that the page leaves to its reader. */
 const work = `
@@ -39,7 +39,7 @@ export function inFastify(): Promise<void> {
 }
 
 export function inNest(): Promise<void> {
-  return Recipes.use(nest, async (recipes) => {
+  return Recipes.use([...nest, '@nestjs/platform-express@12.6.3'], async (recipes) => {
     await compile(recipes, 'NestJS');
     // NestJS sends the signal to itself again, after its hooks.
     assert.equal(await serveAndStop(recipes), 'SIGTERM');
@@ -51,6 +51,11 @@ async function compile(recipes: Recipes, title: string): Promise<void> {
   const section = page.split('\n## ').find((text) => text.startsWith(title)) ?? '';
   const blocks = section.matchAll(/^```\w+\n(?:\/\/ (\S+)\n)?(.*?)^```/gms);
   for (const [, file = 'main.ts', code] of blocks) recipes.write(file, code + work);
+  await compileFolder(recipes);
+}
+
+/** Compiles the TypeScript in the folder, with the types of the real packages. */
+export async function compileFolder(recipes: Recipes): Promise<void> {
   recipes.write('package.json', '{ "type": "module" }');
   recipes.write('tsconfig.json', JSON.stringify({ compilerOptions }));
   await recipes.run(join(installed, '.bin/tsc')).catch(({ stdout }) => assert.fail(stdout));

@@ -18,6 +18,7 @@ import { pageBehindNginx } from './page-proxy.ts';
 import { underPm2, underPm2WithFolder } from './pm2.ts';
 import { underPrometheus, withPromtool } from './prometheus.ts';
 import { withS3 } from './s3.ts';
+import { withSchedulers } from './schedulers.ts';
 import { underSystemd } from './systemd.ts';
 
 const checks = {
@@ -28,6 +29,7 @@ const checks = {
   'Compose reads its files, and the voters survive a new secret and a lost disk': withCompose,
   'the recipe for Fastify takes locks, and finishes its requests at a stop': inFastify,
   'the recipe for NestJS compiles, and does the same': inNest,
+  'the snippets for schedulers run each fire once, through an update and a crash': withSchedulers,
   'the recipe for S3 refuses a stale holder, and repeats a write after a conflict': withS3,
   'promtool accepts the alert rules, and each rule passes its test': withPromtool,
   'Prometheus scrapes three peers, and alerts while they have no quorum': underPrometheus,

@@ -1,0 +1,93 @@
+/**
+ * One instance of a service, which runs the compiled snippets of docs/leaders-and-jobs.md in its
+ * working folder. It gives them `peer`, `work` and `log`, and notes what they do in a shared file.
+ */
+
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { appendFileSync, existsSync, renameSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { createPeer, type Fire, type RunCoordinator, type SingletonOptions } from 'lockmesh';
+import { type Call, leaseMs, type Note, notesFile, periodMs } from './scheduled-notes.ts';
+
+/** What main.ts of the folder exports. */
+interface Service {
+  readonly app: { close(): Promise<void> };
+  accessToken(): Promise<string>;
+}
+
+const [, , instance = ''] = process.argv;
+const note = (what: Note): void => appendFileSync(notesFile, `${JSON.stringify(what)}\n`);
+const fail = (error: unknown): void => note({ type: 'error', instance, message: `${error}` });
+const peer = await createPeer({ discover: resolve('locks'), lease: leaseMs, logger: false });
+peer.on('warning', ({ message, type }) => fail(`${type}: ${message}`));
+
+/** Tells `work` which call has started it. */
+const calls = new AsyncLocalStorage<Call>();
+
+async function observe<T>(job: string, at: number, start: () => Promise<T>): Promise<T> {
+  // A timer may end a little early.
+  const call = { instance, job, fire: Math.floor((at + 100) / periodMs) };
+  note({ type: 'call', ...call });
+  calls.enterWith(call);
+  try {
+    return await start();
+  } catch (error) {
+    fail(error);
+    throw error;
+  }
+}
+
+const observed = {
+  singleton: (job: string, work: () => unknown, options: SingletonOptions) => {
+    const call = peer.singleton(job, work, options);
+    return (fire?: Fire) => observe(job, Number(fire ?? Date.now()), () => call(fire));
+  },
+  runCoordinator: (): RunCoordinator => {
+    const { onComplete, shouldRun } = peer.runCoordinator();
+    const ask = (key: string, ttlMs: number): Promise<boolean> => {
+      const [job = '', due = ''] = key.split(/:(.*)/);
+      return observe(job, Date.parse(due), () => shouldRun(key, ttlMs));
+    };
+    return { onComplete, shouldRun: ask };
+  },
+  runOnce: peer.runOnce.bind(peer),
+};
+
+/** While the file `crash` exists, the next winner of the job `backup` ends by SIGKILL. */
+async function work(): Promise<void> {
+  const call = calls.getStore();
+  if (call === undefined) return fail('The work ran without a call');
+  note({ type: 'run', ...call });
+  if (call.job !== 'backup' || !existsSync('crash')) return;
+  renameSync('crash', 'crashed');
+  note({ type: 'crash', ...call });
+  process.kill(process.pid, 'SIGKILL');
+}
+
+async function refreshToken(): Promise<string> {
+  note({ type: 'refresh', instance });
+  await new Promise((resolve) => setTimeout(resolve, 500));
+  return `the token of ${instance}`;
+}
+
+Object.assign(globalThis, { peer: observed, log: { error: fail }, refreshToken, work });
+await peer.ready();
+const service: Service = await import(pathToFileURL('main.js').href);
+note({ type: 'token', instance, token: await service.accessToken() });
+// Each instance calls this fire at its start. No process that saw it run survives the update.
+await peer.singleton('old', () => note({ type: 'old fire', instance }), { per: 'fire' })(1e12);
+
+let voters = 0;
+setInterval(() => {
+  const count = peer.status().voters.filter(({ state }) => state === 'voting').length;
+  if (count !== voters) note({ type: 'voters', instance, count });
+  voters = count;
+}, 50).unref();
+
+// The handlers of the snippets come first. The process must then end by itself.
+process.once('SIGTERM', async () => {
+  await service.app.close();
+  note({ type: 'token', instance, token: await service.accessToken() });
+  await peer.close({ drain: 10_000 });
+});
