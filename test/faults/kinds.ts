@@ -77,8 +77,7 @@ export const kinds: Readonly<Record<string, Kind>> = {
     await call.ask(wanted, poller.stop());
   },
   'singleton, fire': (call, { parent, peer }) => {
-    // A punctual time within a second would count as the caller's own clock (rule 15.5).
-    const at = currentFire() - 1_000;
+    const at = currentFire();
     const key = `report ${at}`;
     const work = (lock: Lock): Promise<unknown> => {
       parent.report({ type: 'fire', key });

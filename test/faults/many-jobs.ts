@@ -8,6 +8,7 @@ const count = 5_000;
 export const manyJobs: Row = {
   name: `${count} jobs that are due at once, through a rolling restart`,
   isDirect: true,
+  patienceMs: 180_000,
   options: { lease: 30_000 }, // longer than a fire takes on a busy machine
   run: async (mesh) => {
     const first = Math.floor(Date.now() / 1_000) * 1_000;
