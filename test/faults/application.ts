@@ -225,7 +225,8 @@ export class Application {
     const single = (job: string, fireOf: (date: Date) => Date | string | undefined) => {
       const wins = peer.singleton(job, () => true, { per: 'fire' });
       return schedule('* * * * * *', ({ date }) => {
-        this.#callers.push(wins(fireOf(date)).then((hasWon) => hasWon && run(job, date)));
+        const call = wins(fireOf(date)).then((hasWon) => hasWon && run(job, date));
+        this.#callers.push(call.catch((error) => this.#codeOf(error)));
       });
     };
     const options = { name: 'job', distributed: true, runCoordinator: peer.runCoordinator() };

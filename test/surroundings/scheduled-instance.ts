@@ -75,8 +75,9 @@ Object.assign(globalThis, { peer: observed, log: { error: fail }, refreshToken, 
 await peer.ready();
 const service: Service = await import(pathToFileURL('main.js').href);
 note({ type: 'token', instance, token: await service.accessToken() });
-// Each instance calls this fire at its start. No process that saw it run survives the update.
-await peer.singleton('old', () => note({ type: 'old fire', instance }), { per: 'fire' })(1e12);
+// Only the first and the last instance call this fire, so the voters must pass its record on.
+const old = peer.singleton('old', () => note({ type: 'old fire', instance }), { per: 'fire' });
+if (instance === 'a' || instance === 'f') await old(1e12);
 
 let voters = 0;
 setInterval(() => {
