@@ -215,26 +215,29 @@ export class Application {
     await Promise.all(this.#taken.splice(0).map((holder) => holder.release()));
   }
 
-  /** Gives node-cron four jobs for each second: one for each way to name a fire. */
+  /** Gives node-cron a job for each way to name a fire. */
   async cron(): Promise<void> {
     const { parent, peer } = this.#context;
     const { schedule } = await import('node-cron');
     const run = (job: string, date: Date): void => {
-      parent.report({ type: 'fire', key: `${job} ${date.getTime() / 1_000}` });
+      // Frequent fires without a time have no identity. Only their number counts (rule 15.4).
+      const by = job === 'frequent' ? ` ${peer.id}` : '';
+      parent.report({ type: 'fire', key: `${job} ${date.getTime() / 1_000}${by}` });
     };
-    const single = (job: string, fireOf: (date: Date) => Date | string | undefined) => {
-      const wins = peer.singleton(job, () => true, { per: 'fire' });
-      return schedule('* * * * * *', ({ date }) => {
-        const call = wins(fireOf(date)).then((hasWon) => hasWon && run(job, date));
+    const single = (job: string, seconds: number, fireOf?: (date: Date) => Date | string) => {
+      const wins = peer.singleton(job, () => true, { per: 'fire', remember: 4_000 });
+      return schedule(`*/${seconds} * * * * *`, ({ date }) => {
+        const call = wins(fireOf?.(date)).then((hasWon) => hasWon && run(job, date));
         this.#callers.push(call.catch((error) => this.#codeOf(error)));
       });
     };
     const options = { name: 'job', distributed: true, runCoordinator: peer.runCoordinator() };
     this.#tasks = [
       schedule('* * * * * *', ({ date }) => run('coordinated', date), options),
-      single('timed', (date) => date),
-      single('text', (date) => date.toISOString()),
-      single('untimed', () => undefined),
+      single('timed', 1, (date) => date),
+      single('text', 1, (date) => date.toISOString()),
+      single('frequent', 1),
+      single('rare', 6),
     ];
   }
 

@@ -10,8 +10,8 @@ const options = { lease: 3_000 };
 
 export const heapGrowthMax = 20_000_000;
 
-/** The jobs of the order `cron`. */
-export const cronJobs: readonly string[] = ['coordinated', 'timed', 'text', 'untimed'];
+/** The jobs of the order `cron` whose fires have a time or a text. */
+export const namedJobs: readonly string[] = ['coordinated', 'timed', 'text'];
 
 export const scenarios: readonly Row[] = [
   keeps('a rolling restart of the other voters', ['m', 'n'], async (mesh) => {
@@ -109,7 +109,7 @@ export const scenarios: readonly Row[] = [
       await mesh.tellAll('cron');
       const first = Math.ceil(Date.now() / 1_000) + 1;
       // When the fastest clock has had all six fires, the slowest has had the first four.
-      const due = [0, 1, 2, 3, 4, 5].flatMap((n) => cronJobs.map((job) => `${job} ${first + n}`));
+      const due = [0, 1, 2, 3, 4, 5].flatMap((n) => namedJobs.map((job) => `${job} ${first + n}`));
       await mesh.until('all fires ran', () => due.every((key) => mesh.record.fires.includes(key)));
       requireSingleFires(mesh);
     },

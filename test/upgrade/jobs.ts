@@ -5,10 +5,10 @@
 
 import assert from 'node:assert/strict';
 import { Mesh } from '../faults/mesh.ts';
-import { cronJobs, requireSingleFires } from '../faults/scenarios.ts';
+import { namedJobs, requireSingleFires } from '../faults/scenarios.ts';
 
-/** The releases remember a fire for one lease, so it exceeds the difference of the clocks. */
-const lease = 3_000;
+/** A restart takes a lease, and so outlasts the lock of a fire. */
+const lease = 4_000;
 
 /** The new a first calls after old winners. Then the new b wins before the old c and member. */
 const clockOffsetsMs: Readonly<Record<string, number>> = { a: -800, b: 400, c: 0, member: -400 };
@@ -29,19 +29,19 @@ export async function requireJobs(release: string, today: string): Promise<strin
       await nextFire(mesh, ['timed']);
     }
     // One lease after the last old peer, the records alone decide.
-    const last = await nextFire(mesh, cronJobs, lease);
+    const last = await nextFire(mesh, [...namedJobs, 'frequent'], lease);
     await Promise.all(mesh.names.map((name) => mesh.close(name, lease)));
-    const { fires } = mesh.record;
     requireSingleFires(mesh);
     const seconds = Array.from({ length: last - first + 1 }, (_, at) => first + at);
-    const lostOf = (job: string) => seconds.filter((at) => !fires.includes(`${job} ${at}`));
-    // An old peer that has closed blocks all fires without a time for a lease.
-    for (const job of ['coordinated', 'timed', 'text']) {
-      assert.deepEqual(lostOf(job), [], `The job "${job}" has lost fires`);
+    for (const job of namedJobs) {
+      const lost = seconds.filter((second) => !secondsOf(mesh, job).includes(second));
+      assert.deepEqual(lost, [], `The job "${job}" has lost fires`);
     }
-    summary =
-      `no fire of ${cronJobs.length} jobs ran twice in ${seconds.length} s of an upgrade, and ` +
-      `the job without a time lost ${lostOf('untimed').length}`;
+    // An old peer that has closed blocks all fires without a time for a lease (rule 15.8).
+    const runs = secondsOf(mesh, 'frequent').filter((second) => seconds.includes(second)).length;
+    assert(runs <= seconds.length, `A job without a time ran ${runs} times`);
+    assert(secondsOf(mesh, 'rare').length >= 2, 'The rare job without a time has stopped');
+    summary = `no fire ran twice in ${seconds.length} s. The job without a time ran ${runs} times`;
   });
   return summary;
 }
@@ -49,10 +49,12 @@ export async function requireJobs(release: string, today: string): Promise<strin
 /** Waits until each job has run a fire after `afterMs`. @returns the second of the first one */
 async function nextFire(mesh: Mesh, jobs: readonly string[], afterMs = 0): Promise<number> {
   const second = Math.ceil((Date.now() + afterMs + 500) / 1_000);
-  const hasRun = (job: string): boolean => {
-    const fires = mesh.record.fires.map((key) => key.split(' '));
-    return fires.some(([name, at]) => name === job && Number(at) >= second);
-  };
+  const hasRun = (job: string): boolean => secondsOf(mesh, job).some((at) => at >= second);
   await mesh.until(`${jobs.join(', ')} have run`, () => jobs.every(hasRun));
   return second;
+}
+
+function secondsOf(mesh: Mesh, job: string): number[] {
+  const fires = mesh.record.fires.map((key) => key.split(' '));
+  return fires.flatMap(([name, second]) => (name === job ? Number(second) : []));
 }
