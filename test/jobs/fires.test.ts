@@ -283,6 +283,14 @@ test('a coordinator whose onComplete is never called keeps one lock of each task
   await world.run(a.close({ drain: Infinity }));
 });
 
+test('a drain waits for a call between its claims', async () => {
+  const { world, a, b, job } = await threeWithJob();
+  const calls = [job.call(a, due), job.call(b, due + 1_000)];
+  const closed = b.close({ drain: 60_000 });
+  expect(await world.run(Promise.all(calls))).toEqual([true, true]);
+  await world.run(closed);
+});
+
 test('a draining peer runs the fire that it has begun to decide', async () => {
   const { world, a, job } = await threeWithJob();
   const call = job.call(a, due);

@@ -46,7 +46,11 @@ export class Jobs {
   }
 
   /** @returns `null` if this call must not run the fire */
-  async begin(of: FireOfJob): Promise<Run | null> {
+  begin(of: FireOfJob): Promise<Run | null> {
+    return this.#host.manager.holdDrain(this.#call(of));
+  }
+
+  async #call(of: FireOfJob): Promise<Run | null> {
     const { pauses, records, runtime, warner } = this.#host;
     const { fire, job } = of;
     const wall = Math.floor(runtime.wall());

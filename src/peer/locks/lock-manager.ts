@@ -88,6 +88,8 @@ export class LockManager implements LockKeeper {
   readonly #unfinished = new Map<ClaimId, HeldLock>();
   /** The locks of callbacks that may wait for `close()`. A drain does not wait for them. */
   readonly #ofClosers: HeldByCaller[] = [];
+  /** The calls that make several claims in turn, and have not ended. */
+  #longCalls = 0;
   /** Set while `drain` or `close` waits. */
   #onChange: (() => void) | undefined;
 
@@ -376,6 +378,15 @@ export class LockManager implements LockKeeper {
     return this.#until(() => this.#isDrained(), ms);
   }
 
+  /** A drain waits for `call`, also between its claims. */
+  holdDrain<T>(call: Promise<T>): Promise<T> {
+    this.#longCalls += 1;
+    return call.finally(() => {
+      this.#longCalls -= 1;
+      this.checkIdle();
+    });
+  }
+
   /** Makes a drain ignore the locks of the callbacks around the caller, and their waiters. */
   exemptCaller(): void {
     this.#ofClosers.push(...locksAround(this.scope));
@@ -390,7 +401,7 @@ export class LockManager implements LockKeeper {
     for (const lock of this.held.values()) {
       if (!lock.isRemembered && !exempt.includes(lock)) return false;
     }
-    return true;
+    return this.#longCalls === 0;
   }
 
   /** Resolves once `checkIdle` finds `isIdle` true, or after `ms`. */
