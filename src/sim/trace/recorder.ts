@@ -1,6 +1,7 @@
 /** Records a simulated run: the steps of all cores, the faults and the violations, in true time. */
 
 import type { CoreEnd, CoreStart, WatchedCore } from '../../peer/runtime/runtime.ts';
+import { hideInInput, hideInOutput } from '../../peer/trace/hide-records.ts';
 import { traceVersion } from '../../peer/trace/tracer.ts';
 import { protocolVersions } from '../../protocol/wire/version.ts';
 import type { Host } from '../world/host.ts';
@@ -37,14 +38,16 @@ export class TraceRecorder implements Observer {
 
   onStep({ host, core, step: { time, input, outputs } }: SeenStep): void {
     if (!this.#sequences.has(core)) return;
-    this.#events.push({ ...this.#nextHead(host, core, time), type: 'step', input, outputs });
+    const step = { input: hideInInput(input), outputs: outputs.map(hideInOutput) };
+    this.#events.push({ ...this.#nextHead(host, core, time), type: 'step', ...step });
   }
 
   onEnd(host: Host, core: WatchedCore, { time, error, input }: CoreEnd): void {
     if (!this.#sequences.has(core)) return;
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
     const head = this.#nextHead(host, core, time);
-    this.#events.push({ type: 'end', ...head, input, error: error === null ? null : text });
+    const last = input && hideInInput(input);
+    this.#events.push({ type: 'end', ...head, input: last, error: error === null ? null : text });
     this.#sequences.delete(core);
   }
 
