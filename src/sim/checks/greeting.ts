@@ -1,14 +1,14 @@
 /**
  * The order on a new link (rules 3.1, 3.2, 3.4). Frames have no gaps. A peer sends HELLO, and waits
  * for the other HELLO. A voter then receives LIVE and all rounds, the committed rounds first. A
- * voter in recovery receives SETTLED last.
+ * voter in recovery receives SETTLED last. Messages about records may come in between.
  *
  * LIVE is checked after a reconnect. The order of the rest is checked after the other peer has
  * restarted, because it may have forgotten votes.
  */
 
 import type { RoundNumber } from '../../protocol/model/ids.ts';
-import type { Message, Prepare } from '../../protocol/model/message.ts';
+import { isRecordMessage, type Message, type Prepare } from '../../protocol/model/message.ts';
 import type { Books } from '../books/books.ts';
 import type { CoreView, LinkView } from '../books/core-view.ts';
 import { letsOthersFirst, mayFollow } from '../books/kept-round.ts';
@@ -74,6 +74,7 @@ export class Greeting extends Checker {
     if (said.isRestarted && link.greetedIn > core.steps) {
       this.#object(core, link, `sends ${type} before the other's HELLO`);
     }
+    if (isRecordMessage(message)) return;
     const isToVoter = core.countsOn(link) && !link.hasChanged;
     if (isToVoter && said.isAgain) this.#onSaidToVoter({ core, link, said }, message);
     said.last = type;

@@ -1,7 +1,10 @@
-/** The next frame on a link answers each PREPARE, even one from an earlier link (rule 3.5). */
+/**
+ * The next frame on a link answers each PREPARE, even one from an earlier link (rule 3.5). Only
+ * records may come first, because they may fill a frame (rule 3.6).
+ */
 
 import type { RoundNumber } from '../../protocol/model/ids.ts';
-import type { Message } from '../../protocol/model/message.ts';
+import { isRecordMessage, type Message } from '../../protocol/model/message.ts';
 import type { Books } from '../books/books.ts';
 import type { CoreView, LinkView } from '../books/core-view.ts';
 import { Checker } from './checker.ts';
@@ -12,6 +15,8 @@ export class Replies extends Checker {
   readonly #speaking = new Set<LinkView>();
   /** The links that were full at the last flush. They send only empty frames (rule 3.6). */
   readonly #full = new WeakMap<CoreView, readonly string[] | undefined>();
+  /** How many frames may lack an answer: one with a record, and one that ends before the next. */
+  readonly #spare = new WeakMap<LinkView, number>();
 
   watch(books: Books): void {
     books.heard.push((core, link, message) => {
@@ -36,6 +41,7 @@ export class Replies extends Checker {
     const { asked, unanswered } = link;
     if (unanswered.size > 0) this.#speaking.add(link);
     if (message === null) return;
+    if (isRecordMessage(message)) this.#spare.set(link, 2);
     const { type } = message;
     const isAnswer = type === 'vote' || type === 'queued' || type === 'refuse';
     if (isAnswer || type === 'inquire') unanswered.delete(message.round);
@@ -46,11 +52,13 @@ export class Replies extends Checker {
   #check(core: CoreView): void {
     for (const link of this.#speaking) {
       if (this.#full.get(core)?.includes(link.peer)) continue;
-      for (const [round, askedIn] of link.unanswered) {
-        // What is asked for in this step is answered with the next that leaves.
-        if (askedIn >= core.steps) continue;
-        this.violate(`${describeCore(core)} gives ${link.peer} no answer about its round ${round}`);
-      }
+      // What is asked for in this step is answered with the next that leaves.
+      const [round] = [...link.unanswered].find(([, askedIn]) => askedIn < core.steps) ?? [];
+      if (round === undefined) continue;
+      const spare = this.#spare.get(link) ?? 0;
+      this.#spare.set(link, spare - 1);
+      if (spare > 0) continue;
+      this.violate(`${describeCore(core)} gives ${link.peer} no answer about its round ${round}`);
     }
     this.#speaking.clear();
   }
