@@ -1,5 +1,6 @@
 /** The events of the books. They are sent in order, before the outputs of a step take effect. */
 
+import type { ReadRecord, WriteRecord } from '../../protocol/model/input.ts';
 import type { Message } from '../../protocol/model/message.ts';
 import type { Failed, Granted, Lost, Output, Unlink } from '../../protocol/model/output.ts';
 import type { SeenStep } from '../world/world.ts';
@@ -23,6 +24,8 @@ export abstract class BookTopics {
   readonly shared: Told<[claim: Claim]> = [];
   /** An application is done with a claim, whether it waited or was held. */
   readonly released: Told<[claim: Claim]> = [];
+  /** An application reads or writes a record. */
+  readonly recording: Told<[core: CoreView, call: ReadRecord | WriteRecord]> = [];
   /** An answer about a claim that waits for none. */
   readonly unasked: Told<[core: CoreView, output: Granted | Failed | Lost]> = [];
   /** A core is about to adopt this newer state (rule 12.2). */

@@ -163,6 +163,10 @@ export class Books extends BookTopics implements Observer {
         if (shared !== null) for (const tell of this.shared) tell(shared);
         return;
       }
+      case 'read':
+      case 'write':
+        for (const tell of this.recording) tell(core, input);
+        return;
       case 'link-up':
         return this.#link(core, input);
       case 'link-down':

@@ -21,6 +21,7 @@ import { Messages } from './messages.ts';
 import { Observing } from './observing.ts';
 import { OneMesh } from './one-mesh.ts';
 import { Polite } from './polite.ts';
+import { Records } from './records.ts';
 import { RecoveryWait } from './recovery-wait.ts';
 import { Replies } from './replies.ts';
 import { Revoking } from './revoking.ts';
@@ -37,6 +38,7 @@ const checkers = {
   'told-first': ToldFirst,
   tokens: Tokens,
   'one-mesh': OneMesh,
+  records: Records,
   answers: Answers,
   epochs: Epochs,
   rounds: Rounds,
@@ -84,6 +86,7 @@ export const guarantees: ReadonlySet<string> = new Set([
   'exclusion',
   'lost-is-final',
   'one-mesh',
+  'records',
   'rest',
   'survival',
   'told-first',

@@ -15,6 +15,7 @@ const timedChecks: ReadonlySet<string> = new Set([
   'circles',
   'exclusion',
   'one-mesh',
+  'records',
   'survival',
   'told-first',
 ]);

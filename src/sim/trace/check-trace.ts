@@ -101,6 +101,7 @@ interface Running {
 const liveChecks = [
   'told-first',
   'one-mesh',
+  'records',
   'survival',
   'stealing',
   'looking',

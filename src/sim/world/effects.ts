@@ -24,6 +24,8 @@ export type Effect =
   | 'processes paused past their lease'
   | 'processes restarted'
   | 'processes suspended'
+  | 'records lost in a founding'
+  | 'records lost with a quorum'
   | 'votes forgotten';
 
 export class Effects {

@@ -1,0 +1,137 @@
+/**
+ * Knows when the guarantee of section 14 does not hold: a quorum of a name's voters has failed at
+ * one time, or a mesh was founded and no peer that reached its founder had the record.
+ */
+
+import type { PeerId } from '../../protocol/model/ids.ts';
+import type { RecordVersion } from '../../protocol/model/record.ts';
+import type { Effect } from '../world/effects.ts';
+import type { Books } from './books.ts';
+import type { CoreView } from './core-view.ts';
+import { compareKnown, type MeshFacts } from './mesh-facts.ts';
+
+/** A record that a quorum has had. */
+export interface SafeRecord extends RecordVersion {
+  readonly name: string;
+  readonly origin: number | null;
+  /** How many periods had ended when its request began. */
+  readonly since: number;
+}
+
+/** A time in which voters only fail. It ends when one is complete, or the mesh changes. */
+interface Period {
+  readonly origin: number | null;
+  readonly mesh: MeshFacts;
+  readonly failed: Set<PeerId>;
+  readonly endedUs: number;
+}
+
+type Versions = Map<string, RecordVersion>;
+
+export class RecordLosses {
+  readonly #books: Books;
+  readonly #periods: Period[] = [];
+  /** The running cores that have all their records. A core that begins as a member needs none. */
+  readonly #complete = new Set<CoreView>();
+  /** By origin: the newest state of each mesh. */
+  readonly #meshes = new Map<number | null, MeshFacts>();
+  /** By origin: what the founder and its linked peers had when it became complete. */
+  readonly #foundings = new Map<number | null, { had: Versions[]; since: number }>();
+  readonly #had = new WeakMap<CoreView['process'], Versions>();
+  /** When each link of a core last ended, by its monotonic clock. */
+  readonly #unlinkedAt = new WeakMap<CoreView, Map<PeerId, number>>();
+
+  constructor(books: Books) {
+    this.#books = books;
+    books.begun.push((core) => {
+      if (!core.isVoter) this.#complete.add(core);
+      this.#unlinkedAt.set(core, new Map());
+      this.#follow(core);
+    });
+    books.gone.push((core) => this.#complete.delete(core));
+    books.unlinked.push((core, { peer }) => this.#unlinkedAt.get(core)?.set(peer, core.time.now));
+    books.stepped.push((core, { step: { input } }) => {
+      if (input.type === 'link-down') this.#unlinkedAt.get(core)?.set(input.peer, core.time.now);
+    });
+    books.heard.push((core, _link, message) => {
+      if (message.type === 'write') this.notice(core, message.name, message.record);
+      if (message.type !== 'copy') return;
+      for (const { name, record } of message.slots) if (record) this.notice(core, name, record);
+    });
+    books.told.push((core, output) => {
+      if (output.type === 'configuration') this.#follow(core);
+      if (output.type !== 'records' || output.state !== 'complete') return;
+      this.#onComplete(core, output.missing);
+    });
+  }
+
+  /** The value of `since` for a request that begins now. */
+  get now(): number {
+    return this.#periods.length;
+  }
+
+  /** The process of a core has this record from now on (rule 14.7). */
+  notice({ process }: CoreView, name: string, { token, serial }: RecordVersion): void {
+    const had = this.#had.get(process) ?? new Map();
+    this.#had.set(process, had);
+    if (isBefore(had.get(name), { token, serial })) had.set(name, { token, serial });
+  }
+
+  /** Why the mesh of `reader` need not have a record; `null` if it must have it. */
+  excuseFor(record: SafeRecord, reader: CoreView): Effect | null {
+    const { origin } = reader;
+    let { since } = record;
+    if (record.origin !== origin) {
+      const founding = this.#foundings.get(origin);
+      const hasSurvived = founding?.had.some((had) => !isBefore(had.get(record.name), record));
+      if (founding === undefined || !hasSurvived) return 'records lost in a founding';
+      ({ since } = founding);
+    }
+    const periods = [...this.#periods.slice(since), this.#periodOf(reader)];
+    const isFatal = ({ failed, mesh }: Period): boolean =>
+      mesh.groupsOf(record.name).some(({ quorum, voters }) => {
+        return voters.filter((voter) => failed.has(voter)).length >= quorum;
+      });
+    const isLost = periods.some((period) => period.origin === origin && isFatal(period));
+    return isLost ? 'records lost with a quorum' : null;
+  }
+
+  #follow(core: CoreView): void {
+    const before = this.#meshes.get(core.origin);
+    if (before !== undefined && compareKnown(core.mesh, before) <= 0) return;
+    if (before !== undefined) this.#periods.push(this.#periodOf(core));
+    this.#meshes.set(core.origin, core.mesh);
+  }
+
+  /** A voter that was unlinked from this one for a lease has failed in that time (rule 14.5). */
+  #onComplete(core: CoreView, missing: readonly PeerId[]): void {
+    const { leaseMs } = core.mesh;
+    const isSilent = (peer: PeerId): boolean =>
+      core.time.now - (this.#unlinkedAt.get(core)?.get(peer) ?? -Infinity) >= leaseMs;
+    const fromUs = this.#books.world.kernel.nowUs - leaseMs * 1_000;
+    this.#periods.push(this.#periodOf(core));
+    for (const { failed } of this.#periods.filter(({ endedUs }) => endedUs >= fromUs)) {
+      for (const peer of missing.filter(isSilent)) failed.add(peer);
+    }
+    this.#complete.add(core);
+    if (core.origin === null || this.#foundings.has(core.origin)) return;
+    const isSource = (other: CoreView): boolean =>
+      other === core || (core.links.get(other.core.peer)?.greetedIn ?? Infinity) < core.steps;
+    const sources = [...this.#books.present.values()].filter(isSource);
+    const had = sources.map(({ process }) => new Map(this.#had.get(process)));
+    this.#foundings.set(core.origin, { had, since: this.now });
+  }
+
+  #periodOf({ origin, mesh: own }: CoreView): Period {
+    const mesh = this.#meshes.get(origin) ?? own;
+    const failed = new Set(mesh.voters);
+    for (const core of this.#complete) if (core.origin === origin) failed.delete(core.core.peer);
+    return { origin, mesh, failed, endedUs: this.#books.world.kernel.nowUs };
+  }
+}
+
+/** Rule 14.1. No record is before every record. */
+export function isBefore(one: RecordVersion | null | undefined, other: RecordVersion): boolean {
+  if (one === null || one === undefined) return true;
+  return one.token === other.token ? one.serial < other.serial : one.token < other.token;
+}

@@ -1,0 +1,154 @@
+/**
+ * The guarantee of records (protocol.md, section 14). A request ends with the last record that a
+ * quorum has had, or with a later one, until that record's `keep` has passed. A voter keeps its
+ * promises. No message about records goes to a peer of version 2, or leaves before the first call.
+ */
+
+import type { ClaimId } from '../../protocol/model/ids.ts';
+import type { ReadRecord, WriteRecord } from '../../protocol/model/input.ts';
+import { isRecordMessage, type Message } from '../../protocol/model/message.ts';
+import type { Recorded } from '../../protocol/model/output.ts';
+import type { Books } from '../books/books.ts';
+import type { Claim, CoreView, LinkView } from '../books/core-view.ts';
+import { isBefore, RecordLosses, type SafeRecord } from '../books/record-losses.ts';
+import { Checker } from './checker.ts';
+import { describeCore } from './wording.ts';
+
+/** A call of `write`, whatever became of it. */
+interface Written {
+  readonly token: number;
+  readonly value: string;
+  /** In true time. */
+  readonly keptUntilUs: number;
+}
+
+interface Register {
+  safe: SafeRecord | null;
+  /** The write of `safe`, and all later ones. A later write may have a shorter `keep`. */
+  writes: Written[];
+}
+
+interface Request {
+  readonly name: string;
+  readonly since: number;
+  /** The register when the request began. */
+  readonly before: Readonly<Register>;
+}
+
+/** A READ or WRITE at a voter. `at` is by the voter's monotonic clock. */
+interface Question {
+  readonly name: string;
+  readonly token: number;
+  readonly at: number;
+  /** The token that the voter had promised by then; 0 if it had promised none. */
+  readonly promised: number;
+}
+
+export class Records extends Checker {
+  readonly #losses = new RecordLosses(this.books);
+  readonly #registers = new Map<string, Register>();
+  readonly #requests = new WeakMap<Claim, Request>();
+  /** The unanswered questions on each link, by their numbers. */
+  readonly #questions = new WeakMap<LinkView, Map<number, Question>>();
+  /** By name: the question with the greatest token that each voter has acknowledged. */
+  readonly #promises = new WeakMap<CoreView, Map<string, Question>>();
+
+  watch(books: Books): void {
+    books.recording.push((core, call) => this.#onCall(core, call));
+    books.told.push((core, output) => {
+      if (output.type === 'recorded') this.#onRecorded(core, output);
+    });
+    books.heard.push((core, link, message) => this.#onHeard(core, link, message));
+    books.said.push((core, link, message) => this.#onSaid(core, link, message));
+  }
+
+  #onCall(core: CoreView, call: ReadRecord | WriteRecord): void {
+    const { name } = call;
+    const register = this.#registers.get(name) ?? { safe: null, writes: [] };
+    this.#registers.set(name, register);
+    const claim = heldClaim(core, call.claim);
+    if (!claim?.grant) return;
+    this.#requests.set(claim, { name, since: this.#losses.now, before: { ...register } });
+    if (call.type === 'read') return;
+    const keepUs = 1_000 * call.keepMs * (1 - core.mesh.configuration.maxClockDrift);
+    const keptUntilUs = this.books.world.kernel.nowUs + keepUs;
+    register.writes.push({ token: claim.grant.token, value: call.value, keptUntilUs });
+  }
+
+  #onRecorded(core: CoreView, { claim: id, outcome, record }: Recorded): void {
+    const claim = heldClaim(core, id);
+    const request = claim && this.#requests.get(claim);
+    const register = request && this.#registers.get(request.name);
+    if (!claim || !request || !register) {
+      return this.violate(`${describeCore(core)} ends a request that claim ${id} does not have`);
+    }
+    this.#requests.delete(claim);
+    if (outcome !== 'ok') return;
+    const { before, name, since } = request;
+    if (record !== null) this.#losses.notice(core, name, record);
+    // A reader that writes an old value back gives it a new version, so the value counts too.
+    const isOwn = (it: Written): boolean => it.value === record?.value && it.token <= record.token;
+    const own = register.writes.findLast(isOwn) ?? before.writes.findLast(isOwn);
+    if (before.safe !== null && (own === undefined || isBefore(record, before.safe))) {
+      const got = record === null ? 'no record' : `an older record, with token ${record.token},`;
+      this.#onMissed(core, before, `${describeCore(core)} gets ${got} for ${name}`);
+    }
+    // A later holder has been faster.
+    if (register.safe && register.safe !== before.safe && isBefore(record, register.safe)) return;
+    register.safe = null;
+    if (record === null || own === undefined) return;
+    register.writes = register.writes.filter(({ token }) => token >= own.token);
+    register.safe = {
+      name,
+      origin: core.origin,
+      since,
+      token: record.token,
+      serial: record.serial,
+    };
+  }
+
+  #onMissed(core: CoreView, { safe, writes }: Readonly<Register>, what: string): void {
+    const { effects, kernel } = this.books.world;
+    if (safe === null || writes.some(({ keptUntilUs }) => keptUntilUs <= kernel.nowUs)) return;
+    const excuse = this.#losses.excuseFor(safe, core);
+    if (excuse !== null) effects.count(excuse);
+    else this.violate(`${what}, but a quorum has had the one with token ${safe.token}`);
+  }
+
+  /** A voter keeps a promise for at least a lease (rule 14.8). */
+  #onHeard(core: CoreView, link: LinkView, message: Message): void {
+    if (message.type !== 'read' && message.type !== 'write') return;
+    const { name, request } = message;
+    const questions = this.#questions.get(link) ?? new Map<number, Question>();
+    this.#questions.set(link, questions);
+    const { token } = message.type === 'read' ? message : message.record;
+    // A write that is passed on gets no answer, and a shared reader gets no promise.
+    if (request === 0 || token === 0 || questions.has(request)) return;
+    const [last, at] = [this.#promises.get(core)?.get(name), core.time.now];
+    const promised = last && at - last.at < core.mesh.leaseMs ? last.token : 0;
+    questions.set(request, { name, token, at, promised });
+  }
+
+  #onSaid(core: CoreView, link: LinkView, message: Message): void {
+    if (!isRecordMessage(message)) return;
+    const sends = `${describeCore(core)} sends ${message.type} to ${link.peer}`;
+    if (link.version < 3) this.violate(`${sends}, on a link of version ${link.version}`);
+    if (this.#registers.size === 0) this.violate(`${sends}, but no peer has used a record`);
+    if (message.type !== 'record') return;
+    const question = this.#questions.get(link)?.get(message.request);
+    this.#questions.get(link)?.delete(message.request);
+    if (question === undefined || ['stale', 'full'].includes(message.outcome)) return;
+    const { name, promised, token } = question;
+    if (token < promised) {
+      this.violate(`${sends} for ${name} with token ${token}, but it has promised ${promised}`);
+    }
+    const promises = this.#promises.get(core) ?? new Map<string, Question>();
+    this.#promises.set(core, promises);
+    if (token >= (promises.get(name)?.token ?? 0)) promises.set(name, question);
+  }
+}
+
+function heldClaim({ claims }: CoreView, id: ClaimId): Claim | undefined {
+  const claim = claims.get(id);
+  return claim?.state === 'held' ? claim : undefined;
+}
