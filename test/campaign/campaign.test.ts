@@ -7,6 +7,7 @@ import { discoverySeeds, runSeed, slots, storyOf, titleOf } from './scenario.ts'
 import { storiesOfChange } from './stories-of-change.ts';
 import { storiesOfDiscovery } from './stories-of-discovery.ts';
 import { storiesOfFaults } from './stories-of-faults.ts';
+import { storiesOfJobs } from './stories-of-jobs.ts';
 import { storiesOfUse } from './stories-of-use.ts';
 
 const titles = Array.from({ length: 20 * slots }, (_, seed) => storyOf(seed)[0]);
@@ -14,7 +15,8 @@ const titles = Array.from({ length: 20 * slots }, (_, seed) => storyOf(seed)[0])
 const stories = Object.entries({ ...storiesOfUse, ...storiesOfFaults });
 
 test('each story has a slot, and some slots are left for random calls', () => {
-  const told = [...stories.map(([title]) => title), ...Object.keys(storiesOfChange)];
+  const others = Object.keys({ ...storiesOfChange, ...storiesOfJobs });
+  const told = [...stories.map(([title]) => title), ...others];
   expect(new Set(titles)).toEqual(new Set(['random calls', ...told]));
 });
 

@@ -17,6 +17,7 @@ import {
   Violation,
 } from '../../src/sim/index.ts';
 import { Stream } from '../../src/sim/world/random.ts';
+import type { JobGoal } from './job-terms.ts';
 import { Service, tryMs } from './service.ts';
 
 /** Times are in seconds. */
@@ -31,6 +32,8 @@ export interface DeployedStory extends Pick<SimOptions, 'discovery' | 'faults' |
   readonly holdsNothing?: true;
   /** No mesh forms, and the peers give this warning. */
   readonly isBlockedBy?: WarningType;
+  /** What some seeds of the story must reach. A test checks that. */
+  readonly goal?: JobGoal;
   play(run: DeployedRun): unknown;
 }
 

@@ -96,7 +96,9 @@ function summarize(reports: readonly SimReport[], needsGoals = false): readonly 
   const reached = new Set(reports.flatMap(({ witnessed }) => witnessed));
   console.log(`${Math.round(sum(({ simulatedMs }) => simulatedMs) / 1_000)} s simulated`);
   console.log(`${grants} grants, ${underFault} of them under a fault`);
-  console.log(`${reached.size} of ${goalNames.length} goals reached`);
+  console.log(
+    `${goalNames.filter((goal) => reached.has(goal)).length} of ${goalNames.length} goals reached`,
+  );
   if (reports.length < goalSeeds || !needsGoals) return [];
   const missed = goalNames
     .filter((goal) => !reached.has(goal))

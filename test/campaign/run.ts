@@ -61,7 +61,7 @@ export class Run {
   }
 
   /** Lets a random time pass. By default, it is enough for a few messages. */
-  pass(least = 0.01, most = 0.05): Promise<void> {
+  pass(least = 0.01, most: number = Math.max(least, 0.05)): Promise<void> {
     return this.sim.sleep(this.leases(least, most));
   }
 

@@ -21,6 +21,7 @@ import { Run } from './run.ts';
 import { faultsOfChange, storiesOfChange } from './stories-of-change.ts';
 import { storiesOfDiscovery } from './stories-of-discovery.ts';
 import { storiesOfFaults } from './stories-of-faults.ts';
+import { storiesOfJobs } from './stories-of-jobs.ts';
 import { storiesOfUse } from './stories-of-use.ts';
 import type { Story } from './story.ts';
 import { traffic } from './traffic.ts';
@@ -46,13 +47,21 @@ function changeNumberOf(seed: number): number {
   return at >= 0 && at < count ? Math.floor(seed / every) * count + at : -1;
 }
 
+/** These slots play the stories of jobs in turn, while no other story has them. */
+const jobSlots = [38, 44, 47];
+
+function jobStoryOf(seed: number): readonly [string, Story] | undefined {
+  const [all, at] = [Object.entries(storiesOfJobs), jobSlots.indexOf(seed % slots)];
+  return at < 0 ? undefined : all[(Math.floor(seed / slots) * jobSlots.length + at) % all.length];
+}
+
 /** The title and the story of a seed. Even slots have stories of use, odd slots those of faults. */
 export function storyOf(seed: number): readonly [string, Story] {
   const changes = Object.entries(storiesOfChange);
   const change = changes[changeNumberOf(seed) % changes.length];
   if (change !== undefined) return change;
   const stories = Object.entries(seed % 2 === 0 ? storiesOfUse : storiesOfFaults);
-  return stories[(seed % slots) >> 1] ?? ['random calls', randomCalls];
+  return stories[(seed % slots) >> 1] ?? jobStoryOf(seed) ?? ['random calls', randomCalls];
 }
 
 /** These seeds play the stories of discovery in turn. The free slots play the stories of chaos. */
@@ -81,7 +90,7 @@ export function runSeed(seed: number, more: SimOptions = {}): Promise<SeedReport
   const drawn = drawMesh(seed, story.mesh ?? {});
   const deadlockProbeMs = chance.pick([20, 100, drawn.leaseMs >> 2, drawn.leaseMs]);
   const mesh = { ...drawn, deadlockProbeMs, ...story.mesh };
-  const isChange = changeNumberOf(seed) >= 0;
+  const isChange = changeNumberOf(seed) >= 0 || story.changes === true;
   const [share, all] = isChange ? [1 / 2, faultsOfChange] : [1 / 3, {}];
   const kinds = story.faults ?? (chance.chance(share) ? all : { kinds: [] });
   const faults = swarm({ ...kinds, for: faultyLeases * mesh.leaseMs });

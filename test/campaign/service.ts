@@ -4,6 +4,7 @@ import { setMaxListeners } from 'node:events';
 import { type Lock, LockLostError, LockmeshError, type Peer } from '../../src/peer/index.ts';
 import type { SimProcess } from '../../src/sim/index.ts';
 import type { DeployedRun } from './deployed-run.ts';
+import { hasLostRecords } from './job-terms.ts';
 
 /** A lock that its application has not released. */
 interface Holding {
@@ -174,14 +175,13 @@ export class Service {
     this.#repeat(process, 'waits', () => election.run(lead, { signal }));
   }
 
-  /** A closing peer leaves the fires that it remembers to the voters. */
   #schedule(process: SimProcess): void {
     const { peer, signal, sleep, wall } = process;
     const run = this.#run;
     let due = 0;
     const work = (): void => {
-      const isNew = !this.#fires.has(due);
-      run.check('orderly', isNew || !run.isOrderly, `The job of ${due} runs twice`);
+      const isExcused = !run.isOrderly && (hasLostRecords(run.sim) || !run.hasOneMesh);
+      run.check('jobs', !this.#fires.has(due) || isExcused, `The job of ${due} runs twice`);
       this.#fires.add(due);
     };
     const fire = peer.singleton('job', work, { per: 'fire', remember: fireMs });

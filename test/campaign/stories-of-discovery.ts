@@ -5,6 +5,7 @@
 
 import { type SimNode, type SimPeerOptions, swarm } from '../../src/sim/index.ts';
 import { chaos, drainOf, ofMachines, ofPlatforms, orderlyChaos } from './chaos.ts';
+import { jobsAfterPause, jobsInDeploys, jobsWithoutVoter } from './deployed-jobs.ts';
 import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
 
 type Play = DeployedStory['play'];
@@ -376,4 +377,7 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
       run.add(3);
     },
   },
+  'jobs-roll-and-scale': jobsInDeploys,
+  'jobs-voter-of-2-killed': jobsWithoutVoter,
+  'jobs-founding-after-pause': jobsAfterPause,
 };

@@ -9,11 +9,14 @@ import type {
   SimPeerOptions,
   SwarmOptions,
 } from '../../src/sim/index.ts';
+import type { JobGoal } from './job-terms.ts';
 import type { Run } from './run.ts';
 
 export interface Story {
   /** What some seeds of the story must reach. A test checks that. */
-  readonly goal?: Goal;
+  readonly goal?: Goal | JobGoal;
+  /** Whether the story changes the configuration, outside stories-of-change.ts. */
+  readonly changes?: true;
   /** What the story needs of the mesh. The seed decides the rest. */
   readonly mesh?: MeshWishes & Partial<PlanMesh>;
   readonly peer?: SimPeerOptions;
