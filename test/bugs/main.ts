@@ -54,7 +54,8 @@ async function work(): Promise<void> {
 async function tryBug(bug: Bug, withoutBug: Run): Promise<string> {
   const thread = new Thread(plant(bug));
   const recorded = readSeeds()[bug.name];
-  const from = bug.rules.some((rule) => rule.startsWith('13')) ? discoverySeeds.from : 1;
+  const isOfDiscovery = bug.rules.some((rule) => rule.startsWith('13') || rule === '14.7');
+  const from = isOfDiscovery ? discoverySeeds.from : 1;
   const range = Array.from({ length: searchedCount }, (_, at) => from + at);
   const searched = range.filter((seed) => titleOf(seed).includes(flags.story));
   const seeds = new Set(recorded === undefined ? searched : [recorded, ...searched]);
