@@ -124,7 +124,7 @@ export class Job {
     const skipped = calls.filter(({ end, work }) => work === null && end?.hasFailed === false);
     const keptMs = this.plan.kind === 'text' ? 0.98 * this.plan.rememberMs : Infinity;
     const again = others.find(({ atMs }) => first && atMs - first.atMs < keptMs);
-    const twice = `runs the fire ${again?.due} on ${first?.process.id}, and on ${again?.process.id}`;
+    const twice = `runs the fire ${again?.due} on ${first?.process.id} and ${again?.process.id}`;
     this.#check(again === undefined || mayRepeat(this.#terms), twice);
     if (first !== undefined || skipped.length === 0) return;
     const isOverlap = calls.some((call) => this.#meetsRun(call));
