@@ -57,7 +57,7 @@ export class SharedWork {
   }
 
   judge(): void {
-    const { sim } = this.#terms;
+    const { periodMs, sim, weather } = this.#terms;
     this.#check(!this.isBusy, 'has a call that does not end');
     const runs = this.#calls.flatMap(({ work, ...call }) => (work ? { ...call, work } : []));
     runs.sort((one, other) => one.work.atMs - other.work.atMs);
@@ -68,7 +68,11 @@ export class SharedWork {
       reach(sim, 'a waiter ran the work after a crash', hasWaited && work.end === null);
       reach(sim, 'a waiter ran the work after a throw', hasWaited && work.end?.hasThrown === true);
       const ageMs = next.atMs - (work.end?.atMs ?? 0);
-      const isEarly = isShared && ageMs < 0.98 * this.#keepMs - 5 && !mayRepeat(this.#terms);
+      // A call that reaches no voter for a lease beyond `keep` may find no record (rule 14.8).
+      const waitedMs = next.work.atMs - (work.end?.atMs ?? 0);
+      const isGone = weather !== 'steady' && waitedMs > 0.98 * (this.#keepMs + periodMs);
+      const isOwed = isShared && !isGone && !mayRepeat(this.#terms);
+      const isEarly = isOwed && ageMs < 0.98 * this.#keepMs - 5;
       const when = `${Math.round(ageMs)} ms after the result of ${process.id}`;
       this.#check(!isEarly, `runs for a call of ${next.process.id}, which was made ${when}`);
     }
