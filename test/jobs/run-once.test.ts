@@ -5,6 +5,7 @@ import type { TraceRecord } from '../../src/peer/api/trace-record.ts';
 import { Tracer } from '../../src/peer/trace/tracer.ts';
 import { errorOf } from '../harness/waiting.ts';
 import { framesFrom, meshOfThree, onePeer } from '../harness/world.ts';
+import { partsOf } from '../peer/change-world.ts';
 import { lease, threeWithJob } from './job-world.ts';
 
 const never = (): Promise<never> => new Promise(() => {});
@@ -86,6 +87,23 @@ test('if its instance crashes, the next caller runs the work', async () => {
   const next = b.runOnce('x', (lock) => lock.name);
   world.network.crash('a');
   expect(await world.run(next, lease + 100)).toBe('x');
+});
+
+test('a waiter whose machine is suspended still gets the result', async () => {
+  const { world, a, b, job } = await threeWithJob();
+  const finish = job.holdWork();
+  void a.runOnce('x', async () => job.work());
+  await world.settle();
+  const waiter = b.runOnce('x', () => 'again');
+  await world.settle();
+  finish();
+  // Only b's monotonic clock stands still, so the result is older than its wait by that clock.
+  const { runtime } = partsOf(b);
+  const start = runtime.monotonic();
+  await world.step();
+  vi.spyOn(runtime, 'monotonic').mockReturnValue(start);
+  world.stall(500);
+  expect(await world.run(waiter)).toBeUndefined();
 });
 
 test('a signal ends the wait of its own caller only', async () => {

@@ -33,6 +33,7 @@ export interface JobsHost extends RecordHost {
 export interface CallStart {
   /** By the monotonic clock. */
   readonly at: number;
+  readonly wall: number;
   readonly known: StoredRecord | null;
   /** Whether a quorum has had `known`. */
   readonly isSure: boolean;
@@ -67,13 +68,15 @@ export class RecordAccess {
     // The core's time is that of its last step, and up to 1 ms ahead.
     const sinceMs = Math.max(0, Math.floor(at) + 1 - core.driver.time.now);
     const known = record && { ...record, ageMs: record.ageMs + sinceMs };
-    return { at, known, isSure: records.isSure(name), hasOldPeer };
+    return { at, wall: runtime.wall(), known, isSure: records.isSure(name), hasOldPeer };
   }
 
   /** The age of a record when the call began. It is negative for a later write (rule 14.8). */
-  ageAt({ at, known }: CallStart, record: StoredRecord): number {
+  ageAt({ at, known, wall }: CallStart, record: StoredRecord): number {
     const { mesh, runtime } = this.#host;
-    const waitedMs = (runtime.monotonic() - at) / (1 - mesh.options.maxClockDrift);
+    // The monotonic clock may stop while a machine is suspended.
+    const elapsedMs = Math.max(runtime.monotonic() - at, runtime.wall() - wall);
+    const waitedMs = elapsedMs / (1 - mesh.options.maxClockDrift);
     const ageMs = record.ageMs - Math.ceil(waitedMs) - 1;
     return known && compareVersions(known, record) === 0 ? Math.max(ageMs, known.ageMs) : ageMs;
   }
