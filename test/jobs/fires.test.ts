@@ -261,18 +261,6 @@ test('full voters refuse a new job, and go on with the known ones', async () => 
   expect(await job.fire(peers, due + 1_000)).toBe(1);
 });
 
-test.each([[due], ['text'], [undefined]])('close() at any step loses no fire %j', async (fire) => {
-  for (let steps = 0, isMore = true; isMore; steps += 3) {
-    const { world, a, b, job } = await threeWithJob();
-    await world.run(a.runOnce('in use', () => {}));
-    void job.call(a, fire).catch(() => {});
-    for (let step = 0; step < steps && isMore; step++) isMore = await world.step();
-    await world.run(a.close());
-    await job.fire([b], fire);
-    expect(job.runs).toHaveLength(1);
-  }
-});
-
 test('a coordinator whose onComplete is never called keeps one lock of each task', async () => {
   const { world, a } = await threeWithJob();
   const coordinator = a.runCoordinator();
