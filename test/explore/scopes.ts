@@ -140,11 +140,6 @@ export const releaseScopes: readonly Scope[] = [
     claims: [claim('a', 'x', lingers), claim('b', 'x')],
     budgets: { breaks: 1 },
   }),
-  scope('following-give-up', {
-    claims: [claim('a', 'x', lingers), claim('a', 'x', lingers), claim('b', 'x')],
-    budgets: { giveUps: 1 },
-    goals: [...usual, 'granted again'],
-  }),
   scope('following-restart', {
     budgets: { restarts: 1 },
     seesDown: false,
@@ -203,15 +198,7 @@ export const releaseScopes: readonly Scope[] = [
     ...downgraded,
     claims: [claim('a', 'x', downgrades), claim('b', 'x', steals)],
   }),
-  scope('downgrade-break', { ...downgrade, budgets: { breaks: 1 } }),
   scope('downgrade-time', { ...downgrade, budgets: { beats: 3 } }),
-  scope('downgrade-restart', {
-    ...downgrade,
-    budgets: { restarts: 1 },
-    victims: 'c',
-    seesDown: false,
-    goals: [...downgrade.goals, 'recovered'],
-  }),
   scope('downgrade-crash', {
     ...downgrade,
     ...expiry,
@@ -223,11 +210,6 @@ export const releaseScopes: readonly Scope[] = [
   // The voters of x are a, b and d. The voters of y are a, b and c.
   scope('groups', { ...groups, claims: [claim('c', 'xy'), claim('d', 'x')] }),
   scope('groups-apart', { ...groups, claims: [claim('c', 'xy'), claim('d', 'y')] }),
-  scope('groups-downgrade', {
-    ...groups,
-    ...downgrade,
-    claims: [claim('c', 'xy', downgrades), claim('d', 'X')],
-  }),
   scope('groups-crossed', { ...groups, claims: [claim('c', 'xy'), claim('d', 'xy')] }),
 
   scope('pair-cold', { voters: 2, isCold: true }),
@@ -327,6 +309,24 @@ export const largeScopes: readonly Scope[] = [
     budgets: { crashes: 1, restarts: 1 },
     seesDown: false,
   }),
+  scope('downgrade-restart', {
+    ...downgrade,
+    budgets: { restarts: 1 },
+    victims: 'c',
+    seesDown: false,
+    goals: [...downgrade.goals, 'recovered'],
+  }),
+  scope('groups-downgrade', {
+    ...groups,
+    ...downgrade,
+    claims: [claim('c', 'xy', downgrades), claim('d', 'X')],
+  }),
+  scope('following-give-up', {
+    claims: [claim('a', 'x', lingers), claim('a', 'x', lingers), claim('b', 'x')],
+    budgets: { giveUps: 1 },
+    goals: [...usual, 'granted again'],
+  }),
+  scope('downgrade-break', { ...downgrade, budgets: { breaks: 1 } }),
   ...largeChangeScopes,
   ...largeRecordScopes,
 ];
