@@ -221,7 +221,7 @@ describe('the real world', () => {
       Date.now();
     });
     expect(failure.message).toMatch(
-      /Cannot call Date\.now in a simulation: .+run-sim\.test\.ts:\d+/,
+      /Cannot call Date\.now in a simulation: .+run-sim\.long\.test\.ts:\d+/,
     );
   });
 
