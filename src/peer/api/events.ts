@@ -24,6 +24,8 @@ export type VoterState =
  * - `certificate`: other peers refuse the certificate of this peer, because it is for servers only.
  * - `clock-ahead`: the tokens of another peer are further ahead of the wall clock here than
  *   `maxClockAhead` allows. This peer closed the link.
+ * - `ignored-signal`: the work of a leader, or of a singleton with `per: 'always'`, still runs a
+ *   second after its signal aborted. The peer waits for it.
  * - `job-skipped`: no instance runs a fire, because an earlier run still works. Or this
  *   instance skipped a fire that is older than the fires that the mesh remembers.
  * - `job-time`: a job was called with a time far in the future, or with `new Date()`.
@@ -64,6 +66,7 @@ export type VoterState =
 export type WarningType =
   | 'certificate'
   | 'clock-ahead'
+  | 'ignored-signal'
   | 'job-skipped'
   | 'job-time'
   | 'malformed'
