@@ -261,14 +261,30 @@ test('full voters refuse a new job, and go on with the known ones', async () => 
   expect(await job.fire(peers, due + 1_000)).toBe(1);
 });
 
-test('a coordinator whose onComplete is never called keeps one lock of each task', async () => {
-  const { world, a } = await threeWithJob();
-  const coordinator = a.runCoordinator();
-  for (const second of '123')
-    await world.run(coordinator.shouldRun(`x:2026-01-01T00:00:0${second}.000Z`, 500));
-  await world.advance(1_000);
-  expect(a.status().held).toBe(1);
-  await world.run(a.close({ drain: Infinity }));
+describe('a task of node-cron that outlasts its lease', () => {
+  const key = (second: number) => `x:${new Date(due + 1_000 * second).toISOString()}`;
+
+  test('runs until onComplete, so a drain waits for each of its runs', async () => {
+    const { world, a } = await threeWithJob();
+    const coordinator = a.runCoordinator();
+    for (const second of [1, 2]) await world.run(coordinator.shouldRun(key(second), 500), 1_000);
+    const closed = a.close({ drain: 60_000 });
+    await world.advance(1_000);
+    coordinator.onComplete(key(2));
+    expect(await isSettled(world, closed)).toBe(false);
+    coordinator.onComplete(key(1));
+    await world.run(closed);
+  });
+
+  test('keeps few locks if it never completes, and lets a drain end in time', async () => {
+    const { world, a } = await threeWithJob();
+    const coordinator = a.runCoordinator();
+    for (let second = 0; second < 12; second++)
+      await world.run(coordinator.shouldRun(key(second), 500));
+    await world.advance(1_000);
+    expect(a.status().held).toBe(10);
+    await world.run(a.close({ drain: 1_000 }), 2_000);
+  });
 });
 
 test('a drain waits for a call between its claims', async () => {

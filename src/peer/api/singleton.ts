@@ -109,7 +109,11 @@ export interface RunCoordinator {
    * @throws as a {@link SingletonFire} does before its work. node-cron then skips the fire
    */
   shouldRun(key: string, ttlMs: number): Promise<boolean>;
-  /** The run has ended. A closing peer waits for this call, as for the end of a callback. */
+  /**
+   * The run has ended. A closing peer waits for this call, as for the end of a callback. Unless
+   * `overlap` is false, two kinds of run count as ended without it: a run whose key has no due
+   * time, after `ttlMs`; and the oldest run of a task, if more than 10 have outlasted `ttlMs`.
+   */
   onComplete(key: string): void;
 }
 
@@ -120,7 +124,8 @@ export interface RunningSingleton extends AsyncDisposable {
    * Runs it no more on this instance, and lets another one run it: its `signal` aborts with an
    * `AbortError`.
    *
-   * @returns once it has settled, and the lock is released; at once within the work itself
+   * @returns once it has settled, and the lock is released; at once within the work itself.
+   * Work that still runs after a second causes the warning `ignored-signal`
    */
   stop(): Promise<void>;
 }

@@ -19,6 +19,9 @@ const cronKey: NameKind = Object.freeze({
   bytesMax: nameBytesMax - cron.length,
 });
 
+/** A task that never completes keeps so many locks beyond their `ttlMs`. */
+const overdueMax = 10;
+
 /** @throws `TypeError` for an invalid option */
 export function createRunCoordinator(
   { life, runtime }: JobsHost,
@@ -29,8 +32,8 @@ export function createRunCoordinator(
   const overlap = overlapOf(optionsOf(options, act, ['overlap']).overlap, act);
   /** Ends the run of each key. */
   const running = new Map<string, () => void>();
-  /** For each task, ends the one run that has outlasted its `ttlMs`. */
-  const overdue = new Map<string, () => void>();
+  /** The task of each key whose run has outlasted its `ttlMs`, oldest first. */
+  const overdue = new Map<string, string>();
   return {
     shouldRun: async (key, ttlMs) => {
       const lockName = `${cron}${nameOf(key, cronKey)}`;
@@ -51,19 +54,19 @@ export function createRunCoordinator(
       }
       const complete = (): void => {
         running.delete(key);
-        if (overdue.get(name) === complete) overdue.delete(name);
+        overdue.delete(key);
         stopListening();
         alarm.cancel();
         run.end('completed');
       };
-      // A program need not call `onComplete`. Still, a long task of node-cron must report its end.
       const endsAt = runtime.monotonic() + ttlMs;
       const alarm = new Alarm(runtime, () => {
         if (runtime.monotonic() < endsAt) return alarm.set(endsAt);
+        // A text may run again now. A task of node-cron still runs, until `onComplete`.
         if (fire.kind === 'text') return complete();
-        overdue.get(name)?.();
-        overdue.set(name, complete);
-        run.lock.remember();
+        overdue.set(key, name);
+        const ofTask = [...overdue].filter(([, task]) => task === name);
+        for (const [oldest] of ofTask.slice(0, -overdueMax)) running.get(oldest)?.();
       });
       let stopListening = (): void => {};
       running.set(key, complete);
