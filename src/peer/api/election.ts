@@ -3,6 +3,7 @@
  * mesh-election.ts implements them.
  */
 
+import type { EventEmitter } from 'node:events';
 import type { Lock } from './lock.ts';
 
 /** The leader of an election. */
@@ -46,8 +47,11 @@ export type LeaderWork<T> = (signal: AbortSignal, lock: Lock) => T;
 /** A listener for a new leader. It gets `null` if no leader is known. */
 export type LeaderListener = (leader: Leader | null) => void;
 
-/** An election: this peer sees who leads, and may campaign; see `peer.elect`. */
-export interface Election extends AsyncDisposable {
+/**
+ * An election: this peer sees who leads, and may campaign; see `peer.elect`. It is an
+ * `EventEmitter`, so `once` and `on` of node:events accept it.
+ */
+export interface Election extends AsyncDisposable, EventEmitter {
   readonly name: string;
   /**
    * The leader, as far as this peer knows; `null` if none is known. It changes one message after
@@ -65,7 +69,8 @@ export interface Election extends AsyncDisposable {
    * Campaigns until this peer leads, and then runs `work`. If the peer loses the lead, `run` waits
    * until `work` has settled, ignores its result, and campaigns again. So one process never runs
    * two works of an election at the same time. `run` continues while the mesh has no quorum, or is
-   * overloaded.
+   * overloaded. Work that still runs a second after its signal aborted causes the warning
+   * `ignored-signal`.
    *
    * A program may start it without awaiting it: no promise rejects unhandled because the program
    * closes the election or its peer.
@@ -96,10 +101,25 @@ export interface Election extends AsyncDisposable {
    */
   close(): Promise<void>;
 
-  /** Calls `listener` each time `current` changes. If a listener throws, the error is logged. */
+  /**
+   * Calls `listener` each time `current` changes. A listener that is added right after `elect()`
+   * also receives a leader that exists already. If a listener throws, the error is logged.
+   */
   on(event: 'change', listener: LeaderListener): this;
-  /** Calls `listener` at the next change only. */
+  /** An election never emits `error`. It accepts the listener, because node:events adds one. */
+  on(event: 'error', listener: (error: Error) => void): this;
+  /** As `on`, but calls `listener` only once. */
   once(event: 'change', listener: LeaderListener): this;
+  once(event: 'error', listener: (error: Error) => void): this;
   /** Removes a listener. */
   off(event: 'change', listener: LeaderListener): this;
+  off(event: 'error', listener: (error: Error) => void): this;
+  /** The same as `on`. */
+  addListener(event: 'change', listener: LeaderListener): this;
+  addListener(event: 'error', listener: (error: Error) => void): this;
+  /** The same as `off`. */
+  removeListener(event: 'change', listener: LeaderListener): this;
+  removeListener(event: 'error', listener: (error: Error) => void): this;
+  /** 0 by default: an election allows any number of listeners. */
+  getMaxListeners(): number;
 }

@@ -15,9 +15,8 @@ import type { PeerContext } from '../driver/peer-context.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
 import type { LockManager } from '../locks/lock-manager.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
-import { describeNames } from '../options/call-checks.ts';
-import { createController } from '../runtime/listen.ts';
 import { isWithin, runHoldingNothing } from '../runtime/reentrancy.ts';
+import { type CampaignKind, Term } from './term.ts';
 
 export interface CampaignHost extends PeerContext {
   readonly manager: LockManager;
@@ -29,26 +28,19 @@ export type Outcome<T> =
   | { readonly state: 'threw'; readonly error: unknown }
   | { readonly state: 'over' | 'released' };
 
-/** The time from a leader's grant to its release. */
-interface Term {
-  readonly lock: HeldLock;
-  /** Aborts if the term ends before the work. */
-  readonly end: AbortController;
-  /** Resolves once the work has finished and the lock is released. */
-  finished: Promise<unknown>;
-}
-
 /** The pauses after a failed claim are short, because the mesh may recover at any moment. */
 const waits: Waits = { firstMs: 50, maxMs: 1_000 };
 
 export class Campaign {
   readonly #host: CampaignHost;
   readonly #claim: ClaimRequest;
+  readonly #kind: CampaignKind;
   readonly #stop = new AbortController();
   #term: Term | null = null;
 
-  constructor(host: CampaignHost, claim: ClaimRequest) {
+  constructor(host: CampaignHost, claim: ClaimRequest, kind: CampaignKind) {
     this.#host = host;
+    this.#kind = kind;
     this.#claim = { ...claim, isCampaign: true, signal: this.#stop.signal };
   }
 
@@ -64,16 +56,12 @@ export class Campaign {
 
   /** Leads for one term. Rejects with the reason of `stop`, or if the peer has closed. */
   async lead<T>(work: LeaderWork<T>): Promise<Outcome<Awaited<T>>> {
-    const lock = await this.#obtain();
-    const end = createController();
-    lock.whenEnded((error) => abort(end, error));
-    lock.lead(() => abort(end, resignedFrom(lock.name)));
+    const term = new Term(this.#host, await this.#obtain(), this.#kind);
     const { signal } = this.#stop;
-    if (signal.aborted) abort(end, signal.reason);
+    if (signal.aborted) term.abort(signal.reason);
     // Set the term first: `leads` must be true from the first line of the work.
-    const term: Term = { lock, end, finished: Promise.resolve() };
     this.#term = term;
-    const working = this.#work(lock, end.signal, work);
+    const working = this.#work(term, work);
     term.finished = working;
     const outcome = await working;
     this.#term = null;
@@ -83,15 +71,14 @@ export class Campaign {
 
   /** Ends the current term, if any. Resolves once the work has finished. */
   async endTerm(reason: unknown): Promise<void> {
-    if (this.#term === null) return;
-    abort(this.#term.end, reason);
-    await this.#term.finished;
+    this.#term?.abort(reason);
+    await this.#term?.finished;
   }
 
   /** Aborts the work's signal. `lead` rejects once the work has finished. */
   stop(reason: unknown): void {
-    abort(this.#stop, reason);
-    if (this.#term !== null) abort(this.#term.end, reason);
+    runHoldingNothing(() => this.#stop.abort(reason));
+    this.#term?.abort(reason);
   }
 
   /** Waits longer after more attempts. Rejects as soon as the campaign stops. */
@@ -124,11 +111,8 @@ export class Campaign {
   }
 
   /** Never rejects. */
-  async #work<T>(
-    lock: HeldLock,
-    signal: AbortSignal,
-    work: LeaderWork<T>,
-  ): Promise<Outcome<Awaited<T>>> {
+  async #work<T>(term: Term, work: LeaderWork<T>): Promise<Outcome<Awaited<T>>> {
+    const { lock, signal } = term;
     const { scope } = this.#host.manager;
     try {
       if (signal.aborted) return over;
@@ -139,26 +123,15 @@ export class Campaign {
       if (error !== signal.reason) scope.onLateFailure(lock, error);
       return overBy(lock);
     } finally {
-      // The work is done, so its signal need not abort any more.
-      lock.lead(() => {});
+      term.onSettled();
       await lock.release();
     }
   }
 }
 
-/** The abort reason for a leader that resigns. */
-export function resignedFrom(name: string): DOMException {
-  return new DOMException(`Resigned from ${describeNames([name])}`, 'AbortError');
-}
-
 /** `released` if the work released the lock, before or after its signal aborted. */
 function overBy({ isReleased }: HeldLock): Outcome<never> {
   return isReleased ? released : over;
-}
-
-/** The signal's listeners must not count as holders of the caller's locks. */
-function abort(controller: AbortController, reason: unknown): void {
-  runHoldingNothing(() => controller.abort(reason));
 }
 
 const over = Object.freeze({ state: 'over' });

@@ -29,6 +29,8 @@ interface Observed {
 export class Elections {
   readonly #host: CampaignHost;
   readonly #byName = new Map<string, Observed>();
+  /** Each election object, until it is closed and its work has settled. */
+  readonly #active = new Set<MeshElection>();
 
   constructor(host: CampaignHost) {
     this.#host = host;
@@ -46,9 +48,10 @@ export class Elections {
       ...this.#host,
       claim,
       current: observed.current,
-      onClosed: (closed) => this.#onClosed(closed),
+      onClosed: (closed, settled) => this.#onClosed(closed, settled),
     });
     observed.objects.add(election);
+    this.#active.add(election);
     return election;
   }
 
@@ -77,9 +80,7 @@ export class Elections {
 
   /** Ends all election objects, and their runs. */
   close(error: LockmeshError): void {
-    for (const { objects } of [...this.#byName.values()]) {
-      for (const election of [...objects]) election.end(error);
-    }
+    for (const election of [...this.#active]) election.end(error);
   }
 
   #observe(name: string): Observed {
@@ -99,7 +100,8 @@ export class Elections {
     return observed;
   }
 
-  #onClosed(election: MeshElection): void {
+  #onClosed(election: MeshElection, settled: Promise<unknown>): void {
+    void settled.then(() => this.#active.delete(election));
     const { name } = election;
     const observed = this.#byName.get(name);
     if (!observed?.objects.delete(election) || observed.objects.size > 0) return;

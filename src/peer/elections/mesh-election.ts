@@ -2,34 +2,28 @@
  * The object that `peer.elect` returns. It reports the leader, and campaigns during `run`.
  */
 
-import type {
-  CampaignOptions,
-  Election,
-  Leader,
-  LeaderListener,
-  LeaderWork,
-} from '../api/election.ts';
+import type { CampaignOptions, Election, Leader, LeaderWork } from '../api/election.ts';
 import type { LockmeshError } from '../api/errors.ts';
-import { Listeners } from '../events/listeners.ts';
 import { isClosedByProgram, unawaited } from '../events/unawaited.ts';
 import { reentrantError } from '../locks/failures.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
 import { describeNames, refuse, signalIn } from '../options/call-checks.ts';
 import { listen } from '../runtime/listen.ts';
 import { locksAround, nameHeldBy } from '../runtime/reentrancy.ts';
-import { Campaign, type CampaignHost, resignedFrom } from './campaign.ts';
+import { Campaign, type CampaignHost } from './campaign.ts';
+import { LeaderEmitter } from './leader-emitter.ts';
+import { resignedFrom } from './term.ts';
 
 export interface MeshElectionSetup extends CampaignHost {
   readonly claim: ClaimRequest;
   readonly current: Leader | null;
-  onClosed(election: MeshElection): void;
+  /** @param settled resolves once no work of the election runs */
+  onClosed(election: MeshElection, settled: Promise<unknown>): void;
 }
 
-export class MeshElection implements Election {
+export class MeshElection extends LeaderEmitter implements Election {
   readonly name: string;
   readonly #setup: MeshElectionSetup;
-  readonly #listeners: Listeners<[Leader | null]>;
-  #current: Leader | null;
   #campaign: Campaign | null = null;
   /** The last run. Never rejects. */
   #running: Promise<unknown> = Promise.resolve();
@@ -37,16 +31,10 @@ export class MeshElection implements Election {
   #closedBy: unknown;
 
   constructor(setup: MeshElectionSetup) {
+    super(setup);
     this.#setup = setup;
     this.name = setup.claim.resources[0]?.name ?? '';
-    this.#current = setup.current;
-    this.#listeners = new Listeners('change', (error) => {
-      setup.log.write('error', 'A listener for change failed', { err: error });
-    });
-  }
-
-  get current(): Leader | null {
-    return this.#current;
+    this.changeLeader(setup.current);
   }
 
   get isLeader(): boolean {
@@ -69,7 +57,7 @@ export class MeshElection implements Election {
     if (this.#campaign !== null) throw this.#invalid('already has an active run() on this peer');
     const held = nameHeldBy(locksAround(manager.scope), claim.resources);
     if (held !== undefined) throw reentrantError(held);
-    const campaign = new Campaign(this.#setup, claim);
+    const campaign = new Campaign(this.#setup, claim, 'election');
     this.#campaign = campaign;
     const running = this.#run(campaign, work, signal);
     this.#running = running.catch(() => {});
@@ -97,36 +85,18 @@ export class MeshElection implements Election {
     await this.close();
   }
 
-  on(event: 'change', listener: LeaderListener): this {
-    requireChange(event);
-    this.#listeners.add(listener, false);
-    return this;
-  }
-
-  once(event: 'change', listener: LeaderListener): this {
-    requireChange(event);
-    this.#listeners.add(listener, true);
-    return this;
-  }
-
-  off(_event: 'change', listener: LeaderListener): this {
-    this.#listeners.remove(listener);
-    return this;
-  }
-
   /** @param leader `null` if no leader is known */
   onLeader(leader: Leader | null): void {
-    if (this.#closedBy !== undefined) return;
-    this.#current = leader;
-    this.#listeners.call(leader);
+    if (this.#closedBy === undefined) this.changeLeader(leader);
   }
 
   /** Stops observing. An active run rejects with `reason`, unless the program closed the peer. */
   end(reason: DOMException | LockmeshError): void {
-    if (this.#closedBy !== undefined) return;
-    this.#closedBy = reason;
-    this.#current = null;
-    this.#setup.onClosed(this);
+    if (this.#closedBy === undefined) {
+      this.#closedBy = reason;
+      this.forgetLeader();
+      this.#setup.onClosed(this, this.#running);
+    }
     this.#campaign?.stop(reason);
   }
 
@@ -136,9 +106,15 @@ export class MeshElection implements Election {
     signal: AbortSignal | undefined,
   ): Promise<Awaited<T>> {
     const stopListening = listen(signal, (reason) => campaign.stop(reason));
+    const announced: LeaderWork<T> = (ended, lock) => {
+      // A mesh of one grants the lock in the turn of `elect`, while the changes still wait.
+      this.emitChanges();
+      ended.throwIfAborted();
+      return work(ended, lock);
+    };
     try {
       for (;;) {
-        const outcome = await campaign.lead(work);
+        const outcome = await campaign.lead(announced);
         if (outcome.state === 'returned') return outcome.value;
         if (outcome.state === 'threw') throw outcome.error;
       }
@@ -157,8 +133,4 @@ export class MeshElection implements Election {
 /** Whether the program, and not a fault, closed the election or its peer. */
 function isByProgram(reason: unknown): boolean {
   return reason instanceof DOMException || isClosedByProgram(reason);
-}
-
-function requireChange(event: unknown): void {
-  if (event !== 'change') refuse('listen', "the event must be 'change'", event);
 }

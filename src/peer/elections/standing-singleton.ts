@@ -24,7 +24,7 @@ export class StandingSingleton implements RunningSingleton {
   constructor(host: CampaignHost, claim: ClaimRequest, work: LeaderWork<unknown>) {
     this.name = claim.resources[0]?.name ?? '';
     this.#host = host;
-    this.#campaign = new Campaign(host, claim);
+    this.#campaign = new Campaign(host, claim, 'singleton');
     this.ended = runHoldingNothing(() => this.#run(work));
   }
 

@@ -1,0 +1,93 @@
+/**
+ * The time from a leader's grant to the end of its work. The peer waits for work that ignores its
+ * signal, because one process must never run two works at once. So the term reports such work.
+ */
+
+import { LockLostError } from '../api/errors.ts';
+import type { PeerContext } from '../driver/peer-context.ts';
+import { describeMs } from '../events/missing-quorum.ts';
+import type { HeldLock } from '../locks/held-lock.ts';
+import { describeNames } from '../options/call-checks.ts';
+import { messageOf } from '../options/option-checks.ts';
+import { createController } from '../runtime/listen.ts';
+import { runHoldingNothing } from '../runtime/reentrancy.ts';
+import type { Timer } from '../runtime/runtime.ts';
+
+export type CampaignKind = 'election' | 'singleton';
+
+/** The time before the first warning. */
+const graceMs = 1_000;
+
+/** The times before the first repeats. Later repeats come every hour. */
+const repeatsMs = [60_000, 600_000];
+const hourMs = 3_600_000;
+
+export class Term {
+  readonly lock: HeldLock;
+  /** Resolves once the work has finished and the lock is released. */
+  finished: Promise<unknown> = Promise.resolve();
+  readonly #host: PeerContext;
+  readonly #title: string;
+  readonly #end = createController();
+  #isWorking = true;
+  #timer: Timer | null = null;
+
+  constructor(host: PeerContext, lock: HeldLock, kind: CampaignKind) {
+    this.lock = lock;
+    this.#host = host;
+    this.#title = `the ${kind} ${describeNames(lock.names)}`;
+    lock.whenEnded((error) => {
+      this.abort(error);
+      if (!(error instanceof LockLostError)) return;
+      host.log.write('warn', `This peer no longer leads ${this.#title}. ${error.message}`);
+    });
+    lock.lead(() => this.abort(resignedFrom(lock.name)));
+  }
+
+  /** Aborts if the term ends before the work. */
+  get signal(): AbortSignal {
+    return this.#end.signal;
+  }
+
+  /** Call this again when the peer closes, so that no timer keeps the process alive. */
+  abort(reason: unknown): void {
+    if (!this.#isWorking) return;
+    const { life, runtime } = this.#host;
+    const isBlocking = life.state === 'open' || (life.state === 'draining' && this.lock.held);
+    if (!isBlocking) this.#timer?.cancel();
+    else if (!this.signal.aborted) {
+      const abortedAt = runtime.monotonic();
+      this.#timer = runtime.setTimer(graceMs, () => this.#warn(abortedAt, repeatsMs));
+    }
+    // The signal's listeners must not count as holders of the caller's locks.
+    runHoldingNothing(() => this.#end.abort(reason));
+  }
+
+  /** The work is done, so its signal need not abort any more. */
+  onSettled(): void {
+    this.#isWorking = false;
+    this.#timer?.cancel();
+  }
+
+  #warn(abortedAt: number, [pauseMs = hourMs, ...later]: readonly number[]): void {
+    const { runtime, warner } = this.#host;
+    const again = (): void => this.#warn(abortedAt, later);
+    this.#timer?.cancel();
+    // Only the collector's timer lets the process end, which an idle mesh of one must allow.
+    this.#timer = runtime.collector?.repeat(pauseMs, again) ?? runtime.setTimer(pauseMs, again);
+    const { reason } = this.signal;
+    const message =
+      `The work of ${this.#title} still runs ${describeMs(runtime.monotonic() - abortedAt)} ` +
+      `after its signal aborted (${messageOf(reason)}). Until the work settles, this peer does ` +
+      'not campaign again, and calls that stop the work wait. ' +
+      (this.lock.held ? 'This peer keeps the lock, so no other peer can lead. ' : '') +
+      'Make the work return when its signal aborts: pass the signal to each call that waits. ' +
+      'To recover now, restart this process.';
+    warner.warn({ type: 'ignored-signal', message });
+  }
+}
+
+/** The abort reason for a leader that resigns. */
+export function resignedFrom(name: string): DOMException {
+  return new DOMException(`Resigned from ${describeNames([name])}`, 'AbortError');
+}
