@@ -52,7 +52,7 @@ export function registerMetrics(peer: Peer, registry: MetricsRegistry): void {
     const wanted = 'a Registry of prom-client or of @prometheus-io/client';
     refuse(`pass ${wanted}, received ${describeValue(registry)}`);
   }
-  const { life, mesh, runtime } = context;
+  const { emitter, life, mesh, runtime } = context;
   if (life.state !== 'open') refuse(`peer ${peer.id} is closed`);
   if (runtime.meter) refuse(`peer ${peer.id} has metrics already. Register each peer once`);
   const { instruments, peers } = registeredIn(registry, client);
@@ -65,9 +65,9 @@ export function registerMetrics(peer: Peer, registry: MetricsRegistry): void {
   const { labels } = meter;
   runtime.meter = meter;
   peers.set(key, { peer, life, mesh, meter, jobs: jobsReader(context) });
-  peer.on('lost', (_lock, { reason }) => instruments.losses.inc({ ...labels, reason }));
+  emitter.add('lost', (_lock, { reason }) => instruments.losses.inc({ ...labels, reason }));
   const stop = sampleEventLoop(runtime, (ms) => instruments.eventLoop.observe(labels, ms / 1_000));
-  peer.once('close', stop);
+  emitter.add('close', stop);
 }
 
 /** With `discover`, the successor of a closed peer has another id, and so other series. */

@@ -89,24 +89,24 @@ export function listClaims(parts: PeerParts, names: readonly string[]): OwnClaim
 }
 
 function describe(claim: Claim, { manager }: PeerParts): OwnRound {
-  const { claim: id, alternatives, holding = [] } = claim.request;
+  const { claim: id, holding = [] } = claim.request;
   const lock = manager.held.get(id);
   const kind = isWaiting(claim) ? null : kindOf(claim, lock);
   const names = kind === null ? holding.flatMap((held) => manager.held.get(held)?.names ?? []) : [];
   return {
     round: claim.round?.number ?? claim.number,
     kind,
-    since: lock?.acquiredAt ?? manager.waitingSince(id) ?? null,
+    since: lock?.acquiredAt ?? manager.waiting.get(id)?.since ?? null,
     token: lock?.token ?? null,
-    permits: kind === 'permit' ? (alternatives?.length ?? 1) : null,
+    permits: lock?.permits ?? null,
     holding: names.slice(0, holdingMax),
   };
 }
 
-function kindOf({ request }: Claim, lock: HeldLock | undefined): HolderReport['kind'] {
-  if (lock === undefined) return 'cached';
+function kindOf({ state }: Claim, lock: HeldLock | undefined): HolderReport['kind'] {
+  // The first lock on a shared claim may end before the locks within it.
+  if (lock === undefined) return state === 'cached' ? 'cached' : 'held';
   if (lock.isRemembered) return 'remembered';
   if (lock.isOfLeader) return 'leader';
-  const slot = request.alternatives?.indexOf(request.claim);
-  return slot !== undefined && lock.name.endsWith(`#${slot}`) ? 'permit' : 'held';
+  return lock.permits === null ? 'held' : 'permit';
 }

@@ -61,7 +61,7 @@ function countsOf({ journal, manager }: PeerParts): PeerCounts {
   for (const lock of manager.held.values()) if (!lock.isRemembered) held += 1;
   return {
     held,
-    waiting: manager.countWaitingCalls(),
+    waiting: manager.waitingCalls().filter(({ request }) => !request.isCampaign).length,
     grants: manager.grantCount,
     refusals: Object.fromEntries(journal.refusalCounts),
   };

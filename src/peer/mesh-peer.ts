@@ -5,7 +5,6 @@
 import { assert, unreachable } from '../protocol/model/assert.ts';
 import type { Election, ElectOptions, LeaderWork } from './api/election.ts';
 import { ConfigError, type LockmeshError } from './api/errors.ts';
-import type { PeerEvents, PeerListener } from './api/events.ts';
 import type {
   AcquireAnyOptions,
   AcquireOptions,
@@ -46,7 +45,8 @@ import {
 } from './driver/status.ts';
 import { Elections } from './elections/elections.ts';
 import { ChangeWatch } from './events/change-watch.ts';
-import { Emitter } from './events/emitter.ts';
+import { CheckedEmitter } from './events/checked-emitter.ts';
+import { Emitter, peerEvents } from './events/emitter.ts';
 import { Journal } from './events/journal.ts';
 import { Log } from './events/log.ts';
 import type { VoterView } from './events/missing-quorum.ts';
@@ -64,18 +64,18 @@ import { createJobs, type PeerJobs } from './jobs/peer-jobs.ts';
 import { lazyPage } from './lazy-page.ts';
 import { LockManager } from './locks/lock-manager.ts';
 import { MeshLocks } from './locks/mesh-locks.ts';
-import { PermitLines } from './locks/permit-lines.ts';
 import { Queries } from './locks/queries.ts';
 import { MeshSemaphore } from './locks/semaphore.ts';
 import { Unreleased } from './locks/unreleased.ts';
 import { optionsOf, refuse } from './options/call-checks.ts';
 import { CurrentMesh } from './options/current-mesh.ts';
 import type { ResolvedOptions } from './options/resolve-options.ts';
-import { peerParts } from './peer-parts.ts';
+import { peerMethods, peerParts } from './peer-parts.ts';
+import { bindMethods } from './runtime/bind-methods.ts';
 import type { Runtime } from './runtime/runtime.ts';
 import { isForServersOnly } from './sockets/secure-options.ts';
 
-export class MeshPeer implements Peer {
+export class MeshPeer extends CheckedEmitter implements Peer {
   readonly id: string;
   readonly locks: Locks;
   readonly #options: ResolvedOptions;
@@ -95,13 +95,16 @@ export class MeshPeer implements Peer {
   readonly #discovery: DiscoveryDriver | null;
   readonly #elections: Elections;
   readonly #jobs: PeerJobs;
-  readonly #permitLines: PermitLines;
   readonly #unreleased: Unreleased | null;
   /** Removes this peer from the list of peers that have no `voters`. */
   #leaveLonePeers: (() => void) | undefined;
+  #stopExitHook: (() => void) | undefined;
   #closing: Promise<void> | undefined;
 
   private constructor(options: ResolvedOptions, runtime: Runtime, durable: DurableState) {
+    const log = new Log(options.logger, { peer: options.id, mesh: options.mesh.name });
+    super(peerEvents, log);
+    bindMethods<Peer>(this, peerMethods);
     this.id = options.id;
     this.#options = options;
     const mesh = new CurrentMesh(options);
@@ -109,10 +112,8 @@ export class MeshPeer implements Peer {
     this.#runtime = runtime;
     this.#durable = durable;
     durable.onFault = () => this.#onFault();
-    this.#log = new Log(options.logger, { peer: options.id, mesh: options.mesh.name });
-    this.#emitter = new Emitter((event, error) => {
-      this.#log.write('error', `A listener for ${event} failed`, { err: error });
-    });
+    this.#log = log;
+    this.#emitter = new Emitter(this, log);
     this.#warner = new Warner(this.#log, this.#emitter, () => runtime.monotonic());
     const voters = (): readonly VoterView[] => viewVoters(this.#viewSources());
     const whyNoMesh = (): string | null => this.#discovery?.whyNoMesh() ?? null;
@@ -151,7 +152,6 @@ export class MeshPeer implements Peer {
     this.#manager = manager;
     const { collector } = runtime;
     this.#unreleased = collector && new Unreleased(manager, collector, this.#warner);
-    this.#permitLines = new PermitLines(runtime);
     this.#queries = new Queries(context, manager);
     this.#elections = new Elections({ ...context, manager });
     this.#jobs = createJobs({ ...context, core: this.#core, manager }, journal.pauses);
@@ -159,7 +159,7 @@ export class MeshPeer implements Peer {
     const proposals = new Proposals(context, this.#core);
     this.#proposals = proposals;
     const parts = { journal, manager, proposals, changes: this.#changes, core: this.#core };
-    peerParts.set(this, { ...context, ...parts, peer: this });
+    peerParts.set(this, { ...context, ...parts, emitter: this.#emitter, peer: this });
   }
 
   #createDiscovery(context: PeerContext): DiscoveryDriver | null {
@@ -199,6 +199,7 @@ export class MeshPeer implements Peer {
     peer.#leaveLonePeers = runtime.lonePeers?.join(options.mesh.name, (other) => {
       peer.#warner.warn(lonePeersWarning(other));
     });
+    peer.#stopExitHook = runtime.atExit?.(() => peer.#onExit());
     // The caller gets the peer within this turn, and can listen from then on.
     runtime.endOfTurn(() => peer.#emitter.open());
     return peer;
@@ -233,12 +234,7 @@ export class MeshPeer implements Peer {
   }
 
   semaphore(name: string, permits: number): Semaphore {
-    return new MeshSemaphore(this.#manager, {
-      name,
-      permits,
-      lines: this.#permitLines,
-      hold: (lock, callback) => this.#manager.scope.runAndRelease(lock, callback),
-    });
+    return new MeshSemaphore(this.#manager, name, permits);
   }
 
   elect(name: string, options?: ElectOptions): Election {
@@ -290,7 +286,7 @@ export class MeshPeer implements Peer {
       state: this.#state,
       discovery: this.#discovery?.status() ?? null,
       held: this.#manager.held.size,
-      pending: this.#manager.waitingCount,
+      pending: this.#manager.waitingCalls().length,
     });
   }
 
@@ -326,21 +322,6 @@ export class MeshPeer implements Peer {
     await this.close();
   }
 
-  on<Name extends keyof PeerEvents>(name: Name, listener: PeerListener<Name>): this {
-    this.#emitter.add(name, listener, false);
-    return this;
-  }
-
-  once<Name extends keyof PeerEvents>(name: Name, listener: PeerListener<Name>): this {
-    this.#emitter.add(name, listener, true);
-    return this;
-  }
-
-  off<Name extends keyof PeerEvents>(name: Name, listener: PeerListener<Name>): this {
-    this.#emitter.remove(name, listener);
-    return this;
-  }
-
   #viewSources(): ViewSources {
     return {
       options: this.#options,
@@ -356,6 +337,7 @@ export class MeshPeer implements Peer {
     return {
       onClaimOutput: (output) => this.#manager.onOutput(output),
       onMeshOutput: (output) => this.#onMeshOutput(output),
+      onTurnEnding: () => this.#manager.onTurnEnding(),
       onRestarting: () => {
         this.#manager.loseAll('restarted');
         this.#elections.onRestarting();
@@ -455,7 +437,6 @@ export class MeshPeer implements Peer {
   async #leave(drainMs: number): Promise<void> {
     this.#life.state = drainMs > 0 ? 'draining' : 'closing';
     this.#discovery?.onClosing();
-    this.#permitLines.close();
     this.#readiness.fail(this.#life.closedError('Cannot wait until ready'));
     if (drainMs === 0) this.#manager.rejectWaiting(this.#life.closedError('Cannot acquire'));
     this.#endServices((act) => this.#life.closedError(act));
@@ -468,6 +449,7 @@ export class MeshPeer implements Peer {
     if (this.#discovery !== null) await this.#discovery.handOver();
     this.#proposals.reject(this.#life.closedError('Cannot change the mesh'));
     await this.#core.close();
+    this.#stopExitHook?.();
     await this.#discovery?.transport.close();
     this.#changes.close();
     this.#runtime.storage?.close?.();
@@ -475,6 +457,13 @@ export class MeshPeer implements Peer {
     this.#life.state = 'closed';
     this.#log.write('info', 'Closed');
     this.#emitter.emit('close', this.#life.failure);
+  }
+
+  /** No turn follows, so only what a socket takes at once reaches the other peers. */
+  #onExit(): void {
+    this.#life.state = 'closing';
+    this.#manager.releaseAtExit();
+    this.#core.driver.retire();
   }
 
   /** Queries, elections and singletons end at once, even if the peer drains. */

@@ -5,6 +5,7 @@ import type { DriverSupervisor } from './driver/driver-supervisor.ts';
 import type { CoreContext } from './driver/peer-context.ts';
 import type { Proposals } from './driver/proposals.ts';
 import type { ChangeWatch } from './events/change-watch.ts';
+import type { Emitter } from './events/emitter.ts';
 import type { LockManager } from './locks/lock-manager.ts';
 
 export interface PeerParts extends Omit<CoreContext, 'observers' | 'discovery'> {
@@ -12,7 +13,15 @@ export interface PeerParts extends Omit<CoreContext, 'observers' | 'discovery'> 
   readonly core: DriverSupervisor;
   readonly proposals: Proposals;
   readonly changes: ChangeWatch;
+  readonly emitter: Pick<Emitter, 'add'>;
   readonly manager: LockManager;
 }
 
 export const peerParts: WeakMap<Peer, PeerParts> = new WeakMap();
+
+/** These methods also work without their peer, as in `.finally(peer.close)`. */
+export const peerMethods: readonly (keyof Peer)[] = [
+  ...(['acquire', 'tryAcquire', 'acquireAny', 'tryAcquireAny', 'semaphore', 'query'] as const),
+  ...(['elect', 'runCoordinator', 'ready', 'status', 'health', 'page', 'close'] as const),
+  ...(['singleton', 'runOnce', 'setSecureContext'] as const),
+];

@@ -24,13 +24,15 @@ export function lockManagerOn(tell: Core['driver']['tell']): LockManager {
     sent: () => Promise.resolve(),
     holds: () => true,
     validForMs: () => 1,
+    isBlocked: () => false,
+    standingOf: () => undefined,
   };
   return new LockManager({
     options: resolveOptions({}),
     mesh: new CurrentMesh(resolveOptions({})),
     runtime: new World().runtime('local'),
     log,
-    warner: new Warner(log, new Emitter(() => {}), () => 1),
+    warner: new Warner(log, new Emitter({ emit: () => false }, log), () => 1),
     life: new Life(),
     core: { driver },
     voters: () => [],

@@ -143,15 +143,14 @@ testRejected('close', callOf('close'), [
 testThrown('semaphore', callOf('semaphore'), [
   ...withMore(badNames, 3),
   [[long, 3], 'Cannot make a semaphore: its name must have 1 to 1021 bytes of UTF-8, rec'],
-  ...[undefined, null, Number.NaN, Number.POSITIVE_INFINITY, -1, 0, 1.5, 33].map((permits): Row => {
-    const why = `permits must be a whole number from 1 to 32, received ${permits}`;
-    return [['x', permits], `Cannot make a semaphore: ${why}`];
-  }),
-  [['x', '3'], 'permits must be a whole number from 1 to 32, received "3"'],
-  [
-    ['x', 100],
-    'received 100. Make several semaphores with fewer permits, and choose one of them for each job',
-  ],
+  ...[undefined, null, Number.NaN, Number.POSITIVE_INFINITY, -1, 0, 1.5, 1_025].map(
+    (permits): Row => {
+      const why = `permits must be a whole number from 1 to 1024, received ${permits}`;
+      return [['x', permits], `Cannot make a semaphore: ${why}`];
+    },
+  ),
+  [['x', '3'], 'permits must be a whole number from 1 to 1024, received "3"'],
+  [['x'.repeat(1_020), 1_024], 'its name must have 1 to 1019 bytes of UTF-8, received 1020'],
 ]);
 
 testThrown('elect', callOf('elect'), [
@@ -193,7 +192,7 @@ testThrown('singleton', callOf('singleton'), [
 ]);
 
 testThrown('on', callOf('on'), [
-  [['error', noop], 'Cannot listen: there is no event "error"'],
+  [['closed', noop], `must be 'close', 'configuration', 'lost', 'ready', 'unready', 'voter' or 'w`],
   [['lost', 5], 'Cannot listen for lost: the listener must be a function, received 5'],
 ]);
 

@@ -1,9 +1,9 @@
-/** A process that exits right after `await lock.release()`, on real sockets. */
+/** A process that exits without closing its peer, on real sockets. */
 
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { createPeer } from '../../src/peer/create-peer.ts';
 import { freePorts } from '../harness/free-ports.ts';
 
@@ -24,15 +24,13 @@ const programOf = (leave: string) => `
   await beforeEnd;
   for (let at = 0; at < 40; at++) ask('other:' + at);
   ${leave};
-  process.exit();
+  console.log('exits');
+  // Without the release at the exit, only the promise of release() protects the message.
+  process.removeAllListeners('exit').exit();
 `;
 
-test.each([
-  ['ws', 'await lock.release()'],
-  ['wss', 'await lock.release()'],
-  ['wss', 'peer.close(); await lock.release()'],
-  ['wss', 'lock.release(); await afterEnd; await lock.release()'],
-])('over %s, voters get the release after a burst and: %s', async (scheme, leave) => {
+/** Runs a program as the third voter. @returns another voter, and what the program printed */
+async function afterExit(scheme: string, program: string) {
   const ports = await freePorts(3);
   const optionsOf = (index: number) => ({
     id: `v${index}`,
@@ -44,9 +42,44 @@ test.each([
     logger: false as const,
     ...(scheme === 'wss' && { tls: { ca: pem('cert'), cert: pem('cert'), key: pem('key') } }),
   });
-  await using one = await createPeer(optionsOf(0));
-  await using _other = await createPeer(optionsOf(1));
-  const args = ['--input-type=module', '-e', programOf(leave), JSON.stringify(optionsOf(2))];
-  await promisify(execFile)(process.execPath, args);
-  expect((await one.acquire('x', { timeout: 3_000 })).held).toBe(true);
+  const [peer, other] = await Promise.all([createPeer(optionsOf(0)), createPeer(optionsOf(1))]);
+  onTestFinished(() => Promise.all([peer.close(), other.close()]).then(() => {}));
+  const args = ['--input-type=module', '-e', program, JSON.stringify(optionsOf(2))];
+  const { stdout } = await promisify(execFile)(process.execPath, args).catch((error) => error);
+  return { peer, stdout };
+}
+
+test.each([
+  ['ws', 'await lock.release()'],
+  ['wss', 'await lock.release()'],
+  ['wss', 'peer.close(); await lock.release()'],
+  ['wss', 'lock.release(); await afterEnd; await lock.release()'],
+])('over %s, voters get the release after a burst and: %s', async (scheme, leave) => {
+  const { peer, stdout } = await afterExit(scheme, programOf(leave));
+  expect(stdout).toBe('exits\n');
+  expect((await peer.acquire('x', { timeout: 3_000 })).held).toBe(true);
+});
+
+const holder = `
+  import { createPeer } from 'lockmesh';
+  const peer = await createPeer(JSON.parse(process.argv[1]));
+  await (await peer.acquire('cached', { linger: 60_000 })).release();
+  const [lock] = await Promise.all([peer.acquire('x'), peer.semaphore('pool', 2).acquire()]);
+  (await peer.acquire('held')).signal.onabort = () => console.log('aborted');
+  void peer.acquire('x');
+  await lock.release();
+`;
+
+test.each(['ws', 'wss'])('over %s, an exit ends all locks, after their signals', async (scheme) => {
+  const { peer, stdout } = await afterExit(scheme, `${holder} process.exit(3);`);
+  expect(stdout).toBe('aborted\n');
+  const names = ['cached', 'held', 'pool#0', 'pool#1', 'x'];
+  expect((await peer.acquire(names, { timeout: 3_000 })).held).toBe(true);
+});
+
+test('an uncaught exception is a crash, so its locks stay until their lease ends', async () => {
+  const crash = `console.log('crashes'); setTimeout(() => { throw new Error('bug'); });`;
+  const { peer, stdout } = await afterExit('ws', `${holder} ${crash}`);
+  expect(stdout).toBe('crashes\n');
+  expect(await peer.tryAcquire('held')).toBe(null);
 });

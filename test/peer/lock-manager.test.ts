@@ -50,7 +50,7 @@ test('any of several that is given up rejects, and holds nothing', async () => {
   abort.abort(reason);
   await expect(asked).rejects.toBe(reason);
   expect([...core.open]).toEqual([]);
-  expect(core.manager).toMatchObject({ held: { size: 0 }, waitingCount: 0 });
+  expect(core.manager).toMatchObject({ held: { size: 0 }, waiting: { size: 0 } });
 });
 
 test('any of several that is granted holds one', async () => {
@@ -60,7 +60,7 @@ test('any of several that is granted holds one', async () => {
   core.grant(first, 1);
   await expect(asked).resolves.toMatchObject({ name: 'x' });
   expect([...core.open]).toEqual([first]);
-  expect(core.manager).toMatchObject({ held: { size: 1 }, waitingCount: 0 });
+  expect(core.manager).toMatchObject({ held: { size: 1 }, waiting: { size: 0 } });
 });
 
 test('when all is given up, nothing is granted', async () => {
@@ -70,7 +70,7 @@ test('when all is given up, nothing is granted', async () => {
   core.manager.rejectWaiting(error);
   for (const each of asked) await expect(each).rejects.toBe(error);
   expect([...core.open]).toEqual([]);
-  expect(core.manager).toMatchObject({ held: { size: 0 }, waitingCount: 0 });
+  expect(core.manager).toMatchObject({ held: { size: 0 }, waiting: { size: 0 } });
 });
 
 test('a grant for which no call waits is released', () => {
@@ -79,7 +79,7 @@ test('a grant for which no call waits is released', () => {
   core.open.add(unknown);
   core.grant(unknown, 1);
   expect([...core.open]).toEqual([]);
-  expect(core.manager).toMatchObject({ held: { size: 0 }, waitingCount: 0 });
+  expect(core.manager).toMatchObject({ held: { size: 0 }, waiting: { size: 0 } });
 });
 
 test('a core that ends grants nothing: the next core is asked for what waits', async () => {
@@ -88,7 +88,7 @@ test('a core that ends grants nothing: the next core is asked for what waits', a
   const [first, second] = core.open;
   core.grant(first, 1);
   core.manager.loseAll('restarted');
-  expect(core.manager).toMatchObject({ held: { size: 0 }, waitingCount: 1 });
+  expect(core.manager).toMatchObject({ held: { size: 0 }, waiting: { size: 1 } });
   core.restart();
   core.manager.onRestarted();
   expect([...core.open]).toEqual([second]);

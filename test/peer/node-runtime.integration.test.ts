@@ -9,7 +9,7 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { mock } from 'node:test';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { afterEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { createPeer } from '../../src/peer/create-peer.ts';
 import { NodeRuntime } from '../../src/peer/runtime/node-runtime.ts';
 import { WebSocketTransport } from '../../src/peer/sockets/websocket-transport.ts';
@@ -89,6 +89,28 @@ describe.each(Object.entries(mocks))('with %s', (_, fake) => {
     await lock.release();
     await peer.close();
   });
+});
+
+test.each([
+  ['vitest', () => vi.useFakeTimers(), (ms: number) => vi.advanceTimersByTime(ms)],
+  ['node:test', () => mock.timers.enable(), (ms: number) => mock.timers.tick(ms)],
+])('a timeout comes when a test of %s advances the time', async (_, fake, advance) => {
+  await using peer = await createPeer({ logger: false });
+  const pool = peer.semaphore('pool', 2);
+  const [lock] = await Promise.all([peer.acquire('x'), pool.acquire(), pool.acquire()]);
+  onTestFinished(() => {
+    vi.useRealTimers();
+    mock.timers.reset();
+  });
+  fake();
+  const late = [peer.acquire('x', { timeout: 60_000 }), pool.acquire({ timeout: 60_000 })];
+  advance(59_999);
+  expect(peer.status().pending).toBe(2);
+  advance(1);
+  for (const result of await Promise.allSettled(late)) {
+    expect(result).toMatchObject({ reason: { code: 'ERR_LOCK_TIMEOUT', timeout: 60_000 } });
+  }
+  expect([lock.held, peer.status().pending]).toEqual([true, 0]);
 });
 
 test('after a pause of the event loop, a timer rings once the sockets were read', async () => {

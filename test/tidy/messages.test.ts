@@ -7,8 +7,8 @@ import { describeMissing } from '../../src/peer/events/missing-quorum.ts';
 import {
   givesWayWarning,
   lonePeersWarning,
+  nestedWarning,
   noQuorumWarning,
-  reentrantWarning,
   unreleasedWarning,
 } from '../../src/peer/events/warnings.ts';
 import { errorOf, type FailureContext, lostError } from '../../src/peer/locks/failures.ts';
@@ -63,7 +63,13 @@ const messages = [
     },
     contextOf('account:1'),
   ).message,
-  reentrantWarning('invoice:42').message,
+  nestedWarning({
+    wanted: '"invoice:42"',
+    held: ['invoice:42'],
+    inner: 'send (/app/mail.js:9:14)',
+    outer: 'bill (/app/billing.js:21:20)',
+    isOwn: true,
+  }).message,
   lonePeersWarning('worker').message,
   lonePeersWarning('this-thread').message,
 ];

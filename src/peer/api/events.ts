@@ -44,8 +44,8 @@ export type VoterState =
  * - `port-in-use`: a peer with `discover` cannot listen. It takes locks, but cannot vote.
  * - `records`: this voter restarted while another voter was missing, so the mesh may have
  *   forgotten a run of a job, or a result of `runOnce`.
- * - `reentrant`: a call within a callback of `locks.request` waits for a name that the callback
- *   holds. If the callback waits for the call, the call fails after one lease.
+ * - `reentrant`: a call may wait for its own caller. The caller holds that name, or holds a lock
+ *   that other calls wait for while it waits for a permit. The message names both places.
  * - `refused`: this peer refused another peer, or was refused. The message says why, for example
  *   another secret or other mesh options.
  * - `refusing-addresses`: no mesh can form, because half or more of the listed addresses refuse.
@@ -128,6 +128,8 @@ export interface PeerEvents {
   close: [error: LockmeshError | undefined];
   /** A change of the configuration has begun, waits long, was decided, or was abandoned. */
   configuration: [configuration: ConfigurationEvent];
+  /** Never emitted. `once` and `on` of `node:events` listen for it. A fault emits `close`. */
+  error: [error: LockmeshError];
   /** A lock of this peer was lost. Its `signal` has already aborted. */
   lost: [lock: Lock, error: LockLostError];
   /** A quorum of voters votes, for every name. If this peer is a voter, it votes, too. */

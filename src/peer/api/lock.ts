@@ -77,9 +77,9 @@ export interface AcquireOptions extends TryAcquireOptions {
    * for code that a callback starts and does not wait for, such as a server or a job of a queue. So
    * a claim fails by a guess only after it has waited for one lease.
    *
-   * @default the locks of the `locks.request` callbacks around the call
+   * @default the locks and permits of the callbacks around the call
    */
-  readonly holding?: readonly Lock[] | undefined;
+  readonly holding?: readonly Omit<Lock, 'downgrade'>[] | undefined;
 }
 
 /**
@@ -144,8 +144,8 @@ export interface Lock extends AsyncDisposable {
   downgrade(): Promise<void>;
   /**
    * Releases the lock. Takes effect at once: `held` is false when the call returns. Does nothing if
-   * the lock was released before, or is lost. The lock may stay in this peer: cached by `linger`,
-   * or granted to another caller. In these cases, call `peer.close()` before `process.exit()`.
+   * the lock was released before, or is lost. It works without its lock, as in
+   * `.finally(lock.release)`.
    *
    * @returns a promise that resolves once the release has been sent to the other peers. Then the
    * process may exit. It never rejects

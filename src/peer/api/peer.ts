@@ -2,6 +2,7 @@
  * The public face of a peer. mesh-peer.ts implements it.
  */
 
+import type { EventEmitter } from 'node:events';
 import type { Election, ElectOptions, LeaderWork } from './election.ts';
 import type { PeerEvents, PeerListener } from './events.ts';
 import type {
@@ -50,7 +51,7 @@ export interface ReadyOptions {
 }
 
 /** A peer of a mesh. {@link createPeer} makes it. */
-export interface Peer extends AsyncDisposable {
+export interface Peer extends AsyncDisposable, EventEmitter {
   /** The id of this peer. */
   readonly id: string;
   /** Locks in the callback form of the W3C Web Locks API. */
@@ -109,9 +110,10 @@ export interface Peer extends AsyncDisposable {
    * Hold a permit by {@link Semaphore.acquire}, or while a callback runs by
    * {@link Semaphore.request}.
    *
-   * @param name of the semaphore, of up to 1,021 bytes. Its permits are locks with the names
-   * `name#0` and so on
-   * @param permits 1 to 32, the same on all peers. If peers differ, the largest number applies
+   * @param name of the semaphore, of up to 1,019 bytes, or 1,021 for at most 100 permits. Its
+   * permits are locks with the names `name#0` and so on
+   * @param permits 1 to 1,024. A call uses only the slots below its own number. So if calls differ,
+   * the largest number applies
    * @throws `TypeError` for an invalid name or number
    */
   semaphore(name: string, permits: number): Semaphore;
@@ -241,11 +243,17 @@ export interface Peer extends AsyncDisposable {
 
   /**
    * Calls `listener` at each event of that name. If a listener throws, the error is logged, and the
-   * other listeners are called.
+   * other listeners are called. `once` and `on` of `node:events` work with a peer, too.
    */
   on<Name extends keyof PeerEvents>(name: Name, listener: PeerListener<Name>): this;
   /** Calls `listener` at the next event of that name only. */
   once<Name extends keyof PeerEvents>(name: Name, listener: PeerListener<Name>): this;
   /** Removes a listener. */
   off<Name extends keyof PeerEvents>(name: Name, listener: PeerListener<Name>): this;
+  /** The same as {@link Peer.on}. */
+  addListener<Name extends keyof PeerEvents>(name: Name, listener: PeerListener<Name>): this;
+  /** The same as {@link Peer.off}. */
+  removeListener<Name extends keyof PeerEvents>(name: Name, listener: PeerListener<Name>): this;
+  /** 0 by default: a peer allows any number of listeners. */
+  getMaxListeners(): number;
 }

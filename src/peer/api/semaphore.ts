@@ -2,7 +2,7 @@
  * The types of `peer.semaphore`.
  */
 
-import type { AcquireAnyOptions, Lock, TryAcquireOptions } from './lock.ts';
+import type { AcquireOptions, Lock, TryAcquireOptions } from './lock.ts';
 
 /** A granted permit of a semaphore: a lock with a slot. */
 export interface Permit extends Omit<Lock, 'downgrade'> {
@@ -11,7 +11,7 @@ export interface Permit extends Omit<Lock, 'downgrade'> {
 }
 
 /** Options of a call that waits for a permit. */
-export type PermitOptions = Omit<AcquireAnyOptions, 'mode'>;
+export type PermitOptions = Omit<AcquireOptions, 'mode' | 'steal'>;
 
 /** Options of a call that does not wait for a permit. */
 export type TryPermitOptions = Omit<TryAcquireOptions, 'mode'>;
@@ -23,11 +23,11 @@ export interface Semaphore {
   readonly permits: number;
 
   /**
-   * Waits for a permit. Permits are granted about in the order of the calls.
+   * Waits for a permit. The calls of one peer are granted in order. Peers take turns.
    *
    * @returns the permit, held. Its `token` is greater than that of earlier holders of the same
    * `slot`
-   * @throws what `peer.acquireAny` throws
+   * @throws what `peer.acquire` throws
    */
   acquire(options?: PermitOptions): Promise<Permit>;
 
@@ -46,7 +46,7 @@ export interface Semaphore {
    * Takes a permit if one is free.
    *
    * @returns the permit, held; `null` when all are held by others
-   * @throws what `peer.tryAcquireAny` throws
+   * @throws what `peer.tryAcquire` throws
    */
   tryAcquire(options?: TryPermitOptions): Promise<Permit | null>;
 }

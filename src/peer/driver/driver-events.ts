@@ -26,6 +26,8 @@ export type MeshOutput = Extract<
 export interface DriverEvents {
   onClaimOutput(output: ClaimOutput): void;
   onMeshOutput(output: MeshOutput): void;
+  /** The messages of this turn are about to leave. New claims still go with them. */
+  onTurnEnding(): void;
   /** The hybrid clock of this peer is too far ahead of its wall clock. */
   onClockAhead(aheadMs: number): void;
   /** Another running process has the id of this peer. */

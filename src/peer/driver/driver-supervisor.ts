@@ -29,11 +29,20 @@ import type { CoreContext } from './peer-context.ts';
 export interface Core {
   readonly driver: Pick<
     Driver,
-    'tell' | 'sent' | 'announced' | 'holds' | 'validForMs' | 'time' | 'interruption'
+    | 'tell'
+    | 'sent'
+    | 'announced'
+    | 'holds'
+    | 'validForMs'
+    | 'isBlocked'
+    | 'standingOf'
+    | 'time'
+    | 'interruption'
   >;
 }
 
-export interface SupervisorEvents extends Pick<DriverEvents, 'onClaimOutput' | 'onMeshOutput'> {
+export interface SupervisorEvents
+  extends Pick<DriverEvents, 'onClaimOutput' | 'onMeshOutput' | 'onTurnEnding'> {
   /** The running core ends, and all its locks are lost. */
   onRestarting(): void;
   /** A new core runs, and has no claims. */

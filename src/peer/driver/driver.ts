@@ -17,7 +17,7 @@ import {
   wallMs,
 } from '../../protocol/model/ids.ts';
 import type { Input, Time } from '../../protocol/model/input.ts';
-import type { ClockAhead, Output, VoterState } from '../../protocol/model/output.ts';
+import type { ClockAhead, Output, VoterState, WaitReport } from '../../protocol/model/output.ts';
 import type { Precedence } from '../../protocol/model/precedence.ts';
 import { Node, type NodeSizes } from '../../protocol/node.ts';
 import { encodeFrame, parseFrame } from '../codec/frame-codec.ts';
@@ -187,6 +187,14 @@ export class Driver implements WatchedCore {
     return this.#mayHold ? this.#node.validForMs(claim, this.#time()) : 0;
   }
 
+  isBlocked(claim: ClaimId): boolean {
+    return this.#node.tables.claims.isBlocked(claim);
+  }
+
+  standingOf(claim: ClaimId): WaitReport | undefined {
+    return this.#node.tables.claims.standingOf(claim);
+  }
+
   voterState(voter: PeerId): VoterState {
     return this.#hasEnded ? 'unlinked' : this.#node.voterState(voter);
   }
@@ -203,12 +211,17 @@ export class Driver implements WatchedCore {
     return this.#links.status();
   }
 
-  /** Sends the waiting messages, and closes all links. Never rejects. */
-  async close(): Promise<void> {
+  /** Releases the cached locks, and sends all waiting messages now. */
+  retire(): void {
     this.tell({ type: 'retire' });
     this.#guard(() => {
       while (this.#node.unsent) this.#step({ type: 'flush' });
     });
+  }
+
+  /** Sends the waiting messages, and closes all links. Never rejects. */
+  async close(): Promise<void> {
+    this.retire();
     this.#end(null);
     const closed = this.#links.close();
     // The timer cuts the connections that do not close by themselves.
@@ -389,6 +402,8 @@ export class Driver implements WatchedCore {
   }
 
   #endTurn(): void {
+    this.#events.onTurnEnding();
+    if (this.#hasEnded) return;
     this.#isTurnOpen = false;
     this.#claimsInTurn = 0;
     const { hasBacklog } = this.#links;

@@ -2,47 +2,46 @@
  * The events of a peer. They are queued until the application can listen.
  */
 
+import type { EventEmitter } from 'node:events';
 import type { PeerEvents, PeerListener } from '../api/events.ts';
-import { Listeners } from './listeners.ts';
+import { CheckedEmitter } from './checked-emitter.ts';
+import type { Log } from './log.ts';
 
-type Name = keyof PeerEvents;
+type Name = Exclude<keyof PeerEvents, 'error'>;
 
-type All = { readonly [N in Name]: Listeners<PeerEvents[N]> };
+export const peerEvents: readonly Name[] = [
+  'close',
+  'configuration',
+  'lost',
+  'ready',
+  'unready',
+  'voter',
+  'warning',
+];
 
 export class Emitter {
-  readonly #listeners: All;
+  readonly #peer: Pick<EventEmitter, 'emit'>;
+  /** The listeners of lockmesh itself, which `peer.removeAllListeners()` must not remove. */
+  readonly #own: CheckedEmitter;
   /** The queued events; `null` after `open`. */
   #early: (() => void)[] | null = [];
 
-  constructor(onFault: (name: Name, error: unknown) => void) {
-    const of = <N extends Name>(name: N): Listeners<PeerEvents[N]> => {
-      return new Listeners(name, (error) => onFault(name, error));
-    };
-    this.#listeners = {
-      close: of('close'),
-      configuration: of('configuration'),
-      lost: of('lost'),
-      ready: of('ready'),
-      unready: of('unready'),
-      voter: of('voter'),
-      warning: of('warning'),
-    };
+  constructor(peer: Pick<EventEmitter, 'emit'>, log: Log) {
+    this.#peer = peer;
+    this.#own = new CheckedEmitter(peerEvents, log);
   }
 
-  add<N extends Name>(name: N, listener: PeerListener<N>, once = false): void {
-    if (!Object.hasOwn(this.#listeners, name)) {
-      throw new TypeError(`Cannot listen: there is no event ${JSON.stringify(name)}`);
-    }
-    this.#listeners[name].add(listener, once);
-  }
-
-  remove<N extends Name>(name: N, listener: PeerListener<N>): void {
-    if (Object.hasOwn(this.#listeners, name)) this.#listeners[name].remove(listener);
+  add<N extends Name>(name: N, listener: PeerListener<N>): void {
+    this.#own.on(name, listener as (...args: unknown[]) => void);
   }
 
   emit<N extends Name>(name: N, ...args: PeerEvents[N]): void {
-    if (this.#early === null) this.#listeners[name].call(...args);
-    else this.#early.push(() => this.#listeners[name].call(...args));
+    const tell = (): void => {
+      this.#own.emit(name, ...args);
+      this.#peer.emit(name, ...args);
+    };
+    if (this.#early === null) tell();
+    else this.#early.push(tell);
   }
 
   /** Keeps listeners from running while `act` runs. Its events follow at once. */

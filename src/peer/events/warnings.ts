@@ -138,11 +138,27 @@ const startTogether =
   'at once. For a Kubernetes StatefulSet, set podManagementPolicy: Parallel, and ' +
   'publishNotReadyAddresses: true on its Service.';
 
-export function reentrantWarning(name: string): PeerWarning {
+/** A call that waits, and a lock that its caller holds. */
+export interface NestedCall {
+  readonly wanted: string;
+  readonly held: readonly string[];
+  /** The places of the waiting call and of the call that got the lock; `null` if unknown. */
+  readonly inner: string | null;
+  readonly outer: string | null;
+  /** Whether the call waits for that very lock. */
+  readonly isOwn: boolean;
+}
+
+export function nestedWarning({ wanted, held, inner, outer, isOwn }: NestedCall): PeerWarning {
+  const problem = isOwn
+    ? 'waits within a callback that holds this lock. If the callback waits for the call, the ' +
+      'call fails after a lease: use the lock object of the callback instead.'
+    : `waits while its caller holds ${describeNames(held)}, which other calls wait for. If all ` +
+      'holders wait for each other, none of them goes on: release first, or set a timeout.';
   const message =
-    `A call for ${JSON.stringify(name)} waits within a callback that holds this lock. If the ` +
-    'callback waits for the call, the call fails after a lease: use the lock object of the ' +
-    'callback instead. If it does not, set holding: [] for the call.';
+    `A call for ${wanted} ${problem} If the holder does not wait for the call, set holding: []. ` +
+    `The call is at ${inner ?? 'an unknown place'}. ` +
+    `The held lock was requested at ${outer ?? 'an unknown place'}.`;
   return { type: 'reentrant', message };
 }
 

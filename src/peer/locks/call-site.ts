@@ -12,10 +12,10 @@ const framesMax = 20;
 
 const shownMax = 3;
 
-export function captureCallSite(): CallSite {
+export function captureCallSite(frames: number = framesMax): CallSite {
   const callSite: CallSite = {};
   const { stackTraceLimit } = Error;
-  Error.stackTraceLimit = framesMax;
+  Error.stackTraceLimit = frames;
   Error.captureStackTrace(callSite);
   Error.stackTraceLimit = stackTraceLimit;
   return callSite;

@@ -5,27 +5,47 @@
 
 import type { Lock } from '../api/lock.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
-import { reentrantWarning } from '../events/warnings.ts';
 import { describeNames, refuse } from '../options/call-checks.ts';
 import { describeValue } from '../options/option-checks.ts';
 import { type HeldByCaller, locksAround, nameHeldBy, runHolding } from '../runtime/reentrancy.ts';
+import { type CallSite, captureCallSite } from './call-site.ts';
 import { reentrantError } from './failures.ts';
 import { HeldLock, type LockEnd, type LockKeeper } from './held-lock.ts';
-import type { ClaimRequest } from './lock-request.ts';
+import { type ClaimRequest, slotsRequestOf } from './lock-request.ts';
+
+/** A call site costs a quarter of a lock, so only so many calls in a second get one. */
+const sampledMax = 1_000;
+
+/** Three frames in this library, and two of the caller. */
+const sampledFrames = 5;
 
 export class CallbackScope {
   readonly #keeper: LockKeeper;
-  readonly #context: Pick<PeerContext, 'life' | 'log' | 'warner'>;
+  readonly #context: Pick<PeerContext, 'life' | 'log'>;
+  #sampled = { second: 0, count: 0 };
 
-  constructor(keeper: LockKeeper, context: Pick<PeerContext, 'life' | 'log' | 'warner'>) {
+  constructor(keeper: LockKeeper, context: Pick<PeerContext, 'life' | 'log'>) {
     this.#keeper = keeper;
     this.#context = context;
   }
 
-  async runAndRelease<T>(lock: HeldLock, callback: (lock: Lock) => T): Promise<Awaited<T>> {
+  /** The place of a call with a callback, for a warning about a call within that callback. */
+  sampleCallSite(): CallSite | null {
+    const second = Math.floor(this.#keeper.core.driver.time.now / 1_000);
+    if (second !== this.#sampled.second) this.#sampled = { second, count: 0 };
+    return ++this.#sampled.count > sampledMax ? null : captureCallSite(sampledFrames);
+  }
+
+  async runAndRelease<T>(
+    lock: HeldLock,
+    callback: (lock: Lock) => T,
+    callSite: CallSite | null = null,
+  ): Promise<Awaited<T>> {
+    lock.callSite = callSite;
     try {
       return await this.run(lock, callback);
     } finally {
+      lock.callSite = null;
       await lock.release();
     }
   }
@@ -86,20 +106,23 @@ export class CallbackScope {
   withHolding(request: ClaimRequest, option?: unknown): ClaimRequest {
     const isGuess = option === undefined;
     const locks = isGuess ? locksAround(this) : this.#locksIn(option);
+    if (locks.length === 0) return request;
+    const outer = locks.filter((lock) => lock.held);
+    const { isAny, patience, resources, semaphore } = request;
     // A non-blocking claim cannot deadlock.
-    if (locks.length === 0 || request.patience === 'try') return request;
-    const held = locks.filter((lock) => lock.held);
-    const { isAny, patience, resources } = request;
+    if (patience === 'try') return { ...request, outer };
     // One free name ends a wait for any of several, unless the caller holds all the names.
-    if (isAny && resources.some((one) => nameHeldBy(held, [one]) === undefined)) return request;
-    for (const ofClaim of isAny ? resources.map((one) => [one]) : [resources]) {
-      const name = nameHeldBy(held, ofClaim);
-      if (name === undefined || patience === 'steal') continue;
-      if (!isGuess) throw reentrantError(name);
-      this.#context.warner.warnSeldom(reentrantWarning(name));
+    if (isAny && semaphore !== undefined && outer.length < semaphore.permits) {
+      return { ...request, outer };
     }
-    const holding = held.flatMap((lock) => lock.claimOf(this.#keeper) ?? []);
-    return { ...request, holding, ...(isGuess && { isGuess }) };
+    const all = slotsRequestOf(request);
+    const claims = isAny ? all.resources.map((one) => [one]) : [resources];
+    const ownNames = claims.map((ofClaim) => nameHeldBy(outer, ofClaim));
+    if (isAny && ownNames.includes(undefined)) return { ...request, outer };
+    const [own] = ownNames;
+    if (own !== undefined && patience !== 'steal' && !isGuess) throw reentrantError(own);
+    const holding = outer.flatMap((lock) => lock.claimOf(this.#keeper) ?? []);
+    return { ...all, outer, holding, ...(isGuess && { isGuess }) };
   }
 
   #locksIn(holding: unknown): readonly HeldByCaller[] {

@@ -22,7 +22,7 @@ import type { Interruption } from '../driver/interruptions.ts';
 import type { VoterView } from '../events/missing-quorum.ts';
 import { type Candidate, describeMissing, describeMs } from '../events/missing-quorum.ts';
 import { describeNames } from '../options/call-checks.ts';
-import { type ClaimRequest, describeRequest, namesOf } from './lock-request.ts';
+import { type ClaimRequest, describeRequest, namesAskedBy } from './lock-request.ts';
 
 export interface FailureContext {
   readonly request: ClaimRequest;
@@ -132,7 +132,7 @@ export function reentrantError(name: string): ReentrantError {
 
 /** The error of a call for a lock that the callback around the call holds. */
 function guessedReentrantError(holds: readonly string[], request: ClaimRequest): ReentrantError {
-  const names = namesOf(request.resources);
+  const names = namesAskedBy(request);
   const held = holds.find((name) => names.includes(name)) ?? holds[0] ?? '';
   const message =
     `Cannot acquire ${describeRequest(request)}: the call waited for one lease or longer within ` +
@@ -162,12 +162,12 @@ function deadlockError(
   const message =
     `Cannot acquire ${describeRequest(request)}: deadlock, ${waits.join('; ')}. Acquire all of ` +
     `these locks in one call, or always in the same order.${guessed}`;
-  return new DeadlockError(message, { names: namesOf(request.resources), cycle });
+  return new DeadlockError(message, { names: namesAskedBy(request), cycle });
 }
 
 function noQuorumError(report: WaitReport, context: FailureContext): NoQuorumError {
   const { request, quorum } = context;
-  const names = namesOf(request.resources);
+  const names = namesAskedBy(request);
   const asked = groupWithoutQuorum(report, quorum) ?? report.groups[0] ?? emptyGroup;
   const group: readonly string[] = asked.voters;
   const voters = votersOf(report, context).filter(({ voter }) => group.includes(voter));
@@ -179,7 +179,7 @@ function noQuorumError(report: WaitReport, context: FailureContext): NoQuorumErr
 function timeoutError(report: WaitReport, context: FailureContext): LockTimeoutError {
   const { request, quorum, wallMs } = context;
   const { timeoutMs } = request;
-  const names = namesOf(request.resources);
+  const names = namesAskedBy(request);
   const holders = report.holders.map((holder) => holderOf(holder, wallMs));
   const voters = votersOf(report, context);
   const within = timeoutMs > 0 ? `within ${timeoutMs} ms` : 'at once';
@@ -198,7 +198,7 @@ function overloadedError(
   reason: 'overloaded' | 'claims-max',
   { request }: FailureContext,
 ): OverloadedError {
-  const names = namesOf(request.resources);
+  const names = namesAskedBy(request);
   const why =
     reason === 'overloaded'
       ? 'too many voters have reached a limit. Make fewer calls at once, or raise ' +

@@ -13,22 +13,24 @@ import type { LockLostError, PeerClosedError } from '../api/errors.ts';
 import type { Lock, LockMode } from '../api/lock.ts';
 import type { Core } from '../driver/driver-supervisor.ts';
 import { describeNames } from '../options/call-checks.ts';
+import { bindMethods } from '../runtime/bind-methods.ts';
 import { createController } from '../runtime/listen.ts';
 import { type HeldByCaller, runHoldingNothing } from '../runtime/reentrancy.ts';
-import { modeOfAll, namesOf } from './lock-request.ts';
+import type { CallSite } from './call-site.ts';
+import { type ClaimRequest, modeOfAll, namesOf } from './lock-request.ts';
 
 /** The part of the lock manager that a lock uses. */
 export interface LockKeeper {
   readonly core: Core;
   /** When the claim is lost if no voter renews it, in milliseconds since 1970. */
   deadlineOf(claim: ClaimId): number;
-  release(claim: ClaimId): void;
+  release(lock: HeldLock): void;
   /** The last work under a lock has ended, after the lock itself. */
-  onWorkEnded(claim: ClaimId): void;
+  onWorkEnded(lock: HeldLock): void;
   /** Ends a drain if no call waits and no holder works. */
   checkIdle(): void;
   /** Ends a lock that has expired by the clock, without waiting for the timer. */
-  reportLoss(claim: ClaimId): void;
+  reportLoss(lock: HeldLock): void;
 }
 
 /** Why a lock ended before its holder released it. */
@@ -53,6 +55,8 @@ export interface LockRecord {
   onEnds: Set<(error: LockEnd) => void> | undefined;
   /** Set only for the lock of a leader. */
   onReleased: (() => void) | null;
+  /** Set only for a permit. */
+  onGone: (() => void) | null;
   isRemembered: boolean;
   /** How many callbacks and jobs run under this lock, nested callbacks included. */
   workCount: number;
@@ -65,17 +69,20 @@ export class HeldLock implements Lock, HeldByCaller {
   readonly names: readonly string[];
   readonly token: number;
   readonly #claim: ClaimId;
+  readonly #grant: Grant;
   readonly #keeper: LockKeeper;
   readonly #record: LockRecord;
   /** Returns the caller's lock object, if this object is a stand-in. */
   #original: (() => HeldLock | undefined) | null = null;
+  #callSite: CallSite | null = null;
 
   constructor(keeper: LockKeeper, resources: readonly Resource[], grant: Grant) {
     this.acquiredAt = grant.at;
-    this.names = grant.shownAs === undefined ? namesOf(resources) : [grant.shownAs];
+    this.names = grant.kind.shownAs === undefined ? namesOf(resources) : [grant.kind.shownAs];
     this.name = this.names[0] ?? '';
     this.token = grant.token;
     this.#claim = grant.claim;
+    this.#grant = grant;
     this.#keeper = keeper;
     this.#record = grant.record ?? {
       resources,
@@ -84,20 +91,47 @@ export class HeldLock implements Lock, HeldByCaller {
       contended: undefined,
       onEnds: undefined,
       onReleased: null,
+      onGone: null,
       isRemembered: false,
       workCount: 0,
       scans: 0,
     };
+    bindMethods<Lock>(this, detachable);
   }
 
   get claim(): ClaimId {
     return this.#claim;
   }
 
+  /** Differs from `claim` if the lock uses the claim of a shared lock around it. */
+  get id(): ClaimId {
+    return this.#grant.id;
+  }
+
+  /** Where the lock was requested. It is known only while a callback holds the lock. */
+  get callSite(): CallSite | null {
+    return this.#callSite;
+  }
+
+  set callSite(callSite: CallSite | null) {
+    this.#callSite = callSite;
+  }
+
+  /** The number of permits of the semaphore; `null` if this is no permit. */
+  get permits(): number | null {
+    return this.#grant.kind.semaphore?.permits ?? null;
+  }
+
+  get isOfJob(): boolean {
+    return this.#grant.kind.shownAs !== undefined;
+  }
+
   get contended(): AbortSignal {
     if (this.#record.contended === undefined) {
       this.#record.contended = createController();
-      if (this.#record.state.state === 'held') {
+      // A lock uses another lock's claim only because a writer waits.
+      if (this.id !== this.#claim) this.#record.contended.abort();
+      else if (this.#record.state.state === 'held') {
         this.#keeper.core.driver.tell({ type: 'heed', claim: this.#claim });
       }
     }
@@ -105,7 +139,8 @@ export class HeldLock implements Lock, HeldByCaller {
   }
 
   get deadline(): number {
-    return this.#record.state.state === 'held' ? this.#keeper.deadlineOf(this.#claim) : 0;
+    if (this.#record.state.state !== 'held') return 0;
+    return Math.min(this.#keeper.deadlineOf(this.#claim), this.#grant.until ?? Infinity);
   }
 
   get held(): boolean {
@@ -143,6 +178,7 @@ export class HeldLock implements Lock, HeldByCaller {
   }
 
   async downgrade(): Promise<void> {
+    requireLock(this, 'downgrade');
     this.throwIfLost();
     if (this.#record.state.state !== 'held' || this.mode === 'shared') return;
     if (this.#record.onReleased !== null) {
@@ -157,14 +193,15 @@ export class HeldLock implements Lock, HeldByCaller {
   release(): Promise<void> {
     if (this.#record.state.state === 'held') {
       this.#record.state = released;
-      this.#keeper.release(this.#claim);
+      this.#keeper.release(this);
       this.#record.onReleased?.();
     }
     return this.#keeper.core.driver.sent();
   }
 
   throwIfLost(): void {
-    if (this.#record.state.state === 'held' && !this.held) this.#keeper.reportLoss(this.#claim);
+    requireLock(this, 'throwIfLost');
+    if (this.#record.state.state === 'held' && !this.held) this.#keeper.reportLoss(this);
     if (this.#record.state.state === 'ended') throw this.#record.state.error;
   }
 
@@ -191,10 +228,8 @@ export class HeldLock implements Lock, HeldByCaller {
    * @param original returns this object until it is collected
    */
   standIn(original: () => HeldLock | undefined): HeldLock {
-    const grant = { claim: this.#claim, token: this.token, at: this.acquiredAt };
     const record = this.#record;
-    const shownAs = this.names.length === 1 ? this.name : undefined;
-    const other = new HeldLock(this.#keeper, record.resources, { ...grant, record, shownAs });
+    const other = new HeldLock(this.#keeper, record.resources, { ...this.#grant, record });
     other.#original = original;
     return other;
   }
@@ -221,7 +256,7 @@ export class HeldLock implements Lock, HeldByCaller {
   endWork(): void {
     const record = this.#record;
     record.workCount -= 1;
-    if (!this.hasWork && record.state.state === 'ended') this.#keeper.onWorkEnded(this.#claim);
+    if (!this.hasWork && record.state.state === 'ended') this.#keeper.onWorkEnded(this);
   }
 
   remember(): void {
@@ -247,6 +282,16 @@ export class HeldLock implements Lock, HeldByCaller {
     return () => void record.onEnds?.delete(callback);
   }
 
+  /** Calls back once the peer no longer has the lock, for whatever reason; at once if so. */
+  whenGone(callback: () => void): void {
+    if (this.#record.state.state === 'held') this.#record.onGone = callback;
+    else callback();
+  }
+
+  onGone(): void {
+    this.#record.onGone?.();
+  }
+
   /** Marks the lock of a leader, which cannot be downgraded. */
   lead(onReleased: () => void): void {
     this.#record.onReleased = onReleased;
@@ -265,13 +310,24 @@ export class HeldLock implements Lock, HeldByCaller {
   }
 }
 
+/** To bind a method costs a fiftieth of a lock. So the other methods only explain the mistake. */
+const detachable = ['release'] as const;
+
+function requireLock(lock: unknown, method: string): void {
+  if (lock instanceof HeldLock) return;
+  throw new TypeError(`Cannot call ${method} without its lock. Write () => lock.${method}()`);
+}
+
 export interface Grant {
   readonly claim: ClaimId;
+  readonly id: ClaimId;
   readonly token: number;
   /** In milliseconds since 1970. */
   readonly at: number;
-  /** The name that the caller sees, if it is not that of the resource. */
-  readonly shownAs?: string | undefined;
+  /** Not the request itself, which would keep the caller's signal and locks in memory. */
+  readonly kind: { readonly [Key in 'semaphore' | 'shownAs']?: ClaimRequest[Key] | undefined };
+  /** The end of the lock's own `maxHold`, if it uses another lock's claim. */
+  readonly until?: number;
   /** Set only for a stand-in. */
   readonly record?: LockRecord;
 }

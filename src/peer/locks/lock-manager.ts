@@ -8,9 +8,7 @@
 
 import { Table } from '../../protocol/collections/table.ts';
 import { unreachable } from '../../protocol/model/assert.ts';
-import { type ClaimId, claimId } from '../../protocol/model/ids.ts';
-import type { Resource } from '../../protocol/model/message.ts';
-import type { Failure } from '../../protocol/model/output.ts';
+import type { ClaimId } from '../../protocol/model/ids.ts';
 import type { LockLostError, LockmeshError, LostReason } from '../api/errors.ts';
 import type { AcquireOptions } from '../api/lock.ts';
 import type { ClaimOutput } from '../driver/driver-events.ts';
@@ -18,9 +16,9 @@ import type { Core } from '../driver/driver-supervisor.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import type { VoterView } from '../events/missing-quorum.ts';
 import { describeNames } from '../options/call-checks.ts';
-import { Alarm } from '../runtime/alarm.ts';
-import { listen } from '../runtime/listen.ts';
+import { after } from '../runtime/alarm.ts';
 import { type HeldByCaller, locksAround, nameHeldBy } from '../runtime/reentrancy.ts';
+import { type Asker, Call, type Outcome } from './call.ts';
 import { type CallSite, captureCallSite } from './call-site.ts';
 import { CallbackScope } from './callback-scope.ts';
 import { errorOf, isBusy, lostError, nearestToGrant } from './failures.ts';
@@ -32,9 +30,12 @@ import {
   describeRequest,
   tryAnyRequestOf,
   tryRequestOf,
-  whyNotStolen,
 } from './lock-request.ts';
+import { watchNested } from './nested-calls.ts';
+import { type PermitPool, PermitPools } from './permit-pools.ts';
+import { covers, SharedClaims } from './shared-claims.ts';
 import { isTraced, traceAcquire } from './tracing.ts';
+import { type WaitingClaim, WaitingClaims } from './waiting-claims.ts';
 
 export interface LockManagerSetup extends Omit<PeerContext, 'durable'> {
   readonly core: Core;
@@ -45,43 +46,21 @@ export interface LockManagerSetup extends Omit<PeerContext, 'durable'> {
   readonly onLost: (lock: HeldLock, error: LockLostError) => void;
 }
 
-/** The first grant of a call, or the failures of all its claims. */
-type Outcome = HeldLock | readonly Failure[];
-
-/** A call has one claim. A call for any of several names has one claim for each name. */
-interface WaitingCall {
-  readonly request: ClaimRequest;
-  /** The id of the first claim. The ids of the other claims follow it without a gap. */
-  readonly first: ClaimId;
-  /** All claims of a call for any of several names; `null` for other calls. */
-  readonly alternatives: readonly ClaimId[] | null;
-  readonly callSite: CallSite | null;
-  readonly resolve: (outcome: Outcome) => void;
-  readonly reject: (reason: unknown) => void;
-  readonly stopListening: (() => void) | null;
-  failures: Failure[] | null;
-  isAnswered: boolean;
-  /** When the call was made, by the monotonic clock. */
-  askedAt: number;
-  /** The same moment, in milliseconds since 1970. */
-  since: number;
-}
-
 /** How long `close` waits for callbacks after it has aborted their signals. */
 const workMsMax = 1_000;
 
 export class LockManager implements LockKeeper {
   readonly core: Core;
   readonly scope: CallbackScope;
-  /** In the order of the grants. `Unreleased` replaces the objects of long-held locks. */
+  /** By id, in the order of the grants. `Unreleased` replaces the objects of long-held locks. */
   readonly held: Table<ClaimId, HeldLock> = new Table();
   /** `null` until a caller forgets a release, because a call site doubles the cost of a call. */
   callSites: Map<ClaimId, CallSite> | null = null;
   grantCount = 0;
   readonly #setup: LockManagerSetup;
-  /** The call of each undecided claim, in the order of the calls. */
-  readonly #waiting = new Table<ClaimId, WaitingCall>();
-  #nextClaim = 1;
+  readonly #claims: WaitingClaims;
+  readonly #pools: PermitPools;
+  readonly #shared = new SharedClaims();
   /** A core that ends would never report the loss of a lock that it grants now. */
   #isCoreEnding = false;
   /** The locks that have ended for their holders. The core keeps them until their work ends. */
@@ -97,26 +76,26 @@ export class LockManager implements LockKeeper {
     this.#setup = setup;
     this.core = setup.core;
     this.scope = new CallbackScope(this, setup);
+    const claims = new WaitingClaims(setup, () => this.checkIdle());
+    this.#claims = claims;
+    this.#pools = new PermitPools({ ...setup, claims, ask: (request) => this.#askOn(request) });
   }
 
-  get waitingCount(): number {
-    return this.#waiting.size;
+  /** The undecided claims, in the order in which they were made. */
+  get waiting(): Pick<Table<ClaimId, WaitingClaim>, 'get' | 'values'> {
+    return this.#claims.all;
   }
 
-  /** Counts calls, not claims. The candidates of an election wait on purpose, and do not count. */
-  countWaitingCalls(): number {
-    const calls = new Set(this.#waiting.values());
-    return [...calls].filter(({ request }) => !request.isCampaign).length;
+  /** The semaphores that this peer holds or waits for. */
+  get pools(): Iterable<PermitPool> {
+    return this.#pools.active.values();
   }
 
-  waitingSince(claim: ClaimId): number | undefined {
-    return this.#waiting.get(claim)?.since;
-  }
-
-  waitingClaims(): readonly { resources: readonly Resource[]; since: number }[] {
-    return Array.from(this.#waiting, ([claim, call]) => {
-      return { resources: resourcesOf(claim, call), since: call.since };
-    });
+  /** The calls that wait for a lock or a permit. */
+  waitingCalls(): readonly Call[] {
+    const calls = new Set(Array.from(this.#claims.all.values(), ({ call }) => call));
+    const inLines = [...this.pools].flatMap(({ line }) => [...line.calls.values()]);
+    return [...calls].filter(({ isOfLine }) => !isOfLine).concat(inLines);
   }
 
   acquire(names: unknown, options?: AcquireOptions): Promise<HeldLock> {
@@ -130,15 +109,15 @@ export class LockManager implements LockKeeper {
 
   tryAcquire(names: unknown, options?: unknown): Promise<HeldLock | null> {
     try {
-      return this.obtain(tryRequestOf(names, options), true);
+      return this.obtain(this.scope.withHolding(tryRequestOf(names, options)), true);
     } catch (error) {
       return Promise.reject(error);
     }
   }
 
-  acquireAny(names: unknown, options?: unknown, hasWaited = false): Promise<HeldLock> {
+  acquireAny(names: unknown, options?: unknown): Promise<HeldLock> {
     try {
-      return this.obtain(this.scope.withHolding({ ...anyRequestOf(names, options), hasWaited }));
+      return this.obtain(this.scope.withHolding(anyRequestOf(names, options)));
     } catch (error) {
       return Promise.reject(error);
     }
@@ -159,7 +138,7 @@ export class LockManager implements LockKeeper {
     const { meter } = this.#setup.runtime;
     if (meter === undefined && !isTraced()) return this.#answer(request, nullIfBusy);
     const answer = () => this.#answer(request, nullIfBusy);
-    // A call that has waited in a semaphore's line is measured there.
+    // A call with several claims in turn is measured once.
     const isMeasured = meter !== undefined && !request.hasWaited && !request.isCampaign;
     const call = isMeasured ? () => meter.measure(answer) : answer;
     return isTraced() ? traceAcquire(this.#setup.options.id, request, call) : call();
@@ -172,131 +151,137 @@ export class LockManager implements LockKeeper {
     if (pause !== undefined) await pause;
     const isAllowed = life.state === 'open' || (life.state === 'draining' && request.hasWaited);
     if (!isAllowed) throw life.closedError(`Cannot acquire ${describeRequest(request)}`);
-    const answer = await this.#wait(request);
+    const answer = await this.#ask(request);
     const { announced } = this.core.driver;
     if (announced !== null) await announced;
     const outcome = unlessAborted(request, answer);
     if (outcome instanceof HeldLock) return outcome;
-    const { members: hasMembers, quorum, replicas } = mesh.options;
+    const { members: hasMembers, quorum } = mesh.options;
     const failure = nullIfBusy
       ? outcome.find((each) => !isBusy(each, quorum))
       : nearestToGrant(outcome);
     if (failure === undefined) return null;
-    const isDivided = replicas < mesh.options.voters.length;
+    const { isDivided } = mesh;
     const now = { voters: voters(), wallMs: runtime.wall(), whyNoMesh: whyNoMesh?.() ?? null };
     throw errorOf(failure, { request, quorum, hasMembers, isDivided, ...now });
   }
 
-  #wait(request: ClaimRequest): Promise<Outcome> {
-    const { isAny, resources, signal } = request;
+  #ask(request: ClaimRequest): Promise<Outcome> {
+    const { patience, resources, semaphore, signal } = request;
     if (signal?.aborted === true) return Promise.reject(signal.reason);
-    const first = claimId(this.#nextClaim);
-    const count = isAny ? resources.length : 1;
-    this.#nextClaim += count;
+    if (semaphore === undefined || resources.length > 0) return this.#wait(request, this.#claims);
+    const { line, tries } = this.#pools.open(semaphore);
+    return patience === 'try' ? this.holdDrain(tries.try(request)) : this.#wait(request, line);
+  }
+
+  /** Makes a further claim for a call. */
+  #askOn(request: ClaimRequest): Promise<Outcome> {
+    const { life } = this.#setup;
+    if (life.state === 'open' || life.state === 'draining') return this.#ask(request);
+    return Promise.reject(life.failure ?? life.closedError('Cannot acquire'));
+  }
+
+  #wait(request: ClaimRequest, asker: Asker): Promise<Outcome> {
     return new Promise((resolve, reject) => {
-      const call: WaitingCall = {
-        request,
-        first,
-        alternatives: isAny ? resources.map((_, index) => claimId(first + index)) : null,
-        callSite: this.callSites && captureCallSite(),
-        resolve,
-        reject,
-        stopListening: listen(signal, (reason) => this.#abort(call, reason)),
-        failures: null,
-        isAnswered: false,
-        // `#ask` may replace the core after a pause, and the call has not waited by then.
-        askedAt: Infinity,
-        since: 0,
-      };
-      // If the core grants a claim at once, the later alternatives are not needed.
-      for (let index = 0; index < count && !call.isAnswered; index++) {
-        const claim = claimId(first + index);
-        this.#waiting.set(claim, call);
-        this.#ask(claim, call, 0);
+      const call = new Call(request, asker, { resolve, reject });
+      call.callSite = this.callSites && captureCallSite();
+      const outer = request.outer?.filter((lock) => lock instanceof HeldLock);
+      if (outer?.some((lock) => covers(lock, request))) {
+        call.onBlocked = () => this.#shareClaim(call, outer);
       }
-      // It takes time to read the clocks, and the driver has just read them.
-      const { now, wall } = this.core.driver.time;
-      call.askedAt = now;
-      call.since = wall;
+      call.start();
+      if (call.isAnswered || request.patience === 'try') return;
+      if (outer && request.patience === 'wait') watchNested(call, outer, this.#setup);
+      call.atEnd(this.#setup.runtime.setMockedTimer?.(request.timeoutMs, () => call.timeOut()));
     });
   }
 
-  #ask(claim: ClaimId, call: WaitingCall, waitedMs: number): void {
-    const { options } = this.#setup;
-    const { alternatives, request } = call;
-    const { holding, isGuess, maxHoldMs, patience, value = null } = request;
-    // A non-blocking claim waits only for the voters' answers, even if this peer is not ready.
-    const timeoutMs = patience === 'try' ? options.prepareTimeoutMs : request.timeoutMs;
-    this.core.driver.tell({
-      type: 'acquire',
-      claim,
-      resources: resourcesOf(claim, call),
-      patience,
-      timeoutMs: Math.max(0, timeoutMs - waitedMs),
-      maxHoldMs,
-      lingerMs: request.lingerMs ?? options.lingerMs,
-      value,
-      ...(holding && { holding }),
-      ...(isGuess && { isGuess }),
-      ...(alternatives && { alternatives }),
-    });
+  /** Grants a blocked shared call on the claim of its caller. */
+  #shareClaim(call: Call, locks: readonly HeldLock[]): void {
+    const { maxHoldMs, resources } = call.request;
+    const outer = locks.find((lock) => lock.held && covers(lock, call.request));
+    const id = this.#claims.takeId();
+    if (outer === undefined || !this.#shared.join(outer, id)) return;
+    const { claim, token } = outer;
+    const at = this.core.driver.time.wall;
+    const grant = { claim, id, token, at, kind: {}, until: at + maxHoldMs };
+    const lock = new HeldLock(this, resources, grant);
+    this.#keep(lock, call);
+    // The core knows only the `maxHold` of the first lock.
+    if (maxHoldMs !== Infinity) {
+      lock.whenGone(after(this.#setup.runtime, maxHoldMs, () => this.#expire(id, 'max-hold')));
+    }
+    call.giveUp(lock);
   }
 
   onOutput(output: ClaimOutput): void {
+    const { claim } = output;
     switch (output.type) {
       case 'granted':
-        return this.#grant(output.claim, output.token);
+        return this.#grant(claim, output.token);
       case 'failed':
-        return this.#fail(output.claim, output.failure);
+        return this.#claims.onFailed(claim, output.failure);
       case 'lost':
-        return this.#lose(output.claim, output.reason);
+        return this.#loseClaim(claim, output.reason);
       case 'wanted':
-        return this.held.get(output.claim)?.onContended();
+        return this.held.get(claim)?.onContended();
       default:
         return unreachable(output);
     }
   }
 
+  onTurnEnding(): void {
+    this.#claims.reportBlocked();
+  }
+
   #grant(claim: ClaimId, token: number): void {
     // The next core gets the claim again, or the call rejects.
     if (this.#isCoreEnding) return;
-    const call = this.#waiting.delete(claim);
-    if (call === undefined) return this.core.driver.tell({ type: 'release', claim });
-    markAnswered(call);
+    const waiting = this.#claims.take(claim);
+    if (waiting === undefined) return this.core.driver.tell({ type: 'release', claim });
+    const { call, resources } = waiting;
+    const { isAny, semaphore, shownAs } = call.request;
     const at = this.core.driver.time.wall;
-    const { shownAs } = call.request;
-    const lock = new HeldLock(this, resourcesOf(claim, call), { claim, token, at, shownAs });
-    if (call.callSite !== null) this.callSites?.set(claim, call.callSite);
-    this.held.set(claim, lock);
+    const grant = { claim, id: claim, token, at, kind: { semaphore, shownAs } };
+    const lock = new HeldLock(this, resources, grant);
+    this.#keep(lock, call);
+    if (isAny) call.giveUp(lock);
+    else call.resolve(lock);
+  }
+
+  #keep(lock: HeldLock, { callSite }: Call): void {
+    if (callSite !== null) this.callSites?.set(lock.id, callSite);
+    this.held.set(lock.id, lock);
     this.grantCount += 1;
-    if (call.alternatives !== null) this.#withdraw(call.alternatives);
-    call.resolve(lock);
   }
 
-  #fail(claim: ClaimId, failure: Failure): void {
-    const call = this.#waiting.delete(claim);
-    if (call === undefined) return;
-    call.failures ??= [];
-    call.failures.push(failure);
-    if (call.failures.length < (call.alternatives?.length ?? 1)) return;
-    markAnswered(call);
-    call.resolve(call.failures);
-    this.checkIdle();
+  #loseClaim(claim: ClaimId, reason: LostReason): void {
+    for (const id of this.#shared.locksOn(claim)) {
+      this.#lose(id, reason);
+      this.#shared.leave({ claim, id });
+    }
   }
 
-  #lose(claim: ClaimId, reason: LostReason, cause?: unknown): void {
-    const lock = this.held.get(claim);
+  #lose(id: ClaimId, reason: LostReason, cause?: unknown): void {
+    const lock = this.held.get(id);
     if (lock === undefined) return;
-    this.#unfinished.delete(claim);
-    this.#forget(claim);
+    this.#unfinished.delete(id);
+    this.#forget(id);
     const error = lostError(lock, reason, { cause, interruption: this.core.driver.interruption });
     lock.end(error);
     this.#setup.onLost(lock.original, error);
   }
 
-  release(claim: ClaimId): void {
-    this.#forget(claim);
-    this.core.driver.tell({ type: 'release', claim });
+  /** Ends one of the locks on a claim. */
+  #expire(id: ClaimId, reason: LostReason): void {
+    const lock = this.held.get(id);
+    this.#lose(id, reason);
+    if (lock !== undefined) this.release(lock);
+  }
+
+  release(lock: HeldLock): void {
+    this.#forget(lock.id);
+    if (this.#shared.leave(lock)) this.core.driver.tell({ type: 'release', claim: lock.claim });
   }
 
   deadlineOf(claim: ClaimId): number {
@@ -304,49 +289,53 @@ export class LockManager implements LockKeeper {
     return validForMs > 0 ? Math.floor(this.#setup.runtime.wall() + validForMs) : 0;
   }
 
-  reportLoss(claim: ClaimId): void {
+  reportLoss({ claim, id }: HeldLock): void {
     this.core.driver.tell({ type: 'wake' });
     // The wake-up usually reports the loss. If not, `lock.held` must still stay false.
-    if (!this.held.has(claim) || this.core.driver.holds(claim)) return;
+    if (!this.held.has(id) || this.core.driver.holds(claim)) return;
     this.core.driver.tell({ type: 'release', claim });
-    this.#lose(claim, 'lease');
+    this.#loseClaim(claim, 'lease');
   }
 
   /** The core ends, so every lock is lost. */
   loseAll(reason: LostReason, cause?: unknown): void {
     this.#isCoreEnding = true;
-    for (const [claim, lock] of [...this.held]) {
-      this.#lose(claim, reason, cause);
-      this.#releaseAfterWork(claim, lock);
+    for (const [id, lock] of [...this.held]) {
+      this.#lose(id, reason, cause);
+      this.#releaseAfterWork(lock);
     }
   }
 
-  #releaseAfterWork(claim: ClaimId, lock: HeldLock): void {
-    if (lock.hasWork && !lock.isReleased) this.#unfinished.set(claim, lock);
-    else this.release(claim);
+  #releaseAfterWork(lock: HeldLock): void {
+    if (lock.hasWork && !lock.isReleased) this.#unfinished.set(lock.id, lock);
+    else this.release(lock);
   }
 
-  onWorkEnded(claim: ClaimId): void {
-    if (this.#unfinished.delete(claim)) this.release(claim);
+  onWorkEnded(lock: HeldLock): void {
+    if (this.#unfinished.delete(lock.id)) this.release(lock);
   }
 
-  /** Gives the waiting claims to the new core, in their order. */
   onRestarted(): void {
     this.#isCoreEnding = false;
     this.#unfinished.clear();
-    const { now } = this.core.driver.time;
-    for (const [claim, call] of [...this.#waiting]) {
-      // A peer with discover learns the options in force only when it joins (rule 13.20).
-      const isSteal = call.request.patience === 'steal';
-      const why = isSteal ? whyNotStolen(call.request, this.#setup.mesh.allowsSteal) : null;
-      if (why === null) this.#ask(claim, call, Math.max(0, now - call.askedAt));
-      else this.#abort(call, new TypeError(`Cannot acquire: ${why}`));
-    }
+    this.#shared.clear();
+    this.#claims.askAgain();
   }
 
   rejectWaiting(error: LockmeshError): void {
-    // The newest claim ends first, because no other claim of this peer waits behind it.
-    for (const call of this.#withdraw([...this.#waiting.keys()].reverse())) call.reject(error);
+    this.#claims.rejectAll(error);
+  }
+
+  /**
+   * The process exits, so no work goes on. The locks of jobs stay: a peer of version 2 would run
+   * the same fire again.
+   */
+  releaseAtExit(): void {
+    const { life } = this.#setup;
+    this.rejectWaiting(life.closedError('Cannot acquire'));
+    const locks = [...this.held.values(), ...this.#unfinished.values()];
+    for (const lock of locks) lock.end(life.closedError(`Released ${describeNames(lock.names)}`));
+    for (const lock of locks) if (!lock.isOfJob && !lock.isRemembered) this.release(lock);
   }
 
   /**
@@ -356,15 +345,15 @@ export class LockManager implements LockKeeper {
   async close(): Promise<void> {
     const { life, log } = this.#setup;
     this.rejectWaiting(life.closedError('Cannot acquire'));
-    for (const [claim, lock] of [...this.held]) {
+    for (const lock of [...this.held.values()]) {
       // Abort the holder's signal first: the holder must stop before the next one may start.
       lock.end(life.closedError(`Released ${describeNames(lock.names)}`));
       // Without a release, the voters keep a remembered lock for one more lease.
-      if (!lock.isRemembered) this.#releaseAfterWork(claim, lock);
+      if (!lock.isRemembered) this.#releaseAfterWork(lock);
     }
     if (this.#unfinished.size > 0) await this.#until(() => this.#unfinished.size === 0, workMsMax);
     const names = [...this.#unfinished.values()].flatMap((lock) => lock.names);
-    for (const claim of [...this.held.keys()]) this.#forget(claim);
+    for (const id of [...this.held.keys()]) this.#forget(id);
     if (names.length === 0) return;
     const message =
       `Closing without a release of ${describeNames(names)}: the work has not ended ` +
@@ -395,8 +384,8 @@ export class LockManager implements LockKeeper {
 
   #isDrained(): boolean {
     const exempt = this.#ofClosers.filter((lock) => lock.held);
-    for (const [claim, call] of this.#waiting) {
-      if (nameHeldBy(exempt, resourcesOf(claim, call)) === undefined) return false;
+    for (const { resources } of this.#claims.all.values()) {
+      if (nameHeldBy(exempt, resources) === undefined) return false;
     }
     for (const lock of this.held.values()) {
       if (!lock.isRemembered && !exempt.includes(lock)) return false;
@@ -406,19 +395,13 @@ export class LockManager implements LockKeeper {
 
   /** Resolves once `checkIdle` finds `isIdle` true, or after `ms`. */
   #until(isIdle: () => boolean, ms: number): Promise<void> {
-    const { runtime } = this.#setup;
-    const deadline = runtime.monotonic() + ms;
     return new Promise((resolve) => {
       const end = (): void => {
         this.#onChange = undefined;
-        alarm.cancel();
+        cancel();
         resolve();
       };
-      const alarm = new Alarm(runtime, () => {
-        if (runtime.monotonic() >= deadline) end();
-        else alarm.set(deadline);
-      });
-      alarm.set(deadline);
+      const cancel = after(this.#setup.runtime, ms, end);
       this.#onChange = () => {
         if (isIdle()) end();
       };
@@ -430,41 +413,11 @@ export class LockManager implements LockKeeper {
     this.#onChange?.();
   }
 
-  #abort(call: WaitingCall, reason: unknown): void {
-    markAnswered(call);
-    this.#withdraw(call.alternatives ?? [call.first]);
-    call.reject(reason);
-  }
-
-  /** Forgets all these claims before it releases any, because a release may grant another claim. */
-  #withdraw(claims: readonly ClaimId[]): Iterable<WaitingCall> {
-    const calls = new Map<ClaimId, WaitingCall>();
-    for (const claim of claims) {
-      const call = this.#waiting.delete(claim);
-      if (call === undefined) continue;
-      markAnswered(call);
-      calls.set(claim, call);
-    }
-    for (const claim of calls.keys()) this.core.driver.tell({ type: 'release', claim });
-    this.checkIdle();
-    return calls.values();
-  }
-
-  #forget(claim: ClaimId): void {
-    this.held.delete(claim);
-    this.callSites?.delete(claim);
+  #forget(id: ClaimId): void {
+    this.held.delete(id)?.onGone();
+    this.callSites?.delete(id);
     this.checkIdle();
   }
-}
-
-function resourcesOf(claim: ClaimId, { first, request }: WaitingCall): readonly Resource[] {
-  const index = claim - first;
-  return request.isAny ? request.resources.slice(index, index + 1) : request.resources;
-}
-
-function markAnswered(call: WaitingCall): void {
-  call.isAnswered = true;
-  call.stopListening?.();
 }
 
 /**

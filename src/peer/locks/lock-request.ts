@@ -16,10 +16,16 @@ import {
   signalOf,
 } from '../options/call-checks.ts';
 import { describeValue, isRecord, type RawOptions } from '../options/option-checks.ts';
+import type { HeldByCaller } from '../runtime/reentrancy.ts';
+
+export interface SemaphoreShape {
+  readonly name: string;
+  readonly permits: number;
+}
 
 /** The checked arguments of one call. */
 export interface ClaimRequest {
-  /** One or more distinct names, in the caller's order. */
+  /** One or more distinct names, in the caller's order. None while a pool must choose a slot. */
   readonly resources: readonly Resource[];
   /** `try` does not wait for a holder. `steal` waits until the holder knows of its loss. */
   readonly patience: Patience;
@@ -32,7 +38,9 @@ export interface ClaimRequest {
   readonly signal: AbortSignal | undefined;
   /** Whether one resource is enough. The call then makes one claim for each resource. */
   readonly isAny?: true;
-  /** Whether the call has waited in a semaphore's line. A draining peer still serves it. */
+  /** Set for a permit. */
+  readonly semaphore?: SemaphoreShape;
+  /** Whether the call began earlier with another claim. A draining peer still serves it. */
   readonly hasWaited?: boolean;
   /** Whether the claim waits to lead. That may take for ever, so metrics leave the wait out. */
   readonly isCampaign?: true;
@@ -40,7 +48,9 @@ export interface ClaimRequest {
   readonly shownAs?: string;
   /** The value that observers see while the holder leads; absent outside of an election. */
   readonly value?: string;
-  /** The claims that the caller holds meanwhile; absent for none. */
+  /** The locks that the caller holds meanwhile; absent for none. */
+  readonly outer?: readonly HeldByCaller[];
+  /** The claims of these locks, if the core can find a deadlock with them. */
   readonly holding?: readonly ClaimId[];
   /** Whether `holding` comes from the async context, and not from the caller's option. */
   readonly isGuess?: true;
@@ -59,9 +69,11 @@ const act = 'acquire';
 
 const tryOptions: readonly string[] = ['linger', 'maxHold', 'mode', 'signal'];
 const anyOptions: readonly string[] = [...tryOptions, 'timeout'];
+const permitOptions: readonly string[] = ['holding', 'linger', 'maxHold', 'signal', 'timeout'];
+const tryPermitOptions: readonly string[] = ['linger', 'maxHold', 'signal'];
 const acquireOptions: readonly string[] = ['holding', ...tryOptions, 'steal', 'timeout'];
 /** The most names of one `acquireAny`. Each name takes an entry at every voter. */
-export const alternativesMax = 32;
+const alternativesMax = 32;
 
 /** Advice for a call with too many names. Other peers would close the link for such a claim. */
 const inBatches =
@@ -130,8 +142,54 @@ export function tryAnyRequestOf(requests: unknown, options: unknown): ClaimReque
   return alternativesOf(requests, optionsOf(options, act, tryOptions), 0);
 }
 
+/** Checks the options of a call that waits for a permit. */
+export function permitRequestOf(semaphore: SemaphoreShape, options: unknown): ClaimRequest {
+  const raw = optionsOf(withoutMode(options), act, permitOptions);
+  return permitOf(semaphore, raw, timeoutOf(raw.timeout));
+}
+
+export function tryPermitRequestOf(semaphore: SemaphoreShape, options: unknown): ClaimRequest {
+  return permitOf(semaphore, optionsOf(withoutMode(options), act, tryPermitOptions), 0);
+}
+
+/** A shared permit would not limit the number of holders. */
+function withoutMode(options: unknown): unknown {
+  if (!isRecord(options) || !('mode' in options)) return options;
+  const { mode, ...others } = options;
+  if (mode === undefined) return others;
+  return refuse(act, 'a permit is always exclusive, so remove mode', mode);
+}
+
+/** A single permit is a plain lock. */
+function permitOf(semaphore: SemaphoreShape, raw: RawOptions, timeoutMs: number): ClaimRequest {
+  const request = { ...termsOf([], raw, timeoutMs), semaphore, isAny: true } as const;
+  return semaphore.permits === 1 ? slotsRequestOf(request, [0]) : request;
+}
+
+/** The request for any of these slots of a semaphore; by default, for any of all its slots. */
+export function slotsRequestOf(request: ClaimRequest, slots?: readonly number[]): ClaimRequest {
+  const { lingerMs, maxHoldMs, patience, semaphore, signal, timeoutMs } = request;
+  if (semaphore === undefined) return request;
+  const resources = (slots ?? [...Array(semaphore.permits).keys()]).map((slot): Resource => {
+    return { name: `${semaphore.name}#${slot}`, mode: 'exclusive' };
+  });
+  const own = { resources, patience, timeoutMs, maxHoldMs, lingerMs, signal, semaphore };
+  return resources.length === 1 ? own : { ...own, isAny: true };
+}
+
+/** The slot in the name of a permit. */
+export function slotOf(name: string): number {
+  return Number(name.slice(name.lastIndexOf('#') + 1));
+}
+
+/** The requested names. For a permit, these are the names of all slots. */
+export function namesAskedBy(request: ClaimRequest): readonly string[] {
+  return namesOf(slotsRequestOf(request).resources);
+}
+
 /** The requested names, for an error message. */
-export function describeRequest({ isAny, resources, shownAs }: ClaimRequest): string {
+export function describeRequest({ isAny, resources, semaphore, shownAs }: ClaimRequest): string {
+  if (semaphore !== undefined) return `a permit of ${describeNames([semaphore.name])}`;
   const names = describeNames(shownAs === undefined ? namesOf(resources) : [shownAs]);
   return isAny && resources.length > 1 ? `any of ${names}` : names;
 }
@@ -164,7 +222,11 @@ function alternativesOf(requests: unknown, raw: RawOptions, timeoutMs: number): 
 }
 
 function claimOf(request: unknown, raw: RawOptions, timeoutMs: number): ClaimRequest {
-  const resources = resourcesOf(request, modeOf(raw.mode === undefined ? 'exclusive' : raw.mode));
+  const mode = modeOf(raw.mode === undefined ? 'exclusive' : raw.mode);
+  return termsOf(resourcesOf(request, mode), raw, timeoutMs);
+}
+
+function termsOf(resources: readonly Resource[], raw: RawOptions, timeoutMs: number): ClaimRequest {
   const patience = timeoutMs === 0 ? 'try' : 'wait';
   const maxHoldMs = maxHoldOf(raw.maxHold);
   const lingerMs = lingerOf(raw.linger);

@@ -8,6 +8,8 @@ import { unawaited } from '../events/unawaited.ts';
 import { callbackOf } from '../options/call-checks.ts';
 import type { CurrentMesh } from '../options/current-mesh.ts';
 import { describeValue } from '../options/option-checks.ts';
+import { bindMethods } from '../runtime/bind-methods.ts';
+import type { CallSite } from './call-site.ts';
 import { type LockManager, unlessAborted } from './lock-manager.ts';
 import {
   type ClaimRequest,
@@ -26,13 +28,19 @@ export class MeshLocks implements Locks {
     this.#manager = manager;
     this.#queries = queries;
     this.#mesh = mesh;
+    bindMethods(this, ['request', 'query']);
   }
 
   request<T>(name: string, first: unknown, second?: unknown): Promise<Awaited<T>> {
-    return unawaited(() => this.#request<T>(name, first, second));
+    const callSite = this.#manager.scope.sampleCallSite();
+    return unawaited(() => this.#request<T>(name, [first, second], callSite));
   }
 
-  async #request<T>(name: string, first: unknown, second: unknown): Promise<Awaited<T>> {
+  async #request<T>(
+    name: string,
+    [first, second]: readonly unknown[],
+    callSite: CallSite | null,
+  ): Promise<Awaited<T>> {
     const { options, callback } = callbackOf<Lock | null, T>(first, second);
     const asked = webLocksRequestOf(name, options);
     refuseUnsupported(name, asked);
@@ -41,7 +49,8 @@ export class MeshLocks implements Locks {
     const request = steal ? stealing(claim, this.#mesh.allowsSteal) : claim;
     const complete = scope.withHolding(request, raw.holding);
     const lock = unlessAborted(claim, await this.#manager.obtain(complete, ifAvailable));
-    return lock === null ? await callback(null) : await scope.runAndRelease(lock, callback);
+    if (lock === null) return await callback(null);
+    return await scope.runAndRelease(lock, callback, callSite);
   }
 
   query(options?: QueryOptions): Promise<LocksSnapshot> {

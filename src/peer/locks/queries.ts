@@ -98,11 +98,9 @@ export class Queries {
           return { ...resource, clientId, since: acquiredAt, token };
         }),
       ),
-      pending: this.#manager
-        .waitingClaims()
-        .flatMap(({ resources, since }) =>
-          resources.filter(matches).map((resource): LockInfo => ({ ...resource, clientId, since })),
-        ),
+      pending: [...this.#manager.waiting.values()].flatMap(({ resources, since }) =>
+        resources.filter(matches).map((resource): LockInfo => ({ ...resource, clientId, since })),
+      ),
       unanswered: [],
       truncated: false,
     };

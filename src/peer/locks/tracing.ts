@@ -5,7 +5,7 @@
 
 import { tracingChannel } from 'node:diagnostics_channel';
 import type { AcquireTrace } from '../api/events.ts';
-import { type ClaimRequest, modeOfAll, namesOf } from './lock-request.ts';
+import { type ClaimRequest, modeOfAll, namesAskedBy } from './lock-request.ts';
 
 const acquiring = tracingChannel<AcquireTrace, AcquireTrace>('lockmesh:acquire');
 
@@ -23,9 +23,10 @@ export function isTraced(): boolean {
 
 export function traceAcquire<T>(
   peer: string,
-  { resources }: ClaimRequest,
+  request: ClaimRequest,
   acquire: () => Promise<T>,
 ): Promise<T> {
-  const trace = { peer, names: namesOf(resources), mode: modeOfAll(resources) };
+  const mode = request.semaphore === undefined ? modeOfAll(request.resources) : 'exclusive';
+  const trace = { peer, names: namesAskedBy(request), mode };
   return acquiring.tracePromise(acquire, trace);
 }

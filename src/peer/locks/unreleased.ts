@@ -37,8 +37,7 @@ export class Unreleased {
       const scans = lock.countScan();
       // The remaining locks are older, so earlier scans have handled them.
       if (scans > 2) break;
-      const claim = lock.claimOf(this.#manager);
-      if (scans === 2 && claim !== undefined && lock.isOfCaller) this.#watch(claim, lock);
+      if (scans === 2 && lock.isOfCaller) this.#watch(lock.id, lock);
     }
   }
 

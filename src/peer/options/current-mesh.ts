@@ -38,6 +38,11 @@ export class CurrentMesh {
     return this.voters.length === 0 ? 0 : this.state.origin;
   }
 
+  /** Whether not every voter decides on every name (rule 10.1). */
+  get isDivided(): boolean {
+    return this.options.replicas < this.options.voters.length;
+  }
+
   /** Rule 12.4. */
   get allowsSteal(): boolean {
     return this.options.allowSteal && this.state.target?.allowSteal !== false;

@@ -36,3 +36,14 @@ export class Alarm {
     this.#timer = undefined;
   }
 }
+
+/** Calls back once `ms` have passed on the monotonic clock. @returns cancels the call */
+export function after(runtime: Runtime, ms: number, callback: () => void): () => void {
+  const deadline = runtime.monotonic() + ms;
+  const alarm = new Alarm(runtime, () => {
+    if (runtime.monotonic() >= deadline) callback();
+    else alarm.set(deadline);
+  });
+  alarm.set(deadline);
+  return () => alarm.cancel();
+}

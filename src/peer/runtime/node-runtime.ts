@@ -8,6 +8,7 @@ import { performance } from 'node:perf_hooks';
 import type { DiscoverySource } from './discovery-source.ts';
 import { lonePeers } from './lone-peers.ts';
 import { nodeTimers } from './node-timers.ts';
+import { atExit } from './process-exit.ts';
 import type { Collector, LonePeers, Runtime, StepWatcher, Storage, Timer } from './runtime.ts';
 import { StateFile } from './state-file.ts';
 import type { Transport } from './transport.ts';
@@ -68,6 +69,7 @@ export class NodeRuntime implements Runtime {
   readonly collector: Collector = collector;
   readonly lonePeers: LonePeers | null;
   readonly isObservable = true;
+  readonly atExit: typeof atExit = atExit;
 
   constructor(options: NodeRuntimeOptions) {
     this.storage = options.stateFile === null ? null : new StateFile(options.stateFile);
@@ -113,6 +115,13 @@ export class NodeRuntime implements Runtime {
         clearImmediate(immediate);
       },
     };
+  }
+
+  setMockedTimer(ms: number, callback: () => void): (() => void) | null {
+    const { clearTimeout: clearMocked, setTimeout: setMocked } = globalThis;
+    if (setMocked === setTimeout || ms > timerMsMax) return null;
+    const timeout = setMocked(callback, ms);
+    return () => clearMocked(timeout);
   }
 
   endOfTurn(callback: () => void): void {

@@ -35,8 +35,12 @@ export interface Runtime {
   random(): number;
   /** Unpredictable bytes, for challenges. */
   randomBytes(size: number): Uint8Array;
-  /** Calls back once after about `ms` milliseconds. The driver holds at most one. */
+  /** Calls back once after about `ms` milliseconds. */
   setTimer(ms: number, callback: () => void): Timer;
+  /** Sets a timer of a test that mocks the timers, if one does. @returns cancels the timer */
+  setMockedTimer?(ms: number, callback: () => void): (() => void) | null;
+  /** Calls back when the process exits in order. No turn follows. @returns stops listening */
+  atExit?(callback: () => void): () => void;
   /** Calls back after the current turn of the event loop, including its microtasks. */
   endOfTurn(callback: () => void): void;
 }

@@ -9,7 +9,7 @@ import { assert } from '../model/assert.ts';
 import { type ClaimId, later, type RoundNumber, type TimeMs, timeMs } from '../model/ids.ts';
 import type { Acquire } from '../model/input.ts';
 import type { Now } from '../model/now.ts';
-import type { Failure, Lost } from '../model/output.ts';
+import type { Failure, Lost, WaitReport } from '../model/output.ts';
 import { isExclusive } from '../model/resources.ts';
 import { Batches, type BatchesSnapshot, batchSize, isBatched } from './batches.ts';
 import {
@@ -34,7 +34,7 @@ import type { Leaders } from './leaders.ts';
 import { grantedToken, hasOthersAhead, isAnswered, type Round } from './round.ts';
 import type { Rounds } from './rounds.ts';
 import type { VoterStates } from './voter-states.ts';
-import { waitReportOf } from './wait-report.ts';
+import { isBlocked, waitReportOf } from './wait-report.ts';
 
 export interface ClaimsSnapshot {
   readonly claims: readonly ClaimData[];
@@ -88,6 +88,16 @@ export class Claims {
   held(id: ClaimId): Claim | undefined {
     const claim = this.#byId.get(id);
     return claim?.state === 'held' ? claim : undefined;
+  }
+
+  isBlocked(id: ClaimId): boolean {
+    const claim = this.#byId.get(id);
+    return claim !== undefined && isBlocked(claim, this.#host);
+  }
+
+  standingOf(id: ClaimId): WaitReport | undefined {
+    const claim = this.#byId.get(id);
+    return claim && waitReportOf(claim, this.#host, this.#voterStates);
   }
 
   of(round: Round): Claim {

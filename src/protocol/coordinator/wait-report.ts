@@ -1,4 +1,4 @@
-/** Explains a failed claim: each voter's answer, the holders, and the number of claims ahead. */
+/** Explains why a claim waits: each voter's answer, the holders, and the number of claims ahead. */
 
 import type { Group } from '../model/groups.ts';
 import { ownerOf, type PeerId } from '../model/ids.ts';
@@ -8,11 +8,21 @@ import { isSameGroup } from '../model/voter-set.ts';
 import { queueOf } from '../queue/queue.ts';
 import type { Claim } from './claim.ts';
 import type { Host } from './host.ts';
-import { aheadAt, isUnconditional, type Round, type VoterReply } from './round.ts';
+import { aheadAt, hasOthersAhead, isUnconditional, type Round, type VoterReply } from './round.ts';
 import type { VoterStates } from './voter-states.ts';
 
 /** Thousands of followers may fail together, so each must take few steps. */
 const walkMax = 256;
+
+/** Whether the claim waits for another claim, or for voters that other names do not need. */
+export function isBlocked({ resources, round, state }: Claim, host: Host): boolean {
+  if (state === 'following' || (round !== null && hasOthersAhead(round))) return true;
+  const { voters } = host;
+  return voters.groupsOf(resources).groups.some(({ indexes, quorum }) => {
+    const voting = indexes.filter((index) => host.stateOf(voters.voterAt(index)) === 'voting');
+    return indexes.length < voters.all.length && voting.length < quorum;
+  });
+}
 
 /** A follower gets the answers to the round that it follows. */
 export function waitReportOf(claim: Claim, host: Host, voterStates: VoterStates): WaitReport {

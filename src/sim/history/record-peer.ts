@@ -1,7 +1,6 @@
 /** A wrapper for a real or simulated peer that records each call in a history. */
 
 import type { Election, ElectOptions } from '../../peer/api/election.ts';
-import type { PeerEvents, PeerListener } from '../../peer/api/events.ts';
 import type {
   AcquireAnyOptions,
   AcquireOptions,
@@ -13,7 +12,7 @@ import type {
 import type { TlsOptions } from '../../peer/api/options.ts';
 import type { PageHandler, PageOptions } from '../../peer/api/page.ts';
 import type { CloseOptions, Peer, ReadyOptions } from '../../peer/api/peer.ts';
-import type { Semaphore } from '../../peer/api/semaphore.ts';
+import type { Permit, PermitOptions, Semaphore } from '../../peer/api/semaphore.ts';
 import type { RunCoordinator, RunCoordinatorOptions } from '../../peer/api/singleton.ts';
 import type { PeerHealth, PeerStatus } from '../../peer/api/status.ts';
 import type {
@@ -22,9 +21,12 @@ import type {
   LocksSnapshot,
   QueryOptions,
 } from '../../peer/api/web-locks.ts';
-import { MeshSemaphore } from '../../peer/locks/semaphore.ts';
+import { CheckedEmitter } from '../../peer/events/checked-emitter.ts';
+import { peerEvents } from '../../peer/events/emitter.ts';
+import { callbackOf } from '../../peer/options/call-checks.ts';
 import { isRecord } from '../../peer/options/option-checks.ts';
-import { peerParts } from '../../peer/peer-parts.ts';
+import { peerMethods, peerParts } from '../../peer/peer-parts.ts';
+import { bindMethods } from '../../peer/runtime/bind-methods.ts';
 import { type HeldOf, RecordedLock } from './recorded-lock.ts';
 import type { HistoryRecorder } from './recorder.ts';
 
@@ -54,13 +56,16 @@ export function recordPeer(
 
 type Names = HeldOf['names'];
 
-class RecordedPeer implements Peer {
+class RecordedPeer extends CheckedEmitter implements Peer {
   readonly locks: Locks;
   readonly #peer: Peer;
   readonly #recorder: HistoryRecorder;
   readonly #client: string;
 
   constructor(peer: Peer, recorder: HistoryRecorder, client: string) {
+    super(peerEvents, peerParts.get(peer)?.log);
+    for (const name of peerEvents) peer.on(name, (...args: unknown[]) => this.emit(name, ...args));
+    bindMethods<Peer>(this, peerMethods);
     const parts = peerParts.get(peer);
     if (parts !== undefined) peerParts.set(this, parts);
     this.#peer = peer;
@@ -103,7 +108,34 @@ class RecordedPeer implements Peer {
   }
 
   semaphore(name: string, permits: number): Semaphore {
-    return new MeshSemaphore<Lock>(this, { name, permits, lines: null, hold: holdUntilLost });
+    const own = this.#peer.semaphore(name, permits);
+    const slots = Array.from({ length: permits }, (_, slot) => [`${name}#${slot}`]);
+    const begin = (isTry: boolean) => {
+      const { granted, failed } = this.#begin(isTry, slots);
+      // At run time, a permit is a lock.
+      const recorded = (permit: Permit): Permit =>
+        Object.assign(granted(permit as Permit & Lock), { slot: permit.slot });
+      return { recorded, failed, refused: () => granted(null) as null };
+    };
+    const acquire = (options?: PermitOptions): Promise<Permit> => {
+      const { recorded, failed } = begin(options?.timeout === 0);
+      return own.acquire(withOwnLocks(options)).then(recorded, failed);
+    };
+    const tryAcquire: Semaphore['tryAcquire'] = (options) => {
+      const { recorded, failed, refused } = begin(true);
+      return own.tryAcquire(options).then((it) => (it === null ? refused() : recorded(it)), failed);
+    };
+    const request = async <T>(first: unknown, second?: unknown): Promise<Awaited<T>> => {
+      const call = callbackOf<Permit, T>(first, second);
+      const options = withOwnLocks(call.options as PermitOptions | undefined) ?? {};
+      const { recorded, failed } = begin(options.timeout === 0);
+      const run = async (granted: Permit): Promise<Awaited<T>> => {
+        await using permit = recorded(granted);
+        return await call.callback(permit);
+      };
+      return await own.request(options, run).catch(failed);
+    };
+    return { name, permits, acquire, request, tryAcquire };
   }
 
   elect(name: string, options?: ElectOptions): Election {
@@ -148,21 +180,6 @@ class RecordedPeer implements Peer {
 
   close(options?: CloseOptions): Promise<void> {
     return this.#peer.close(options);
-  }
-
-  on<Name extends keyof PeerEvents>(name: Name, listener: PeerListener<Name>): this {
-    this.#peer.on(name, listener);
-    return this;
-  }
-
-  once<Name extends keyof PeerEvents>(name: Name, listener: PeerListener<Name>): this {
-    this.#peer.once(name, listener);
-    return this;
-  }
-
-  off<Name extends keyof PeerEvents>(name: Name, listener: PeerListener<Name>): this {
-    this.#peer.off(name, listener);
-    return this;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -222,18 +239,6 @@ class RecordedPeer implements Peer {
     };
     return { granted, failed };
   }
-}
-
-/** Settles with the callback, or when the lock is lost, and releases the lock. */
-async function holdUntilLost<T>(lock: Lock, callback: () => T): Promise<Awaited<T>> {
-  await using held = lock;
-  const { signal } = held;
-  const lost = new Promise<never>((_, reject) => {
-    if (signal.aborted) reject(signal.reason);
-    signal.addEventListener('abort', () => reject(signal.reason), { once: true });
-  });
-  const run = async (): Promise<Awaited<T>> => await callback();
-  return await Promise.race([run(), lost]);
 }
 
 /** Unwraps the locks in `holding`, because the peer knows only its own locks. */

@@ -1,6 +1,7 @@
 /** A wrapper for a lock that records its looks, its downgrade and its end. */
 
 import type { Lock, LockMode } from '../../peer/api/lock.ts';
+import { bindMethods } from '../../peer/runtime/bind-methods.ts';
 import type { HistoryName } from './operation.ts';
 import type { HistoryRecorder, RecordedHold } from './recorder.ts';
 
@@ -26,6 +27,7 @@ export class RecordedLock implements Lock, RecordedHold {
     this.#of = of;
     this.#recorder = recorder;
     this.#heldAt = recorder.now();
+    bindMethods<Lock>(this, ['release']);
     // The lock may be lost before its holder receives it.
     if (lock.signal.aborted) this.#end();
     else {

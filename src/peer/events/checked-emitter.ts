@@ -1,0 +1,71 @@
+/**
+ * An emitter of Node that refuses unknown events. If a listener throws or rejects, the error is
+ * reported, and disturbs neither the caller nor the other listeners.
+ */
+
+import { EventEmitter } from 'node:events';
+import { refuse } from '../options/call-checks.ts';
+import { runHoldingNothing } from '../runtime/reentrancy.ts';
+import type { Log } from './log.ts';
+
+type Registration = Parameters<EventEmitter['on']>;
+
+export class CheckedEmitter extends EventEmitter {
+  readonly #events: readonly string[];
+  readonly #log: Log | undefined;
+
+  /** @param events all that it emits. It also accepts `error`, for which node:events listens */
+  constructor(events: readonly string[], log: Log | undefined) {
+    super();
+    this.setMaxListeners(0);
+    this.#events = events;
+    this.#log = log;
+  }
+
+  override on(...args: Registration): this {
+    return super.on(...this.#checked(args));
+  }
+
+  override once(...args: Registration): this {
+    return super.once(...this.#checked(args));
+  }
+
+  override addListener(...args: Registration): this {
+    return super.addListener(...this.#checked(args));
+  }
+
+  override prependListener(...args: Registration): this {
+    return super.prependListener(...this.#checked(args));
+  }
+
+  /** Unlike Node's, it ignores a listener that is not a function. */
+  override off(...[event, listener]: Registration): this {
+    return typeof listener === 'function' ? super.off(event, listener) : this;
+  }
+
+  override emit(event: string | symbol, ...args: unknown[]): boolean {
+    const listeners = this.rawListeners(event);
+    for (const listener of listeners) void this.#call(event, () => listener.apply(this, args));
+    return listeners.length > 0;
+  }
+
+  async #call(event: string | symbol, listener: () => unknown): Promise<void> {
+    try {
+      await runHoldingNothing(listener);
+    } catch (error) {
+      this.#log?.write('error', `A listener for ${String(event)} failed`, { err: error });
+    }
+  }
+
+  /** @throws `TypeError` */
+  #checked([event, listener]: Registration): Registration {
+    if (event !== 'error' && !this.#events.some((known) => known === event)) {
+      const known = this.#events.map((name) => `'${name}'`).join(', ');
+      refuse('listen', `the event must be ${known.replace(/, (?=[^,]*$)/, ' or ')}`, event);
+    }
+    if (typeof listener !== 'function') {
+      refuse(`listen for ${String(event)}`, 'the listener must be a function', listener);
+    }
+    return [event, listener];
+  }
+}

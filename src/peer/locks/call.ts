@@ -1,0 +1,94 @@
+/**
+ * A call for a lock that has no answer yet.
+ */
+
+import type { ClaimId } from '../../protocol/model/ids.ts';
+import type { Failure, WaitReport } from '../../protocol/model/output.ts';
+import { listen } from '../runtime/listen.ts';
+import type { CallSite } from './call-site.ts';
+import type { HeldLock } from './held-lock.ts';
+import type { ClaimRequest } from './lock-request.ts';
+
+/** The first grant of a call, or the failures of all its claims. */
+export type Outcome = HeldLock | readonly Failure[];
+
+/** Gets the answers for calls: from the core, or from the line of a semaphore. */
+export interface Asker {
+  /** May answer the call at once. */
+  add(call: Call): void;
+  /** Forgets a call, and does not answer it. */
+  withdraw(call: Call): void;
+  /** Who is ahead of a call, and what the voters have answered. */
+  standingOf(call: Call): WaitReport;
+}
+
+const noClaims: readonly ClaimId[] = [];
+let lastNumber = 0;
+
+export class Call {
+  readonly request: ClaimRequest;
+  readonly number: number = ++lastNumber;
+  isAnswered = false;
+  /** Whether the line of a semaphore makes this call, and not the application. */
+  isOfLine = false;
+  callSite: CallSite | null = null;
+  /** The call's claims in the core, and the failures so far. A call in a line has none. */
+  claims: readonly ClaimId[] = noClaims;
+  failures: Failure[] | null = null;
+  /** Called once, when the call is known to wait for another claim. Set it before `start`. */
+  onBlocked: (() => void) | null = null;
+  readonly #asker: Asker;
+  readonly #resolve: (outcome: Outcome) => void;
+  readonly #reject: (reason: unknown) => void;
+  #cleanUps: (() => void)[] | null = null;
+
+  constructor(request: ClaimRequest, asker: Asker, answer: Pick<Call, 'resolve' | 'reject'>) {
+    this.request = request;
+    this.#asker = asker;
+    this.#resolve = answer.resolve;
+    this.#reject = answer.reject;
+  }
+
+  start(): void {
+    const { signal } = this.request;
+    if (signal !== undefined) this.atEnd(listen(signal, (reason) => this.abort(reason)));
+    this.#asker.add(this);
+  }
+
+  /** Calls back at the answer, to stop a timer or a listener. */
+  atEnd(cleanUp: (() => void) | null | undefined): void {
+    if (!cleanUp) return;
+    this.#cleanUps ??= [];
+    this.#cleanUps.push(cleanUp);
+  }
+
+  resolve(outcome: Outcome): void {
+    this.#end();
+    this.#resolve(outcome);
+  }
+
+  reject(reason: unknown): void {
+    this.#end();
+    this.#reject(reason);
+  }
+
+  /** Stops asking, and answers with `outcome` instead. */
+  giveUp(outcome: Outcome): void {
+    this.#asker.withdraw(this);
+    this.resolve(outcome);
+  }
+
+  timeOut(): void {
+    this.giveUp([{ reason: 'timeout', standing: this.#asker.standingOf(this) }]);
+  }
+
+  abort(reason: unknown): void {
+    this.#asker.withdraw(this);
+    this.reject(reason);
+  }
+
+  #end(): void {
+    this.isAnswered = true;
+    if (this.#cleanUps !== null) for (const cleanUp of this.#cleanUps.splice(0)) cleanUp();
+  }
+}

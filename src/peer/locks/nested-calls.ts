@@ -1,0 +1,52 @@
+/**
+ * Watches the waiting calls whose callers hold locks. Such a call may wait for its own caller.
+ * The core fails a deadlock of locks, but only after a lease if the held locks are a guess (rule
+ * 9.5). It finds no deadlock of a call that several holders can end (rule 9.1).
+ */
+
+import type { PeerContext } from '../driver/peer-context.ts';
+import { nestedWarning } from '../events/warnings.ts';
+import { after } from '../runtime/alarm.ts';
+import { listen } from '../runtime/listen.ts';
+import { nameHeldBy } from '../runtime/reentrancy.ts';
+import type { Call } from './call.ts';
+import { captureCallSite, describeCallSite } from './call-site.ts';
+import type { HeldLock } from './held-lock.ts';
+import { describeRequest } from './lock-request.ts';
+
+/** A callback often starts a call and ends, without waiting for it. That needs no warning. */
+const quietMs = 500;
+
+/** Warns if `call` still waits after a while, and its caller's `locks` may be the cause. */
+export function watchNested(
+  call: Call,
+  locks: readonly HeldLock[],
+  { runtime, warner }: Pick<PeerContext, 'runtime' | 'warner'>,
+): void {
+  const { request } = call;
+  const { isAny, resources } = request;
+  const names = resources.map(({ name }) => name);
+  const suspects = locks.filter((lock) => {
+    // The candidates of an election wait for a leader's lock, and they hold nothing.
+    return (isAny && !lock.isOfLeader) || lock.names.some((name) => names.includes(name));
+  });
+  if (suspects.length === 0) return;
+  const callSite = captureCallSite();
+  const warn = (lock: HeldLock): void => {
+    if (!lock.held) return;
+    const inner = describeCallSite(callSite);
+    const outer = lock.callSite && describeCallSite(lock.callSite);
+    const isOwn = !isAny && nameHeldBy([lock], resources) !== undefined;
+    const wanted = describeRequest(request);
+    const warning = nestedWarning({ wanted, held: lock.names, inner, outer, isOwn });
+    warner.warnSeldom(warning, `${inner} ${outer}`);
+  };
+  const check = (): void => {
+    // A cycle needs a claim that waits for the caller's lock.
+    for (const lock of suspects) {
+      if (lock.contended.aborted || nameHeldBy([lock], resources) !== undefined) warn(lock);
+      else call.atEnd(listen(lock.contended, () => warn(lock)));
+    }
+  };
+  call.atEnd(after(runtime, Math.min(quietMs, request.timeoutMs / 2), check));
+}

@@ -1,0 +1,88 @@
+/**
+ * The calls of a peer that take a permit of one semaphore only if one is free. A call tries the
+ * slot that is likely free, and then searches all others.
+ *
+ * One search runs at a time. If it finds nothing, it also answers the calls that were made before
+ * it began. So many calls for a full semaphore cost little more than one.
+ */
+
+import type { Failure } from '../../protocol/model/output.ts';
+import type { CurrentMesh } from '../options/current-mesh.ts';
+import type { Outcome } from './call.ts';
+import { HeldLock } from './held-lock.ts';
+import { type ClaimRequest, slotOf, slotsRequestOf } from './lock-request.ts';
+import type { Slots } from './slots.ts';
+
+export interface TriesSetup {
+  readonly mesh: Pick<CurrentMesh, 'isDivided'>;
+  /** Makes the claims of a request. Rejects if the peer has closed. */
+  ask(request: ClaimRequest): Promise<Outcome>;
+}
+
+/** How many slots a search tries at once. The last number repeats. */
+const batchSizes = [8, 32, 256];
+
+export class PermitTries {
+  readonly #setup: TriesSetup;
+  readonly #slots: Slots;
+  /** Settles when the last search in turn has ended. Never rejects. */
+  #searching: Promise<unknown> = Promise.resolve();
+  #searchCount = 0;
+  /** The latest search that found no permit. */
+  #fruitless = { number: 0, failures: [] as readonly Failure[] };
+
+  constructor(setup: TriesSetup, slots: Slots) {
+    this.#setup = setup;
+    this.#slots = slots;
+  }
+
+  async try(request: ClaimRequest): Promise<Outcome> {
+    const begunBefore = this.#searchCount;
+    const first = await this.#tryAny(request, [this.#slots.likelyFree() ?? 0]);
+    if (first instanceof HeldLock || this.#isOutage(first)) return first;
+    const searched = this.#searching.then(() => {
+      return this.#fruitless.number > begunBefore
+        ? this.#fruitless.failures
+        : this.#search(request);
+    });
+    this.#searching = searched.catch(() => {});
+    const outcome = await searched;
+    return outcome instanceof HeldLock ? outcome : [...first, ...outcome];
+  }
+
+  async #search(request: ClaimRequest): Promise<Outcome> {
+    const number = ++this.#searchCount;
+    const untried = [...this.#slots.all()].filter((slot) => !this.#slots.held.has(slot));
+    const failures: Failure[] = [];
+    for (let round = 0; untried.length > 0 && !this.#isOutage(failures); round++) {
+      const size = batchSizes[round] ?? Math.max(...batchSizes);
+      const outcome = await this.#tryAny(request, untried.splice(0, size));
+      if (outcome instanceof HeldLock) return outcome;
+      // One failure of each kind explains the answer.
+      failures.push(...new Map(outcome.map((failure) => [failure.reason, failure])).values());
+    }
+    this.#fruitless = { number, failures };
+    return failures;
+  }
+
+  /** The core grants only one of the slots, so a search makes no other try fail (section 8). */
+  async #tryAny(request: ClaimRequest, slots: readonly number[]): Promise<Outcome> {
+    let granted: number | undefined;
+    for (const slot of slots) this.#slots.enter(slot);
+    try {
+      const outcome = await this.#setup.ask(slotsRequestOf(request, slots));
+      if (outcome instanceof HeldLock) {
+        granted = slotOf(outcome.name);
+        this.#slots.hold(granted, outcome);
+      }
+      return outcome;
+    } finally {
+      for (const slot of slots) if (slot !== granted) this.#slots.leave(slot, false);
+    }
+  }
+
+  /** Whether the other slots would fail for the same lack of voters. */
+  #isOutage(failures: readonly Failure[]): boolean {
+    return !this.#setup.mesh.isDivided && failures.some(({ reason }) => reason === 'no-quorum');
+  }
+}
