@@ -14,7 +14,13 @@ export interface Calls {
   readonly hold: Call<Keys & { readonly count: number }, null>;
   /** Waits so many times for one key; each claim that is granted is released at once. */
   readonly queue: Call<{ readonly key: string; readonly count: number }, null>;
-  /** Releases what `hold` keeps. */
+  /** So many pairs of one lock or semaphore, one after the other. */
+  readonly series: Call<Wanted & { readonly count: number }, null>;
+  /** Takes so many locks or permits at once, and keeps them. */
+  readonly burst: Call<Wanted & { readonly count: number }, null>;
+  /** Callers that each hold a permit for `workMs`, again and again. Returns all their grants. */
+  readonly work: Call<Span & Wanted & Work, Grants>;
+  /** Releases what `hold` and `burst` keep. */
   readonly letGo: Call<null, null>;
   /** Waits until nothing that `queue` asked for is left. */
   readonly drained: Call<null, null>;
@@ -59,6 +65,18 @@ interface Bound {
 /** Each key is `prefix` and a number of its own. */
 interface Keys {
   readonly prefix: string;
+}
+
+/** A lock, or a permit of a semaphore. */
+export interface Wanted {
+  readonly key: string;
+  /** The number of permits of the semaphore; `null` for a lock. */
+  readonly permits: number | null;
+}
+
+interface Work {
+  readonly callers: number;
+  readonly workMs: number;
 }
 
 interface Contention {

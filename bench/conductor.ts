@@ -13,7 +13,7 @@ import { measurePairs } from './measures/pairs.ts';
 import { claimsIn, type Plan, takesPart } from './plan.ts';
 import { type Figures, Results } from './results.ts';
 import type { Running } from './running.ts';
-import { missingFor, type System } from './systems.ts';
+import { missingFor, type System, skippedLine } from './systems.ts';
 
 /** A system with its processes. */
 interface Started {
@@ -40,7 +40,7 @@ export async function startSystems(
   for (const system of systems) {
     const missing = missingFor(system);
     if (missing.length > 0) {
-      say(`${system.name}: skipped, ${missing.join(' and ')} not installed (see bench/setup.sh)`);
+      say(skippedLine(system.name, missing));
       continue;
     }
     started.push({ system, running: await system.start(children) });

@@ -4,6 +4,7 @@
 
 import { parseArgs } from 'node:util';
 import { type MeasureName, measureNames } from './measure-names.ts';
+import { type PermitMeasure, permitMeasures } from './permits/names.ts';
 import { type ScaleMeasure, scaleMeasures } from './scale/names.ts';
 import { type SystemName, systemNames } from './system-names.ts';
 
@@ -35,18 +36,28 @@ export interface ScaleFlags extends CommonFlags {
   readonly measures: readonly ScaleMeasure[];
 }
 
-export type Flags = SpeedFlags | ScaleFlags;
+/** What a semaphore costs. */
+export interface PermitFlags extends Omit<CommonFlags, 'plot'> {
+  readonly suite: 'permits';
+  /** Runs each measure only for a moment, without a warm-up. */
+  readonly quick: boolean;
+  readonly measures: readonly PermitMeasure[];
+}
+
+export type Flags = SpeedFlags | ScaleFlags | PermitFlags;
 
 export const usage: string = `Usage: npm run bench -- [options]
-  --suite NAME     speed, what a lock costs next to others (the default), or
+  --suite NAME     speed, what a lock costs next to others (the default; it ends with permits),
+                   permits, what a semaphore costs, or
                    scale, what it costs where a lock stays, and where there are many
   --json           end with a line of JSON
-  --plot           also draw bench/results/*.svg
+  --plot           also draw bench/results/*.svg; not of permits
   --rounds N       how often each figure is taken; the median counts (3)
   --measures A,B   only these; of speed: ${measureNames.join(', ')};
+                   of permits: ${permitMeasures.join(', ')};
                    of scale: ${scaleMeasures.join(', ')}
+  --quick          only what the ratios need, except that of waiters; not of scale
 Of speed only:
-  --quick          only what the ratios need, except that of waiters
   --profile DIR    also write CPU profiles of the client of lockmesh-3, and tell what they show
   --systems A,B    only these: ${systemNames.join(', ')}`;
 
@@ -68,12 +79,17 @@ export function parseFlags(args: readonly string[]): Flags {
   const { json, plot, profile = null, quick, suite } = values;
   const common = { json, plot, rounds: roundsOf(values.rounds) };
   if (suite === 'scale') {
-    refuseOfSpeed({ '--quick': quick, '--profile': profile, '--systems': values.systems });
+    refuse(suite, { '--quick': quick, '--profile': profile, '--systems': values.systems });
     const measures = namesIn('measures', values.measures, scaleMeasures) ?? scaleMeasures;
     return { suite, ...common, measures };
   }
+  if (suite === 'permits') {
+    refuse(suite, { '--plot': plot, '--profile': profile, '--systems': values.systems });
+    const measures = namesIn('measures', values.measures, permitMeasures) ?? permitMeasures;
+    return { suite, json, rounds: common.rounds, quick, measures };
+  }
   if (suite !== 'speed') {
-    throw new TypeError(`Cannot run suite ${suite}: --suite takes speed or scale`);
+    throw new TypeError(`Cannot run suite ${suite}: --suite takes speed, permits or scale`);
   }
   return {
     suite,
@@ -85,14 +101,15 @@ export function parseFlags(args: readonly string[]): Flags {
   };
 }
 
-/** What the suite scale does not know. */
-function refuseOfSpeed(flags: Readonly<Record<string, string | boolean | null | undefined>>): void {
+/** Refuses the flags that a suite does not know. */
+function refuse(
+  suite: string,
+  flags: Readonly<Record<string, string | boolean | null | undefined>>,
+): void {
   for (const [flag, value] of Object.entries(flags)) {
     if (value === undefined || value === null || value === false) continue;
     const received = value === true ? flag : `${flag} ${value}`;
-    throw new TypeError(
-      `Cannot run suite scale with ${received}: ${flag} is of the suite speed only`,
-    );
+    throw new TypeError(`Cannot run suite ${suite} with ${received}: ${flag} is of another suite`);
   }
 }
 

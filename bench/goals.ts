@@ -18,6 +18,18 @@ export function verdict({ reach, aim, atMost }: Goal, figure: number | null): st
   return meets(reach) ? 'reached' : 'short';
 }
 
+/** A figure in the line of JSON. */
+export interface Judged {
+  readonly figure: number | null;
+  readonly reach: number;
+  readonly aim: number | null;
+  readonly verdict: string;
+}
+
+export function judged(goal: Goal, figure: number | null): Judged {
+  return { figure, reach: goal.reach, aim: goal.aim, verdict: verdict(goal, figure) };
+}
+
 /** A goal as it stands in a table. */
 export function goalText(goal: number | null, { atMost }: Goal): string {
   return goal === null ? '' : `${atMost ? '≤' : '≥'} ${goal.toLocaleString('en')}`;

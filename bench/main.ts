@@ -1,12 +1,14 @@
 /**
  * `npm run bench`: what a lock costs with lockmesh, with what people would use instead, and with
  * bare WebSockets, side by side in one run; or, as the suite scale, what it costs where there is
- * much of something. bench.md tells how to read it.
+ * much of something; or, as the suite permits, what a semaphore costs. bench.md tells how to read
+ * it.
  */
 
 import { cpus, release } from 'node:os';
 import { Children } from './children.ts';
 import { type Flags, parseFlags, usage } from './flags.ts';
+import { runPermits } from './permits/suite.ts';
 import { runScale } from './scale/suite.ts';
 import { runSpeed } from './speed.ts';
 import type { Stage } from './stage.ts';
@@ -23,9 +25,7 @@ for (const [signal, number] of Object.entries(signals)) {
 }
 try {
   say(`Node ${process.version}, Linux ${release()}, ${cpus().length} cores: ${placement}`);
-  const stage: Stage = { children, say };
-  const summary =
-    flags.suite === 'scale' ? await runScale(flags, stage) : await runSpeed(flags, stage);
+  const summary = await runSuite({ children, say });
   if (flags.json) {
     const { rounds } = flags;
     const head = { node: process.version, cores: cpus().length, placement, rounds };
@@ -33,6 +33,17 @@ try {
   }
 } finally {
   await children.end();
+}
+
+function runSuite(stage: Stage): Promise<object> {
+  switch (flags.suite) {
+    case 'speed':
+      return runSpeed(flags, stage);
+    case 'scale':
+      return runScale(flags, stage);
+    case 'permits':
+      return runPermits(flags, stage);
+  }
 }
 
 function readFlags(): Flags {

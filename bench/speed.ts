@@ -8,6 +8,8 @@ import type { SpeedFlags } from './flags.ts';
 import { measureAlone } from './measures/alone.ts';
 import { type LifeFigures, measureLife } from './measures/life.ts';
 import { profileClient } from './measures/profile.ts';
+import { permitMeasures } from './permits/names.ts';
+import { type PermitSummary, runPermits } from './permits/suite.ts';
 import { draw } from './pictures.ts';
 import { planOf } from './plan.ts';
 import { type Ratios, ratiosOf } from './ratios.ts';
@@ -21,6 +23,7 @@ interface SpeedSummary {
   readonly life: LifeFigures | null;
   readonly alone: Figures;
   readonly ratios: Ratios;
+  readonly permits: PermitSummary | null;
 }
 
 export async function runSpeed(flags: SpeedFlags, { children, say }: Stage): Promise<SpeedSummary> {
@@ -31,7 +34,8 @@ export async function runSpeed(flags: SpeedFlags, { children, say }: Stage): Pro
 
   const medians = results.medians();
   const rounds = Array.from({ length: plan.rounds }, (_, at) => results.round(at + 1));
-  const alone = flags.systems === null && flags.measures === null ? measureAlone() : {};
+  const isWhole = flags.systems === null && flags.measures === null;
+  const alone = isWhole ? measureAlone() : {};
   const ratios = ratiosOf(medians, rounds, alone);
   const byRound = rounds.map((round) => ratiosOf(round));
   const life = plan.life ? await measureLife() : null;
@@ -39,7 +43,10 @@ export async function runSpeed(flags: SpeedFlags, { children, say }: Stage): Pro
   for (const line of overlapLines(results)) say(`\n${line}`);
   if (life !== null) say(`\n${lifeLines(life)}`);
   say(`\n${ratioTable(ratios, byRound)}`);
+  const permitFlags = { ...flags, suite: 'permits', measures: permitMeasures } as const;
+  if (isWhole) say('');
+  const permits = isWhole ? await runPermits(permitFlags, { children, say }) : null;
   if (flags.profile !== null) await profileClient(flags.profile, say);
   if (flags.plot) for (const path of draw(medians, resultsFolder)) say(`drawn: ${path}`);
-  return { systems: medians, life, alone, ratios };
+  return { systems: medians, life, alone, ratios, permits };
 }

@@ -29,7 +29,15 @@ export interface System {
   readonly start: (children: Children) => Promise<Running>;
 }
 
-export type Need = 'redis-server' | 'etcd' | 'postgres' | 'ioredis' | 'redlock' | 'etcd3' | 'pg';
+export type Need =
+  | 'redis-server'
+  | 'etcd'
+  | 'postgres'
+  | 'ioredis'
+  | 'redis-semaphore'
+  | 'redlock'
+  | 'etcd3'
+  | 'pg';
 
 const many = 10_000;
 
@@ -111,8 +119,12 @@ export function systemOf(name: SystemName): System {
 }
 
 /** What the system needs and is not there. */
-export function missingFor({ needs }: System): readonly Need[] {
+export function missingFor({ needs }: Pick<System, 'needs'>): readonly Need[] {
   return needs.filter((need) => !isThere(need));
+}
+
+export function skippedLine(name: string, missing: readonly Need[]): string {
+  return `${name}: skipped, ${missing.join(' and ')} not installed (see bench/setup.sh)`;
 }
 
 function isThere(need: Need): boolean {
@@ -127,7 +139,7 @@ function isThere(need: Need): boolean {
   }
 }
 
-async function startClients(
+export async function startClients(
   children: Children,
   setup: ClientSetup,
   pids: readonly number[],

@@ -10,6 +10,7 @@ import type { Held, LockClient } from './clients/lock-client.ts';
 import type { ProcessSetup } from './clients/setup.ts';
 import { clockMs } from './clock.ts';
 import { runAgain, runContenders, runEach, runInFlight, runSequential } from './loops.ts';
+import { runBurst, runCallers, runSeries } from './permits/loops.ts';
 
 type Handlers = {
   readonly [Name in CallName]: (order: OrderOf<Name>) => Promise<AnswerOf<Name>>;
@@ -45,6 +46,12 @@ const handlers: Handlers = {
     }
     return null;
   },
+  series: (order) => runSeries(client(), order),
+  burst: async (order) => {
+    held.push(...(await runBurst(client(), order)));
+    return null;
+  },
+  work: (order) => runCallers(client(), order),
   letGo: async () => {
     await Promise.all(held.splice(0).map((lock) => lock.release()));
     return null;

@@ -11,6 +11,7 @@ import type { LockClient } from './lock-client.ts';
 import { connectLockmesh } from './lockmesh-client.ts';
 import { connectPostgres } from './postgres-client.ts';
 import { connectRedis } from './redis-client.ts';
+import { connectRedisSemaphore } from './redis-semaphore-client.ts';
 import { connectRedlock } from './redlock-client.ts';
 import type { ClientSetup, ProcessSetup } from './setup.ts';
 
@@ -40,6 +41,8 @@ function connect(setup: ClientSetup): Promise<LockClient> {
       return connectFloor(setup);
     case 'redis':
       return connectRedis(setup.port, setup.pipelines);
+    case 'redis-semaphore':
+      return connectRedisSemaphore(setup.port, setup.pipelines);
     case 'redlock':
       return connectRedlock(setup.ports);
     case 'etcd':

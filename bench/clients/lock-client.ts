@@ -11,6 +11,8 @@ export interface Held {
 export interface LockClient {
   /** Waits for as long as it takes. */
   acquire(key: string): Promise<Held>;
+  /** Waits for one of so many permits. Absent if the client has no semaphores. */
+  acquirePermit?(key: string, permits: number): Promise<Held>;
   /** Rejects all calls that poll for a lock. Absent if claims wait in a queue. */
   giveUp?(): void;
   /** How many locks the client holds; absent if it does not count them. */

@@ -14,6 +14,7 @@ export async function connectLockmesh(setup: LockmeshSetup): Promise<LockClient>
   if (setup.locks) await assertOthersVote(peer);
   return {
     acquire: (key) => peer.acquire(key),
+    acquirePermit: (key, permits) => peer.semaphore(key, permits).acquire(),
     close: () => peer.close(),
     holding: () => peer.status().held,
     ...(setup.counts ? { messages: () => count.messages } : {}),

@@ -8,6 +8,7 @@ export type ClientSetup =
   | { readonly type: 'central'; readonly port: number }
   | FloorSetup
   | { readonly type: 'redis'; readonly port: number; readonly pipelines: boolean }
+  | { readonly type: 'redis-semaphore'; readonly port: number; readonly pipelines: boolean }
   | { readonly type: 'redlock'; readonly ports: readonly number[] }
   | { readonly type: 'etcd'; readonly ports: readonly number[] }
   | { readonly type: 'postgres'; readonly port: number };

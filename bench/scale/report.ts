@@ -1,8 +1,8 @@
 /**
- * The figures of the suite scale as text, for people.
+ * The figures of the suites scale and permits as text, for people.
  */
 
-import { goalText, verdict } from '../goals.ts';
+import { type Goal, goalText, verdict } from '../goals.ts';
 import { aligned, fixed } from '../text.ts';
 import { type Figures, figureGoals, figureNames, figureTitles } from './figures.ts';
 import type { Raw } from './raw.ts';
@@ -18,19 +18,32 @@ export function rawTable(medians: Raw, rounds: readonly Raw[]): string {
 
 /** The figures, each with its range over the rounds and with what it is to be. */
 export function figureTable(figures: Figures, rounds: readonly Figures[]): string {
-  const rows = figureNames.map((name) => {
-    const goal = figureGoals[name];
-    const values = rounds.flatMap((round) => round[name] ?? []);
-    return [
-      figureTitles[name],
-      shown(figures[name]),
-      rangeOf(values),
-      goalText(goal.reach, goal),
-      goalText(goal.aim, goal),
-      verdict(goal, figures[name]),
-    ];
-  });
-  return `Scale\n${aligned([['', 'median', 'rounds', 'reach', 'aim', ''], ...rows])}`;
+  const rows = figureNames.map((name) => ({
+    title: figureTitles[name],
+    goal: figureGoals[name],
+    figure: figures[name],
+    rounds: rounds.flatMap((round) => round[name] ?? []),
+  }));
+  return goalTable('Scale', rows);
+}
+
+interface GoalRow {
+  readonly title: string;
+  readonly goal: Goal;
+  readonly figure: number | null;
+  readonly rounds: readonly number[];
+}
+
+export function goalTable(heading: string, rows: readonly GoalRow[]): string {
+  const cells = rows.map(({ title, goal, figure, rounds }) => [
+    title,
+    shown(figure),
+    rangeOf(rounds),
+    goalText(goal.reach, goal),
+    goalText(goal.aim, goal),
+    verdict(goal, figure),
+  ]);
+  return `${heading}\n${aligned([['', 'median', 'rounds', 'reach', 'aim', ''], ...cells])}`;
 }
 
 function rangeOf(values: readonly number[]): string {

@@ -4,7 +4,7 @@
  */
 
 import type { ScaleFlags } from '../flags.ts';
-import { verdict } from '../goals.ts';
+import { type Judged, judged } from '../goals.ts';
 import { resultsFolder, type Stage } from '../stage.ts';
 import { type FigureName, figureGoals, figureNames, figuresOf } from './figures.ts';
 import { measureMany, measureMemory } from './many.ts';
@@ -15,17 +15,9 @@ import { figureTable, rawTable } from './report.ts';
 import { measureStaying } from './stay.ts';
 import { measureMessages, measureThroughput } from './voters.ts';
 
-/** A figure in the line of JSON. */
-interface Told {
-  readonly figure: number | null;
-  readonly reach: number;
-  readonly aim: number | null;
-  readonly verdict: string;
-}
-
 /** What the line of JSON tells. */
 interface ScaleSummary {
-  readonly figures: Readonly<Record<FigureName, Told>>;
+  readonly figures: Readonly<Record<FigureName, Judged>>;
   readonly medians: Raw;
 }
 
@@ -66,10 +58,6 @@ export async function runScale(flags: ScaleFlags, { say }: Stage): Promise<Scale
   say(`\n${rawTable(medians, found)}`);
   say(`\n${figureTable(figures, found.map(figuresOf))}`);
   if (flags.plot) for (const path of drawScale(medians, resultsFolder)) say(`drawn: ${path}`);
-  const told = figureNames.map((name): readonly [FigureName, Told] => {
-    const goal = figureGoals[name];
-    const { reach, aim } = goal;
-    return [name, { figure: figures[name], reach, aim, verdict: verdict(goal, figures[name]) }];
-  });
+  const told = figureNames.map((name) => [name, judged(figureGoals[name], figures[name])]);
   return { figures: Object.fromEntries(told) as ScaleSummary['figures'], medians };
 }

@@ -48,11 +48,14 @@ describe('flags', () => {
     [['--rounds', '0'], 'received 0'],
     [['--rounds', 'some'], 'received some'],
     [['--fast'], "Unknown option '--fast'"],
-    [['--suite', 'width'], 'Cannot run suite width: --suite takes speed or scale'],
-    [['--suite', 'scale', '--quick'], 'with --quick: --quick is of the suite speed only'],
+    [['--suite', 'width'], 'Cannot run suite width: --suite takes speed, permits or scale'],
+    [['--suite', 'scale', '--quick'], 'with --quick: --quick is of another suite'],
     [['--suite', 'scale', '--systems', 'redis'], 'with --systems redis: --systems is of'],
     [['--suite', 'scale', '--profile', '/tmp/p'], 'with --profile /tmp/p: --profile is of'],
     [['--suite', 'scale', '--measures', 'in64'], 'Cannot measure in64: --measures takes lingering'],
+    [['--suite', 'permits', '--plot'], 'Cannot run suite permits with --plot'],
+    [['--suite', 'permits', '--systems', 'redis'], 'Cannot run suite permits with --systems'],
+    [['--suite', 'permits', '--measures', 'in64'], 'Cannot measure in64: --measures takes free'],
     [['--measures', 'lingering'], 'Cannot measure lingering'],
   ])('%j is refused', (args, message) => {
     expect(() => parseFlags(args)).toThrow(message);
@@ -81,6 +84,23 @@ describe('flags of the suite scale', () => {
     expect(measures).toEqual(['idle', 'many']);
     expect(json).toBe(true);
     expect(rounds).toBe(1);
+  });
+});
+
+describe('flags of the suite permits', () => {
+  test('are for three rounds of everything', () => {
+    expect(parseFlags(['--suite', 'permits'])).toEqual({
+      json: false,
+      measures: ['free', 'backlog', 'rate'],
+      quick: false,
+      rounds: 3,
+      suite: 'permits',
+    });
+  });
+
+  test('choose a quick run, and measures', () => {
+    const flags = parseFlags(['--suite', 'permits', '--quick', '--measures', 'rate,free']);
+    expect(flags).toMatchObject({ quick: true, measures: ['free', 'rate'] });
   });
 });
 

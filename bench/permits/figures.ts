@@ -1,0 +1,70 @@
+/**
+ * The figures of the suite permits: their loads, how they are calculated, and their goals.
+ */
+
+import type { Goal } from '../goals.ts';
+import type { Raw } from '../scale/raw.ts';
+import type { BacklogLoad } from './backlog.ts';
+import type { FreeLoad } from './free.ts';
+
+export const freeLoads: readonly FreeLoad[] = (['series', 'burst'] as const).flatMap((pattern) =>
+  [1, 2, 32, 500, 1_024].map((permits) => ({ pattern, permits })),
+);
+
+/** Each of the three processes has enough callers to use all permits. */
+export const backlogLoads: readonly BacklogLoad[] = [32, 500].map((permits) => ({
+  permits,
+  callers: 3 * permits,
+  workMs: 100,
+}));
+
+export const rateLoad: BacklogLoad = { permits: 32, callers: 300, workMs: 20 };
+
+export interface Figure {
+  /** The key in the line of JSON. */
+  readonly name: string;
+  readonly title: string;
+  readonly goal: Goal;
+  /** `null` if a measurement is missing. */
+  readonly of: (raw: Raw) => number | null;
+}
+
+const patternTitles = { series: 'one after the other', burst: 'all at once' };
+
+export const permitFigures: readonly Figure[] = [
+  ...freeLoads.map(({ pattern, permits }): Figure => {
+    const name = `${pattern}${permits}`;
+    return {
+      name: `${name}PermitOverLock`,
+      title: `CPU, free permit ÷ free lock: ${patternTitles[pattern]}, ${counted(permits)}`,
+      goal: { reach: 3, aim: null, atMost: true },
+      of: (raw) => ratio(raw[`${name}.permitUs`], raw[`${name}.lockUs`]),
+    };
+  }),
+  ...backlogLoads.map(
+    ({ permits }): Figure => ({
+      name: `backlog${permits}InUsePercent`,
+      title: `% of permits in use under a backlog: ${counted(permits)}`,
+      goal: { reach: 90, aim: null, atMost: false },
+      of: (raw) => raw[`backlog${permits}.inUsePercent`] ?? null,
+    }),
+  ),
+  {
+    name: 'permitsOverRedisSemaphore',
+    title: 'permits/s ÷ redis-semaphore: 300 callers, 32 permits',
+    goal: { reach: 1, aim: null, atMost: false },
+    of: (raw) => {
+      const rivals = ['redis', 'redisPipelined'].map((name) => raw[`${name}.permitsPerS`]);
+      return ratio(raw['lockmesh.permitsPerS'], Math.max(...rivals.map((rate) => rate ?? 0)));
+    },
+  },
+];
+
+/** A cost can be negative after the subtraction on a busy machine. It must not meet a goal. */
+function ratio(of = 0, to = 0): number | null {
+  return of > 0 && to > 0 ? of / to : null;
+}
+
+function counted(permits: number): string {
+  return permits === 1 ? '1 permit' : `${permits.toLocaleString('en')} permits`;
+}
