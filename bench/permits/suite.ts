@@ -77,20 +77,25 @@ export async function runPermits(flags: PermitFlags, { say }: Stage): Promise<Pe
 }
 
 /** Starts the processes that the measures need. Returns the steps of a round. */
-async function startSteps({ measures }: PermitFlags, stage: Stage): Promise<readonly Step[]> {
+async function startSteps(
+  { measures, quick }: PermitFlags,
+  stage: Stage,
+): Promise<readonly Step[]> {
   const [mesh, rivals] = await Promise.all([
     startMesh(stage.children, { voters: 3 }),
-    measures.includes('rate') ? startRivals(stage) : {},
+    measures.includes('rate') ? startRivals(stage, quick) : {},
   ]);
   const systems: Readonly<Record<string, Running>> = { lockmesh: mesh, ...rivals };
+  // A backlog of 500 takes seconds in code that is not compiled yet.
+  const isTaken = ({ permits }: { readonly permits: number }): boolean => !quick || permits !== 500;
   const steps = {
-    free: freeLoads.map(
+    free: freeLoads.filter(isTaken).map(
       (load): Step => ({
         name: `${load.pattern}${load.permits}`,
         take: ({ free }) => measureFree(mesh, load, free),
       }),
     ),
-    backlog: backlogLoads.map(
+    backlog: backlogLoads.filter(isTaken).map(
       (load): Step => ({
         name: `backlog${load.permits}`,
         take: ({ backlog }) => measureBacklog(mesh, load, backlog),
@@ -107,7 +112,10 @@ async function startSteps({ measures }: PermitFlags, stage: Stage): Promise<read
 }
 
 /** The clients of redis-semaphore on one Redis, without and with automatic pipelining. */
-async function startRivals({ children, say }: Stage): Promise<Readonly<Record<string, Running>>> {
+async function startRivals(
+  { children, say }: Stage,
+  quick: boolean,
+): Promise<Readonly<Record<string, Running>>> {
   const missing = missingFor({ needs: ['redis-server', 'ioredis', 'redis-semaphore'] });
   if (missing.length > 0) {
     say(skippedLine('redis-semaphore', missing));
@@ -117,6 +125,7 @@ async function startRivals({ children, say }: Stage): Promise<Readonly<Record<st
   const { pid, port } = server ?? { pid: 0, port: 0 };
   const start = (pipelines: boolean): Promise<Running> =>
     startClients(children, { type: 'redis-semaphore', port, pipelines }, [pid]);
+  if (quick) return { redis: await start(false) };
   const [redis, redisPipelined] = await Promise.all([start(false), start(true)]);
   return { redis, redisPipelined };
 }
