@@ -199,7 +199,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     peer.#leaveLonePeers = runtime.lonePeers?.join(options.mesh.name, (other) => {
       peer.#warner.warn(lonePeersWarning(other));
     });
-    peer.#stopExitHook = runtime.atExit?.(() => peer.#onExit());
+    peer.#stopExitHook = runtime.atExit?.((hasWorkEnded) => peer.#onExit(hasWorkEnded));
     // The caller gets the peer within this turn, and can listen from then on.
     runtime.endOfTurn(() => peer.#emitter.open());
     return peer;
@@ -460,9 +460,9 @@ export class MeshPeer extends CheckedEmitter implements Peer {
   }
 
   /** No turn follows, so only what a socket takes at once reaches the other peers. */
-  #onExit(): void {
+  #onExit(hasWorkEnded: boolean): void {
     this.#life.state = 'closing';
-    this.#manager.releaseAtExit();
+    this.#manager.onExit(hasWorkEnded);
     this.#core.driver.retire();
   }
 

@@ -65,7 +65,8 @@ const holder = `
   const peer = await createPeer(JSON.parse(process.argv[1]));
   await (await peer.acquire('cached', { linger: 60_000 })).release();
   const [lock] = await Promise.all([peer.acquire('x'), peer.semaphore('pool', 2).acquire()]);
-  (await peer.acquire('held')).signal.onabort = () => console.log('aborted');
+  const held = await peer.acquire('held');
+  held.signal.onabort = () => console.log('aborted');
   void peer.acquire('x');
   await lock.release();
 `;
@@ -77,9 +78,19 @@ test.each(['ws', 'wss'])('over %s, an exit ends all locks, after their signals',
   expect((await peer.acquire(names, { timeout: 3_000 })).held).toBe(true);
 });
 
-test('an uncaught exception is a crash, so its locks stay until their lease ends', async () => {
-  const crash = `console.log('crashes'); setTimeout(() => { throw new Error('bug'); });`;
-  const { peer, stdout } = await afterExit('ws', `${holder} ${crash}`);
-  expect(stdout).toBe('crashes\n');
+test('the exit listeners of the program run while their locks are held', async () => {
+  const flush = `process.on('exit', () => console.log(held.held)); await null;`;
+  const { peer, stdout } = await afterExit('ws', `${holder} ${flush} process.exit();`);
+  expect(stdout).toBe('true\naborted\n');
+  expect((await peer.acquire('held', { timeout: 3_000 })).held).toBe(true);
+});
+
+test.each([
+  ['an uncaught exception', `setTimeout(() => { throw new Error('bug'); })`],
+  ['a file operation', `(await import('node:fs')).stat('.', () => {}); process.exit()`],
+  ['a later exit listener', `process.on('exit', () => {}).exit()`],
+])('with %s, the locks stay until their lease ends', async (_, exit) => {
+  const { peer, stdout } = await afterExit('ws', `${holder} console.log('exits'); ${exit};`);
+  expect(stdout).toMatch(/^exits/);
   expect(await peer.tryAcquire('held')).toBe(null);
 });

@@ -174,6 +174,20 @@ describe('callers that cross a permit with a lock', () => {
     expect(warnings).toMatchObject([{ message: expect.stringContaining('caller holds "x"') }]);
   });
 
+  test('are not warned while the line of the semaphore moves', async () => {
+    const { world, a, b } = await meshOfThree();
+    const warnings = warningsOf(a);
+    const pool = a.semaphore('pool', 2);
+    const ahead = Array.from({ length: 20 }, () => pool.acquire());
+    void a.locks.request('x', () => pool.request(() => {}));
+    void b.acquire('x');
+    for (const permit of ahead) {
+      await world.advance(200);
+      await (await permit).release();
+    }
+    expect(warnings).toEqual([]);
+  });
+
   test('are not warned if no call waits for the lock, or if it is that of a leader', async () => {
     const { world, a, b } = await meshOfThree();
     const warnings = warningsOf(a);

@@ -7,13 +7,17 @@ import { expect, test } from 'vitest';
 import { peerParts } from '../../src/peer/peer-parts.ts';
 import { recordPeer } from '../../src/sim/history/record-peer.ts';
 import { HistoryRecorder } from '../../src/sim/history/recorder.ts';
+import { untilAborted } from '../harness/waiting.ts';
 import { meshOfThree, onePeer } from '../harness/world.ts';
 
 const kinds = ['a peer', 'a recorded peer'] as const;
 
 async function peerOf(kind: (typeof kinds)[number]) {
   const { world, a } = await meshOfThree();
-  return { world, peer: kind === 'a peer' ? a : recordPeer(a, new HistoryRecorder({ now: () => 0 })) };
+  return {
+    world,
+    peer: kind === 'a peer' ? a : recordPeer(a, new HistoryRecorder({ now: () => 0 })),
+  };
 }
 
 test.each(kinds)('once and on of node:events take %s, and leave no listener', async (kind) => {
@@ -44,6 +48,10 @@ test.each(kinds)('the methods of %s work without their objects', async (kind) =>
   const { release } = await world.run(semaphore('pool', 2).acquire());
   await release();
   expect(await world.run(request('x', () => status().held))).toBe(1);
+  const singleton = peer.singleton('job', untilAborted, { per: 'always' });
+  for (const end of [peer.elect('leader').resign, peer.elect('leader').close, singleton.stop]) {
+    await world.run(end());
+  }
   await world.run(Promise.resolve().finally(close));
   expect(status().state).toBe('closed');
 });

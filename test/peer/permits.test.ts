@@ -139,6 +139,33 @@ describe('under a backlog', () => {
     expect(granted[2]?.[0]?.signal.reason).toMatchObject({ reason: 'max-hold' });
   });
 
+  test('calls that each have another maxHold get their turns, beside other calls', async () => {
+    const { world, a, b } = await meshOfThree();
+    const terms = Array.from({ length: 60 }, (_, at) => ({ maxHold: 60_000 + at }));
+    const granted = [ask(b, 8, 60), ask(a, 8, terms)];
+    for (let turn = 0; turn < 9; turn++) {
+      await world.settle();
+      for (const permit of granted.flat()) void permit.release();
+    }
+    expect(granted[1]?.length).toBeGreaterThanOrEqual(32);
+  });
+
+  test('a call with its own maxHold does not stay behind a permit that is held long', async () => {
+    const { world, peer } = await onePeer();
+    const taken = ask(peer, 2, 2);
+    const own = ask(peer, 2, [{}, {}, { maxHold: 60_000 }]);
+    const others = ask(peer, 2, 20);
+    await world.settle();
+    // The claim with the maxHold is made for the first slot, which its next holder keeps.
+    await taken[0]?.release();
+    await taken[1]?.release();
+    for (let turn = 0; turn < 5; turn++) {
+      await world.settle();
+      for (const permit of [...own.slice(1), ...others]) void permit.release();
+    }
+    expect(own).toHaveLength(3);
+  });
+
   test('calls that give up leave no claim', async () => {
     const { world, a, b } = await meshOfThree();
     ask(b, 40, 40);
@@ -223,3 +250,31 @@ test.each(['cut', 'silence'] as const)(
     }
   },
 );
+
+test('each call waits its own time for a quorum, and is served if the quorum returns', async () => {
+  const { world, a } = await meshOfThree();
+  world.network.silence('a', 'b', 'c');
+  const calls: Promise<unknown>[] = [];
+  for (const pauseMs of [1_000, 800, 1_150]) {
+    calls.push(
+      a
+        .semaphore('pool', 5)
+        .request(() => 'served')
+        .catch(({ code }) => code),
+    );
+    await world.advance(pauseMs);
+  }
+  const settled = () => Promise.all(calls.map((call) => isSettled(world, call)));
+  expect(await settled()).toEqual([true, false, false]);
+  await world.advance(60);
+  expect(await settled()).toEqual([true, true, false]);
+  world.network.mend('a', 'b', 'c');
+  expect(await world.run(Promise.all(calls))).toEqual(['ERR_NO_QUORUM', 'ERR_NO_QUORUM', 'served']);
+});
+
+test('with replicas, a try without any quorum waits twice at most', async () => {
+  const { world, a } = await meshOf(['a', 'b', 'c', 'd', 'e'], { replicas: 3 });
+  world.network.cut('a', 'b', 'c', 'd', 'e');
+  const tried = errorOf(a.semaphore('pool', 100).tryAcquire());
+  expect(await world.run(tried, 4_050)).toMatchObject({ code: 'ERR_NO_QUORUM' });
+});

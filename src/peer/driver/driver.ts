@@ -412,9 +412,9 @@ export class Driver implements WatchedCore {
     // Later turns send the remaining messages. Full links must drain first.
     const goesOn = hasSent && this.#isBehind;
     if (goesOn) this.#openTurn();
-    // Behind a backlog, a TLS socket keeps the frame for one turn. An exit would lose it.
+    // A TLS socket takes one frame in a turn. An exit would lose this frame, or its own releases.
     if (!goesOn || this.#departures.isBehind)
-      this.#departures.depart(hasBacklog ? 'next-turn' : 'now');
+      this.#departures.depart(hasBacklog || this.#links.hasBacklog ? 'next-turn' : 'now');
     const wakeAt = this.#nextWakeAt();
     this.#expectedAt = wakeAt ?? Number.POSITIVE_INFINITY;
     this.#alarm.set(wakeAt);

@@ -12,6 +12,7 @@ import type { LeaderWork } from '../api/election.ts';
 import { NoQuorumError, OverloadedError } from '../api/errors.ts';
 import { delayMs, type Waits } from '../connections/backoff.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
+import { captureCallSite } from '../locks/call-site.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
 import type { LockManager } from '../locks/lock-manager.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
@@ -36,6 +37,7 @@ export class Campaign {
   readonly #claim: ClaimRequest;
   readonly #kind: CampaignKind;
   readonly #stop = new AbortController();
+  readonly #callSite = captureCallSite();
   #term: Term | null = null;
 
   constructor(host: CampaignHost, claim: ClaimRequest, kind: CampaignKind) {
@@ -57,6 +59,7 @@ export class Campaign {
   /** Leads for one term. Rejects with the reason of `stop`, or if the peer has closed. */
   async lead<T>(work: LeaderWork<T>): Promise<Outcome<Awaited<T>>> {
     const term = new Term(this.#host, await this.#obtain(), this.#kind);
+    term.lock.callSite = this.#callSite;
     const { signal } = this.#stop;
     if (signal.aborted) term.abort(signal.reason);
     // Set the term first: `leads` must be true from the first line of the work.

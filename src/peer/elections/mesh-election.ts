@@ -8,6 +8,7 @@ import { isClosedByProgram, unawaited } from '../events/unawaited.ts';
 import { reentrantError } from '../locks/failures.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
 import { describeNames, refuse, signalIn } from '../options/call-checks.ts';
+import { bindMethods } from '../runtime/bind-methods.ts';
 import { listen } from '../runtime/listen.ts';
 import { locksAround, nameHeldBy } from '../runtime/reentrancy.ts';
 import { Campaign, type CampaignHost } from './campaign.ts';
@@ -32,6 +33,7 @@ export class MeshElection extends LeaderEmitter implements Election {
 
   constructor(setup: MeshElectionSetup) {
     super(setup);
+    bindMethods<Election>(this, ['run', 'resign', 'close']);
     this.#setup = setup;
     this.name = setup.claim.resources[0]?.name ?? '';
     this.changeLeader(setup.current);

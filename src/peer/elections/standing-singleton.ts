@@ -8,6 +8,7 @@ import type { Waits } from '../connections/backoff.ts';
 import { singletonWarning } from '../events/warnings.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
 import { describeNames } from '../options/call-checks.ts';
+import { bindMethods } from '../runtime/bind-methods.ts';
 import { runHoldingNothing } from '../runtime/reentrancy.ts';
 import { Campaign, type CampaignHost } from './campaign.ts';
 
@@ -23,6 +24,7 @@ export class StandingSingleton implements RunningSingleton {
 
   constructor(host: CampaignHost, claim: ClaimRequest, work: LeaderWork<unknown>) {
     this.name = claim.resources[0]?.name ?? '';
+    bindMethods<RunningSingleton>(this, ['stop']);
     this.#host = host;
     this.#campaign = new Campaign(host, claim, 'singleton');
     this.ended = runHoldingNothing(() => this.#run(work));

@@ -14,6 +14,8 @@ export type Outcome = HeldLock | readonly Failure[];
 
 /** Gets the answers for calls: from the core, or from the line of a semaphore. */
 export interface Asker {
+  /** Set for a line: how often it has moved. */
+  readonly grantCount?: number;
   /** May answer the call at once. */
   add(call: Call): void;
   /** Forgets a call, and does not answer it. */
@@ -32,19 +34,21 @@ export class Call {
   /** Whether the line of a semaphore makes this call, and not the application. */
   isOfLine = false;
   callSite: CallSite | null = null;
+  /** When the call joined a line, by the monotonic clock. */
+  askedAt = 0;
   /** The call's claims in the core, and the failures so far. A call in a line has none. */
   claims: readonly ClaimId[] = noClaims;
   failures: Failure[] | null = null;
   /** Called once, when the call is known to wait for another claim. Set it before `start`. */
   onBlocked: (() => void) | null = null;
-  readonly #asker: Asker;
+  readonly asker: Asker;
   readonly #resolve: (outcome: Outcome) => void;
   readonly #reject: (reason: unknown) => void;
   #cleanUps: (() => void)[] | null = null;
 
   constructor(request: ClaimRequest, asker: Asker, answer: Pick<Call, 'resolve' | 'reject'>) {
     this.request = request;
-    this.#asker = asker;
+    this.asker = asker;
     this.#resolve = answer.resolve;
     this.#reject = answer.reject;
   }
@@ -52,7 +56,7 @@ export class Call {
   start(): void {
     const { signal } = this.request;
     if (signal !== undefined) this.atEnd(listen(signal, (reason) => this.abort(reason)));
-    this.#asker.add(this);
+    this.asker.add(this);
   }
 
   /** Calls back at the answer, to stop a timer or a listener. */
@@ -74,16 +78,16 @@ export class Call {
 
   /** Stops asking, and answers with `outcome` instead. */
   giveUp(outcome: Outcome): void {
-    this.#asker.withdraw(this);
+    this.asker.withdraw(this);
     this.resolve(outcome);
   }
 
   timeOut(): void {
-    this.giveUp([{ reason: 'timeout', standing: this.#asker.standingOf(this) }]);
+    this.giveUp([{ reason: 'timeout', standing: this.asker.standingOf(this) }]);
   }
 
   abort(reason: unknown): void {
-    this.#asker.withdraw(this);
+    this.asker.withdraw(this);
     this.reject(reason);
   }
 

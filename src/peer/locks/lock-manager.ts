@@ -326,15 +326,13 @@ export class LockManager implements LockKeeper {
     this.#claims.rejectAll(error);
   }
 
-  /**
-   * The process exits, so no work goes on. The locks of jobs stay: a peer of version 2 would run
-   * the same fire again.
-   */
-  releaseAtExit(): void {
+  /** The locks of jobs stay, because a peer of version 2 would run the same fire again. */
+  onExit(hasWorkEnded: boolean): void {
     const { life } = this.#setup;
     this.rejectWaiting(life.closedError('Cannot acquire'));
     const locks = [...this.held.values(), ...this.#unfinished.values()];
     for (const lock of locks) lock.end(life.closedError(`Released ${describeNames(lock.names)}`));
+    if (!hasWorkEnded) return;
     for (const lock of locks) if (!lock.isOfJob && !lock.isRemembered) this.release(lock);
   }
 

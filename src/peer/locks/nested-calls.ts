@@ -15,7 +15,10 @@ import type { HeldLock } from './held-lock.ts';
 import { describeRequest } from './lock-request.ts';
 
 /** A callback often starts a call and ends, without waiting for it. That needs no warning. */
-const quietMs = 500;
+const quietMs = 300;
+
+/** The longest pause between two checks of a line that moves. */
+const pauseMsMax = 10_000;
 
 /** Warns if `call` still waits after a while, and its caller's `locks` may be the cause. */
 export function watchNested(
@@ -28,7 +31,7 @@ export function watchNested(
   const names = resources.map(({ name }) => name);
   const suspects = locks.filter((lock) => {
     // The candidates of an election wait for a leader's lock, and they hold nothing.
-    return (isAny && !lock.isOfLeader) || lock.names.some((name) => names.includes(name));
+    return (isAny && !lock.isOfLeader) || lock.resources.some(({ name }) => names.includes(name));
   });
   if (suspects.length === 0) return;
   const callSite = captureCallSite();
@@ -41,12 +44,16 @@ export function watchNested(
     const warning = nestedWarning({ wanted, held: lock.names, inner, outer, isOwn });
     warner.warnSeldom(warning, `${inner} ${outer}`);
   };
-  const check = (): void => {
-    // A cycle needs a claim that waits for the caller's lock.
-    for (const lock of suspects) {
-      if (lock.contended.aborted || nameHeldBy([lock], resources) !== undefined) warn(lock);
-      else call.atEnd(listen(lock.contended, () => warn(lock)));
-    }
+  const checkAfter = (ms: number, grantCount = call.asker.grantCount): void => {
+    const check = (): void => {
+      // A cycle stops the line of a semaphore, and needs a claim that waits for the caller's lock.
+      if (call.asker.grantCount !== grantCount) return checkAfter(Math.min(2 * ms, pauseMsMax));
+      for (const lock of suspects) {
+        if (lock.contended.aborted || nameHeldBy([lock], resources) !== undefined) warn(lock);
+        else call.atEnd(listen(lock.contended, () => warn(lock)));
+      }
+    };
+    call.atEnd(after(runtime, ms, check));
   };
-  call.atEnd(after(runtime, Math.min(quietMs, request.timeoutMs / 2), check));
+  checkAfter(Math.min(quietMs, request.timeoutMs / 2));
 }

@@ -7,64 +7,62 @@
  * each slot again at its grant. The voters then give each slot to the waiting peers in turn.
  */
 
-import { Table } from '../../protocol/collections/table.ts';
 import type { Failure, WaitReport } from '../../protocol/model/output.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import { after } from '../runtime/alarm.ts';
 import { type Asker, Call } from './call.ts';
+import { isBusy } from './failures.ts';
 import { HeldLock } from './held-lock.ts';
 import { type ClaimRequest, slotsRequestOf } from './lock-request.ts';
+import { PermitCalls } from './permit-calls.ts';
 import type { Slots } from './slots.ts';
 import type { WaitingClaims } from './waiting-claims.ts';
 
-export interface LineSetup extends Pick<PeerContext, 'mesh' | 'runtime'> {
+export interface LineSetup extends Pick<PeerContext, 'mesh' | 'options' | 'runtime'> {
   readonly claims: WaitingClaims;
 }
 
 /** How many more slots the line asks for when its first claim is blocked. */
 const firstWidth = 2;
 
-/** Thousands of calls may time out together, so each counts at most so many calls ahead. */
-const aheadMax = 256;
-
 export class PermitLine implements Asker {
-  /** By their numbers, the oldest first. */
-  readonly calls: Table<number, Call> = new Table();
+  readonly calls: PermitCalls;
+  grantCount = 0;
   readonly #setup: LineSetup;
   readonly #slots: Slots;
   /** The call that makes the claim on each slot. */
   readonly #asked = new Map<number, Call>();
   /** The asked slots that no call can expect soon: their claims are blocked, or have failed. */
   readonly #blocked = new Set<number>();
-  readonly #failed = new Map<number, readonly Failure[]>();
+  readonly #failed = new Set<number>();
   #width = firstWidth;
 
   constructor(setup: LineSetup, slots: Slots) {
+    this.calls = new PermitCalls(slots.count);
     this.#setup = setup;
     this.#slots = slots;
   }
 
   add(call: Call): void {
-    this.calls.set(call.number, call);
-    this.#askMore(call, this.#lack);
+    const { runtime } = this.#setup;
     const { timeoutMs } = call.request;
+    call.askedAt = runtime.monotonic();
+    this.calls.add(call);
+    this.#askMore(this.#lack);
     if (call.isAnswered || timeoutMs === Infinity) return;
-    call.atEnd(after(this.#setup.runtime, timeoutMs, () => call.timeOut()));
+    call.atEnd(after(runtime, timeoutMs, () => call.timeOut()));
   }
 
   withdraw(call: Call): void {
-    this.calls.delete(call.number);
+    this.calls.delete(call);
     if (this.calls.size === 0) this.#stopAsking();
   }
 
   standingOf(call: Call): WaitReport {
-    const asking = this.#asking().next().value ?? call;
-    const standing = this.#setup.claims.standingOf(asking);
-    let ahead = 0;
-    for (const other of this.calls.values()) if (other === call || ++ahead > aheadMax) break;
-    if (ahead > aheadMax) ahead = this.calls.size - 1;
+    const standing = this.#setup.claims.standingOf(this.#asking().next().value ?? call);
     // Without a quorum, the calls ahead are not the cause.
-    return standing.ahead === 0 ? standing : { ...standing, ahead: standing.ahead + ahead };
+    if (standing.ahead === 0) return standing;
+    return { ...standing, ahead: standing.ahead + this.calls.countAheadOf(call) };
   }
 
   *#asking(): Generator<Call, undefined> {
@@ -76,35 +74,37 @@ export class PermitLine implements Asker {
     return this.calls.size - (this.#asked.size - this.#blocked.size);
   }
 
-  /**
-   * Asks for `count` more slots, with the options of `call`.
-   *
-   * @param last the slot of the latest grant
-   */
-  #askMore(call: Call | undefined, count: number, last?: number): void {
-    const slots = this.#slots;
-    const goesOn = (): boolean => this.calls.size > 0 && this.#asked.size < slots.count;
-    for (let left = count; call !== undefined && left > 0 && goesOn(); left--) {
-      const free = slots.likelyFree();
-      if (free !== undefined) this.#ask(free, call.request);
-      // This peer holds the other slots, and any of them may be the first to become free.
-      else {
-        for (const slot of slots.all(last)) {
-          if (!goesOn()) return;
-          if (!this.#asked.has(slot)) this.#ask(slot, call.request);
-        }
-      }
+  get #canAsk(): boolean {
+    return this.calls.size > 0 && this.#asked.size < this.#slots.count;
+  }
+
+  /** @param last the slot of the latest grant */
+  #askMore(count: number, last?: number): void {
+    for (let left = count; left > 0 && this.#canAsk; left--) {
+      const slot = this.#slots.likelyFree();
+      if (slot === undefined) return this.#askOthers(last);
+      this.#ask(slot);
     }
   }
 
-  #ask(slot: number, terms: ClaimRequest): void {
-    const request = { ...slotsRequestOf(terms, [slot]), timeoutMs: Infinity, signal: undefined };
-    const asking = new Call(request, this.#setup.claims, {
+  /** This peer holds the other slots, and any of them may be the first to become free. */
+  #askOthers(first?: number): void {
+    for (const slot of this.#slots.all(first)) {
+      if (!this.#canAsk) return;
+      if (!this.#asked.has(slot)) this.#ask(slot);
+    }
+  }
+
+  #ask(slot: number): void {
+    const terms = { ...this.calls.nextTerms(), timeoutMs: Infinity, signal: undefined };
+    const asking = new Call(slotsRequestOf(terms, [slot]), this.#setup.claims, {
       resolve: (outcome) => {
-        if (outcome instanceof HeldLock) this.#onGranted(slot, outcome, request);
+        if (outcome instanceof HeldLock) this.#onGranted(slot, outcome, asking.request);
         else this.#onFailed(slot, outcome);
       },
-      reject: (reason) => this.#endCalls((call) => call.reject(reason)),
+      reject: (reason) => {
+        for (const call of [...this.calls.values()]) call.abort(reason);
+      },
     });
     asking.isOfLine = true;
     asking.onBlocked = () => this.#onBlocked(slot);
@@ -118,61 +118,66 @@ export class PermitLine implements Asker {
     if (this.#lack <= 0) return;
     const count = Math.max(this.#lack, this.#width);
     this.#width = Math.min(2 * this.#width, this.#slots.count);
-    this.#askMore(this.calls.firstValue(), count);
+    this.#askMore(count);
   }
 
   #onGranted(slot: number, lock: HeldLock, terms: ClaimRequest): void {
     this.#forget(slot);
     this.#slots.hold(slot, lock);
     this.#width = firstWidth;
-    // The cause of a failure may be gone.
-    const [failed] = this.#failed.keys();
-    if (failed !== undefined) {
-      this.#forget(failed);
-      this.#slots.leave(failed, false);
-    }
-    const taker = this.#takerOf(terms);
+    this.grantCount += 1;
+    // The cause of a failure may be gone, so the line may ask for one such slot again.
+    const [failed] = this.#failed;
+    if (failed !== undefined) this.#leave(failed);
+    const taker = this.calls.takerOf(terms);
     taker?.giveUp(lock);
     // A drain would end if the line had calls and no claim, so the release comes last.
-    this.#askMore(this.calls.firstValue(), this.#lack, slot);
+    this.#askMore(this.#lack, slot);
     if (taker === undefined) void lock.release();
   }
 
-  /** The oldest call that can use a claim. `maxHold` and `linger` are fixed when it is made. */
-  #takerOf({ lingerMs, maxHoldMs }: ClaimRequest): Call | undefined {
-    let left = this.#slots.count;
-    for (const call of this.calls.values()) {
-      if (call.request.maxHoldMs === maxHoldMs && call.request.lingerMs === lingerMs) return call;
-      if (--left === 0) break;
-    }
-    return undefined;
-  }
-
-  /** The calls fail together, as the followers of a claim do (rule 8.5). */
   #onFailed(slot: number, failures: readonly Failure[]): void {
-    this.#failed.set(slot, failures);
-    const isOutage = failures[0]?.reason === 'no-quorum' && !this.#setup.mesh.isDivided;
-    if (!isOutage) this.#onBlocked(slot);
-    if (isOutage || this.#failed.size === this.#asked.size) {
-      this.#endCalls((call) => call.resolve(failures));
-    }
+    const hasNoQuorum = failures[0]?.reason === 'no-quorum';
+    this.#failed.add(slot);
+    if (hasNoQuorum && !this.#setup.mesh.isDivided) return this.#onOutage(failures);
+    this.#onBlocked(slot);
+    if (this.#failed.size < this.#asked.size) return;
+    for (const call of [...this.calls.values()]) call.giveUp(failures);
   }
 
-  #endCalls(answer: (call: Call) => void): void {
-    for (const call of this.calls.values()) answer(call);
-    this.calls.clear();
+  /** Each call waits for a quorum as long as a claim of its own would (rule 5.6). */
+  #onOutage(failures: readonly Failure[]): void {
+    const { mesh, options, runtime } = this.#setup;
+    const now = runtime.monotonic();
+    for (const call of [...this.calls.values()]) {
+      const leftMs = call.askedAt + options.prepareTimeoutMs - now;
+      const judge = (): void => {
+        const standing = this.standingOf(call);
+        if (isBusy({ reason: 'timeout', standing }, mesh.options.quorum)) return;
+        call.giveUp([{ reason: 'no-quorum', standing }]);
+      };
+      if (leftMs > 0) call.atEnd(after(runtime, leftMs, judge));
+      else call.giveUp(failures);
+    }
     this.#stopAsking();
   }
 
+  /** Withdraws all claims. If calls remain, the line begins again. */
   #stopAsking(): void {
     if (this.#asked.size === 0) return;
     const asking = [...this.#asking()];
-    for (const slot of this.#asked.keys()) {
-      this.#slots.leave(slot, !this.#blocked.has(slot));
-      this.#forget(slot);
-    }
+    const slots = [...this.#asked.keys()].map((slot) => [slot, this.#blocked.has(slot)] as const);
+    for (const [slot] of slots) this.#forget(slot);
     this.#width = firstWidth;
+    // Neither a drain nor the pool may find the line without a claim in between.
+    this.#askMore(this.#lack);
+    for (const [slot, isBlocked] of slots) this.#slots.leave(slot, isBlocked ? 'taken' : 'free');
     this.#setup.claims.withdraw(...asking);
+  }
+
+  #leave(slot: number): void {
+    this.#forget(slot);
+    this.#slots.leave(slot, 'taken');
   }
 
   #forget(slot: number): void {

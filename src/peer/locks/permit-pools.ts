@@ -5,7 +5,6 @@
 
 import { Table } from '../../protocol/collections/table.ts';
 import { hashOfText } from '../../protocol/model/hash.ts';
-import type { PeerContext } from '../driver/peer-context.ts';
 import type { SemaphoreShape } from './lock-request.ts';
 import { type LineSetup, PermitLine } from './permit-line.ts';
 import { PermitTries, type TriesSetup } from './permit-tries.ts';
@@ -17,7 +16,7 @@ export interface PermitPool {
   readonly tries: PermitTries;
 }
 
-type PoolsSetup = LineSetup & TriesSetup & Pick<PeerContext, 'options'>;
+type PoolsSetup = LineSetup & TriesSetup;
 
 /** A pool without claims still knows which slots were free last time. */
 const idleMax = 100;

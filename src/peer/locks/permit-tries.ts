@@ -43,19 +43,21 @@ export class PermitTries {
     const searched = this.#searching.then(() => {
       return this.#fruitless.number > begunBefore
         ? this.#fruitless.failures
-        : this.#search(request);
+        : this.#search(request, first);
     });
     this.#searching = searched.catch(() => {});
     const outcome = await searched;
     return outcome instanceof HeldLock ? outcome : [...first, ...outcome];
   }
 
-  async #search(request: ClaimRequest): Promise<Outcome> {
+  async #search(request: ClaimRequest, first: readonly Failure[]): Promise<Outcome> {
     const number = ++this.#searchCount;
     const untried = [...this.#slots.all()].filter((slot) => !this.#slots.held.has(slot));
     const failures: Failure[] = [];
     for (let round = 0; untried.length > 0 && !this.#isOutage(failures); round++) {
-      const size = batchSizes[round] ?? Math.max(...batchSizes);
+      // A batch with a slot that has no quorum takes a whole `prepareTimeout`.
+      const isSlow = lacksQuorum(first) || lacksQuorum(failures);
+      const size = isSlow ? untried.length : (batchSizes[round] ?? Math.max(...batchSizes));
       const outcome = await this.#tryAny(request, untried.splice(0, size));
       if (outcome instanceof HeldLock) return outcome;
       // One failure of each kind explains the answer.
@@ -77,12 +79,16 @@ export class PermitTries {
       }
       return outcome;
     } finally {
-      for (const slot of slots) if (slot !== granted) this.#slots.leave(slot, false);
+      for (const slot of slots) if (slot !== granted) this.#slots.leave(slot, 'taken');
     }
   }
 
   /** Whether the other slots would fail for the same lack of voters. */
   #isOutage(failures: readonly Failure[]): boolean {
-    return !this.#setup.mesh.isDivided && failures.some(({ reason }) => reason === 'no-quorum');
+    return !this.#setup.mesh.isDivided && lacksQuorum(failures);
   }
+}
+
+function lacksQuorum(failures: readonly Failure[]): boolean {
+  return failures.some(({ reason }) => reason === 'no-quorum');
 }

@@ -57,13 +57,14 @@ export class Slots {
     this.held.add(slot);
     lock.whenGone(() => {
       this.held.delete(slot);
-      this.leave(slot, true);
+      this.leave(slot, 'free');
     });
   }
 
-  leave(slot: number, isFree: boolean): void {
+  leave(slot: number, seenAs: 'free' | 'taken'): void {
     this.#uses[slot] = (this.#uses[slot] ?? 1) - 1;
-    if (isFree && this.#uses[slot] === 0 && this.#freed.length < this.count) this.#freed.push(slot);
+    const isFree = seenAs === 'free' && this.#uses[slot] === 0;
+    if (isFree && this.#freed.length < this.count) this.#freed.push(slot);
     if (--this.#useCount === 0) this.#onIdle();
   }
 }

@@ -120,8 +120,13 @@ export class NodeRuntime implements Runtime {
   setMockedTimer(ms: number, callback: () => void): (() => void) | null {
     const { clearTimeout: clearMocked, setTimeout: setMocked } = globalThis;
     if (setMocked === setTimeout || ms > timerMsMax) return null;
-    const timeout = setMocked(callback, ms);
-    return () => clearMocked(timeout);
+    let isPending = true;
+    const timeout = setMocked(() => isPending && callback(), ms);
+    return () => {
+      isPending = false;
+      // After a reset, the mock of node:test would clear a timer of the next test.
+      if (globalThis.setTimeout === setMocked) clearMocked(timeout);
+    };
   }
 
   endOfTurn(callback: () => void): void {

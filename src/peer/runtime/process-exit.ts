@@ -1,11 +1,17 @@
 /**
- * Tells the peers of a process that it exits in order. An uncaught exception is a crash instead:
- * work may have stopped at any point, so its locks expire with their lease.
+ * Tells the peers of a process that it exits, and whether all its work has ended by then. Only then
+ * may they release their locks. Otherwise the locks expire with their lease, as after a crash.
  */
 
 import { nodeTimers } from './node-timers.ts';
 
-const callbacks = new Set<() => void>();
+/** File operations, child processes and threads outlast the listeners of `exit`. */
+const outlasting = /^(FSReq|FileHandle|ProcessWrap|MessagePort)/;
+
+/** Marks the listener, because a process may have several copies of this module. */
+const mark = Symbol.for('lockmesh.exit');
+
+const callbacks = new Set<(hasWorkEnded: boolean) => void>();
 let isCrashing = false;
 
 function onUncaught(): void {
@@ -17,15 +23,32 @@ function onUncaught(): void {
 }
 
 function onExit(): void {
-  if (!isCrashing) for (const callback of callbacks) callback();
+  if (isCrashing) return;
+  const isLast = mark in (process.listeners('exit').at(-1) ?? {});
+  const isQuiet = !process.getActiveResourcesInfo().some((kind) => outlasting.test(kind));
+  for (const callback of callbacks) callback(isLast && isQuiet);
+}
+Object.assign(onExit, { [mark]: true });
+
+/** A listener of the application may still work under a lock, so it must run first. */
+function stayLast(event: string | symbol, listener: object): void {
+  if (event !== 'exit' || mark in listener) return;
+  void Promise.resolve().then(() => {
+    if (callbacks.size > 0) process.off('exit', onExit).on('exit', onExit);
+  });
+}
+
+function listenToProcess(how: 'on' | 'off'): void {
+  process[how]('exit', onExit);
+  process[how]('newListener', stayLast);
+  process[how]('uncaughtExceptionMonitor', onUncaught);
 }
 
 /** All peers share one listener, because Node warns of the eleventh. @returns stops listening */
-export function atExit(callback: () => void): () => void {
-  if (callbacks.size === 0) process.on('exit', onExit).on('uncaughtExceptionMonitor', onUncaught);
+export function atExit(callback: (hasWorkEnded: boolean) => void): () => void {
+  if (callbacks.size === 0) listenToProcess('on');
   callbacks.add(callback);
   return () => {
-    if (!callbacks.delete(callback) || callbacks.size > 0) return;
-    process.off('exit', onExit).off('uncaughtExceptionMonitor', onUncaught);
+    if (callbacks.delete(callback) && callbacks.size === 0) listenToProcess('off');
   };
 }

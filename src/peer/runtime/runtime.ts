@@ -40,7 +40,7 @@ export interface Runtime {
   /** Sets a timer of a test that mocks the timers, if one does. @returns cancels the timer */
   setMockedTimer?(ms: number, callback: () => void): (() => void) | null;
   /** Calls back when the process exits in order. No turn follows. @returns stops listening */
-  atExit?(callback: () => void): () => void;
+  atExit?(callback: (hasWorkEnded: boolean) => void): () => void;
   /** Calls back after the current turn of the event loop, including its microtasks. */
   endOfTurn(callback: () => void): void;
 }

@@ -65,12 +65,12 @@ class RecordedPeer extends CheckedEmitter implements Peer {
   constructor(peer: Peer, recorder: HistoryRecorder, client: string) {
     super(peerEvents, peerParts.get(peer)?.log);
     for (const name of peerEvents) peer.on(name, (...args: unknown[]) => this.emit(name, ...args));
-    bindMethods<Peer>(this, peerMethods);
     const parts = peerParts.get(peer);
     if (parts !== undefined) peerParts.set(this, parts);
     this.#peer = peer;
     this.#recorder = recorder;
     this.#client = client;
+    bindMethods<Peer>(this, peerMethods);
     this.locks = {
       request: this.#request.bind(this),
       query: (options) => peer.locks.query(options),
