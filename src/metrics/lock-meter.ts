@@ -3,8 +3,9 @@
  */
 
 import { type ErrorCode, LockmeshError, type LostReason } from '../peer/api/errors.ts';
-import type { PeerContext } from '../peer/driver/peer-context.ts';
 import { refusalCodes } from '../peer/handshake/handshake-messages.ts';
+import { HeldLock } from '../peer/locks/held-lock.ts';
+import type { PeerParts } from '../peer/peer-parts.ts';
 import type { FireOutcome, Meter } from '../peer/runtime/runtime.ts';
 import type { ClaimId } from '../protocol/model/ids.ts';
 import type { Input } from '../protocol/model/input.ts';
@@ -44,6 +45,8 @@ type Counter = Instruments['grants'];
 
 interface OwnClaim extends TimedClaim {
   grant: { readonly token: number; readonly at: number } | null;
+  /** A grant to the line of a semaphore counts only when a call takes it. */
+  isUntaken: boolean;
 }
 
 export class LockMeter implements Meter {
@@ -51,15 +54,13 @@ export class LockMeter implements Meter {
   readonly #instruments: Instruments;
   readonly #now: () => number;
   readonly #handOvers: HandOvers;
-  readonly #mesh: PeerContext['mesh'];
+  readonly #mesh: PeerParts['mesh'];
+  readonly #manager: PeerParts['manager'];
   /** The oldest call comes first. */
   readonly #calls = new Set<{ readonly askedAt: number }>();
   readonly #claims = new Map<ClaimId, OwnClaim>();
 
-  constructor(
-    { mesh, options, runtime }: Pick<PeerContext, 'mesh' | 'options' | 'runtime'>,
-    instruments: Instruments,
-  ) {
+  constructor({ manager, mesh, options, runtime }: PeerParts, instruments: Instruments) {
     const { acquire, eventLoop, handOver, hold } = instruments;
     const labels = { mesh: mesh.options.name, peer: options.id };
     this.labels = labels;
@@ -67,6 +68,7 @@ export class LockMeter implements Meter {
     this.#now = () => runtime.monotonic();
     this.#handOvers = new HandOvers((ms) => handOver.observe(labels, ms / 1_000));
     this.#mesh = mesh;
+    this.#manager = manager;
     // Prometheus sees the first increase only if the series was 0 before.
     for (const [counter, series] of this.#counterSeries()) counter.inc(series, 0);
     for (const histogram of [acquire, eventLoop, handOver, hold]) histogram.zero(labels);
@@ -115,6 +117,7 @@ export class LockMeter implements Meter {
       const lock = await ask();
       if (lock === null) failures.inc({ ...this.labels, reason: 'busy' });
       else acquire.observe(this.labels, (this.#now() - call.askedAt) / 1_000);
+      if (lock instanceof HeldLock) this.#onTaken(lock);
       return lock;
     } catch (error) {
       failures.inc({ ...this.labels, reason: reasonOf(error) });
@@ -122,6 +125,13 @@ export class LockMeter implements Meter {
     } finally {
       this.#calls.delete(call);
     }
+  }
+
+  #onTaken(lock: HeldLock): void {
+    const claim = this.#claims.get(lock.claim);
+    // A shared lock on the claim of its caller has no grant of the core.
+    if (claim?.isUntaken || lock.id !== lock.claim) this.#instruments.grants.inc(this.labels);
+    if (claim !== undefined) claim.isUntaken = false;
   }
 
   /** A series for each job would never end, and Prometheus would miss its first increase. */
@@ -138,7 +148,9 @@ export class LockMeter implements Meter {
     this.#handOvers.onInput(input, now);
     if (input.type === 'acquire') {
       const askedAt = this.#seesAllHolders ? now : Infinity;
-      this.#claims.set(input.claim, { resources: input.resources, askedAt, grant: null });
+      const isUntaken = this.#manager.waiting.get(input.claim)?.call.isOfLine === true;
+      const { resources } = input;
+      this.#claims.set(input.claim, { resources, askedAt, grant: null, isUntaken });
     }
     if (input.type === 'release') this.#end(input.claim, now);
     for (const output of outputs) {
@@ -149,8 +161,8 @@ export class LockMeter implements Meter {
   }
 
   #grant({ claim: id, token }: Granted, now: number): void {
-    this.#instruments.grants.inc(this.labels);
     const claim = this.#claims.get(id);
+    if (!claim?.isUntaken) this.#instruments.grants.inc(this.labels);
     // The claim may be older than this meter.
     if (claim === undefined) return;
     claim.grant = { token, at: now };
@@ -161,7 +173,8 @@ export class LockMeter implements Meter {
     const claim = this.#claims.get(id);
     this.#claims.delete(id);
     if (!claim?.grant) return;
-    this.#instruments.hold.observe(this.labels, (now - claim.grant.at) / 1_000);
+    const heldMs = now - claim.grant.at;
+    if (!claim.isUntaken) this.#instruments.hold.observe(this.labels, heldMs / 1_000);
     this.#handOvers.onRelease(claim, claim.grant.token, now);
   }
 }

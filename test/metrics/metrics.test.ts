@@ -103,6 +103,20 @@ test('count the calls in the line of a semaphore, once each', async () => {
   });
 });
 
+test('a permit that no call takes is no grant, and has no hold time', async () => {
+  const { world, a, b, of } = await measuredMesh();
+  const held = await world.run(Promise.all([1, 2, 3].map(() => b.semaphore('s', 3).acquire())));
+  // A claim has the `maxHold` of the call that caused it, so it cannot serve the second call.
+  const stop = new AbortController();
+  void errorOf(a.semaphore('s', 3).acquire({ maxHold: 60_000, signal: stop.signal }));
+  const served = a.semaphore('s', 3).request(() => {});
+  await world.advance(2_000);
+  expect(await of('a')).toMatchObject({ calls_waiting: 2, longest_wait_seconds: 2 });
+  stop.abort();
+  await world.run(Promise.all([held[0]?.release(), served]));
+  expect(await of('a')).toMatchObject({ grants_total: 1, hold_duration_seconds_count: 1 });
+});
+
 test('a candidate for leader is no waiting call', async () => {
   const { world, a, b, of } = await measuredMesh();
   await world.run(b.acquire(['election', 'singleton']));
