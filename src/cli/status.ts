@@ -20,7 +20,7 @@ import { table } from './table.ts';
 const addressesShown = 10;
 
 export async function status(view: MeshView): Promise<Answer> {
-  const [report, locks] = await Promise.all([view.report(), view.locks()]);
+  const [report, locks] = await Promise.all([view.report(), view.locks({ semaphores: true })]);
   const verdict = verdictOf(report);
   const lines: (Line | string)[] = [verdict, ...waitLines(report), ...epochLines(report), ''];
   const voters = voterTable(report);

@@ -4,6 +4,7 @@ import { createInterface } from 'node:readline';
 import type { LockReport, Observer, StealReport } from '../observer/index.ts';
 import { printableName } from '../peer/api/printable.ts';
 import { describeHolders } from '../report/explain-lock.ts';
+import { lockRows } from '../report/lock-rows.ts';
 import { describeUnanswered, verdictOf } from '../report/summary.ts';
 import { commandFor, formatDuration, formatList } from '../report/text.ts';
 import { Failure } from './failure.ts';
@@ -23,7 +24,8 @@ export async function steal(
   const verdict = verdictOf(report);
   // Without a quorum, the holder would lose the lock and no waiter would get it.
   if (verdict.grants === 'none') throw notTaken(verdict.text, 'See: npx lockmesh status');
-  const [lock] = locks.locks;
+  const exact = locks.locks.find((each) => each.name === name && !each.permits);
+  const lock = exact ? { ...exact, lockName: name } : lockRows(locks)[0];
   if (lock === undefined || lock.holderCount === 0) {
     const unanswered = describeUnanswered(locks);
     if (unanswered !== null) throw notTaken(`${shown} may be free. ${unanswered}`, lookAgain(name));
@@ -35,8 +37,11 @@ export async function steal(
     const mend = `Restart the holder. Its lock is free within ${lease}.`;
     throw notTaken('This mesh does not have the option allowSteal', mend);
   }
-  if (lock.name !== name) {
-    throw notTaken(`${shown} is a semaphore`, `Take one permit: ${commandFor('steal', lock.name)}`);
+  if (lock.permits) {
+    throw notTaken(
+      `${shown} is a semaphore`,
+      `Take one permit: ${commandFor('steal', lock.lockName)}`,
+    );
   }
   const warning = [
     describeHolders(lock, locks.at),

@@ -72,7 +72,7 @@ export class WatchScreen {
     try {
       if (mode.type === 'lock') mode.lines = (await showLock(view, mode.name)).lines;
       else {
-        const options = { search: this.#search || undefined, limit: namesAsked };
+        const options = { search: this.#search || undefined, limit: namesAsked, semaphores: true };
         this.#latest = await Promise.all([view.report(), view.locks(options)]);
         this.#rows = lockRows(this.#latest[1]).filter(isActive);
       }

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type MeshView, ObserverError } from '../observer/index.ts';
 import { printableName } from '../peer/api/printable.ts';
 import { ChangeFinder } from '../report/changes.ts';
+import { joinPermits, splitPermits } from '../report/permits.ts';
 import { formatCount, formatTime } from '../report/text.ts';
 import { namesAsked } from './locks.ts';
 import { isScreen, type OutputFlags, print, printJson } from './output.ts';
@@ -28,7 +29,7 @@ async function printChanges(view: MeshView, { json, search }: WatchFlags): Promi
     try {
       const [report, locks] = await Promise.all([
         view.report(),
-        view.locks({ search, limit: namesAsked }),
+        view.locks({ search, limit: namesAsked, semaphores: true }),
       ]);
       if (!isAnswering) note('The mesh answers again.');
       if (locks.truncated && !wasTruncated) {
@@ -36,7 +37,9 @@ async function printChanges(view: MeshView, { json, search }: WatchFlags): Promi
       }
       isAnswering = true;
       wasTruncated = locks.truncated;
-      for (const change of finder.next(report, locks)) {
+      // Programs read each permit under its own name.
+      const listed = json ? splitPermits(locks).locks : joinPermits(locks.locks);
+      for (const change of finder.next(report, { ...locks, locks: listed })) {
         const name = printableName(change.name).padEnd(16);
         if (json) printJson(change);
         else print([`${formatTime(change.at)}  ${name}  ${change.text}`]);

@@ -1,15 +1,17 @@
 /**
  * Lists the locks of the mesh in two steps. The voters list their queues. Then the peers in these
  * queues explain their claims. Each name shows the queue of one voter at one moment, so a hand-over
- * between the steps does not show two holders.
+ * between the steps does not show two holders. For whole semaphores, see semaphores-report.ts.
  */
 
 import { Groups } from '../protocol/model/groups.ts';
 import type { Asker } from './asker.ts';
 import { type Answer, shiftOf } from './channel.ts';
 import { type Followers, isOwnClaims, type OwnRound } from './own-claims.ts';
-import type { Selection } from './questions.ts';
+import { describedIn } from './permit-names.ts';
+import type { Described, Selection } from './questions.ts';
 import type { HolderReport, LockReport, LocksReport, WaiterReport } from './report.ts';
+import { askSemaphores, wholeSemaphores } from './semaphores-report.ts';
 import {
   claimsMax,
   firstByRank,
@@ -41,21 +43,38 @@ const holdingLengthMax = 4 * 1024 * 1024;
 export async function reportLocks(asker: Asker, selection: Selection): Promise<LocksReport> {
   const { core, mesh, options, runtime } = asker.parts;
   const { voters: all } = mesh.options;
-  const voters = selection.name === null ? all : new Groups(mesh.options).votersOf(selection.name);
+  const { name, limit, semaphores } = selection;
+  const voters = name === null || semaphores ? all : new Groups(mesh.options).votersOf(name);
   const notVoting = voters.filter((voter) => core.driver.voterState(voter) !== 'voting');
-  const replies = await Promise.all(
-    voters.map((voter) => asker.ask(voter, { type: 'queues', selection }, isVoterQueues)),
-  );
-  const silent = voters.filter((_, index) => replies[index] === null);
-  const answers = replies.filter((reply) => reply !== null);
-  const known = chooseQueues(answers);
-  const chosen = firstByRank(known, selection.limit);
-  const explanations = await askCoordinators(asker, chosen, silent);
-  const locks = chosen
-    .map((each) => describeLock(each, explanations))
+  const silent: string[] = [];
+  const askVoters = async (described?: Described): Promise<Answer<VoterQueues>[]> => {
+    const question = { type: 'queues', selection, ...(described && { described }) } as const;
+    const asking = voters.map(async (voter) => {
+      if (silent.includes(voter)) return null;
+      const answer = await asker.ask(voter, question, isVoterQueues);
+      if (answer === null) silent.push(voter);
+      return answer && (described ? asIfDescribed(answer, described) : answer);
+    });
+    return (await Promise.all(asking)).filter((reply) => reply !== null);
+  };
+  let answers = await askVoters();
+  const permitPeers = new Set(answers.flatMap(({ value }) => value.permitPeers ?? []));
+  for (const voter of silent) permitPeers.delete(voter);
+  const found = await askSemaphores(asker, [...permitPeers], selection);
+  if (found.described.semaphores.length > 0) answers = await askVoters(found.described);
+  const semaphoreOf = describedIn(found.described.semaphores);
+  const queues = chooseQueues(answers);
+  const permits = queues.filter(({ queue }) => semaphoreOf(queue.name) !== undefined);
+  const known = queues.filter(({ queue }) => semaphoreOf(queue.name) === undefined);
+  const chosen = firstByRank(known, limit);
+  const explanations = await askCoordinators(asker, [...chosen, ...permits], silent);
+  const describe = (each: Chosen): LockReport => describeLock(each, explanations);
+  const inUse = [...chosen.map(describe), ...wholeSemaphores(found, permits.map(describe))]
     .filter(({ holderCount, waiterCount }) => holderCount + waiterCount > 0)
     .sort((one, other) => rankOf(one) - rankOf(other));
-  const unlisted = Math.max(known.length, totalOf(answers)) - chosen.length;
+  const locks = inUse.slice(0, limit);
+  const unchosen = Math.max(known.length, totalOf(answers)) - chosen.length;
+  const unlisted = unchosen + inUse.length - locks.length;
   return {
     at: Math.floor(runtime.wall()),
     from: options.id,
@@ -65,6 +84,20 @@ export async function reportLocks(asker: Asker, selection: Selection): Promise<L
     // A peer without a mesh cannot say that a lock is free.
     unanswered: all.length === 0 ? [options.id] : [...new Set([...notVoting, ...silent])].sort(),
   };
+}
+
+/** An older voter lists all claims on permits, and counts the permits as names. */
+function asIfDescribed(answer: Answer<VoterQueues>, described: Described): Answer<VoterQueues> {
+  if (answer.value.permitPeers !== undefined) return answer;
+  const semaphoreOf = describedIn(described.semaphores);
+  const isOther = ({ peer }: ListedRound): boolean => !described.peers.includes(peer);
+  const queues = answer.value.queues.flatMap((queue) => {
+    if (semaphoreOf(queue.name) === undefined) return queue;
+    const [holders, waiters] = [queue.holders.filter(isOther), queue.waiters.filter(isOther)];
+    if (holders.length + waiters.length === 0) return [];
+    return { ...queue, holders, holderCount: holders.length, waiters, waiterCount: waiters.length };
+  });
+  return { ...answer, value: { queues, totals: {} } };
 }
 
 /** Many waiters can refer to one round. A copy of its `holding` for each could take gigabytes. */

@@ -54,10 +54,17 @@ export interface LocksOptions {
   readonly search?: string | undefined;
   /** The most names to list, from 1 to 10,000. A longer list costs the peers more. @default 100 */
   readonly limit?: number | undefined;
+  /**
+   * Whether a semaphore in use is one entry under its own name, and not one entry for each permit.
+   * An older peer ignores this option, and the semaphores of older peers alone are not found.
+   *
+   * @default false
+   */
+  readonly semaphores?: boolean | undefined;
 }
 
 /** Options of `jobs`. They choose among the names of jobs. */
-export type JobsOptions = LocksOptions;
+export type JobsOptions = Omit<LocksOptions, 'semaphores'>;
 
 /**
  * Reads a mesh through one of its peers. A ready member passes the question to a voter. Invalid

@@ -3,6 +3,7 @@
  * times, and the claims that wait without a round (rule 8.5).
  */
 
+import type { Call } from '../peer/locks/call.ts';
 import type { HeldLock } from '../peer/locks/held-lock.ts';
 import {
   isAmount,
@@ -69,23 +70,69 @@ export function listClaims(parts: PeerParts, names: readonly string[]): OwnClaim
     ]),
   );
   const rounds: OwnRound[] = [];
+  const lines = linesOf(parts);
   for (const claim of driver.parts.node.tables.claims.all()) {
+    const line = lines(claim);
     for (const { name, mode } of claim.resources) {
       const tally = tallies.get(name);
       if (tally === undefined) continue;
+      const own = (): OwnRound => ({ ...describe(claim, parts), ...line?.first });
       if (claim.round !== null) {
         const count = isWaiting(claim) ? ++tally.asking : ++tally.held;
-        if (count <= claimsMax) rounds.push(describe(claim, parts));
+        if (count <= claimsMax) rounds.push(own());
       } else if (++tally.count <= claimsMax) {
-        const { since, holding } = describe(claim, parts);
+        const { since, holding } = own();
         tally.listed.push({ peer: driver.peer, mode, since: since ?? driver.time.wall, holding });
       }
+      if (line === undefined) continue;
+      tally.count += line.count - 1;
+      // A copy of the line for each of 1,024 names would be too large.
+      tally.listed.push(...line.unlisted.splice(0));
     }
   }
   const followers = [...tallies.values()]
     .filter(({ count }) => count > 0)
     .map(({ name, count, listed }) => ({ name, count, listed }));
   return { incarnation: driver.incarnation, rounds, followers };
+}
+
+/** The calls of a line. Each claim of the line stands for all of them. */
+interface Line {
+  readonly count: number;
+  readonly first: Pick<OwnRound, 'since' | 'holding'>;
+  readonly unlisted: WaiterReport[];
+}
+
+function linesOf(parts: PeerParts): (claim: Claim) => Line | undefined {
+  const lines = new Map<string, Line>();
+  for (const { semaphore, line } of parts.manager.pools) {
+    const calls = [...line.calls.values()].slice(0, claimsMax);
+    const [oldest, ...unlisted] = calls.map((call) => describeCall(call, parts));
+    if (oldest === undefined) continue;
+    const first = { since: oldest.since, holding: oldest.holding };
+    lines.set(`${semaphore.permits} ${semaphore.name}`, {
+      count: line.calls.size,
+      first,
+      unlisted,
+    });
+  }
+  return ({ request }) => {
+    const call = parts.manager.waiting.get(request.claim)?.call;
+    const semaphore = call?.isOfLine ? call.request.semaphore : undefined;
+    return semaphore && lines.get(`${semaphore.permits} ${semaphore.name}`);
+  };
+}
+
+export function describeCall(call: Call, { core, manager }: PeerParts): WaiterReport {
+  const { outer = [], resources } = call.request;
+  const [claim] = call.claims.flatMap((id) => manager.waiting.get(id) ?? []);
+  const held = outer.filter((lock) => lock.held && lock.claimOf(manager) !== undefined);
+  return {
+    peer: core.driver.peer,
+    mode: resources[0]?.mode ?? 'exclusive',
+    since: call.inLineSince ?? claim?.since ?? core.driver.time.wall,
+    holding: held.flatMap((lock) => lock.resources.map(({ name }) => name)).slice(0, holdingMax),
+  };
 }
 
 function describe(claim: Claim, { manager }: PeerParts): OwnRound {

@@ -5,6 +5,7 @@
 import { lockName, nameOf, optionsOf, refuse } from '../peer/options/call-checks.ts';
 import {
   anyOf,
+  isAmount,
   isFlag,
   isText,
   listOf,
@@ -15,11 +16,25 @@ import {
   within,
 } from '../peer/options/shapes.ts';
 import { nameBytesMax } from '../protocol/model/resources.ts';
+import { orAbsent } from './report-shapes.ts';
 
 export interface Selection {
   readonly name: string | null;
   readonly search: string;
   readonly limit: number;
+  readonly semaphores?: boolean | undefined;
+}
+
+/** A semaphore, with the greatest number of permits that a peer uses. */
+export interface KnownSemaphore {
+  readonly name: string;
+  readonly permits: number;
+}
+
+/** These peers have described their claims on these semaphores, so a voter leaves them out. */
+export interface Described {
+  readonly semaphores: readonly KnownSemaphore[];
+  readonly peers: readonly string[];
 }
 
 /** The peer asks other peers, and waits `waitMs` for each of their answers. */
@@ -32,7 +47,13 @@ export type Question =
   | { readonly type: 'steal'; readonly name: string; readonly waitMs: number }
   | { readonly type: 'own' | 'clock' | 'steal-time' }
   | { readonly type: 'probes'; readonly waitMs: number }
-  | { readonly type: 'queues' | 'runs'; readonly selection: Selection }
+  | { readonly type: 'runs' | 'semaphores'; readonly selection: Selection }
+  | {
+      readonly type: 'queues';
+      readonly selection: Selection;
+      readonly described?: Described | undefined;
+    }
+  | { readonly type: 'permits'; readonly semaphores: readonly KnownSemaphore[] }
   | { readonly type: 'claims' | 'named-runs' | 'locked'; readonly names: readonly string[] };
 
 export const defaultTimeoutMs = 5_000;
@@ -46,7 +67,17 @@ const isLimit = (value: unknown): value is number => {
 };
 const isShort = (value: unknown): value is string => isText(value) && value.length <= nameBytesMax;
 const isWait = within(0, waitMsMax);
-const isSelection = objectOf<Selection>({ name: orNull(isShort), search: isShort, limit: isLimit });
+const isSelection = objectOf<Selection>({
+  name: orNull(isShort),
+  search: isShort,
+  limit: isLimit,
+  semaphores: orAbsent(isFlag),
+});
+
+export const isSemaphores: Shape<readonly KnownSemaphore[]> = listOf(
+  objectOf({ name: isShort, permits: isAmount }),
+);
+const isDescribed = objectOf<Described>({ semaphores: isSemaphores, peers: listOf(isShort) });
 
 export const isQuestion: Shape<Question> = anyOf<Question>(
   objectOf({ type: oneOf('mesh'), probe: isFlag, waitMs: isWait }),
@@ -54,7 +85,9 @@ export const isQuestion: Shape<Question> = anyOf<Question>(
   objectOf({ type: oneOf('steal'), name: isShort, waitMs: isWait }),
   objectOf({ type: oneOf('own', 'clock', 'steal-time') }),
   objectOf({ type: oneOf('probes'), waitMs: isWait }),
-  objectOf({ type: oneOf('queues', 'runs'), selection: isSelection }),
+  objectOf({ type: oneOf('runs', 'semaphores'), selection: isSelection }),
+  objectOf({ type: oneOf('queues'), selection: isSelection, described: orAbsent(isDescribed) }),
+  objectOf({ type: oneOf('permits'), semaphores: isSemaphores }),
   objectOf({ type: oneOf('claims', 'named-runs', 'locked'), names: listOf(isShort) }),
 );
 
@@ -77,11 +110,14 @@ export function listQuestionOf(
   timeoutMs: number,
 ): MeshQuestion {
   const act = `list ${type}`;
-  const { name, search = '', limit = 100 } = optionsOf(options, act, ['limit', 'name', 'search']);
+  const known = ['limit', 'name', 'search', ...(type === 'locks' ? ['semaphores'] : [])];
+  const { name, search = '', limit = 100, semaphores = false } = optionsOf(options, act, known);
+  if (!isFlag(semaphores)) return refuse(act, 'semaphores must be true or false', semaphores);
   if (!isShort(search)) {
     return refuse(act, `search must be a string of at most ${nameBytesMax} characters`, search);
   }
   if (!isLimit(limit)) return refuse(act, 'limit must be a whole number from 1 to 10,000', limit);
   const only = name === undefined ? null : nameOf(name, { ...lockName, act });
-  return { type, selection: { name: only, search, limit }, waitMs: waitWithin(timeoutMs) };
+  const selection = { name: only, search, limit, ...(semaphores && { semaphores }) };
+  return { type, selection, waitMs: waitWithin(timeoutMs) };
 }

@@ -58,7 +58,7 @@ const isFaultCode = oneOf(
   'closed',
 );
 
-function orAbsent<T>(shape: Shape<T>): Shape<T | undefined> {
+export function orAbsent<T>(shape: Shape<T>): Shape<T | undefined> {
   return anyOf<T | undefined>(shape, oneOf(undefined));
 }
 
@@ -246,13 +246,14 @@ export const isWaiter: Shape<WaiterReport> = objectOf({
   holding: listOf(isText),
 });
 
-const isHolder = objectOf<HolderReport>({
+export const isHolder: Shape<HolderReport> = objectOf<HolderReport>({
   peer: isPeerId,
   mode: isMode,
   since: isTime,
   token: isAmount,
   kind: isKind,
   permits: orNull(isAmount),
+  slot: orAbsent(isAmount),
 });
 
 export const isLocksReport: Shape<LocksReport> = objectOf<LocksReport>({
@@ -265,6 +266,7 @@ export const isLocksReport: Shape<LocksReport> = objectOf<LocksReport>({
       holderCount: isAmount,
       waiters: listOf(isWaiter),
       waiterCount: isAmount,
+      permits: orAbsent(listOf(isAmount)),
     }),
   ),
   total: isAmount,

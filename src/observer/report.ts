@@ -215,6 +215,11 @@ export interface LockReport {
   /** At most 100, in the order of the queue. */
   readonly waiters: readonly WaiterReport[];
   readonly waiterCount: number;
+  /**
+   * Only for a whole semaphore (option `semaphores`): the numbers of permits that its peers use,
+   * the smallest first. Each holder has one permit, and each waiter is one call, the oldest first.
+   */
+  readonly permits?: readonly number[] | undefined;
 }
 
 /** A claim that has a lock. */
@@ -235,9 +240,14 @@ export interface HolderReport {
   readonly kind: 'held' | 'cached' | 'remembered' | 'leader' | 'permit' | 'unknown';
   /** How many permits the semaphore has; `null` for other kinds. */
   readonly permits: number | null;
+  /** Only in a whole semaphore: the number in the name of the permit. */
+  readonly slot?: number | undefined;
 }
 
-/** A claim that waits. A call for a permit waits on each name of its semaphore. */
+/**
+ * A call that waits. A call for a permit counts on each name that its peer asks for, but may be
+ * listed on only one of them.
+ */
 export interface WaiterReport {
   readonly peer: string;
   readonly mode: LockMode;

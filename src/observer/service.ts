@@ -15,6 +15,7 @@ import { reportJobs } from './jobs-report.ts';
 import { reportLocks } from './locks-report.ts';
 import { reportMesh } from './mesh-report.ts';
 import { listClaims } from './own-claims.ts';
+import { listPermits, listSemaphores } from './own-permits.ts';
 import { ownReport } from './own-report.ts';
 import { ownQuestion, Pacer } from './pacer.ts';
 import { probeVoters } from './probes.ts';
@@ -146,7 +147,11 @@ export class Service implements ObserverService {
       case 'probes':
         return this.#share('probes', () => probeVoters(this.#parts, question.waitMs));
       case 'queues':
-        return listQueues(this.#parts, question.selection);
+        return listQueues(this.#parts, question.selection, question.described);
+      case 'semaphores':
+        return listSemaphores(this.#parts, question.selection);
+      case 'permits':
+        return listPermits(this.#parts, question.semaphores);
       case 'claims':
         return listClaims(this.#parts, question.names);
       case 'runs':

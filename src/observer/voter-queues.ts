@@ -17,8 +17,9 @@ import { aheadMs } from '../protocol/model/clock.ts';
 import { Groups } from '../protocol/model/groups.ts';
 import { isPeerId, wallMs } from '../protocol/model/ids.ts';
 import type { Entry, EntryQueue } from '../protocol/voter/entry.ts';
-import type { Selection } from './questions.ts';
-import { isMode } from './report-shapes.ts';
+import { describedIn, permitNamed, selects } from './permit-names.ts';
+import type { Described, Selection } from './questions.ts';
+import { isMode, orAbsent } from './report-shapes.ts';
 
 export interface ListedRound {
   readonly peer: string;
@@ -41,6 +42,8 @@ export interface VoterQueues {
   readonly queues: readonly ListedQueue[];
   /** The number of matching names, for each group of voters. */
   readonly totals: Readonly<Record<string, number>>;
+  /** The peers with claims on matching names that may be permits. An older voter has no list. */
+  readonly permitPeers?: readonly string[] | undefined;
 }
 
 const isRounds = listOf(
@@ -65,6 +68,7 @@ export const isVoterQueues: Shape<VoterQueues> = objectOf<VoterQueues>({
     }),
   ),
   totals: isCounts,
+  permitPeers: orAbsent(listOf(isPeerId)),
 });
 
 /** The most holders, and the most waiters, that are listed for a name. */
@@ -80,14 +84,19 @@ interface Candidate {
   readonly name: string;
   readonly queue: EntryQueue;
   readonly rank: number;
+  /** The peers whose claims are left out. */
+  readonly skipped?: ReadonlySet<string>;
 }
 
 type SinceOf = (entry: Entry) => number;
 
+/** The permits of described semaphores come last. They count neither for `limit` nor as names. */
 export function listQueues(
   parts: PeerParts,
-  { name: only, search, limit }: Selection,
+  selection: Selection,
+  described?: Described,
 ): VoterQueues {
+  const { name: only, search, limit, semaphores } = selection;
   const { driver } = parts.core;
   const { voters, replicas } = parts.mesh.options;
   const { queues } = driver.parts.node.tables;
@@ -97,19 +106,31 @@ export function listQueues(
       ? Math.min(wall, aheadMs(ticket, wallMs(0)))
       : wall - (now - committedAt);
   };
+  const semaphoreOf = describedIn(described?.semaphores ?? []);
+  const skipped = new Set(described?.peers);
+  const permitPeers = new Set<string>();
+  const permits: Candidate[] = [];
   const groups = replicas < voters.length ? new Groups(parts.mesh.options) : null;
   const position = voters.indexOf(parts.options.id);
   const text = search.toLowerCase();
   const totals: Record<number, number> = {};
   let best: Candidate[] = [];
   let rankMax = Number.POSITIVE_INFINITY;
-  for (const queue of only === null ? queues.values() : [queues.get(only)]) {
+  for (const queue of only === null || semaphores ? queues.values() : [queues.get(only)]) {
     if (!queue?.first) continue;
     const { name, item } = queue.first;
-    if (text !== '' && !name.toLowerCase().includes(text)) continue;
+    const isDescribed = semaphoreOf(name) !== undefined;
+    if (!isDescribed && !selects(name, only, text)) continue;
     const group = groups?.groupOf(name).mask ?? 0;
     // A voter gets all names of a round. For a name of another group, it knows a part of the queue.
     if (groups !== null && (position < 0 || ((group >>> position) & 1) === 0)) continue;
+    if (isDescribed) {
+      if (peersOf(queue).some((peer) => !skipped.has(peer)))
+        permits.push({ name, queue, rank: 0, skipped });
+      continue;
+    }
+    if (semaphores && permitNamed(name)) for (const peer of peersOf(queue)) permitPeers.add(peer);
+    if (only !== null && name !== only) continue;
     totals[group] = (totals[group] ?? 0) + 1;
     const waiter = firstWaiter(queue);
     const rank = waiter ? sinceOf(waiter) : uncontended + sinceOf(item);
@@ -117,7 +138,14 @@ export function listQueues(
     best = firstByRank(best, limit);
     rankMax = best.at(-1)?.rank ?? rankMax;
   }
-  return { queues: describeAll(firstByRank(best, limit), sinceOf), totals };
+  const listed = describeAll([...firstByRank(best, limit), ...permits], sinceOf);
+  return { queues: listed, totals, permitPeers: [...permitPeers] };
+}
+
+function peersOf(queue: EntryQueue): string[] {
+  const peers: string[] = [];
+  for (let place = queue.first; place !== null; place = place.next) peers.push(place.item.peer);
+  return peers;
 }
 
 export function firstByRank<T extends { readonly rank: number }>(all: T[], limit: number): T[] {
@@ -134,25 +162,29 @@ function describeAll(candidates: readonly Candidate[], sinceOf: SinceOf): Listed
   const listed: ListedQueue[] = [];
   let bytes = 0;
   for (const candidate of candidates) {
-    const rounds = Math.min(candidate.queue.size, 2 * claimsMax);
+    const queue = describe(candidate, sinceOf);
+    const rounds = queue.holders.length + queue.waiters.length;
     bytes += Buffer.byteLength(JSON.stringify(candidate.name)) + rounds * roundBytes;
     if (bytes > listBytesMax) break;
-    listed.push(describe(candidate, sinceOf));
+    listed.push(queue);
   }
   return listed;
 }
 
-function describe({ name, queue }: Candidate, sinceOf: SinceOf): ListedQueue {
+function describe({ name, queue, skipped }: Candidate, sinceOf: SinceOf): ListedQueue {
   const holders: ListedRound[] = [];
   const waiters: ListedRound[] = [];
   let holderCount = 0;
+  let waiterCount = 0;
   for (let place = queue.first; place !== null; place = place.next) {
     const { committedAt, peer, incarnation, round, token } = place.item;
-    if (committedAt !== null) holderCount += 1;
+    if (skipped?.has(peer)) continue;
+    if (committedAt === null) waiterCount += 1;
+    else holderCount += 1;
     const list = committedAt === null ? waiters : holders;
     if (list.length === claimsMax) continue;
     const mode = place.isExclusive ? 'exclusive' : 'shared';
     list.push({ peer, incarnation, round, mode, since: sinceOf(place.item), token });
   }
-  return { name, holders, holderCount, waiters, waiterCount: queue.size - holderCount };
+  return { name, holders, holderCount, waiters, waiterCount };
 }

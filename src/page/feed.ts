@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LocksOptions, MeshView } from '../observer/observer.ts';
+import { permitNamed } from '../observer/permit-names.ts';
 import type { LocksReport, MeshReport } from '../observer/report.ts';
 import { isActive, type LockRow, lockRows } from '../report/lock-rows.ts';
 import { History } from './history.ts';
@@ -65,7 +66,7 @@ export class Feed {
     await Promise.race([reporting, sleep(headStartMs, null, { ref: false })]);
     const [report, locks] = await Promise.all([
       reporting,
-      this.#view.locks({ limit }),
+      this.#view.locks({ limit, semaphores: true }),
       this.#jobs.refresh(),
     ]);
     this.#history.add(report, locks);
@@ -81,22 +82,30 @@ export class Feed {
 
   async #choose(name: string, found: LocksReport, { report, locks }: Look): Promise<ChosenLock> {
     const listed = findRow(name, found) ?? findRow(name, locks);
-    const source = listed === undefined && locks.truncated ? await this.#ask({ name }) : locks;
+    const source = listed === undefined && locks.truncated ? await this.#find(name) : locks;
     const row = listed ?? findRow(name, source);
     return row ? describeChosen(row, report, locks) : describeAbsent(name, source);
   }
 
+  async #find(name: string): Promise<LocksReport> {
+    const semaphore = permitNamed(name)?.semaphore;
+    const whole = semaphore ? await this.#ask({ name: semaphore }) : undefined;
+    return whole && findRow(name, whole) ? whole : this.#ask({ name });
+  }
+
   #ask(options: LocksOptions): Promise<LocksReport> {
-    return this.#searches.get(JSON.stringify(options), () => this.#view.locks(options));
+    return this.#searches.get(JSON.stringify(options), () =>
+      this.#view.locks({ ...options, semaphores: true }),
+    );
   }
 }
 
 /** The name of any permit finds its semaphore. */
 function findRow(key: string, locks: LocksReport): LockRow | undefined {
   const rows = lockRows(locks);
-  const semaphore = key.replace(/#\d+$/, '');
+  const semaphore = permitNamed(key)?.semaphore ?? key;
   return (
     rows.find(({ lockName }) => lockName === key) ??
-    rows.find(({ name, lockName }) => name !== lockName && name === semaphore)
+    rows.find(({ name, permits }) => permits && name === semaphore)
   );
 }

@@ -3,6 +3,7 @@
 import type { LocksReport, MeshReport } from '../observer/report.ts';
 import { printableName } from '../peer/api/printable.ts';
 import { holderIds, nameHolders } from '../report/lock-rows.ts';
+import { joinPermits } from '../report/permits.ts';
 import type { HandOver } from './snapshot.ts';
 
 const handOversMax = 6;
@@ -16,7 +17,9 @@ export class History {
   #report: MeshReport | undefined;
   #locks: LocksReport['locks'] = [];
 
-  add(report: MeshReport, { locks }: LocksReport): void {
+  add(report: MeshReport, listed: LocksReport): void {
+    // A semaphore has many holders, so a new one takes over from no certain peer.
+    const locks = joinPermits(listed.locks).filter(({ permits = [1] }) => permits.at(-1) === 1);
     const before = this.#report;
     this.#report = report;
     if (

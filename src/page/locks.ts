@@ -20,7 +20,9 @@ export function describeRow(row: LockRow, { mesh }: MeshReport, { at }: LocksRep
   const [name, heldBy, age, waiting] = lockCells(row, at);
   const [, holder = heldBy, kind = ''] = /^(.*) \((.*)\)$/.exec(heldBy) ?? [];
   const isStuck = hasQueue(row) && row.waiters.some(({ since }) => at - since > mesh.lease);
-  return { key: row.lockName, name, holder, kind, age, waiting, isStuck };
+  // The key of a semaphore must not change when its oldest permit does.
+  const key = row.permits ? `${row.name}#0` : row.name;
+  return { key, name, holder, kind, age, waiting, isStuck };
 }
 
 export function describeQueue({ waiters, waiterCount }: LockRow, { at }: LocksReport): string {

@@ -4,7 +4,7 @@
 
 import type { EventReport, LockReport, LocksReport, MeshReport } from '../observer/report.ts';
 import { askedStatus } from './faults-model.ts';
-import { isInUse, nameHolders } from './lock-rows.ts';
+import { countPermits, holderIds, isInUse, nameHolders } from './lock-rows.ts';
 import { describeEpoch, epochLines, verdictOf, voterRows } from './summary.ts';
 import { formatTime } from './text.ts';
 
@@ -105,8 +105,13 @@ function discoveryTexts(before: MeshReport | undefined, after: MeshReport): stri
 export function lockChanges(before: LocksReport, after: LocksReport): Change[] {
   const [earlier, later] = [heldByName(before), heldByName(after)];
   const changes: Change[] = [];
-  for (const [name, { holders }] of later) {
-    const old = earlier.get(name);
+  for (const [key, lock] of later) {
+    const { name, holders } = lock;
+    const old = earlier.get(key);
+    if (lock.permits) {
+      changes.push(...semaphoreChanges(old, lock, after.at));
+      continue;
+    }
     for (const { peer, token, since, mode, kind } of holders) {
       // The voters may know another token than the holder does.
       const isKnown = old?.holders.some((one) => {
@@ -119,17 +124,29 @@ export function lockChanges(before: LocksReport, after: LocksReport): Change[] {
       changes.push({ at: after.at, type: 'granted', name, peer, token, text });
     }
   }
-  for (const [name, old] of after.truncated ? [] : earlier) {
-    if (later.has(name)) continue;
+  for (const [key, old] of after.truncated ? [] : earlier) {
+    if (later.has(key)) continue;
     const text = `${isPartial(after) ? 'may be free' : 'free'}, after ${nameHolders(old)}`;
-    changes.push({ at: after.at, type: 'released', name, text });
+    changes.push({ at: after.at, type: 'released', name: old.name, text });
   }
   return changes;
 }
 
+/** Permits change hands all the time, so only another count or other peers are a change. */
+function semaphoreChanges(old: LockReport | undefined, lock: LockReport, at: number): Change[] {
+  const textOf = (each: LockReport): string => {
+    const verb = holderIds(each).length === 1 ? 'holds' : 'hold';
+    return `${nameHolders(each)} ${verb} ${countPermits(each)}`;
+  };
+  if (old && textOf(old) === textOf(lock)) return [];
+  const type = lock.holderCount < (old?.holderCount ?? 0) ? 'released' : 'granted';
+  return [{ at, type, name: lock.name, text: textOf(lock) }];
+}
+
+/** A lock and a semaphore may have the same name. */
 function heldByName({ locks }: LocksReport): Map<string, LockReport> {
   const held = locks.filter(({ holders }) => holders.some(isInUse));
-  return new Map(held.map((lock) => [lock.name, lock]));
+  return new Map(held.map((lock) => [`${lock.permits ? 'semaphore' : 'lock'} ${lock.name}`, lock]));
 }
 
 function isPartial({ truncated, unanswered }: LocksReport): boolean {

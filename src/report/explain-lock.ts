@@ -2,10 +2,17 @@
 
 import type { LockReport, LocksReport, MeshReport } from '../observer/report.ts';
 import { printable, printableName } from '../peer/api/printable.ts';
-import { holderIds, isBlocking, isInUse, type LockRow, nameHolders } from './lock-rows.ts';
+import {
+  countPermits,
+  holderIds,
+  isBlocking,
+  isInUse,
+  type LockRow,
+  nameHolders,
+} from './lock-rows.ts';
 import { purposeOf } from './own-locks.ts';
 import { countWaiters, verdictOf } from './summary.ts';
-import { commandFor, formatCount, formatDuration, formatTime } from './text.ts';
+import { commandFor, formatCount, formatDuration, formatList, formatTime } from './text.ts';
 
 /** All sentences are printable. */
 export interface LockExplanation {
@@ -29,14 +36,21 @@ export function explainLock(
   const passing = whyItPasses(row, report);
   const reason = passing ?? findDeadlock(row, others, report.mesh.lease) ?? whyItStays(row);
   const purpose = purposeOf(row.name);
-  const why = printable(purpose ? `${purpose.sentence} ${reason}` : reason);
+  const why = printable((purpose ? `${purpose.sentence} ${reason}` : reason) + noteOnSizes(row));
   return { who, why, steps: passing === null ? stepsToFree(row, report).map(printable) : [] };
 }
 
+function noteOnSizes({ permits = [] }: LockRow): string {
+  if (permits.length < 2) return '';
+  const sizes = formatList(permits.map(String));
+  return ` Callers use different numbers of permits: ${sizes}. The greatest number is the limit.`;
+}
+
 export function describeHolders(lock: LockReport, at: number): string {
-  const name = printableName(lock.name);
+  const shown = printableName(lock.name);
   const holder = lock.holders.find(isInUse);
-  if (holder === undefined) return `No caller holds ${name}.`;
+  if (holder === undefined) return `No caller holds ${shown}.`;
+  const name = lock.permits ? `${countPermits(lock)} of ${shown}` : shown;
   const held = `${nameHolders(lock)} ${holderIds(lock).length === 1 ? 'has' : 'have'} held ${name}`;
   const age = `${lock.holderCount > 1 ? 'up to ' : ''}${formatDuration(at - holder.since)}`;
   return `${held} for ${age}, since ${formatTime(holder.since)}.`;
@@ -73,6 +87,7 @@ function whyItStays(row: LockRow): string {
     return `${nameHolders(row)} is the leader, and keeps the lock until it resigns or stops.`;
   }
   const renews = holderIds(row).length === 1 ? 'renews' : 'renew';
+  if (row.permits) return `${nameHolders(row)} ${renews} the permits, so no lease expires.`;
   return `${nameHolders(row)} ${renews} the lock, so its lease does not expire.`;
 }
 
@@ -102,5 +117,6 @@ function stepsToFree(row: LockRow, { mesh, peers }: MeshReport): string[] {
     `If ${holder} hangs, restart it. Its lock is free within ${formatDuration(mesh.lease)}.`,
   ];
   if (!mesh.allowSteal) return steps;
-  return [...steps, `If you cannot, take the lock: ${commandFor('steal', row.lockName)}`];
+  const what = row.permits ? 'the oldest permit' : 'the lock';
+  return [...steps, `If you cannot, take ${what}: ${commandFor('steal', row.lockName)}`];
 }

@@ -3,32 +3,27 @@
 import type { HolderReport, LockReport, LocksReport } from '../observer/report.ts';
 import { printable, printableName } from '../peer/api/printable.ts';
 import { purposeOf } from './own-locks.ts';
+import { joinPermits } from './permits.ts';
 import { formatCount, formatDuration, formatList } from './text.ts';
 
-/** One lock, or all held permits of a semaphore under the name of the semaphore. */
+/** One lock, or a whole semaphore. */
 export interface LockRow extends LockReport {
-  /** The name for a command. For a semaphore, the name of its first listed permit. */
+  /** The name for a command. For a semaphore, the name of its oldest permit. */
   readonly lockName: string;
 }
 
 /** Keeps the order of the report, except that blocking locks come before elections. */
 export function lockRows({ locks }: LocksReport): LockRow[] {
-  const rows: LockRow[] = [];
-  const placeOfSemaphore = new Map<string, number>();
-  for (const lock of locks) {
-    if (lock.holders[0]?.kind !== 'permit') {
-      rows.push({ ...lock, lockName: lock.name });
-      continue;
-    }
-    const name = lock.name.replace(/#\d+$/, '');
-    const place = placeOfSemaphore.get(name) ?? rows.length;
-    placeOfSemaphore.set(name, place);
-    // A caller waits for every permit, so the first queue lists all waiters.
-    const row = rows[place] ?? { ...lock, name, lockName: lock.name, holders: [] };
-    const holders = [...row.holders, ...lock.holders].sort((one, other) => one.since - other.since);
-    rows[place] = { ...row, holders, holderCount: holders.length };
-  }
+  const rows = joinPermits(locks).map((lock) => {
+    const { name, holders, permits } = lock;
+    return { ...lock, lockName: permits ? `${name}#${holders[0]?.slot ?? 0}` : name };
+  });
   return rows.sort((one, other) => Number(isBlocking(other)) - Number(isBlocking(one)));
+}
+
+/** For example `2 of 5 permits`. */
+export function countPermits({ holderCount, permits = [] }: LockReport): string {
+  return `${holderCount.toLocaleString('en-US')} of ${formatCount(permits.at(-1) ?? holderCount, 'permit')}`;
 }
 
 /** Whether calls wait. The candidates of an election do not count, because they always wait. */
@@ -54,7 +49,7 @@ export function lockCells(lock: LockReport, at: number): [string, string, string
     : formatCount(lock.waiterCount, 'candidate');
   return [
     printableName(lock.name),
-    holder ? nameHolders(lock) + noteOn(holder, lock) : 'no holder',
+    (holder ? nameHolders(lock) : 'no holder') + noteOn(lock),
     holder ? formatDuration(at - holder.since) : '',
     waiter ? wait : '',
   ];
@@ -70,9 +65,11 @@ export function nameHolders(lock: LockReport): string {
   return ids.length > 3 ? formatCount(ids.length, 'peer') : printable(formatList(ids));
 }
 
-function noteOn({ kind, mode, permits }: HolderReport, lock: LockReport): string {
-  const count = lock.holderCount;
-  if (kind === 'permit') return ` (${count} of ${formatCount(permits ?? count, 'permit')})`;
+function noteOn(lock: LockReport): string {
+  if (lock.permits) return ` (${countPermits(lock)})`;
+  const [holder] = lock.holders;
+  if (holder === undefined) return '';
+  const { kind, mode } = holder;
   if (kind === 'unknown') return ' (unconfirmed)';
   if (kind !== 'held') return ` (${kind})`;
   const purpose = purposeOf(lock.name);

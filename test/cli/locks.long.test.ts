@@ -57,6 +57,24 @@ test('locks tells leaders, readers, permits and cached locks apart', async () =>
   expect((await run(['locks', 'kept'], env)).stdout).toMatch(/c has released .* caches/);
 });
 
+test('a large semaphore is one thing for locks, status and steal', async () => {
+  const { a, b, c, env } = await startMesh({ allowSteal: true });
+  await Promise.all(Array.from({ length: 1_024 }, () => b.semaphore('smtp', 1_024).acquire()));
+  await a.acquire('other');
+  for (let call = 0; call < 30; call++)
+    void c
+      .semaphore('smtp', 1_024)
+      .acquire()
+      .catch(() => {});
+  const { stdout } = await run(['locks', '--all'], env);
+  expect(stdout).toMatch(/^smtp +b \(1,024 of 1,024 permits\) .* 30, up to .*\nother .*\n\n/m);
+  expect((await run(['status'], env)).stdout).toMatch(/The longest wait is .*, for smtp\./);
+  const json = JSON.parse((await run(['locks', 'smtp', '--json'], env)).stdout);
+  expect(json.semaphores).toMatchObject([{ name: 'smtp', holderCount: 1_024, waiterCount: 30 }]);
+  expect(json.locks[0]).toMatchObject({ name: expect.stringMatching(/^smtp#/), holderCount: 1 });
+  expect((await run(['steal', 'smtp', '--yes'], env)).stderr).toMatch(/is a semaphore.*smtp#\d/s);
+});
+
 test('locks points at two peers that wait for each other', async () => {
   const { b, c, env } = await startMesh({ lease: 4_000 });
   await Promise.all([b.acquire('x'), c.acquire('y')]);

@@ -1,0 +1,63 @@
+/**
+ * Reports each semaphore as one lock. The peers with claims on names like `text#7` say which
+ * semaphores they use. Then they describe their parts of all these semaphores. The voters add only
+ * the claims of the peers that gave no description, because they are older or silent.
+ */
+
+import type { Asker } from './asker.ts';
+import { shiftOf } from './channel.ts';
+import { isOwnPermits, largestOf, type OwnPermits } from './own-permits.ts';
+import { permitNamed } from './permit-names.ts';
+import { type Described, isSemaphores, type Selection } from './questions.ts';
+import type { LockReport } from './report.ts';
+import { joinParts, partOfPermits } from './whole-semaphore.ts';
+
+export interface FoundSemaphores {
+  readonly described: Described;
+  /** With the times of the asked peer. */
+  readonly parts: readonly OwnPermits[];
+}
+
+export async function askSemaphores(
+  { ask }: Asker,
+  candidates: readonly string[],
+  selection: Selection,
+): Promise<FoundSemaphores> {
+  const lists = await Promise.all(
+    candidates.map((peer) => ask(peer, { type: 'semaphores', selection }, isSemaphores)),
+  );
+  const semaphores = largestOf(lists.flatMap((list) => list?.value ?? []));
+  const asked = candidates.filter((_, index) => semaphores.length > 0 && lists[index] !== null);
+  const answers = await Promise.all(
+    asked.map((peer) => ask(peer, { type: 'permits', semaphores }, isOwnPermits)),
+  );
+  const parts = answers.flatMap((answer) => {
+    if (answer === null) return [];
+    const shift = <T extends { readonly since: number }>(claim: T): T => {
+      return { ...claim, since: claim.since + shiftOf(answer) };
+    };
+    return answer.value.map((part) => {
+      return { ...part, holders: part.holders.map(shift), waiters: part.waiters.map(shift) };
+    });
+  });
+  const peers = asked.filter((_, index) => answers[index] !== null);
+  return { described: { semaphores, peers }, parts };
+}
+
+/** @param others the permits, with only the claims of the peers that gave no description */
+export function wholeSemaphores(
+  { described, parts }: FoundSemaphores,
+  others: readonly LockReport[],
+): LockReport[] {
+  const all = new Map(
+    described.semaphores.map(({ name, permits }) => {
+      return [name, { permits, own: [] as OwnPermits[], locks: [] as LockReport[] }];
+    }),
+  );
+  for (const part of parts) all.get(part.name)?.own.push(part);
+  for (const lock of others) all.get(permitNamed(lock.name)?.semaphore ?? '')?.locks.push(lock);
+  return Array.from(all, ([name, { permits, own, locks }]) => {
+    const rest = partOfPermits(locks);
+    return joinParts(name, [...own, { ...rest, permits: [permits, ...rest.permits] }]);
+  });
+}

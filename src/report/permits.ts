@@ -1,0 +1,41 @@
+/** Converts between the two forms of a semaphore: one entry, or one entry for each permit. */
+
+import { permitNamed } from '../observer/permit-names.ts';
+import type { LockReport, LocksReport } from '../observer/report.ts';
+import { joinParts, partOfPermits } from '../observer/whole-semaphore.ts';
+
+/** Older peers list each permit. Their semaphore takes the place of its first permit. */
+export function joinPermits(locks: readonly LockReport[]): LockReport[] {
+  const sizes = new Map<string, number>();
+  for (const { name, holders, permits } of locks) {
+    const size = permits ? null : holders[0]?.permits;
+    const semaphore = permitNamed(name)?.semaphore;
+    if (size && semaphore) sizes.set(semaphore, Math.max(size, sizes.get(semaphore) ?? 0));
+  }
+  const members = new Map<string, LockReport[]>();
+  const places = locks.flatMap((lock): (LockReport | string)[] => {
+    const permit = lock.permits ? undefined : permitNamed(lock.name);
+    if (permit === undefined || permit.slot >= (sizes.get(permit.semaphore) ?? 0)) return [lock];
+    if (members.get(permit.semaphore)?.push(lock)) return [];
+    members.set(permit.semaphore, [lock]);
+    return [permit.semaphore];
+  });
+  return places.map((place) => {
+    if (typeof place !== 'string') return place;
+    return joinParts(place, [partOfPermits(members.get(place) ?? [])]);
+  });
+}
+
+/** Lists the permit of each listed holder, with the waiters of its semaphore. */
+export function splitPermits(report: LocksReport): LocksReport {
+  let unlisted = report.total - report.locks.length;
+  const locks = report.locks.flatMap(({ permits, ...lock }): LockReport[] => {
+    if (permits === undefined) return [lock];
+    unlisted += lock.holderCount - lock.holders.length;
+    if (lock.holders.length === 0) return [{ ...lock, name: `${lock.name}#0` }];
+    return lock.holders.map(({ slot, ...holder }) => {
+      return { ...lock, name: `${lock.name}#${slot}`, holders: [holder], holderCount: 1 };
+    });
+  });
+  return { ...report, locks, total: locks.length + unlisted, truncated: unlisted > 0 };
+}
