@@ -23,7 +23,8 @@ export function lockRows({ locks }: LocksReport): LockRow[] {
 
 /** For example `2 of 5 permits`. */
 export function countPermits({ holderCount, permits = [] }: LockReport): string {
-  return `${holderCount.toLocaleString('en-US')} of ${formatCount(permits.at(-1) ?? holderCount, 'permit')}`;
+  const all = formatCount(permits.at(-1) ?? holderCount, 'permit');
+  return `${holderCount.toLocaleString('en-US')} of ${all}`;
 }
 
 /** Whether calls wait. The candidates of an election do not count, because they always wait. */
