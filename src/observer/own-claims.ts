@@ -123,14 +123,14 @@ function linesOf(parts: PeerParts): (claim: Claim) => Line | undefined {
   };
 }
 
-export function describeCall(call: Call, { core, manager }: PeerParts): WaiterReport {
+export function describeCall(call: Call, { core, manager, runtime }: PeerParts): WaiterReport {
   const { outer = [], resources } = call.request;
   const [claim] = call.claims.flatMap((id) => manager.waiting.get(id) ?? []);
   const held = outer.filter((lock) => lock.held && lock.claimOf(manager) !== undefined);
   return {
     peer: core.driver.peer,
     mode: resources[0]?.mode ?? 'exclusive',
-    since: call.inLineSince ?? claim?.since ?? core.driver.time.wall,
+    since: claim?.since ?? Math.round(runtime.wall() - runtime.monotonic() + call.askedAt),
     holding: held.flatMap((lock) => lock.resources.map(({ name }) => name)).slice(0, holdingMax),
   };
 }
