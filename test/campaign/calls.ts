@@ -17,6 +17,8 @@ export interface Wish {
   readonly blockMs?: number;
   readonly maxHold?: number | undefined;
   readonly linger?: number | undefined;
+  /** The number of permits, for the kinds `pool` and `try pool`. */
+  readonly permits?: number;
   readonly onGrant?: (lock: Lock) => void;
 }
 
@@ -30,6 +32,7 @@ export type Kind =
   | ('acquire' | 'try' | 'any' | 'try any' | 'request' | 'permit')
   | ('steal' | 'downgrade' | 'contended' | 'query')
   | ('nest' | 'nest, downgrade' | 'nest, release' | 'nest, undeclared')
+  | ('pool' | 'try pool' | 'nest, shared' | 'nest, chain' | 'write')
   | ('lead' | 'resign' | 'always' | 'observe');
 
 export const kinds: Readonly<Record<Kind, (call: Call) => Promise<unknown>>> = {
@@ -61,6 +64,11 @@ export const kinds: Readonly<Record<Kind, (call: Call) => Promise<unknown>>> = {
   'nest, downgrade': (call) => nest(call, downgrade),
   'nest, release': (call) => nest(call, (lock) => lock.release()),
   'nest, undeclared': (call) => nest({ ...call, timeout: call.timeout ?? call.holdMs + 1 }),
+  pool: (call) => call.run.permits.use(call),
+  'try pool': (call) => call.run.permits.use(call),
+  'nest, shared': (call) => call.run.readers.nest(call),
+  'nest, chain': (call) => call.run.readers.chain(call),
+  write: (call) => call.run.readers.write(call),
   lead: (call) => call.run.leaders.campaign(call),
   resign: (call) => call.run.leaders.campaign(call),
   always: (call) => call.run.leaders.runAlways(call),

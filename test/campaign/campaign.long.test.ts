@@ -8,11 +8,12 @@ import { storiesOfChange } from './stories-of-change.ts';
 import { storiesOfDiscovery } from './stories-of-discovery.ts';
 import { storiesOfFaults } from './stories-of-faults.ts';
 import { storiesOfJobs } from './stories-of-jobs.ts';
+import { storiesOfPermits } from './stories-of-permits.ts';
 import { storiesOfUse } from './stories-of-use.ts';
 
 const titles = Array.from({ length: 20 * slots }, (_, seed) => storyOf(seed)[0]);
 
-const stories = Object.entries({ ...storiesOfUse, ...storiesOfFaults });
+const stories = Object.entries({ ...storiesOfUse, ...storiesOfFaults, ...storiesOfPermits });
 
 test('each story has a slot, and some slots are left for random calls', () => {
   const others = Object.keys({ ...storiesOfChange, ...storiesOfJobs });

@@ -44,7 +44,7 @@ export function mayRepeat({ sim, weather }: Terms): boolean {
   return weather === 'harsh' && hasLostRecords(sim);
 }
 
-export function isAlive(sim: Sim, { id, peer }: SimProcess): boolean {
+export function isAlive(sim: Sim, { id, peer }: Pick<SimProcess, 'id' | 'peer'>): boolean {
   return sim.node(id).isUp && sim.node(id).peer === peer;
 }
 

@@ -12,6 +12,8 @@ import {
 import { type Call, kinds, type Wish } from './calls.ts';
 import { Changes } from './changes.ts';
 import { Leaders } from './leaders.ts';
+import { Permits } from './permits.ts';
+import { Readers } from './readers.ts';
 
 /** What any call may end with while faults are active. */
 const expectedCodes = ['ERR_NO_QUORUM', 'ERR_OVERLOADED', 'ERR_PEER_CLOSED'];
@@ -32,6 +34,8 @@ export class Run {
   readonly mesh: PlanMesh;
   readonly random: SimRandom;
   readonly leaders: Leaders = new Leaders(this);
+  readonly readers: Readers = new Readers(this);
+  readonly permits: Permits;
   readonly changes: Changes;
   readonly #fail: (error: unknown) => void;
   readonly #instances = new Map<SimNode, Instance>();
@@ -41,6 +45,7 @@ export class Run {
     this.mesh = mesh;
     this.random = sim.random;
     this.changes = new Changes(this);
+    this.permits = new Permits({ sim, check: this.check.bind(this) });
     this.#fail = fail;
     for (const node of sim.nodes) {
       void node.run((process) =>
@@ -97,7 +102,8 @@ export class Run {
     const { id, peer, sleep } = instance.process;
     const signal = wish.giveUpMs === undefined ? undefined : abortsAfter(sleep(wish.giveUpMs));
     const call: Call = { ...instance.process, ...wish, signal, run: this };
-    instance.roundsMax += wish.names.length;
+    const rounds = wish.permits ?? wish.names.length;
+    instance.roundsMax += rounds;
     const ended = kinds[wish.kind](call);
     if (wish.blockMs !== undefined) this.sim.node(id).pause(wish.blockMs);
     await ended.catch((error: unknown) => {
@@ -107,7 +113,7 @@ export class Run {
     instance.open.delete(wish);
     if (wish.linger !== undefined) await sleep(wish.linger + 1);
     await sleep(1);
-    instance.roundsMax -= wish.names.length;
+    instance.roundsMax -= rounds;
     if (!this.isAlive(peer)) return;
     const { held, pending, state } = peer.status();
     // A closing peer keeps the lock of a callback that runs on after its call has ended.

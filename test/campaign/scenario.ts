@@ -22,6 +22,7 @@ import { faultsOfChange, storiesOfChange } from './stories-of-change.ts';
 import { storiesOfDiscovery } from './stories-of-discovery.ts';
 import { storiesOfFaults } from './stories-of-faults.ts';
 import { storiesOfJobs } from './stories-of-jobs.ts';
+import { storiesOfPermits } from './stories-of-permits.ts';
 import { storiesOfUse } from './stories-of-use.ts';
 import type { Story } from './story.ts';
 import { traffic } from './traffic.ts';
@@ -47,6 +48,9 @@ function changeNumberOf(seed: number): number {
   return at >= 0 && at < count ? Math.floor(seed / every) * count + at : -1;
 }
 
+/** In each round of `changeSeeds`, the stories of permits have the seeds from this one on. */
+const permitSeed = 125;
+
 /** These slots play the stories of jobs in turn, while no other story has them. */
 const jobSlots = [38, 44, 47];
 
@@ -60,6 +64,8 @@ export function storyOf(seed: number): readonly [string, Story] {
   const changes = Object.entries(storiesOfChange);
   const change = changes[changeNumberOf(seed) % changes.length];
   if (change !== undefined) return change;
+  const ofPermits = Object.entries(storiesOfPermits)[(seed % changeSeeds.every) - permitSeed];
+  if (ofPermits !== undefined) return ofPermits;
   const stories = Object.entries(seed % 2 === 0 ? storiesOfUse : storiesOfFaults);
   return stories[(seed % slots) >> 1] ?? jobStoryOf(seed) ?? ['random calls', randomCalls];
 }

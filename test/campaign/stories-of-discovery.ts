@@ -7,6 +7,7 @@ import { type SimNode, type SimPeerOptions, swarm } from '../../src/sim/index.ts
 import { chaos, drainOf, ofMachines, ofPlatforms, orderlyChaos } from './chaos.ts';
 import { jobsAfterPause, jobsInDeploys, jobsWithoutVoter } from './deployed-jobs.ts';
 import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
+import { withPermits } from './stories-of-permits.ts';
 
 type Play = DeployedStory['play'];
 
@@ -340,14 +341,20 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
     play: crashVoters(1),
   },
   'clock-ahead-of-founder': clockAhead(true),
-  'chaos-of-machines': { play: (run) => chaos(run, [...ofPlatforms, ...ofMachines]) },
+  'chaos-of-machines': {
+    play: (run) => withPermits(run, () => chaos(run, [...ofPlatforms, ...ofMachines])),
+  },
   'chaos-in-bursts': {
     ...noCache,
     discovery: { cache: 0, lag: 0 },
     play: (run) => chaos(run, [...ofPlatforms, ...ofMachines], [0.002, 0.02, 0.5, 15, 30]),
   },
   swarm: { nodes: 4, faults: swarm({ for: 100_000 }), play: (run) => run.pass(200) },
-  'chaos-in-order': { ...orderly, warm: 2, play: orderlyChaos },
+  'chaos-in-order': {
+    ...orderly,
+    warm: 2,
+    play: (run) => withPermits(run, () => orderlyChaos(run)),
+  },
   // The jump counts as a pause, so the voter resigns while the others still count on its vote.
   'voter-resigns': { gap: 0, warm: 3, play: (run) => run.pick('voter').clock.jump(31_000) },
   // Both meshes of the voter have the same configuration. The member knows only the first.

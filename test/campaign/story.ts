@@ -10,11 +10,13 @@ import type {
   SwarmOptions,
 } from '../../src/sim/index.ts';
 import type { JobGoal } from './job-terms.ts';
+import type { PermitGoal } from './permits.ts';
+import type { ReaderGoal } from './readers.ts';
 import type { Run } from './run.ts';
 
 export interface Story {
   /** What some seeds of the story must reach. A test checks that. */
-  readonly goal?: Goal | JobGoal;
+  readonly goal?: Goal | JobGoal | PermitGoal | ReaderGoal;
   /** Whether the story changes the configuration, outside stories-of-change.ts. */
   readonly changes?: true;
   /** What the story needs of the mesh. The seed decides the rest. */
@@ -30,8 +32,10 @@ export type Cast = readonly [SimNode, SimNode, ...SimNode[]];
 
 const limits = { endingsMax: 1_000, idleResourcesMax: 1_000, lookAhead: 8, waitersMax: 1_000 };
 
-/** Three voters that are ready, and have room for all claims. */
-export const three: Partial<PlanMesh> = { voters: 3, replicas: 3, quorum: 2, isWarm: true, limits };
+/** The voters are ready, and have room for all claims. */
+export const roomy: Partial<PlanMesh> = { isWarm: true, limits };
+
+export const three: Partial<PlanMesh> = { ...roomy, voters: 3, replicas: 3, quorum: 2 };
 
 /** Three voters without members, whose wall clocks are ahead by so many milliseconds. */
 export function threeWithClocks(...offsets: [number, number, number]): Partial<PlanMesh> {

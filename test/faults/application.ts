@@ -34,6 +34,7 @@ export class Application {
   readonly #context: Context;
   readonly #expectedErrors = new Set(expectedErrors);
   readonly #taken: Holder[] = [];
+  readonly #permits: Holder[] = [];
   readonly #callers: Promise<unknown>[] = [];
   #tasks: ScheduledTask[] = [];
   #unwatchStalls: (() => void) | undefined;
@@ -167,6 +168,26 @@ export class Application {
   /** Takes a lock and keeps it. Waits also while there is no quorum. */
   async take(name: string): Promise<void> {
     this.#taken.push(await this.#retry(() => this.#acquire(name)));
+  }
+
+  /** Takes `count` permits of a semaphore that has `total`, and keeps them. @returns the slots */
+  takePermits(count: number, total: number): Promise<number[]> {
+    const take = async (): Promise<number> => {
+      const permit = await this.#context.peer.semaphore('pool', total).acquire();
+      this.#permits.push(new Holder(this.#context, permit, [{ name: `pool ${permit.slot}` }]));
+      return permit.slot;
+    };
+    return Promise.all(Array.from({ length: count }, take));
+  }
+
+  async hasFreePermit(total: number): Promise<boolean> {
+    const permit = await this.#context.peer.semaphore('pool', total).tryAcquire();
+    await permit?.release();
+    return permit !== null;
+  }
+
+  async releasePermits(): Promise<void> {
+    await Promise.all(this.#permits.splice(0).map((holder) => holder.release()));
   }
 
   /** Makes one attempt, and releases at once. @returns `granted`, or the code of the error */

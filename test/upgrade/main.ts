@@ -15,6 +15,7 @@ import { requireJobs } from './jobs.ts';
 import { requirePrograms } from './programs.ts';
 import { type BuiltRelease, build, releases } from './released.ts';
 import { requireReports } from './reports.ts';
+import { requireSemaphore } from './semaphore.ts';
 
 type Version = Pick<BuiltRelease, 'canReport' | 'commit' | 'entry'>;
 
@@ -73,6 +74,8 @@ async function upgrade(mesh: Mesh, release: Version): Promise<void> {
   for (const name of mesh.names) await replace(name, today);
   // The release reads a state file of today. With the other release, three versions run at once.
   await replace('b', release);
+  await requireSemaphore(mesh, 'b', 'a');
+  console.log(`ok: peers of ${release.commit} and of today share a semaphore`);
   for (const other of built) if (other !== release) await replace('c', other);
 
   // Only the state files keep the tokens rising.
