@@ -1,6 +1,6 @@
 /**
  * The next frame on a link answers each PREPARE, even one from an earlier link (rule 3.5). Only
- * records may come first, because they may fill a frame (rule 3.6).
+ * records, or a thousand other messages, may come first: they may fill a frame (rule 3.6).
  */
 
 import type { RoundNumber } from '../../protocol/model/ids.ts';
@@ -10,9 +10,12 @@ import type { CoreView, LinkView } from '../books/core-view.ts';
 import { Checker } from './checker.ts';
 import { describeCore } from './wording.ts';
 
+/** So many answers may fill a frame, if each names a few other rounds. */
+const fillingMin = 1_000;
+
 export class Replies extends Checker {
-  /** The links on which something leaves in the present step while answers are due. */
-  readonly #speaking = new Set<LinkView>();
+  /** The links on which messages leave in the present step while answers are due, and how many. */
+  readonly #speaking = new Map<LinkView, number>();
   /** The links that were full at the last flush. They send only empty frames (rule 3.6). */
   readonly #full = new WeakMap<CoreView, readonly string[] | undefined>();
   /** How many frames may lack an answer: one with a record, and one that ends before the next. */
@@ -39,7 +42,7 @@ export class Replies extends Checker {
 
   #onSaid(link: LinkView, message: Message | null): void {
     const { asked, unanswered } = link;
-    if (unanswered.size > 0) this.#speaking.add(link);
+    if (unanswered.size > 0) this.#speaking.set(link, (this.#speaking.get(link) ?? 0) + 1);
     if (message === null) return;
     if (isRecordMessage(message)) this.#spare.set(link, 2);
     const { type } = message;
@@ -50,8 +53,8 @@ export class Replies extends Checker {
   }
 
   #check(core: CoreView): void {
-    for (const link of this.#speaking) {
-      if (this.#full.get(core)?.includes(link.peer)) continue;
+    for (const [link, count] of this.#speaking) {
+      if (count >= fillingMin || this.#full.get(core)?.includes(link.peer)) continue;
       // What is asked for in this step is answered with the next that leaves.
       const [round] = [...link.unanswered].find(([, askedIn]) => askedIn < core.steps) ?? [];
       if (round === undefined) continue;
