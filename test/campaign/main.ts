@@ -13,6 +13,8 @@ import {
   type Trace,
   traceToHtml,
 } from '../../src/sim/index.ts';
+import { permitGoals } from './permits.ts';
+import { readerGoal } from './readers.ts';
 import { discoverySeeds, runSeed, titleOf } from './scenario.ts';
 import type { Outcome } from './worker.ts';
 
@@ -22,6 +24,7 @@ const usage = `Usage: npm run sim -- [--seeds N] [--from SEED|--discovery] [--st
 /** From so many seeds on, the campaign must reach every goal, and grant enough under faults. */
 const goalSeeds = 2_000;
 const underFaultMin = 0.2;
+const goals = [...goalNames, ...permitGoals, readerGoal];
 
 const flags = readFlags();
 const problems = flags.seed === undefined ? await campaign() : await explain(countOf('seed'));
@@ -97,12 +100,10 @@ function summarize(reports: readonly SimReport[], needsGoals = false): readonly 
   console.log(`${Math.round(sum(({ simulatedMs }) => simulatedMs) / 1_000)} s simulated`);
   console.log(`${grants} grants, ${underFault} of them under a fault`);
   console.log(
-    `${goalNames.filter((goal) => reached.has(goal)).length} of ${goalNames.length} goals reached`,
+    `${goals.filter((goal) => reached.has(goal)).length} of ${goals.length} goals reached`,
   );
   if (reports.length < goalSeeds || !needsGoals) return [];
-  const missed = goalNames
-    .filter((goal) => !reached.has(goal))
-    .map((goal) => `Not reached: ${goal}`);
+  const missed = goals.filter((goal) => !reached.has(goal)).map((goal) => `Not reached: ${goal}`);
   return underFault < underFaultMin * grants ? [...missed, 'Too few grants under a fault'] : missed;
 }
 

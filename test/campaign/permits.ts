@@ -5,11 +5,14 @@ import type { SimProcess } from '../../src/sim/index.ts';
 import type { Wish } from './calls.ts';
 import { isAlive, type Terms } from './job-terms.ts';
 
-export type PermitGoal =
-  | 'a call waited while more than 32 permits were held'
-  | 'a call got a permit while one with fewer permits waited'
-  | 'a permit was lost while calls waited'
-  | 'a try found the last of more than 32 permits';
+export const permitGoals = [
+  'a call waited while more than 32 permits were held',
+  'a call got a permit while one with fewer permits waited',
+  'a permit was lost while calls waited',
+  'a try found the last of more than 32 permits',
+] as const;
+
+export type PermitGoal = (typeof permitGoals)[number];
 
 export interface PermitCall extends Omit<Wish, 'names'>, Omit<SimProcess, 'signal'> {
   readonly signal: AbortSignal | undefined;
@@ -27,7 +30,7 @@ interface Line {
 
 export class Permits {
   /** How long a call may need to find a free permit. It has no bound in a mesh with faults. */
-  findMsMax = Infinity;
+  findMsMax: number = Infinity;
   readonly #terms: Pick<Terms, 'check' | 'sim'>;
   readonly #holders = new Map<number, { readonly permit: Permit; readonly call: PermitCall }>();
   readonly #freedAtMs = new Map<number, number>();

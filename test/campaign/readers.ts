@@ -4,14 +4,14 @@ import { type Lock, LockLostError } from '../../src/peer/index.ts';
 import type { Call } from './calls.ts';
 import type { Run } from './run.ts';
 
-export type ReaderGoal = 'an inner lock outlived its outer lock while a writer waited';
+export const readerGoal = 'an inner lock outlived its outer lock while a writer waited';
 
 /** The first lock of a chain, one within it, and three that begin after the first has ended. */
 const chainMax = 5;
 
 export class Readers {
   /** How long a call may need if nothing is in its way. It has no bound in a mesh with faults. */
-  answerMsMax = Infinity;
+  answerMsMax: number = Infinity;
   readonly #run: Run;
   readonly #reading = new Map<Lock, Call>();
   #writers = 0;
@@ -44,8 +44,7 @@ export class Readers {
         if (links.length < call.names.length) link(lock);
         await call.sleep(stepMs);
         const hasOutlived = wasWithin && lock.token === outer.token && lock.held && !outer.held;
-        const goal: ReaderGoal = 'an inner lock outlived its outer lock while a writer waited';
-        if (hasOutlived && this.#writers > 0) this.#run.sim.sometimes(goal);
+        if (hasOutlived && this.#writers > 0) this.#run.sim.sometimes(readerGoal);
       });
       links.push(read.catch((error: unknown) => error));
     };

@@ -107,7 +107,7 @@ async function backlog(run: Run, [busy, ...others]: Cast, unitMs: number): Promi
   const sometimes = (): number | undefined => {
     return random.chance(share) ? random.between(1, 3 * unitMs) : undefined;
   };
-  const [linger, maxHold] = [random.between(1, unitMs), random.between(1, unitMs)];
+  const linger = random.between(1, unitMs);
   const short = (): Wish => ({
     kind: random.chance(share / 2) ? 'try pool' : 'pool',
     names: ['pool'],
@@ -116,7 +116,7 @@ async function backlog(run: Run, [busy, ...others]: Cast, unitMs: number): Promi
     timeout: sometimes(),
     giveUpMs: sometimes(),
     linger: random.chance(share) ? linger : undefined,
-    maxHold: random.chance(share) ? maxHold : undefined,
+    maxHold: random.chance(2 * share) ? random.between(1, unitMs) : undefined,
   });
   for (let left = permits - random.between(1, 3); left > 0; left -= 1) {
     const holdMs = random.between(5 * unitMs, 7 * unitMs);

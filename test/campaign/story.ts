@@ -11,12 +11,12 @@ import type {
 } from '../../src/sim/index.ts';
 import type { JobGoal } from './job-terms.ts';
 import type { PermitGoal } from './permits.ts';
-import type { ReaderGoal } from './readers.ts';
+import type { readerGoal } from './readers.ts';
 import type { Run } from './run.ts';
 
 export interface Story {
   /** What some seeds of the story must reach. A test checks that. */
-  readonly goal?: Goal | JobGoal | PermitGoal | ReaderGoal;
+  readonly goal?: Goal | JobGoal | PermitGoal | typeof readerGoal;
   /** Whether the story changes the configuration, outside stories-of-change.ts. */
   readonly changes?: true;
   /** What the story needs of the mesh. The seed decides the rest. */
