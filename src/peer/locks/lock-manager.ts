@@ -231,7 +231,7 @@ export class LockManager implements LockKeeper {
   }
 
   onTurnEnding(): void {
-    this.#claims.reportBlocked();
+    this.#claims.endTurn();
   }
 
   #grant(claim: ClaimId, token: number): void {

@@ -37,9 +37,9 @@ export interface ClaimRequest {
   readonly lingerMs: number | null;
   readonly signal: AbortSignal | undefined;
   /** Whether one resource is enough. The call then makes one claim for each resource. */
-  readonly isAny?: true;
+  readonly isAny?: boolean;
   /** Set for a permit. */
-  readonly semaphore?: SemaphoreShape;
+  readonly semaphore?: SemaphoreShape | undefined;
   /** Whether the call began earlier with another claim. A draining peer still serves it. */
   readonly hasWaited?: boolean;
   /** Whether the claim waits to lead. That may take for ever, so metrics leave the wait out. */
@@ -162,8 +162,18 @@ function withoutMode(options: unknown): unknown {
 
 /** A single permit is a plain lock. */
 function permitOf(semaphore: SemaphoreShape, raw: RawOptions, timeoutMs: number): ClaimRequest {
-  const request = { ...termsOf([], raw, timeoutMs), semaphore, isAny: true } as const;
+  const { lingerMs, maxHoldMs, patience, resources, signal } = termsOf([], raw, timeoutMs);
+  // A spread here costs a fiftieth of a permit.
+  const isAny = true;
+  const request = { resources, patience, timeoutMs, maxHoldMs, lingerMs, signal, semaphore, isAny };
   return semaphore.permits === 1 ? slotsRequestOf(request, [0]) : request;
+}
+
+/** The request of a line for one slot. Only the calls in the line have a timeout and a signal. */
+export function lineRequestOf(terms: ClaimRequest, slot: number): ClaimRequest {
+  const { lingerMs, maxHoldMs, patience, resources, semaphore } = slotsRequestOf(terms, [slot]);
+  const timeoutMs = Number.POSITIVE_INFINITY;
+  return { resources, patience, timeoutMs, maxHoldMs, lingerMs, signal: undefined, semaphore };
 }
 
 /** The request for any of these slots of a semaphore; by default, for any of all its slots. */

@@ -13,7 +13,7 @@ import { after } from '../runtime/alarm.ts';
 import { type Asker, Call } from './call.ts';
 import { isBusy } from './failures.ts';
 import { HeldLock } from './held-lock.ts';
-import { type ClaimRequest, slotsRequestOf } from './lock-request.ts';
+import { type ClaimRequest, lineRequestOf } from './lock-request.ts';
 import { PermitCalls } from './permit-calls.ts';
 import type { Slots } from './slots.ts';
 import type { WaitingClaims } from './waiting-claims.ts';
@@ -48,7 +48,7 @@ export class PermitLine implements Asker {
     const { timeoutMs } = call.request;
     call.askedAt = runtime.monotonic();
     this.calls.add(call);
-    this.#askMore(this.#lack);
+    this.#fill();
     if (call.isAnswered || timeoutMs === Infinity) return;
     call.atEnd(after(runtime, timeoutMs, () => call.timeOut()));
   }
@@ -78,26 +78,24 @@ export class PermitLine implements Asker {
     return this.calls.size > 0 && this.#asked.size < this.#slots.count;
   }
 
-  /** @param last the slot of the latest grant */
-  #askMore(count: number, last?: number): void {
+  #askMore(count: number): void {
     for (let left = count; left > 0 && this.#canAsk; left--) {
       const slot = this.#slots.likelyFree();
-      if (slot === undefined) return this.#askOthers(last);
+      if (slot === undefined) return this.#askOthers();
       this.#ask(slot);
     }
   }
 
   /** This peer holds the other slots, and any of them may be the first to become free. */
-  #askOthers(first?: number): void {
-    for (const slot of this.#slots.all(first)) {
+  #askOthers(): void {
+    for (const slot of this.#slots.all()) {
       if (!this.#canAsk) return;
       if (!this.#asked.has(slot)) this.#ask(slot);
     }
   }
 
   #ask(slot: number): void {
-    const terms = { ...this.calls.nextTerms(), timeoutMs: Infinity, signal: undefined };
-    const asking = new Call(slotsRequestOf(terms, [slot]), this.#setup.claims, {
+    const asking = new Call(lineRequestOf(this.calls.nextTerms(), slot), this.#setup.claims, {
       resolve: (outcome) => {
         if (outcome instanceof HeldLock) this.#onGranted(slot, outcome, asking.request);
         else this.#onFailed(slot, outcome);
@@ -131,10 +129,13 @@ export class PermitLine implements Asker {
     if (failed !== undefined) this.#leave(failed);
     const taker = this.calls.takerOf(terms);
     taker?.giveUp(lock);
-    // A drain would end if the line had calls and no claim, so the release comes last.
-    this.#askMore(this.#lack, slot);
+    // The callers begin their work first. But a drain would end if the line had no claim.
+    if (this.#asked.size > this.#failed.size) this.#setup.claims.atTurnEnd(this.#fill);
+    else this.#fill();
     if (taker === undefined) void lock.release();
   }
+
+  readonly #fill = (): void => this.#askMore(this.#lack);
 
   #onFailed(slot: number, failures: readonly Failure[]): void {
     const hasNoQuorum = failures[0]?.reason === 'no-quorum';
@@ -170,7 +171,7 @@ export class PermitLine implements Asker {
     for (const [slot] of slots) this.#forget(slot);
     this.#width = firstWidth;
     // Neither a drain nor the pool may find the line without a claim in between.
-    this.#askMore(this.#lack);
+    this.#fill();
     for (const [slot, isBlocked] of slots) this.#slots.leave(slot, isBlocked ? 'taken' : 'free');
     this.#setup.claims.withdraw(...asking);
   }

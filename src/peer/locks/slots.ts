@@ -41,8 +41,9 @@ export class Slots {
     return slot;
   }
 
-  /** All slots, beginning with `first`. */
-  *all(first: number = this.#next): IterableIterator<number> {
+  /** All slots, beginning where the search goes on. */
+  *all(): IterableIterator<number> {
+    const first = this.#next;
     for (let step = 0; step < this.count; step++) yield (first + step) % this.count;
   }
 

@@ -34,6 +34,7 @@ export class WaitingClaims implements Asker {
   readonly #onChange: () => void;
   /** The claims whose calls wait for `onBlocked`. */
   readonly #watched = new Table<ClaimId, Call>();
+  readonly #atTurnEnd = new Set<() => void>();
   #nextId = 1;
 
   /** @param onChange called after a call has ended without a grant */
@@ -104,9 +105,18 @@ export class WaitingClaims implements Asker {
     this.#onChange();
   }
 
-  /** Calls `onBlocked` where it is due, also for the claims that these callbacks make. */
-  reportBlocked(): void {
-    while (this.#watched.size > 0) {
+  /** Calls back once, before the messages of this turn leave. */
+  atTurnEnd(callback: () => void): void {
+    this.#atTurnEnd.add(callback);
+  }
+
+  /** Also calls `onBlocked` where it is due, even for the claims that these callbacks make. */
+  endTurn(): void {
+    while (this.#watched.size + this.#atTurnEnd.size > 0) {
+      for (const callback of this.#atTurnEnd) {
+        this.#atTurnEnd.delete(callback);
+        callback();
+      }
       const blocked = [...this.#watched.keys()].filter((id) => {
         return this.#setup.core.driver.isBlocked(id);
       });

@@ -26,7 +26,7 @@ const idleMsMax = 3_000;
 const recentMax = 4;
 
 /** Messages beyond this estimated size wait for a later frame. */
-const frameBytesMax = 256 * 1_024;
+export const frameBytesMax: number = 256 * 1_024;
 
 /** The plain data of a link. */
 export class LinkState {
@@ -199,7 +199,7 @@ function bytesOfHop({ holds, wants }: Hop): number {
 }
 
 /** An upper estimate. */
-function bytesOf(message: Message): number {
+export function bytesOf(message: Message): number {
   switch (message.type) {
     case 'prepare': {
       const names = message.resources.reduce((sum, { name }) => sum + 3 * name.length + 6, 0);

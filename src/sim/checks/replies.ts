@@ -1,8 +1,9 @@
 /**
  * The next frame on a link answers each PREPARE, even one from an earlier link (rule 3.5). Only
- * records, or a thousand other messages, may come first: they may fill a frame (rule 3.6).
+ * records may come first, because they may fill a frame, or other messages that do (rule 3.6).
  */
 
+import { bytesOf, frameBytesMax } from '../../protocol/links/link.ts';
 import type { RoundNumber } from '../../protocol/model/ids.ts';
 import { isRecordMessage, type Message } from '../../protocol/model/message.ts';
 import type { Books } from '../books/books.ts';
@@ -10,11 +11,11 @@ import type { CoreView, LinkView } from '../books/core-view.ts';
 import { Checker } from './checker.ts';
 import { describeCore } from './wording.ts';
 
-/** So many answers may fill a frame, if each names a few other rounds. */
-const fillingMin = 1_000;
+/** Such a frame has no room for a vote that waits for a full look-ahead. */
+const fullBytes = frameBytesMax - 1_024;
 
 export class Replies extends Checker {
-  /** The links on which messages leave in the present step while answers are due, and how many. */
+  /** The links on which messages leave in the present step while answers are due, with the bytes. */
   readonly #speaking = new Map<LinkView, number>();
   /** The links that were full at the last flush. They send only empty frames (rule 3.6). */
   readonly #full = new WeakMap<CoreView, readonly string[] | undefined>();
@@ -42,7 +43,9 @@ export class Replies extends Checker {
 
   #onSaid(link: LinkView, message: Message | null): void {
     const { asked, unanswered } = link;
-    if (unanswered.size > 0) this.#speaking.set(link, (this.#speaking.get(link) ?? 0) + 1);
+    if (unanswered.size > 0) {
+      this.#speaking.set(link, (this.#speaking.get(link) ?? 0) + (message ? bytesOf(message) : 0));
+    }
     if (message === null) return;
     if (isRecordMessage(message)) this.#spare.set(link, 2);
     const { type } = message;
@@ -53,8 +56,8 @@ export class Replies extends Checker {
   }
 
   #check(core: CoreView): void {
-    for (const [link, count] of this.#speaking) {
-      if (count >= fillingMin || this.#full.get(core)?.includes(link.peer)) continue;
+    for (const [link, bytes] of this.#speaking) {
+      if (bytes > fullBytes || this.#full.get(core)?.includes(link.peer)) continue;
       // What is asked for in this step is answered with the next that leaves.
       const [round] = [...link.unanswered].find(([, askedIn]) => askedIn < core.steps) ?? [];
       if (round === undefined) continue;
