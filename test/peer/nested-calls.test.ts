@@ -64,6 +64,15 @@ describe('a shared lock within the same shared lock', () => {
     expect(await isSettled(world, writer)).toBe(false);
   });
 
+  test('is not held after its maxHold, even if no timer has run', async () => {
+    const read = (peer: Peer) => peer.acquire('x', { ...shared, maxHold: 50 });
+    const { world, result } = await readWithin(read);
+    const inner = await world.run(result);
+    world.stall(50);
+    expect(inner).toMatchObject({ held: false, deadline: 0 });
+    expect(() => inner.throwIfLost()).toThrow('maxHold');
+  });
+
   test('is lost with the outer lock', async () => {
     const { world, a, outer, result } = await readWithin((peer) => peer.acquire('x', shared));
     const inner = await world.run(result);

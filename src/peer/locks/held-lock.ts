@@ -22,8 +22,10 @@ import { type ClaimRequest, modeOfAll, namesOf } from './lock-request.ts';
 /** The part of the lock manager that a lock uses. */
 export interface LockKeeper {
   readonly core: Core;
-  /** When the claim is lost if no voter renews it, in milliseconds since 1970. */
-  deadlineOf(claim: ClaimId): number;
+  /** When the lock is lost if no voter renews it, in milliseconds since 1970. */
+  deadlineOf(lock: HeldLock): number;
+  /** How long the lock's own `maxHold` lasts, if the core does not know it. Else Infinity. */
+  holdLeftMs(lock: HeldLock): number;
   release(lock: HeldLock): void;
   /** The last work under a lock has ended, after the lock itself. */
   onWorkEnded(lock: HeldLock): void;
@@ -108,6 +110,11 @@ export class HeldLock implements Lock, HeldByCaller {
     return this.#grant.id;
   }
 
+  /** As in `Grant`. */
+  get until(): number | undefined {
+    return this.#grant.until;
+  }
+
   /** Where the lock was requested. It is known only while a callback holds the lock. */
   get callSite(): CallSite | null {
     return this.#callSite;
@@ -139,12 +146,12 @@ export class HeldLock implements Lock, HeldByCaller {
   }
 
   get deadline(): number {
-    if (this.#record.state.state !== 'held') return 0;
-    return Math.min(this.#keeper.deadlineOf(this.#claim), this.#grant.until ?? Infinity);
+    return this.#record.state.state === 'held' ? this.#keeper.deadlineOf(this) : 0;
   }
 
   get held(): boolean {
-    return this.#record.state.state === 'held' && this.#keeper.core.driver.holds(this.#claim);
+    if (this.#record.state.state !== 'held' || this.#keeper.holdLeftMs(this) <= 0) return false;
+    return this.#keeper.core.driver.holds(this.#claim);
   }
 
   /** Whether the work is done, and the lock is held only to keep other claims out for a while. */
@@ -326,7 +333,7 @@ export interface Grant {
   readonly at: number;
   /** Not the request itself, which would keep the caller's signal and locks in memory. */
   readonly kind: { readonly [Key in 'semaphore' | 'shownAs']?: ClaimRequest[Key] | undefined };
-  /** The end of the lock's own `maxHold`, if it uses another lock's claim. */
+  /** If the lock uses another lock's claim: the end of its `maxHold`, by the monotonic clock. */
   readonly until?: number;
   /** Set only for a stand-in. */
   readonly record?: LockRecord;

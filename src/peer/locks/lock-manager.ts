@@ -155,7 +155,10 @@ export class LockManager implements LockKeeper {
     const { announced } = this.core.driver;
     if (announced !== null) await announced;
     const outcome = unlessAborted(request, answer);
-    if (outcome instanceof HeldLock) return outcome;
+    if (outcome instanceof HeldLock) {
+      this.grantCount += 1;
+      return outcome;
+    }
     const { members: hasMembers, quorum } = mesh.options;
     const failure = nullIfBusy
       ? outcome.find((each) => !isBusy(each, quorum))
@@ -203,14 +206,13 @@ export class LockManager implements LockKeeper {
     const id = this.#claims.takeId();
     if (outer === undefined || !this.#shared.join(outer, id)) return;
     const { claim, token } = outer;
-    const at = this.core.driver.time.wall;
-    const grant = { claim, id, token, at, kind: {}, until: at + maxHoldMs };
+    const { runtime } = this.#setup;
+    const until = runtime.monotonic() + maxHoldMs;
+    const grant = { claim, id, token, at: this.core.driver.time.wall, kind: {}, until };
     const lock = new HeldLock(this, resources, grant);
     this.#keep(lock, call);
     // The core knows only the `maxHold` of the first lock.
-    if (maxHoldMs !== Infinity) {
-      lock.whenGone(after(this.#setup.runtime, maxHoldMs, () => this.#expire(id, 'max-hold')));
-    }
+    if (until !== Infinity) lock.whenGone(after(runtime, maxHoldMs, () => this.#endHold(id)));
     call.giveUp(lock);
   }
 
@@ -252,7 +254,6 @@ export class LockManager implements LockKeeper {
   #keep(lock: HeldLock, { callSite }: Call): void {
     if (callSite !== null) this.callSites?.set(lock.id, callSite);
     this.held.set(lock.id, lock);
-    this.grantCount += 1;
   }
 
   #loseClaim(claim: ClaimId, reason: LostReason): void {
@@ -272,10 +273,10 @@ export class LockManager implements LockKeeper {
     this.#setup.onLost(lock.original, error);
   }
 
-  /** Ends one of the locks on a claim. */
-  #expire(id: ClaimId, reason: LostReason): void {
+  /** Ends one of the locks on a claim, at its `maxHold`. */
+  #endHold(id: ClaimId): void {
     const lock = this.held.get(id);
-    this.#lose(id, reason);
+    this.#lose(id, 'max-hold');
     if (lock !== undefined) this.release(lock);
   }
 
@@ -284,12 +285,18 @@ export class LockManager implements LockKeeper {
     if (this.#shared.leave(lock)) this.core.driver.tell({ type: 'release', claim: lock.claim });
   }
 
-  deadlineOf(claim: ClaimId): number {
-    const validForMs = this.core.driver.validForMs(claim);
+  holdLeftMs({ until }: HeldLock): number {
+    return until === undefined ? Infinity : until - this.#setup.runtime.monotonic();
+  }
+
+  deadlineOf(lock: HeldLock): number {
+    const validForMs = Math.min(this.core.driver.validForMs(lock.claim), this.holdLeftMs(lock));
     return validForMs > 0 ? Math.floor(this.#setup.runtime.wall() + validForMs) : 0;
   }
 
-  reportLoss({ claim, id }: HeldLock): void {
+  reportLoss(lock: HeldLock): void {
+    const { claim, id } = lock;
+    if (this.holdLeftMs(lock) <= 0) return this.#endHold(id);
     this.core.driver.tell({ type: 'wake' });
     // The wake-up usually reports the loss. If not, `lock.held` must still stay false.
     if (!this.held.has(id) || this.core.driver.holds(claim)) return;
