@@ -57,6 +57,9 @@ export class CheckedEmitter extends EventEmitter {
     }
   }
 
+  /** Called before a listener is added. */
+  protected onListen(_event: string | symbol): void {}
+
   /** @throws `TypeError` */
   #checked([event, listener]: Registration): Registration {
     if (event !== 'error' && !this.#events.some((known) => known === event)) {
@@ -66,6 +69,7 @@ export class CheckedEmitter extends EventEmitter {
     if (typeof listener !== 'function') {
       refuse(`listen for ${String(event)}`, 'the listener must be a function', listener);
     }
+    this.onListen(event);
     return [event, listener];
   }
 }

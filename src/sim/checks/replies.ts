@@ -15,7 +15,7 @@ import { describeCore } from './wording.ts';
 const fullBytes = frameBytesMax - 1_024;
 
 export class Replies extends Checker {
-  /** The links on which messages leave in the present step while answers are due, with the bytes. */
+  /** The bytes that leave on each link in the present step, while answers are due. */
   readonly #speaking = new Map<LinkView, number>();
   /** The links that were full at the last flush. They send only empty frames (rule 3.6). */
   readonly #full = new WeakMap<CoreView, readonly string[] | undefined>();

@@ -61,20 +61,29 @@ class RecordedPeer extends CheckedEmitter implements Peer {
   readonly #peer: Peer;
   readonly #recorder: HistoryRecorder;
   readonly #client: string;
+  readonly #unforwarded = new Set(peerEvents);
 
   constructor(peer: Peer, recorder: HistoryRecorder, client: string) {
     super(peerEvents, peerParts.get(peer)?.log);
-    for (const name of peerEvents) peer.on(name, (...args: unknown[]) => this.emit(name, ...args));
     const parts = peerParts.get(peer);
     if (parts !== undefined) peerParts.set(this, parts);
     this.#peer = peer;
     this.#recorder = recorder;
     this.#client = client;
-    bindMethods<Peer>(this, peerMethods);
+    // The getters below bind their methods themselves.
+    const methods = peerMethods.filter((name) => name !== 'singleton' && name !== 'runOnce');
+    bindMethods<Peer>(this, methods);
     this.locks = {
       request: this.#request.bind(this),
       query: (options) => peer.locks.query(options),
     };
+  }
+
+  /** Not before, because a test may record a stand-in that has no events. */
+  protected override onListen(event: string | symbol): void {
+    const name = peerEvents.find((known) => known === event);
+    if (name === undefined || !this.#unforwarded.delete(name)) return;
+    this.#peer.on(name, (...args: unknown[]) => this.emit(name, ...args));
   }
 
   get id(): string {
