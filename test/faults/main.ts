@@ -54,10 +54,12 @@ try {
   console.log(`Suite ${suite}, seed ${seed}`);
   // These suites mostly wait for leases, so several rows run at a time.
   const length = ['scenarios', 'discovery'].includes(suite) ? 4 : 1;
+  const light = runs.filter(({ isHeavy }) => !isHeavy);
   const lanes = Array.from({ length }, async () => {
-    for (let run = runs.shift(); run !== undefined; run = runs.shift()) await perform(run);
+    for (let run = light.shift(); run !== undefined; run = light.shift()) await perform(run);
   });
   await Promise.all(lanes);
+  for (const run of runs) if (run.isHeavy) await perform(run);
 } catch (error) {
   console.error(`${(error as Error).message}\n\n${usage}`);
   process.exitCode = 2;

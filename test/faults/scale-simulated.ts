@@ -14,6 +14,8 @@ export const sizes: Readonly<Record<'full' | 'little', Sizes>> = {
 
 export interface Run {
   readonly name: string;
+  /** Whether the row takes all cores for a while, so that no other row may run beside it. */
+  readonly isHeavy?: boolean;
   /** @returns a summary */
   run(): Promise<string>;
 }

@@ -20,7 +20,7 @@ const rows: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = {
 
 export function stories(plan: Plan): Run[] {
   const runs = Object.entries(rows).map(([name, row]) => {
-    return { name, run: () => Fleet.run(plan, row) };
+    return { name, isHeavy: row === scaling, run: () => Fleet.run(plan, row) };
   });
   const breakAssumption = async (): Promise<string> => {
     await assert.rejects(Fleet.run(plan, twoMeshes), /The verdict on the history is illegal/);
