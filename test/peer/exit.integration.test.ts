@@ -29,7 +29,7 @@ const programOf = (leave: string) => `
   process.removeAllListeners('exit').exit();
 `;
 
-/** Runs a program as the third voter. @returns another voter, and what the program printed */
+/** Runs a program as the third voter. @returns another voter, and how the program ended */
 async function afterExit(scheme: string, program: string) {
   const ports = await freePorts(3);
   const optionsOf = (index: number) => ({
@@ -45,8 +45,10 @@ async function afterExit(scheme: string, program: string) {
   const [peer, other] = await Promise.all([createPeer(optionsOf(0)), createPeer(optionsOf(1))]);
   onTestFinished(() => Promise.all([peer.close(), other.close()]).then(() => {}));
   const args = ['--input-type=module', '-e', program, JSON.stringify(optionsOf(2))];
-  const { stdout } = await promisify(execFile)(process.execPath, args).catch((error) => error);
-  return { peer, stdout };
+  const { code, stdout } = await promisify(execFile)(process.execPath, args).catch(
+    (error) => error,
+  );
+  return { code, peer, stdout };
 }
 
 test.each([
@@ -66,14 +68,14 @@ const holder = `
   await (await peer.acquire('cached', { linger: 60_000 })).release();
   const [lock] = await Promise.all([peer.acquire('x'), peer.semaphore('pool', 2).acquire()]);
   const held = await peer.acquire('held');
-  held.signal.onabort = () => console.log('aborted');
+  held.signal.onabort = () => process.exit(1);
   void peer.acquire('x');
   await lock.release();
 `;
 
-test.each(['ws', 'wss'])('over %s, an exit ends all locks, after their signals', async (scheme) => {
-  const { peer, stdout } = await afterExit(scheme, `${holder} process.exit(3);`);
-  expect(stdout).toBe('aborted\n');
+test.each(['ws', 'wss'])('over %s, an exit ends all locks, and keeps its code', async (scheme) => {
+  const { code, peer } = await afterExit(scheme, `${holder} process.exit(3);`);
+  expect(code).toBe(3);
   const names = ['cached', 'held', 'pool#0', 'pool#1', 'x'];
   expect((await peer.acquire(names, { timeout: 3_000 })).held).toBe(true);
 });
@@ -81,7 +83,7 @@ test.each(['ws', 'wss'])('over %s, an exit ends all locks, after their signals',
 test('the exit listeners of the program run while their locks are held', async () => {
   const flush = `process.on('exit', () => console.log(held.held)); await null;`;
   const { peer, stdout } = await afterExit('ws', `${holder} ${flush} process.exit();`);
-  expect(stdout).toBe('true\naborted\n');
+  expect(stdout).toBe('true\n');
   expect((await peer.acquire('held', { timeout: 3_000 })).held).toBe(true);
 });
 

@@ -333,14 +333,16 @@ export class LockManager implements LockKeeper {
     this.#claims.rejectAll(error);
   }
 
-  /** The locks of jobs stay, because a peer of version 2 would run the same fire again. */
+  /**
+   * An exit counts as a release by the holder, so no signal aborts: a listener might change the
+   * exit code. The locks of jobs stay, because a peer of version 2 would run the same fire again.
+   */
   onExit(hasWorkEnded: boolean): void {
-    const { life } = this.#setup;
-    this.rejectWaiting(life.closedError('Cannot acquire'));
-    const locks = [...this.held.values(), ...this.#unfinished.values()];
-    for (const lock of locks) lock.end(life.closedError(`Released ${describeNames(lock.names)}`));
+    this.rejectWaiting(this.#setup.life.closedError('Cannot acquire'));
     if (!hasWorkEnded) return;
-    for (const lock of locks) if (!lock.isOfJob && !lock.isRemembered) this.release(lock);
+    for (const lock of [...this.held.values(), ...this.#unfinished.values()]) {
+      if (!lock.isOfJob && !lock.isRemembered) this.release(lock);
+    }
   }
 
   /**
