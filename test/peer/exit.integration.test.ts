@@ -87,12 +87,26 @@ test('the exit listeners of the program run while their locks are held', async (
   expect((await peer.acquire('held', { timeout: 3_000 })).held).toBe(true);
 });
 
+const hook = 'process.reallyExit = (code) => end(code)';
+
 test.each([
   ['an uncaught exception', `setTimeout(() => { throw new Error('bug'); })`],
   ['a file operation', `(await import('node:fs')).stat('.', () => {}); process.exit()`],
+  ['a hook as of signal-exit', `const end = process.reallyExit; ${hook}; process.exit()`],
   ['a later exit listener', `process.on('exit', () => {}).exit()`],
 ])('with %s, the locks stay until their lease ends', async (_, exit) => {
   const { peer, stdout } = await afterExit('ws', `${holder} console.log('exits'); ${exit};`);
   expect(stdout).toMatch(/^exits/);
   expect(await peer.tryAcquire('held')).toBe(null);
+});
+
+test('a mesh of one ends with 0 while a call waits, and its program does not go on', async () => {
+  const program = `
+    import { createPeer } from 'lockmesh';
+    const peer = await createPeer({ logger: false });
+    await peer.acquire('x');
+    peer.acquire('x').finally(() => console.log('went on'));
+  `;
+  const args = ['--input-type=module', '-e', program];
+  expect(await promisify(execFile)(process.execPath, args)).toEqual({ stdout: '', stderr: '' });
 });

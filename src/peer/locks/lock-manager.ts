@@ -330,15 +330,15 @@ export class LockManager implements LockKeeper {
   }
 
   rejectWaiting(error: LockmeshError): void {
-    this.#claims.rejectAll(error);
+    this.#claims.withdrawAll((call) => call.reject(error));
   }
 
   /**
-   * An exit counts as a release by the holder, so no signal aborts: a listener might change the
-   * exit code. The locks of jobs stay, because a peer of version 2 would run the same fire again.
+   * An exit counts as a release by the holder. No signal aborts and no call rejects, because that
+   * might change the exit code. The locks of jobs stay: a peer of version 2 would repeat the fire.
    */
   onExit(hasWorkEnded: boolean): void {
-    this.rejectWaiting(this.#setup.life.closedError('Cannot acquire'));
+    this.#claims.withdrawAll();
     if (!hasWorkEnded) return;
     for (const lock of [...this.held.values(), ...this.#unfinished.values()]) {
       if (!lock.isOfJob && !lock.isRemembered) this.release(lock);

@@ -137,11 +137,12 @@ export class WaitingClaims implements Asker {
     this.#release(ids);
   }
 
-  rejectAll(reason: unknown): void {
+  /** @param answer is called for each call, before the core gets the releases */
+  withdrawAll(answer?: (call: Call) => void): void {
     // The newest claim ends first, because no other claim of this peer waits behind it.
     const ids = [...this.all.keys()].reverse();
     const calls = new Set(ids.flatMap((id) => this.take(id)?.call ?? []));
-    for (const call of calls) call.reject(reason);
+    for (const call of calls) answer?.(call);
     this.#release(ids);
   }
 

@@ -24,7 +24,9 @@ function onUncaught(): void {
 
 function onExit(): void {
   if (isCrashing) return;
-  const isLast = mark in (process.listeners('exit').at(-1) ?? {});
+  // The package signal-exit replaces this function, and runs its handlers after all listeners.
+  const isNative = String(Reflect.get(process, 'reallyExit')).includes('[native code]');
+  const isLast = isNative && mark in (process.listeners('exit').at(-1) ?? {});
   const isQuiet = !process.getActiveResourcesInfo().some((kind) => outlasting.test(kind));
   for (const callback of callbacks) callback(isLast && isQuiet);
 }
