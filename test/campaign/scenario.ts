@@ -13,7 +13,7 @@ import {
   type SimReport,
   swarm,
 } from '../../src/sim/index.ts';
-import { listens } from '../../src/sim/run/resolve-sim.ts';
+import { proposes } from '../../src/sim/run/resolve-sim.ts';
 import { Stream } from '../../src/sim/world/random.ts';
 import { type DeployedStory, runDeployed } from './deployed-run.ts';
 import { end } from './ending.ts';
@@ -127,7 +127,7 @@ function optionsOf(mesh: PlanMesh, { peer }: Story, isChange: boolean): SimOptio
     nodes: mesh.clocks.map(({ driftPpm, offsetMs }, at) => ({
       id: String.fromCharCode(97 + at),
       votes: at < mesh.voters,
-      ...(isChange && { [listens]: true }),
+      ...(isChange && { [proposes]: true }),
       disk: mesh.hasDisk && at < mesh.voters,
       clock: { drift: driftPpm, offset: offsetMs },
     })),

@@ -33,6 +33,7 @@ const clock: Absent<SimClockOptions> = { drift: undefined, offset: undefined };
 const node: Absent<Omit<SimNodeOptions, 'id'>> = {
   clock: undefined,
   disk: undefined,
+  spare: undefined,
   votes: undefined,
 };
 const peer: Absent<SimPeerOptions> = {

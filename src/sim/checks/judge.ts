@@ -1,5 +1,6 @@
 /** Runs the checkers. A guarantee counts only if the faults leave its assumptions true. */
 
+import type { MeshOptions } from '../../protocol/model/configuration.ts';
 import { Books } from '../books/books.ts';
 import type { Fault, FaultStep, PlanMesh } from '../faults/fault.ts';
 import { quietKinds } from '../faults/fault-catalogue.ts';
@@ -42,12 +43,15 @@ export class Judge {
   readonly #books: Books;
   readonly #goals: Goals;
   readonly #made: Fault[];
+  /** The weakest options that a peer has had, for the assumptions. */
+  #weakest: Pick<JudgeSetup, 'maxClockDrift' | 'mesh'>;
   #isTimeless = false;
   #twoMeshesUntilMs = 0;
 
   constructor(setup: JudgeSetup) {
     const { world, steps } = setup;
     this.#setup = setup;
+    this.#weakest = setup;
     this.#made = steps.map(({ act }) => act);
     const books = new Books(world);
     const onViolation = (violation: Violation): void => {
@@ -67,6 +71,16 @@ export class Judge {
   /** The author makes something go wrong. */
   note(act: Fault): void {
     this.#made.push(act);
+  }
+
+  /** A host restarts with these options. */
+  noteOptions({ disk, id }: Host, { leaseMs, maxClockDrift, voters }: MeshOptions): void {
+    const { mesh } = this.#weakest;
+    const hasDisk = mesh.hasDisk && (disk !== null || voters.every((voter) => voter !== id));
+    this.#weakest = {
+      maxClockDrift: Math.min(maxClockDrift, this.#weakest.maxClockDrift),
+      mesh: { ...mesh, hasDisk, leaseMs: Math.min(leaseMs, mesh.leaseMs) },
+    };
   }
 
   /** A clock is not one any more. */
@@ -91,7 +105,7 @@ export class Judge {
     if (mayHaveTwo && oneMeshChecks.includes(check)) return false;
     const isTimed = timedChecks.has(check);
     if (!isTimed && !fencedChecks.has(check)) return true;
-    const { mesh, maxClockDrift } = this.#setup;
+    const { mesh, maxClockDrift } = this.#weakest;
     const { isExclusive, isFenced } = assumptionsOf(mesh, this.#made, maxClockDrift);
     return isTimed ? isExclusive && !this.#isTimeless : isFenced;
   }

@@ -3,7 +3,7 @@
 import type { Host } from '../world/host.ts';
 import type { Kernel } from '../world/kernel.ts';
 import type { Passing, Points } from '../world/point.ts';
-import type { FaultStep, When } from './fault.ts';
+import type { Fault, FaultStep, When } from './fault.ts';
 import type { Faults } from './faults.ts';
 
 interface FaultStepsSetup {
@@ -14,6 +14,8 @@ interface FaultStepsSetup {
 }
 
 export class FaultSteps {
+  /** A fault is left out if this returns `false` at its time. */
+  admits: (fault: Fault) => boolean = () => true;
   readonly #setup: FaultStepsSetup;
   #isOver = false;
 
@@ -34,7 +36,7 @@ export class FaultSteps {
   #armOne({ when, act }: FaultStep, index: number): void {
     const { kernel, points } = this.#setup;
     const run = (): void => {
-      if (this.#isOver) return;
+      if (this.#isOver || !this.admits(act)) return;
       kernel.hash.word(index);
       this.#setup.faults.apply(act);
     };

@@ -42,6 +42,8 @@ export interface ResolvedNode {
   readonly id: string;
   readonly votes: boolean;
   readonly hasDisk: boolean;
+  readonly isSpare?: true;
+  readonly hasUniqueIds?: true;
   readonly clock: Partial<ClockSetting>;
   /** What its peer is created with. */
   readonly peer: PeerOptions;
@@ -52,8 +54,11 @@ export interface ResolvedNode {
 /** What is outside of the mesh; no node may have its name. */
 export const outside = 'outside';
 
-/** A member with this key listens, so a change can make it a voter. It is no public option. */
-export const listens: unique symbol = Symbol('listens');
+/**
+ * A node with this key changes its mesh only by `propose` (section 12), and never restarts. It
+ * listens even as a member, so a change can make it a voter. The key is no public option.
+ */
+export const proposes: unique symbol = Symbol('proposes');
 
 const act = 'simulate';
 const seedsMax = 10_000_000;
@@ -80,6 +85,7 @@ const nodeNames: Readonly<Record<keyof SimNodeOptions, true>> = Object.freeze({
   clock: true,
   disk: true,
   id: true,
+  spare: true,
   votes: true,
 });
 
@@ -112,9 +118,10 @@ export function resolveSim(options: SimOptions): ResolvedSim {
 }
 
 /** The host of a node. The seed draws what the options do not say of its clocks. */
-export function hostOf({ id, hasDisk, clock, peer }: ResolvedNode, seed: number): HostSetup {
+export function hostOf(node: ResolvedNode, seed: number): HostSetup {
+  const { id, hasDisk, hasUniqueIds = false, clock, peer } = node;
   const drawn = drawClock(clockPresets['NTP ±50 ms'], Stream.of(seed, `clock/${id}`));
-  return { name: id, hasDisk, peer, clock: { ...drawn, ...clock } };
+  return { name: id, hasDisk, hasUniqueIds, peer, clock: { ...drawn, ...clock } };
 }
 
 /** The mesh as plain data, for the faults and the judge. */
@@ -141,21 +148,24 @@ const noLimits = { endingsMax: 1, idleResourcesMax: 1, lookAhead: 1, waitersMax:
 
 function nodesOf({ nodes = 3, peer = {} }: SimOptions): readonly ResolvedNode[] {
   const all = typeof nodes === 'number' ? countedNodes(nodes) : listedNodes(nodes);
-  const voters = all.filter(({ votes = true }) => votes).map(({ id }) => id);
+  const voters = all.filter(({ spare, votes = !spare }) => votes).map(({ id }) => id);
   if (voters.length === 0) refuse(act, 'at least one node must vote', all.length);
   const shared = {
     insecure: true,
-    members: voters.length < all.length,
+    members: voters.length < all.filter(({ spare }) => !spare).length,
     voters: Object.fromEntries(voters.map((id) => [id, urlOf(id)])),
   };
   return all.map((node) => {
-    const { id, votes = true, disk = false, clock = {} } = node;
+    const { id, spare, votes = !spare, disk = false, clock = {} } = node;
     const own = peerOptionsOf(act, typeof peer === 'function' ? peer({ id }) : peer);
-    const listen = votes || listens in node ? { listen: { port: 7400 } } : {};
+    const listen = votes || proposes in node ? { listen: { port: 7400 } } : {};
     const logger = own.logger ?? false;
-    const options: PeerOptions = { ...own, logger, ...shared, ...listen, id };
+    const role = spare ? { members: true } : listen;
+    const options: PeerOptions = { ...own, logger, ...shared, ...role, id };
     return {
       ...{ id, votes, hasDisk: disk, peer: options, resolved: resolveOptions(options) },
+      ...(spare && { isSpare: true }),
+      ...(proposes in node && { hasUniqueIds: true }),
       clock: clockOf(`the clock of ${id}`, clock),
     };
   });
@@ -170,7 +180,8 @@ function instancesOf({ nodes = 3 }: SimOptions, sim: InstanceSim): readonly Reso
     return [];
   }
   const all = typeof nodes === 'number' ? countedNodes(nodes) : listedNodes(nodes);
-  return all.map(({ id, clock = {}, disk, votes }, index) => {
+  return all.map(({ id, clock = {}, disk, spare, votes }, index) => {
+    if (spare) refuse(act, 'with discovery, use sim.deployment.add() in place of a spare node', id);
     if (disk !== undefined || votes !== undefined) {
       const wanted = 'with discovery, a node must omit votes and disk: the mesh chooses its voters';
       refuse(act, wanted, id);
@@ -253,6 +264,9 @@ function listedNodes(nodes: readonly (string | SimNodeOptions)[]): readonly SimN
     if (known.has(node.id)) refuse(act, 'node ids must differ', node.id);
     flagOf('votes', node.votes, true);
     flagOf('disk', node.disk, false);
+    if (flagOf('spare', node.spare, false) && node.votes) {
+      refuse(act, 'a spare node must omit votes: restart() gives it its voters', node.id);
+    }
     known.add(node.id);
   }
   return all;

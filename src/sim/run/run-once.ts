@@ -80,7 +80,7 @@ export async function runOnce(setup: RunSetup, scenario: Scenario): Promise<OneR
 
 async function live(stage: Stage, scenario: Scenario): Promise<void> {
   const sim = new Sim(stage);
-  const started = stage.hosts.map((host) => host.start());
+  const started = stage.hosts.filter(({ isGone }) => !isGone).map((host) => host.start());
   if (stage.options.isCold) {
     for (const start of started) start.catch((error: unknown) => stage.fail('scenario', error));
   } else {

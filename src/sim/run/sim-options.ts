@@ -40,9 +40,16 @@ export interface SimNodeOptions {
   /** The id of the node and its peer: 1 to 32 characters of `a-z 0-9 -`, first a letter. */
   readonly id: string;
   /**
-   * Whether the peer is a voter. If any node is not, the mesh option `members` is set.
+   * Whether the node stays down until its `restart()`, as a machine that a rollout adds. It is not
+   * among the first voters, and `sim.heal()` does not start it.
    *
-   * @default true
+   * @default false
+   */
+  readonly spare?: boolean | undefined;
+  /**
+   * Whether the peer is a voter. If a node is neither that nor spare, the mesh has `members`.
+   *
+   * @default true, except for a spare node
    */
   readonly votes?: boolean | undefined;
 }
@@ -52,6 +59,23 @@ export type SimPeerOptions = Omit<
   PeerOptions,
   'discover' | 'id' | 'insecure' | 'listen' | 'members' | 'stateFile' | 'tls' | 'trace' | 'voters'
 >;
+
+/** The peer options that a restart can change. With `discovery`, omit `voters` and `members`. */
+export interface SimChangedOptions extends SimPeerOptions {
+  /**
+   * Whether the mesh takes members. A node outside its `voters` needs `true`.
+   *
+   * @default as before; `true` for a node outside its `voters`
+   */
+  readonly members?: boolean | undefined;
+  /**
+   * The ids of the voters. An id with a port, such as `'b:7500'`, gives that voter another address
+   * than the usual port 7400. A voter listens at the address in its own list.
+   *
+   * @default as before
+   */
+  readonly voters?: readonly string[] | undefined;
+}
 
 /** The simulated discovery of peers with `discover`. Times are in milliseconds. */
 export interface SimDiscoveryOptions {
@@ -161,9 +185,8 @@ export interface SimOptions {
    */
   readonly nodes?: number | readonly (string | SimNodeOptions)[] | undefined;
   /**
-   * The options of all peers, or a function that returns the options for one node. Peers with
-   * different mesh options refuse each other, as in production. Peers log only if you pass a
-   * `logger`.
+   * The options of all peers, or a function that returns the options for one node. Peers log
+   * only if you pass a `logger`.
    *
    * @default those of `createPeer`
    */

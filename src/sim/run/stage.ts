@@ -54,7 +54,8 @@ export class Stage {
   /** Called when the process of a host has ended. */
   readonly onDeath: Set<(host: Host) => void> = new Set();
   readonly judge: Judge | null;
-  readonly #chance: FaultSteps;
+  /** The faults that come by themselves. */
+  readonly chance: FaultSteps;
   readonly #steps: readonly FaultStep[];
   readonly #recorder: TraceRecorder | undefined;
   readonly #spoils = new Set<() => void>();
@@ -67,7 +68,11 @@ export class Stage {
     this.seed = seed;
     this.world = world;
     this.discovery = options.discovery && new Discovery(world, options.discovery);
-    for (const node of options.nodes) this.add(hostOf(node, seed));
+    for (const node of options.nodes) {
+      const host = this.add(hostOf(node, seed));
+      host.isGone = node.isSpare === true;
+      if (host.isGone) host.process.die();
+    }
     this.#steps = steps;
     this.#recorder = recorder;
     // Before those that judge: what they find comes after the step in which it happened.
@@ -86,7 +91,7 @@ export class Stage {
     this.trail = new EventTrail(world.kernel);
     const { kernel } = world;
     const { faults, hosts, points } = this;
-    this.#chance = new FaultSteps({ kernel, hosts, faults, points });
+    this.chance = new FaultSteps({ kernel, hosts, faults, points });
     this.judge = options.checks === 'none' ? null : this.#createJudge(mesh);
     world.watch(new AcquireWaits(this.waits));
     world.watch({ onStep: (seen) => this.#onStep(seen), onTurn: () => this.#onTurn() });
@@ -117,10 +122,10 @@ export class Stage {
 
   /** The faults that come by themselves begin to count their time. */
   arm(): void {
-    this.#chance.arm(this.#steps);
+    this.chance.arm(this.#steps);
   }
 
-  /** What the peers agree on; those that differ refuse each other. */
+  /** The mesh options with which the first node began. */
   get mesh(): { lease: number; quorum: number; replicas: number; voters: readonly string[] } {
     const mesh = this.options.nodes[0]?.resolved.mesh;
     const { leaseMs: lease = 0, quorum = 0, replicas = 0, voters = [] } = mesh ?? {};
@@ -171,13 +176,13 @@ export class Stage {
   /** Nothing is wrong any more, and nothing goes wrong by itself. */
   heal(): void {
     for (const undo of this.#spoils) undo();
-    this.#chance.stop();
+    this.chance.stop();
     this.faults.healAll();
   }
 
   /** Ends the faults of these hosts, and between them. All other faults last until `heal`. */
   healOnly(hosts: readonly Host[]): void {
-    this.#chance.stop();
+    this.chance.stop();
     this.faults.freeze();
     this.faults.healWithin(hosts);
   }

@@ -3,9 +3,9 @@
 import type { Peer } from '../../peer/api/peer.ts';
 import { resolveOptions } from '../../peer/options/resolve-options.ts';
 import type { NodeSizes } from '../../protocol/node.ts';
-import { functionOf, knownOptions, msOf, wordOf } from '../refusals.ts';
-import { peerOptionsOf } from '../run/resolve-sim.ts';
-import type { SimPeerOptions } from '../run/sim-options.ts';
+import { functionOf, knownOptions, msOf, refuse, wordOf } from '../refusals.ts';
+import { restartOptionsOf } from '../run/resolve-restart.ts';
+import type { SimChangedOptions } from '../run/sim-options.ts';
 import type { Stage } from '../run/stage.ts';
 import type { Host, Kill } from '../world/host.ts';
 import type { Death } from '../world/network.ts';
@@ -50,7 +50,7 @@ export interface SimStopOptions {
 /** How a node starts again. */
 export interface SimRestartOptions {
   /** Peer options that change with this start, as in a rollout. The others stay as they are. */
-  readonly peer?: SimPeerOptions | undefined;
+  readonly peer?: SimChangedOptions | undefined;
 }
 
 const deaths: readonly Death[] = ['reset', 'reset, tail lost', 'silent'];
@@ -76,12 +76,15 @@ export class SimNode {
   /** They end the crashes and stops that were begun here. The last one starts the process. */
   readonly #revivals: (() => void)[] = [];
   readonly #pauses: (() => void)[] = [];
+  /** The option `members`, unless the peer is outside its voters. */
+  #members: boolean;
 
   /** @internal */
   constructor(stage: Stage, host: Host, index: number) {
     this.#stage = stage;
     this.#host = host;
     this.index = index;
+    this.#members = stage.options.nodes.some(({ isSpare, votes }) => !votes && !isSpare);
     hostOfNode.set(this, host);
     this.id = host.name;
     this.clock = new SimClock(stage, host, index);
@@ -173,8 +176,26 @@ export class SimNode {
   }
 
   /**
+   * Stops the process as `stop()` does, and makes the node a spare one. Only `restart()` starts it
+   * again, and its disk stays as it is.
+   *
+   * @throws `TypeError` for invalid options, or with the option `discovery`
+   */
+  async remove(options: SimStopOptions = {}): Promise<void> {
+    const [act, host] = [`remove ${this.id}`, this.#host];
+    if (host.instance !== null) refuse(act, 'with discovery, use sim.deployment.remove()', this.id);
+    knownOptions(act, options, ['drain']);
+    msOf(act, options.drain ?? 0, 'drain');
+    host.isGone = true;
+    await this.stop(options);
+    // A process that still opens its peer cannot close it.
+    if (host.process.isAlive) this.crash({ network: 'reset' });
+    for (const end of this.#revivals.splice(0)) end();
+  }
+
+  /**
    * Starts the process and the programs that were passed to `run`. A node that is up is stopped
-   * first.
+   * first. This also adds a spare node to the mesh.
    *
    * @returns the new peer, once it is open; it then connects to the other peers
    * @throws `TypeError` for invalid options
@@ -187,10 +208,18 @@ export class SimNode {
     if (this.#host.instance !== null && this.#host.isGone) {
       throw new Error(`Cannot ${act}: the instance was removed. Add a new one`);
     }
-    const changed = { ...this.#host.options, ...peerOptionsOf(act, options.peer) };
-    resolveOptions(changed);
+    const restart = { host: this.#host, hosts: this.#stage.hosts, members: this.#members };
+    const changed = restartOptionsOf(restart, options.peer);
+    const { mesh } = resolveOptions(changed);
     await this.stop();
+    // A process that has begun meanwhile has the old options.
+    if (options.peer !== undefined && this.#host.process.isAlive) this.crash({ network: 'reset' });
+    this.#members = options.peer?.members ?? this.#members;
     this.#host.options = changed;
+    if (this.#host.instance === null) {
+      this.#host.isGone = false;
+      this.#stage.judge?.noteOptions(this.#host, mesh);
+    }
     const started = this.#waits<Peer>('starts', this.#onStart);
     this.#revivals.splice(0).at(-1)?.();
     // Whatever else has stopped it.

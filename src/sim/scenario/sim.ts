@@ -47,6 +47,9 @@ export interface SimMesh {
   readonly voters: readonly string[];
 }
 
+/** The stage of each run, for lockmesh's own campaign. */
+export const stageOfSim: WeakMap<Sim, Stage> = new WeakMap();
+
 /** One run of a scenario. */
 export class Sim {
   /** The nodes, in the order of the options. Added instances follow, and removed ones stay. */
@@ -62,6 +65,7 @@ export class Sim {
   /** @internal */
   constructor(stage: Stage) {
     this.#stage = stage;
+    stageOfSim.set(this, stage);
     this.seed = stage.seed;
     const nodes = stage.hosts.map((host, index) => new SimNode(stage, host, index));
     this.nodes = nodes;
@@ -91,7 +95,7 @@ export class Sim {
     return this.#stage.world.effects.all();
   }
 
-  /** What the peers of this mesh agree on. */
+  /** The options with which this mesh began. For those in force, see `status()` of a peer. */
   get mesh(): SimMesh {
     return this.#stage.mesh;
   }
@@ -154,7 +158,8 @@ export class Sim {
 
   /**
    * Ends all faults: partitions, held and slow links, and pauses. Cancels the current and future
-   * faults of the option `faults`. Starts the nodes that are down. Clocks keep their settings.
+   * faults of the option `faults`. Starts the nodes that are down, except spare ones. Clocks keep
+   * their settings.
    */
   heal(): void {
     this.#stage.heal();
@@ -275,9 +280,10 @@ export class Sim {
     await this.until(areAllWell, { what, timeout: ms });
   }
 
-  /** The nodes without the removed instances. */
+  /** The nodes without the spare ones, and without the removed instances. */
   get #present(): readonly SimNode[] {
-    return this.#deployment?.instances ?? this.nodes;
+    const { hosts } = this.#stage;
+    return this.#deployment?.instances ?? this.nodes.filter(({ index }) => !hosts[index]?.isGone);
   }
 
   #find(act: string, which: SimNodeName): SimNode {

@@ -30,6 +30,8 @@ export interface HostSetup {
   readonly clock: ClockSetting;
   /** Whether the peer keeps a state file. */
   readonly hasDisk: boolean;
+  /** Whether no process returns under its id. Its options are then no wish (section 16). */
+  readonly hasUniqueIds?: boolean;
   /** What the monotonic clock shows at true time 0, in microseconds; drawn if not said. */
   readonly startUs?: number;
   /** Set if the peer has the option `discover`. */
@@ -59,8 +61,8 @@ export interface Kill {
 }
 
 /** Where the peer on a machine listens. */
-export function urlOf(machine: string): string {
-  return `ws://${machine}:7400`;
+export function urlOf(machine: string, port = 7400): string {
+  return `ws://${machine}:${port}`;
 }
 
 /** The name of the node in the id of a peer. With `discover`, an id is `CHANCE.NODE.START`. */
@@ -82,6 +84,7 @@ export class Host {
   /** Called when its instance is removed for good, so that its faults end. */
   onRemoved: () => void = () => {};
   readonly #world: HostWorld;
+  readonly #hasUniqueIds: boolean;
   #process: Process;
   #peer: MeshPeer | null = null;
   #core: WatchedCore | null = null;
@@ -91,6 +94,7 @@ export class Host {
     const { name, peer, clock, hasDisk, startUs, instance = null } = setup;
     const { kernel, seed } = world;
     this.#world = world;
+    this.#hasUniqueIds = setup.hasUniqueIds ?? false;
     this.name = name;
     this.options = peer;
     this.instance = instance;
@@ -195,16 +199,17 @@ export class Host {
       onEnd: (core, end) => this.#world.onEnd(this, core, end),
       onAsk: ({ isRefused }) => this.#world.onAsk(this.name, isRefused),
     };
+    const { listen } = this.options;
+    const url = urlOf(this.name, listen && 'port' in listen ? listen.port : undefined);
     return new Process({
       kernel,
       watcher,
       machine: this.machine,
       disk: this.disk,
+      hasUniqueIds: this.#hasUniqueIds,
       chance: Stream.of(seed, `node/${this.name}/${this.#starts}`),
       equip: (process) =>
-        this.instance?.equip(process) ?? {
-          transport: network.transport(process, urlOf(this.name)),
-        },
+        this.instance?.equip(process) ?? { transport: network.transport(process, url) },
     });
   }
 }

@@ -16,6 +16,7 @@ interface ProcessSetup {
   readonly disk: Disk | null;
   readonly watcher: StepWatcher;
   readonly chance: Stream;
+  readonly hasUniqueIds?: boolean;
   readonly equip: (process: Process) => Equipment;
 }
 
@@ -33,6 +34,7 @@ export class Process implements Runtime, Actor {
   readonly discovery: DiscoverySource | undefined;
   readonly storage: Storage | null;
   readonly watcher: StepWatcher;
+  readonly hasUniqueIds: boolean;
   /** What is garbage-collected differs from run to run. */
   readonly collector = null;
   readonly lonePeers = null;
@@ -44,6 +46,7 @@ export class Process implements Runtime, Actor {
 
   constructor(setup: ProcessSetup) {
     this.machine = setup.machine;
+    this.hasUniqueIds = setup.hasUniqueIds ?? false;
     this.watcher = {
       onStep: (core, step) => {
         // Calls on the peer of a dead process are not observed.

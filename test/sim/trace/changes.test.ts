@@ -4,13 +4,13 @@ import { beforeAll, expect, test } from 'vitest';
 import { peerParts } from '../../../src/peer/peer-parts.ts';
 import type { Output } from '../../../src/protocol/model/output.ts';
 import { checkTrace, formatTrace, readTrace, runSim, type Trace } from '../../../src/sim/index.ts';
-import { listens } from '../../../src/sim/run/resolve-sim.ts';
+import { proposes } from '../../../src/sim/run/resolve-sim.ts';
 import { urlOf } from '../../../src/sim/world/host.ts';
 
 let trace: Trace = [];
 
 beforeAll(async () => {
-  const nodes = [{ id: 'a' }, ...['b', 'c'].map((id) => ({ id, votes: false, [listens]: true }))];
+  const nodes = ['a', 'b', 'c'].map((id) => ({ id, votes: id === 'a', [proposes]: true }));
   const keep = (events: Trace): void => {
     trace = readTrace(formatTrace(events));
   };
