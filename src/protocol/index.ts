@@ -6,7 +6,11 @@
 
 export type { AgreementSnapshot } from './change/agreement.ts';
 export type { ChangesSnapshot } from './change/changes.ts';
+export type { FixedIdsSnapshot, WishView } from './change/fixed-ids.ts';
 export type { ProposalSnapshot } from './change/proposer.ts';
+export type { SavedStateSnapshot } from './change/saved-state.ts';
+export type { StartSnapshot, StartWait } from './change/start.ts';
+export type { Obstacle } from './change/wishes.ts';
 export type { BareQuorumSnapshot } from './coordinator/bare-quorum.ts';
 export type { BatchesSnapshot } from './coordinator/batches.ts';
 export type { ClaimData, ClaimState } from './coordinator/claim.ts';
@@ -28,6 +32,7 @@ export * from './model/message.ts';
 export {
   type DiscoveryStart,
   defaultLimits,
+  type FixedIdsOptions,
   type Limits,
   type MeshOptions,
   type NodeOptions,

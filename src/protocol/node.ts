@@ -9,6 +9,7 @@
  */
 
 import { Changes } from './change/changes.ts';
+import type { WishView } from './change/fixed-ids.ts';
 import { coordinatorOptions, voterOptions } from './change/joint-options.ts';
 import { type ClaimView, Coordinator } from './coordinator/coordinator.ts';
 import type { Host } from './coordinator/host.ts';
@@ -81,7 +82,8 @@ export class Node {
   constructor(options: NodeOptions, time: Time, slots?: Slots) {
     const { id, incarnation } = options;
     const mark = options.durableMark ?? noStamp;
-    const kept = options.kept ?? { state: firstState(options), promised: 0, isBound: false };
+    const first = firstState(options, options.fixedIds?.addresses);
+    const kept = options.kept ?? { state: first, promised: 0, isBound: false };
     this.#voters = new VoterSet(kept.state, slots);
     this.#self = { peer: id, incarnation };
     this.#clock = new HybridClock(greater(mark, stampAt(time.wall)));
@@ -122,7 +124,8 @@ export class Node {
     const receiveOwn = (): void => this.#receiveOwn();
     const records = new Records({ ...parts, roles: this.#roles });
     this.#records = records;
-    this.#changes = new Changes({ ...parts, roles: this.#roles, records, receiveOwn }, kept);
+    const wish = options.fixedIds ? first.configuration : null;
+    this.#changes = new Changes({ ...parts, roles: this.#roles, records, receiveOwn }, kept, wish);
     this.#roles.openOwnSession();
   }
 
@@ -137,8 +140,9 @@ export class Node {
     if (input.type === 'link-up') this.#links.remove(input.peer);
     // Time comes before the input, so that no input revives a lost lock (rule 6.6).
     this.#coordinator.advance();
-    this.#roles.checkRecovery();
+    this.#changes.checkRecovery();
     this.#take(input);
+    this.#changes.checkRecovery();
     this.#receiveOwn();
     if (this.#records.isInUse) {
       this.#records.review();
@@ -186,7 +190,7 @@ export class Node {
       this.#links.dueAt,
       this.#records.dueAt,
       this.#changes.dueAt + this.#listening.deafMs,
-      this.#roles.recovery?.endsAt ?? Infinity,
+      this.#changes.fixedIds?.dueAt ?? this.#roles.recovery?.endsAt ?? Infinity,
     );
     return at === Infinity ? undefined : timeMs(at);
   }
@@ -232,6 +236,11 @@ export class Node {
   /** The peers for which that change waits, as far as this peer knows. */
   get awaited(): readonly PeerId[] {
     return this.#changes.awaited;
+  }
+
+  /** What this peer wishes, and what it waits for; `null` without fixed ids (section 16). */
+  get wishView(): WishView | null {
+    return this.#changes.fixedIds?.view ?? null;
   }
 
   /** The option `kept` for the next node of this process (rule 12.16). */
@@ -295,6 +304,8 @@ export class Node {
         return this.#roles.onOptionsDiffer(input);
       case 'persisted':
         return this.#voter.onPersisted(input.mark, this.#at.now);
+      case 'saved':
+        return this.#changes.onSaved(input.number);
       case 'read':
       case 'write':
       case 'inherit':
@@ -336,6 +347,7 @@ export class Node {
       if (message.type !== 'state') this.#route(link, message);
       else {
         this.#changes.onState(link, message);
+        if (this.#links.byPeer.get(peer) !== link) return;
         this.#countEcho(link, echo);
       }
     }
@@ -394,9 +406,9 @@ export class Node {
       case 'settled':
         if (message.incarnation !== this.#self.incarnation) return;
         this.#roles.recovery?.settle(from.peer);
-        return this.#roles.checkRecovery();
+        return this.#changes.checkRecovery();
       case 'recovered':
-        return this.#roles.onRecovered(from);
+        return this.#roles.setRecovering(from, false);
       case 'hello':
       case 'state':
         return;
@@ -442,7 +454,7 @@ export class Node {
       recovery: this.#roles.recovery?.snapshot(now) ?? null,
       persistAsked: this.#persistAsked,
       slots: this.#voters.slots,
-      changes: this.#changes.snapshot(at.listened),
+      changes: this.#changes.snapshot(at),
       records: this.#records.snapshot(now),
     };
   }

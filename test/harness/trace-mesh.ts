@@ -286,13 +286,6 @@ export class TraceMesh {
     this.#startAnew(member, member.mark, {});
   }
 
-  /** A new process, whose state file shows other mesh options (rule 7.8). */
-  change(member: Member, lease: string): void {
-    const oldLeaseMs = member.options.leaseMs;
-    const leaseMs = Number(lease.replace('lease=', '') || oldLeaseMs);
-    this.#startAnew(member, member.mark, { leaseMs, members: false, oldLeaseMs });
-  }
-
   /** Its clock is too far ahead: the next incarnation starts at the wall clock (rule 7.6). */
   #setBack(member: Member): void {
     const setBackFrom = member.node.snapshot(this.#timeOf(member)).clock;
@@ -309,7 +302,7 @@ export class TraceMesh {
 
   #startAnew(member: Member, durableMark: Stamp | null, more: Partial<NodeOptions>): void {
     this.crash(member);
-    const { oldLeaseMs: _old, setBackFrom: _, kept: _kept, ...options } = member.options;
+    const { setBackFrom: _, kept: _kept, ...options } = member.options;
     const next = incarnation(options.incarnation + 1);
     member.options = { ...options, incarnation: next, durableMark, ...more };
     member.node = new Node(member.options, this.#timeOf(member));

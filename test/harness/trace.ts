@@ -19,7 +19,6 @@
  *     upgrade b                     restarts with the latest version of the wire
  *     replace b                     a new core in the same process, which inherits the records
  *     differ a b [lease=1000]       each hears that the other has other mesh options
- *     change b [lease=1000]         restarts with other mesh options, and without members
  *     pass 100 · run 100            time goes on; nothing, or everything, is delivered meanwhile
  *     tick a 100 · wall a 100       a's clocks, or only its wall clock, go on by themselves
  *     pause a · resume a · wake a
@@ -96,9 +95,6 @@ class Player {
       case 'upgrade':
         mesh.member(first).version = protocolVersions.max;
         mesh.restart(mesh.member(first), false);
-        return true;
-      case 'change':
-        mesh.change(mesh.member(first), second);
         return true;
       case 'pause':
         mesh.member(first).state = 'paused';

@@ -34,6 +34,8 @@ export interface Place {
   readonly collector?: Collector | null;
   /** Whether its peer answers observers. */
   readonly isObservable?: boolean;
+  /** Whether only proposals change its mesh, and its options are no wish. */
+  readonly hasUniqueIds?: boolean;
 }
 
 export class World {
@@ -57,6 +59,7 @@ export class World {
       collector,
       lonePeers: null,
       isObservable: place.isObservable ?? false,
+      hasUniqueIds: place.hasUniqueIds,
       monotonic: () => this.now,
       wall: () => this.wallAtZero + this.now + wallOffsetMs,
       random: () => this.random.next() / 0x1_0000_0000,

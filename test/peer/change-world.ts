@@ -36,11 +36,11 @@ export interface ChangingMesh extends Record<'a' | 'b' | 'c' | 'm' | 'n', MeshPe
 
 /** The voters a, b and c, and the members m and n, which do not listen. */
 export async function changingMesh(options: PeerOptions = {}): Promise<ChangingMesh> {
-  const mesh = await meshOf(['a', 'b', 'c', 'm', 'n'], options);
+  const mesh = await meshOf(['a', 'b', 'c', 'm', 'n'], options, { hasUniqueIds: true });
   const { world, a, b, c } = mesh;
   const join: ChangingMesh['join'] = async (id, more, place) => {
     const own = { ...voterOptions(id, [...'abc']), members: true, ...options, ...more };
-    const peer = await openPeer(world, own, place);
+    const peer = await openPeer(world, own, { ...place, hasUniqueIds: true });
     await world.run(peer.ready(), 10);
     return peer;
   };

@@ -187,8 +187,8 @@ describe('parseFrame()', () => {
 
   test.each([
     ['an unknown message', [99], /^message: tag should be a whole .* 1 to 30, is 99/],
-    ['no message', null, /^message should be an array of 1 to 8, is null/],
-    ['an empty message', [], /^message should be an array of 1 to 8, is an array of 0/],
+    ['no message', null, /^message should be an array of 1 to 9, is null/],
+    ['an empty message', [], /^message should be an array of 1 to 9, is an array of 0/],
     ['a field too many', [3, 0], 'recovered should be an array of 1, is an array of 2'],
     ['a field too few', [11, 5], 'commit should be an array of 3, is an array of 2'],
     [

@@ -30,6 +30,8 @@ export interface Admission {
   readonly mesh: CurrentMesh;
   /** `undefined` for an unknown member. */
   readonly remote: Remote | undefined;
+  /** Whether this peer is a voter in recovery, which may not know its mesh yet (rule 16.5). */
+  readonly isStarting?: boolean;
   /** Whether there is room for one more member. */
   readonly hasRoom: boolean;
   readonly nowMs: number;
@@ -108,8 +110,8 @@ export const crossing: Objection = {
 };
 
 function checkMembership(identity: PeerIdentity, admission: Admission): Objection | null {
-  const { us, mesh, remote, hasRoom } = admission;
-  const { id: peer } = identity;
+  const { us, mesh, remote, hasRoom, isStarting } = admission;
+  const { id: peer, wantsToVote } = identity;
   const { voters } = mesh;
   const { members } = mesh.options;
   // Two founded meshes may have the same voters and options (rule 13.12).
@@ -118,15 +120,18 @@ function checkMembership(identity: PeerIdentity, admission: Admission): Objectio
     const why = hasFixed ? 'only one of them has the option discover' : 'a new mesh is forming';
     return { code: 'mesh', detail: `${us} and ${peer} are not in one mesh: ${why}`, newest: null };
   }
-  if (voters.includes(peer)) return null;
-  if (!members) {
+  if (mesh.dialled.includes(peer)) return null;
+  // Rule 16.10.
+  const hasWish = mesh.hasFixedIds && wantsToVote !== undefined;
+  const isWelcome = hasWish && (wantsToVote || isStarting || mesh.state.target?.members);
+  if (!members && !isWelcome) {
     const detail =
       `${peer} is not among the voters ${voters.join(' ')}, and members is false. ` +
       'Check its id, or set members: true on all peers';
     return { code: 'not-a-member', detail, newest: null };
   }
   // After a change, one of the two may know more. The link then tells the other (rule 12.14).
-  if (!voters.includes(us) && !identity.hasChanged && isFirstState(mesh.state)) {
+  if (!voters.includes(us) && !hasWish && !identity.hasChanged && isFirstState(mesh.state)) {
     const detail =
       `Neither ${us} nor ${peer} is among the voters ${voters.join(' ')}. ` +
       'Members link only with voters. Check the urls in voters';

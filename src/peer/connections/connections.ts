@@ -6,12 +6,10 @@
  * each peer. If two peers dial at once, the connection of the smaller id stays (admission.ts).
  */
 
-import { isFirstState } from '../../protocol/model/configuration.ts';
 import type { Incarnation, PeerId } from '../../protocol/model/ids.ts';
 import type { OptionsDiffer } from '../../protocol/model/input.ts';
 import type { Precedence } from '../../protocol/model/precedence.ts';
 import { protocolVersions } from '../../protocol/wire/version.ts';
-import { markAddresses } from '../handshake/address-marks.ts';
 import { nonceBytes } from '../handshake/authentication.ts';
 import { type HandshakeOptions, type Linked, ListenerHandshake } from '../handshake/handshake.ts';
 import type { Objection } from '../handshake/handshake-messages.ts';
@@ -30,8 +28,10 @@ import { RefusalReports } from './refusal-reports.ts';
 import type { LinkStatus, Remote } from './remote.ts';
 import { Remotes, type RemotesOptions } from './remotes.ts';
 import { withSeal } from './sealed-connection.ts';
+import { shownMeshOf } from './shown-mesh.ts';
 import type { Succession } from './succession.ts';
 import { TrackedTransport } from './tracked-transport.ts';
+import { VersionGate } from './version-gate.ts';
 
 export interface ConnectionsOptions extends RemotesOptions {
   /** Greater than that of every earlier start of this peer. */
@@ -104,9 +104,7 @@ export class Connections {
   readonly #remotes: Remotes;
   readonly #inbound: Inbound;
   readonly #outbound: Outbound;
-  readonly #addressMarks: Uint8Array;
-  /** Until then, a handshake may have compared the options of an earlier configuration. */
-  #unsettledUntilMs = Number.NEGATIVE_INFINITY;
+  readonly #versionGate: VersionGate;
   readonly #reports = new RefusalReports();
   readonly #full = new Set<PeerId>();
   #listener: Listener | undefined;
@@ -121,7 +119,7 @@ export class Connections {
     this.#runtime = runtime;
     this.#events = events;
     this.#transport = new TrackedTransport(options.transport ?? runtime.transport);
-    this.#addressMarks = markAddresses(options.mesh.voters, options.mesh.addresses);
+    this.#versionGate = new VersionGate(options.mesh, options.limits.handshakeTimeoutMs);
     this.#remotes = new Remotes(options, runtime);
     this.#inbound = new Inbound(options.limits.strangersMax, {
       onLinked: (connection, linked) => {
@@ -221,8 +219,7 @@ export class Connections {
   onMeshChanged(): void {
     if (this.#isClosed) return;
     this.#remotes.followMesh();
-    this.#unsettledUntilMs =
-      this.#runtime.monotonic() + 2 * this.#options.limits.handshakeTimeoutMs;
+    this.#versionGate.onMeshChanged(this.#runtime.monotonic());
   }
 
   /** Runs the dials and timeouts that are due. Early and extra calls are harmless. */
@@ -319,7 +316,8 @@ export class Connections {
 
   #onLinked(plain: Connection, { peer, seal }: Linked): void {
     if (this.#isClosed) return;
-    if (peer.version < 3 && this.#isChanging) return this.#turnAway(plain, peer.id);
+    const mayLink = peer.version >= 3 || this.#versionGate.isOpen(this.#runtime.monotonic());
+    if (!mayLink) return this.#turnAway(plain, peer.id);
     const connection = withSeal(plain, seal);
     if (this.#options.succession?.onAdmitted() === false) return connection.close('Restarting');
     const remote = this.#remotes.take(peer.id);
@@ -340,12 +338,6 @@ export class Connections {
     this.#events.onScheduled();
   }
 
-  get #isChanging(): boolean {
-    const isJoint = this.#options.mesh.state.target !== null;
-    return isJoint || this.#runtime.monotonic() < this.#unsettledUntilMs;
-  }
-
-  /** A peer of version 2 cannot follow a change, so it links only between changes (rule 12.13). */
   #turnAway(connection: Connection, peer: PeerId): void {
     const detail = 'The mesh changes its configuration. Upgrade lockmesh on the older peer';
     const remote = this.#remotes.find(peer);
@@ -401,12 +393,7 @@ export class Connections {
     return {
       id,
       incarnation,
-      mesh: mesh.options,
-      // Marks tell two services with the same ids apart. A mesh that changes has unique ids.
-      ...(isFirstState(mesh.state)
-        ? { addresses: this.#addressMarks }
-        : { addresses: new Uint8Array(0), origin: mesh.state.origin }),
-      founded: mesh.founded,
+      ...shownMeshOf(mesh),
       precedence: this.#options.precedence,
       secrets,
       versions: protocolVersions,
@@ -432,6 +419,7 @@ export class Connections {
       us: this.#options.id,
       mesh: this.#options.mesh,
       remote,
+      isStarting: this.#options.precedence() === 'starting',
       hasRoom: this.#remotes.hasRoom,
       nowMs: this.#runtime.monotonic(),
     });
@@ -456,8 +444,8 @@ export class Connections {
   /** Whether the voters that are not linked are too few for a quorum of another process. */
   get #blocksOtherQuorum(): boolean {
     const { quorum, voters } = this.#options.mesh.options;
-    const linked = [...this.#remotes.voters()].filter(({ state }) => state.state === 'up').length;
-    return linked > voters.length - quorum;
+    const linked = voters.filter((voter) => this.#remotes.find(voter)?.state.state === 'up');
+    return linked.length > voters.length - quorum;
   }
 
   #reportMalformed(peer: PeerId, remote: string, detail: string): void {

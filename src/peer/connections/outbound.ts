@@ -35,9 +35,9 @@ export class Outbound {
   /** Dials a remote that is `waiting`. */
   start(remote: Remote, nowMs: number): void {
     const { onFailed, onLinked, onRefused } = this.#options;
-    const { address, peer } = remote;
-    if (address === null) return;
-    const connection = this.#options.transport.dial(address);
+    const { peer, url } = remote;
+    if (url === null) return;
+    const connection = this.#options.transport.dial(url);
     remote.dialled(connection, nowMs + this.#options.handshakeTimeoutMs);
     const handshake = new DiallerHandshake(this.#options.handshakeOptions(connection), peer);
     connection.attach({
@@ -70,7 +70,7 @@ export class Outbound {
     const { state } = remote;
     if (state.state !== 'dialling') return;
     const { connection, opened } = state;
-    const url = remote.address?.replace(/(?<=\/\/)[^/]*@/, ''); // may be the password of a proxy
+    const url = remote.url?.replace(/(?<=\/\/)[^/]*@/, ''); // may be the password of a proxy
     const detail = `${url} did not answer within ${this.#options.handshakeTimeoutMs} ms`;
     connection.destroy(detail);
     // Only a connection that opened and then stayed silent is reported as a refusal.

@@ -79,6 +79,8 @@ export interface RemoteOptions {
 export class Remote {
   readonly peer: PeerId;
   address: string | null;
+  /** Another url of the peer, for every second dial (rule 16.13). */
+  fallback: string | null = null;
   readonly #options: RemoteOptions;
   #state: RemoteState;
   /** The newest incarnation ever linked, except those from elsewhere (admission.ts). */
@@ -107,6 +109,11 @@ export class Remote {
 
   get state(): RemoteState {
     return this.#state;
+  }
+
+  /** The url of the present or the next dial. */
+  get url(): string | null {
+    return this.#failures % 2 === 1 ? (this.fallback ?? this.address) : this.address;
   }
 
   get newest(): Incarnation | null {

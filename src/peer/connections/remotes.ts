@@ -33,7 +33,7 @@ export class Remotes {
   followMesh(): void {
     const { id, mesh } = this.#options;
     const nowMs = this.#runtime.monotonic();
-    const others = mesh.voters.filter((voter) => voter !== id);
+    const others = mesh.dialled.filter((voter) => voter !== id);
     const before = this.#voters;
     this.#voters = new Map(others.map((peer) => [peer, this.find(peer) ?? this.#make(peer)]));
     for (const [peer, remote] of before) {
@@ -44,6 +44,7 @@ export class Remotes {
     for (const [peer, remote] of this.#voters) {
       this.#members.delete(peer);
       remote.moveTo(mesh.addresses.get(peer) || null, nowMs);
+      remote.fallback = mesh.fallbacks.get(peer) ?? null;
     }
   }
 

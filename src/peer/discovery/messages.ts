@@ -130,7 +130,7 @@ function isConfiguration(value: unknown): value is Configuration {
   );
 }
 
-const isState = objectOf<MeshState>({
+const isState = objectOf<Omit<MeshState, 'foundedAt' | 'decidedAt'>>({
   origin: (value): value is number => isCount(value) && within(1, 0xffff_ffff)(value),
   epoch: (value): value is number => isCount(value) && value > 0,
   configuration: isConfiguration,

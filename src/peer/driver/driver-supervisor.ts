@@ -145,9 +145,10 @@ export class DriverSupervisor implements Core {
   async #succeed(): Promise<void> {
     const { durable, options, runtime } = this.#context;
     try {
-      const { incarnation: last, mark } = await DurableState.load(runtime.storage, options);
+      const { incarnation: last, kept, mark } = await DurableState.load(runtime.storage, options);
+      durable.kept = kept;
       if (mark !== null && mark > (durable.mark ?? 0)) await durable.raise(mark);
-      this.#restart(incarnation(Math.max(last, this.driver.incarnation)), null);
+      this.#restart(incarnation(Math.max(last, this.driver.incarnation)), null, {});
     } catch (error) {
       this.#events.onFatal(stateFileError(error));
     }

@@ -25,7 +25,6 @@ import type { ConnectionsEvents } from '../connections/connections.ts';
 import { Connections } from '../connections/connections.ts';
 import type { LinkStatus } from '../connections/remote.ts';
 import {
-  changedOptionsWarning,
   clockAheadWarning,
   givesWayWarning,
   refusedWarning,
@@ -82,7 +81,7 @@ export class Driver implements WatchedCore {
     this.#events = events;
     this.#departures = new Departures(runtime);
     this.#marks = new MarkSaver(durable, runtime, {
-      onSaved: (mark) => this.tell({ type: 'persisted', mark }),
+      onSaved: (input) => this.tell(input),
       onFailed: (error) =>
         this.#guard(() => {
           warner.warnSeldom(stateFileWarning(error));
@@ -135,9 +134,6 @@ export class Driver implements WatchedCore {
   async start(): Promise<void> {
     this.tell({ type: 'wake' });
     await this.#links.start();
-    const { durable, options, warner } = this.#context;
-    const waitMs = Math.max(durable.oldLeaseMs ?? 0, options.mesh.leaseMs);
-    if (durable.oldLeaseMs !== undefined) warner.warn(changedOptionsWarning(waitMs));
     this.#openTurn();
   }
 
@@ -201,7 +197,10 @@ export class Driver implements WatchedCore {
 
   /** For observers and discovery. */
   get parts(): {
-    node: Pick<Node, 'tables' | 'awaited' | 'kept' | 'clock' | 'records' | 'hasOldPeer'>;
+    node: Pick<
+      Node,
+      'tables' | 'awaited' | 'kept' | 'clock' | 'records' | 'hasOldPeer' | 'wishView'
+    >;
     links: Pick<Connections, 'toReporter' | 'write' | 'send'>;
   } {
     return { node: this.#node, links: this.#links };
@@ -330,7 +329,8 @@ export class Driver implements WatchedCore {
   #perform(output: Output): void {
     if (this.#hasEnded) return;
     // The old process still votes, and owns the state file.
-    const isOfVoter = output.type === 'persist' || output.type === 'voter';
+    const isOfVoter =
+      output.type === 'persist' || output.type === 'save' || output.type === 'voter';
     if (isOfVoter && this.#events.succession?.hasWaited) return;
     switch (output.type) {
       case 'granted':
@@ -339,9 +339,6 @@ export class Driver implements WatchedCore {
       case 'wanted':
         return this.#events.onClaimOutput(output);
       case 'voter':
-        if (output.voter === this.peer && output.state === 'voting')
-          this.#context.durable.endWait();
-        return this.#events.onMeshOutput(output);
       case 'looked':
       case 'leader':
       case 'quorum':
@@ -364,6 +361,8 @@ export class Driver implements WatchedCore {
         return this.#onClockAhead(output);
       case 'persist':
         return this.#marks.save(output.mark);
+      case 'save':
+        return this.#marks.keep(output);
       default:
         return unreachable(output);
     }

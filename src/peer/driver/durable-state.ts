@@ -1,13 +1,13 @@
 /**
- * The values that a peer keeps across restarts: its incarnation, its mesh options (rule 7.8) and,
- * as a voter, the high-water mark of its tokens (rule 7.5). Without storage, the peer relies on the
- * wall clock.
+ * The values that a peer keeps across restarts: its incarnation and, as a voter, the high-water
+ * mark of its tokens (rule 7.5) and its part in the agreement (rule 16.9). Without storage, the
+ * peer relies on the wall clock and on other peers.
  */
 
 import { createHash } from 'node:crypto';
 import { greater, noStamp } from '../../protocol/model/clock.ts';
+import type { AgreementState } from '../../protocol/model/configuration.ts';
 import { type Incarnation, incarnation, type Stamp, stamp } from '../../protocol/model/ids.ts';
-import type { MeshOptions } from '../../protocol/model/options.ts';
 import { ConfigError } from '../api/errors.ts';
 import { decode, encode } from '../codec/codec.ts';
 import { isRecord, refuse } from '../options/option-checks.ts';
@@ -18,10 +18,10 @@ import type { Storage } from '../runtime/runtime.ts';
 const contentVersion = 1;
 
 export class DurableState {
+  /** What the next core starts with. The next write takes it along. */
+  kept: AgreementState | undefined;
   readonly #storage: Storage | null;
   readonly #owner: string;
-  readonly #isVoter: boolean;
-  #mesh: MeshRecord;
   #incarnation: Incarnation;
   #mark: Stamp;
   #setBackFrom: Stamp | undefined;
@@ -33,8 +33,10 @@ export class DurableState {
   private constructor(storage: Storage | null, peer: Identity, last: Content) {
     this.#storage = storage;
     this.#owner = ownerOf(peer);
-    this.#isVoter = peer.mesh.voters.includes(peer.id);
-    this.#mesh = recordOf(peer, last.mesh);
+    // Other voters are another mesh (rule 16.9).
+    const { configuration, target } = last.kept?.state ?? {};
+    const voters = [...(configuration?.voters ?? []), ...(target?.voters ?? [])];
+    this.kept = voters.some((voter) => peer.mesh.voters.includes(voter)) ? last.kept : undefined;
     this.#incarnation = last.incarnation;
     this.#mark = last.mark;
   }
@@ -82,23 +84,6 @@ export class DurableState {
     this.#setBackFrom = greater(greater(from, this.#mark), this.#setBackFrom ?? noStamp);
   }
 
-  /** The longest lease of earlier mesh options, while this voter has to wait for it (rule 7.8). */
-  get oldLeaseMs(): number | undefined {
-    const { oldLeaseMs } = this.#mesh;
-    return this.#isVoter && oldLeaseMs > 0 ? oldLeaseMs : undefined;
-  }
-
-  /**
-   * This voter has left recovery, so its next start need not wait for the old lease. If this write
-   * fails, no harm is done: the next save repeats it, or the next start waits again.
-   */
-  endWait(): void {
-    if (this.oldLeaseMs === undefined) return;
-    this.#mesh = { ...this.#mesh, oldLeaseMs: 0 };
-    const write = () => this.#write({ incarnation: this.#incarnation, mark: this.#mark });
-    this.#enqueue(write).catch(() => {});
-  }
-
   /** Why the last save failed; `null` if it did not. */
   get fault(): (Error & { readonly detail?: string }) | null {
     return this.#fault;
@@ -119,6 +104,11 @@ export class DurableState {
       this.#mark = mark;
       this.#setBackFrom = undefined;
     });
+  }
+
+  /** Saves `kept`. */
+  flush(): Promise<void> {
+    return this.#enqueue(() => this.#save({ incarnation: this.#incarnation, mark: this.#mark }));
   }
 
   /** Runs one save at a time: each writes all values, and must not restore an older value. */
@@ -142,9 +132,9 @@ export class DurableState {
   #write(content: Content): Promise<void> {
     const owner = this.#owner;
     const checksum = checksumOf(content, owner);
-    // Earlier releases verify `checksum` and ignore other fields, so `mesh` has its own.
-    const mesh = JSON.stringify(this.#mesh);
-    const fields = { ...content, owner, checksum, mesh, meshChecksum: hashOf(mesh) };
+    // Earlier releases verify `checksum` and ignore other fields, so `kept` has its own.
+    const kept = JSON.stringify(this.kept ?? null);
+    const fields = { ...content, owner, checksum, kept, keptChecksum: hashOf(kept) };
     return this.#storage?.save(encode({ version: contentVersion, ...fields })) ?? Promise.resolve();
   }
 
@@ -159,17 +149,7 @@ interface Content {
   readonly incarnation: Incarnation;
   readonly mark: Stamp;
   /** Absent in a new file, and in a file of an earlier release. */
-  readonly mesh?: MeshRecord | undefined;
-}
-
-/** The mesh options of the latest start (rule 7.8). */
-interface MeshRecord {
-  /** As JSON. */
-  readonly options: string;
-  /** How long other peers may count a vote with these options; 0 if there are no other peers. */
-  readonly countsForMs: number;
-  /** The same for earlier options, until the voter has waited for that long. Then it is 0. */
-  readonly oldLeaseMs: number;
+  readonly kept?: AgreementState | undefined;
 }
 
 type Identity = Pick<ResolvedOptions, 'id' | 'mesh'>;
@@ -177,18 +157,6 @@ type Identity = Pick<ResolvedOptions, 'id' | 'mesh'>;
 /** Do not change this text: existing state files contain it. */
 function ownerOf({ id, mesh }: Identity): string {
   return `peer ${id} of mesh ${mesh.name}`;
-}
-
-/** Without a last record, the options count as unchanged. Otherwise, each upgrade would wait. */
-function recordOf({ id, mesh }: Identity, last: MeshRecord | undefined): MeshRecord {
-  const { allowSteal, leaseMs, maxClockDrift, members, quorum, replicas, voters } = mesh;
-  // Do not change the order: another text counts as other options.
-  const all = { allowSteal, leaseMs, maxClockDrift, members, quorum, replicas, voters };
-  const options = JSON.stringify(all satisfies MeshOptions);
-  if (last?.options === options) return last;
-  const isAlone = !members && voters.every((voter) => voter === id);
-  const oldLeaseMs = last === undefined ? 0 : Math.max(last.countsForMs, last.oldLeaseMs);
-  return { options, countsForMs: isAlone ? 0 : leaseMs, oldLeaseMs };
 }
 
 const nothing: Content = { incarnation: incarnation(0), mark: stamp(0) };
@@ -212,8 +180,8 @@ function contentOf(value: unknown, owner: string): Content {
     return refuseContent('an unknown format');
   if (!isCount(value.incarnation) || !isCount(value.mark))
     return refuseContent('an unknown format');
-  const mesh = meshRecordOf(value);
-  const content = { incarnation: incarnation(value.incarnation), mark: stamp(value.mark), mesh };
+  const kept = keptOf(value);
+  const content = { incarnation: incarnation(value.incarnation), mark: stamp(value.mark), kept };
   // The first release of lockmesh wrote neither field.
   if (value.owner === undefined && value.checksum === undefined) return content;
   if (value.checksum !== checksumOf(content, value.owner)) {
@@ -224,10 +192,11 @@ function contentOf(value: unknown, owner: string): Content {
   return refuse('stateFile', `the state file of ${owner}`, `that of ${value.owner}. ${mend}`);
 }
 
-function meshRecordOf({ mesh, meshChecksum }: Record<string, unknown>): MeshRecord | undefined {
+function keptOf({ kept, keptChecksum }: Record<string, unknown>): AgreementState | undefined {
   // Damage to the name of one field leaves the other, so it does not look like an earlier release.
-  if (mesh === undefined && meshChecksum === undefined) return undefined;
-  if (typeof mesh === 'string' && meshChecksum === hashOf(mesh)) return JSON.parse(mesh);
+  if (kept === undefined && keptChecksum === undefined) return undefined;
+  if (typeof kept === 'string' && keptChecksum === hashOf(kept))
+    return JSON.parse(kept) ?? undefined;
   return refuseContent('damaged content (wrong checksum)');
 }
 

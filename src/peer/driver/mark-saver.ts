@@ -1,14 +1,16 @@
 /**
- * Saves the core's high-water marks, one at a time, and retries after a failure. The core casts no
- * vote that needs an unsaved mark.
+ * Saves the core's high-water marks and its part in the agreement, one at a time, and retries after
+ * a failure. The core casts no vote that needs an unsaved mark, and counts no unsaved step.
  */
 
 import type { Stamp } from '../../protocol/model/ids.ts';
+import type { Persisted, Saved } from '../../protocol/model/input.ts';
+import type { Save } from '../../protocol/model/output.ts';
 import type { DurableState } from './durable-state.ts';
 
 /** Called back later, never from within `save` or `wake`. */
 export interface MarkSaverEvents {
-  onSaved(mark: Stamp): void;
+  onSaved(input: Persisted | Saved): void;
   /** The next attempt is at `wakeAtMs`. */
   onFailed(error: unknown): void;
 }
@@ -21,6 +23,8 @@ export class MarkSaver {
   readonly #events: MarkSaverEvents;
   /** The greatest mark that still has to be saved. */
   #unsaved: Stamp | undefined;
+  /** The number of the latest `save` that still has to be written, or 0. */
+  #unsavedNumber = 0;
   #isSaving = false;
   #wakeAtMs: number | undefined;
 
@@ -37,7 +41,18 @@ export class MarkSaver {
 
   save(mark: Stamp): void {
     this.#unsaved = mark;
-    // After a failure, the new mark waits for the next attempt.
+    this.#begin();
+  }
+
+  keep({ kept, number }: Save): void {
+    this.#durable.kept = kept;
+    if (number === 0) return;
+    this.#unsavedNumber = number;
+    this.#begin();
+  }
+
+  /** After a failure, new values wait for the next attempt. */
+  #begin(): void {
     if (!this.#isSaving && this.#wakeAtMs === undefined) void this.#saveAll();
   }
 
@@ -51,10 +66,13 @@ export class MarkSaver {
   async #saveAll(): Promise<void> {
     this.#isSaving = true;
     try {
-      for (let mark = this.#unsaved; mark !== undefined; mark = this.#unsaved) {
-        await this.#durable.raise(mark);
+      while (this.#unsaved !== undefined || this.#unsavedNumber > 0) {
+        const [mark, number] = [this.#unsaved, this.#unsavedNumber];
+        await (mark === undefined ? this.#durable.flush() : this.#durable.raise(mark));
         if (this.#unsaved === mark) this.#unsaved = undefined;
-        this.#events.onSaved(mark);
+        if (this.#unsavedNumber === number) this.#unsavedNumber = 0;
+        if (mark !== undefined) this.#events.onSaved({ type: 'persisted', mark });
+        if (number > 0) this.#events.onSaved({ type: 'saved', number });
       }
     } catch (error) {
       this.#wakeAtMs = this.#clock.monotonic() + tryAgainMs;

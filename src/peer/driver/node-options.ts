@@ -2,24 +2,36 @@
 
 import { noStamp } from '../../protocol/model/clock.ts';
 import type { Incarnation } from '../../protocol/model/ids.ts';
-import type { NodeOptions } from '../../protocol/model/options.ts';
+import type { FixedIdsOptions, NodeOptions } from '../../protocol/model/options.ts';
+import { addressBytesMax } from '../../protocol/wire/state.ts';
+import type { ResolvedOptions } from '../options/resolve-options.ts';
 import type { DriverEvents } from './driver-events.ts';
 import type { PeerContext } from './peer-context.ts';
 
 export function nodeOptionsOf(
-  { durable, options }: PeerContext,
+  { durable, mesh: { hasFixedIds }, options }: PeerContext,
   incarnation: Incarnation,
-  { entry, kept }: Pick<DriverEvents, 'entry' | 'kept'>,
+  { entry, kept = hasFixedIds ? durable.kept : undefined }: Pick<DriverEvents, 'entry' | 'kept'>,
 ): NodeOptions {
   const { id, mesh, prepareTimeoutMs, deadlockProbeMs, maxClockAheadMs, limits } = options;
-  const { mark: durableMark, oldLeaseMs, setBackFrom } = durable;
+  const { mark: durableMark, setBackFrom } = durable;
   return {
     ...mesh,
     ...{ id, incarnation, prepareTimeoutMs, deadlockProbeMs, maxClockAheadMs, limits, durableMark },
     // A founder has no other voter to recover from. It has merged the clocks of all reports.
     ...(setBackFrom !== undefined && entry === undefined && { setBackFrom }),
-    ...(oldLeaseMs !== undefined && { oldLeaseMs }),
+    ...(hasFixedIds && { fixedIds: fixedIdsOf(options) }),
     ...(kept !== undefined && { kept }),
     ...(options.discovery !== null && { discovery: entry ?? { clock: noStamp, isFounder: false } }),
   };
+}
+
+function fixedIdsOf({ addresses, listen, mesh, ownUrl }: ResolvedOptions): FixedIdsOptions {
+  const urls = mesh.voters.map((voter) => addresses.get(voter) ?? ownUrl);
+  return { addresses: urls.map((url) => (isShareable(url) ? url : '')), listens: listen !== null };
+}
+
+/** A password or a token in a url must reach no other peer, trace or state file. */
+function isShareable(url: string): boolean {
+  return !/[@?]/.test(url) && Buffer.byteLength(url) <= addressBytesMax;
 }

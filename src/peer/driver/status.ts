@@ -23,7 +23,7 @@ export interface ViewSources {
   readonly options: ResolvedOptions;
   readonly mesh: CurrentMesh;
   readonly driver: Driver;
-  readonly durable: Pick<DurableState, 'fault' | 'oldLeaseMs' | 'setBackFrom'>;
+  readonly durable: Pick<DurableState, 'fault' | 'setBackFrom'>;
   readonly nowMs: number;
   readonly wallMs: number;
 }
@@ -93,9 +93,8 @@ export function viewVoters(sources: ViewSources): readonly VoterView[] {
     const link = linkTo(id, links);
     const status = describeVoter(id, link, sources);
     const votesInMs = status.state === 'recovering' ? recoveryLeftMs(link, sources) : null;
-    const hasChanged = status.self && sources.durable.oldLeaseMs !== undefined;
     const fault = link?.state === 'down' ? link.cause?.code : undefined;
-    return { ...status, why: whyNoVote(status, sources), votesInMs, hasChanged, fault };
+    return { ...status, why: whyNoVote(status, sources), votesInMs, fault };
   });
 }
 
@@ -124,8 +123,7 @@ function recoveryLeftMs(
   if (driver.givesWay) return null;
   // Another voter started no later than its link.
   const startedMs = link?.sinceMs ?? driver.startedMs;
-  // It probably had the same old options, too (rule 7.8).
-  const leftMs = startedMs + Math.max(mesh.options.leaseMs, durable.oldLeaseMs ?? 0) - nowMs;
+  const leftMs = startedMs + mesh.options.leaseMs - nowMs;
   const isSelf = link === undefined;
   if (isSelf && (durable.fault !== null || durable.setBackFrom !== undefined)) return null;
   return leftMs < -recoverySlackMs ? null : Math.max(0, leftMs);
@@ -174,11 +172,8 @@ function describeVoter(
 }
 
 /** Why the state file keeps this voter from voting. */
-function ownReason({ driver, durable }: ViewSources): string | null {
-  if (durable.fault !== null) return durable.fault.message;
-  // A voter that gives way waits for longer than the old lease.
-  if (durable.oldLeaseMs === undefined || driver.givesWay) return null;
-  return 'the mesh options have changed, it waits for the old lease';
+function ownReason({ durable }: ViewSources): string | null {
+  return durable.fault?.message ?? null;
 }
 
 /** Why a voter is unreachable. */

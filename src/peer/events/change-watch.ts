@@ -1,6 +1,11 @@
 /** Reports each change of the configuration, in the log and as an event. */
 
-import { isSameConfiguration, type MeshState } from '../../protocol/model/configuration.ts';
+import {
+  compareStates,
+  isSameConfiguration,
+  isSameEpoch,
+  type MeshState,
+} from '../../protocol/model/configuration.ts';
 import { describeConfiguration } from '../api/configuration-text.ts';
 import type { ChangeStatus, ConfigurationEvent } from '../api/events.ts';
 import type { CurrentMesh } from '../options/current-mesh.ts';
@@ -53,9 +58,9 @@ export class ChangeWatch {
   onState(): void {
     const { mesh, options, runtime } = this.#context;
     const [before, state] = [this.#reported, mesh.state];
-    const isNewEpoch = state.epoch > before.epoch;
+    const isNewEpoch = !isSameEpoch(state, before);
     // A new ballot may repeat a target, and a replaced core may repeat a step (rule 12.16).
-    if (state.epoch < before.epoch) return;
+    if (isNewEpoch && compareStates(state, before) < 0) return;
     if (!isNewEpoch && isSameConfiguration(state.target, before.target)) return;
     this.#reported = state;
     this.#longWait?.cancel();

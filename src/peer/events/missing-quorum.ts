@@ -12,8 +12,6 @@ export interface Candidate {
   readonly why: string | null;
   /** The longest time until the voter votes without intervention; `null` if unknown. */
   readonly votesInMs: number | null;
-  /** Whether the voter waits for the lease of its old mesh options (rule 7.8). */
-  readonly hasChanged?: boolean;
 }
 
 export interface MissingQuorum {
@@ -37,7 +35,6 @@ export function describeMissing({ hasMembers, needed, voters, whose = '' }: Miss
     const verb = soon.length === 1 ? 'votes' : 'vote';
     const act = `${listOf(soon.map(({ id }) => id))} ${verb} in ${describeMs(waitMs)}`;
     const andCheck = missing.length > 0 ? `. ${check}` : '';
-    if (soon.some(({ hasChanged }) => hasChanged)) return `${act}, ${becauseOfChange}${andCheck}`;
     if (hasMembers) return `${act}, ${becauseOfMembers}${andCheck}`;
     const cause =
       missing.length === 0
@@ -55,9 +52,6 @@ export function describeMissing({ hasMembers, needed, voters, whose = '' }: Miss
 function isMissing({ votesInMs, why }: Candidate): boolean {
   return why !== null && votesInMs === null;
 }
-
-const becauseOfChange =
-  'because the mesh options have changed, and peers with the old options may still hold locks';
 
 /** No voter knows all members, so none can know that all of them have lost their locks. */
 const becauseOfMembers =

@@ -12,7 +12,7 @@ import { messageOf } from '../options/option-checks.ts';
 import type { OtherLonePeer } from '../runtime/runtime.ts';
 import type { Emitter } from './emitter.ts';
 import type { Log } from './log.ts';
-import { describeMs, type VoterView } from './missing-quorum.ts';
+import type { VoterView } from './missing-quorum.ts';
 
 /** At most one warning of a kind about a peer in this time. */
 const intervalMs = 10_000;
@@ -198,14 +198,6 @@ export function givesWayWarning(detail: string): PeerWarning {
   const message =
     `This voter does not vote, because a running voter has other mesh options: ${detail}. ` +
     howToChange;
-  return { type: 'mesh-options', message };
-}
-
-export function changedOptionsWarning(waitMs: number): PeerWarning {
-  const message =
-    `This voter does not vote for ${describeMs(waitMs)}, because its state file shows that the ` +
-    'mesh options have changed. Peers with the old options may hold locks until then. Stop all ' +
-    'such peers. A restart of this voter begins the wait again.';
   return { type: 'mesh-options', message };
 }
 

@@ -41,6 +41,20 @@ export function hasOtherAddresses(
   return compared > 0;
 }
 
+/** The marks of the voters `to`, out of those of the voters `from`. */
+export function marksFor(
+  marks: Uint8Array,
+  from: readonly PeerId[],
+  to: readonly PeerId[],
+): Uint8Array {
+  const result = new Uint8Array(to.length * markBytes);
+  for (const [at, voter] of to.entries()) {
+    const start = from.indexOf(voter) * markBytes;
+    if (start >= 0) result.set(marks.subarray(start, start + markBytes), at * markBytes);
+  }
+  return result;
+}
+
 function markOf(address: string): Uint8Array {
   const url = URL.canParse(address) ? new URL(address).href : address;
   return createHash('sha256').update(url).digest().subarray(0, markBytes);

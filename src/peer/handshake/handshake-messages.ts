@@ -94,6 +94,8 @@ export interface ProveBody extends ShownOptions {
   readonly addresses: Uint8Array;
   /** The hash of the first configuration, once the mesh has begun a change (rule 12.2). */
   readonly origin?: number | undefined;
+  /** Only with fixed ids: whether the dialler is a voter by its own options (rule 16.10). */
+  readonly wantsToVote?: boolean | undefined;
   /** Set if the dialler refuses. The proof authenticates the refusal. */
   readonly objection: Objection | null;
 }
@@ -151,22 +153,21 @@ export function parseGreeting(body: Uint8Array): Greeting | undefined {
 }
 
 export function encodeProveBody(body: ProveBody): Uint8Array {
-  const { mesh, precedence, objection, addresses, origin } = body;
+  const { mesh, precedence, objection, addresses, origin, wantsToVote } = body;
   const refusal = objection === null ? null : objectionFields(objection);
-  return encode([
-    meshFields(mesh),
-    refusal,
-    precedence,
-    addresses,
-    ...(origin === undefined ? [] : [origin]),
-  ]);
+  const more = [origin ?? null, wantsToVote ?? null];
+  return encode([meshFields(mesh), refusal, precedence, addresses, ...more]);
 }
 
 export function parseProveBody(body: Uint8Array): ProveBody | undefined {
-  const [mesh, refusal, precedence, marks, origin] = parseArray(body);
+  const [mesh, refusal, precedence, marks, origin, wantsToVote] = parseArray(body);
   const shown = parseShownOptions([mesh, precedence]);
   if (shown === undefined) return undefined;
-  const options = typeof origin === 'number' ? { ...shown, origin } : shown;
+  const options = {
+    ...shown,
+    ...(typeof origin === 'number' && { origin }),
+    ...(typeof wantsToVote === 'boolean' && { wantsToVote }),
+  };
   const addresses = marks instanceof Uint8Array ? marks : new Uint8Array(0);
   if (refusal === null) return { ...options, addresses, objection: null };
   const objection = parseObjectionFields(refusal);

@@ -17,7 +17,7 @@ import type { Incarnation, PeerId } from '../../protocol/model/ids.ts';
 import type { Precedence } from '../../protocol/model/precedence.ts';
 import { commonVersion, type VersionRange } from '../../protocol/wire/version.ts';
 import type { MeshFingerprint } from '../options/resolve-mesh.ts';
-import { hasOtherAddresses } from './address-marks.ts';
+import { hasOtherAddresses, marksFor } from './address-marks.ts';
 import { hasProof, makeProofs, provenSecrets, transcript } from './authentication.ts';
 import type { RefusalCode } from './handshake-messages.ts';
 import {
@@ -57,6 +57,8 @@ export interface PeerIdentity {
   readonly hasOtherAddresses: boolean;
   /** Whether the peer dialled us, and knows of a change of the mesh. */
   readonly hasChanged?: boolean;
+  /** As in `ProveBody`, if the peer dialled us. */
+  readonly wantsToVote?: boolean;
   /** As in `Greeting`. */
   readonly founded?: number | undefined;
   readonly role?: Role | undefined;
@@ -70,6 +72,8 @@ export interface HandshakeOptions {
   readonly origin?: number;
   /** As in `Greeting`. */
   readonly founded?: number | undefined;
+  /** Set if this peer's options are a wish. `voters` are all that it knows or wishes (16.13). */
+  readonly fixedIds?: { readonly wantsToVote: boolean; readonly voters: readonly PeerId[] };
   /** Where this peer dials the voters (address-marks.ts). */
   readonly addresses: Uint8Array;
   /** Whether this peer votes now; `null` if it is no voter. */
@@ -181,10 +185,11 @@ export class DiallerHandshake implements Handshake {
   }
 
   #prove(peer: PeerIdentity, greetings: Greetings): HandshakeStep {
-    const { addresses, mesh, origin, secrets } = this.#options;
+    const { addresses, fixedIds, mesh, origin, secrets } = this.#options;
     const objection = this.#options.admit(peer);
     const precedence = this.#options.precedence();
-    const body = encodeProveBody({ mesh, precedence, objection, addresses, origin });
+    const shown = { mesh, addresses, origin, wantsToVote: fixedIds?.wantsToVote };
+    const body = encodeProveBody({ ...shown, precedence, objection });
     const proofs = makeProofs(secrets, transcript('dialler', [...greetings, body]));
     const send = encodeEnvelope({ kind: 'prove', body, proofs });
     if (objection === null) return { state: 'open', send };
@@ -267,10 +272,17 @@ export class ListenerHandshake implements Handshake {
     if (proveBody === undefined) {
       return refuseUnauthenticated('malformed', 'The proof has invalid fields', peer.id);
     }
-    const { objection: theirs } = proveBody;
+    const { objection: theirs, wantsToVote } = proveBody;
+    const marks = marksFor(proveBody.addresses, proveBody.mesh.voters, mesh.voters);
+    const applicant = {
+      ...peer,
+      ...(proveBody.origin !== undefined && { hasChanged: true }),
+      ...(wantsToVote !== undefined && { wantsToVote }),
+      hasOtherAddresses: hasOtherAddresses(mesh.voters, [addresses, marks], [id, peer.id]),
+    };
     const difference = findMeshDifference({ id, mesh }, { id: peer.id, mesh: proveBody.mesh });
     // Version 2 cannot adopt another configuration (rule 12.13).
-    if (difference !== null && !(peer.version >= 3 && isSameMesh(this.#options, proveBody))) {
+    if (difference !== null && !(peer.version >= 3 && this.#mayFollow(applicant, proveBody))) {
       const mismatch = findOptionsMismatch(mesh, peer, { ...difference, options: proveBody });
       const options = { mesh, precedence: precedence() };
       const refused =
@@ -279,16 +291,19 @@ export class ListenerHandshake implements Handshake {
           : refusedByPeer(theirs, peer.id);
       return withOptionsMismatch(refused, mismatch);
     }
-    const marks = [addresses, proveBody.addresses] as const;
-    const applicant = {
-      ...peer,
-      ...(proveBody.origin !== undefined && { hasChanged: true }),
-      hasOtherAddresses: hasOtherAddresses(mesh.voters, marks, [id, peer.id]),
-    };
     const objection = admit(applicant);
     // Ignore the objection of a peer that belongs to another service.
     if (theirs !== null && objection?.code !== 'wrong-peer') return refusedByPeer(theirs, peer.id);
     return conclude(applicant, objection);
+  }
+
+  /** Whether a peer with other options belongs to this mesh (rules 12.2, 16.13). */
+  #mayFollow(peer: PeerIdentity, theirs: ProveBody): boolean {
+    const { fixedIds, mesh } = this.#options;
+    if (!fixedIds || peer.wantsToVote === undefined) return isSameMesh(this.#options, theirs);
+    if (theirs.mesh.name !== mesh.name) return false;
+    if (peer.hasOtherAddresses && !fixedIds.voters.includes(peer.id)) return false;
+    return theirs.mesh.voters.some((voter) => fixedIds.voters.includes(voter));
   }
 }
 

@@ -1,6 +1,6 @@
 /**
  * The voters, addresses and mesh options that a peer works with now. They are those of its options
- * until the mesh changes (section 12). Read them for each use.
+ * until it learns of others (sections 12, 16). Read them for each use.
  */
 
 import { firstState, type MeshState } from '../../protocol/model/configuration.ts';
@@ -22,10 +22,19 @@ export class CurrentMesh {
   voters: readonly PeerId[];
   /** Where this peer dials the other voters. A voter without a url is never dialled. */
   addresses: ReadonlyMap<PeerId, string>;
-  readonly #first: MeshOfPeer;
+  /** The configured url of each voter for which this peer has another of its own (rule 16.13). */
+  fallbacks: ReadonlyMap<PeerId, string> = new Map();
+  /** `voters`, and with fixed ids the voters of the wish. */
+  dialled: readonly PeerId[];
+  /** What the options of this peer say. */
+  readonly first: MeshOfPeer;
+  /** Whether those options are a wish (rule 16.1). */
+  readonly hasFixedIds: boolean;
 
-  constructor(first: MeshOfPeer) {
-    this.#first = first;
+  constructor(first: MeshOfPeer, hasFixedIds: boolean = false) {
+    this.first = first;
+    this.hasFixedIds = hasFixedIds;
+    this.dialled = first.mesh.voters;
     this.state = firstState(first.mesh);
     this.options = first.mesh;
     this.voters = first.mesh.voters;
@@ -34,7 +43,7 @@ export class CurrentMesh {
 
   /** The origin of a founded mesh; 0 without a mesh, and `undefined` without `discover`. */
   get founded(): number | undefined {
-    if (!this.#first.discovery) return undefined;
+    if (!this.first.discovery) return undefined;
     return this.voters.length === 0 ? 0 : this.state.origin;
   }
 
@@ -50,19 +59,26 @@ export class CurrentMesh {
 
   /** Only the driver calls this, with the state of its core. */
   adopt(state: MeshState): void {
-    const { id, mesh, addresses: own } = this.#first;
+    const { id, mesh, addresses: own } = this.first;
     const { configuration, epoch, target } = state;
     const { addresses: _, ...options } = configuration;
     const addresses = new Map(epoch === 0 ? own : []);
     for (const { voters, addresses: urls } of [configuration, target ?? configuration]) {
       for (const [at, voter] of voters.entries()) {
         const url = urls[at];
-        if (url !== undefined && voter !== id) addresses.set(voter, url);
+        if (url && voter !== id) addresses.set(voter, url);
       }
     }
     this.state = state;
     this.options = { ...options, name: mesh.name };
     this.voters = [...new Set([...configuration.voters, ...(target?.voters ?? [])])].sort();
     this.addresses = addresses;
+    this.dialled = this.voters;
+    if (!this.hasFixedIds) return;
+    this.dialled = [...new Set([...this.voters, ...mesh.voters])].sort();
+    this.addresses = new Map([...addresses, ...own]);
+    this.fallbacks = new Map(
+      [...addresses].filter(([voter, url]) => url !== (own.get(voter) ?? url)),
+    );
   }
 }

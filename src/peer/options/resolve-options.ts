@@ -46,6 +46,8 @@ export interface ResolvedOptions extends ResolvedLimits {
   readonly mesh: MeshFingerprint;
   /** Where the other voters are dialled. */
   readonly addresses: ReadonlyMap<PeerId, string>;
+  /** This peer's own entry in `voters`; `''` if it has none. */
+  readonly ownUrl: string;
   /** `null` for a peer with fixed voters. */
   readonly discovery: ResolvedDiscovery | null;
   /** `null` for a peer without a port. */
@@ -123,6 +125,7 @@ export function resolveOptions(
   const resolved: ResolvedOptions = {
     ...place,
     addresses: new Map([...urls].filter(([voter]) => voter !== id)),
+    ownUrl: urls.get(id) ?? '',
     secrets: secretsOf(raw.secret),
     tls,
     prepareTimeoutMs: prepareTimeoutOf(raw, mesh.leaseMs),

@@ -27,6 +27,8 @@ export interface Runtime {
   readonly lonePeers: LonePeers | null;
   /** Whether the peer offers to answer observers. A simulated peer does not. */
   readonly isObservable?: boolean;
+  /** For tests: no id is used twice, and only proposals change the voters (section 12). */
+  readonly hasUniqueIds?: boolean | undefined;
   /** Milliseconds, with fractions, of a clock that never goes back. */
   monotonic(): number;
   /** Milliseconds since 1970, by the machine's wall clock. */

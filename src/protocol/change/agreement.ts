@@ -11,10 +11,14 @@ import {
   type Configuration,
   compareStates,
   isSameConfiguration,
+  isSameEpoch,
+  isSameFounding,
+  lastChangeOf,
   type MeshState,
   votersMax,
 } from '../model/configuration.ts';
-import type { PeerId } from '../model/ids.ts';
+import type { Groups } from '../model/groups.ts';
+import { type PeerId, stamp } from '../model/ids.ts';
 import type { State } from '../model/message.ts';
 
 /** What the agreement needs to know of other peers. */
@@ -31,13 +35,21 @@ export interface Reports {
   hasHandedOver(): boolean;
   /** The linked peers that speak version 2 of the wire. */
   ofVersion2(): readonly PeerId[];
+  /** Whether a peer has saved all that it reports, or has no state file (rule 16.9). */
+  isSaved(peer: PeerId): boolean;
+  /** Whether a peer's report is so recent that its process cannot have been replaced (16.4). */
+  isFresh(peer: PeerId): boolean;
 }
 
 export interface AgreementSnapshot extends AgreementState {
   readonly hasAccepted: boolean;
   readonly wish: Configuration | null;
   readonly quietForMs: number;
+  readonly floor: number;
 }
+
+/** One millisecond of stamps. */
+const ballotLeadMax = 4_096;
 
 export class Agreement implements AgreementState {
   state: MeshState;
@@ -51,6 +63,8 @@ export class Agreement implements AgreementState {
   readonly #reports: Reports;
   /** When the state or the promise last changed, by the time listened. */
   #movedAt: number;
+  /** With fixed ids: an earlier process may have had a part in the ballots up to here (16.8). */
+  #floor: number;
 
   constructor(host: Host, reports: Reports, { state, promised, isBound }: AgreementState) {
     this.#host = host;
@@ -59,6 +73,7 @@ export class Agreement implements AgreementState {
     this.promised = promised;
     this.isBound = isBound;
     this.#movedAt = host.at.listened;
+    this.#floor = this.#hasFixedIds ? promised : 0;
   }
 
   /** Whether this peer takes part: it is an old voter that votes (rules 12.9, 12.13). */
@@ -70,7 +85,7 @@ export class Agreement implements AgreementState {
 
   /** Rule 12.11: a voter stays bound until it adopts another target or epoch. */
   adopt(state: MeshState): void {
-    const isNewEpoch = state.epoch > this.state.epoch;
+    const isNewEpoch = !isSameEpoch(state, this.state);
     if (isNewEpoch || state.ballot >= this.promised) this.wish = null;
     if (isNewEpoch || !isSameConfiguration(state.target, this.state.target)) this.isBound = false;
     if (isNewEpoch) this.promised = 0;
@@ -80,19 +95,35 @@ export class Agreement implements AgreementState {
   }
 
   /** Rule 12.9. The remainder of a ballot names its owner, so no two voters open the same one. */
-  open(): void {
-    const last = Math.max(this.promised, this.state.ballot);
+  open(above: number = 0): void {
+    const { at, clock } = this.#host;
+    const now = this.#hasFixedIds ? clock.tick(at.wall) : 0;
+    const last = Math.max(this.promised, lastChangeOf(this.state), this.#floor, above, now);
     this.#promise(last - (last % votersMax) + votersMax + this.#position);
+    // A ballot far ahead comes from a wrong clock, which must not move this one (rule 2.1).
+    if (now > 0 && this.promised - now < ballotLeadMax) clock.merge(stamp(this.promised));
+  }
+
+  /** Rule 16.8. @param wasSaved whether this peer started with its saved state */
+  onRecovered(wasSaved: boolean): void {
+    this.#floor = Math.max(this.promised, this.#host.clock.last);
+    if (!wasSaved && this.state.target !== null) this.isBound = true;
   }
 
   /** Takes every step that the reports allow. @returns the state to adopt next, if there is one */
   review(): MeshState | null {
+    // A voter in recovery proposes only to have its forgotten votes dropped (rule 16.12).
+    if (this.state.target === null && this.#asksToDrop(this.#host.options.id))
+      return this.#proposal();
     if (!this.isActive) return this.#decision();
     for (const voter of this.state.configuration.voters) {
       const report = this.#reports.stateOf(voter);
-      if (report?.epoch !== this.state.epoch) continue;
+      if (!this.#isOfThisEpoch(report)) continue;
       if (report.promised > this.promised) this.#promise(report.promised);
     }
+    const { ballot, target } = this.state;
+    const isPending = target !== null || this.promised > ballot;
+    if (isPending && Math.max(ballot, this.promised) <= this.#floor) this.open();
     this.#accept();
     return this.#decision() ?? this.#proposal();
   }
@@ -118,9 +149,9 @@ export class Agreement implements AgreementState {
   awaited(): readonly PeerId[] {
     const { inForce, target } = this.#host.voters;
     if (target === null) return [];
-    const absent = target.hasQuorum(this.#supports)
+    const absent = this.#isSupported(target)
       ? []
-      : target.voters.filter((voter) => !this.#supports(voter));
+      : target.voters.filter((it) => !this.#supports(it));
     const first = [...absent, ...this.#reports.unacknowledged()];
     const peers = first.length > 0 ? first : inForce.voters.filter((it) => !this.#accepts(it));
     return [...new Set(peers)].sort();
@@ -135,7 +166,7 @@ export class Agreement implements AgreementState {
   #accept(): void {
     const { target } = this.#host.voters;
     if (this.hasAccepted || target === null || this.promised > this.state.ballot) return;
-    if (!target.hasQuorum(this.#supports)) return;
+    if (!this.#isSupported(target)) return;
     if (this.#reports.unacknowledged().length > 0) return;
     if (!this.#reports.hasHandedOver()) return;
     this.promised = this.state.ballot;
@@ -143,11 +174,25 @@ export class Agreement implements AgreementState {
     this.isBound = true;
   }
 
+  /** Rules 12.11 and 16.4. */
+  #isSupported(target: Groups): boolean {
+    if (!target.hasQuorum(this.#supports)) return false;
+    if (!this.#hasFixedIds || this.state.configuration.voters.some(this.#accepts)) return true;
+    return target.voters.every((voter) => this.#supports(voter) && this.#reports.isFresh(voter));
+  }
+
   /** Rule 12.12. */
   #decision(): MeshState | null {
-    const { origin, epoch, target } = this.state;
+    const { ballot, epoch, target } = this.state;
     if (target === null || !this.#host.voters.inForce.hasQuorum(this.#accepts)) return null;
-    return { origin, epoch: epoch + 1, configuration: target, ballot: 0, target: null };
+    const next = {
+      ...this.state,
+      epoch: epoch + 1,
+      configuration: target,
+      ballot: 0,
+      target: null,
+    };
+    return this.#hasFixedIds ? { ...next, decidedAt: ballot } : next;
   }
 
   /** Rule 12.10. This peer has adopted the newest proposal of all voters that have promised. */
@@ -160,7 +205,8 @@ export class Agreement implements AgreementState {
       this.#promiseOf(voter) === null && this.#host.stateOf(voter) === 'voting';
     if (mayBeDecided && !this.#isOutOfPatience && inForce.voters.some(isMissing)) return null;
     const target = mayBeDecided ? this.state.target : this.#wanted();
-    if (target === null && this.state.target === null) return null;
+    if (target === null && this.state.target === null && !inForce.voters.some(this.#asksToDrop))
+      return null;
     return { ...this.state, ballot: this.promised, target };
   }
 
@@ -173,17 +219,33 @@ export class Agreement implements AgreementState {
   /** What a voter says with its promise of this voter's ballot; `null` without that promise. */
   #promiseOf(voter: PeerId): 'bound' | 'unbound' | null {
     const report = this.#reports.stateOf(voter);
-    if (voter === this.#host.options.id) return this.isBound ? 'bound' : 'unbound';
-    if (report?.epoch !== this.state.epoch || report.promised !== this.promised) return null;
+    if (!this.#reports.isSaved(voter)) return null;
+    if (voter === this.#host.options.id) {
+      if (!this.isActive) return null;
+      return this.isBound ? 'bound' : 'unbound';
+    }
+    if (!this.#isOfThisEpoch(report) || report.promised !== this.promised) return null;
     return report.isBound ? 'bound' : 'unbound';
   }
 
-  readonly #accepts = (voter: PeerId): boolean =>
-    voter === this.#host.options.id ? this.hasAccepted : !!this.#sameStateOf(voter)?.hasAccepted;
+  #isOfThisEpoch(report: State | undefined): report is State {
+    return report?.epoch === this.state.epoch && isSameFounding(report, this.state);
+  }
+
+  /** Whether a voter in recovery waits for any new proposal (rule 16.12). */
+  readonly #asksToDrop = (voter: PeerId): boolean => {
+    if (!this.#hasFixedIds || this.#host.stateOf(voter) !== 'recovering') return false;
+    return (this.#reports.stateOf(voter) ?? this).promised > this.state.ballot;
+  };
+
+  readonly #accepts = (voter: PeerId): boolean => {
+    const own = voter === this.#host.options.id ? this : this.#sameStateOf(voter);
+    return !!own?.hasAccepted && this.#reports.isSaved(voter);
+  };
 
   /** Whether a voter votes, and reports the proposal. */
   readonly #supports = (voter: PeerId): boolean => {
-    if (this.#host.stateOf(voter) !== 'voting') return false;
+    if (this.#host.stateOf(voter) !== 'voting' || !this.#reports.isSaved(voter)) return false;
     return voter === this.#host.options.id || this.#sameStateOf(voter) !== undefined;
   };
 
@@ -192,17 +254,23 @@ export class Agreement implements AgreementState {
     return report && compareStates(report, this.state) === 0 ? report : undefined;
   }
 
-  /** The latest time since which a quorum of the target has been heard. */
+  /** The latest time since which enough of the target has been heard. Rule 16.4 may need all. */
   #targetHeardAt(): number {
     const { target } = this.#host.voters;
     const { heardAt } = this.#reports;
     const times = target?.voters.map(heardAt).sort((one, other) => (one < other ? 1 : -1)) ?? [];
+    if (this.#hasFixedIds && !this.isBound) return times.at(-1) ?? -Infinity;
     return times.find((at) => target?.hasQuorum((voter) => heardAt(voter) >= at)) ?? -Infinity;
   }
 
   /** Whether this voter owns the greatest ballot that it knows, and has not proposed with it. */
   get #isOpen(): boolean {
-    return this.promised > this.state.ballot && this.promised % votersMax === this.#position;
+    const isNew = this.promised > Math.max(this.state.ballot, this.#floor);
+    return isNew && this.promised % votersMax === this.#position;
+  }
+
+  get #hasFixedIds(): boolean {
+    return this.#host.options.fixedIds !== undefined;
   }
 
   get #position(): number {
@@ -226,11 +294,12 @@ export class Agreement implements AgreementState {
   snapshot(listened: number): AgreementSnapshot {
     const { state, promised, isBound, hasAccepted, wish } = this;
     const quietForMs = state.target === null && wish === null ? 0 : listened - this.#movedAt;
-    return { state, promised, isBound, hasAccepted, wish, quietForMs };
+    return { state, promised, isBound, hasAccepted, wish, quietForMs, floor: this.#floor };
   }
 
   /** The constructor has taken the other fields. */
-  restore({ hasAccepted, wish, quietForMs }: AgreementSnapshot): void {
+  restore({ floor, hasAccepted, wish, quietForMs }: AgreementSnapshot): void {
+    this.#floor = floor;
     this.hasAccepted = hasAccepted;
     this.wish = wish;
     this.#movedAt = this.#host.at.listened - quietForMs;

@@ -6,7 +6,7 @@
  *        ▲                    │
  *        └──── abandoned ─────┘
  *
- * A mesh that never changes sends no STATE, and none of this runs.
+ * With fixed ids, fixed-ids.ts adds its rules. Otherwise, a mesh that never changes sends no STATE.
  */
 
 import type { Link } from '../links/link.ts';
@@ -16,14 +16,22 @@ import {
   type Configuration,
   compareStates,
   isFirstState,
+  isFounded,
+  isSameEpoch,
+  isSameFounding,
+  isSameOptions,
   type MeshState,
+  stateIn,
 } from '../model/configuration.ts';
 import type { Incarnation, PeerId } from '../model/ids.ts';
+import { freshMs } from '../model/lease-times.ts';
 import type { State } from '../model/message.ts';
+import type { Now } from '../model/now.ts';
 import type { Records } from '../records/records.ts';
 import type { Sender } from '../voter/sessions.ts';
 import { Agreement, type AgreementSnapshot, type Reports } from './agreement.ts';
-import { coordinatorOptions, voterOptions } from './joint-options.ts';
+import { FixedIds, type FixedIdsSnapshot } from './fixed-ids.ts';
+import { admits, coordinatorOptions, voterOptions } from './joint-options.ts';
 import { type ProposalSnapshot, Proposer } from './proposer.ts';
 
 export interface ChangesSnapshot extends AgreementSnapshot {
@@ -31,6 +39,7 @@ export interface ChangesSnapshot extends AgreementSnapshot {
   readonly beforeDecision: AgreementState | null;
   readonly published: string;
   readonly acknowledged: readonly (readonly [PeerId, Incarnation])[];
+  readonly fixedIds: FixedIdsSnapshot | null;
 }
 
 export interface ChangeParts extends NodeParts {
@@ -41,6 +50,7 @@ export interface ChangeParts extends NodeParts {
 }
 
 export class Changes {
+  readonly fixedIds: FixedIds | null = null;
   readonly #parts: ChangeParts;
   readonly #agreement: Agreement;
   readonly #proposer: Proposer;
@@ -53,12 +63,16 @@ export class Changes {
   /** Whether `review` has anything to look at. */
   #isAwake = false;
 
-  constructor(parts: ChangeParts, kept: AgreementState) {
+  /** @param wish only with fixed ids */
+  constructor(parts: ChangeParts, kept: AgreementState, wish: Configuration | null) {
     const { host } = parts;
     const reports = this.#reports(parts);
     this.#parts = parts;
     this.#agreement = new Agreement(host, reports, kept);
     this.#proposer = new Proposer(host, this.#agreement, reports);
+    parts.roles.isAdmitted = admits(kept.state, host.options);
+    const more = { agreement: this.#agreement, reports, kept: () => this.#kept };
+    if (wish !== null) this.fixedIds = new FixedIds({ ...parts, ...more }, wish);
     this.#isAwake = !this.#isUntouched;
   }
 
@@ -81,6 +95,15 @@ export class Changes {
       ofVersion2: () => {
         return [...links.byPeer.values()].filter(isOfVersion2).map(({ peer }) => peer);
       },
+      isSaved: (peer) => {
+        const own =
+          peer === host.options.id ? this.fixedIds : links.byPeer.get(peer)?.report?.fixed;
+        return own?.isSaved ?? true;
+      },
+      isFresh: (peer) => {
+        const echo = links.byPeer.get(peer)?.echoReceived ?? Infinity;
+        return echo + freshMs(host.options) > host.at.lease;
+      },
     };
   }
 
@@ -95,8 +118,12 @@ export class Changes {
 
   /** What the next core of this process must start with (rule 12.16). */
   get kept(): AgreementState | undefined {
+    return this.#isUntouched || this.fixedIds?.isInformed === false ? undefined : this.#kept;
+  }
+
+  get #kept(): AgreementState {
     const { state, promised, isBound } = this.#beforeDecision ?? this.#agreement;
-    return this.#isUntouched ? undefined : { state, promised, isBound };
+    return { state, promised, isBound };
   }
 
   /** By the time listened. */
@@ -106,8 +133,34 @@ export class Changes {
 
   /** Whether the peer has the state of this peer, so that its echoes count (rules 12.5, 12.13). */
   agrees(link: Link): boolean {
-    if (link.report !== null) return compareStates(link.report, this.state) === 0;
+    const { report } = link;
+    if (report !== null) return compareStates(report, this.state) === 0 || this.#isTwin(report);
     return isOfVersion2(link) || isFirstState(this.state);
+  }
+
+  /** Whether another voter has founded the same options, and only the stamp differs (16.2). */
+  #isTwin(other: MeshState): boolean {
+    return isFirstState(other) && isFirstState(this.state) && isSameEpoch(other, this.state);
+  }
+
+  /** Rule 7.3, and with fixed ids rules 16.5 to 16.7. */
+  checkRecovery(): void {
+    if (this.#parts.roles.recovery === null) return;
+    if (this.fixedIds === null) this.#parts.roles.checkRecovery();
+    else if (this.fixedIds.isStarting) this.#reviewStart(this.fixedIds);
+  }
+
+  #reviewStart(fixedIds: FixedIds): void {
+    this.#isAwake = true;
+    const founded = fixedIds.checkRecovery();
+    if (founded === null) return;
+    this.#adopt(founded);
+    fixedIds.checkRecovery();
+  }
+
+  onSaved(number: number): void {
+    this.#isAwake = true;
+    this.fixedIds?.saved.onSaved(number);
   }
 
   propose(target: Configuration): void {
@@ -126,13 +179,21 @@ export class Changes {
     this.#isAwake = true;
     link.report = report;
     link.session = report.session;
-    if (compareStates(report, this.state) > 0) {
-      const { origin, epoch, ballot, target } = report;
-      // At epoch 0, each peer has its own copy of the configuration.
-      const { configuration } = epoch > this.state.epoch ? report : this.state;
-      this.#adopt({ origin, epoch, configuration, ballot, target });
+    if (report.fixed) this.#parts.roles.setRecovering(link, report.fixed.isRecovering);
+    const order = isFounded(report) ? compareStates(report, this.state) : 0;
+    if (order > 0) {
+      const isKnown = isSameFounding(report, this.state) || this.fixedIds?.knowsOneOf(report);
+      if (!isKnown) return this.#parts.links.close(link.peer, 'mesh');
+      // At epoch 0, each peer of a mesh without fixed ids has its own copy of the configuration.
+      const isOwn = !this.fixedIds && report.epoch === this.state.epoch;
+      this.#adopt({
+        ...stateIn(report),
+        configuration: (isOwn ? this.state : report).configuration,
+      });
     }
-    if (report.epoch === this.state.epoch) this.#beforeDecision = null;
+    // A new stamp alone was not published, and a promise counts only within one founding.
+    if (order < 0 && report.promised > 0 && this.#isTwin(report)) this.#send(link);
+    if (isSameEpoch(report, this.state)) this.#beforeDecision = null;
     if (report.hasAcknowledged && this.agrees(link)) {
       this.#acknowledged.set(link.peer, link.incarnation);
     }
@@ -141,6 +202,7 @@ export class Changes {
 
   /** Judges silence (rule 5.7). */
   wake(): void {
+    if (this.fixedIds !== null) this.#reviewStart(this.fixedIds);
     if (!this.#isAwake) return;
     this.#agreement.wake();
     this.#proposer.wake();
@@ -151,6 +213,7 @@ export class Changes {
     if (!this.#isAwake) return;
     const agreement = this.#agreement;
     for (;;) {
+      this.fixedIds?.review();
       this.#proposer.review();
       const next = agreement.review();
       if (next === null) break;
@@ -159,30 +222,43 @@ export class Changes {
       this.#adopt(next);
       this.#parts.receiveOwn();
     }
+    this.fixedIds?.save();
     this.#publish();
     this.#closeIdleLinks();
     const isMoving = this.state.target !== null || this.#parts.coordinator.rounds.leases.isKeeping;
-    const isAsked = this.#proposer.isWaiting || this.#parts.roles.recovery !== null;
+    const isAsked = this.#proposer.isWaiting || this.#parts.roles.isRecoveringVoter;
     this.#isAwake = isMoving || isAsked;
   }
 
   /** Rules 12.4 to 12.8. */
   #adopt(state: MeshState): void {
     const { coordinator, host, links, receiveOwn, roles, voter } = this.#parts;
+    if (this.#isTwin(state)) {
+      this.#agreement.state = state;
+      return;
+    }
     receiveOwn();
-    const isNewEpoch = state.epoch > this.state.epoch;
-    const { epoch, ballot, configuration, target } = state;
-    host.emit({ type: 'configuration', epoch, ballot, configuration, target });
+    const isNewEpoch = !isSameEpoch(state, this.state);
+    const hasOtherOptions = !isSameOptions(state.configuration, this.state.configuration);
+    const isOtherMesh = !isSameFounding(state, this.state);
+    const { origin: _, ...fields } = state;
+    host.emit({ type: 'configuration', ...fields });
+    if (isOtherMesh) this.#beforeDecision = null;
+    if (isOtherMesh && hasOtherOptions) coordinator.loseAll();
     coordinator.rounds.keepDeadlines();
     this.#agreement.adopt(state);
     this.#acknowledged.clear();
+    const { all: before } = host.voters;
     const freed = host.voters.change(state, (peer) => roles.isCounted(peer));
     const { leaseMs: oldLeaseMs } = host.options;
     host.options = coordinatorOptions(host.options, state);
     voter.setOptions(voterOptions(host.options, state));
     links.onLeaseChanged(oldLeaseMs);
-    if (isNewEpoch || target !== null) this.#closeVersion2();
-    roles.followVoterSet();
+    const isChange = hasOtherOptions || (isNewEpoch && !isOtherMesh);
+    if (isChange || state.target !== null) this.#closeVersion2();
+    roles.isAdmitted = admits(state, host.options);
+    roles.followVoterSet(before);
+    this.fixedIds?.onAdopted(isNewEpoch);
     // STATE goes before any vote or PREPARE of the new state (rule 12.2).
     this.#publish();
     const asked = coordinator.onVoterSet(freed);
@@ -195,7 +271,10 @@ export class Changes {
   #publish(): void {
     if (this.#isUntouched) return;
     const { state, promised, isBound, hasAccepted } = this.#agreement;
+    const { wish: _, ...flags } = this.fixedIds?.report ?? {};
     const fields = [
+      ...(this.fixedIds ? [state.origin, isFirstState(state) || state.foundedAt] : []),
+      ...Object.values(flags),
       state.epoch,
       state.ballot,
       promised,
@@ -217,12 +296,14 @@ export class Changes {
       ...state,
       ...own,
       session: link.ownSession,
+      ...(this.fixedIds && { fixed: this.fixedIds.report }),
     });
   }
 
-  /** Rule 12.6. Only a proposal with a target waits for this. */
+  /** Rule 12.6. Only a change waits for this, and a voter that skips its lease (rule 16.12). */
   get #isAcknowledged(): boolean {
-    return this.state.target !== null && !this.#parts.coordinator.rounds.leases.isKeeping;
+    const isAwaited = this.fixedIds ? this.state.ballot > 0 : this.state.target !== null;
+    return isAwaited && !this.#parts.coordinator.rounds.leases.isKeeping;
   }
 
   #hasAcknowledged({ peer, incarnation }: Sender): boolean {
@@ -234,8 +315,9 @@ export class Changes {
   #closeIdleLinks(): void {
     const { host, links, roles } = this.#parts;
     if (this.state.target !== null) this.#closeVersion2();
-    if (roles.isVoter) return;
+    if (roles.isVoter) return this.fixedIds?.closeMembers();
     for (const link of links.byPeer.values()) {
+      if (this.fixedIds?.isWished(link.peer)) continue;
       const isKnown = link.report !== null && this.agrees(link);
       if (isKnown && !host.voters.has(link.peer)) links.close(link.peer, 'members');
     }
@@ -251,16 +333,17 @@ export class Changes {
 
   /** Whether this peer has nothing to say in a STATE. */
   get #isUntouched(): boolean {
-    return isFirstState(this.state) && this.#agreement.promised === 0;
+    return !this.fixedIds && isFirstState(this.state) && this.#agreement.promised === 0;
   }
 
-  snapshot(listened: number): ChangesSnapshot {
+  snapshot({ listened, now }: Now): ChangesSnapshot {
     return {
       ...this.#agreement.snapshot(listened),
       call: this.#proposer.snapshot(listened),
       beforeDecision: this.#beforeDecision,
       published: this.#published,
       acknowledged: [...this.#acknowledged].sort(([one], [other]) => (one < other ? -1 : 1)),
+      fixedIds: this.fixedIds?.snapshot(now) ?? null,
     };
   }
 
@@ -270,6 +353,7 @@ export class Changes {
     this.#beforeDecision = snapshot.beforeDecision;
     this.#published = snapshot.published;
     this.#acknowledged = new Map(snapshot.acknowledged);
+    if (snapshot.fixedIds !== null) this.fixedIds?.restore(snapshot.fixedIds);
     this.#isAwake ||= snapshot.call !== null;
   }
 }

@@ -12,7 +12,14 @@ export function coordinatorOptions(own: CoreOptions, state: MeshState): CoreOpti
     allowSteal: configuration.allowSteal && target.allowSteal,
     leaseMs: Math.min(configuration.leaseMs, target.leaseMs),
     maxClockDrift: Math.max(configuration.maxClockDrift, target.maxClockDrift),
+    members: configuration.members || target.members,
   };
+}
+
+/** Whether the votes for this peer count (rule 16.10). */
+export function admits(state: MeshState, { id, fixedIds }: CoreOptions): boolean {
+  const sides = [state.configuration, state.target ?? state.configuration];
+  return !fixedIds || sides.every(({ members, voters }) => members || voters.includes(id));
 }
 
 /** A voter uses the longer lease, so it drops no vote that a coordinator still counts. */

@@ -155,6 +155,12 @@ export class Coordinator {
     this.claims.lose(this.claims.of(round), isMaxHold ? 'max-hold' : 'lease');
   }
 
+  /** Another mesh has replaced the one that granted the locks (rule 16.2). */
+  loseAll(): void {
+    const rounds = this.claims.all().flatMap(({ round }) => round ?? []);
+    for (const round of rounds) if (isCommitted(round)) this.#lose(round);
+  }
+
   /** Rule 8.8. */
   #onRevoke(claim: Claim, token: Stamp): void {
     const round = roundOf(claim);

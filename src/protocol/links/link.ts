@@ -210,7 +210,7 @@ export function bytesOf(message: Message): number {
     case 'leader':
       return 3 * (message.name.length + (message.leader?.value.length ?? 0)) + 96;
     case 'state':
-      return [message.configuration, message.target].reduce((sum, it) => {
+      return [message.configuration, message.target, message.fixed?.wish].reduce((sum, it) => {
         return sum + 3 * (it?.addresses.join().length ?? 0) + 72 * (it?.voters.length ?? 0) + 64;
       }, 64);
     case 'live':

@@ -28,8 +28,10 @@ export interface NodeParts {
 export class VoterRoles {
   /** Whether this peer is a voter. */
   isVoter: boolean;
-  /** `null` after recovery, and for a member. */
+  /** `null` after recovery. A member has one only with fixed ids (rule 16.5). */
   recovery: Recovery | null = null;
+  /** Whether this peer may count votes (rule 16.10). */
+  isAdmitted = true;
   /** Whether the state of a voter may have changed since the node cleared this flag. */
   hasChanged = true;
   readonly #parts: NodeParts;
@@ -42,7 +44,12 @@ export class VoterRoles {
     this.#parts = parts;
     this.#self = { peer: options.id, incarnation: options.incarnation };
     this.isVoter = voters.has(options.id);
-    if (this.isVoter) this.recovery = Recovery.start({ ...options, leaseMs }, voters, at.now);
+    if (!this.isVoter && !options.fixedIds) return;
+    this.recovery = Recovery.start({ ...options, leaseMs }, voters, at.now);
+  }
+
+  get isRecoveringVoter(): boolean {
+    return this.isVoter && this.recovery !== null;
   }
 
   /** Joins this peer's coordinator to its own voter, if it has one. */
@@ -77,7 +84,7 @@ export class VoterRoles {
     const { host, links } = this.#parts;
     const { incarnation } = host.options;
     const session = this.#openSession(remote);
-    const recovering = this.recovery !== null;
+    const recovering = this.isRecoveringVoter;
     this.recovery?.agree(remote.peer, host.at.now);
     return links.add(remote, { type: 'hello', incarnation, session, recovering });
   }
@@ -88,20 +95,21 @@ export class VoterRoles {
     return voter.openSession(peer, later(host.at.now, voter.leaseMs));
   }
 
-  /** Makes this peer a voter or a member, as the voter set says (rule 12.14). */
-  followVoterSet(): void {
+  /** Makes this peer a voter or a member (rule 12.14). `before` is the last voter set. */
+  followVoterSet(before: readonly PeerId[]): void {
     const { coordinator, host, links, voter } = this.#parts;
     this.hasChanged = true;
-    this.recovery?.lastAtLeast(voter.leaseMs);
+    this.recovery?.follow({ ...host.options, leaseMs: voter.leaseMs }, host.voters, before);
     if (host.voters.has(this.#self.peer) === this.isVoter) return;
     this.isVoter = !this.isVoter;
     if (!this.isVoter) {
       voter.retire();
       coordinator.onUnlinked(this.#self.peer);
-      if (this.recovery !== null) this.#endRecovery();
+      if (this.recovery !== null && !host.options.fixedIds) this.endRecovery();
     }
-    // No peer counts a vote of this process that it has forgotten, so it needs no recovery.
-    if (this.isVoter && voter.isRecovering) voter.leaveRecovery(noStamp, host.at.now);
+    // A new id has forgotten no vote, so it needs no recovery.
+    const isNew = this.isVoter && voter.isRecovering && this.recovery === null;
+    if (isNew) voter.leaveRecovery(noStamp, host.at.now);
     for (const link of links.byPeer.values()) link.ownSession = this.#openSession(link);
   }
 
@@ -120,35 +128,38 @@ export class VoterRoles {
 
   /** A new session is like a new link (rules 3.4, 12.14). @returns whether the session changed */
   followSession(link: Link): boolean {
-    const { coordinator, host } = this.#parts;
+    const { coordinator, host, links } = this.#parts;
     const { peer, incarnation, countedSession } = link;
-    const session = host.voters.indexOf(peer) < 0 ? sessionNumber(0) : link.session;
+    const counts = this.isAdmitted && host.voters.indexOf(peer) >= 0;
+    const session = counts ? link.session : sessionNumber(0);
     if (session === countedSession) return false;
     this.hasChanged = true;
     link.countedSession = session;
     if (countedSession !== 0) coordinator.onUnlinked(peer);
-    if (session !== 0) coordinator.onLinked(peer, { incarnation, session });
+    if (session === 0) return true;
+    // If this voter gives way, the others must wait too (rule 7.7).
+    const mustSendSettled = link.recovering && host.voters.has(peer) && !this.recovery?.givesWay;
+    // SETTLED comes after all rounds (rule 3.4).
+    coordinator.onLinked(peer, { incarnation, session });
+    if (mustSendSettled) links.post(peer, { type: 'settled', incarnation });
     return true;
   }
 
   onHello(link: Link, { session, recovering }: Hello): void {
-    const { host, links } = this.#parts;
-    const { peer, incarnation } = link;
+    const { links } = this.#parts;
+    const { peer } = link;
     link.greeted = true;
     link.session = session;
     link.recovering = recovering;
     this.hasChanged = true;
-    // If this voter waits because of other options, so must the others (rules 7.7, 7.8).
-    const mustSendSettled = recovering && host.voters.has(peer) && !this.recovery?.withholdsSettled;
-    // SETTLED comes after all rounds (rule 3.4).
     this.followSession(link);
-    if (mustSendSettled) links.post(peer, { type: 'settled', incarnation });
     if (link.sentRecovering && !this.recovery) links.post(peer, { type: 'recovered' });
   }
 
-  onRecovered({ peer }: Sender): void {
+  /** RECOVERED, or a STATE, says whether a peer is in recovery. */
+  setRecovering({ peer }: Sender, recovering: boolean): void {
     const link = this.#parts.links.byPeer.get(peer);
-    if (link !== undefined) link.recovering = false;
+    if (link !== undefined) link.recovering = recovering;
     this.hasChanged = true;
   }
 
@@ -172,16 +183,17 @@ export class VoterRoles {
 
   /** Rule 7.3. */
   checkRecovery(): void {
-    if (this.recovery?.isOver(this.#parts.host.at.now)) this.#endRecovery();
+    if (this.recovery?.isOver(this.#parts.host.at.now)) this.endRecovery();
   }
 
-  #endRecovery(): void {
+  endRecovery(): void {
     const { host, links, voter } = this.#parts;
     this.recovery = null;
     this.hasChanged = true;
     // The clock covers the forgotten tokens: it has merged the clock of each SETTLED, or a lease
     // has passed (rule 7.5).
     voter.leaveRecovery(host.clock.tick(host.at.wall), host.at.now);
+    if (!this.isVoter && host.options.fixedIds) return;
     for (const peer of links.byPeer.keys()) links.post(peer, { type: 'recovered' });
   }
 }

@@ -168,6 +168,12 @@ export interface Persisted {
   readonly mark: Stamp;
 }
 
+/** What a `save` output asked for is durable. */
+export interface Saved {
+  readonly type: 'saved';
+  readonly number: number;
+}
+
 /** The inputs that come from the application. */
 export type Call =
   | Acquire
@@ -189,4 +195,5 @@ export type Input =
   | FrameArrived
   | Flush
   | Wake
-  | Persisted;
+  | Persisted
+  | Saved;

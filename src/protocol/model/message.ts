@@ -4,7 +4,7 @@
  * on another peer's round.
  */
 
-import type { MeshState } from './configuration.ts';
+import type { Configuration, MeshState } from './configuration.ts';
 import type {
   Generation,
   Incarnation,
@@ -58,6 +58,21 @@ export interface State extends MeshState {
   readonly hasAcknowledged: boolean;
   /** As in HELLO. It changes when the sender becomes a voter or a member (rule 12.14). */
   readonly session: SessionNumber;
+  readonly fixed?: FixedReport;
+}
+
+/** What a peer with fixed ids adds to its STATE (section 16). */
+export interface FixedReport {
+  /** The sender's own options (rule 16.1). */
+  readonly wish: Configuration;
+  /** Whether the sender is in recovery, and is a voter by its state or by its wish. */
+  readonly isRecovering: boolean;
+  /** Whether the sender would found its wish anew (rule 16.7). */
+  readonly isStranded: boolean;
+  /** Whether the sender has saved all that it reports, or has no state file (rule 16.9). */
+  readonly isSaved: boolean;
+  /** Whether each session with an entry at the sender has acknowledged (rule 16.12). */
+  readonly isDrained: boolean;
 }
 
 /** Lists the live rounds from `first` to `last`. The other rounds in that range have ended. */

@@ -19,13 +19,20 @@ export interface NodeOptions extends MeshOptions {
   readonly durableMark: Stamp | null;
   /** The previous hybrid clock, if it was too far ahead and was set back (rule 7.6). */
   readonly setBackFrom?: Stamp;
-  /** The longest lease of earlier mesh options, if the voter still has to wait (rule 7.8). */
-  readonly oldLeaseMs?: number;
-  /** What the last core of this process knew of changes of the mesh (rule 12.16). */
+  /** Set if the mesh options are this peer's wish, and its id may have run before (section 16). */
+  readonly fixedIds?: FixedIdsOptions;
+  /** What the last core of this process knew, or what its state file has (rules 12.16, 16.9). */
   readonly kept?: AgreementState;
   /** Set for a peer with `discover`. Its waiting claims outlast a missing quorum (rule 13.21). */
   readonly discovery?: DiscoveryStart;
   readonly limits: Limits;
+}
+
+export interface FixedIdsOptions {
+  /** The url of each of `voters`, or `''`. Other peers receive them. */
+  readonly addresses: readonly string[];
+  /** Whether other peers can dial this peer (rule 16.6). */
+  readonly listens: boolean;
 }
 
 /** How a core enters the mesh of `kept`. */

@@ -1,6 +1,6 @@
 /** The outputs of a node: requests and reports to its driver. */
 
-import type { MeshState } from './configuration.ts';
+import type { AgreementState, MeshState } from './configuration.ts';
 import type { ClaimId, LookNumber, PeerId, RoundNumber, Stamp } from './ids.ts';
 import type { Frame, Hop, Leading, RoundInfo } from './message.ts';
 import type { StoredRecord } from './record.ts';
@@ -102,7 +102,8 @@ export interface Unlink {
  * `silent`: no fresh echo for a lease. `sequence`: a frame was lost or repeated. `clock-ahead`:
  * rule 2.1. `hello`: HELLO was out of order. `echo`: the echoed stamp was never sent. `slow`: too
  * many messages wait (rule 3.6). `stamp`: a message has a stamp beyond the clock of its frame.
- * `members`: neither peer is a voter (rule 12.14). `version`: rule 12.13.
+ * `members`: neither peer is a voter (rule 12.14), or the mesh takes no members (rule 16.10).
+ * `version`: rule 12.13. `mesh`: the peer has moved to unknown voters (rule 16.2).
  */
 export type UnlinkReason =
   | 'silent'
@@ -113,7 +114,8 @@ export type UnlinkReason =
   | 'slow'
   | 'stamp'
   | 'members'
-  | 'version';
+  | 'version'
+  | 'mesh';
 
 /**
  * A hybrid clock is too far ahead (rule 2.1). For another peer, `unlink` follows. For this peer,
@@ -175,6 +177,14 @@ export interface Persist {
   readonly mark: Stamp;
 }
 
+/** Keep this for the option `kept` of the next start, then answer with `saved` (rule 16.9). */
+export interface Save {
+  readonly type: 'save';
+  readonly kept: AgreementState;
+  /** If this is 0, write it with the next mark, and do not answer. */
+  readonly number: number;
+}
+
 export type Output =
   | Granted
   | Failed
@@ -191,7 +201,8 @@ export type Output =
   | QuorumChanged
   | ConfigurationChanged
   | Proposed
-  | Persist;
+  | Persist
+  | Save;
 
 export type Failure =
   | { readonly reason: 'timeout'; readonly standing: WaitReport }

@@ -122,6 +122,12 @@ export class Records {
 
   /** This peer has adopted a newer state, and has sent it (rule 14.6). */
   onState(): void {
+    const { host, roles } = this.#parts;
+    // A peer with fixed ids may learn only now that it has been a voter (rule 16.5).
+    if (roles.isRecoveringVoter && this.#restoration === null) {
+      this.#restoration = new Restoration(this.#parts);
+      if (this.isInUse) host.emit({ type: 'records', state: 'copying', missing: [] });
+    }
     if (!this.isInUse) return;
     this.#transfers.onState();
     this.#requests.onState();
@@ -153,7 +159,7 @@ export class Records {
     if (this.isInUse) return;
     const { host, roles } = this.#parts;
     this.isInUse = true;
-    if (roles.recovery !== null) host.emit({ type: 'records', state: 'copying', missing: [] });
+    if (roles.isRecoveringVoter) host.emit({ type: 'records', state: 'copying', missing: [] });
     // This voter had no link with a peer that knew. Its other links may be about to come.
     else if (!isFirst) this.#restoration?.wait();
     else if (this.#restoration?.dueAt === Infinity) return this.#complete([], true);

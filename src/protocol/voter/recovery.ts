@@ -1,8 +1,8 @@
 /**
  * Decides when a restarted voter may vote again: when no peer counts a vote that it forgot (rules
  * 7.1, 7.3, 7.4). Either every other voter has sent SETTLED, or one lease has passed. Recovery
- * takes longer if the clock was set back (rule 7.6), or if the mesh options differ from those of
- * another peer (rule 7.7) or of the last start (rule 7.8).
+ * takes longer if the clock was set back (rule 7.6), or if another voter is refused for its mesh
+ * options (rule 7.7).
  */
 
 import { type HybridClock, stampAt } from '../model/clock.ts';
@@ -26,13 +26,13 @@ export interface RecoverySnapshot {
   readonly unsettled: readonly PeerId[] | null;
   readonly endsAt: TimeMs;
   readonly setBack: SetBackSnapshot | null;
-  /** The longest lease of this peer, of its old options, and of all peers with other options. */
+  /** The longest lease of this peer, and of all peers that it has refused for their options. */
   readonly longestLeaseMs: number;
   /** The voters with other mesh options to which this voter gives way. */
   readonly rivals: readonly PeerId[];
   readonly givesWayUntil: TimeMs | null;
-  /** Whether this voter waits for the lease of its old mesh options (rule 7.8). */
-  readonly hasChanged: boolean;
+  /** Whether a peer that cannot link may count forgotten votes. */
+  readonly hasRefused: boolean;
 }
 
 /**
@@ -68,22 +68,15 @@ export class Recovery {
   }
 
   static start(options: CoreOptions, voters: VoterSet, now: TimeMs): Recovery {
-    const { id, members, oldLeaseMs, setBackFrom: from } = options;
-    const leaseMs = Math.max(options.leaseMs, oldLeaseMs ?? 0);
-    // SETTLED is not enough in three cases. A voter cannot know all members. Peers with its old
-    // options cannot link (rule 7.8). And if it decides alone, no other voter may know its last
-    // token (rule 10.3).
-    const hasChanged = oldLeaseMs !== undefined;
-    const decidesAlone = voters.decidesAlone && voters.all.length > 1;
-    const needsLease = members || hasChanged || decidesAlone;
+    const { id, leaseMs, setBackFrom: from } = options;
     return new Recovery({
-      unsettled: needsLease ? null : voters.all.filter((voter) => voter !== id),
+      unsettled: needsLease(options, voters) ? null : voters.all.filter((voter) => voter !== id),
       endsAt: options.discovery?.isFounder ? now : later(now, leaseMs),
       setBack: from === undefined ? null : { from, isCovered: false, received: [], since: null },
       longestLeaseMs: leaseMs,
       rivals: [],
       givesWayUntil: null,
-      hasChanged,
+      hasRefused: false,
     });
   }
 
@@ -98,20 +91,37 @@ export class Recovery {
     return this.#state.givesWayUntil !== null;
   }
 
-  /** Whether other voters must wait with this voter, and so get no SETTLED (rules 7.7, 7.8). */
-  get withholdsSettled(): boolean {
-    return this.givesWay || this.#state.hasChanged;
+  get leaseMs(): number {
+    return this.#state.longestLeaseMs;
+  }
+
+  get isSettled(): boolean {
+    return this.#state.unsettled?.length === 0;
+  }
+
+  /** Whether only the linked peers keep this voter waiting (rule 16.12). */
+  get maySkipLease(): boolean {
+    return this.#state.setBack === null && !this.#state.hasRefused;
+  }
+
+  /** This peer has adopted a state. `before` are the voters that it knew (rules 12.8, 16.11). */
+  follow(options: CoreOptions, voters: VoterSet, before: readonly PeerId[]): void {
+    const { unsettled } = this.#state;
+    const isUnsettled = (voter: PeerId) => unsettled?.includes(voter) || !before.includes(voter);
+    this.#lastAtLeast(options.leaseMs);
+    const isVoid = unsettled === null || needsLease(options, voters);
+    this.#state.unsettled = isVoid ? null : voters.all.filter(isUnsettled);
   }
 
   /** A peer with other mesh options may count votes that this voter forgot, for its own lease. */
   differ({ leaseMs }: OptionsDiffer): void {
-    this.lastAtLeast(leaseMs);
+    this.#lastAtLeast(leaseMs);
+    this.#state.hasRefused = true;
     // That peer is not linked, and cannot send SETTLED.
     this.#state.unsettled = null;
   }
 
-  /** Rules 7.7 and 12.8. */
-  lastAtLeast(leaseMs: number): void {
+  #lastAtLeast(leaseMs: number): void {
     const longerMs = Math.max(0, leaseMs - this.#state.longestLeaseMs);
     this.#state.longestLeaseMs += longerMs;
     this.#state.endsAt = later(this.#state.endsAt, longerMs);
@@ -155,10 +165,10 @@ export class Recovery {
   }
 
   isOver(now: TimeMs): boolean {
-    const { endsAt, givesWayUntil, setBack, unsettled } = this.#state;
+    const { endsAt, givesWayUntil, setBack } = this.#state;
     if (givesWayUntil !== null && now < givesWayUntil) return false;
     if (setBack !== null) return setBack.isCovered;
-    return unsettled?.length === 0 || now >= endsAt;
+    return this.isSettled || now >= endsAt;
   }
 
   snapshot(now: TimeMs): RecoverySnapshot {
@@ -168,6 +178,15 @@ export class Recovery {
   static restore(snapshot: RecoverySnapshot, now: TimeMs): Recovery {
     return new Recovery(shiftTimes(snapshot, now));
   }
+}
+
+/**
+ * SETTLED is not enough in three cases. A voter cannot know all members. If it decides alone, no
+ * other voter may know its last token (rule 10.3). And a peer without a vote keeps no rounds.
+ */
+function needsLease({ id, members }: CoreOptions, voters: VoterSet): boolean {
+  const decidesAlone = voters.decidesAlone && voters.all.length > 1;
+  return members || decidesAlone || !voters.has(id);
 }
 
 function shiftTimes(state: RecoverySnapshot, byMs: number): RecoverySnapshot {

@@ -76,7 +76,7 @@ export function readFrame(from: FieldSource): ParseResult {
 
 /** After a fault, the result is `undefined` or meaningless. */
 function readMessage(from: FieldSource): Message | undefined {
-  const length = from.array('message', 1, 8);
+  const length = from.array('message', 1, 9);
   const tag = from.integer('message: tag', 1, lengths.length - 1);
   if (length !== lengths[tag]) refuseLength(from, tag, length);
   switch (tag) {

@@ -26,6 +26,18 @@ export function writeState(message: State, to: FieldSink): void {
   to.array(target === null ? 1 : 2);
   writeConfiguration(configuration, to);
   if (target !== null) writeConfiguration(target, to);
+  writeFixed(message, to);
+}
+
+/** An empty array without fixed ids. */
+function writeFixed({ fixed, foundedAt = 0, decidedAt = 0 }: State, to: FieldSink): void {
+  to.array(fixed === undefined ? 0 : 4);
+  if (fixed === undefined) return;
+  const flags = [fixed.isRecovering, fixed.isStranded, fixed.isSaved, fixed.isDrained];
+  to.integer(foundedAt);
+  to.integer(decidedAt);
+  to.integer(flags.reduce((sum, isSet, bit) => sum + (isSet ? 1 << bit : 0), 0));
+  writeConfiguration(fixed.wish, to);
 }
 
 function writeConfiguration(configuration: Configuration, to: FieldSink): void {
@@ -61,7 +73,24 @@ export function readState(from: FieldSource): State {
     hasAcknowledged: (flags & 4) !== 0,
   };
   const state = { origin, epoch, configuration, ballot, target };
-  return { type: 'state', ...state, promised, ...marks, session };
+  return { type: 'state', ...state, promised, ...marks, session, ...readFixed(from) };
+}
+
+function readFixed(from: FieldSource): Pick<State, 'fixed' | 'foundedAt' | 'decidedAt'> {
+  const length = from.array('state: fixed ids', 0, 4);
+  if (length === 0) return {};
+  if (length < 4) from.refuse('state: fixed ids', '0 or 4 values', String(length));
+  const foundedAt = from.integer('state: founded', 0, integerMax - 2 * votersMax);
+  const decidedAt = from.integer('state: decided', 0, integerMax - 2 * votersMax);
+  const flags = from.integer('state: flags of fixed ids', 0, 15);
+  const fixed = {
+    isRecovering: (flags & 1) !== 0,
+    isStranded: (flags & 2) !== 0,
+    isSaved: (flags & 4) !== 0,
+    isDrained: (flags & 8) !== 0,
+    wish: readConfiguration(from),
+  };
+  return { foundedAt, decidedAt, fixed };
 }
 
 function readConfiguration(from: FieldSource): Configuration {

@@ -40,5 +40,5 @@ export const tags = {
 
 /** The number of values in each message, including the tag. The index is the tag. */
 export const lengths: readonly number[] = Object.freeze([
-  0, 4, 2, 1, 4, 8, 6, 4, 5, 3, 3, 3, 2, 3, 2, 3, 3, 4, 3, 3, 4, 7, 8, 8, 4, 4, 5, 2, 1, 3, 1,
+  0, 4, 2, 1, 4, 8, 6, 4, 5, 3, 3, 3, 2, 3, 2, 3, 3, 4, 3, 3, 4, 7, 8, 9, 4, 4, 5, 2, 1, 3, 1,
 ]);

@@ -54,6 +54,7 @@ const kinds: Readonly<Record<Input['type'], EventKind>> = Object.freeze({
   retire: 'other',
   wake: 'other',
   persisted: 'other',
+  saved: 'other',
 });
 
 /** Whether a step at most renews leases. */
@@ -158,6 +159,7 @@ function actOf({ input, outputs }: PeerEvent & { readonly type: 'step' }): strin
       return `${input.peer} runs with other mesh options`;
     case 'frame':
       return `hears ${input.peer}: ${labelOf(input.frame)}`;
+    case 'saved':
     case 'persisted':
       return 'its state file is written';
     case 'flush':

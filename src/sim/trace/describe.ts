@@ -145,6 +145,8 @@ export function describeInput(input: Input, show: ShowStamp = describeStamp): st
     case 'retire':
     case 'wake':
       return input.type;
+    case 'saved':
+      return `saved number=${input.number}`;
     case 'persisted':
       return `persisted mark=${show(input.mark)}`;
     default:
@@ -187,6 +189,8 @@ export function describeOutput(output: Output, show: ShowStamp = describeStamp):
       const { failure } = output;
       return `proposed${failure ? ` reason=${failure.reason} peers=${list(failure.peers)}` : ''}`;
     }
+    case 'save':
+      return `save number=${output.number}`;
     case 'persist':
       return `persist mark=${show(output.mark)}`;
     default:

@@ -22,6 +22,7 @@ import type { Frame, Hop, Resource, RoundInfo } from '../../protocol/model/messa
 import {
   type DiscoveryStart,
   defaultLimits,
+  type FixedIdsOptions,
   type Limits,
   type NodeOptions,
 } from '../../protocol/model/options.ts';
@@ -68,7 +69,14 @@ const configuration = object<Configuration>({
   addresses: list(text),
 });
 
-const adopted = { epoch: whole(), configuration, ballot: whole(), target: nullable(configuration) };
+const adopted = {
+  epoch: whole(),
+  configuration,
+  ballot: whole(),
+  target: nullable(configuration),
+  foundedAt: optional(whole()),
+  decidedAt: optional(whole()),
+};
 
 const content = { value: text, keepMs: whole(), isHistory: flag };
 const record = nullable(
@@ -112,6 +120,7 @@ const input = union<Input, 'type'>('input', 'type', {
   retire: {},
   wake: {},
   persisted: { mark: stamp },
+  saved: { number: whole(1) },
 });
 
 const answer = oneOf(
@@ -178,6 +187,12 @@ const whyNotProposed = oneOf(
   ...(['old-version', 'no-quorum', 'unreachable', 'timeout'] as const),
 );
 
+const kept = object<AgreementState>({
+  state: object<MeshState>({ origin: whole(), ...adopted }),
+  promised: whole(),
+  isBound: flag,
+});
+
 const output = union<Output, 'type'>('output', 'type', {
   granted: { claim, round: whole(), token: stamp },
   failed: { claim, failure },
@@ -205,6 +220,7 @@ const output = union<Output, 'type'>('output', 'type', {
       'stamp',
       'members',
       'version',
+      'mesh',
     ),
   },
   'clock-ahead': { peer, aheadMs: whole() },
@@ -215,6 +231,7 @@ const output = union<Output, 'type'>('output', 'type', {
     failure: nullable(object<ProposalFailure>({ reason: whyNotProposed, peers: list(peer) })),
   },
   persist: { mark: stamp },
+  save: { kept, number: whole() },
 });
 
 const nodeOptions = object<NodeOptions & { name?: string }>({
@@ -233,14 +250,8 @@ const nodeOptions = object<NodeOptions & { name?: string }>({
   deadlockProbeMs: ms,
   durableMark: nullable(stamp),
   setBackFrom: optional(stamp),
-  oldLeaseMs: optional(whole(1)),
-  kept: optional(
-    object<AgreementState>({
-      state: object<MeshState>({ origin: whole(), ...adopted }),
-      promised: whole(),
-      isBound: flag,
-    }),
-  ),
+  fixedIds: optional(object<FixedIdsOptions>({ addresses: list(text), listens: flag })),
+  kept: optional(kept),
   discovery: optional(
     object<DiscoveryStart>({ clock: stamp, isFounder: flag, survivors: optional(list(peer)) }),
   ),

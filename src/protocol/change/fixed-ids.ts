@@ -1,0 +1,205 @@
+/**
+ * What a peer with fixed `voters` adds to a change (protocol.md, section 16). This file joins the
+ * wishes, the start and the state file to the agreement.
+ */
+
+import type { NodeParts, VoterRoles } from '../links/voter-roles.ts';
+import {
+  type AgreementState,
+  type Configuration,
+  isFounded,
+  isSameOptions,
+  type MeshState,
+} from '../model/configuration.ts';
+import type { PeerId } from '../model/ids.ts';
+import type { FixedReport } from '../model/message.ts';
+import type { Agreement, Reports } from './agreement.ts';
+import { SavedState, type SavedStateSnapshot } from './saved-state.ts';
+import { Start, type StartSnapshot, type StartWait } from './start.ts';
+import { type Obstacle, Wishes } from './wishes.ts';
+
+export interface FixedIdsParts extends NodeParts {
+  readonly roles: VoterRoles;
+  readonly agreement: Agreement;
+  readonly reports: Reports;
+  /** What this peer must not forget (rule 12.16). */
+  readonly kept: () => AgreementState;
+}
+
+/** What a peer with fixed ids wishes, and what it waits for. */
+export interface WishView {
+  readonly wish: Configuration;
+  /** Why this peer stays in recovery; `null` if it has left, or is only a member. */
+  readonly start: StartWait | null;
+  /** Why no voter proposes the wish; `null` if the mesh has it, or is about to change. */
+  readonly obstacle: Obstacle | null;
+  /** The peers that keep `members` on against the wish (rule 16.10). */
+  readonly outsiders: readonly PeerId[];
+  /** Why the mesh cannot turn `members` on for this peer; `null` if it need not. */
+  readonly exclusion: Obstacle | null;
+}
+
+/** Times are relative to the time of the snapshot. */
+export interface FixedIdsSnapshot {
+  readonly start: StartSnapshot;
+  readonly saved: SavedStateSnapshot;
+  readonly staysOpenForMs: number;
+  readonly isDrained: boolean;
+}
+
+export class FixedIds {
+  readonly saved: SavedState;
+  readonly #parts: FixedIdsParts;
+  readonly #wishes: Wishes;
+  readonly #start: Start;
+  /** Whether all sessions with entries have acknowledged the present state (rule 16.12). */
+  #isDrained = false;
+
+  constructor(parts: FixedIdsParts, wish: Configuration) {
+    this.#parts = parts;
+    this.#wishes = new Wishes(parts, wish);
+    this.#start = new Start(parts, parts.agreement, this.#wishes);
+    this.saved = new SavedState(parts.host, this.isInformed ? parts.kept() : null);
+  }
+
+  get isInformed(): boolean {
+    return this.#start.data.isInformed;
+  }
+
+  /** Whether other peers wait for this peer's recovery. They do not wait for a member's. */
+  get isStarting(): boolean {
+    const { host, roles } = this.#parts;
+    return roles.recovery !== null && (roles.isVoter || this.#wishes.wantsToVote(host.options.id));
+  }
+
+  get isSaved(): boolean {
+    return !this.#saves || this.saved.has(this.#parts.kept());
+  }
+
+  /** The part of STATE that only peers with fixed ids send. */
+  get report(): FixedReport {
+    const { isSaved, isStarting: isRecovering } = this;
+    const isStranded = isRecovering && this.#start.isStranded;
+    return {
+      wish: this.#wishes.own,
+      isRecovering,
+      isStranded,
+      isSaved,
+      isDrained: this.#isDrained,
+    };
+  }
+
+  /** On the monotonic clock. */
+  get dueAt(): number {
+    const { agreement, host, roles } = this.#parts;
+    const after = (at: number): number => (at > host.at.now ? at : Infinity);
+    if (roles.recovery !== null && this.isStarting) {
+      return Math.min(after(roles.recovery.endsAt), after(this.#start.data.strandedAt));
+    }
+    const isKeptOpen = agreement.state.configuration.members && !this.#wishes.own.members;
+    return isKeptOpen ? after(this.#wishes.staysOpenUntil) : Infinity;
+  }
+
+  get view(): WishView {
+    const { agreement, host } = this.#parts;
+    const { configuration, target } = agreement.state;
+    const wishes = this.#wishes;
+    const wish = wishes.own;
+    const isMet = target !== null || wishes.has(host.options.id, configuration);
+    const isKeptOpen = !isMet && isSameOptions({ ...wish, members: true }, configuration);
+    const isExcluded = !configuration.members && !configuration.voters.includes(host.options.id);
+    return {
+      wish,
+      start: this.isStarting ? this.#start.wait : null,
+      obstacle: isMet ? null : wishes.obstacleOf(wish, configuration),
+      outsiders: isKeptOpen ? wishes.outsidersOf(configuration).sort() : [],
+      exclusion: isExcluded ? wishes.absenceIn(configuration) : null,
+    };
+  }
+
+  /** Whether this peer may move to another founding with these voters (rule 16.2). */
+  knowsOneOf({ configuration, target }: MeshState): boolean {
+    const isKnown = (voter: PeerId): boolean =>
+      this.#parts.host.voters.has(voter) || this.#wishes.own.voters.includes(voter);
+    return [...configuration.voters, ...(target?.voters ?? [])].some(isKnown);
+  }
+
+  onAdopted(isNewEpoch: boolean): void {
+    const { host, voter } = this.#parts;
+    this.#isDrained = false;
+    if (!isNewEpoch) return;
+    this.#start.onEpoch();
+    this.#wishes.staysOpenUntil = host.at.now + voter.leaseMs;
+  }
+
+  /** Ends the recovery if it may end. @returns a state that this peer founds first */
+  checkRecovery(): MeshState | null {
+    const { agreement, roles } = this.#parts;
+    const next = roles.recovery === null ? 'wait' : this.#start.review(roles.recovery);
+    if (next === 'wait') return null;
+    if (next !== 'vote') return next;
+    roles.endRecovery();
+    agreement.onRecovered(this.isInformed);
+    this.#start.data.isInformed = true;
+    return null;
+  }
+
+  /** Proposes what the peers wish (rule 16.3), and notes what this voter may report (16.12). */
+  review(): void {
+    const { agreement, host, reports } = this.#parts;
+    const { ballot, configuration, target } = agreement.state;
+    if (target !== null || !agreement.isActive) return;
+    this.#isDrained ||= ballot > 0 && reports.unacknowledged().length === 0;
+    const first = configuration.voters.find((voter) => host.stateOf(voter) === 'voting');
+    const hadWish = agreement.wish !== null;
+    const wish = this.#wishes.targetAfter(configuration);
+    agreement.wish = first === host.options.id ? wish : null;
+    if (agreement.wish !== null && !hadWish) agreement.open();
+  }
+
+  save(): void {
+    if (this.#saves) this.saved.save(this.#parts.kept());
+  }
+
+  /** Closes the links of members if the mesh takes none (rule 16.10). */
+  closeMembers(): void {
+    const { agreement, links, roles } = this.#parts;
+    const { state } = agreement;
+    if (state.configuration.members || state.target !== null) return;
+    if (!isFounded(state) || roles.recovery !== null) return;
+    for (const peer of this.#wishes.outsidersOf(state.configuration)) {
+      if (links.byPeer.has(peer) && !this.#wishes.wantsToVote(peer)) links.close(peer, 'members');
+    }
+  }
+
+  /** Whether two peers without a vote keep their link, because one of them dials the other. */
+  isWished(peer: PeerId): boolean {
+    const { id } = this.#parts.host.options;
+    return this.#wishes.own.voters.includes(peer) || !!this.#wishes.of(peer)?.voters.includes(id);
+  }
+
+  /** A peer that has never been a voter has nothing to keep (rule 16.9). */
+  get #saves(): boolean {
+    const { host, roles } = this.#parts;
+    if (host.options.durableMark === null || !this.isInformed) return false;
+    return roles.isVoter || this.saved.data.asked !== null;
+  }
+
+  snapshot(now: number): FixedIdsSnapshot {
+    const { data } = this.#start;
+    return {
+      start: { ...data, strandedAt: data.strandedAt - now },
+      saved: { ...this.saved.data },
+      staysOpenForMs: this.#wishes.staysOpenUntil - now,
+      isDrained: this.#isDrained,
+    };
+  }
+
+  restore({ start, saved, staysOpenForMs, isDrained }: FixedIdsSnapshot): void {
+    const { now } = this.#parts.host.at;
+    this.#start.data = { ...start, strandedAt: start.strandedAt + now };
+    this.saved.data = { ...saved };
+    this.#wishes.staysOpenUntil = staysOpenForMs + now;
+    this.#isDrained = isDrained;
+  }
+}

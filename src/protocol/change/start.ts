@@ -1,0 +1,215 @@
+/**
+ * With fixed ids, a peer that starts may have forgotten the state of its mesh. This file decides
+ * when it knows enough to vote, and when it founds a mesh (rules 16.5 to 16.7, 16.12).
+ *
+ *     recovery ──the other voters have dropped its forgotten votes──────────────────▶ vote
+ *        └──a lease, or SETTLED─▶ a start quorum is heard ──the voters in force run──▶ vote
+ *                                        └──no state, or its voters are gone─▶ found ─┘
+ */
+
+import type { Link } from '../links/link.ts';
+import type { NodeParts } from '../links/voter-roles.ts';
+import {
+  type Configuration,
+  compareStates,
+  hashOf,
+  isFounded,
+  isSameOptions,
+  lastChangeOf,
+  type MeshState,
+} from '../model/configuration.ts';
+import type { PeerId } from '../model/ids.ts';
+import type { Recovery } from '../voter/recovery.ts';
+import type { Agreement } from './agreement.ts';
+import type { Wishes } from './wishes.ts';
+
+/**
+ * Why a peer stays in recovery.
+ *
+ * - `lease`: other peers may count its forgotten votes, or may be about to dial it.
+ * - `start-quorum`: too few of its wished voters answer. `peers` do not.
+ * - `other-wishes`: no mesh exists, and `peers` start with other options.
+ * - `old-voters`: too few of the voters in force are linked. `peers` are not.
+ * - `running-voters`: the same, but `peers` still vote, so that the wish cannot be founded anew.
+ */
+export interface StartWait {
+  readonly reason: 'lease' | 'start-quorum' | 'other-wishes' | 'old-voters' | 'running-voters';
+  readonly peers: readonly PeerId[];
+}
+
+/** The plain data of a start. */
+export interface StartSnapshot {
+  /** Whether this peer knows all that it has promised or reported (rules 16.5, 16.9). */
+  isInformed: boolean;
+  hasSeenQuorum: boolean;
+  /** On the lease clock. */
+  readonly startedAt: number;
+  /** From then on, this peer is stranded if nothing changes (rule 16.7). */
+  strandedAt: number;
+  /** The ballot that this peer has opened in the present epoch, or 0 (rule 16.12). */
+  ballot: number;
+}
+
+/** The voters of an earlier mesh dial a lost voter at least once a second (rule 16.6). */
+const redialMs = 1_500;
+
+const forLease: StartWait = { reason: 'lease', peers: [] };
+
+export class Start {
+  data: StartSnapshot;
+  isStranded = false;
+  wait: StartWait = forLease;
+  readonly #parts: NodeParts;
+  readonly #agreement: Agreement;
+  readonly #wishes: Wishes;
+
+  constructor(parts: NodeParts, agreement: Agreement, wishes: Wishes) {
+    const { at, options } = parts.host;
+    const isInformed = isFounded(agreement.state);
+    const isDialled = options.fixedIds?.listens && wishes.own.voters.length === 1;
+    const aloneMs = isDialled ? Math.min(redialMs, options.leaseMs) : 0;
+    const strandedAt = at.now + (isInformed ? parts.voter.leaseMs : aloneMs);
+    this.#parts = parts;
+    this.#agreement = agreement;
+    this.#wishes = wishes;
+    this.data = { isInformed, hasSeenQuorum: false, startedAt: at.lease, strandedAt, ballot: 0 };
+  }
+
+  /** This peer knows other voters now, and gives them a lease to answer. */
+  onEpoch(): void {
+    const { host, voter } = this.#parts;
+    this.data.strandedAt = host.at.now + voter.leaseMs;
+    this.data.ballot = 0;
+  }
+
+  /** @returns a state to found, whether the recovery ends, or that it goes on for `wait` */
+  review(recovery: Recovery): MeshState | 'vote' | 'wait' {
+    const { state } = this.#agreement;
+    const { at, voters } = this.#parts.host;
+    const canRun = isFounded(state) && this.#canRun();
+    const running = voters.all.filter(this.#votes);
+    if (isFounded(state) && (canRun || running.length > 0)) {
+      this.data.strandedAt = at.now + this.#parts.voter.leaseMs;
+    }
+    const isOver = recovery.isOver(at.now);
+    if (!isOver && canRun && recovery.maySkipLease && this.#areVotesDropped()) return 'vote';
+    this.isStranded = isOver && isFounded(state) && at.now >= this.data.strandedAt;
+    if (!isOver) return this.#stay(forLease);
+    const isHeard = (peer: PeerId): boolean => this.#isHeard(peer, recovery);
+    const silent = this.data.isInformed ? null : this.#lackOf(this.#wishes.own, isHeard);
+    if (silent !== null) return this.#stay({ reason: 'start-quorum', peers: silent });
+    if (canRun) return 'vote';
+    if (running.length > 0 && isFounded(state)) {
+      return this.#stay({ reason: 'running-voters', peers: running });
+    }
+    const wait = this.#obstacleToFounding();
+    return wait === null ? this.#founding() : this.#stay(wait);
+  }
+
+  #stay(wait: StartWait): 'wait' {
+    this.wait = wait;
+    return 'wait';
+  }
+
+  /** Whether the known state is the wish, or has the voters to change by section 12 (16.7). */
+  #canRun(): boolean {
+    const { configuration, target } = this.#agreement.state;
+    const { all, inForce, target: next } = this.#parts.host.voters;
+    if (target === null && isSameOptions(configuration, this.#wishes.own)) return true;
+    this.data.hasSeenQuorum ||= inForce.hasQuorum(this.#votes);
+    if (this.data.hasSeenQuorum) return true;
+    // A voter that votes may need this one to abandon the target.
+    const isTargetUp = next === null || next.hasQuorum(this.#isLinked) || all.some(this.#votes);
+    return isTargetUp && inForce.hasQuorum(this.#isLinked);
+  }
+
+  /** Rule 16.5. */
+  #isHeard(peer: PeerId, recovery: Recovery): boolean {
+    const link = this.#linkTo(peer);
+    if (link === undefined) return peer === this.#parts.host.options.id;
+    return recovery.isSettled || link.echoReceived >= this.data.startedAt + recovery.leaseMs / 2;
+  }
+
+  /** The voters of `wish` that fail `test`; `null` if the others are a start quorum. */
+  #lackOf(wish: Configuration, test: (voter: PeerId) => boolean): PeerId[] | null {
+    const { quorum, voters } = wish;
+    const lacking = voters.filter((voter) => !test(voter));
+    const needed = Math.min(quorum, Math.floor(voters.length / 2) + 1);
+    return voters.length - lacking.length >= needed ? null : lacking;
+  }
+
+  /** Rules 16.6 and 16.7. */
+  #obstacleToFounding(): StartWait | null {
+    const { at, options, voters } = this.#parts.host;
+    const wishes = this.#wishes;
+    const isAnew = isFounded(this.#agreement.state);
+    const missing = voters.all.filter((voter) => !this.#isLinked(voter));
+    const forOthers: StartWait = isAnew ? { reason: 'old-voters', peers: missing } : forLease;
+    if (at.now < this.data.strandedAt || !wishes.wantsToVote(options.id)) return forOthers;
+    // A peer of version 2 has no wish. It links only if it has the options in force.
+    const agrees = (peer: PeerId): boolean =>
+      wishes.has(peer, wishes.own) || (!isAnew && this.#linkTo(peer)?.report === null);
+    const lacking = this.#lackOf(wishes.own, agrees);
+    if (lacking !== null) {
+      const others = lacking.filter(this.#isLinked);
+      if (others.length === 0) return { reason: 'start-quorum', peers: lacking };
+      return { reason: 'other-wishes', peers: others };
+    }
+    const rivals = [...this.#parts.links.byPeer.values()].filter((link) => this.#isRival(link));
+    if (rivals.length > 0) return { reason: 'other-wishes', peers: rivals.map(({ peer }) => peer) };
+    const isStranded = (peer: PeerId): boolean =>
+      peer === options.id || (agrees(peer) && !!this.#linkTo(peer)?.report?.fixed?.isStranded);
+    return isAnew && this.#lackOf(wishes.own, isStranded) !== null ? forOthers : null;
+  }
+
+  /** Whether a peer starts with another wish, and may find a start quorum for it. */
+  #isRival({ peer, recovering }: Link): boolean {
+    const wishes = this.#wishes;
+    const wish = wishes.of(peer);
+    if (!recovering || !wish?.voters.includes(peer) || wishes.has(peer, wishes.own)) return false;
+    const mayAgree = (voter: PeerId): boolean => !wishes.of(voter) || wishes.has(voter, wish);
+    return this.#lackOf(wish, mayAgree) === null;
+  }
+
+  /** Rule 16.2. */
+  #founding(): MeshState {
+    const { at, clock } = this.#parts.host;
+    const { own } = this.#wishes;
+    const foundedAt = Math.max(clock.tick(at.wall), lastChangeOf(this.#agreement.state) + 1);
+    const configuration = this.#wishes.withAddresses(own, own);
+    const stamps = { foundedAt, decidedAt: 0 };
+    return { origin: hashOf(own), epoch: 0, configuration, ballot: 0, target: null, ...stamps };
+  }
+
+  /** Opens a ballot, and says whether all coordinators have taken its proposal (rule 16.12). */
+  #areVotesDropped(): boolean {
+    const { options, voters } = this.#parts.host;
+    const { state } = this.#agreement;
+    if (!state.configuration.members || state.target !== null) return false;
+    const reportOf = (voter: PeerId) => {
+      const report = this.#votes(voter) ? this.#linkTo(voter)?.report : null;
+      return report && compareStates(report, state) === 0 ? report : null;
+    };
+    if (!voters.has(options.id) || !voters.inForce.hasQuorum((it) => !!reportOf(it))) return false;
+    if (this.data.ballot === 0) {
+      this.#agreement.open(Math.max(...voters.all.map((it) => reportOf(it)?.promised ?? 0)));
+      this.data.ballot = this.#agreement.promised;
+    }
+    if (state.ballot < this.data.ballot) return false;
+    return voters.inForce.hasQuorum((voter) => !!reportOf(voter)?.fixed?.isDrained);
+  }
+
+  #linkTo(peer: PeerId): Link | undefined {
+    const link = this.#parts.links.byPeer.get(peer);
+    return link?.greeted ? link : undefined;
+  }
+
+  readonly #isLinked = (peer: PeerId): boolean =>
+    peer === this.#parts.host.options.id || this.#linkTo(peer) !== undefined;
+
+  /** Whether another peer votes, even if this peer may not count its votes (rule 16.10). */
+  readonly #votes = (peer: PeerId): boolean => {
+    const link = this.#linkTo(peer);
+    return link !== undefined && link.session !== 0 && !link.recovering;
+  };
+}

@@ -1,0 +1,120 @@
+/** Fixed voters change when an operator rolls out other options (protocol.md, section 16). */
+
+import { describe, expect, test } from 'vitest';
+import { leaseMs, Operator } from './operator.ts';
+
+describe.each([
+  ['without state files', false],
+  ['with state files', true],
+])('%s', (_, hasDisks) => {
+  test('three voters become five, and an added voter holds a lock throughout', async () => {
+    const mesh = await Operator.of('abc', {}, hasDisks);
+    await mesh.roll('de', 'abcde');
+    const lock = await mesh.world.run(mesh.peer('d').acquire('x'));
+    await mesh.roll('abc', 'abcde');
+    expect(await mesh.outcome()).toMatchObject({ voters: 'abcde', members: false });
+    expect(lock.held).toBe(true);
+  });
+
+  test('five voters become three, and a removed voter holds a lock until it stops', async () => {
+    const mesh = await Operator.of('abcde', {}, hasDisks);
+    const lock = await mesh.world.run(mesh.peer('e').acquire('x'));
+    await mesh.roll('abc', 'abc');
+    expect(await mesh.outcome()).toMatchObject({ voters: 'abc', members: true });
+    expect(lock.held).toBe(true);
+    await mesh.stop('de');
+    expect(await mesh.outcome()).toMatchObject({ voters: 'abc', members: false });
+  });
+
+  test('one voter becomes three, and one again', async () => {
+    const mesh = await Operator.of('a', {}, hasDisks);
+    await mesh.roll('bca', 'abc');
+    expect(await mesh.outcome()).toMatchObject({ voters: 'abc', members: false });
+    await mesh.roll('abc', 'a');
+    expect(await mesh.outcome()).toMatchObject({ voters: 'a' });
+    await mesh.stop('bc');
+    expect(await mesh.outcome()).toMatchObject({ voters: 'a', members: false });
+  });
+
+  test('a single voter that is rolled back grants no lock that an added peer holds', async () => {
+    const mesh = await Operator.of('a', {}, hasDisks);
+    await mesh.roll('b', 'abc');
+    const lock = await mesh.world.run(mesh.peer('b').acquire('x'));
+    await mesh.start('a', 'a');
+    const rival = mesh.peer('a').acquire('x');
+    await mesh.world.run(
+      rival.then(() => expect(lock.held).toBe(false)),
+      3 * leaseMs,
+    );
+  });
+
+  test.each([
+    { lease: leaseMs / 2 },
+    { lease: leaseMs * 2 },
+    { quorum: 3 },
+    { replicas: 1 },
+    { members: true },
+    { allowSteal: true },
+    { maxClockDrift: 0.05 },
+  ])('%o comes into force, and goes again', async (more) => {
+    const mesh = await Operator.of('abc', {}, hasDisks);
+    const before = await mesh.outcome();
+    await mesh.roll('abc', 'abc', more);
+    const { lease = leaseMs, ...others } = more;
+    expect(await mesh.outcome()).toMatchObject({ leaseMs: lease, ...others });
+    await mesh.roll('abc', 'abc');
+    expect(await mesh.outcome()).toEqual(before);
+  });
+
+  test.each(['d', 'da', 'dab'])('a rollback after %s restores the old voters', async (ids) => {
+    const mesh = await Operator.of('abc', {}, hasDisks);
+    const before = await mesh.outcome();
+    await mesh.roll(ids, 'abd');
+    await mesh.outcome();
+    await mesh.roll(ids.slice(1), 'abc');
+    await mesh.outcome();
+    await mesh.stop('d');
+    expect(await mesh.outcome()).toEqual(before);
+  });
+
+  test.each(['ade', 'abd', 'a', 'def'])('after a full stop, %s start', async (voters) => {
+    const mesh = await Operator.of('abc', {}, hasDisks);
+    const { token } = await mesh.world.run(mesh.peer('a').acquire('x'));
+    await mesh.stop('abc');
+    await mesh.start(voters, voters);
+    expect(await mesh.outcome()).toMatchObject({ voters, members: false });
+    const next = await mesh.world.run(mesh.peer(voters.charAt(0)).acquire('x'), 1);
+    expect(next.token).toBeGreaterThan(token);
+  });
+
+  test('a cold start with three wishes ends once the rollout has ended', async () => {
+    const mesh = new Operator({ hasDisks });
+    for (const [at, id] of [...'abc'].entries()) await mesh.start(id, 'abc', { lease: 1_000 + at });
+    await mesh.world.advance(3 * leaseMs);
+    expect(mesh.peer('a').status().state).toBe('starting');
+    await mesh.start('b', 'abc', { lease: 1_000 });
+    await mesh.untilReady('b');
+    await mesh.roll('c', 'abc', { lease: 1_000 });
+    expect(await mesh.outcome()).toMatchObject({ leaseMs: 1_000 });
+  });
+
+  test('a new voter that never starts leaves the old voters in force', async () => {
+    const mesh = await Operator.of('abc', {}, hasDisks);
+    await mesh.roll('abc', 'abcde');
+    expect(await mesh.outcome()).toMatchObject({ voters: 'abc' });
+    await mesh.world.run(mesh.peer('a').acquire('x'));
+  });
+
+  test('in a mesh with members, a restarted voter votes without a lease', async () => {
+    const mesh = await Operator.of('abc', { members: true }, hasDisks);
+    await mesh.roll('m', 'abc');
+    const lock = await mesh.world.run(mesh.peer('m').acquire('x'));
+    for (const id of 'abca') {
+      await mesh.start(id, 'abc', { members: true });
+      expect(await mesh.untilReady(id)).toBeLessThan(leaseMs / 4);
+    }
+    await mesh.outcome();
+    expect(lock.held).toBe(true);
+    expect(await mesh.world.run(mesh.peer('a').tryAcquire('x'))).toBeNull();
+  });
+});
