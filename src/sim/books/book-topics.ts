@@ -30,6 +30,8 @@ export abstract class BookTopics {
   readonly unasked: Told<[core: CoreView, output: Granted | Failed | Lost]> = [];
   /** A core is about to adopt this newer state (rule 12.2). */
   readonly adopting: Told<[core: CoreView, state: KnownState]> = [];
+  /** A core that is in recovery or in joint may act on what it knows now. Several in each step. */
+  readonly considering: Told<[core: CoreView]> = [];
   readonly linked: Told<[core: CoreView, link: LinkView]> = [];
   /** A core has given up a link. */
   readonly unlinked: Told<[core: CoreView, output: Unlink]> = [];

@@ -7,9 +7,9 @@
  */
 
 import type { CoreStart, WatchedCore } from '../../peer/runtime/runtime.ts';
-import type { TimeMs } from '../../protocol/model/ids.ts';
+import { sessionNumber, type TimeMs } from '../../protocol/model/ids.ts';
 import type { Acquire, FrameArrived, Input, LinkUp } from '../../protocol/model/input.ts';
-import type { Message } from '../../protocol/model/message.ts';
+import type { Message, State } from '../../protocol/model/message.ts';
 import type { Failed, Granted, Lost, Output, SendFrame } from '../../protocol/model/output.ts';
 import type { Host } from '../world/host.ts';
 import type { Observer, SeenStep, World } from '../world/world.ts';
@@ -21,7 +21,7 @@ import { adopt, countEcho, followSession } from './following.ts';
 import { hear, isUnlinkOf } from './hearing.ts';
 import type { KeptSession } from './kept-entry.ts';
 import { isPassedOn, mayLinger, roundAgainOf } from './kept-round.ts';
-import { compareKnown, factsOf, firstFactsOf, type KnownState } from './mesh-facts.ts';
+import { compareKnown, factsOf, firstFactsOf, isAlike, type KnownState } from './mesh-facts.ts';
 
 export class Books extends BookTopics implements Observer {
   readonly world: World;
@@ -36,10 +36,7 @@ export class Books extends BookTopics implements Observer {
   readonly #cores = new Map<WatchedCore, CoreView>();
   /** Hosts on which a core has begun. */
   readonly #started = new WeakSet<Host>();
-  /** The states that cores took over from earlier cores of their processes (rule 12.16). */
-  readonly #kept = new WeakMap<WatchedCore, KnownState>();
-  /** The origin of each core whose mesh was founded (section 13). */
-  readonly #origins = new WeakMap<WatchedCore, number>();
+  readonly #starts = new WeakMap<WatchedCore, CoreStart>();
   #core: CoreView | null = null;
 
   constructor(world: World) {
@@ -48,11 +45,8 @@ export class Books extends BookTopics implements Observer {
     world.watch(this);
   }
 
-  onStart(_host: Host, core: WatchedCore, { options }: CoreStart): void {
-    const state = options.kept?.state;
-    if (state === undefined) return;
-    this.#kept.set(core, state);
-    if (options.discovery !== undefined && state.epoch > 0) this.#origins.set(core, state.origin);
+  onStart(_host: Host, core: WatchedCore, start: CoreStart): void {
+    this.#starts.set(core, start);
   }
 
   onStep(seen: SeenStep): void {
@@ -65,12 +59,15 @@ export class Books extends BookTopics implements Observer {
     if (core.isVoter && input.type === 'wake') this.#expire(core, time.now);
     const decided = foresee(core, outputs);
     if (decided.size > 0) noteSupport(decided);
+    this.#consider(core);
     if (input.type === 'frame') this.#hearFrame(core, input, { outputs, decided });
     else this.#take(core, input, outputs);
     if (decided.size > 0) noteSupport(decided);
+    this.#consider(core);
     for (const output of outputs) {
       if (output.type === 'configuration' && this.#adopt(core, output)) noteSupport(decided);
       this.#carry(core, output);
+      if (output.type === 'configuration' || output.type === 'unlink') this.#consider(core);
     }
     core.steppedUs = this.world.kernel.nowUs;
     core.looks.look();
@@ -103,12 +100,17 @@ export class Books extends BookTopics implements Observer {
     if (known !== undefined) return known;
     const before = this.present.get(host);
     if (before !== undefined) this.#close(before);
-    const [first, kept] = [firstFactsOf(host.options), this.#kept.get(core)];
+    const start = this.#starts.get(core);
+    if (start === undefined) throw new Error(`The core of ${host.name} steps before its start`);
+    const { discovery, fixedIds, kept } = start.options;
+    const first = firstFactsOf(host.options);
     const at = {
-      mesh: kept ? factsOf(first, kept) : first,
+      // Rules 12.16, 16.2 and 16.9.
+      mesh: factsOf(first, kept?.state ?? { ...first, foundedAt: fixedIds && 0 }),
+      start,
       time,
       isRestarted: this.#started.has(host),
-      origin: this.#origins.get(core) ?? null,
+      origin: discovery && kept?.state.epoch ? kept.state.origin : null,
     };
     const view = new CoreView(host, core, at);
     this.#started.add(host);
@@ -132,11 +134,20 @@ export class Books extends BookTopics implements Observer {
 
   /** @returns whether the state is newer than that of the core */
   #adopt(core: CoreView, state: KnownState): boolean {
-    if (compareKnown(state, core.mesh) <= 0) return false;
+    if (state.foundedAt === 0 || compareKnown(state, core.mesh) <= 0) return false;
+    if (isAlike(state, core.mesh)) {
+      core.mesh = factsOf(core.mesh, state);
+      return false;
+    }
     for (const tell of this.adopting) tell(core, state);
     adopt(core, state);
     this.linkUps += 1;
     return true;
+  }
+
+  #consider(core: CoreView): void {
+    if (core.isVoting && core.mesh.target === null) return;
+    for (const tell of this.considering) tell(core);
   }
 
   #expire(core: CoreView, now: TimeMs): void {
@@ -222,6 +233,8 @@ export class Books extends BookTopics implements Observer {
       hasChanged: false,
       session: core.isVoter ? core.entries.link(input, core.time.now) : null,
       tenure: null,
+      named: sessionNumber(0),
+      echo: 0,
       recovers: false,
       ...{
         sentAt: core.time.now,
@@ -251,6 +264,7 @@ export class Books extends BookTopics implements Observer {
     }
     link.sequence = frame.sequence;
     link.heard = Math.max(link.heard, frame.stamp);
+    link.echo = Math.max(link.echo, frame.echo);
     const [first] = frame.messages;
     if (first?.type === 'hello') {
       followSession(core, link, first.session);
@@ -263,12 +277,13 @@ export class Books extends BookTopics implements Observer {
       if (decided.size > 0) noteSupportBefore(message, core, decided);
       if (message.type === 'state') {
         link.report = message;
-        this.#adopt(core, message);
+        if (!mayBeOlder(message, core, outputs)) this.#adopt(core, message);
         followSession(core, link, message.session);
         countEcho(core, link, frame.echo);
       }
       hear(core, link, message);
       for (const tell of this.heard) tell(core, link, message);
+      if (message.type === 'settled') this.#consider(core);
     }
   }
 
@@ -339,6 +354,7 @@ export class Books extends BookTopics implements Observer {
     link.echoed = frame.echo;
     for (const message of frame.messages) {
       if (link.session !== null) this.#answerOther(core, link.session, message);
+      if (message.type === 'state' && isAlike(message, core.mesh)) this.#adopt(core, message);
       core.noteSaid(link.peer, message);
       for (const tell of this.said) tell(core, link, message);
     }
@@ -355,6 +371,12 @@ export class Books extends BookTopics implements Observer {
     if (before === null) return;
     for (const tell of this.voted) tell(core, entry, before);
   }
+}
+
+/** A founder has not shown its stamp yet. Only its outputs tell which state is newer (16.2). */
+function mayBeOlder(state: State, core: CoreView, outputs: readonly Output[]): boolean {
+  if (core.mesh.foundedAt !== 0 || !core.hasRecovered) return false;
+  return !outputs.some((it) => it.type === 'configuration' && compareKnown(it, state) === 0);
 }
 
 const none: readonly never[] = Object.freeze([]);

@@ -1,6 +1,6 @@
 /** What the steps of one core show: its claims, links, received votes and entries. */
 
-import type { WatchedCore } from '../../peer/runtime/runtime.ts';
+import type { CoreStart, WatchedCore } from '../../peer/runtime/runtime.ts';
 import {
   type ClaimId,
   type Incarnation,
@@ -8,6 +8,7 @@ import {
   type RoundNumber,
   roundId,
   roundNumber,
+  type SessionNumber,
   type Stamp,
 } from '../../protocol/model/ids.ts';
 import type { Acquire, Time } from '../../protocol/model/input.ts';
@@ -80,6 +81,10 @@ export interface LinkView {
   session: KeptSession | null;
   /** The session that the other end keeps for this one; `null` unless it has named one. */
   tenure: Tenure | null;
+  /** The number that it has named last; 0 at a member. A peer may not count it (rule 16.10). */
+  named: SessionNumber;
+  /** The newest own stamp that has come back. */
+  echo: number;
   /** Whether the other end is a voter in recovery, as it has said. */
   recovers: boolean;
   /** When a frame was last sent, or the link was made. */
@@ -99,6 +104,7 @@ export interface LinkView {
 
 interface CoreBeginning {
   readonly mesh: MeshFacts;
+  readonly start: CoreStart;
   readonly time: Time;
   readonly isRestarted: boolean;
   readonly origin: number | null;
@@ -111,7 +117,8 @@ export class CoreView {
   readonly host: Host;
   readonly core: WatchedCore;
   readonly process: Host['process'];
-  /** Its present state. Only following.ts changes it. */
+  readonly start: CoreStart;
+  /** Its present state. With fixed ids, the stamp of its own founding shows only in STATE. */
   mesh: MeshFacts;
   /** Its earlier states, each with the step and the time at which it ended. */
   readonly past: {
@@ -120,7 +127,7 @@ export class CoreView {
     readonly endedAt: number;
   }[] = [];
   isVoter: boolean;
-  /** Whether a change has added or removed it as a voter. It then needs no recovery (12.14). */
+  /** Whether a change has added or removed it as a voter. A new id needs no recovery (12.14). */
   hasChangedRole = false;
   /** The latest step after which no message waited in its outboxes. */
   sentAllIn = 0;
@@ -144,6 +151,10 @@ export class CoreView {
   isVoting = false;
   /** The same, or it tells so in the present step. */
   mayVote = false;
+  /** Whether it has voted at any time, or tells so in the present step. */
+  hasRecovered = false;
+  /** In recovery: the least ballot or promise that each peer has reported, by peer and epoch. */
+  readonly firstPromises: Map<string, number> = new Map();
   /** Whether its machine was ever so slow that its turns took time. */
   wasSlow = false;
   /** How many steps it has begun. */
@@ -173,6 +184,7 @@ export class CoreView {
     this.host = host;
     this.core = core;
     this.process = host.process;
+    this.start = at.start;
     this.mesh = mesh;
     this.isRestarted = isRestarted;
     this.origin = at.origin;

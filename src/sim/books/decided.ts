@@ -9,7 +9,7 @@ import type { Message } from '../../protocol/model/message.ts';
 import type { Output } from '../../protocol/model/output.ts';
 import { othersThan } from './claim-index.ts';
 import type { Claim, CoreView } from './core-view.ts';
-import { compareKnown, factsOf } from './mesh-facts.ts';
+import { factsOf, isAlike } from './mesh-facts.ts';
 
 /** The claims that are granted in the present step, with their tokens. */
 export type Decided = ReadonlyMap<Claim, Stamp>;
@@ -40,6 +40,7 @@ export function foresee(core: CoreView, outputs: readonly Output[]): Decided {
       core.votes.end(roundOf(claim), claim.grant?.token ?? null);
     }
   }
+  core.hasRecovered ||= core.mayVote;
   return decided ?? nothing;
 }
 
@@ -59,7 +60,7 @@ export function noteSupportBefore(message: Message, core: CoreView, decided: Dec
 
 function noteSupportOf(claim: Claim, token: Stamp): void {
   const { core, number } = claim;
-  if (compareKnown(claim.mesh, core.mesh) !== 0) return;
+  if (!isAlike(claim.mesh, core.mesh)) return;
   if (hasQuorum(claim)) return core.votes.hold(number);
   const supporters = core.votes.supporters(number, token, core.leaseMs);
   const isMore = supporters.length > claim.supporters.length;

@@ -1,20 +1,24 @@
-/** Moves the view of a core to a newer state of its mesh (protocol.md, section 12). */
+/** Moves the view of a core to a newer state of its mesh (protocol.md, sections 12 and 16). */
 
 import type { SessionNumber } from '../../protocol/model/ids.ts';
 import type { CoreView, LinkView } from './core-view.ts';
-import { compareKnown, factsOf, type KnownState } from './mesh-facts.ts';
+import { admits, factsOf, isAlike, isFirst, isOtherMesh, type KnownState } from './mesh-facts.ts';
 
-/** Rules 12.5, 12.8 and 12.14. */
+/** Rules 12.5, 12.8, 12.14 and 16.2. */
 export function adopt(core: CoreView, state: KnownState): void {
   const { entries, votes } = core;
+  const losesAll = isOtherMesh(core.mesh, state);
   for (const claim of [...core.byNumber.values(), ...core.lingering.values()]) {
-    votes.keep(claim.number, core.validUntil(claim));
+    votes.keep(claim.number, losesAll ? -Infinity : core.validUntil(claim));
   }
   core.past.push({ mesh: core.mesh, endedIn: core.steps, endedAt: core.time.now });
   core.mesh = factsOf(core.mesh, state);
   votes.forgetEchoes(core.mesh);
   entries.setLease(core.mesh.ofVoter.leaseMs);
-  for (const link of core.links.values()) link.hasChanged = true;
+  for (const link of core.links.values()) {
+    link.hasChanged = true;
+    followSession(core, link, link.named);
+  }
   if (core.mesh.voters.includes(core.core.peer) !== core.isVoter) changeRole(core);
 }
 
@@ -34,8 +38,10 @@ function changeRole(core: CoreView): void {
 }
 
 /** HELLO and STATE name the session of the other end. A new one is like a new link (12.14). */
-export function followSession(core: CoreView, link: LinkView, session: SessionNumber): void {
+export function followSession(core: CoreView, link: LinkView, named: SessionNumber): void {
   const { incarnation, peer, tenure } = link;
+  link.named = named;
+  const session = admits(core.mesh, core.core.peer) ? named : 0;
   if (session === (tenure?.session ?? 0)) return;
   if (link.report !== null) link.hasChanged = true;
   if (tenure !== null) core.votes.unlink(peer);
@@ -45,7 +51,6 @@ export function followSession(core: CoreView, link: LinkView, session: SessionNu
 /** An echo counts only if its voter has the state of this core (rules 12.5, 12.13). */
 export function countEcho({ mesh, votes }: CoreView, link: LinkView, echo: number): void {
   const { report, tenure, version } = link;
-  const isFirst = mesh.epoch === 0 && mesh.ballot === 0;
-  const agrees = report === null ? isFirst || version < 3 : compareKnown(report, mesh) === 0;
+  const agrees = report === null ? isFirst(mesh) || version < 3 : isAlike(report, mesh);
   if (tenure !== null && agrees) votes.echo(tenure, echo);
 }

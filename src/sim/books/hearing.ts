@@ -5,6 +5,7 @@ import {
   type CoordinatorMessage,
   isRecordMessage,
   type Message,
+  type State,
 } from '../../protocol/model/message.ts';
 import type { Output } from '../../protocol/model/output.ts';
 import type { CoreView, LinkView } from './core-view.ts';
@@ -19,6 +20,10 @@ export function hear(core: CoreView, link: LinkView, message: Message): void {
     case 'recovered':
       link.recovers = false;
       return;
+    case 'state':
+      link.recovers = message.fixed?.isRecovering ?? link.recovers;
+      if (core.isVoting) return;
+      return notePromise(core, link, message);
     case 'vote':
       if (link.tenure !== null) core.votes.vote(link.peer, message);
       return;
@@ -31,7 +36,6 @@ export function hear(core: CoreView, link: LinkView, message: Message): void {
     case 'contended':
     case 'watch':
     case 'look':
-    case 'state':
     case 'view':
     case 'observe':
     case 'leader':
@@ -51,6 +55,11 @@ export function hear(core: CoreView, link: LinkView, message: Message): void {
     default:
       if (link.session !== null && !isRecordMessage(message)) keep(core, link.session, message);
   }
+}
+
+function notePromise({ firstPromises }: CoreView, { peer }: LinkView, state: State): void {
+  const [key, promised] = [`${peer} ${state.epoch}`, Math.max(state.ballot, state.promised)];
+  firstPromises.set(key, Math.min(promised, firstPromises.get(key) ?? Infinity));
 }
 
 /** What changes in a voter's entries. */

@@ -2,7 +2,7 @@
 
 import type { PeerOptions } from '../../peer/api/options.ts';
 import { resolveOptions } from '../../peer/options/resolve-options.ts';
-import type { MeshOptions } from '../../protocol/model/configuration.ts';
+import { hashOf, isSameOptions, type MeshOptions } from '../../protocol/model/configuration.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { Limits } from '../../protocol/model/options.ts';
 
@@ -19,6 +19,10 @@ export interface KnownState {
   readonly ballot: number;
   readonly configuration: MeshOptions;
   readonly target: MeshOptions | null;
+  /** Only with fixed ids (rule 16.2). The output `configuration` lacks the origin. */
+  readonly foundedAt?: number | undefined;
+  readonly decidedAt?: number | undefined;
+  readonly origin?: number | undefined;
 }
 
 /** The voters that decide on a name in one configuration (rule 10.1). */
@@ -61,9 +65,10 @@ export function firstFactsOf(options: PeerOptions): MeshFacts {
   return facts;
 }
 
-export function factsOf(own: OwnFacts, state: KnownState): MeshFacts {
+export function factsOf(own: OwnFacts & Partial<KnownState>, state: KnownState): MeshFacts {
   const { limits, prepareTimeoutMs, deadlockProbeMs } = own;
-  const { epoch, ballot, configuration, target } = state;
+  const { epoch, ballot, configuration, target, foundedAt, decidedAt } = state;
+  const origin = state.origin ?? (epoch === 0 ? hashOf(configuration) : own.origin);
   const sides = target === null ? [configuration] : [configuration, target];
   const leases = sides.map(({ leaseMs }) => leaseMs);
   const drift = Math.max(...sides.map(({ maxClockDrift }) => maxClockDrift));
@@ -71,6 +76,7 @@ export function factsOf(own: OwnFacts, state: KnownState): MeshFacts {
   const groupsOf = (name: string): readonly Deciders[] => deciders.map((of) => of(name));
   return {
     ...{ limits, prepareTimeoutMs, deadlockProbeMs, epoch, ballot, configuration, target },
+    ...{ foundedAt, decidedAt, origin },
     ...timesOf(Math.min(...leases), drift),
     ofVoter: timesOf(Math.max(...leases), drift),
     voters: unionOf(sides),
@@ -81,9 +87,50 @@ export function factsOf(own: OwnFacts, state: KnownState): MeshFacts {
   };
 }
 
-/** Positive if `one` is newer, and 0 for the same state (rule 12.2). */
+/** Positive if `one` is newer, and 0 for the same state (rules 12.2, 16.2). */
 export function compareKnown(one: KnownState, other: KnownState): number {
-  return one.epoch - other.epoch || one.ballot - other.ballot;
+  const byFounding = compareFoundings(one, other);
+  if (byFounding === 0) return one.epoch - other.epoch || one.ballot - other.ballot;
+  return changedAt(one) - changedAt(other) || byFounding;
+}
+
+/** 0 for states of one founding. */
+export function compareFoundings(one: KnownState, other: KnownState): number {
+  if (one.foundedAt === undefined || other.foundedAt === undefined) return 0;
+  if (one.foundedAt !== other.foundedAt) return one.foundedAt - other.foundedAt;
+  return one.origin === undefined || other.origin === undefined ? 0 : one.origin - other.origin;
+}
+
+function changedAt({ foundedAt = 0, decidedAt = 0, ballot }: KnownState): number {
+  return Math.max(foundedAt, decidedAt, ballot);
+}
+
+export function isFirst({ epoch, ballot }: KnownState): boolean {
+  return epoch === 0 && ballot === 0;
+}
+
+/** Whether two states differ at most in the stamp of a founding with equal options (rule 16.2). */
+export function isAlike(one: KnownState, other: KnownState): boolean {
+  if (compareKnown(one, other) === 0) return true;
+  return isFirst(one) && isFirst(other) && isSameOptions(one.configuration, other.configuration);
+}
+
+/** Whether a peer loses its locks when it moves from one state to the other (rule 16.2). */
+export function isOtherMesh(one: KnownState, other: KnownState): boolean {
+  if (compareFoundings(one, other) === 0) return false;
+  return !isSameOptions(one.configuration, other.configuration);
+}
+
+/** Whether a peer may count votes in a state (rule 16.10). */
+export function admits({ configuration, target, foundedAt }: KnownState, peer: PeerId): boolean {
+  const takes = ({ members, voters }: MeshOptions): boolean => members || voters.includes(peer);
+  return foundedAt === undefined || (takes(configuration) && takes(target ?? configuration));
+}
+
+/** Whether the voters that pass `test` are a quorum of a configuration (section 12). */
+export function isQuorumOf(options: MeshOptions, test: (voter: PeerId) => boolean): boolean {
+  const { voters, replicas, quorum } = options;
+  return voters.filter(test).length >= voters.length - replicas + quorum;
 }
 
 /** Whether a voter decides on one of these names. */

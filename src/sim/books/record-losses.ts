@@ -8,7 +8,7 @@ import type { RecordVersion } from '../../protocol/model/record.ts';
 import type { Effect } from '../world/effects.ts';
 import type { Books } from './books.ts';
 import type { CoreView } from './core-view.ts';
-import { compareKnown, type MeshFacts } from './mesh-facts.ts';
+import { compareKnown, isAlike, type MeshFacts } from './mesh-facts.ts';
 
 /** A record that a quorum has had. */
 export interface SafeRecord extends RecordVersion {
@@ -58,6 +58,9 @@ export class RecordLosses {
       if (message.type !== 'copy') return;
       for (const { name, record } of message.slots) if (record) this.notice(core, name, record);
     });
+    books.said.push((core, _link, message) => {
+      if (message.type === 'state') this.#follow(core);
+    });
     books.told.push((core, output) => {
       if (output.type === 'configuration') this.#follow(core);
       if (output.type !== 'records' || output.state !== 'complete') return;
@@ -98,8 +101,10 @@ export class RecordLosses {
 
   #follow(core: CoreView): void {
     const before = this.#meshes.get(core.origin);
-    if (before !== undefined && compareKnown(core.mesh, before) <= 0) return;
-    if (before !== undefined) this.#periods.push(this.#periodOf(core));
+    if (before !== undefined) {
+      if (core.mesh.foundedAt === 0 || compareKnown(core.mesh, before) <= 0) return;
+      if (!isAlike(core.mesh, before)) this.#periods.push(this.#periodOf(core));
+    }
     this.#meshes.set(core.origin, core.mesh);
   }
 

@@ -7,7 +7,7 @@
 import type { MeshOptions } from '../../protocol/model/configuration.ts';
 import type { Books } from '../books/books.ts';
 import type { CoreView, LinkView } from '../books/core-view.ts';
-import { compareKnown, type KnownState } from '../books/mesh-facts.ts';
+import { compareKnown, isAlike, isQuorumOf, type KnownState } from '../books/mesh-facts.ts';
 import { Checker, hasSentAll } from './checker.ts';
 import { describeCore } from './wording.ts';
 
@@ -28,8 +28,8 @@ export class Epochs extends Checker {
       this.#requireSameMeaning(core, message);
     });
     books.stepped.push((core, { step }) => {
-      if (core.past.length === 0) return;
-      if (compareKnown(this.#told.get(core) ?? core.mesh, core.mesh) !== 0) {
+      if (core.past.length === 0 && core.mesh.foundedAt === undefined) return;
+      if (!isAlike(this.#told.get(core) ?? core.mesh, core.mesh)) {
         this.violate(`${describeCore(core)} does not adopt ${nameOf(core.mesh)}`);
       }
       if (hasSentAll(step.input)) this.#requireSaid(core);
@@ -42,20 +42,17 @@ export class Epochs extends Checker {
     if (compareKnown(state, before) <= 0) {
       this.violate(`${describeCore(core)} adopts ${nameOf(state)} after ${nameOf(before)}`);
     }
-    const reports = [...core.links.values()].flatMap(({ report }) => report ?? []);
-    const isOwn = state.epoch > before.epoch && reports.every(({ epoch }) => epoch < state.epoch);
-    if (isOwn) this.#requireAccepted(core, before, state);
+    if (state.epoch > before.epoch && isOwnState(core, state)) this.#requireAccepted(core, before, state);
   }
 
   /** The core's own acceptance is not visible, so assume the best. */
   #requireAccepted(core: CoreView, joint: KnownState, next: KnownState): void {
-    const { voters, replicas, quorum } = joint.configuration;
-    const accepted = voters.filter((voter) => {
+    const accepted = joint.configuration.voters.filter((voter) => {
       const report = core.links.get(voter)?.report;
       return voter === core.core.peer || (report?.hasAccepted && compareKnown(report, joint) === 0);
     });
     const isTarget = textOf(joint.target) === textOf(next.configuration);
-    if (isTarget && accepted.length >= voters.length - replicas + quorum) return;
+    if (isTarget && isQuorumOf(joint.configuration, (it) => accepted.includes(it))) return;
     const why = `${accepted.join(' ') || 'no voters'} have accepted ${textOf(joint.target)}`;
     this.violate(`${describeCore(core)} decides on ${textOf(next.configuration)}, but only ${why}`);
   }
@@ -66,7 +63,8 @@ export class Epochs extends Checker {
     // A peer that joins late has the present configuration as its epoch 0.
     if (state.epoch > 0) meanings.set(`epoch ${state.epoch}`, textOf(state.configuration));
     for (const [name, text] of meanings) {
-      const key = `${name} of ${core.origin}`;
+      const founding = state.foundedAt === undefined ? core.origin : [state.origin, state.foundedAt];
+      const key = `${name} of ${founding}`;
       const known = this.#meanings.get(key) ?? text;
       this.#meanings.set(key, known);
       if (known === text) continue;
@@ -77,18 +75,23 @@ export class Epochs extends Checker {
   #requireSaid(core: CoreView): void {
     for (const link of core.links.values()) {
       const said = this.#said.get(link);
-      if (link.version < 3 || (said && compareKnown(said, core.mesh) === 0)) continue;
+      if (link.version < 3 || (said && isAlike(said, core.mesh))) continue;
       this.violate(`${describeCore(core)} does not report ${nameOf(core.mesh)} to ${link.peer}`);
     }
   }
+}
+
+/** Whether a core has made a state itself: no linked peer has reported it, or a newer one. */
+export function isOwnState({ links }: CoreView, state: KnownState): boolean {
+  return [...links.values()].every(({ report }) => !report || compareKnown(report, state) < 0);
 }
 
 function nameOf({ epoch, ballot }: KnownState): string {
   return `ballot ${ballot} of epoch ${epoch}`;
 }
 
-function textOf(options: MeshOptions | null): string {
+export function textOf(options: MeshOptions | null): string {
   if (options === null) return 'no target';
-  const { voters, quorum, replicas, leaseMs, maxClockDrift, allowSteal } = options;
-  return JSON.stringify({ voters, quorum, replicas, leaseMs, maxClockDrift, allowSteal });
+  const { voters, quorum, replicas, leaseMs, maxClockDrift, allowSteal, members } = options;
+  return JSON.stringify({ voters, quorum, replicas, leaseMs, maxClockDrift, allowSteal, members });
 }

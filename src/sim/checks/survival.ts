@@ -3,13 +3,14 @@
  * healthy (protocol.md, section 1). A voter is healthy if it votes, writes its state file in time,
  * and answers the holder promptly on one link. A pause of the holder makes all answers late.
  * In a change, this holds for each configuration. A change of the lease promises nothing.
+ * Neither does another founding (rule 16.2), or a mesh that excludes the holder (rule 16.10).
  */
 
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { Input } from '../../protocol/model/input.ts';
 import type { Books } from '../books/books.ts';
 import type { Claim, CoreView, LinkView } from '../books/core-view.ts';
-import type { MeshFacts } from '../books/mesh-facts.ts';
+import { admits, isOtherMesh, type MeshFacts } from '../books/mesh-facts.ts';
 import { Checker } from './checker.ts';
 import { describeClaim } from './wording.ts';
 
@@ -42,7 +43,8 @@ export class Survival extends Checker {
 
   watch(books: Books): void {
     books.linked.push((core, link) => this.#onLinked(core, link));
-    books.adopting.push((core) => {
+    books.adopting.push((core, state) => {
+      if (isOtherMesh(core.mesh, state) || !admits(state, core.core.peer)) this.#trouble(core);
       this.#periods.set(core, [...(this.#periods.get(core) ?? []), this.#periodOf(core)]);
     });
     books.told.push((core, output) => {
@@ -108,6 +110,7 @@ export class Survival extends Checker {
   }
 
   #isHealthy(holder: CoreView, voter: PeerId): boolean {
+    if (!admits(holder.mesh, holder.core.peer)) return false;
     if (voter === holder.core.peer) return this.#votes(holder);
     const link = holder.links.get(voter);
     if (link === undefined || this.#isLate(holder, link) || !this.#wasCalm(link, holder)) {

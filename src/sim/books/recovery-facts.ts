@@ -1,0 +1,55 @@
+/** The three ways in which a core outlasts its forgotten votes (rules 7.3, 16.11, 16.12). */
+
+import type { PeerId } from '../../protocol/model/ids.ts';
+import type { State } from '../../protocol/model/message.ts';
+import type { CoreView } from './core-view.ts';
+import { compareKnown, isQuorumOf } from './mesh-facts.ts';
+
+export function sinceStartMs({ core, time }: CoreView): number {
+  return time.now - Math.floor(core.startedMs) - 1;
+}
+
+/** The longest lease that a core has known (rule 12.8). */
+export function longestLeaseMs(core: CoreView): number {
+  return Math.max(...core.meshesSince(0).map(({ ofVoter }) => ofVoter.leaseMs));
+}
+
+export function isLeaseOver(core: CoreView): boolean {
+  return sinceStartMs(core) >= longestLeaseMs(core);
+}
+
+/** Why SETTLED does not end a recovery; `null` if it does (rules 7.3, 16.11). */
+export function whyUnsettled(core: CoreView): string | null {
+  const { peer } = core.core;
+  const sides = core.meshesSince(0).flatMap((it) => [it.configuration, it.target ?? []].flat());
+  if (sides.some(({ members }) => members)) return 'members may count its votes';
+  if (sides.some(({ quorum, voters }) => quorum === 1 && voters.length > 1)) {
+    return 'its vote alone decides, and no other peer knows its tokens';
+  }
+  if (!core.isVoter || core.hasChangedRole) return 'it was no voter for a part of its recovery';
+  const unsettled = core.mesh.voters.filter((id) => id !== peer && !core.settled.has(id));
+  return unsettled.length === 0 ? null : `no SETTLED from ${unsettled.join(' ')}`;
+}
+
+/** Whether all coordinators have taken a proposal that is newer than this core (rule 16.12). */
+export function areVotesDropped(core: CoreView): boolean {
+  const { ballot, configuration, epoch, foundedAt, target } = core.mesh;
+  if (!foundedAt || !configuration.members || target !== null || !core.isVoter) return false;
+  const isBefore = (voter: PeerId): boolean =>
+    (core.firstPromises.get(`${voter} ${epoch}`) ?? Infinity) < ballot;
+  const isDrained = (voter: PeerId): boolean =>
+    votesAt(core, voter) && !!sameStateAt(core, voter)?.fixed?.isDrained;
+  return isQuorumOf(configuration, isBefore) && isQuorumOf(configuration, isDrained);
+}
+
+/** Whether another peer has told this core that it votes. */
+export function votesAt({ links }: CoreView, peer: PeerId): boolean {
+  const link = links.get(peer);
+  return link !== undefined && link.named !== 0 && !link.recovers;
+}
+
+/** The report of another peer, if it has the state of this core. */
+export function sameStateAt({ links, mesh }: CoreView, peer: PeerId): State | null {
+  const report = links.get(peer)?.report;
+  return report && compareKnown(report, mesh) === 0 ? report : null;
+}
