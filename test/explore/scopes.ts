@@ -89,9 +89,9 @@ export const releaseScopes: readonly Scope[] = [
   ...bothWays('break', { budgets: { breaks: 1 } }),
   ...bothWays('jump', { budgets: { jumps: 1 } }),
   // One scope for each peer that may restart, because one scope for all three is too large.
+  // The scope for c is among the large scopes.
   scope('restart-owner-majority', { ...restart, victims: 'a' }),
   scope('restart-rival-majority', { ...restart, victims: 'b' }),
-  scope('restart-voter-majority', { ...restart, victims: 'c' }),
   scope('restart-unanimous', { ...restart, quorum: 3 }),
   scope('three-claims-majority', { claims: [claim('a', 'x'), claim('b', 'x'), claim('b', 'x')] }),
   scope('three-claims-unanimous', { quorum: 3, claims: threeOwners }),
@@ -131,11 +131,6 @@ export const releaseScopes: readonly Scope[] = [
     budgets: { beats: 3 },
     goals: ['granted', 'granted again', 'all over'],
   }),
-  scope('lingering-restart', {
-    ...restart,
-    claims: [claim('a', 'x', lingers), claim('b', 'x')],
-    victims: 'c',
-  }),
   scope('lingering-break', {
     claims: [claim('a', 'x', lingers), claim('b', 'x')],
     budgets: { breaks: 1 },
@@ -150,8 +145,6 @@ export const releaseScopes: readonly Scope[] = [
 
   batch('batch', [...twoOfA, claim('b', 'x')]),
   batch('batch-next', [...twoOfA, claim('a', 'x')], { budgets: { giveUps: 1 } }),
-  batch('batch-steal', [...twoOfA, claim('b', 'x', steals)]),
-  batch('batch-downgrade', [claim('a', 'x', downgrades), claim('a', 'x'), claim('b', 'X')]),
   batch('batch-break', twoOfA, { budgets: { breaks: 1 } }),
   batch('batch-time', twoOfA, { budgets: { beats: 3 } }),
 
@@ -170,11 +163,6 @@ export const releaseScopes: readonly Scope[] = [
     claims: [claim('a', 'x'), claim('a', 'x'), claim('b', 'x', steals)],
     prelude: ['acquire 1', 'acquire 2', 'a>c', 'a>c', 'c>a', 'c>a', 'a>c'],
     goals: [...usual, 'vote given back'],
-  }),
-  scope('steal-hung', {
-    claims: [claim('a', 'x', { hangs: true }), claim('b', 'x', steals)],
-    budgets: { breaks: 1 },
-    goals: ['granted', 'waits for a holder', 'handed over'],
   }),
 
   ...bothWays('downgrade', downgrade),
@@ -274,6 +262,19 @@ export const releaseScopes: readonly Scope[] = [
 
 /** Too large for CI. Search them by name, as far as time and memory allow. */
 export const largeScopes: readonly Scope[] = [
+  scope('restart-voter-majority', { ...restart, victims: 'c' }),
+  scope('lingering-restart', {
+    ...restart,
+    claims: [claim('a', 'x', lingers), claim('b', 'x')],
+    victims: 'c',
+  }),
+  batch('batch-steal', [...twoOfA, claim('b', 'x', steals)]),
+  batch('batch-downgrade', [claim('a', 'x', downgrades), claim('a', 'x'), claim('b', 'X')]),
+  scope('steal-hung', {
+    claims: [claim('a', 'x', { hangs: true }), claim('b', 'x', steals)],
+    budgets: { breaks: 1 },
+    goals: ['granted', 'waits for a holder', 'handed over'],
+  }),
   scope('three-owners-majority', { goals: usual, claims: threeOwners }),
   scope('restart-expiry', {
     claims: [claim('a', 'x')],
