@@ -104,10 +104,16 @@ export class Application {
     for (const code of codes) this.#expectedErrors.delete(code);
   }
 
+  /** Undoes `forbid`. */
+  allow(...codes: string[]): void {
+    for (const code of codes) this.#expectedErrors.add(code);
+  }
+
   /** Takes and releases a name until `rest`. Without rivals, each grant needs the voters. */
-  pulse(name: string): void {
+  pulse(name: string, pauseMs: number): void {
+    const beat = async (): Promise<void> => (await this.#acquire(name)).release();
     const caller = async (): Promise<void> => {
-      for (; this.#isWorking; await sleep(2)) await (await this.#acquire(name)).release();
+      for (; this.#isWorking; await sleep(pauseMs)) await beat().catch((e) => this.#codeOf(e));
     };
     this.#callers.push(caller());
   }

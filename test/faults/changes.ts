@@ -45,12 +45,13 @@ export function changes(count: number): Row {
     isDirect: true,
     options: { lease },
     patienceMs: 120_000,
+    start: () => ({ hasUniqueIds: true }),
     run: async (mesh) => {
       const changer = new Changer(mesh);
       await mesh.tell('m', 'take', 'x');
       mesh.post('n', 'take', 'x');
       await Promise.all(mesh.names.map((name) => work(mesh, name)));
-      await mesh.tell('m', 'pulse', 'pulse');
+      await mesh.tell('m', 'pulse', 'pulse', 2);
       for (let epoch = 1; epoch <= count; epoch++) {
         await changer.change(epoch);
         assert.deepEqual(await mesh.tell('m', 'look'), { held: 1, aborted: 0 });
@@ -143,14 +144,15 @@ class Changer {
 
   async #join(): Promise<[string, string]> {
     const id = `v${++this.#lastId}`;
-    const url = await this.#mesh.join(id, this.#options);
+    const url = await this.#mesh.add(id);
+    await this.#mesh.start(id, { options: this.#options });
     await work(this.#mesh, id);
     return [id, url];
   }
 }
 
 /** The longest time between two grants that overlaps the span. */
-function longestGap(grants: readonly number[], { from, to }: Span): number {
+export function longestGap(grants: readonly number[], { from, to }: Span): number {
   return grants.reduce((longest, at, index) => {
     const before = grants[index - 1] ?? at;
     return at > from && before < to ? Math.max(longest, at - before) : longest;

@@ -44,21 +44,32 @@ test.each<[string, PeerOptions, PeerOptions]>([
 });
 
 test.each<PeerOptions>([
-  { secret: 'another secret' },
   { voters: { a: '' } },
   { lease: 2_000 },
   { quorum: 3 },
-  { replicas: 1 },
   { maxClockDrift: 0.05 },
-  { members: true },
-  { mesh: 'another' },
-])('a peer with %j is refused, and both sides name the option', async (options) => {
-  const refusals = [open('a', options).then(refusalAt), open('b').then(refusalAt)];
-  for (const message of await Promise.all(refusals)) {
-    expect(message).toContain(options.secret ? 'secret' : `the option ${Object.keys(options)} is `);
-    expect(message).not.toContain('another secret');
-  }
+])('a voter that restarts with %j keeps the options and the locks of its mesh', async (options) => {
+  const [old, b] = await Promise.all([open('a'), open('b'), open('c')]);
+  await Promise.all([b.acquire('x'), old.ready()]);
+  await old.close();
+  const a = await open('a', options);
+  await a.ready();
+  expect(a.status()).toMatchObject({ quorum: 2, replicas: 3, voters: ids.map((id) => ({ id })) });
+  expect(await a.tryAcquire('x')).toBeNull();
 });
+
+test.each<PeerOptions>([{ secret: 'another secret' }, { mesh: 'another' }])(
+  'a peer with %j is refused, and both sides name the option',
+  async (options) => {
+    const refusals = [open('a', options).then(refusalAt), open('b').then(refusalAt)];
+    for (const message of await Promise.all(refusals)) {
+      expect(message).toContain(
+        options.secret ? 'secret' : `the option ${Object.keys(options)} is `,
+      );
+      expect(message).not.toContain('another secret');
+    }
+  },
+);
 
 test('a second peer with one id fails with both addresses, and the first goes on', async () => {
   const [a] = await Promise.all([open('a'), open('b'), open('c')]);

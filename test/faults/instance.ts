@@ -1,12 +1,14 @@
 /** One process of a mesh. An uncaught error ends the process, and that fails the run. */
 
 import type * as Lockmesh from '../../src/peer/index.ts';
+import type { Runtime } from '../../src/peer/runtime/runtime.ts';
 import { Stream } from '../../src/sim/world/random.ts';
 import { Application } from './application.ts';
 import type { Parent, Setup, ToParent, ToProcess } from './messages.ts';
 
 const setup: Setup = JSON.parse(process.argv[2] ?? '');
 if (setup.clockOffsetMs !== 0) shiftWallClock(setup.clockOffsetMs);
+if (setup.hasUniqueIds) await declareUniqueIds();
 
 const outbox: ToParent[] = [];
 const writes = new Map<number, (isAccepted: boolean) => void>();
@@ -42,6 +44,12 @@ process.on('message', async (message: ToProcess) => {
 /** The messages of one turn of the event loop leave together. */
 function send(message: ToParent): void {
   if (outbox.push(message) === 1) setImmediate(() => process.send?.(outbox.splice(0)));
+}
+
+/** `createPeer` has no option for this. */
+async function declareUniqueIds(): Promise<void> {
+  const { NodeRuntime } = await import('../../src/peer/runtime/node-runtime.ts');
+  Object.assign(NodeRuntime.prototype, { hasUniqueIds: true } satisfies Partial<Runtime>);
 }
 
 function shiftWallClock(offsetMs: number): void {

@@ -44,7 +44,11 @@ export interface Row extends Plan {
   run(mesh: Mesh): Promise<void>;
 }
 
-type Start = Partial<Pick<Setup, 'clockOffsetMs' | 'lockmesh'>>;
+export interface Start extends Partial<Pick<Setup, 'clockOffsetMs' | 'hasUniqueIds' | 'lockmesh'>> {
+  /** Replaces single options, for this start only. */
+  readonly options?: PeerOptions;
+}
+
 type Order = keyof Application;
 type Answer<O extends Order> = Awaited<ReturnType<Application[O]>>;
 
@@ -59,7 +63,7 @@ export class Mesh {
   });
   readonly record: RunRecord = new RunRecord();
   readonly voters: readonly string[];
-  /** The names of all processes, except those from `join`. */
+  /** The names of all processes, except those from `add`. */
   readonly names: readonly string[];
   readonly lease: number;
   readonly #plan: Plan;
@@ -121,15 +125,16 @@ export class Mesh {
         ? { ...options, trace: join(trace, `${options.id}-${Date.now()}.ndjson`) }
         : options;
     };
+    const { options, ...given } = { ...this.#plan.start?.(name), ...start };
     const setup: Setup = {
-      peers: this.#options.get(name)?.map(traced) ?? [],
+      peers: this.#options.get(name)?.map((usual) => traced({ ...usual, ...options })) ?? [],
       lockmesh: new URL('../../src/peer/index.js', import.meta.url).href,
       clockOffsetMs: 0,
+      hasUniqueIds: false,
       seed: this.#seeds.next(),
       ids: this.names.flatMap((each) => this.#idsOf(each)),
       patienceMs: this.#patienceMs,
-      ...this.#plan.start?.(name),
-      ...start,
+      ...given,
     };
     const child = fork(new URL('./instance.js', import.meta.url), [JSON.stringify(setup)], {
       execArgv: ['--expose-gc'],
@@ -151,11 +156,10 @@ export class Mesh {
     this.#away.delete(name);
   }
 
-  /** Starts a new process as a member that listens, without proxies. @returns its url */
-  async join(name: string, options: PeerOptions): Promise<string> {
+  /** Gives a further process a port, without proxies. It has no `voters` yet. @returns its url */
+  async add(name: string): Promise<string> {
     const [port] = await freePorts(1);
-    this.#options.set(name, [{ ...this.#optionsOf(name, port), ...options }]);
-    await this.start(name);
+    this.#options.set(name, [this.#optionsOf(name, port)]);
     return `ws://${exposedHost}:${port}`;
   }
 

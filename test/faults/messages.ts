@@ -10,6 +10,8 @@ export interface Setup {
   /** The URL of the module that exports `createPeer`. */
   readonly lockmesh: string;
   readonly clockOffsetMs: number;
+  /** No id ever restarts. So the peers ignore wishes (section 16), and take the order `propose`. */
+  readonly hasUniqueIds: boolean;
   readonly seed: number;
   /** The ids of all peers of the mesh. */
   readonly ids: readonly string[];
