@@ -9,6 +9,7 @@ import { storiesOfDiscovery } from './stories-of-discovery.ts';
 import { storiesOfFaults } from './stories-of-faults.ts';
 import { storiesOfJobs } from './stories-of-jobs.ts';
 import { storiesOfPermits } from './stories-of-permits.ts';
+import { storiesOfRollouts } from './stories-of-rollouts.ts';
 import { storiesOfUse } from './stories-of-use.ts';
 
 const titles = Array.from({ length: 20 * slots }, (_, seed) => storyOf(seed)[0]);
@@ -16,7 +17,7 @@ const titles = Array.from({ length: 20 * slots }, (_, seed) => storyOf(seed)[0])
 const stories = Object.entries({ ...storiesOfUse, ...storiesOfFaults, ...storiesOfPermits });
 
 test('each story has a slot, and some slots are left for random calls', () => {
-  const others = Object.keys({ ...storiesOfChange, ...storiesOfJobs });
+  const others = Object.keys({ ...storiesOfChange, ...storiesOfJobs, ...storiesOfRollouts });
   const told = [...stories.map(([title]) => title), ...others];
   expect(new Set(titles)).toEqual(new Set(['random calls', ...told]));
 });

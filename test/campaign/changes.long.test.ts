@@ -1,12 +1,13 @@
-/** The stories of change reach their situations. */
+/** The stories of change and of rollouts reach their situations. */
 
 import { expect, test } from 'vitest';
 import { runSeed, storyOf } from './scenario.ts';
 import { storiesOfChange } from './stories-of-change.ts';
+import { storiesOfRollouts } from './stories-of-rollouts.ts';
 
 const seeds = Array.from({ length: 2_000 }, (_, seed) => seed);
 
-test.each(Object.entries(storiesOfChange))(
+test.each(Object.entries({ ...storiesOfChange, ...storiesOfRollouts }))(
   'a story reaches its goal: %s',
   async (title, { goal = '' }) => {
     const reached: string[] = [];

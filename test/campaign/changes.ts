@@ -26,6 +26,8 @@ interface Division {
 export class Changes {
   /** The longest lease that the mesh may have. */
   leaseMsMax: number;
+  /** Whether an operator changes the mesh by restarts. */
+  isRolledOut = false;
   /** How many calls of `propose` are open on each node. */
   readonly #open = new Map<SimNode, number>();
   readonly #run: Run;
@@ -39,12 +41,12 @@ export class Changes {
   }
 
   get hasBegun(): boolean {
-    return this.#open.size > 0;
+    return this.isRolledOut || this.#open.size > 0;
   }
 
   /** The nodes that have not left for good. */
   get nodes(): readonly SimNode[] {
-    return this.#run.sim.nodes.filter((node) => !this.#gone.has(node));
+    return this.#run.sim.nodes.filter((node) => !hostOfNode.get(node)?.isGone);
   }
 
   /** The voters in force, in a random order, as the best informed node knows them. */

@@ -13,6 +13,7 @@ import {
   type Trace,
   traceToHtml,
 } from '../../src/sim/index.ts';
+import { rolloutGoals } from './operator.ts';
 import { permitGoals } from './permits.ts';
 import { readerGoal } from './readers.ts';
 import { discoverySeeds, runSeed, titleOf } from './scenario.ts';
@@ -24,7 +25,7 @@ const usage = `Usage: npm run sim -- [--seeds N] [--from SEED|--discovery] [--st
 /** From so many seeds on, the campaign must reach every goal, and grant enough under faults. */
 const goalSeeds = 2_000;
 const underFaultMin = 0.2;
-const goals = [...goalNames, ...permitGoals, readerGoal];
+const goals = [...goalNames, ...permitGoals, ...rolloutGoals, readerGoal];
 
 const flags = readFlags();
 const problems = flags.seed === undefined ? await campaign() : await explain(countOf('seed'));

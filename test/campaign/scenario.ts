@@ -23,6 +23,7 @@ import { storiesOfDiscovery } from './stories-of-discovery.ts';
 import { storiesOfFaults } from './stories-of-faults.ts';
 import { storiesOfJobs } from './stories-of-jobs.ts';
 import { storiesOfPermits } from './stories-of-permits.ts';
+import { storiesOfRollouts } from './stories-of-rollouts.ts';
 import { storiesOfUse } from './stories-of-use.ts';
 import type { Story } from './story.ts';
 import { traffic } from './traffic.ts';
@@ -41,9 +42,12 @@ export const slots = 50;
 /** These seeds leave their slots to the stories of change. No older planted bug uses them. */
 const changeSeeds = { every: 202, from: 142, count: 38 };
 
-/** Counts the seeds of changes from 0; -1 for any other seed. */
-function changeNumberOf(seed: number): number {
-  const { every, from, count } = changeSeeds;
+/** The same for the stories of rollouts. They also have one slot, so that few seeds meet some. */
+const rolloutSeeds = { every: 404, from: 240, count: 39 };
+const rolloutSlot = 45;
+
+/** Counts these seeds from 0; -1 for any other seed. */
+function numberOf(seed: number, { every, from, count }: typeof changeSeeds): number {
   const at = (seed % every) - from;
   return at >= 0 && at < count ? Math.floor(seed / every) * count + at : -1;
 }
@@ -62,10 +66,14 @@ function jobStoryOf(seed: number): readonly [string, Story] | undefined {
 /** The title and the story of a seed. Even slots have stories of use, odd slots those of faults. */
 export function storyOf(seed: number): readonly [string, Story] {
   const changes = Object.entries(storiesOfChange);
-  const change = changes[changeNumberOf(seed) % changes.length];
+  const change = changes[numberOf(seed, changeSeeds) % changes.length];
   if (change !== undefined) return change;
   const ofPermits = Object.entries(storiesOfPermits)[(seed % changeSeeds.every) - permitSeed];
   if (ofPermits !== undefined) return ofPermits;
+  const rollouts = Object.entries(storiesOfRollouts);
+  const at = seed % slots === rolloutSlot ? Math.floor(seed / slots) : numberOf(seed, rolloutSeeds);
+  const rollout = at < 0 ? undefined : rollouts[at % rollouts.length];
+  if (rollout !== undefined) return rollout;
   const stories = Object.entries(seed % 2 === 0 ? storiesOfUse : storiesOfFaults);
   return stories[(seed % slots) >> 1] ?? jobStoryOf(seed) ?? ['random calls', randomCalls];
 }
@@ -96,10 +104,10 @@ export function runSeed(seed: number, more: SimOptions = {}): Promise<SeedReport
   const drawn = drawMesh(seed, story.mesh ?? {});
   const deadlockProbeMs = chance.pick([20, 100, drawn.leaseMs >> 2, drawn.leaseMs]);
   const mesh = { ...drawn, deadlockProbeMs, ...story.mesh };
-  const isChange = changeNumberOf(seed) >= 0 || story.changes === true;
+  const isChange = numberOf(seed, changeSeeds) >= 0 || story.changes === true;
   const [share, all] = isChange ? [1 / 2, faultsOfChange] : [1 / 3, {}];
   const kinds = story.faults ?? (chance.chance(share) ? all : { kinds: [] });
-  const faults = swarm({ ...kinds, for: faultyLeases * mesh.leaseMs });
+  const faults = swarm({ for: faultyLeases * mesh.leaseMs, ...kinds });
   return runSim({ ...optionsOf(mesh, story, isChange), faults, seeds: [seed], ...more }, (sim) => {
     return new Promise((resolve, reject) => {
       play(new Run(sim, mesh, reject), story).then(resolve, reject);
@@ -122,13 +130,14 @@ async function play(run: Run, story: Story): Promise<void> {
   await end(run, observers);
 }
 
-function optionsOf(mesh: PlanMesh, { peer }: Story, isChange: boolean): SimOptions {
+function optionsOf(mesh: PlanMesh, { peer, spares }: Story, isChange: boolean): SimOptions {
   return {
     nodes: mesh.clocks.map(({ driftPpm, offsetMs }, at) => ({
       id: String.fromCharCode(97 + at),
       votes: at < mesh.voters,
       ...(isChange && { [proposes]: true }),
-      disk: mesh.hasDisk && at < mesh.voters,
+      ...(at >= mesh.voters + mesh.members - (spares ?? 0) && { spare: true }),
+      disk: mesh.hasDisk && (at < mesh.voters || spares !== undefined),
       clock: { drift: driftPpm, offset: offsetMs },
     })),
     peer: {

@@ -2,7 +2,6 @@
 
 import type { PlanMesh, SimNode } from '../../src/sim/index.ts';
 import type { Kind } from './calls.ts';
-import { changedOptions } from './changed-options.ts';
 import { minorityFails, waiterMissesInquire } from './failing-minority.ts';
 import type { Run } from './run.ts';
 import { type Cast, calm, crash, cut, five, loseNext, type Story, stall, three } from './story.ts';
@@ -312,8 +311,6 @@ export const storiesOfFaults: Readonly<Record<string, Story>> = {
       run.check('silence', !busy.peer.health().ready, `${busy.id} is still ready`);
     },
   },
-
-  'the voters restart with other options, while a holder keeps the old ones': changedOptions,
 };
 
 /** Each caller holds a lock, and requests that of the next. Some leave their cycle meanwhile. */

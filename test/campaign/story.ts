@@ -10,17 +10,20 @@ import type {
   SwarmOptions,
 } from '../../src/sim/index.ts';
 import type { JobGoal } from './job-terms.ts';
+import type { RolloutGoal } from './operator.ts';
 import type { PermitGoal } from './permits.ts';
 import type { readerGoal } from './readers.ts';
 import type { Run } from './run.ts';
 
 export interface Story {
   /** What some seeds of the story must reach. A test checks that. */
-  readonly goal?: Goal | JobGoal | PermitGoal | typeof readerGoal;
+  readonly goal?: Goal | JobGoal | PermitGoal | RolloutGoal | typeof readerGoal;
   /** Whether the story changes the configuration, outside stories-of-change.ts. */
   readonly changes?: true;
   /** What the story needs of the mesh. The seed decides the rest. */
   readonly mesh?: MeshWishes & Partial<PlanMesh>;
+  /** So many of the mesh's members are spare nodes. In such a story, members have disks, too. */
+  readonly spares?: number;
   readonly peer?: SimPeerOptions;
   /** The faults of every run of this story. Without it, one run of three has a whole swarm. */
   readonly faults?: SwarmOptions;

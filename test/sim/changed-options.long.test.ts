@@ -3,88 +3,88 @@
  * that a lock has never two holders.
  */
 
-import { expect, test } from 'vitest';
-import type { PeerWarning } from '../../src/peer/api/events.ts';
+import { describe, expect, test } from 'vitest';
 import {
   checkTrace,
   formatTrace,
   readTrace,
   runSim,
+  type Sim,
+  type SimChangedOptions,
   type SimPeerOptions,
 } from '../../src/sim/index.ts';
 
-const rollouts: readonly [string, SimPeerOptions, SimPeerOptions][] = [
+const rollouts: readonly [string, SimPeerOptions, SimChangedOptions][] = [
   ['a shorter lease', { lease: 8_000 }, { lease: 1_000 }],
   ['a longer lease', { lease: 1_000 }, { lease: 8_000 }],
   ['a majority in place of all', { lease: 1_000, quorum: 'unanimous' }, { quorum: 'majority' }],
   ['all in place of a majority', { lease: 1_000 }, { quorum: 'unanimous' }],
   ['other clocks', { lease: 1_000 }, { maxClockDrift: 0.05 }],
+  ['members', { lease: 1_000 }, { members: true }],
+  ['other addresses', { lease: 1_000 }, { voters: ['a:7500', 'b:7500', 'c'] }],
 ];
 
-test.each(rollouts)('a rollout of %s grants no lock twice', async (_, before, after) => {
-  await runSim({ peer: before, seeds: 5 }, async (sim) => {
-    const [a, b, c] = sim.nodes;
-    if (a === undefined || b === undefined || c === undefined) throw new Error('Three nodes');
-    const first = await a.peer.acquire('x');
-    await b.restart({ peer: after });
-    await c.restart({ peer: after });
-    const second = b.peer.acquire('x', { timeout: 60_000 });
-    await sim.sleep(20_000);
-    expect(b.peer.status().state).toBe('starting');
-    await a.restart({ peer: after });
-    expect((await second).token).toBeGreaterThan(first.token);
-    await Promise.all(sim.nodes.map(({ peer }) => peer.ready()));
-  });
-});
+async function roll(sim: Sim, ids: string, peer: SimChangedOptions): Promise<void> {
+  for (const id of ids) await (await sim.node(id).restart({ peer })).ready();
+}
 
-test('the first node of the rollout says what to do, and the others go on', async () => {
-  await runSim({ peer: { lease: 1_000 } }, async (sim) => {
-    const warnings: PeerWarning[] = [];
-    const peer = await sim.node('c').restart({ peer: { lease: 2_000 } });
-    peer.on('warning', (warning) => warnings.push(warning));
-    await sim.sleep(30_000);
-    await using lock = await sim.node('a').peer.acquire('x');
-    expect(lock.held).toBe(true);
-    expect(peer.status().state).toBe('starting');
-    const [warning, ...others] = warnings.filter(({ type }) => type === 'mesh-options');
-    expect(others).toEqual([]);
-    expect(warning?.message).toMatch(/the option lease is 1000 on [ab] and 2000 on c, but must/);
-    expect(warning?.message).toContain('stop all peers, then start all of them');
-  });
-});
+function votersOf(sim: Sim, id: string): string {
+  const { voters } = sim.node(id).peer.status();
+  return voters.map((voter) => voter.id).join('');
+}
 
-test('a node that gives way names no time after which it votes', async () => {
-  await runSim({ peer: { lease: 5_000 } }, async (sim) => {
-    await sim.node('b').restart({ peer: { lease: 4_000 } });
-    const peer = await sim.node('c').restart({ peer: { lease: 4_000 } });
-    const refused = await peer.acquire('x', { timeout: 3_000 }).catch((error: Error) => error);
-    expect(refused).toMatchObject({ code: 'ERR_LOCK_TIMEOUT' });
-    expect(String(refused)).toContain('0 of 3 voters are available, 2 are needed. Check a (');
-    expect(String(refused)).toContain('c (does not vote, because a voter has other mesh options)');
-  });
-});
+describe.each([false, true])('with state files: %s', (disk) => {
+  const nodes = [...'abcde'].map((id, at) => ({ id, disk, spare: at > 2 }));
 
-test('a node that restarts with the old options does not wait for the new ones', async () => {
-  await runSim({ peer: { lease: 1_000 } }, async (sim) => {
-    await sim.node('c').restart({ peer: { lease: 2_000 } });
-    await sim.sleep(5_000);
-    const peer = await sim.node('b').restart();
-    await peer.ready();
-    await using lock = await sim.node('a').peer.acquire('x');
-    expect(lock.held).toBe(true);
+  test.each(rollouts)('a lock outlasts a rollout of %s', async (_, before, after) => {
+    await runSim({ nodes, peer: before, seeds: 5 }, async (sim) => {
+      const first = await sim.node('a').peer.acquire('x');
+      await roll(sim, 'bc', after);
+      const second = sim.node('b').peer.acquire('x');
+      await sim.sleep(20_000);
+      expect(first.held).toBe(true);
+      expect(sim.node('a').peer.status().epoch).toBeGreaterThan(0);
+      await first.release();
+      await roll(sim, 'a', after);
+      expect((await second).token).toBeGreaterThan(first.token);
+      await sim.converge(1_000);
+    });
   });
-});
 
-test('the trace of a voter that waits for its old lease can be replayed', async () => {
-  const nodes = ['a', 'b', 'c'].map((id) => ({ id, disk: true }));
-  let text = '';
-  const trace = (events: Parameters<typeof formatTrace>[0]): void => {
-    text = formatTrace(events);
-  };
-  await runSim({ nodes, peer: { lease: 2_000 }, seeds: 1, trace }, async (sim) => {
-    await Promise.all(sim.nodes.map((node) => node.restart({ peer: { lease: 1_000 } })));
-    await sim.node('a').peer.acquire('x');
+  test('an added voter holds its lock while the other voters restart', async () => {
+    await runSim({ nodes, peer: { lease: 1_000 }, seeds: 5 }, async (sim) => {
+      const peer = { voters: [...'abcde'] };
+      await roll(sim, 'de', peer);
+      const lock = await sim.node('d').peer.acquire('x');
+      expect(votersOf(sim, 'd')).toBe('abc');
+      await roll(sim, 'abc', peer);
+      await sim.sleep(3_000);
+      expect([...'abcde'].map((id) => votersOf(sim, id))).toEqual(Array(5).fill('abcde'));
+      expect(lock.held).toBe(true);
+    });
   });
-  expect(text).toContain('"oldLeaseMs":2000');
-  expect(checkTrace(readTrace(text))).toMatchObject({ findings: [], grants: 1, unjudged: [] });
+
+  test('one node with other options changes nothing, and gets locks', async () => {
+    await runSim({ nodes, peer: { lease: 1_000 } }, async (sim) => {
+      await roll(sim, 'c', { quorum: 'unanimous' });
+      await sim.sleep(30_000);
+      const { peer } = sim.node('c');
+      await using lock = await peer.acquire('x');
+      expect(lock.held).toBe(true);
+      expect(peer.status()).toMatchObject({ epoch: 0, quorum: 2 });
+    });
+  });
+
+  test('the trace of a rollout can be replayed', async () => {
+    let text = '';
+    const trace = (events: Parameters<typeof formatTrace>[0]): void => {
+      text = formatTrace(events);
+    };
+    await runSim({ nodes, peer: { lease: 2_000 }, trace }, async (sim) => {
+      await roll(sim, 'dab', { lease: 1_000, voters: ['a', 'b', 'd'] });
+      await sim.until(() => votersOf(sim, 'a') === 'abd');
+      await sim.node('a').peer.acquire('x');
+    });
+    expect(checkTrace(readTrace(text))).toMatchObject({ findings: [], grants: 1, unjudged: [] });
+  });
 });
