@@ -93,6 +93,8 @@ export class Operator {
       this.#jobs = new Schedulers({ sim, periodMs: 1_000, weather: 'harsh', check });
       for (const node of sim.nodes) void node.run(this.#jobs.serve);
     }
+    // With a job, only the end of the run looks for leaks.
+    run.otherRounds = this.#jobs === undefined ? 1 : Infinity;
     for (const node of sim.nodes) void node.run((process) => this.#hold(process));
     const load = async (): Promise<void> => {
       for (let left = 4; left > 0 && !this.#ending.signal.aborted; left -= 1) {
@@ -125,14 +127,19 @@ export class Operator {
     const order = [...voters.filter(isNew), ...random.shuffled(staying), ...members.filter(isNew)];
     for (const node of order.filter((each) => releases.get(each) !== release)) {
       if (options.isGivenUp?.()) return;
-      await this.restart(node, release);
-      await this.until(`${node.id} is not ready`, () => this.assumptions.hasStarted(node));
+      await this.replace(node, release);
       await this.run.pass(0, random.pick([0, 0.05, 0.8]));
     }
     if (options.isGivenUp?.()) return;
     if (needsRemoved || options.keepsRemoved || random.chance(0.5))
       await this.#awaitVoters(release);
     for (const node of options.keepsRemoved ? [] : leaving) await this.remove(node);
+  }
+
+  /** One step of a rollout: restarts or adds a node, and waits until it is ready. */
+  async replace(node: SimNode, release: Release): Promise<void> {
+    await this.restart(node, release);
+    await this.until(`${node.id} is not ready`, () => this.assumptions.hasStarted(node));
   }
 
   /** Restarts or adds one node, once that does not depend on the network alone. */

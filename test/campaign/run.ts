@@ -37,6 +37,8 @@ export class Run {
   readonly readers: Readers = new Readers(this);
   readonly permits: Permits;
   readonly changes: Changes;
+  /** How many rounds a peer may have for the story's own programs. */
+  otherRounds = 0;
   readonly #fail: (error: unknown) => void;
   readonly #instances = new Map<SimNode, Instance>();
 
@@ -118,7 +120,8 @@ export class Run {
     const { held, pending, state } = peer.status();
     // A closing peer keeps the lock of a callback that runs on after its call has ended.
     if (state === 'closing') return;
-    const spare = Math.max(held + pending, this.sim.node(id).sizes.rounds) - instance.roundsMax;
+    const kept = Math.max(held + pending, this.sim.node(id).sizes.rounds);
+    const spare = kept - instance.roundsMax - this.otherRounds;
     this.check('leaks', spare <= 0, `${id} keeps ${spare} rounds that belong to no call`);
   }
 }

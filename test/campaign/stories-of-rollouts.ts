@@ -59,9 +59,9 @@ export const storiesOfRollouts: Readonly<Record<string, Story>> = {
     { goal: 'a rollout replaced one voter', members: 1, spares: 1 },
   ),
   'rollout: a voter moves': to({ moved: 'b' }, { goal: 'a rollout moved a voter' }),
-  'rollout: all voters move, beside a member': to(
-    { moved: 'abc' },
+  'rollout: one voter after another moves, beside a member': story(
     { goal: 'a rollout moved a voter', members: 1 },
+    moveAll,
   ),
   'rollout: a longer lease': to({ lease: 2_500 }, { goal: 'a rollout made the lease longer' }),
   'rollout: a shorter lease': to(
@@ -173,6 +173,23 @@ function drawRelease({ assumptions, first, run: { random } }: Operator): Release
     ...(random.chance(0.1) && { quorum: 'unanimous' }),
     ...(random.chance(0.3) && voters.length === 5 && { replicas: 3 }),
   };
+}
+
+/** The member keeps the first list, so it must learn each address from the mesh (rule 16.3). */
+async function moveAll(operator: Operator): Promise<void> {
+  const { assumptions, first, run } = operator;
+  const [member, last] = [run.sim.node(first.members), { ...first, moved: 'abc' }];
+  for (const [at, release] of [
+    { ...first, moved: 'a' },
+    { ...first, moved: 'ab' },
+    last,
+  ].entries()) {
+    await operator.replace(run.sim.node(at), release);
+    // The member learns an address only from a change, and that needs all voters for a moment.
+    if (assumptions.isCalm) await operator.settle(release);
+  }
+  await operator.replace(member, last);
+  await operator.converge(last);
 }
 
 async function rollAtRandom(operator: Operator): Promise<void> {
@@ -355,12 +372,10 @@ async function requireGrant(operator: Operator, node: SimNode): Promise<void> {
 }
 
 async function wishThree(operator: Operator): Promise<void> {
-  const { assumptions, first, run } = operator;
+  const { first, run } = operator;
   const wishes = [1_200, 1_400, 1_600].map((lease) => ({ ...first, lease }));
   for (const [at, wish] of wishes.entries()) {
-    const node = run.sim.node(at);
-    await operator.restart(node, wish);
-    await operator.until(`${node.id} is not ready`, () => assumptions.hasStarted(node));
+    await operator.replace(run.sim.node(at), wish);
   }
   await requireNoChange(operator, wishes);
   const release = run.random.pick([first, ...wishes]);
@@ -373,8 +388,7 @@ async function missVoter(operator: Operator): Promise<void> {
   const { assumptions, first, run } = operator;
   const wish = { ...first, voters: run.random.pick(['abd', 'abcd']) };
   for (const node of assumptions.running.filter(({ id }) => wish.voters.includes(id))) {
-    await operator.restart(node, wish);
-    await operator.until(`${node.id} is not ready`, () => assumptions.hasStarted(node));
+    await operator.replace(node, wish);
   }
   await requireNoChange(operator, [wish]);
   const release = run.random.pick([first, wish]);
@@ -391,8 +405,7 @@ async function keepRemoved(operator: Operator): Promise<void> {
   for (const id of random.shuffled([...'abde']).slice(0, 2)) {
     const node = sim.node(id);
     await run.pass(0, 1.5);
-    await operator.restart(node, assumptions.releases.get(node) ?? first);
-    await operator.until(`${id} is not ready`, () => assumptions.hasStarted(node));
+    await operator.replace(node, assumptions.releases.get(node) ?? first);
   }
   await requireGrant(operator, sim.node(random.pick(['d', 'e'])));
   operator.reach('a removed voter got a lock', operator.isInForce(release));
