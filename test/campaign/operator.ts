@@ -112,6 +112,7 @@ export class Operator {
 
   /** Added voters start first, and removed voters stop last. */
   async roll(release: Release, options: RollOptions = {}): Promise<void> {
+    const { isGivenUp = () => false, keepsRemoved = false } = options;
     const { random, sim } = this.run;
     const { releases, running } = this.assumptions;
     const nodesOf = (ids: string): SimNode[] => [...ids].map((id) => sim.node(id));
@@ -126,14 +127,14 @@ export class Operator {
     const isNew = (node: SimNode): boolean => !running.includes(node);
     const order = [...voters.filter(isNew), ...random.shuffled(staying), ...members.filter(isNew)];
     for (const node of order.filter((each) => releases.get(each) !== release)) {
-      if (options.isGivenUp?.()) return;
+      if (isGivenUp()) return;
       await this.replace(node, release);
       await this.run.pass(0, random.pick([0, 0.05, 0.8]));
     }
-    if (options.isGivenUp?.()) return;
-    if (needsRemoved || options.keepsRemoved || random.chance(0.5))
-      await this.#awaitVoters(release);
-    for (const node of options.keepsRemoved ? [] : leaving) await this.remove(node);
+    if (needsRemoved || keepsRemoved || random.chance(0.5)) {
+      await this.#poll(() => (isGivenUp() ? '' : this.#lateVoters(release)));
+    }
+    for (const node of keepsRemoved || isGivenUp() ? [] : leaving) await this.remove(node);
   }
 
   /** One step of a rollout: restarts or adds a node, and waits until it is ready. */
@@ -163,7 +164,9 @@ export class Operator {
     assumptions.onRestart(node, release);
     assumptions.releases.set(node, release);
     this.#noteRestart(node);
-    if (assumptions.wipes && random.chance(0.5)) node.crash({ disk: 'wiped', network: 'reset' });
+    if (assumptions.wipes && node.isUp && random.chance(0.5)) {
+      node.crash({ disk: 'wiped', network: 'reset' });
+    }
     await node.restart({ peer: peerOptionsOf(release, node.id) });
   }
 
@@ -239,16 +242,14 @@ export class Operator {
   }
 
   /** A removed voter may stop when the new voters report their list. */
-  #awaitVoters({ voters }: Release): Promise<void> {
+  #lateVoters({ voters }: Release): string {
     const isLate = (id: string): boolean => {
       const node = this.run.sim.node(id);
       const status = this.assumptions.hasStarted(node) ? node.peer.status() : undefined;
       return status?.change !== null || status.voters.map((voter) => voter.id).join('') !== voters;
     };
-    return this.#poll(() => {
-      const late = [...voters].filter(isLate);
-      return late.length === 0 ? '' : `${late.join(' ')} do not report the voters ${voters}`;
-    });
+    const late = [...voters].filter(isLate);
+    return late.length === 0 ? '' : `${late.join(' ')} do not report the voters ${voters}`;
   }
 
   #noteRestart(node: SimNode): void {

@@ -215,10 +215,12 @@ async function rollBack(operator: Operator, steps: number): Promise<void> {
     isOver = true;
     operator.keepsLocks = false;
     disturb(operator);
-    // The last step may still wait for its node, which the assumptions then protect.
-    const node = run.random.pick(assumptions.running.filter(({ id }) => first.voters.includes(id)));
-    operator.reach('a rollback began in joint', !assumptions.isRisky(node, first));
-    await operator.restart(node, first);
+    const node = run.sim.node(run.random.pick([...first.voters]));
+    // The last step of the rollout may still wait for its node.
+    if (assumptions.hasStarted(node) && !assumptions.isRisky(node, first)) {
+      operator.reach('a rollback began in joint');
+      await operator.replace(node, first);
+    }
   }
   await rolled;
   const hasChanged = operator.isInForce(release);
