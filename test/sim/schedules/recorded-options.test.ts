@@ -65,13 +65,18 @@ describe.each(Object.entries(lost))('%s', (_, change) => {
 });
 
 describe.each(Object.entries(kept))('%s', (_, change) => {
-  test.each([true, false])('the removed voters keep their locks; disks: %s', async (hasDisks) => {
-    expect(await outcomeOf({ ...change, hasDisks })).toBe('not granted');
+  test('the removed voters keep their locks', async () => {
+    expect(await outcomeOf(change)).toBe('not granted');
   });
 
   test('not covered by assumption A: the removed voters are hidden', async () => {
     expect(await outcomeOf({ ...change, isHidden: true })).toBe('two holders');
   });
+});
+
+test('not covered by assumption A: voters without state files found before a redial', async () => {
+  const change = { before: { voters: 'abcd' }, after: { voters: 'ab' }, holder: 'd' };
+  expect(await outcomeOf({ ...change, hasDisks: false })).toBe('two holders');
 });
 
 async function outcomeOf(change: Change): Promise<string> {
@@ -91,7 +96,8 @@ async function outcomeOf(change: Change): Promise<string> {
     });
     await Promise.all(sim.nodes.filter((it) => !staying.includes(it)).map((it) => it.remove()));
     if (isHidden) sim.partition([staying.map(({ id }) => id)], { breaks: true });
-    const next = { peer: { ...after, members: false, voters: [...after.voters] } };
+    const usual = { members: false, quorum: 'majority' } as const;
+    const next = { peer: { ...usual, ...after, voters: [...after.voters] } };
     const [first] = await Promise.all([...after.voters].map((id) => sim.node(id).restart(next)));
     const take = async (name: string, earlier: Lock | undefined): Promise<string> => {
       const lock = await first?.acquire(name, { timeout: 10_000 }).catch(() => null);
