@@ -7,7 +7,7 @@ data:
   LOCKMESH_MEMBERS: 'true' # 'false' if you do not use kubernetes-members.yaml
   LOCKMESH_STATEFULSET_NAME: billing
   LOCKMESH_STATEFULSET_SERVICE: billing-peers
-  LOCKMESH_STATEFULSET_SIZE: '3'
+  LOCKMESH_STATEFULSET_SIZE: '3' # to change it, follow docs/change-options.md
   LOCKMESH_STATEFULSET_PORT: '7400'
 ---
 apiVersion: v1
