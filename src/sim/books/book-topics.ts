@@ -32,6 +32,8 @@ export abstract class BookTopics {
   readonly adopting: Told<[core: CoreView, state: KnownState]> = [];
   /** A core that is in recovery or in joint may act on what it knows now. Several in each step. */
   readonly considering: Told<[core: CoreView]> = [];
+  /** What a `save` asked for is durable (rule 16.9). */
+  readonly saved: Told<[core: CoreView, number: number]> = [];
   readonly linked: Told<[core: CoreView, link: LinkView]> = [];
   /** A core has given up a link. */
   readonly unlinked: Told<[core: CoreView, output: Unlink]> = [];

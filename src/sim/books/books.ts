@@ -72,7 +72,9 @@ export class Books extends BookTopics implements Observer {
     core.steppedUs = this.world.kernel.nowUs;
     core.looks.look();
     for (const tell of this.stepped) tell(core, seen);
-    if (input.type === 'flush' && input.full === undefined) core.sentAllIn = core.steps;
+    if (input.type !== 'flush' || input.full !== undefined) return;
+    core.sentAllIn = core.steps;
+    if (core.links.size > 0) core.shownAllIn = core.steps;
   }
 
   /** Looks at holders whose machines do not run as they should. */
@@ -177,6 +179,9 @@ export class Books extends BookTopics implements Observer {
       case 'read':
       case 'write':
         for (const tell of this.recording) tell(core, input);
+        return;
+      case 'saved':
+        for (const tell of this.saved) tell(core, input.number);
         return;
       case 'link-up':
         return this.#link(core, input);

@@ -131,6 +131,8 @@ export class CoreView {
   hasChangedRole = false;
   /** The latest step after which no message waited in its outboxes. */
   sentAllIn = 0;
+  /** The latest such step in which it had a link. Its STATE has shown all earlier steps. */
+  shownAllIn = 0;
   /** Whether there was another core on its host before. */
   readonly isRestarted: boolean;
   /** Names its mesh among those that were founded; `null` with fixed voters, or without a mesh. */

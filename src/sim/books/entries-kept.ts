@@ -270,6 +270,10 @@ export class EntriesKept {
     return false;
   }
 
+  get sessions(): ReadonlySet<KeptSession> {
+    return this.#sessions;
+  }
+
   /** All that are kept. */
   *all(): IterableIterator<KeptEntry> {
     for (const { entries } of this.#sessions) yield* entries.values();

@@ -31,6 +31,7 @@ import { Survival } from './survival.ts';
 import { Tokens } from './tokens.ts';
 import { ToldFirst } from './told-first.ts';
 import { VoterOrder } from './voter-order.ts';
+import { Wishes } from './wishes/wishes.ts';
 
 /** By name, in the order in which they see each event. The judge adds `circles`. */
 const checkers = {
@@ -59,6 +60,7 @@ const checkers = {
   replies: Replies,
   greeting: Greeting,
   recovery: RecoveryWait,
+  wishes: Wishes,
   bounds: Bounds,
   messages: Messages,
   rest: AtRest,

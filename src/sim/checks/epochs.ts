@@ -42,7 +42,8 @@ export class Epochs extends Checker {
     if (compareKnown(state, before) <= 0) {
       this.violate(`${describeCore(core)} adopts ${nameOf(state)} after ${nameOf(before)}`);
     }
-    if (state.epoch > before.epoch && isOwnState(core, state)) this.#requireAccepted(core, before, state);
+    if (state.epoch > before.epoch && isOwnState(core, state))
+      this.#requireAccepted(core, before, state);
   }
 
   /** The core's own acceptance is not visible, so assume the best. */
@@ -63,7 +64,8 @@ export class Epochs extends Checker {
     // A peer that joins late has the present configuration as its epoch 0.
     if (state.epoch > 0) meanings.set(`epoch ${state.epoch}`, textOf(state.configuration));
     for (const [name, text] of meanings) {
-      const founding = state.foundedAt === undefined ? core.origin : [state.origin, state.foundedAt];
+      const founding =
+        state.foundedAt === undefined ? core.origin : [state.origin, state.foundedAt];
       const key = `${name} of ${founding}`;
       const known = this.#meanings.get(key) ?? text;
       this.#meanings.set(key, known);

@@ -1,0 +1,102 @@
+/** What the state file of one core has. A step counts only once it is saved (rule 16.9). */
+
+import type { AgreementState } from '../../../protocol/model/configuration.ts';
+import type { State } from '../../../protocol/model/message.ts';
+import type { Save } from '../../../protocol/model/output.ts';
+import type { CoreView } from '../../books/core-view.ts';
+import { compareFoundings, compareKnown } from '../../books/mesh-facts.ts';
+
+export class SavedSteps {
+  readonly #core: CoreView;
+  readonly #object: (what: string) => void;
+  readonly #writing: Save[] = [];
+  /** What the core has started with, and what it has saved since. */
+  readonly #saved: AgreementState[] = [];
+  /** The last content that a core of this machine knew to be durable. */
+  #durable: AgreementState | undefined;
+  /** Until this step, the file may rightly lack the core's own decision (rule 12.16). */
+  #lagsUntil = Number.NEGATIVE_INFINITY;
+
+  constructor(core: CoreView, object: (what: string) => void) {
+    const { kept } = core.start.options;
+    this.#core = core;
+    this.#object = object;
+    if (kept !== undefined) this.#saved.push(kept);
+  }
+
+  /** A core starts with all that the last core of its machine has saved. */
+  follow(before: SavedSteps): void {
+    const { durableMark, kept, voters } = this.#core.start.options;
+    const sharesVoter = ({ state }: AgreementState): boolean =>
+      [state.configuration, state.target].some((it) =>
+        it?.voters.some((id) => voters.includes(id)),
+      );
+    if (kept && !sharesVoter(kept) && before.#core.process !== this.#core.process) {
+      this.#object('starts with a saved state that shares no voter with its wish (rule 16.9)');
+    }
+    const durable = before.#durable;
+    // Without a mark, the disk may have been wiped.
+    if (durable === undefined || !durableMark || !sharesVoter(durable)) return;
+    // A later write may have reached the disk.
+    if (!before.#writing.every((it) => sharesVoter(it.kept))) return;
+    this.#durable = durable;
+    if (kept !== undefined && covers(kept, durable)) return;
+    const has = kept === undefined ? 'nothing' : describe(kept);
+    this.#object(`starts with ${has}, but has saved ${describe(durable)} (rule 16.9)`);
+  }
+
+  onSave(save: Save): void {
+    this.#writing.push(save);
+  }
+
+  onSaved(number: number): void {
+    const done = this.#writing.findLastIndex((it) => it.number === number);
+    for (const { kept } of this.#writing.splice(0, done + 1)) {
+      this.#saved.push(kept);
+      this.#durable = kept;
+    }
+  }
+
+  onDecision(): void {
+    this.#lagsUntil = Number.POSITIVE_INFINITY;
+  }
+
+  onHeard(report: State): void {
+    const { mesh, steps } = this.#core;
+    if (report.epoch !== mesh.epoch || compareFoundings(report, mesh) !== 0) return;
+    this.#lagsUntil = Math.min(this.#lagsUntil, steps);
+  }
+
+  /** Whether the core has saved such a state, or need not. */
+  has(test: (kept: AgreementState) => boolean): boolean {
+    const { shownAllIn, start } = this.#core;
+    if (start.options.durableMark === null || this.#lagsUntil >= shownAllIn) return true;
+    return this.#saved.findLast(test) !== undefined;
+  }
+
+  onSaid(report: State): void {
+    const { fixed, isBound, promised, session, target } = report;
+    if (!fixed?.isSaved || fixed.isRecovering || session === 0) return;
+    if (promised === 0 && target === null) return;
+    const isIt = (kept: AgreementState): boolean =>
+      compareKnown(kept.state, report) === 0 &&
+      kept.promised === promised &&
+      kept.isBound === isBound;
+    if (this.has(isIt)) return;
+    const step = describe({ state: report, promised, isBound });
+    this.#object(`reports ${step} as saved, before its write has ended (rule 16.9)`);
+  }
+}
+
+function covers(one: AgreementState, other: AgreementState): boolean {
+  const order = compareKnown(one.state, other.state);
+  const isSameEpoch =
+    one.state.epoch === other.state.epoch && compareFoundings(one.state, other.state) === 0;
+  if (order < 0 || (isSameEpoch && one.promised < other.promised)) return false;
+  return order > 0 || one.isBound || !other.isBound;
+}
+
+function describe({ state, promised, isBound }: AgreementState): string {
+  const bound = isBound ? ', bound' : '';
+  return `ballot ${state.ballot} of epoch ${state.epoch} (promised ${promised}${bound})`;
+}

@@ -1,0 +1,186 @@
+/**
+ * The start of one core with fixed ids: whom it hears first (rule 16.5), when it founds a mesh
+ * (16.6, 16.7), and how it makes up for forgotten promises (16.8).
+ */
+
+import {
+  isSameOptions,
+  type MeshOptions,
+  votersMax,
+} from '../../../protocol/model/configuration.ts';
+import type { PeerId } from '../../../protocol/model/ids.ts';
+import type { State } from '../../../protocol/model/message.ts';
+import type { CoreView, LinkView } from '../../books/core-view.ts';
+import { compareKnown, isQuorumOf, type MeshFacts } from '../../books/mesh-facts.ts';
+import {
+  areVotesDropped,
+  isLeaseOver,
+  longestLeaseMs,
+  sinceStartMs,
+  votesAt,
+  whyUnsettled,
+} from '../../books/recovery-facts.ts';
+import { textOf } from '../epochs.ts';
+import { hasWish, isStartQuorumOf, wishOf } from './wish-counts.ts';
+
+/** Rule 16.6. */
+const aloneMsMax = 1_500;
+
+/** The first moment at which a core could end its recovery. */
+interface Ending {
+  readonly step: number;
+  readonly clock: number;
+  readonly mesh: MeshFacts;
+  /** A member leaves recovery unseen, so this moment stays its end. */
+  readonly isUnseen: boolean;
+}
+
+export class StartSteps {
+  readonly #core: CoreView;
+  readonly #object: (what: string) => void;
+  #ending: Ending | null = null;
+  #hasVoted = false;
+  /** The joint state in which it has left recovery without a saved state. */
+  #boundIn: MeshFacts | null = null;
+  /** The last step in which it could found its wish, and why it could not at a later moment. */
+  #mayFoundIn = 0;
+  #obstacle = '';
+  /** Rule 16.7: it is not stranded before this time of its monotonic clock. */
+  #strandedAt: number;
+  #consideredIn = 0;
+
+  constructor(core: CoreView, object: (what: string) => void) {
+    const { options, time } = core.start;
+    this.#core = core;
+    this.#object = object;
+    this.#strandedAt = time.now + (options.kept ? core.mesh.ofVoter.leaseMs : 0);
+  }
+
+  consider(): void {
+    if (this.#hasVoted) return;
+    const core = this.#core;
+    const { clock, isVoter, mesh, steps } = core;
+    if (this.#consideredIn < steps) this.#noteRunningMesh();
+    this.#consideredIn = steps;
+    const isInformed = this.#isInformed;
+    if (!this.#mayEnd && (isInformed || areVotesDropped(core))) {
+      this.#ending = { step: steps, clock, mesh, isUnseen: !isVoter };
+    }
+    if (!isVoter && isInformed && this.#ending) this.#ending = { ...this.#ending, isUnseen: true };
+    const obstacle = isInformed
+      ? this.#obstacleToFounding()
+      : 'no start quorum is heard (rule 16.5)';
+    if (obstacle === null) this.#mayFoundIn = steps;
+    else this.#obstacle = obstacle;
+  }
+
+  onFounding(configuration: MeshOptions): void {
+    const founds = `founds ${textOf(configuration)}`;
+    if (!isSameOptions(configuration, this.#core.start.options)) {
+      this.#object(`${founds}, which is not its wish (rule 16.6)`);
+    }
+    if (this.#hasVoted) this.#object(`${founds} after its recovery (rule 16.6)`);
+    if (this.#mayFoundIn < this.#core.steps) this.#object(`${founds}, but ${this.#obstacle}`);
+  }
+
+  onVoting(): void {
+    if (this.#hasVoted) return;
+    const { mesh, start } = this.#core;
+    if (!this.#mayEnd) this.#object('leaves recovery before it hears a start quorum (rule 16.5)');
+    if (mesh.foundedAt === 0) this.onFounding(mesh.configuration);
+    this.#hasVoted = true;
+    const isInJoint = mesh.target !== null && this.#ending?.mesh === mesh && !this.#ending.isUnseen;
+    if (isInJoint && start.options.kept === undefined) this.#boundIn = mesh;
+  }
+
+  onSave(): void {
+    if (this.#hasVoted || this.#mayEnd || this.#core.start.options.kept !== undefined) return;
+    this.#object('saves a state before it hears a start quorum (rule 16.9)');
+  }
+
+  onSaid(report: State): void {
+    const { core, hasRecovered, start } = this.#core;
+    const { ballot, configuration, fixed, hasAccepted, promised } = report;
+    const { kept } = start.options;
+    const isOwn = promised % votersMax === configuration.voters.indexOf(core.peer);
+    if (fixed === undefined || !isSameOptions(fixed.wish, start.options)) {
+      this.#object('does not report its options as its wish (rule 16.1)');
+    }
+    if (!hasRecovered || fixed?.isRecovering) {
+      if (hasAccepted) this.#object(`accepts ballot ${ballot} in recovery`);
+      if (promised === 0 || promised === kept?.promised || (isOwn && configuration.members)) return;
+      return this.#object(`promises ballot ${promised} in recovery`);
+    }
+    if (kept !== undefined || report.session === 0) return;
+    if (this.#boundIn !== null && compareKnown(report, this.#boundIn) === 0 && !report.isBound) {
+      this.#object(`has left recovery in ballot ${ballot}, but is not bound (rule 16.8)`);
+    }
+    const floor = this.#ending?.clock ?? 0;
+    const part = hasAccepted ? ballot : !isOwn && promised > ballot ? promised : Infinity;
+    if (part > floor) return;
+    this.#object(`takes part in ballot ${part}, but left recovery at ${floor} (rule 16.8)`);
+  }
+
+  get #mayEnd(): boolean {
+    return (
+      this.#ending !== null && (this.#ending.isUnseen || this.#ending.step === this.#core.steps)
+    );
+  }
+
+  /** Rules 16.5 and 16.9. */
+  get #isInformed(): boolean {
+    const core = this.#core;
+    const { options, time } = core.start;
+    const isSettled = whyUnsettled(core) === null;
+    if (!isSettled && !isLeaseOver(core)) return false;
+    if (options.kept !== undefined) return true;
+    const sinceMs = isSettled ? 0 : time.now + longestLeaseMs(core) / 2;
+    return isStartQuorumOf(options, (voter) => {
+      return voter === core.core.peer || (core.links.get(voter)?.echo ?? -1) >= sinceMs;
+    });
+  }
+
+  /** Rule 16.7. A step begins with what the last step has left, so this was true until now. */
+  #noteRunningMesh(): void {
+    const core = this.#core;
+    const { configuration, foundedAt, ofVoter, target, voters } = core.mesh;
+    if (foundedAt === 0 || isSameOptions(configuration, core.start.options)) return;
+    const votes = (voter: PeerId): boolean => votesAt(core, voter);
+    const isLinked = (voter: PeerId): boolean =>
+      voter === core.core.peer || (core.links.get(voter)?.greetedIn ?? Infinity) < core.steps;
+    if (isQuorumOf(configuration, votes)) this.#strandedAt = Infinity;
+    if (voters.some(votes) || (target === null && isQuorumOf(configuration, isLinked))) {
+      this.#strandedAt = Math.max(this.#strandedAt, core.time.now + ofVoter.leaseMs);
+    }
+  }
+
+  #obstacleToFounding(): string | null {
+    const core = this.#core;
+    const { core: own, links, mesh, start } = core;
+    const wish = start.options;
+    const isAnew = mesh.foundedAt !== 0;
+    if (!wish.voters.includes(own.peer)) return 'it is no voter (rule 16.6)';
+    const agrees = (voter: PeerId): boolean =>
+      hasWish(core, voter, wish) || (!isAnew && links.get(voter)?.version === 2);
+    if (!isStartQuorumOf(wish, agrees)) return 'no start quorum has that wish (rule 16.6)';
+    const rival = [...links.values()].find((link) => this.#isRival(link));
+    if (rival !== undefined) return `${rival.peer} starts with another wish (rule 16.6)`;
+    if (!isAnew) {
+      const waits = wish.voters.length === 1 && wish.fixedIds?.listens;
+      const isEarly = waits && sinceStartMs(core) < Math.min(aloneMsMax, wish.leaseMs);
+      return isEarly ? 'the voters of its last mesh may still dial it (rule 16.6)' : null;
+    }
+    if (core.time.now < this.#strandedAt) return 'the known mesh may still run (rule 16.7)';
+    const isStranded = (voter: PeerId): boolean =>
+      voter === own.peer || (agrees(voter) && !!links.get(voter)?.report?.fixed?.isStranded);
+    return isStartQuorumOf(wish, isStranded) ? null : 'no start quorum is stranded (rule 16.7)';
+  }
+
+  #isRival({ peer, recovers }: LinkView): boolean {
+    const core = this.#core;
+    const wish = wishOf(core, peer);
+    if (!recovers || !wish?.voters.includes(peer)) return false;
+    if (isSameOptions(wish, core.start.options)) return false;
+    return isStartQuorumOf(wish, (voter) => !wishOf(core, voter) || hasWish(core, voter, wish));
+  }
+}

@@ -1,0 +1,43 @@
+/** Counts the wishes that one core knows (rules 16.1, 16.3, 16.5, 16.10). */
+
+import { isSameOptions, type MeshOptions } from '../../../protocol/model/configuration.ts';
+import type { PeerId } from '../../../protocol/model/ids.ts';
+import type { CoreView } from '../../books/core-view.ts';
+import { textOf } from '../epochs.ts';
+
+export function wishOf({ core, links, start }: CoreView, peer: PeerId): MeshOptions | undefined {
+  return peer === core.peer ? start.options : links.get(peer)?.report?.fixed?.wish;
+}
+
+/** `members` does not count for a peer outside its own voters. */
+export function hasWish(core: CoreView, peer: PeerId, wish: MeshOptions): boolean {
+  const own = wishOf(core, peer);
+  if (own === undefined) return false;
+  return isSameOptions(own, own.voters.includes(peer) ? wish : { ...wish, members: own.members });
+}
+
+export function isStartQuorumOf(wish: MeshOptions, test: (voter: PeerId) => boolean): boolean {
+  const count = wish.voters.filter(test).length;
+  return count >= wish.quorum || count > wish.voters.length / 2;
+}
+
+/** The targets that a core may propose now, as texts. The present voters need no wish. */
+export function allowedTargets(core: CoreView): readonly string[] {
+  const present = core.mesh.configuration;
+  const peers = [core.core.peer, ...core.links.keys()].filter((peer) => wishOf(core, peer));
+  const isWanted = (wish: MeshOptions): boolean =>
+    wish.voters.some((voter) => present.voters.includes(voter)) &&
+    [present, wish].every(({ voters }) => {
+      return voters.filter((voter) => hasWish(core, voter, wish)).length > voters.length / 2;
+    });
+  const isReady = (voter: PeerId): boolean =>
+    peers.includes(voter) && core.links.get(voter)?.recovers !== true;
+  const wishes = peers.flatMap((peer) => wishOf(core, peer) ?? []).filter(isWanted);
+  const texts = [present, ...wishes].flatMap((wish) => {
+    if (!wish.voters.every(isReady)) return [];
+    const mustOpen = wish.members || peers.some((peer) => !wish.voters.includes(peer));
+    const choices = mustOpen ? [true] : [false, present.members];
+    return choices.map((members) => textOf({ ...wish, members }));
+  });
+  return [...new Set(texts)];
+}

@@ -1,0 +1,201 @@
+/**
+ * Peers with fixed ids keep the rules of protocol.md, section 16. This file checks the steps of a
+ * change: proposals (16.3, 16.10), acceptances (16.4) and the report of rule 16.12.
+ *
+ * A peer's own step shows only in a later STATE. So a condition must have held at some moment since
+ * the peer last sent everything.
+ */
+
+import type { MeshOptions } from '../../../protocol/model/configuration.ts';
+import type { PeerId } from '../../../protocol/model/ids.ts';
+import type { State } from '../../../protocol/model/message.ts';
+import type { Books } from '../../books/books.ts';
+import type { CoreView } from '../../books/core-view.ts';
+import {
+  compareFoundings,
+  compareKnown,
+  isFirst,
+  isQuorumOf,
+  type KnownState,
+} from '../../books/mesh-facts.ts';
+import { sameStateAt, votesAt } from '../../books/recovery-facts.ts';
+import { Checker } from '../checker.ts';
+import { isOwnState, textOf } from '../epochs.ts';
+import { describeCore } from '../wording.ts';
+import { SavedSteps } from './saved-steps.ts';
+import { StartSteps } from './start-steps.ts';
+import { allowedTargets } from './wish-counts.ts';
+
+export class Wishes extends Checker {
+  readonly #cores = new WeakMap<CoreView, WishingCore>();
+
+  watch(books: Books): void {
+    const of = (core: CoreView): WishingCore | undefined => this.#cores.get(core);
+    const latest = new Map<CoreView['host'], WishingCore>();
+    books.begun.push((core) => {
+      if (core.start.options.fixedIds === undefined) return;
+      const watched = new WishingCore(core, (what) => {
+        this.violate(`${describeCore(core)} ${what}`);
+      });
+      const before = latest.get(core.host);
+      if (before !== undefined) watched.saves.follow(before.saves);
+      latest.set(core.host, watched);
+      this.#cores.set(core, watched);
+    });
+    books.considering.push((core) => of(core)?.consider());
+    books.adopting.push((core, state) => of(core)?.onAdopting(state));
+    books.saved.push((core, number) => of(core)?.saves.onSaved(number));
+    books.heard.push((core, { peer, incarnation }, message) => {
+      if (message.type === 'state') of(core)?.onHeard(`${peer}:${incarnation}`, message);
+    });
+    books.said.push((core, _link, message) => {
+      if (message.type === 'state') of(core)?.onSaid(message);
+    });
+    books.told.push((core, output) => {
+      if (output.type === 'voter' && output.voter === core.core.peer && core.isVoting) {
+        of(core)?.start.onVoting();
+      }
+      if (output.type !== 'save') return;
+      of(core)?.start.onSave();
+      of(core)?.saves.onSave(output);
+    });
+  }
+}
+
+/** What a core has shown of its present state. */
+class StateSteps {
+  /** The last step in which rule 16.4 allowed an acceptance. */
+  mayAcceptIn = Number.NEGATIVE_INFINITY;
+  hasShownAcceptance = false;
+  hasShownDrained = false;
+  /** The processes that have acknowledged it. */
+  readonly acknowledged: Set<string> = new Set();
+}
+
+class WishingCore {
+  readonly start: StartSteps;
+  readonly saves: SavedSteps;
+  readonly #core: CoreView;
+  readonly #object: (what: string) => void;
+  #steps = new StateSteps();
+  /** The targets that the wishes allowed when the core was last outside joint. */
+  #allowed: readonly string[] = [];
+
+  constructor(core: CoreView, object: (what: string) => void) {
+    this.#core = core;
+    this.#object = object;
+    this.start = new StartSteps(core, object);
+    this.saves = new SavedSteps(core, object);
+  }
+
+  consider(): void {
+    const { mesh, steps } = this.#core;
+    this.start.consider();
+    if (mesh.target !== null && this.#mayAccept(mesh.target)) this.#steps.mayAcceptIn = steps;
+  }
+
+  onAdopting(state: KnownState): void {
+    const core = this.#core;
+    if (core.mesh.target === null) this.#allowed = allowedTargets(core);
+    if (isOwnState(core, state)) {
+      if (isFirst(state)) this.start.onFounding(state.configuration);
+      else if (state.epoch > core.mesh.epoch) this.#onDecision();
+      else this.#onProposal(state);
+    }
+    this.#steps = new StateSteps();
+  }
+
+  onHeard(sender: string, report: State): void {
+    this.saves.onHeard(report);
+    if (report.hasAcknowledged && compareKnown(report, this.#core.mesh) === 0) {
+      this.#steps.acknowledged.add(sender);
+    }
+  }
+
+  onSaid(report: State): void {
+    const steps = this.#steps;
+    this.start.onSaid(report);
+    this.saves.onSaid(report);
+    if (compareKnown(report, this.#core.mesh) !== 0) return;
+    if (report.fixed?.isDrained && !steps.hasShownDrained) this.#requireDrained();
+    if (report.hasAccepted && !steps.hasShownAcceptance) {
+      this.consider();
+      if (steps.mayAcceptIn < this.#core.shownAllIn) this.#objectToAcceptance();
+    }
+    steps.hasShownAcceptance ||= report.hasAccepted;
+    steps.hasShownDrained ||= report.fixed?.isDrained === true;
+  }
+
+  /** Rule 16.4. */
+  #mayAccept(target: MeshOptions): boolean {
+    const core = this.#core;
+    const { configuration, freshMs } = core.mesh;
+    if (configuration.voters.some((voter) => this.#hasAccepted(voter))) return true;
+    return target.voters.every((voter) => {
+      if (voter === core.core.peer) {
+        return core.mayVote && this.saves.has(({ state }) => compareKnown(state, core.mesh) === 0);
+      }
+      const isFresh = (core.links.get(voter)?.echo ?? 0) + freshMs > core.leaseMs;
+      return isFresh && votesAt(core, voter) && sameStateAt(core, voter)?.fixed?.isSaved;
+    });
+  }
+
+  /** Only for other voters. */
+  #hasAccepted(voter: PeerId): boolean {
+    const report = sameStateAt(this.#core, voter);
+    return report?.hasAccepted === true && report.fixed?.isSaved === true;
+  }
+
+  #objectToAcceptance(): void {
+    const { ballot, target } = this.#core.mesh;
+    const reports = `fresh, saved reports of ${target?.voters.join(' ')}`;
+    this.#object(`is the first to accept ballot ${ballot}, without ${reports} (rule 16.4)`);
+  }
+
+  #onDecision(): void {
+    const { core, mesh, mayVote } = this.#core;
+    this.consider();
+    const isSaved = this.saves.has((it) => it.isBound && compareKnown(it.state, mesh) === 0);
+    const counts = (voter: PeerId): boolean =>
+      voter === core.peer ? mayVote && isSaved : this.#hasAccepted(voter);
+    if (this.#steps.mayAcceptIn < 0) this.#objectToAcceptance();
+    if (!isQuorumOf(mesh.configuration, counts)) {
+      this.#object(
+        `decides ballot ${mesh.ballot} without a quorum of saved acceptances (rule 16.9)`,
+      );
+    }
+    this.saves.onDecision();
+  }
+
+  #onProposal(proposal: KnownState): void {
+    const { core, links, mesh, mayVote } = this.#core;
+    const { ballot, epoch, target } = proposal;
+    const hasPromised = (voter: PeerId): boolean => {
+      if (voter === core.peer) return mayVote && this.saves.has((it) => it.promised === ballot);
+      const report = links.get(voter)?.report;
+      if (report?.promised !== ballot || report.epoch !== epoch) return false;
+      return compareFoundings(report, proposal) === 0 && report.fixed?.isSaved === true;
+    };
+    if (!isQuorumOf(mesh.configuration, hasPromised)) {
+      this.#object(`proposes ballot ${ballot} without a quorum of saved promises (rule 16.9)`);
+    }
+    if (target === null) return;
+    const text = textOf(target);
+    if (!mayVote) this.#object(`proposes ${text} in recovery (rule 16.12)`);
+    if (text === textOf(mesh.target) || this.#allowed.includes(text)) return;
+    const allowed = this.#allowed.join(' or ') || 'no target';
+    this.#object(`proposes ${text}, but the wishes allow ${allowed} (rules 16.3, 16.10)`);
+  }
+
+  /** Rule 16.12. A lock that was held before the proposal has had its entry all the time. */
+  #requireDrained(): void {
+    const { entries, past } = this.#core;
+    const adoptedAt = past.at(-1)?.endedAt ?? Number.NEGATIVE_INFINITY;
+    for (const { peer, incarnation, entries: own } of entries.sessions) {
+      if (this.#steps.acknowledged.has(`${peer}:${incarnation}`)) continue;
+      const held = [...own.values()].find((it) => (it.committedAt ?? Infinity) < adoptedAt);
+      if (held?.maxHoldMs !== Infinity) continue;
+      this.#object(`reports that all have acknowledged, but ${held.id} has not (rule 16.12)`);
+    }
+  }
+}
