@@ -54,7 +54,7 @@ describe('a function', () => {
   test('is told each step, numbered, from the start of the core to its end', async () => {
     const records: TraceRecord[] = [];
     await lockOnce({ trace: (record) => records.push(record) });
-    expect(records[0]).toMatchObject({ type: 'start', peer: 'local', sequence: 1, version: 2 });
+    expect(records[0]).toMatchObject({ type: 'start', peer: 'local', sequence: 1, version: 3 });
     expect(records.at(-1)).toMatchObject({ type: 'end', error: null, input: null });
     expect(records.map(({ sequence }) => sequence)).toEqual(records.map((_, index) => index + 1));
     const outputs = records.flatMap((record) => (record.type === 'step' ? record.outputs : []));

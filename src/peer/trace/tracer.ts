@@ -16,10 +16,10 @@ import { hideInInput, hideInOutput } from './hide-records.ts';
 
 /**
  * Raise this if the format changes, and keep reading the older formats. Formats 1 and 2 have the
- * same fields. If the core answers an input in another way, raise `protocolVersions.max` instead:
- * then stored traces are not replayed.
+ * same fields, and format 3 adds inputs, outputs and messages. If the core answers an input in
+ * another way, raise `protocolVersions.max` instead: then stored traces are not replayed.
  */
-export const traceVersion = 2;
+export const traceVersion = 3;
 
 export interface TraceSink {
   /** Receives the errors of the sink. The code that runs the peer sets it. */

@@ -24,7 +24,7 @@ import type {
 import type { Failure, Output, WaitReport } from '../../protocol/model/output.ts';
 import type { NodeSnapshot } from '../../protocol/node.ts';
 import { type EntrySnapshot, notice, wasSent } from '../../protocol/voter/entry.ts';
-import { describeConfiguration, describeMeshState, describeState } from './describe-change.ts';
+import { describeConfiguration, describeMeshState, describeSave, describeState } from './describe-change.ts';
 import {
   describeRecordCall,
   describeRecordMessage,
@@ -190,7 +190,7 @@ export function describeOutput(output: Output, show: ShowStamp = describeStamp):
       return `proposed${failure ? ` reason=${failure.reason} peers=${list(failure.peers)}` : ''}`;
     }
     case 'save':
-      return `save number=${output.number}`;
+      return describeSave(output);
     case 'persist':
       return `persist mark=${show(output.mark)}`;
     default:

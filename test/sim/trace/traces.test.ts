@@ -147,8 +147,8 @@ describe('what is no trace', () => {
   });
 
   test('may be of a later version: the error says what helps', () => {
-    const text = start().replace('"version":2', '"version":3');
-    expect(() => readTrace(text)).toThrow('at most 2, received 3. Update lockmesh');
+    const text = start().replace('"version":3', '"version":4');
+    expect(() => readTrace(text)).toThrow('at most 3, received 4. Update lockmesh');
   });
 
   test('is refused also deep in a frame', () => {
