@@ -142,6 +142,8 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     this.#discovery = this.#createDiscovery(context);
     const ofCore = { ...context, journal, observers, discovery: this.#discovery };
     this.#core = new DriverSupervisor(ofCore, this.#coreEvents());
+    // The state file may show other voters than the options.
+    this.#readiness.set({ ownVote: !mesh.voters.includes(options.id) });
     const manager = new LockManager({
       ...context,
       core: this.#core,

@@ -152,7 +152,7 @@ export class Node {
     this.#emitChanges();
     this.#links.endStep();
     // The wait for an answer begins when the question has left, or cannot leave (rule 5.7).
-    if (!this.#isSending) this.#coordinator.onSent();
+    if (!this.#isSending && !this.#changes.fixedIds?.waitsAlone) this.#coordinator.onSent();
     if (this.#outputs.length === 0) return nothing;
     const outputs = this.#outputs;
     this.#outputs = [];

@@ -5,15 +5,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Lock } from '../../src/peer/api/lock.ts';
 import { errorOf } from '../harness/waiting.ts';
-import {
-  framesFrom,
-  isSettled,
-  meshOfThree,
-  onePeer,
-  openPeer,
-  voterOptions,
-  World,
-} from '../harness/world.ts';
+import { framesFrom, isSettled, meshOfThree, onePeer, openPeer, World } from '../harness/world.ts';
 
 describe('acquireAny()', () => {
   test('grants one, and says which', async () => {
@@ -93,7 +85,7 @@ describe('acquireAny()', () => {
   });
 
   test('gives the first where the peer decides alone, and asks for no more', async () => {
-    const { peer } = await onePeer(voterOptions('a', ['a']));
+    const { peer } = await onePeer();
     const locks = [];
     for (let count = 0; count < 3; count += 1) locks.push(await peer.acquireAny(['x', 'y', 'z']));
     expect(locks.map(({ name }) => name)).toEqual(['x', 'y', 'z']);
@@ -101,7 +93,7 @@ describe('acquireAny()', () => {
   });
 
   test('takes one that the callback around it does not hold', async () => {
-    const peer = await openPeer(new World(), voterOptions('a', ['a']));
+    const peer = await openPeer(new World());
     await peer.locks.request('x', async () => {
       expect((await peer.acquireAny(['x', 'y'])).name).toBe('y');
     });

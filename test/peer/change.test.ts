@@ -12,6 +12,7 @@ import { errorOf } from '../harness/waiting.ts';
 import { Disk, openPeer, voterOptions } from '../harness/world.ts';
 import { changingMesh, leaseMs, partsOf, propose } from './change-world.ts';
 
+const unique = { hasUniqueIds: true };
 const optionsOfD = resolveOptions({
   ...voterOptions('d', [...'abc']),
   members: true,
@@ -46,7 +47,7 @@ test('a mesh sends no STATE until its first proposal', async () => {
 
 test('peers dial a voter at its new address, once the old address is gone', async () => {
   const { world, m, a } = await changingMesh();
-  const runtime = world.runtime('d');
+  const runtime = world.runtime('d', unique);
   const [old, moved] = [runtime.transport, world.network.join('moved')];
   let closeOld = async (): Promise<void> => {};
   const transport: Transport = {
@@ -100,7 +101,8 @@ test('two services do not merge, although one dials the other with its own ids',
   await join('d');
   await world.run(propose(a, 'abd'), 1);
   const lock = await world.run(m.acquire('x'));
-  const open = (id: string) => openPeer(world, { ...voterOptions(id, [...'pd']), members: true });
+  const open = (id: string) =>
+    openPeer(world, { ...voterOptions(id, [...'pd']), members: true }, unique);
   const p = await open('p');
   await world.advance(2 * leaseMs);
   expect(partsOf(p).mesh.state.epoch).toBe(0);
@@ -111,11 +113,11 @@ test('two services do not merge, although one dials the other with its own ids',
 test('two services that have both changed do not merge', async () => {
   const { world, a } = await changingMesh();
   await world.run(propose(a, 'ab'), 1);
-  const p = await openPeer(world, { ...voterOptions('p', ['p']), members: true });
+  const p = await openPeer(world, { ...voterOptions('p', ['p']), members: true }, unique);
   await world.run(p.ready(), leaseMs + 1);
   await world.run(propose(p, 'p', { lease: 2 * leaseMs }), 1);
   // The target has a quorum without a.
-  const q = await openPeer(world, { ...voterOptions('q', ['p']), members: true });
+  const q = await openPeer(world, { ...voterOptions('q', ['p']), members: true }, unique);
   await world.run(q.ready(), 10);
   expect(await world.run(propose(p, 'apq'), 1)).toMatchObject({ epoch: 2 });
   await world.advance(leaseMs);
@@ -126,7 +128,7 @@ test('two services that have both changed do not merge', async () => {
 test('a core that replaces another keeps its configuration (rule 12.16)', async () => {
   const { world, a, b, c, m, join } = await changingMesh();
   let aheadMs = 0;
-  const runtime = world.runtime('d');
+  const runtime = world.runtime('d', unique);
   const d = await MeshPeer.open(optionsOfD, { ...runtime, wall: () => runtime.wall() + aheadMs });
   for (const id of 'ef') await join(id);
   await world.run(propose(a, 'def'), 1);

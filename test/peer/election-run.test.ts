@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { lead, three } from '../harness/elections.ts';
 import { urlOf } from '../harness/manual-network.ts';
 import { errorOf, gate, untilAborted, warningsOf } from '../harness/waiting.ts';
-import { isSettled, onePeer, voterOptions } from '../harness/world.ts';
+import { isSettled, onePeer } from '../harness/world.ts';
 
 describe('run()', () => {
   test('resolves with what the work returns, and leads no more', async () => {
@@ -257,7 +257,7 @@ describe('release() of the lock of a leader', () => {
   });
 
   test('of a singleton that runs always has it run again after a pause', async () => {
-    const { world, peer } = await onePeer(voterOptions('a', ['a']));
+    const { world, peer } = await onePeer();
     const warnings = warningsOf(peer);
     const starts: number[] = [];
     const running = peer.singleton(

@@ -3,7 +3,7 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { framesFrom, meshOfThree, onePeer, voterOptions } from '../harness/world.ts';
+import { framesFrom, meshOfThree, onePeer } from '../harness/world.ts';
 
 describe('a lock that lingers', () => {
   test('is granted again at no message, with a greater token', async () => {
@@ -71,7 +71,7 @@ describe('a lock that lingers', () => {
   });
 
   test('does so by the option of its peer, and not where the claim says otherwise', async () => {
-    const { peer } = await onePeer({ ...voterOptions('a', ['a']), linger: 1_000 });
+    const { peer } = await onePeer({ linger: 1_000 });
     const waitFor = async (options: { linger?: number }): Promise<number> => {
       const lock = await peer.acquire('x', options);
       await lock.release();

@@ -40,12 +40,16 @@ describe('ready()', () => {
     const [old, b] = [await open('a'), await open('b'), await open('c')];
     await world.advance(4_000);
     await old.ready();
-    await world.run(old.close());
+    // A silent member with a lock keeps the voter from skipping its lease (rule 16.12).
+    const m = await open('m');
+    await world.run(m.acquire('y'));
+    world.network.silence('m', ...ids);
+    await world.run(old.close(), 1_000);
     const a = await open('a');
     const onReady = vi.fn();
     a.on('ready', onReady);
     const ready = a.ready();
-    await world.advance(3_000);
+    await world.advance(2_000);
     expect(a.status().voters.map(({ state }) => state)).toEqual(['recovering', 'voting', 'voting']);
     expect(await isSettled(world, ready)).toBe(false);
     expect(a.status().state).toBe('starting');
@@ -53,7 +57,7 @@ describe('ready()', () => {
     // The others vote for what it asks.
     expect((await world.run(a.acquire('x'))).held).toBe(true);
     expect(onReady).not.toHaveBeenCalled();
-    await world.run(ready, 1_000);
+    await world.run(ready, 2_000);
     expect(onReady).toHaveBeenCalledTimes(1);
     expect(a.status().state).toBe('ready');
   });

@@ -37,5 +37,6 @@ test('a peer that fails to start frees its port', async () => {
   writeFileSync(stateFile, 'damaged');
   await expect(createPeer({ ...options, stateFile })).rejects.toThrow('damaged content');
   await using peer = await createPeer(options);
+  await peer.ready();
   expect(peer.status().state).toBe('ready');
 });

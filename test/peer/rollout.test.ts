@@ -1,6 +1,7 @@
 /** Fixed voters change when an operator rolls out other options (protocol.md, section 16). */
 
 import { describe, expect, test } from 'vitest';
+import { urlOf } from '../harness/manual-network.ts';
 import { leaseMs, Operator } from './operator.ts';
 
 describe.each([
@@ -105,6 +106,48 @@ describe.each([
     await mesh.world.run(mesh.peer('a').acquire('x'));
   });
 
+  test('a voter that returns after its wish was founded without it grants no lock alone', async () => {
+    const mesh = await Operator.of('a', {}, hasDisks);
+    await mesh.world.run(mesh.peer('a').acquire('y'));
+    await mesh.stop('a');
+    await mesh.start('bc', 'abc');
+    await mesh.world.run(mesh.peer('b').acquire('x'), 2 * leaseMs);
+    mesh.world.network.silence('a', 'b', 'c');
+    await mesh.start('a', 'abc');
+    const call = mesh.peer('a').acquire('x', { timeout: 3 * leaseMs });
+    await expect(mesh.world.run(call, 4 * leaseMs)).rejects.toThrow('Cannot acquire "x"');
+  });
+
+  test('another service that names one voter does not take over the mesh', async () => {
+    const mesh = await Operator.of('abc', {}, hasDisks);
+    const lock = await mesh.world.run(mesh.peer('b').acquire('x'));
+    mesh.world.network.cut('a', 'x', 'y');
+    await mesh.start('xy', 'axy');
+    await mesh.untilReady('x');
+    mesh.world.network.mend('a', 'x', 'y');
+    await mesh.world.advance(3 * leaseMs);
+    await mesh.stop('xy');
+    expect(await mesh.outcome()).toMatchObject({ voters: 'abc' });
+    expect(lock.held).toBe(true);
+  });
+
+  test('a mesh without members does not open for a member that came first', async () => {
+    const mesh = new Operator({ hasDisks });
+    await mesh.start('ma', 'a');
+    await mesh.world.advance(4 * leaseMs);
+    expect(mesh.peer('m').status().state).toBe('starting');
+    expect(mesh.peer('a').status()).toMatchObject({ state: 'ready', epoch: 0, members: [] });
+  });
+
+  test('a removed voter can be added again', async () => {
+    const mesh = await Operator.of('abcde', {}, hasDisks);
+    await mesh.roll('acd', 'acd', { members: true });
+    await mesh.outcome();
+    await mesh.stop('be');
+    await mesh.roll('beacd', 'abcde');
+    expect(await mesh.outcome()).toMatchObject({ voters: 'abcde' });
+  });
+
   test('in a mesh with members, a restarted voter votes without a lease', async () => {
     const mesh = await Operator.of('abc', { members: true }, hasDisks);
     await mesh.roll('m', 'abc');
@@ -117,4 +160,56 @@ describe.each([
     expect(lock.held).toBe(true);
     expect(await mesh.world.run(mesh.peer('a').tryAcquire('x'))).toBeNull();
   });
+});
+
+test('a voter whose disk is full can be replaced while it runs', async () => {
+  const mesh = await Operator.of('abc', {}, true);
+  Object.assign(mesh.disks?.get('c') ?? {}, { fault: new Error('ENOSPC') });
+  await mesh.start('d', 'abd');
+  await mesh.roll('ab', 'abd');
+  expect(await mesh.outcome()).toMatchObject({ voters: 'abd' });
+});
+
+test('a state file keeps the voters in force across a full stop', async () => {
+  const mesh = await Operator.of('abc', {}, true);
+  await mesh.roll('dab', 'abd');
+  await mesh.outcome();
+  await mesh.stop('abcd');
+  await mesh.start('ac', 'abc');
+  await mesh.start('b', 'abd');
+  expect(await mesh.outcome()).toMatchObject({ voters: 'abd' });
+});
+
+test('no other peer and no state file gets the password in a url', async () => {
+  const mesh = new Operator({ hasDisks: true });
+  const sent: string[] = [];
+  mesh.world.network.onSend = ({ bytes }) => sent.push(Buffer.from(bytes).toString('latin1'));
+  const voters = { a: 'ws://user:hunter2@a:7400', b: urlOf('b'), c: urlOf('c') };
+  await mesh.start('abc', 'abc', { voters });
+  await mesh.world.run(mesh.peer('a').acquire('x'), 2 * leaseMs);
+  const saved = Buffer.from(mesh.disks?.get('a')?.bytes ?? []).toString('latin1');
+  for (const text of [sent.join(), saved]) {
+    expect(text).toContain(urlOf('b'));
+    expect(text).not.toContain('hunter2');
+  }
+});
+
+test('a target that only one old voter reaches is proposed ever more seldom', async () => {
+  const mesh = await Operator.of('abc');
+  await mesh.roll('dea', 'ade');
+  for (const id of 'de') mesh.world.network.cut(id, 'b', 'c');
+  await mesh.start('b', 'ade');
+  let abandoned = 0;
+  mesh.peer('c').on('configuration', ({ change }) => {
+    abandoned += Number(change === null);
+  });
+  await mesh.world.advance(10 * leaseMs);
+  expect(abandoned).toBeGreaterThan(1);
+  expect(abandoned).toBeLessThanOrEqual(4);
+});
+
+test('a single voter that listens answers a tryAcquire made right after its start', async () => {
+  const mesh = new Operator({ hasDisks: false });
+  await mesh.start('a', 'a');
+  expect(await mesh.world.run(mesh.peer('a').tryAcquire('x'), 1_501)).toMatchObject({ held: true });
 });

@@ -52,6 +52,8 @@ test('a voter reads its mark and begins its recovery when the old process has en
     marks.push(await savedMark());
   }
   expect(onVoter).not.toHaveBeenCalledWith('a', 'voting');
+  // Without c, only the lease ends a recovery (rule 16.12).
+  world.network.cut('c', 'a', 'b');
   await world.run(old.close());
   const ready = next.ready();
   await world.advance(9_999);

@@ -27,8 +27,14 @@ export function nodeOptionsOf(
 }
 
 function fixedIdsOf({ addresses, listen, mesh, ownUrl }: ResolvedOptions): FixedIdsOptions {
-  const urls = mesh.voters.map((voter) => addresses.get(voter) ?? ownUrl);
+  // Only other peers dial a voter's own url, and they cannot use one that means "this machine".
+  const isOwnUsable = !isLocal(ownUrl) || [...addresses.values()].every(isLocal);
+  const urls = mesh.voters.map((voter) => addresses.get(voter) ?? (isOwnUsable ? ownUrl : ''));
   return { addresses: urls.map((url) => (isShareable(url) ? url : '')), listens: listen !== null };
+}
+
+function isLocal(url: string): boolean {
+  return /^wss?:\/\/(localhost|127\.[\d.]+|0\.0\.0\.0|\[::1?\])(?![\w.-])/i.test(url);
 }
 
 /** A password or a token in a url must reach no other peer, trace or state file. */

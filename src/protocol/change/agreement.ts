@@ -259,7 +259,9 @@ export class Agreement implements AgreementState {
     const { target } = this.#host.voters;
     const { heardAt } = this.#reports;
     const times = target?.voters.map(heardAt).sort((one, other) => (one < other ? 1 : -1)) ?? [];
-    if (this.#hasFixedIds && !this.isBound) return times.at(-1) ?? -Infinity;
+    if (this.#hasFixedIds && !this.isBound) {
+      return target?.voters.every(this.#reports.isSaved) ? (times.at(-1) ?? 0) : -Infinity;
+    }
     return times.find((at) => target?.hasQuorum((voter) => heardAt(voter) >= at)) ?? -Infinity;
   }
 

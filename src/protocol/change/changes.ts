@@ -182,8 +182,8 @@ export class Changes {
     if (report.fixed) this.#parts.roles.setRecovering(link, report.fixed.isRecovering);
     const order = isFounded(report) ? compareStates(report, this.state) : 0;
     if (order > 0) {
-      const isKnown = isSameFounding(report, this.state) || this.fixedIds?.knowsOneOf(report);
-      if (!isKnown) return this.#parts.links.close(link.peer, 'mesh');
+      const mayAdopt = isSameFounding(report, this.state) || this.fixedIds?.mayMoveTo(report);
+      if (!mayAdopt) return this.#parts.links.close(link.peer, 'mesh');
       // At epoch 0, each peer of a mesh without fixed ids has its own copy of the configuration.
       const isOwn = !this.fixedIds && report.epoch === this.state.epoch;
       this.#adopt({
@@ -238,9 +238,10 @@ export class Changes {
       return;
     }
     receiveOwn();
-    const isNewEpoch = !isSameEpoch(state, this.state);
-    const hasOtherOptions = !isSameOptions(state.configuration, this.state.configuration);
-    const isOtherMesh = !isSameFounding(state, this.state);
+    const before = this.state;
+    const isNewEpoch = !isSameEpoch(state, before);
+    const hasOtherOptions = !isSameOptions(state.configuration, before.configuration);
+    const isOtherMesh = !isSameFounding(state, before);
     const { origin: _, ...fields } = state;
     host.emit({ type: 'configuration', ...fields });
     if (isOtherMesh) this.#beforeDecision = null;
@@ -248,7 +249,7 @@ export class Changes {
     coordinator.rounds.keepDeadlines();
     this.#agreement.adopt(state);
     this.#acknowledged.clear();
-    const { all: before } = host.voters;
+    const { all: votersBefore } = host.voters;
     const freed = host.voters.change(state, (peer) => roles.isCounted(peer));
     const { leaseMs: oldLeaseMs } = host.options;
     host.options = coordinatorOptions(host.options, state);
@@ -257,8 +258,8 @@ export class Changes {
     const isChange = hasOtherOptions || (isNewEpoch && !isOtherMesh);
     if (isChange || state.target !== null) this.#closeVersion2();
     roles.isAdmitted = admits(state, host.options);
-    roles.followVoterSet(before);
-    this.fixedIds?.onAdopted(isNewEpoch);
+    roles.followVoterSet(votersBefore);
+    this.fixedIds?.onAdopted(before);
     // STATE goes before any vote or PREPARE of the new state (rule 12.2).
     this.#publish();
     const asked = coordinator.onVoterSet(freed);
@@ -317,7 +318,7 @@ export class Changes {
     if (this.state.target !== null) this.#closeVersion2();
     if (roles.isVoter) return this.fixedIds?.closeMembers();
     for (const link of links.byPeer.values()) {
-      if (this.fixedIds?.isWished(link.peer)) continue;
+      if (this.fixedIds?.keepsLinkTo(link.peer)) continue;
       const isKnown = link.report !== null && this.agrees(link);
       if (isKnown && !host.voters.has(link.peer)) links.close(link.peer, 'members');
     }

@@ -8,6 +8,7 @@ import {
   type AgreementState,
   type Configuration,
   isFounded,
+  isSameEpoch,
   isSameOptions,
   type MeshState,
 } from '../model/configuration.ts';
@@ -45,7 +46,10 @@ export interface FixedIdsSnapshot {
   readonly saved: SavedStateSnapshot;
   readonly staysOpenForMs: number;
   readonly isDrained: boolean;
+  readonly pause: { readonly leases: number; readonly endsAt: number };
 }
+
+const pauseLeasesMax = 8;
 
 export class FixedIds {
   readonly saved: SavedState;
@@ -54,6 +58,8 @@ export class FixedIds {
   readonly #start: Start;
   /** Whether all sessions with entries have acknowledged the present state (rule 16.12). */
   #isDrained = false;
+  /** After an abandoned target, the next proposal waits (rule 16.3). */
+  #pause = { leases: 0, endsAt: 0 };
 
   constructor(parts: FixedIdsParts, wish: Configuration) {
     this.#parts = parts;
@@ -70,6 +76,11 @@ export class FixedIds {
   get isStarting(): boolean {
     const { host, roles } = this.#parts;
     return roles.recovery !== null && (roles.isVoter || this.#wishes.wantsToVote(host.options.id));
+  }
+
+  /** Whether a single voter waits for other peers to dial it (rule 16.6). */
+  get waitsAlone(): boolean {
+    return this.#parts.host.at.now < this.#start.data.waitsUntil && this.isStarting;
   }
 
   get isSaved(): boolean {
@@ -94,7 +105,8 @@ export class FixedIds {
     const { agreement, host, roles } = this.#parts;
     const after = (at: number): number => (at > host.at.now ? at : Infinity);
     if (roles.recovery !== null && this.isStarting) {
-      return Math.min(after(roles.recovery.endsAt), after(this.#start.data.strandedAt));
+      const { strandedAt, waitsUntil } = this.#start.data;
+      return Math.min(after(roles.recovery.endsAt), after(strandedAt), after(waitsUntil));
     }
     const isKeptOpen = agreement.state.configuration.members && !this.#wishes.own.members;
     return isKeptOpen ? after(this.#wishes.staysOpenUntil) : Infinity;
@@ -117,17 +129,28 @@ export class FixedIds {
     };
   }
 
-  /** Whether this peer may move to another founding with these voters (rule 16.2). */
-  knowsOneOf({ configuration, target }: MeshState): boolean {
-    const isKnown = (voter: PeerId): boolean =>
-      this.#parts.host.voters.has(voter) || this.#wishes.own.voters.includes(voter);
+  /** Whether this peer may move to another founding. It may be another service (rule 16.2). */
+  mayMoveTo({ configuration, target }: MeshState): boolean {
+    const { agreement, host } = this.#parts;
+    const lists = [agreement.state.configuration.voters, this.#wishes.own.voters];
+    if (host.voters.inForce.hasQuorum((voter) => host.stateOf(voter) === 'voting')) {
+      return lists.some((voters) => voters.join() === configuration.voters.join());
+    }
+    const isKnown = (voter: PeerId): boolean => lists.some((voters) => voters.includes(voter));
     return [...configuration.voters, ...(target?.voters ?? [])].some(isKnown);
   }
 
-  onAdopted(isNewEpoch: boolean): void {
-    const { host, voter } = this.#parts;
+  /** @param before the state that this peer had */
+  onAdopted(before: MeshState): void {
+    const { agreement, host, voter } = this.#parts;
     this.#isDrained = false;
-    if (!isNewEpoch) return;
+    if (isSameEpoch(before, agreement.state)) {
+      if (before.target === null || agreement.state.target !== null) return;
+      const leases = Math.min(2 * this.#pause.leases || 1, pauseLeasesMax);
+      this.#pause = { leases, endsAt: host.at.now + leases * voter.leaseMs };
+      return;
+    }
+    this.#pause = { leases: 0, endsAt: host.at.now };
     this.#start.onEpoch();
     this.#wishes.staysOpenUntil = host.at.now + voter.leaseMs;
   }
@@ -151,10 +174,14 @@ export class FixedIds {
     if (target !== null || !agreement.isActive) return;
     this.#isDrained ||= ballot > 0 && reports.unacknowledged().length === 0;
     const first = configuration.voters.find((voter) => host.stateOf(voter) === 'voting');
-    const hadWish = agreement.wish !== null;
-    const wish = this.#wishes.targetAfter(configuration);
-    agreement.wish = first === host.options.id ? wish : null;
-    if (agreement.wish !== null && !hadWish) agreement.open();
+    const proposes = first === host.options.id && host.at.now >= this.#pause.endsAt;
+    this.#wishes.noteOutsiders(configuration);
+    const wish = proposes ? this.#wishes.targetAfter(configuration) : null;
+    if (agreement.wish !== null || wish === null) agreement.wish = wish;
+    else if (wish.voters.every(reports.isSaved)) {
+      agreement.wish = wish;
+      agreement.open();
+    }
   }
 
   save(): void {
@@ -173,7 +200,7 @@ export class FixedIds {
   }
 
   /** Whether two peers without a vote keep their link, because one of them dials the other. */
-  isWished(peer: PeerId): boolean {
+  keepsLinkTo(peer: PeerId): boolean {
     const { id } = this.#parts.host.options;
     return this.#wishes.own.voters.includes(peer) || !!this.#wishes.of(peer)?.voters.includes(id);
   }
@@ -188,18 +215,24 @@ export class FixedIds {
   snapshot(now: number): FixedIdsSnapshot {
     const { data } = this.#start;
     return {
-      start: { ...data, strandedAt: data.strandedAt - now },
+      start: { ...data, strandedAt: data.strandedAt - now, waitsUntil: data.waitsUntil - now },
       saved: { ...this.saved.data },
       staysOpenForMs: this.#wishes.staysOpenUntil - now,
       isDrained: this.#isDrained,
+      pause: { ...this.#pause, endsAt: this.#pause.endsAt - now },
     };
   }
 
-  restore({ start, saved, staysOpenForMs, isDrained }: FixedIdsSnapshot): void {
+  restore({ start, saved, staysOpenForMs, isDrained, pause }: FixedIdsSnapshot): void {
     const { now } = this.#parts.host.at;
-    this.#start.data = { ...start, strandedAt: start.strandedAt + now };
+    this.#start.data = {
+      ...start,
+      strandedAt: start.strandedAt + now,
+      waitsUntil: start.waitsUntil + now,
+    };
     this.saved.data = { ...saved };
     this.#wishes.staysOpenUntil = staysOpenForMs + now;
     this.#isDrained = isDrained;
+    this.#pause = { ...pause, endsAt: pause.endsAt + now };
   }
 }

@@ -44,6 +44,8 @@ export interface StartSnapshot {
   hasSeenQuorum: boolean;
   /** On the lease clock. */
   readonly startedAt: number;
+  /** The recovery lasts at least until then (rule 16.6). */
+  readonly waitsUntil: number;
   /** From then on, this peer is stranded if nothing changes (rule 16.7). */
   strandedAt: number;
   /** The ballot that this peer has opened in the present epoch, or 0 (rule 16.12). */
@@ -68,11 +70,11 @@ export class Start {
     const isInformed = isFounded(agreement.state);
     const isDialled = options.fixedIds?.listens && wishes.own.voters.length === 1;
     const aloneMs = isDialled ? Math.min(redialMs, options.leaseMs) : 0;
-    const strandedAt = at.now + (isInformed ? parts.voter.leaseMs : aloneMs);
+    const times = { waitsUntil: at.now + aloneMs, strandedAt: at.now + parts.voter.leaseMs };
     this.#parts = parts;
     this.#agreement = agreement;
     this.#wishes = wishes;
-    this.data = { isInformed, hasSeenQuorum: false, startedAt: at.lease, strandedAt, ballot: 0 };
+    this.data = { isInformed, hasSeenQuorum: false, startedAt: at.lease, ...times, ballot: 0 };
   }
 
   /** This peer knows other voters now, and gives them a lease to answer. */
@@ -84,26 +86,38 @@ export class Start {
 
   /** @returns a state to found, whether the recovery ends, or that it goes on for `wait` */
   review(recovery: Recovery): MeshState | 'vote' | 'wait' {
-    const { state } = this.#agreement;
-    const { at, voters } = this.#parts.host;
-    const canRun = isFounded(state) && this.#canRun();
-    const running = voters.all.filter(this.#votes);
-    if (isFounded(state) && (canRun || running.length > 0)) {
-      this.data.strandedAt = at.now + this.#parts.voter.leaseMs;
+    const { now } = this.#parts.host.at;
+    const isOver = recovery.isOver(now) && now >= this.data.waitsUntil;
+    const canRun = isFounded(this.#agreement.state) && this.#canRun();
+    this.#noteStranded(canRun, isOver);
+    if (!isOver) {
+      const skips = canRun && recovery.maySkipLease && this.#areVotesDropped();
+      return skips ? 'vote' : this.#stay(forLease);
     }
-    const isOver = recovery.isOver(at.now);
-    if (!isOver && canRun && recovery.maySkipLease && this.#areVotesDropped()) return 'vote';
-    this.isStranded = isOver && isFounded(state) && at.now >= this.data.strandedAt;
-    if (!isOver) return this.#stay(forLease);
-    const isHeard = (peer: PeerId): boolean => this.#isHeard(peer, recovery);
-    const silent = this.data.isInformed ? null : this.#lackOf(this.#wishes.own, isHeard);
+    const silent = this.#silentVoters(recovery);
     if (silent !== null) return this.#stay({ reason: 'start-quorum', peers: silent });
     if (canRun) return 'vote';
-    if (running.length > 0 && isFounded(state)) {
-      return this.#stay({ reason: 'running-voters', peers: running });
-    }
     const wait = this.#obstacleToFounding();
     return wait === null ? this.#founding() : this.#stay(wait);
+  }
+
+  /** Rule 16.7. */
+  #noteStranded(canRun: boolean, isOver: boolean): void {
+    const { host, voter } = this.#parts;
+    if (canRun || host.voters.all.some(this.#votes))
+      this.data.strandedAt = host.at.now + voter.leaseMs;
+    this.isStranded =
+      isOver && isFounded(this.#agreement.state) && host.at.now >= this.data.strandedAt;
+  }
+
+  /** The wished voters that this peer has not heard; `null` if it has heard enough (rule 16.5). */
+  #silentVoters(recovery: Recovery): PeerId[] | null {
+    const { own } = this.#wishes;
+    const { configuration } = this.#agreement.state;
+    // Other voters may have founded this wish since the state was saved (rule 16.9).
+    const isWished = isSameOptions({ ...configuration, members: own.members }, own);
+    if (this.data.isInformed && isWished) return null;
+    return this.#lackOf(own, (peer) => this.#isHeard(peer, recovery));
   }
 
   #stay(wait: StartWait): 'wait' {
@@ -140,12 +154,14 @@ export class Start {
 
   /** Rules 16.6 and 16.7. */
   #obstacleToFounding(): StartWait | null {
-    const { at, options, voters } = this.#parts.host;
+    const { options, voters } = this.#parts.host;
     const wishes = this.#wishes;
     const isAnew = isFounded(this.#agreement.state);
     const missing = voters.all.filter((voter) => !this.#isLinked(voter));
     const forOthers: StartWait = isAnew ? { reason: 'old-voters', peers: missing } : forLease;
-    if (at.now < this.data.strandedAt || !wishes.wantsToVote(options.id)) return forOthers;
+    const running = isAnew ? voters.all.filter(this.#votes) : [];
+    if (running.length > 0) return { reason: 'running-voters', peers: running };
+    if ((isAnew && !this.isStranded) || !wishes.wantsToVote(options.id)) return forOthers;
     // A peer of version 2 has no wish. It links only if it has the options in force.
     const agrees = (peer: PeerId): boolean =>
       wishes.has(peer, wishes.own) || (!isAnew && this.#linkTo(peer)?.report === null);

@@ -1,6 +1,6 @@
 /**
- * With fixed ids, a peer's options are its wish. This file knows the wishes of the linked peers, and
- * chooses the configuration that they ask for (rules 16.1, 16.3, 16.10).
+ * With fixed ids, a peer's options are its wish. This file knows the wishes of the linked peers,
+ * and chooses the configuration that they ask for (rules 16.1, 16.3, 16.10).
  */
 
 import type { NodeParts } from '../links/voter-roles.ts';
@@ -53,10 +53,14 @@ export class Wishes {
     return this.of(peer)?.voters.includes(peer) ?? false;
   }
 
+  noteOutsiders(present: Configuration): void {
+    const { at } = this.#parts.host;
+    if (this.outsidersOf(present).length > 0) this.staysOpenUntil = at.now + present.leaseMs;
+  }
+
   /** The configuration that should follow `present`; `null` if none can. */
   targetAfter(present: Configuration): Configuration | null {
     const { at } = this.#parts.host;
-    if (this.outsidersOf(present).length > 0) this.staysOpenUntil = at.now + present.leaseMs;
     const wishes = this.#linked()
       .filter((peer) => this.wantsToVote(peer))
       .flatMap((peer) => this.of(peer) ?? []);
@@ -65,7 +69,9 @@ export class Wishes {
     });
     if (base === undefined) return null;
     const staysOpen = present.members && at.now < this.staysOpenUntil;
-    const members = base.members || staysOpen || this.outsidersOf(base).length > 0;
+    const isWelcome = (peer: PeerId): boolean =>
+      present.members || present.voters.includes(peer) || this.wantsToVote(peer);
+    const members = base.members || staysOpen || this.outsidersOf(base).some(isWelcome);
     const target = this.withAddresses({ ...base, members }, present);
     const hasMoved = members && target.addresses.join(' ') !== present.addresses.join(' ');
     return hasMoved || !isSameOptions(target, present) ? target : null;
@@ -90,7 +96,8 @@ export class Wishes {
     if (old.length > 0) return { reason: 'old-version', peers: old.map(({ peer }) => peer) };
     const peers = voters.filter((voter) => {
       if (voter === host.options.id) return false;
-      return this.of(voter) === undefined || links.byPeer.get(voter)?.recovering;
+      const fixed = links.byPeer.get(voter)?.report?.fixed;
+      return fixed === undefined || fixed.isRecovering;
     });
     return peers.length === 0 ? null : { reason: 'absent', peers };
   }
