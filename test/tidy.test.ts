@@ -135,7 +135,7 @@ describe('the rules of the protocol', () => {
     text: textOf(path),
   }));
   const traced = namedInTraces(traces);
-  const guarded = inSections(rules, 4, 5, 7, 12, 14);
+  const guarded = inSections(rules, 4, 5, 7, 12, 14, 16);
 
   test('are numbered once each, in every section that has rules', () => {
     expect(repeated(rules)).toEqual(none);
@@ -143,12 +143,12 @@ describe('the rules of the protocol', () => {
     expect(foundByThought(protocol)).not.toEqual(none);
   });
 
-  test('of sections 4, 5, 7, 12 and 14 are cited in src/protocol', () => {
+  test('of sections 4, 5, 7, 12, 14 and 16 are cited in src/protocol', () => {
     const there = citedIn(protocolSources);
     expect(guarded.filter((rule) => !there.has(rule))).toEqual(none);
   });
 
-  test('of sections 4, 5, 7, 12 and 14 have a trace that names them', () => {
+  test('of sections 4, 5, 7, 12, 14 and 16 have a trace that names them', () => {
     expect(guarded.filter((rule) => !traced.has(rule))).toEqual(none);
   });
 

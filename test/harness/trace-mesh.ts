@@ -5,6 +5,7 @@
 
 import {
   type Acquire,
+  type AgreementState,
   claimId,
   defaultLimits,
   type Frame,
@@ -24,6 +25,7 @@ import {
   wallMs,
 } from '../../src/protocol/index.ts';
 import { describeMessage, describeNode, describeOutput } from '../../src/sim/trace/describe.ts';
+import { describeMeshState } from '../../src/sim/trace/describe-change.ts';
 
 /** The clocks' epoch, so that stamps print as small numbers. */
 const epochMs = 1_704_067_200_000;
@@ -36,6 +38,10 @@ export interface Member {
   node: Node;
   /** The mark in its state file; `null` without one. */
   mark: Stamp | null;
+  /** What its state file has of the agreement (rule 16.9). */
+  kept?: AgreementState | undefined;
+  /** Whether its writes of the agreement fail. */
+  isDiskFull?: boolean;
   /** By how much its monotonic clock, and its wall clock beyond that, differ from true time. */
   monotonicMs: number;
   wallMs: number;
@@ -47,6 +53,8 @@ export interface Setting {
   readonly voters: readonly string[];
   readonly members: readonly string[];
   readonly isDurable: boolean;
+  /** Whether the options of each peer are its wish (section 16). */
+  readonly hasFixedIds: boolean;
   /** The number given to a name, or the other one. */
   readonly count: (name: string, otherwise: number) => number;
 }
@@ -63,6 +71,8 @@ export class TraceMesh {
   showsMessages = true;
   readonly #members = new Map<string, Member>();
   readonly #pipes = new Map<string, Pipe>();
+  /** The writes that have ended, and that their cores do not know of yet. */
+  readonly #saved: (readonly [Member, number])[] = [];
   #trueMs = 1_000;
   #lastClaim = 0;
   #printed: string[] = [];
@@ -101,6 +111,7 @@ export class TraceMesh {
         quorum: count('quorum', Math.floor(replicas / 2) + 1),
         replicas,
         voters: voters.map((name) => peerId(name)),
+        ...(setting.hasFixedIds && { fixedIds: { addresses: voters, listens: true } }),
       };
       const time = { now: timeMs(this.#trueMs), wall: wallMs(epochMs + this.#trueMs) };
       const node = new Node(options, time);
@@ -137,6 +148,8 @@ export class TraceMesh {
     const isAhead = (output: Output): boolean =>
       output.type === 'clock-ahead' && output.peer === member.id;
     if (outputs.some(isAhead)) this.#setBack(member);
+    for (const [owner, number] of this.#saved.splice(0))
+      this.step(owner, { type: 'saved', number });
     if (member.node.unsent) this.step(member, { type: 'flush' });
   }
 
@@ -164,6 +177,12 @@ export class TraceMesh {
         member.mark = output.mark;
         return this.step(member, { type: 'persisted', mark: output.mark });
       }
+      case 'save':
+        if (this.showsMessages) this.print(`${member.id} ${describeOutput(output)}`);
+        if (member.isDiskFull) return;
+        member.kept = output.kept;
+        if (output.number > 0) this.#saved.push([member, output.number]);
+        return;
       case 'recorded': {
         const value = output.record === null ? '' : ` "${output.record.value}"`;
         return this.print(`${member.id} ${describeOutput(output)}${value}`);
@@ -282,8 +301,40 @@ export class TraceMesh {
 
   /** A new process, which remembers its state file at most; `forget` takes that, too. */
   restart(member: Member, forgets: boolean): void {
-    if (forgets) member.mark = null;
-    this.#startAnew(member, member.mark, {});
+    if (forgets) Object.assign(member, { mark: null, kept: undefined });
+    this.#startAnew(member, member.mark, member.kept ? { kept: member.kept } : {});
+  }
+
+  /** Starts or restarts a peer with fixed ids. `count` has the options that are not the usual. */
+  wish(id: string, ids: readonly string[], count: Setting['count']): void {
+    const [first] = this.#members.values();
+    if (first === undefined) throw new Error('Cannot play trace: the mesh comes first');
+    const mark = first.mark === null ? null : stamp(0);
+    const member = this.#members.get(id) ?? { ...first, id: peerId(id), mark, kept: undefined };
+    this.#members.set(id, member);
+    member.options = {
+      ...member.options,
+      id: member.id,
+      voters: ids.map((voter) => peerId(voter)),
+      replicas: ids.length,
+      quorum: Math.floor(ids.length / 2) + 1,
+      leaseMs: count('lease', 10_000),
+      members: count('members', Number(!ids.includes(id))) === 1,
+      fixedIds: { addresses: ids, listens: true },
+    };
+    this.restart(member, false);
+  }
+
+  /** Joins a peer to each of the others. */
+  joinAll(member: Member, others: readonly string[]): void {
+    for (const other of others) this.join(member, this.member(other));
+  }
+
+  /** With fixed ids: its state, and why it stays in recovery. */
+  tellWait({ id, node }: Member): void {
+    const { reason = '', peers = [] } = node.wishView?.start ?? {};
+    const wait = reason === '' ? 'has recovered' : `waits: ${[reason, ...peers].join(' ')}`;
+    this.print(`${id} ${wait}, ${describeMeshState(node.mesh)}`);
   }
 
   /** Its clock is too far ahead: the next incarnation starts at the wall clock (rule 7.6). */

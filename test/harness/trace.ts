@@ -3,7 +3,8 @@
  * conversation can be read as a story. The text is input and expectation at once: below `----`
  * stands what the commands above it brought about.
  *
- *     mesh a b c [quorum=2 lease=10000 members=d,e durable lookAhead=8 c.version=2 …] [apart]
+ *     mesh a b c [quorum=2 lease=10000 members=d,e durable lookAhead=8 c.version=2 …]
+ *         [apart] [fixed]           unlinked at first; each peer's options are its wish
  *     a acquire x y:shared [try|steal] [timeout=500]
  *         [maxHold=500] [linger=500] [value=here] [holding=1,2 [guess]] [anyOf=1,2]
  *         answers with the claim's number
@@ -19,6 +20,10 @@
  *     upgrade b                     restarts with the latest version of the wire
  *     replace b                     a new core in the same process, which inherits the records
  *     differ a b [lease=1000]       each hears that the other has other mesh options
+ *     wish d a b d [lease=1000 members=1]        starts or restarts d with the voters a, b and d
+ *     link d a b                    joins d to a and to b
+ *     waits d                       the state of d, and why it stays in recovery
+ *     full d                        from now on, d cannot save its part in the agreement
  *     pass 100 · run 100            time goes on; nothing, or everything, is delivered meanwhile
  *     tick a 100 · wall a 100       a's clocks, or only its wall clock, go on by themselves
  *     pause a · resume a · wake a
@@ -62,6 +67,7 @@ class Player {
     const [word = '', ...rest] = line.trim().split(/\s+/);
     const isKnown =
       this.#arrange(word, rest) ||
+      this.#rollOut(word, rest) ||
       this.#moveFrames(word, rest) ||
       this.#moveTime(word, rest) ||
       this.#ask(word, rest);
@@ -114,6 +120,17 @@ class Player {
       default:
         return false;
     }
+  }
+
+  #rollOut(command: string, [id = '', ...rest]: string[]): boolean {
+    const mesh = this.#mesh;
+    const { plain, named } = readWords(rest);
+    if (command === 'wish') mesh.wish(id, plain, (name, usual) => Number(named.get(name) ?? usual));
+    else if (command === 'link') mesh.joinAll(mesh.member(id), plain);
+    else if (command === 'waits') mesh.tellWait(mesh.member(id));
+    else if (command === 'full') mesh.member(id).isDiskFull = true;
+    else return false;
+    return true;
   }
 
   #moveFrames(command: string, [first = '', second = '', third]: string[]): boolean {
@@ -234,9 +251,10 @@ class Player {
   #start(words: readonly string[]): void {
     const { plain, named } = readWords(words);
     this.#mesh.start({
-      voters: plain.filter((word) => word !== 'apart' && word !== 'durable'),
+      voters: plain.filter((word) => !['apart', 'durable', 'fixed'].includes(word)),
       members: (named.get('members') ?? '').split(',').filter((id) => id !== ''),
       isDurable: plain.includes('durable'),
+      hasFixedIds: plain.includes('fixed'),
       count: (name, otherwise) => Number(named.get(name) ?? otherwise),
     });
     if (plain.includes('apart')) return;

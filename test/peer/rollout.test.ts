@@ -183,7 +183,7 @@ test('a state file keeps the voters in force across a full stop', async () => {
 test('no other peer and no state file gets the password in a url', async () => {
   const mesh = new Operator({ hasDisks: true });
   const sent: string[] = [];
-  mesh.world.network.onSend = ({ bytes }) => sent.push(Buffer.from(bytes).toString('latin1'));
+  mesh.world.network.onSend = ({ bytes }) => void sent.push(Buffer.from(bytes).toString('latin1'));
   const voters = { a: 'ws://user:hunter2@a:7400', b: urlOf('b'), c: urlOf('c') };
   await mesh.start('abc', 'abc', { voters });
   await mesh.world.run(mesh.peer('a').acquire('x'), 2 * leaseMs);

@@ -108,6 +108,17 @@ const samples: { readonly [Type in Message['type']]: readonly Extract<Message, {
     state: [
       { ...state, ballot: 0, target: null, isBound: false, hasAccepted: false },
       { ...state, ballot: 33, target: configuration, isBound: true, hasAccepted: true },
+      {
+        ...{ ...state, ballot: 0, target: null, isBound: false, hasAccepted: false },
+        ...{ foundedAt: 4_096_001, decidedAt: 4_096_032 },
+        fixed: {
+          wish: configuration,
+          isRecovering: true,
+          isStranded: false,
+          isSaved: true,
+          isDrained: false,
+        },
+      },
     ],
     settled: [{ type: 'settled', incarnation: of }],
     recovered: [{ type: 'recovered' }],
