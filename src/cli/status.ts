@@ -72,7 +72,9 @@ export function faultLines(report: MeshReport): Line[] {
   const isSaid = verdictOf(report).grants !== 'all';
   const said = [isSaid && 'no-quorum', askedStatus(report)?.discovery?.waiting?.code];
   const faults = findFaults(report).filter(({ code }) => !said.includes(code));
-  return faults.map(({ urgent, what, mend }) => {
-    return { text: `${urgent ? '✕' : '!'} ${what} ${mend}`, tone: urgent ? 'bad' : 'warning' };
+  return faults.map(({ code, urgent, what, why, mend }) => {
+    // The cure of a rollout refers to its second sentence.
+    const text = code === 'options' ? `${what} ${why} ${mend}` : `${what} ${mend}`;
+    return { text: `${urgent ? '✕' : '!'} ${text}`, tone: urgent ? 'bad' : 'warning' };
   });
 }

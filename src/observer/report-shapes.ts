@@ -3,7 +3,13 @@
  */
 
 import type { LockMode } from '../peer/api/lock.ts';
-import type { DiscoveryStatus, PeerStatus, WaitCode } from '../peer/api/status.ts';
+import type {
+  DiscoveryStatus,
+  PeerStatus,
+  RolloutCode,
+  RolloutStatus,
+  WaitCode,
+} from '../peer/api/status.ts';
 import { isRecord } from '../peer/options/option-checks.ts';
 import {
   anyOf,
@@ -105,6 +111,19 @@ const isDiscovery = objectOf<DiscoveryStatus>({
   ),
 });
 
+const isRollout = objectOf<RolloutStatus>({
+  code: anyOf<RolloutCode>(
+    oneOf('old-voters', 'new-voters', 'absent', 'recovering', 'old-version', 'two-steps'),
+    oneOf('outdated', 'removed', 'outsiders'),
+    oneOf('not-admitted', 'mixed-start', 'start-quorum', 'lost-voters', 'running-voters'),
+  ),
+  blocking: isFlag,
+  differences: listOf(isOption),
+  voters: isIds,
+  waitingFor: isIds,
+  message: isText,
+});
+
 const hasStatusFields = objectOf<PeerStatus>({
   id: isPeerId,
   mesh: isPeerId,
@@ -112,6 +131,7 @@ const hasStatusFields = objectOf<PeerStatus>({
   state: oneOf('starting', 'ready', 'unready', 'closing', 'closed'),
   quorum: isAmount,
   replicas: isAmount,
+  lease: isAmount,
   groups: objectOf({ count: isAmount, quorate: isAmount, without: listOf(isIds) }),
   voters: listOf(
     objectOf({
@@ -126,6 +146,7 @@ const hasStatusFields = objectOf<PeerStatus>({
   members: isIds,
   epoch: isAmount,
   change: orNull(objectOf({ voters: isIds, waitingFor: isIds, blocking: isFlag })),
+  rollout: orNull(isRollout),
   discovery: orNull(isDiscovery),
   held: isAmount,
   pending: isAmount,
@@ -135,6 +156,7 @@ const hasStatusFields = objectOf<PeerStatus>({
 function isStatus(value: unknown): value is PeerStatus {
   if (isRecord(value) && !('epoch' in value)) Object.assign(value, { epoch: 0, change: null });
   if (isRecord(value) && !('discovery' in value)) Object.assign(value, { discovery: null });
+  if (isRecord(value) && !('rollout' in value)) Object.assign(value, { lease: 0, rollout: null });
   return hasStatusFields(value);
 }
 

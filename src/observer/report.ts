@@ -74,7 +74,7 @@ export interface PeerReport {
   readonly startedAt: number;
   /** Where the peer listens; `null` if it does not. */
   readonly url: string | null;
-  /** An older peer has `discovery: null`. If it knows no changes, it also has `epoch: 0`. */
+  /** An older peer may have `null` for `rollout` and `discovery`, and 0 for `lease`, `epoch`. */
   readonly status: PeerStatus;
   readonly versions: PeerVersions;
   /**

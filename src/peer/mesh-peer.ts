@@ -51,6 +51,7 @@ import { Journal } from './events/journal.ts';
 import { Log } from './events/log.ts';
 import type { VoterView } from './events/missing-quorum.ts';
 import { Readiness } from './events/readiness.ts';
+import { RolloutWatch } from './events/rollout-watch.ts';
 import { unawaited } from './events/unawaited.ts';
 import {
   certificateWarning,
@@ -87,6 +88,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
   readonly #warner: Warner;
   readonly #readiness: Readiness;
   readonly #changes: ChangeWatch;
+  readonly #rollout: RolloutWatch;
   readonly #life = new Life();
   readonly #core: DriverSupervisor;
   readonly #manager: LockManager;
@@ -116,7 +118,8 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     this.#emitter = new Emitter(this, log);
     this.#warner = new Warner(this.#log, this.#emitter, () => runtime.monotonic());
     const voters = (): readonly VoterView[] => viewVoters(this.#viewSources());
-    const whyNoMesh = (): string | null => this.#discovery?.whyNoMesh() ?? null;
+    const whyNoMesh = (): string | null =>
+      this.#discovery?.whyNoMesh() ?? this.#rollout.whyBlocked();
     this.#readiness = new Readiness({
       options,
       mesh,
@@ -137,6 +140,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
       onEvent: (event) => this.#emitter.emit('configuration', event),
       onQuorum: (quorum) => this.#onQuorum(quorum),
     });
+    this.#rollout = new RolloutWatch(context, () => this.#core.driver.parts.node.wishView);
     const journal = new Journal(runtime, this.#emitter);
     const observers = new ObserverGate(() => loadService(this, this.#log));
     this.#discovery = this.#createDiscovery(context);
@@ -194,6 +198,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
       throw error;
     }
     peer.#log.write('info', 'Started', { url: peer.url });
+    peer.#rollout.onNews();
     if (options.mesh.voters.length === 2) peer.#warner.warn(twoVotersWarning());
     if (options.tls !== null && isForServersOnly(options.tls)) {
       peer.#warner.warn(certificateWarning());
@@ -330,6 +335,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
       mesh: this.#mesh,
       driver: this.#core.driver,
       durable: this.#durable,
+      rollout: this.#rollout.status(),
       nowMs: this.#runtime.monotonic(),
       wallMs: this.#runtime.wall(),
     };
@@ -367,7 +373,9 @@ export class MeshPeer extends CheckedEmitter implements Peer {
   }
 
   #onMeshOutput(output: MeshOutput): void {
-    if (output.type === 'voter' || output.type === 'configuration') this.#discovery?.onNews();
+    if (output.type === 'voter' || output.type === 'configuration') {
+      (this.#discovery ?? this.#rollout).onNews();
+    }
     switch (output.type) {
       case 'looked':
         return this.#queries.onReply(output);
@@ -454,6 +462,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     this.#stopExitHook?.();
     await this.#discovery?.transport.close();
     this.#changes.close();
+    this.#rollout.close();
     this.#runtime.storage?.close?.();
     await this.#runtime.watcher?.close?.();
     this.#life.state = 'closed';

@@ -4,6 +4,7 @@
 
 import type { EventReport, LockReport, LocksReport, MeshReport } from '../observer/report.ts';
 import { askedStatus } from './faults-model.ts';
+import { findRolloutFaults } from './faults-rollout.ts';
 import { countPermits, holderIds, isInUse, nameHolders } from './lock-rows.ts';
 import { describeEpoch, epochLines, verdictOf, voterRows } from './summary.ts';
 import { formatTime } from './text.ts';
@@ -78,7 +79,7 @@ function meshChanges(before: MeshReport | undefined, after: MeshReport): Change[
     });
   const texts = before
     ? meshTexts(after).filter((text) => !meshTexts(before).includes(text))
-    : [verdictOf(after).text, ...epochLines(after)];
+    : [verdictOf(after).text, ...epochLines(after), ...rolloutTexts(after)];
   texts.push(...discoveryTexts(before, after));
   const { name } = after.mesh;
   return [...changes, ...texts.map((text): Change => ({ at, type: 'mesh', name, text }))];
@@ -88,7 +89,12 @@ function meshTexts(report: MeshReport): string[] {
   return [
     verdictOf(report).text,
     ...(report.mesh.voters.length > 0 ? [describeEpoch(report)] : []),
+    ...rolloutTexts(report),
   ];
+}
+
+function rolloutTexts(report: MeshReport): string[] {
+  return findRolloutFaults(report).map(({ what, why, mend }) => `${what} ${why} ${mend}`);
 }
 
 /** The message of a wait counts down, so only a new code is a change. */

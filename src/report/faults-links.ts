@@ -1,6 +1,7 @@
 /** Describes why peers cannot link. */
 
 import type { MeshReport } from '../observer/report.ts';
+import { cureOfRefusal } from '../peer/api/rollout-text.ts';
 import { type Fault, formatPeers, isDiscovered, isVoter, reportingPeers } from './faults-model.ts';
 import {
   groupSymptoms,
@@ -228,10 +229,12 @@ function describeOptions(found: Case): Description {
   const { name, here, there } = option;
   const values = isTargetOdd ? [there, here] : [here, there];
   const [wrong, right] = values.map((value) => (name === 'voters' ? `[${value}]` : value));
+  const undo = `Restart ${odd} with ${name} set to ${right}.`;
+  const cure = cureOfRefusal(option);
   return {
     peer,
     what: `The option ${name} is ${wrong} on ${odd}, and ${right} on ${others}.`,
-    mend: `Restart ${odd} with ${name} set to ${right}. To change ${name}, stop all peers first.`,
+    mend: cure === null ? undo : `${undo} ${cure}`,
   };
 }
 

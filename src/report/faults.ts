@@ -21,6 +21,7 @@ import {
   type ReportingPeer,
   reportingPeers,
 } from './faults-model.ts';
+import { findRolloutFaults } from './faults-rollout.ts';
 import { formatCount, formatDuration } from './text.ts';
 
 export type { Fault } from './faults-model.ts';
@@ -46,6 +47,7 @@ export function findFaults(report: MeshReport, listing: Listing = noListing): re
     ...findAddressFaults(listing),
     ...findDiscoveryFaults(seekers, addressesOf(listing, ...strangerKinds)),
     ...findLinkFaults(report),
+    ...findRolloutFaults(report),
     ...report.peers.flatMap(({ id }) => findSilence(id, report)),
     ...peers.flatMap(findStateFileFault),
     ...peers.flatMap((peer) => findStall(peer, report)),
@@ -170,6 +172,6 @@ function findTwoVoters(report: MeshReport): Fault[] {
   if (report.mesh.voters.length !== 2 || isDiscovered(report)) return [];
   const what = 'This mesh has two voters.';
   const why = 'If either voter stops, locks cannot be granted.';
-  const mend = 'Stop all peers, and add a third voter to voters. A small machine is enough.';
+  const mend = 'Add a third voter to voters, in a rolling update. A small machine is enough.';
   return [{ code: 'two-voters', peer: null, urgent: false, what, why, mend }];
 }

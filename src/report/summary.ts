@@ -97,7 +97,7 @@ export function describeEpoch(report: MeshReport): string {
   return printable(describeConfiguration({ epoch, voters: report.mesh.voters, change }));
 }
 
-/** Has no line for fixed voters with their first configuration, and none without a mesh. */
+/** Has no line for the first configuration of fixed voters, and none without a mesh. */
 export function epochLines(report: MeshReport): string[] {
   const { epoch, change } = askedStatus(report) ?? {};
   return epoch || change ? [describeEpoch(report)] : [];

@@ -12,6 +12,9 @@ import { filesIn, textOf } from '../tidy/sources.ts';
 
 const ids = ['a', 'b', 'c'];
 
+/** Like a peer of version 2, such a peer is refused if it has other options. */
+const cannotFollow = { hasUniqueIds: true };
+
 /** The report of a, after one more peer has tried to join a and b. */
 async function reportBeside(
   id: string,
@@ -36,7 +39,8 @@ function rewritten(report: MeshReport, rewrite: (key: string, value: unknown) =>
 }
 
 test.each<[string, Parameters<typeof reportBeside>]>([
-  ['The option lease is 5000 on c, and 10000 on a and b.', ['c', { lease: 5_000 }]],
+  ['The option lease is 5000 on c, and 10000 in force.', ['c', { lease: 5_000 }]],
+  ['The option lease is 5000 on c, and 10000 on a and b.', ['c', { lease: 5_000 }, cannotFollow]],
   ['The clock of c is 1 h 59 min ahead of a and b', ['c', {}, { wallOffsetMs: 7_200_000 }]],
   ['Two processes used the id c at ', ['c', {}, { sound: ids }]],
 ])('"%s" is found without sentences, and in the report of an older peer', async (what, mesh) => {
@@ -49,6 +53,11 @@ test.each<[string, Parameters<typeof reportBeside>]>([
   // The commands of older releases read these sentences, too.
   const older = rewritten(report, (key, value) => (key === 'facts' ? undefined : value));
   expect(findFaults(older)).toEqual(faults);
+});
+
+test('a refused peer that cannot follow a change must be upgraded first', async () => {
+  const faults = findFaults(await reportBeside('c', { lease: 5_000 }, cannotFollow));
+  expect(faults).toMatchObject([{ urgent: true, mend: expect.stringContaining('first upgrade') }]);
 });
 
 test.each([

@@ -56,7 +56,6 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
 
   test.for([
     ['secret', { secret: 'another secret' }, 'has another secret'],
-    ['options', { lease: 5_000 }, `lease is 5000 on c, and ${leaseMs} on a and b`],
     ['options', { mesh: 'other' }, 'mesh is other on c, and lockmesh on a and b'],
   ] as const)('finds a voter with other %s: %j', async ([code, options, what], { ward }) => {
     await ward.startReady('a', 'b');
@@ -67,12 +66,21 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     await ward.finds();
   });
 
+  test('finds a voter with another lease, which votes all the same', async ({ ward }) => {
+    await ward.startReady('a', 'b');
+    await ward.start('c', { options: { lease: 5_000 } });
+    const [fault] = await ward.finds('! options c');
+    expect(fault?.what).toBe(`The option lease is 5000 on c, and ${leaseMs} in force.`);
+    await ward.restart('c');
+    await ward.finds();
+  });
+
   test('finds a voter with other voters', async ({ ward }) => {
     await ward.startReady('a', 'b');
     const voters = { ...ward.voters, d: `ws://127.0.0.1:${ward.sparePort}` };
     await ward.start('c', { options: { voters } });
-    const [fault] = await ward.finds('✕ options c');
-    expect(fault?.what).toContain('voters is [a b c d] on c, and [a b c] on a and b');
+    const [fault] = await ward.finds('! options c');
+    expect(fault?.what).toContain('voters is [a b c d] on c, and [a b c] in force');
     await ward.restart('c');
     await ward.finds();
   });

@@ -20,6 +20,9 @@ import { answered, observable, observedMesh } from './observed-mesh.ts';
 
 const old = ['a', 'b', 'c'];
 
+/** These tests propose changes, as discovery does. */
+const withoutWishes = { hasUniqueIds: true };
+
 function partsOf(peer: Peer): PeerParts {
   return peerParts.get(peer) ?? expect.unreachable();
 }
@@ -36,10 +39,10 @@ async function changingMesh(options: PeerOptions = {}) {
     lines.push(`${fields.peer} ${level} ${message}`);
   };
   const logger = { debug() {}, info: at('info'), warn: at('warn'), error: at('error') };
-  const mesh = await observedMesh(['a', 'b', 'c', 'm'], { logger, ...options });
+  const mesh = await observedMesh(['a', 'b', 'c', 'm'], { logger, ...options }, withoutWishes);
   const join = (id: string) => {
     const own = { ...voterOptions(id, old), members: true, logger, ...options };
-    return openPeer(mesh.world, own, observable);
+    return openPeer(mesh.world, own, { ...observable, ...withoutWishes });
   };
   const [d, e, f] = await Promise.all([join('d'), join('e'), join('f')]);
   await answered(mesh.world, Promise.all([d.ready(), e.ready(), f.ready()]));
@@ -191,12 +194,14 @@ test('with replicas, only the voters of a name list it', async () => {
   expect(await answered(world, observer.locks({ limit: 5 }))).toMatchObject({ total: 12 });
 });
 
-test('the report of an older peer has epoch 0, no change and no discovery', async () => {
-  const { a } = await observedMesh(['a']);
+test('the report of an older peer has epoch 0, and null for what it lacks', async () => {
+  const { a } = await observedMesh(old);
   const report = JSON.parse(JSON.stringify(observePeer(a).own()));
   delete report.status.epoch;
   delete report.status.discovery;
   delete report.status.change;
-  const added = { epoch: 0, change: null, discovery: null };
+  delete report.status.lease;
+  delete report.status.rollout;
+  const added = { epoch: 0, change: null, discovery: null, lease: 0, rollout: null };
   expect(isPeerReport(report) && report.status).toMatchObject(added);
 });

@@ -5,7 +5,7 @@ import type { Observer } from '../../src/observer/observer.ts';
 import { RemoteObserver } from '../../src/observer/remote-observer.ts';
 import type { PeerOptions } from '../../src/peer/api/options.ts';
 import { urlOf } from '../harness/manual-network.ts';
-import { type Mesh, meshOf, type World } from '../harness/world.ts';
+import { type Mesh, meshOf, type Place, type World } from '../harness/world.ts';
 
 export const observable = { isObservable: true };
 
@@ -26,8 +26,9 @@ export function observerIn(world: World): Promise<Observer> {
 export async function observedMesh<const Ids extends readonly string[]>(
   ids: Ids,
   options: PeerOptions = {},
+  place: Place = {},
 ): Promise<Mesh<Ids> & { readonly observer: Observer }> {
-  const mesh = await meshOf(ids, options, observable);
+  const mesh = await meshOf(ids, options, { ...observable, ...place });
   const observer = await observerIn(mesh.world);
   // The first question makes each peer load its code, which takes real time.
   await answered(mesh.world, observer.report());

@@ -43,7 +43,8 @@ test('silent and unreachable peers are listed without a report', async () => {
 });
 
 test('both sides of a refusal name the option that differs', async () => {
-  const { world, a } = await observedMesh(['a']);
+  // Like a peer of version 2, this one cannot follow other options.
+  const { world, a } = await observedMesh(['a'], {}, { hasUniqueIds: true });
   const m = await openPeer(world, {
     ...voterOptions('m', ['a']),
     listen: undefined,

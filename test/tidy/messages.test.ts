@@ -3,9 +3,9 @@
  */
 
 import { expect, test } from 'vitest';
+import { describeRollout } from '../../src/peer/api/rollout-text.ts';
 import { describeMissing } from '../../src/peer/events/missing-quorum.ts';
 import {
-  givesWayWarning,
   lonePeersWarning,
   nestedWarning,
   noQuorumWarning,
@@ -41,6 +41,11 @@ const standing = {
   ...{ voters: [], groups: [], ahead: 4 },
   holders: [{ peer: peerId('a'), heldForMs: 120_000 }],
 };
+const rollout = describeRollout({
+  ...{ code: 'old-voters', blocking: false, peers: ['d'], voters: ['a', 'b', 'd'] },
+  ...{ inForce: ['a', 'b', 'c'], waitingFor: ['a', 'b', 'c'] },
+  differences: [{ name: 'voters', here: 'a b d', there: 'a b c' }],
+});
 const messages = [
   noQuorum([
     { id: 'a', why: null, votesInMs: null },
@@ -52,8 +57,7 @@ const messages = [
     { id: 'b', why: 'recovers from a restart', votesInMs: 7_500 },
     { id: 'c', why: `unreachable for 2.5 s, ${refused} 10.0.0.3:7400`, votesInMs: null },
   ]),
-  givesWayWarning('the option lease is 10000 on a and 5000 on b, but must be equal on all peers')
-    .message,
+  `${rollout.what} ${rollout.why} ${rollout.mend}`,
   errorOf({ reason: 'timeout', standing }, contextOf('invoice:42')).message,
   unreleasedWarning(['invoice:42'], null).message,
   errorOf(

@@ -31,9 +31,9 @@ export type VoterState =
  * - `job-time`: a job was called with a time far in the future, or with `new Date()`.
  * - `malformed`: another process sent bytes that are not of this protocol. This peer closed the
  *   connection.
- * - `mesh-options`: this voter does not vote, because a running voter has other mesh options. Stop
- *   all peers, then start all with the new options. Or its state file shows that the options have
- *   changed. Then it waits for the old lease.
+ * - `mesh-options`: the mesh options of this peer have not been in force for 10 min, or have kept
+ *   it from working for 30 s. The message says what to do. It comes again each hour. Or this voter
+ *   does not vote, because a voter that cannot link has other options.
  * - `no-list`: the source in `discover` fails. No mesh can form, and new instances may not join.
  * - `no-quorum`: no lock can be granted, because too few voters vote. The message says which are
  *   missing, and why. It comes after about 3 s, again after a minute, and then more rarely.
@@ -47,7 +47,7 @@ export type VoterState =
  * - `reentrant`: a call may wait for its own caller. The caller holds that name, or holds a lock
  *   that other calls wait for while it waits for a permit. The message names both places.
  * - `refused`: this peer refused another peer, or was refused. The message says why, for example
- *   another secret or other mesh options.
+ *   another secret, or other mesh options on a peer with an older version.
  * - `refusing-addresses`: no mesh can form, because half or more of the listed addresses refuse.
  * - `restarted`: this peer restarted within its process, and lost its locks. Other peers know of a
  *   newer start of its id, or its own tokens were too far ahead of the wall clock. With `discover`:

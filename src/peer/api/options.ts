@@ -156,9 +156,9 @@ export interface PeerLimits {
 }
 
 /**
- * The options of {@link createPeer}. Those marked *mesh* must be equal on all peers of a mesh.
- * Peers with different values refuse each other, and name the option. With `discover`, a new peer
- * takes the values in force, and the mesh changes once most of its voters have the new values.
+ * The options of {@link createPeer}. Those marked *mesh* have one value in force for the whole
+ * mesh. A new peer takes the values in force, and the mesh changes once most of its voters have the
+ * new values. So a rolling update changes them, except for `mesh`. See docs/change-options.md.
  */
 export interface PeerOptions {
   /**
@@ -259,7 +259,8 @@ export interface PeerOptions {
   readonly maxClockDrift?: number | undefined;
   /**
    * *Mesh.* Whether peers that are not `voters` may take locks. They need no address, and their
-   * number may change. In exchange, a voter waits for one lease after each start before it votes.
+   * number may change. In exchange, a voter waits for one lease after its start, unless a quorum of
+   * other voters votes.
    *
    * @default false
    */

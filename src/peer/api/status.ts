@@ -18,7 +18,7 @@ export interface VoterStatus {
   readonly since: number;
   /**
    * Why it is unreachable; `null` while it is linked. For this peer itself: why it cannot write its
-   * state file, and so casts no new votes, or that it waits after a change of the mesh options.
+   * state file, and so casts no new votes, or that it waits because of its mesh options.
    */
   readonly reason: string | null;
 }
@@ -80,6 +80,57 @@ export interface DiscoveryStatus {
   readonly waiting: { readonly code: WaitCode; readonly message: string } | null;
 }
 
+/** A mesh option that has two values. A list of voters is its ids, with spaces between them. */
+export interface OptionDifference {
+  /** The name of the option, such as `lease`. */
+  readonly name: string;
+  /** Its value in the options of this peer. */
+  readonly here: string;
+  /** Its value in force. For `mixed-start`: its value on the first peer in `waitingFor`. */
+  readonly there: string;
+}
+
+/**
+ * Why the mesh does not have the options of a peer with fixed `voters`. The peer works meanwhile:
+ *
+ * - `old-voters`, `new-voters`: at most half of the voters in force, or of the new voters, have
+ *   these options.
+ * - `absent`, `recovering`: a new voter is not linked, or has just started.
+ * - `old-version`: a linked peer has a version of lockmesh that cannot follow a change.
+ * - `two-steps`: the lists of voters share no id, or have more than 32 ids together.
+ * - `outdated`: the mesh has changed since this peer started.
+ * - `removed`: this peer, or those in `waitingFor`, are no longer voters, and can stop.
+ * - `outsiders`: the mesh has `members: true` only because the peers in `waitingFor` run.
+ *
+ * The peer cannot vote, or can take no lock:
+ *
+ * - `not-admitted`: the mesh has no members, and can admit this peer only while all voters run.
+ * - `mixed-start`: no mesh exists, and the voters start with different options.
+ * - `start-quorum`: too few of the voters in this peer's options answer.
+ * - `lost-voters`: too few of the voters in force answer.
+ * - `running-voters`: the same, but those in `waitingFor` still vote, so no new mesh forms.
+ */
+export type RolloutCode =
+  | ('old-voters' | 'new-voters' | 'absent' | 'recovering' | 'old-version' | 'two-steps')
+  | ('outdated' | 'removed' | 'outsiders')
+  | ('not-admitted' | 'mixed-start' | 'start-quorum' | 'lost-voters' | 'running-voters');
+
+/** What a peer with fixed `voters` waits for, while its mesh options are not in force. */
+export interface RolloutStatus {
+  /** Why it waits. */
+  readonly code: RolloutCode;
+  /** Whether this peer cannot vote, or can take no lock, until the wait ends. */
+  readonly blocking: boolean;
+  /** The options that differ. */
+  readonly differences: readonly OptionDifference[];
+  /** The ids of the voters in this peer's options, sorted. */
+  readonly voters: readonly string[];
+  /** The ids of the peers that it waits for. */
+  readonly waitingFor: readonly string[];
+  /** For people: what differs, what the peer waits for, and what to do. */
+  readonly message: string;
+}
+
 /** What `peer.status()` returns. */
 export interface PeerStatus {
   /** The peer's id. */
@@ -100,16 +151,20 @@ export interface PeerStatus {
   readonly quorum: number;
   /** How many voters a name has. */
   readonly replicas: number;
+  /** The lease in force, in milliseconds. */
+  readonly lease: number;
   /** The groups of voters that decide on names, and which of them have a quorum. */
   readonly groups: GroupsStatus;
   /** The voters in force, this peer included if it is one, sorted by id. */
   readonly voters: readonly VoterStatus[];
   /** The ids of the non-voting members that are linked to this peer. */
   readonly members: readonly string[];
-  /** How many changes of the configuration were decided. It stays 0 with fixed voters. */
+  /** How many changes of the configuration were decided since the mesh was founded. */
   readonly epoch: number;
   /** `null` unless a change is under way, and the peer is open. */
   readonly change: ChangeStatus | null;
+  /** `null` if the mesh has this peer's options or is changing, and with `discover`. */
+  readonly rollout: RolloutStatus | null;
   /** `null` without the option `discover`. */
   readonly discovery: DiscoveryStatus | null;
   /** How many locks the peer holds. */

@@ -127,7 +127,7 @@ function checkMembership(identity: PeerIdentity, admission: Admission): Objectio
   if (!members && !isWelcome) {
     const detail =
       `${peer} is not among the voters ${voters.join(' ')}, and members is false. ` +
-      'Check its id, or set members: true on all peers';
+      'Check its id, or restart the voters with members: true, one at a time';
     return { code: 'not-a-member', detail, newest: null };
   }
   // After a change, one of the two may know more. The link then tells the other (rule 12.14).

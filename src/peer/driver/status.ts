@@ -6,7 +6,13 @@ import { votersForAll } from '../../protocol/model/groups.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { VoterState as CoreVoterState } from '../../protocol/model/output.ts';
 import type { ChangeStatus, VoterState } from '../api/events.ts';
-import type { GroupsStatus, PeerHealth, PeerStatus, VoterStatus } from '../api/status.ts';
+import type {
+  GroupsStatus,
+  PeerHealth,
+  PeerStatus,
+  RolloutStatus,
+  VoterStatus,
+} from '../api/status.ts';
 import type { LinkStatus } from '../connections/remote.ts';
 import type { VoterView } from '../events/missing-quorum.ts';
 import { describeMs } from '../events/missing-quorum.ts';
@@ -24,6 +30,7 @@ export interface ViewSources {
   readonly mesh: CurrentMesh;
   readonly driver: Driver;
   readonly durable: Pick<DurableState, 'fault' | 'setBackFrom'>;
+  readonly rollout: RolloutStatus | null;
   readonly nowMs: number;
   readonly wallMs: number;
 }
@@ -37,7 +44,7 @@ export interface StatusSources extends ViewSources {
 
 export function describeStatus(sources: StatusSources): PeerStatus {
   const { options, driver, state, held, pending } = sources;
-  const { voters, name, quorum, replicas } = sources.mesh.options;
+  const { voters, name, quorum, replicas, leaseMs } = sources.mesh.options;
   const links = driver.linkStatus();
   const members = links.filter((link) => link.state === 'up' && !voters.includes(link.peer));
   return {
@@ -47,11 +54,13 @@ export function describeStatus(sources: StatusSources): PeerStatus {
     state,
     quorum,
     replicas,
+    lease: leaseMs,
     groups: describeGroups(sources),
     voters: voters.map((id) => describeVoter(id, linkTo(id, links), sources)),
     members: members.map(({ peer }) => peer).sort(),
     epoch: sources.mesh.state.epoch,
     change: state === 'closed' ? null : describeChange(sources),
+    rollout: sources.rollout,
     discovery: sources.discovery,
     held,
     pending,
@@ -82,17 +91,26 @@ function whyUnready(sources: ViewSources): string {
   if (mesh.voters.length === 0) return 'this peer has no mesh yet';
   const voting = mesh.voters.filter((id) => stateOf(id, sources) === 'voting').length;
   const needed = votersForAll(mesh);
-  if (voting >= needed) return 'this voter does not vote';
-  return `${voting} of ${mesh.voters.length} voters vote, ${needed} must`;
+  const cause = sources.rollout?.blocking ? `: ${ofOptions}` : '';
+  if (voting >= needed) return `this voter does not vote${cause}`;
+  return `${voting} of ${mesh.voters.length} voters vote, ${needed} must${cause}`;
 }
+
+const ofOptions = 'the peers have different mesh options';
 
 /** All voters, sorted by id. */
 export function viewVoters(sources: ViewSources): readonly VoterView[] {
   const links = sources.driver.linkStatus();
+  const { quorum, voters } = sources.mesh.options;
+  const isQuorumLinked =
+    voters.filter((id) => stateOf(id, sources) !== 'unreachable').length >= quorum;
   return sources.mesh.voters.map((id) => {
     const link = linkTo(id, links);
     const status = describeVoter(id, link, sources);
-    const votesInMs = status.state === 'recovering' ? recoveryLeftMs(link, sources) : null;
+    const leftMs = status.state === 'recovering' ? recoveryLeftMs(link, sources) : null;
+    // After its lease, a voter waits for others (rule 16.5). Then those are the ones to check.
+    const isOverdue = leftMs !== null && leftMs < -recoverySlackMs && isQuorumLinked;
+    const votesInMs = leftMs === null || isOverdue ? null : Math.max(0, leftMs);
     const fault = link?.state === 'down' ? link.cause?.code : undefined;
     return { ...status, why: whyNoVote(status, sources), votesInMs, fault };
   });
@@ -114,19 +132,21 @@ function whyNoVote(voter: VoterStatus, { driver, durable, wallMs }: ViewSources)
     : 'recovers from a restart';
 }
 
-/** The longest remaining time of a recovery (rule 7.3); `null` if time alone does not end it. */
+/** The longest remaining lease of a recovery (rule 7.3); `null` if the voter waits for more. */
 function recoveryLeftMs(
   link: LinkStatus | undefined,
-  { driver, durable, nowMs, mesh }: ViewSources,
+  { driver, durable, nowMs, mesh, rollout }: ViewSources,
 ): number | null {
-  // Linked voters have the same options as this voter, so they give way, too (rule 7.7).
-  if (driver.givesWay) return null;
-  // Another voter started no later than its link.
-  const startedMs = link?.sinceMs ?? driver.startedMs;
-  const leftMs = startedMs + mesh.options.leaseMs - nowMs;
-  const isSelf = link === undefined;
-  if (isSelf && (durable.fault !== null || durable.setBackFrom !== undefined)) return null;
-  return leftMs < -recoverySlackMs ? null : Math.max(0, leftMs);
+  // The other voters in recovery probably wait for the same reason (rules 7.7, 16.6, 16.7).
+  if (driver.givesWay || rollout?.blocking) return null;
+  const view = driver.parts.node.wishView;
+  if (link === undefined) {
+    if (durable.fault !== null || durable.setBackFrom !== undefined) return null;
+    return (view?.leaseEndsAt ?? driver.startedMs + mesh.options.leaseMs) - nowMs;
+  }
+  // Another voter started no later than its link. It waits for the longest lease that it knows.
+  const leases = [mesh.options, mesh.state.target, view?.wishes.get(link.peer)];
+  return link.sinceMs + Math.max(...leases.map((options) => options?.leaseMs ?? 0)) - nowMs;
 }
 
 /** By how much a recovery may seem too long, since clocks differ and messages take time. */
@@ -167,19 +187,27 @@ function describeVoter(
     self,
     state,
     since: Math.round(wallMs - (nowMs - (link?.sinceMs ?? driver.startedMs))),
-    reason: self ? ownReason(sources) : state === 'unreachable' ? reasonOf(link) : null,
+    reason: self
+      ? ownReason(state, sources)
+      : state === 'unreachable'
+        ? reasonOf(link, sources)
+        : null,
   };
 }
 
-/** Why the state file keeps this voter from voting. */
-function ownReason({ durable }: ViewSources): string | null {
-  return durable.fault?.message ?? null;
+/** Why the state file or the options keep this voter from voting. */
+function ownReason(state: VoterState, { durable, rollout }: ViewSources): string | null {
+  return durable.fault?.message ?? (state !== 'voting' && rollout?.blocking ? ofOptions : null);
 }
 
 /** Why a voter is unreachable. */
-function reasonOf(link: LinkStatus | undefined): string {
+function reasonOf(link: LinkStatus | undefined, { mesh, options }: ViewSources): string {
   if (link === undefined) return 'never linked';
-  // The link is up, but the voter's greeting has not arrived.
-  if (link.state === 'up') return 'just linked';
-  return link.lastError ?? (link.address === null ? 'it has not connected' : 'dialling');
+  if (link.state !== 'up') {
+    return link.lastError ?? (link.address === null ? 'it has not connected' : 'dialling');
+  }
+  const { members, voters } = mesh.options;
+  const isAdmitted = members || voters.includes(options.id);
+  // An admitted peer only waits for the voter's greeting (rule 16.10).
+  return isAdmitted ? 'just linked' : 'linked, but the mesh has not admitted this peer yet';
 }

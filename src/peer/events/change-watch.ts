@@ -8,6 +8,7 @@ import {
 } from '../../protocol/model/configuration.ts';
 import { describeConfiguration } from '../api/configuration-text.ts';
 import type { ChangeStatus, ConfigurationEvent } from '../api/events.ts';
+import { differencesOf } from '../api/option-differences.ts';
 import type { CurrentMesh } from '../options/current-mesh.ts';
 import type { ResolvedOptions } from '../options/resolve-options.ts';
 import type { Runtime, Timer } from '../runtime/runtime.ts';
@@ -33,6 +34,8 @@ export class ChangeWatch {
   readonly #context: ChangeContext;
   readonly #listener: ChangeListener;
   #reported: MeshState;
+  /** The last state that this peer has run with. The wish of a starting peer is none. */
+  #known: MeshState | null = null;
   #longWait: Timer | undefined;
   /** Runs after a new epoch. A change does not wait until each peer has dialled the new voters. */
   #linking: Timer | undefined;
@@ -58,6 +61,8 @@ export class ChangeWatch {
   onState(): void {
     const { mesh, options, runtime } = this.#context;
     const [before, state] = [this.#reported, mesh.state];
+    const news = describeNews(this.#known, state);
+    if (state.foundedAt) this.#known = state;
     const isNewEpoch = !isSameEpoch(state, before);
     // A new ballot may repeat a target, and a replaced core may repeat a step (rule 12.16).
     if (isNewEpoch && compareStates(state, before) < 0) return;
@@ -73,7 +78,8 @@ export class ChangeWatch {
         this.#report('warn', ' The change is slow. Check the peers that it waits for.');
       });
     }
-    if (isNewEpoch || state.target !== null) this.#report('info');
+    if (isNewEpoch) this.#report('info', news);
+    else if (state.target !== null) this.#report('info');
     else this.#report('warn', ' A change was abandoned. Check the new voters.');
   }
 
@@ -87,6 +93,9 @@ export class ChangeWatch {
   }
 
   onQuorum(isPresent: boolean): void {
+    const { state } = this.#context.mesh;
+    // A state from the state file comes without an event.
+    if (state.foundedAt) this.#known ??= state;
     this.#isQuorumMissing = !isPresent;
     if (!this.awaitsQuorum) this.#listener.onQuorum(isPresent);
   }
@@ -112,4 +121,17 @@ export class ChangeWatch {
     log.write(level, describeConfiguration(event) + advice, event);
     this.#listener.onEvent(event);
   }
+}
+
+/** What a new epoch of fixed voters means for the operator. */
+function describeNews(
+  before: MeshState | null,
+  { configuration, epoch, target }: MeshState,
+): string {
+  if (before === null || epoch <= before.epoch || target !== null) return '';
+  const options = differencesOf(configuration, before.configuration)
+    .filter(({ name }) => name !== 'voters')
+    .map(({ name, here }) => ` The option ${name} is ${here} now.`);
+  const removed = before.configuration.voters.filter((id) => !configuration.voters.includes(id));
+  return options.join('') + (removed.length > 0 ? ` You can stop ${removed.join(', ')}.` : '');
 }

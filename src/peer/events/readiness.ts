@@ -44,7 +44,7 @@ export interface ReadinessSetup {
   readonly voters: () => readonly VoterView[];
   /** Where this peer listens; `''` while the server that it shares does not listen. */
   readonly url: () => string | null;
-  /** What discovery waits for; `null` without `discover`. */
+  /** What discovery waits for, or why the mesh options block this peer; otherwise `null`. */
   readonly whyNoMesh: () => string | null;
 }
 
@@ -70,8 +70,9 @@ export class Readiness {
         const { quorum } = setup.mesh.options;
         const isFirst = !this.#wasReady && !this.#awaitsServer;
         const why = this.#whyNot();
-        // The advice about single voters is for fixed voters.
-        const voters = options.discovery === null ? setup.voters() : [];
+        // The advice about single voters is for fixed voters, unless `why` has its own.
+        const hasAdvice = options.discovery !== null || setup.whyNoMesh() !== null;
+        const voters = hasAdvice ? [] : setup.voters();
         warner.warn(noQuorumWarning({ why, voters, quorum, isFirst }));
       },
       // A log that shows the warning also shows this line, because both have the same level.

@@ -5,6 +5,7 @@
 
 import type { PeerWarning } from '../api/events.ts';
 import { printable } from '../api/printable.ts';
+import { cureOfRefusal } from '../api/rollout-text.ts';
 import type { Refusal } from '../connections/refusal-reports.ts';
 import { describeNames } from '../options/call-checks.ts';
 import { folderLine } from '../options/cluster-worker.ts';
@@ -78,10 +79,14 @@ export class RateLimit {
 const kindsMax = 1_000;
 
 export function refusedWarning(refusal: Refusal): PeerWarning {
-  const { byUs, code, detail, peer, remote, suppressed } = refusal;
+  const { byUs, cause, code, detail, peer, remote, suppressed } = refusal;
   const who = peer === null ? remote : `${peer} at ${remote}`;
   const act = byUs ? `Refused ${who}` : `Was refused by ${who}`;
-  const message = withSuppressed(`${act}: ${detail} (${code})`, suppressed);
+  const cure = cause.option && cureOfRefusal(cause.option);
+  const message = withSuppressed(
+    `${act}: ${detail} (${code})${cure ? `. ${cure}` : ''}`,
+    suppressed,
+  );
   const type = byUs && code === 'malformed' ? 'malformed' : 'refused';
   return { type, message, ...(peer !== null && { peer }) };
 }
@@ -130,8 +135,8 @@ function isNotStarted({ fault }: VoterView): boolean {
 }
 
 const howToChange =
-  'To change mesh options, stop all peers, then start all of them with the new options. To undo ' +
-  'the change, restart each changed peer with the old options.';
+  'Restart each changed peer with the old options. The warning of the type refused says how to ' +
+  'change them.';
 
 const startTogether =
   'If an orchestrator starts each instance only after the one before is ready, let it start all ' +

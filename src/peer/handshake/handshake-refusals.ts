@@ -5,6 +5,7 @@
 
 import type { Incarnation, PeerId } from '../../protocol/model/ids.ts';
 import type { Precedence } from '../../protocol/model/precedence.ts';
+import { optionFields } from '../api/option-differences.ts';
 import type { MeshFingerprint } from '../options/resolve-mesh.ts';
 import type { Cause, FaultFacts } from '../runtime/cause.ts';
 import { readFacts } from '../runtime/foreign-text.ts';
@@ -169,13 +170,7 @@ export function refuseVersion(ours: Pick<Greeting, 'id' | 'versions'>, theirs: G
 
 const meshFields: readonly (readonly [string, (mesh: MeshFingerprint) => string])[] = [
   ['mesh', (mesh) => mesh.name],
-  ['voters', (mesh) => mesh.voters.join(' ')],
-  ['replicas', (mesh) => String(mesh.replicas)],
-  ['quorum', (mesh) => String(mesh.quorum)],
-  ['lease', (mesh) => String(mesh.leaseMs)],
-  ['maxClockDrift', (mesh) => String(mesh.maxClockDrift)],
-  ['members', (mesh) => String(mesh.members)],
-  ['allowSteal', (mesh) => String(mesh.allowSteal)],
+  ...optionFields,
 ];
 
 const unreadable: Objection = {

@@ -34,7 +34,7 @@ export interface FailureContext {
   /** All voters, as this peer sees them now. */
   readonly voters: readonly VoterView[];
   readonly wallMs: number;
-  /** What discovery waits for, if the peer has no quorum. */
+  /** What discovery or a change of the mesh options waits for, if the peer has no quorum. */
   readonly whyNoMesh?: string | null;
 }
 

@@ -30,6 +30,10 @@ export interface FixedIdsParts extends NodeParts {
 /** What a peer with fixed ids wishes, and what it waits for. */
 export interface WishView {
   readonly wish: Configuration;
+  /** The wishes of this peer and of the linked peers. */
+  readonly wishes: ReadonlyMap<PeerId, Configuration>;
+  /** On the monotonic clock. Until then, `start` may have the reason `lease`. */
+  readonly leaseEndsAt: number;
   /** Why this peer stays in recovery; `null` if it has left, or is only a member. */
   readonly start: StartWait | null;
   /** Why no voter proposes the wish; `null` if the mesh has it, or is about to change. */
@@ -113,15 +117,22 @@ export class FixedIds {
   }
 
   get view(): WishView {
-    const { agreement, host } = this.#parts;
+    const { agreement, host, links, roles } = this.#parts;
     const { configuration, target } = agreement.state;
     const wishes = this.#wishes;
     const wish = wishes.own;
     const isMet = target !== null || wishes.has(host.options.id, configuration);
     const isKeptOpen = !isMet && isSameOptions({ ...wish, members: true }, configuration);
     const isExcluded = !configuration.members && !configuration.voters.includes(host.options.id);
+    const linked = [...links.byPeer.values()].flatMap(({ peer, report }) => {
+      return report?.fixed ? [[peer, report.fixed.wish] as const] : [];
+    });
+    const { recovery } = roles;
+    const aloneUntil = isFounded(agreement.state) ? 0 : this.#start.data.strandedAt;
     return {
       wish,
+      wishes: new Map([[host.options.id, wish], ...linked]),
+      leaseEndsAt: Math.max(recovery?.isSettled === false ? recovery.endsAt : 0, aloneUntil),
       start: this.isStarting ? this.#start.wait : null,
       obstacle: isMet ? null : wishes.obstacleOf(wish, configuration),
       outsiders: isKeptOpen ? wishes.outsidersOf(configuration).sort() : [],

@@ -1,0 +1,157 @@
+/**
+ * Says why a peer's mesh options are not in force, and what to do. The log, the errors, the
+ * commands and the page all use these sentences.
+ */
+
+import type { OptionDifference, RolloutCode, RolloutStatus } from './status.ts';
+
+export interface RolloutCase extends Omit<RolloutStatus, 'message'> {
+  /** The peers that have these options. */
+  readonly peers: readonly string[];
+  /** The voters in force. */
+  readonly inForce: readonly string[];
+}
+
+/** Each text has whole sentences. */
+export interface RolloutText {
+  readonly what: string;
+  readonly why: string;
+  readonly mend: string;
+}
+
+/** A case, with its lists as parts of a sentence. */
+interface Words extends RolloutCase {
+  readonly who: string;
+  readonly awaited: string;
+  /** The way back, without a full stop. */
+  readonly undo: string;
+}
+
+type Describer = (words: Words) => Omit<RolloutText, 'what'> & Partial<RolloutText>;
+
+const inTwoSteps =
+  'To replace all voters, take two steps, so that each list shares a voter with the list ' +
+  'before. Or stop all peers, then start the new voters.';
+
+const describers: Record<RolloutCode, Describer> = {
+  'old-voters': ({ awaited, inForce, peers, undo, waitingFor, who }) => {
+    const isMember = peers.every((peer) => !inForce.includes(peer));
+    const role = isMember ? `${who} ${verb(peers, 'is a member', 'are members')}. ` : '';
+    return {
+      why: role + describeCount(inForce, waitingFor, 'voter'),
+      mend: `To change the mesh, restart ${awaited} with them, one at a time. Otherwise, ${undo}.`,
+    };
+  },
+  'new-voters': ({ awaited, undo, voters, waitingFor }) => ({
+    why: describeCount(voters, waitingFor, 'new voter'),
+    mend: `To change the mesh, start ${awaited} with them. Otherwise, ${undo}.`,
+  }),
+  absent: ({ awaited, undo }) => ({
+    why: `The mesh changes once all new voters run. It waits for ${awaited}.`,
+    mend: `Start ${awaited}, or check the urls in voters. To give up the change, ${undo}.`,
+  }),
+  recovering: ({ awaited }) => ({
+    why: `The mesh changes once all new voters have ended their start. It waits for ${awaited}.`,
+    mend: `If that takes longer than two leases, read the log of ${awaited}.`,
+  }),
+  'old-version': ({ awaited, blocking, who }) => ({
+    why:
+      `${blocking ? `${who} can take no lock. ` : ''}The mesh cannot change while an older ` +
+      `lockmesh runs on ${awaited}.`,
+    mend: `Upgrade lockmesh on ${awaited} first, with the options in force.`,
+  }),
+  'two-steps': ({ undo }) => ({
+    why: 'One change needs a voter that is in both lists, and at most 32 voters in all.',
+    mend: `Change the voters in two steps, by way of a list in between. First ${undo}.`,
+  }),
+  outdated: ({ peers, who }) => ({
+    why: `The mesh has changed, and ${who} ${verb(peers, 'follows', 'follow')} it.`,
+    mend: `Restart ${who} with the options in force.`,
+  }),
+  removed: ({ peers, who }) => ({
+    what: `${who} ${verb(peers, 'is no longer a voter', 'are no longer voters')}.`,
+    why: 'A removed voter takes locks as a member while it runs.',
+    mend: `You can stop ${who}.`,
+  }),
+  outsiders: ({ awaited, waitingFor }) => ({
+    what: `${awaited} ${verb(waitingFor, 'is', 'are')} not among the voters.`,
+    why: `The mesh has members: true while ${awaited} ${verb(waitingFor, 'runs', 'run')}.`,
+    mend: `To add a voter, restart the voters with the new list. Otherwise, stop ${awaited}.`,
+  }),
+  'not-admitted': ({ awaited, who }) => ({
+    why: `${who} can take no lock: a mesh without members admits a peer only if all voters run.`,
+    mend: `Start ${awaited}. Or restart the running voters with the new list, one at a time.`,
+  }),
+  'mixed-start': ({ awaited, differences, waitingFor, who }) => ({
+    what: describeDifferences(differences, who, `on ${waitingFor[0]}`),
+    why: `No mesh can form, because the options of ${who} differ from those of ${awaited}.`,
+    mend: 'Restart the voters with the same options.',
+  }),
+  'start-quorum': ({ awaited, undo, who }) => ({
+    why: `${who} cannot vote, because too few of the voters in these options answer.`,
+    mend: `Start ${awaited}, or ${undo}.`,
+  }),
+  'lost-voters': ({ awaited, voters, who }) => ({
+    why: `${who} cannot vote, because too few of the voters in force answer.`,
+    mend:
+      `${awaited && `Start ${awaited}. `}After a full stop, run ${listOf(voters)} with the same ` +
+      'options: they form a new mesh after one lease.',
+  }),
+  'running-voters': ({ awaited, waitingFor, who }) => ({
+    why:
+      `${who} cannot vote: too few of the voters in force answer, but ${awaited} still ` +
+      `${verb(waitingFor, 'votes', 'vote')}.`,
+    mend: `Start the missing voters. If they are gone, restart ${awaited} with these options.`,
+  }),
+};
+
+export function describeRollout(found: RolloutCase): RolloutText {
+  const { differences, inForce, peers, waitingFor } = found;
+  const who = listOf(peers);
+  const isAdded = peers.every((peer) => found.voters.includes(peer) && !inForce.includes(peer));
+  const undo = isAdded ? `stop ${who}` : `restart ${who} with the options in force`;
+  const text = describers[found.code]({ ...found, who, awaited: listOf(waitingFor), undo });
+  return { what: describeDifferences(differences, who, 'in force'), ...text };
+}
+
+/** What to do about two peers that refuse each other for this option; `null` for the name. */
+export function cureOfRefusal({ name, here, there }: OptionDifference): string | null {
+  if (name === 'mesh') return null;
+  const theirs = there.split(' ');
+  const areDisjoint = name === 'voters' && !here.split(' ').some((id) => theirs.includes(id));
+  return areDisjoint
+    ? inTwoSteps
+    : `To change ${name}, first upgrade each older lockmesh, with the old options. If the ` +
+        'versions are equal, compare the urls in voters.';
+}
+
+function describeDifferences(all: readonly OptionDifference[], who: string, where: string): string {
+  const sentences = all.map(({ name, here, there }) => {
+    const [ours, theirs] = name === 'voters' ? [`[${here}]`, `[${there}]`] : [here, there];
+    return `The option ${name} is ${ours} on ${who}, and ${theirs} ${where}.`;
+  });
+  return sentences.join(' ') || 'A change of the mesh options is under way.';
+}
+
+/** More than half of the voters must have the options (rule 16.3). */
+function describeCount(all: readonly string[], lacking: readonly string[], noun: string): string {
+  const count = all.length - lacking.length;
+  const needed = Math.floor(all.length / 2) + 1;
+  const have = `${verb(all, noun, `${noun}s`)} ${count === 1 || all.length === 1 ? 'has' : 'have'}`;
+  const are = needed === 1 ? 'is' : 'are';
+  return `${count} of ${all.length} ${have} these options, ${needed} ${are} needed.`;
+}
+
+function verb(subjects: readonly string[], one: string, many: string): string {
+  return subjects.length === 1 ? one : many;
+}
+
+/** A mesh may have hundreds of members. */
+const namedMax = 7;
+
+function listOf(ids: readonly string[]): string {
+  const words =
+    ids.length > namedMax ? [...ids.slice(0, 5), `${ids.length - 5} more peers`] : [...ids];
+  const last = words.pop() ?? '';
+  return words.length > 0 ? `${words.join(', ')} and ${last}` : last;
+}

@@ -1,0 +1,112 @@
+/**
+ * Logs each step of a rollout, and warns if it lasts. The core reports no wish of another peer, so
+ * this file looks once a second, but only while the mesh differs from the options of this peer.
+ */
+
+import type { WishView } from '../../protocol/change/fixed-ids.ts';
+import { isFounded } from '../../protocol/model/configuration.ts';
+import type { PeerId } from '../../protocol/model/ids.ts';
+import type { RolloutStatus } from '../api/status.ts';
+import type { Timer } from '../runtime/runtime.ts';
+import type { ChangeContext } from './change-watch.ts';
+import { describeMs } from './missing-quorum.ts';
+import { differencesOfWish, type RolloutSources, rolloutOf } from './rollout.ts';
+import type { Warner } from './warnings.ts';
+
+const lookEveryMs = 1_000;
+
+/** A restart of one voter can block a peer for a short time. A slow rollout takes minutes. */
+const warnAfterMs = { blocking: 30_000, other: 600_000 } as const;
+
+const warnEveryMs = 3_600_000;
+
+interface Context extends ChangeContext {
+  readonly life: { readonly state: string };
+  readonly warner: Warner;
+}
+
+export class RolloutWatch {
+  readonly #context: Context;
+  readonly #view: () => WishView | null;
+  #timer: Timer | undefined;
+  #wasInForce = false;
+  /** The voters of the last state that was founded. */
+  #voters: readonly PeerId[] = [];
+  readonly #removed = new Set<PeerId>();
+  #logged: string | null = null;
+  /** The present wait. One that begins or ceases to block the peer is a new wait. */
+  #wait: { readonly blocking: boolean; readonly sinceMs: number; warnAtMs: number } | null = null;
+
+  constructor(context: Context, view: () => WishView | null) {
+    this.#context = context;
+    this.#view = view;
+  }
+
+  status(): RolloutStatus | null {
+    const sources = this.#sources();
+    return sources && rolloutOf(sources);
+  }
+
+  /** Why the options keep this peer from working, as the end of a sentence; otherwise `null`. */
+  whyBlocked(): string | null {
+    const status = this.status();
+    if (!status?.blocking) return null;
+    return status.message.charAt(0).toLowerCase() + status.message.slice(1, -1);
+  }
+
+  /** The state of the mesh or of a voter has changed. */
+  onNews(): void {
+    const sources = this.#sources();
+    if (sources === null) return;
+    const { configuration } = sources.state;
+    const differs = differencesOfWish(sources).length > 0;
+    if (isFounded(sources.state)) {
+      this.#wasInForce ||= !differs;
+      for (const voter of this.#voters) this.#removed.add(voter);
+      for (const voter of configuration.voters) this.#removed.delete(voter);
+      // No removed voter runs now. If one of these ids returns, it may be an added voter.
+      if (!configuration.members) this.#removed.clear();
+      this.#voters = configuration.voters;
+    }
+    const isKeptOpen = configuration.members && !sources.view.wish.members;
+    if (!differs && !isKeptOpen && rolloutOf(sources) === null) return;
+    this.#timer ??= this.#context.runtime.setTimer(lookEveryMs, () => this.#look());
+  }
+
+  close(): void {
+    this.#timer?.cancel();
+  }
+
+  #sources(): RolloutSources | null {
+    const { life, mesh, options } = this.#context;
+    const view = life.state === 'closing' || life.state === 'closed' ? null : this.#view();
+    const history = { wasInForce: this.#wasInForce, removed: this.#removed };
+    return view && { id: options.id, view, state: mesh.state, ...history };
+  }
+
+  #look(): void {
+    this.#timer = undefined;
+    this.onNews();
+    const status = this.status();
+    if (status !== null && status.message !== this.#logged) {
+      const { code, waitingFor } = status;
+      this.#context.log.write('info', status.message, { rollout: code, waitingFor });
+    }
+    this.#logged = status?.message ?? null;
+    if (status === null) this.#wait = null;
+    else this.#warnIfDue(status);
+  }
+
+  #warnIfDue({ blocking, message }: RolloutStatus): void {
+    const { runtime, warner } = this.#context;
+    const nowMs = runtime.monotonic();
+    if (this.#wait?.blocking !== blocking) {
+      const warnAtMs = nowMs + warnAfterMs[blocking ? 'blocking' : 'other'];
+      this.#wait = { blocking, sinceMs: nowMs, warnAtMs };
+    }
+    if (nowMs < this.#wait.warnAtMs) return;
+    this.#wait.warnAtMs = nowMs + warnEveryMs;
+    const age = `This peer has waited for ${describeMs(nowMs - this.#wait.sinceMs)}.`;
+    warner.warn({ type: 'mesh-options', message: `${message} ${age}` });
+  }
+}

@@ -1,0 +1,108 @@
+/** Finds out why the mesh options of a peer with fixed voters are not in force (section 16). */
+
+import type { WishView } from '../../protocol/change/fixed-ids.ts';
+import type { StartWait } from '../../protocol/change/start.ts';
+import type { Obstacle } from '../../protocol/change/wishes.ts';
+import { isFounded, isSameOptions, type MeshState } from '../../protocol/model/configuration.ts';
+import type { PeerId } from '../../protocol/model/ids.ts';
+import { differencesOf } from '../api/option-differences.ts';
+import { describeRollout } from '../api/rollout-text.ts';
+import type { OptionDifference, RolloutCode, RolloutStatus } from '../api/status.ts';
+
+export interface RolloutSources {
+  readonly id: PeerId;
+  readonly view: WishView;
+  readonly state: MeshState;
+  /** Whether the options of this peer were in force at some time since its start. */
+  readonly wasInForce: boolean;
+  /** The peers that a change has removed from the voters. */
+  readonly removed: ReadonlySet<PeerId>;
+}
+
+type Finding = Pick<RolloutStatus, 'code' | 'waitingFor' | 'blocking'> & {
+  readonly differences?: readonly OptionDifference[];
+  /** The peers that the sentences are about, if that is not this peer. */
+  readonly peers?: readonly PeerId[];
+};
+
+export function rolloutOf(sources: RolloutSources): RolloutStatus | null {
+  const { id, state, view } = sources;
+  const ofWish = differencesOfWish(sources);
+  const found = findBlock(sources, ofWish) ?? findWait(sources, ofWish);
+  if (found === null) return null;
+  const { code, blocking, differences = ofWish, peers = [id] } = found;
+  const [voters, waitingFor] = [[...view.wish.voters], [...found.waitingFor]];
+  const status = { code, blocking, differences, voters, waitingFor };
+  const text = describeRollout({ ...status, peers, inForce: state.configuration.voters });
+  return { ...status, message: `${text.what} ${text.why} ${text.mend}` };
+}
+
+/** `members` does not count if the mesh has turned it on by itself (rules 16.1, 16.10). */
+export function differencesOfWish({ id, state, view }: RolloutSources): OptionDifference[] {
+  const { wish, wishes } = view;
+  const isWished = [...wishes].some(([peer, { members, voters }]) => {
+    return members && voters.includes(peer);
+  });
+  const members = wish.voters.includes(id) && isWished ? state.configuration.members : wish.members;
+  return differencesOf(wish, { ...state.configuration, members });
+}
+
+/** What keeps this peer from voting, or from taking locks. */
+function findBlock(sources: RolloutSources, ofWish: readonly OptionDifference[]): Finding | null {
+  const { id, state, view } = sources;
+  const { reason, peers } = foreseenWait(sources) ?? { reason: 'lease', peers: [] };
+  const block = { waitingFor: peers, blocking: true };
+  if (reason === 'other-wishes') {
+    const theirs = peers[0] && view.wishes.get(peers[0]);
+    return {
+      ...block,
+      code: 'mixed-start',
+      differences: differencesOf(view.wish, theirs || view.wish),
+    };
+  }
+  if (reason === 'old-voters') return { ...block, code: 'lost-voters' };
+  if (reason === 'running-voters') return { ...block, code: reason };
+  // Without a difference, this is an ordinary missing quorum.
+  if (reason === 'start-quorum' && ofWish.length > 0 && state.configuration.voters.includes(id)) {
+    return { ...block, code: reason };
+  }
+  if (view.exclusion === null || state.target !== null) return null;
+  const code = view.exclusion.reason === 'old-version' ? 'old-version' : 'not-admitted';
+  return { code, waitingFor: view.exclusion.peers, blocking: true };
+}
+
+/** The core looks at the wishes only after its lease. But time alone does not end a mixed start. */
+function foreseenWait({ state, view }: RolloutSources): StartWait | null {
+  const { start, wish, wishes } = view;
+  if (start?.reason !== 'lease' || isFounded(state)) return start;
+  const peers = wish.voters.filter((voter) => !isSameOptions(wishes.get(voter) ?? wish, wish));
+  return 2 * peers.length < wish.voters.length ? start : { reason: 'other-wishes', peers };
+}
+
+const codes: Record<Exclude<Obstacle['reason'], 'absent'>, RolloutCode> = {
+  'new-voters': 'new-voters',
+  'no-common-voter': 'two-steps',
+  'old-version': 'old-version',
+  'old-voters': 'old-voters',
+  'too-many-voters': 'two-steps',
+};
+
+/** What the operator still has to do, while this peer works. */
+function findWait(sources: RolloutSources, ofWish: readonly OptionDifference[]): Finding | null {
+  const { id, removed, state, view, wasInForce } = sources;
+  const { obstacle, outsiders } = view;
+  if (state.target !== null || !isFounded(state)) return null;
+  const wait = { waitingFor: [], blocking: false };
+  if (obstacle !== null && ofWish.length > 0) {
+    if (wasInForce) return { ...wait, code: removed.has(id) ? 'removed' : 'outdated' };
+    const { reason, peers } = obstacle;
+    if (reason !== 'absent') return { ...wait, code: codes[reason], waitingFor: peers };
+    const unlinked = peers.filter((peer) => !view.wishes.has(peer));
+    if (unlinked.length > 0) return { ...wait, code: reason, waitingFor: unlinked };
+    return { ...wait, code: 'recovering', waitingFor: peers };
+  }
+  if (outsiders.length === 0) return null;
+  const forOutsiders = { ...wait, waitingFor: outsiders, differences: [] };
+  const areRemoved = outsiders.every((peer) => removed.has(peer));
+  return { ...forOutsiders, code: areRemoved ? 'removed' : 'outsiders', peers: outsiders };
+}
