@@ -1,6 +1,10 @@
 /** Formats configurations and the state of their change, for describe.ts. */
 
-import { type Configuration, isSameOptions, type MeshState } from '../../protocol/model/configuration.ts';
+import {
+  type Configuration,
+  isSameOptions,
+  type MeshState,
+} from '../../protocol/model/configuration.ts';
 import type { State } from '../../protocol/model/message.ts';
 import type { Save } from '../../protocol/model/output.ts';
 

@@ -24,7 +24,12 @@ import type {
 import type { Failure, Output, WaitReport } from '../../protocol/model/output.ts';
 import type { NodeSnapshot } from '../../protocol/node.ts';
 import { type EntrySnapshot, notice, wasSent } from '../../protocol/voter/entry.ts';
-import { describeConfiguration, describeMeshState, describeSave, describeState } from './describe-change.ts';
+import {
+  describeConfiguration,
+  describeMeshState,
+  describeSave,
+  describeState,
+} from './describe-change.ts';
 import {
   describeRecordCall,
   describeRecordMessage,
