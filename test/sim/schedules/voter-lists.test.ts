@@ -9,15 +9,12 @@ import { World } from '../../../src/sim/world/world.ts';
 // MinIO 7652: servers started with different lists of endpoints. Each counts a quorum of its own
 // list, two quorums need not meet, and locks are granted twice.
 //
-// Here the voters are part of the mesh's fingerprint (section 10): peers that differ refuse each
-// other in the handshake, and say in what. A simulation gives all nodes one list, so this one puts
-// its hosts into a world by itself.
-test('schedule 11: peers with different voter lists refuse each other', async () => {
+// Here a list is only a wish (rule 16.1). A peer with another list joins the running mesh, and
+// counts the voters in force.
+test('schedule 11: peers with different voter lists count the same voters', async () => {
   const world = new World({ seed: 1, latency: { kind: 'constant', us: 1_000 } });
   const hosts = ['a', 'b', 'c'].map((id) => addHost(world, id, ['a', 'b', 'c']));
   const odd = addHost(world, 'd', ['b', 'c', 'd']);
-  const warnings: string[] = [];
-  odd.onStarted = (peer) => peer.on('warning', ({ message }) => warnings.push(message));
 
   await play(world, async (sleep) => {
     const [a, , c] = await Promise.all(hosts.map((host) => host.start()));
@@ -30,10 +27,10 @@ test('schedule 11: peers with different voter lists refuse each other', async ()
 
     expect(lock?.held).toBe(true);
     expect(await c?.tryAcquire('x')).toBe(null);
-    expect(d.status()).toMatchObject({ state: 'starting', held: 0 });
-    const states = d.status().voters.map(({ id, state }) => `${id} ${state}`);
-    expect(states).toEqual(['b unreachable', 'c unreachable', 'd recovering']);
-    expect(warnings.some((message) => message.includes('voters'))).toBe(true);
+    expect(await d.tryAcquire('x')).toBe(null);
+    expect(d.status().voters.map(({ id }) => id)).toEqual(['a', 'b', 'c']);
+    await lock?.release();
+    expect((await d.acquire('x')).token).toBeGreaterThan(lock?.token ?? Infinity);
   });
 });
 

@@ -83,7 +83,7 @@ describe('a rollout that replaces c with d, with state files', () => {
       await mesh.converge(1_000);
       for (const id of 'dab') {
         await (await mesh.node(id).restart({ peer: { voters: ['a', 'b', 'd'] } })).ready();
-        await mesh.node('d').peer.acquire(id);
+        if (id === 'd') await mesh.node('c').peer.acquire('x');
       }
       await mesh.sleep(500);
       expect(
@@ -96,7 +96,7 @@ describe('a rollout that replaces c with d, with state files', () => {
   });
 
   test('is replayed whole, and passes', () => {
-    expect(sim.checkTrace(trace)).toMatchObject({ findings: [], grants: 3, unjudged: [] });
+    expect(sim.checkTrace(trace)).toMatchObject({ findings: [], grants: 1, unjudged: [] });
   });
 
   test.each([
@@ -140,7 +140,7 @@ describe('a rollout that replaces c with d, with state files', () => {
     [
       'a voter reports that a holder has acknowledged too early',
       /^b$/,
-      hearsState('d', () => ({ hasAcknowledged: false })),
+      hearsState('c', () => ({ hasAcknowledged: false })),
       /reports that all have acknowledged/,
     ],
     [

@@ -69,7 +69,7 @@ export class StartSteps {
     if (!isVoter && isInformed && this.#ending) this.#ending = { ...this.#ending, isUnseen: true };
     const obstacle = isInformed
       ? this.#obstacleToFounding()
-      : 'no start quorum is heard (rule 16.5)';
+      : 'it cannot have heard its mesh yet (rules 16.5, 16.6)';
     if (obstacle === null) this.#mayFoundIn = steps;
     else this.#obstacle = obstacle;
   }
@@ -86,7 +86,8 @@ export class StartSteps {
   onVoting(): void {
     if (this.#hasVoted) return;
     const { mesh, start } = this.#core;
-    if (!this.#mayEnd) this.#object('leaves recovery before it hears a start quorum (rule 16.5)');
+    if (!this.#mayEnd)
+      this.#object('leaves recovery before it can have heard its mesh (rules 16.5, 16.6)');
     if (mesh.foundedAt === 0) this.onFounding(mesh.configuration);
     this.#hasVoted = true;
     const isInJoint = mesh.target !== null && this.#ending?.mesh === mesh && !this.#ending.isUnseen;
@@ -111,13 +112,14 @@ export class StartSteps {
       if (promised === 0 || promised === kept?.promised || (isOwn && configuration.members)) return;
       return this.#object(`promises ballot ${promised} in recovery`);
     }
-    if (kept !== undefined || report.session === 0) return;
+    if (report.session === 0) return;
     if (this.#boundIn !== null && compareKnown(report, this.#boundIn) === 0 && !report.isBound) {
       this.#object(`has left recovery in ballot ${ballot}, but is not bound (rule 16.8)`);
     }
     const floor = this.#ending?.clock ?? 0;
-    const part = hasAccepted ? ballot : !isOwn && promised > ballot ? promised : Infinity;
-    if (part > floor) return;
+    const hasPromised = promised > ballot && !isOwn && promised !== kept?.promised;
+    const part = hasAccepted ? ballot : promised;
+    if (!(hasAccepted || hasPromised) || part > floor) return;
     this.#object(`takes part in ballot ${part}, but left recovery at ${floor} (rule 16.8)`);
   }
 
@@ -127,13 +129,16 @@ export class StartSteps {
     );
   }
 
-  /** Rules 16.5 and 16.9. */
+  /** Rules 16.5, 16.6 and 16.9. */
   get #isInformed(): boolean {
     const core = this.#core;
     const { options, time } = core.start;
     const isSettled = whyUnsettled(core) === null;
     if (!isSettled && !isLeaseOver(core)) return false;
-    if (options.kept !== undefined) return true;
+    const isDialled = options.voters.length === 1 && options.fixedIds?.listens;
+    if (isDialled && sinceStartMs(core) < Math.min(aloneMsMax, options.leaseMs)) return false;
+    const known = { ...core.mesh.configuration, members: options.members };
+    if (options.kept !== undefined && isSameOptions(known, options)) return true;
     const sinceMs = isSettled ? 0 : time.now + longestLeaseMs(core) / 2;
     return isStartQuorumOf(options, (voter) => {
       return voter === core.core.peer || (core.links.get(voter)?.echo ?? -1) >= sinceMs;
@@ -165,11 +170,7 @@ export class StartSteps {
     if (!isStartQuorumOf(wish, agrees)) return 'no start quorum has that wish (rule 16.6)';
     const rival = [...links.values()].find((link) => this.#isRival(link));
     if (rival !== undefined) return `${rival.peer} starts with another wish (rule 16.6)`;
-    if (!isAnew) {
-      const waits = wish.voters.length === 1 && wish.fixedIds?.listens;
-      const isEarly = waits && sinceStartMs(core) < Math.min(aloneMsMax, wish.leaseMs);
-      return isEarly ? 'the voters of its last mesh may still dial it (rule 16.6)' : null;
-    }
+    if (!isAnew) return null;
     if (core.time.now < this.#strandedAt) return 'the known mesh may still run (rule 16.7)';
     const isStranded = (voter: PeerId): boolean =>
       voter === own.peer || (agrees(voter) && !!links.get(voter)?.report?.fixed?.isStranded);

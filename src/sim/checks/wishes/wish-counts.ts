@@ -33,9 +33,13 @@ export function allowedTargets(core: CoreView): readonly string[] {
   const isReady = (voter: PeerId): boolean =>
     peers.includes(voter) && core.links.get(voter)?.recovers !== true;
   const wishes = peers.flatMap((peer) => wishOf(core, peer) ?? []).filter(isWanted);
+  // A closed mesh does not open for a peer that is a member by its own wish.
+  const welcome = peers.filter((peer) => {
+    return present.members || [present, wishOf(core, peer)].some((it) => it?.voters.includes(peer));
+  });
   const texts = [present, ...wishes].flatMap((wish) => {
     if (!wish.voters.every(isReady)) return [];
-    const mustOpen = wish.members || peers.some((peer) => !wish.voters.includes(peer));
+    const mustOpen = wish.members || welcome.some((peer) => !wish.voters.includes(peer));
     const choices = mustOpen ? [true] : [false, present.members];
     return choices.map((members) => textOf({ ...wish, members }));
   });

@@ -1,6 +1,6 @@
 /**
  * Peers with fixed ids keep the rules of protocol.md, section 16. This file checks the steps of a
- * change: proposals (16.3, 16.10), acceptances (16.4) and the report of rule 16.12.
+ * change: moves (16.2), proposals (16.3, 16.10), acceptances (16.4) and the report of rule 16.12.
  *
  * A peer's own step shows only in a later STATE. So a condition must have held at some moment since
  * the peer last sent everything.
@@ -80,6 +80,8 @@ class WishingCore {
   #steps = new StateSteps();
   /** The targets that the wishes allowed when the core was last outside joint. */
   #allowed: readonly string[] = [];
+  /** After an abandoned target, it proposes none before this time (rule 16.3). */
+  #pausedUntil = 0;
 
   constructor(core: CoreView, object: (what: string) => void) {
     this.#core = core;
@@ -96,12 +98,17 @@ class WishingCore {
 
   onAdopting(state: KnownState): void {
     const core = this.#core;
-    if (core.mesh.target === null) this.#allowed = allowedTargets(core);
+    const { mesh, time } = core;
+    if (mesh.target === null)
+      this.#allowed = time.now < this.#pausedUntil ? [] : allowedTargets(core);
     if (isOwnState(core, state)) {
       if (isFirst(state)) this.start.onFounding(state.configuration);
-      else if (state.epoch > core.mesh.epoch) this.#onDecision();
+      else if (state.epoch > mesh.epoch) this.#onDecision();
       else this.#onProposal(state);
-    }
+    } else if (mesh.foundedAt !== 0 && compareFoundings(mesh, state) !== 0) this.#onMove(state);
+    if (state.epoch !== mesh.epoch || compareFoundings(mesh, state) !== 0) this.#pausedUntil = 0;
+    else if (mesh.target && !state.target)
+      this.#pausedUntil = time.now + mesh.configuration.leaseMs;
     this.#steps = new StateSteps();
   }
 
@@ -124,6 +131,24 @@ class WishingCore {
     }
     steps.hasShownAcceptance ||= report.hasAccepted;
     steps.hasShownDrained ||= report.fixed?.isDrained === true;
+  }
+
+  /** Rule 16.2. */
+  #onMove({ configuration, target }: KnownState): void {
+    const { core, isVoting, links, mesh, start } = this.#core;
+    const votes = (voter: PeerId): boolean => {
+      const link = links.get(voter);
+      if (voter === core.peer) return isVoting;
+      // The link does not show the STATE that is being adopted yet.
+      return !!link?.tenure && !link.recovers && !link.report?.fixed?.isRecovering;
+    };
+    const theirs = [...configuration.voters, ...(target?.voters ?? [])];
+    const fits = ({ voters }: MeshOptions): boolean =>
+      isQuorumOf(mesh.configuration, votes)
+        ? voters.join() === configuration.voters.join()
+        : voters.some((voter) => theirs.includes(voter));
+    if (fits(mesh.configuration) || fits(start.options)) return;
+    this.#object(`moves to another service, ${textOf(configuration)} (rule 16.2)`);
   }
 
   /** Rule 16.4. */
