@@ -4,6 +4,7 @@ import type { PlanMesh, SimNode } from '../../src/sim/index.ts';
 import { stateOf } from './assumptions.ts';
 import { faultyLeases, Operator, type RolloutGoal } from './operator.ts';
 import type { Release } from './release.ts';
+import { askFromOutside, followAcceptance, reportLate, restartAtProposal, startDeaf } from './rollout-races.ts';
 import { five, type Story, stall, three } from './story.ts';
 
 const leaseMs = 1_000;
@@ -18,7 +19,7 @@ const inTime: Partial<PlanMesh> = {
 type Change = Partial<Release>;
 
 interface Setting {
-  readonly goal: RolloutGoal;
+  readonly goal?: RolloutGoal;
   /** By default, three voters. */
   readonly mesh?: Partial<PlanMesh>;
   /** How many nodes follow the voters: first the members, then the spare nodes. */
@@ -127,12 +128,21 @@ export const storiesOfRollouts: Readonly<Record<string, Story>> = {
     { goal: 'a lock was held through a rollout', spares: 3 },
     rollAtRandom,
   ),
+  'rollout: a report has an old echo': race(reportLate),
+  'rollout: two voters cannot reach each other': race(followAcceptance),
+  'rollout: a voter restarts at the first proposal': race(restartAtProposal, {
+    goal: 'a voter restarted in joint without a state file',
+    spares: 1,
+  }),
+  'rollout: a restarted voter receives nothing': race(startDeaf, { members: 1 }),
+  'rollout: an added voter asks too early': race(askFromOutside, { spares: 1 }),
 };
 
 function story(setting: Setting, act: (operator: Operator) => Promise<void>): Story {
   const { goal, mesh, members = 0, spares = 0, calm = 0.35, lease = leaseMs } = setting;
   return {
-    ...{ goal, spares, peer: { lease }, faults: { for: faultyLeases * leaseMs } },
+    ...(goal && { goal }),
+    ...{ spares, peer: { lease }, faults: { for: faultyLeases * leaseMs } },
     mesh: { ...three, leaseMs, members: members + spares, ...mesh },
     play(run) {
       const operator = new Operator(run, calm);
@@ -141,7 +151,12 @@ function story(setting: Setting, act: (operator: Operator) => Promise<void>): St
   };
 }
 
-function onDisks(hasDisk: boolean, mesh: Partial<PlanMesh> = {}): Omit<Setting, 'goal'> {
+/** The story's own faults are the only ones, and the voters forget all. */
+function race(act: (operator: Operator) => Promise<void>, setting: Setting = {}): Story {
+  return story({ ...onDisks(false), spares: 0, calm: 1, ...setting }, act);
+}
+
+function onDisks(hasDisk: boolean, mesh: Partial<PlanMesh> = {}): Setting {
   return { mesh: { ...near, prepareTimeoutMs: 400, hasDisk, ...mesh }, spares: 3 };
 }
 
