@@ -35,10 +35,12 @@ export async function reportLate(operator: Operator): Promise<void> {
 
 /** Rule 16.4: only one voter has the reports of all, so the others must follow its acceptance. */
 export async function followAcceptance(operator: Operator): Promise<void> {
-  const [release, first, second, third] = castOf(operator);
-  await operator.replace(first, release);
-  operator.run.sim.partition('isolate', { order: [second.id, third.id], breaks: true });
-  await operator.replace(second, release);
+  const { random, sim } = operator.run;
+  const [release] = castOf(operator);
+  // The first voter proposes, and only if it has a link to each voter (rule 16.3).
+  await operator.replace(sim.node('a'), release);
+  sim.partition('isolate', { order: ['b', 'c'], breaks: true });
+  await operator.replace(sim.node(random.pick(['b', 'c'])), release);
   await operator.until('two voters do not end the change', () => operator.isInForce(release));
   await finish(operator, release);
 }

@@ -3,7 +3,7 @@
 import type { PlanMesh, SimNode } from '../../src/sim/index.ts';
 import { stateOf } from './assumptions.ts';
 import { faultyLeases, Operator, type RolloutGoal } from './operator.ts';
-import type { Release } from './release.ts';
+import { type Release, startQuorumOf } from './release.ts';
 import { askFromOutside, followAcceptance, reportLate, restartAtProposal, startDeaf } from './rollout-races.ts';
 import { five, type Story, stall, three } from './story.ts';
 
@@ -136,6 +136,10 @@ export const storiesOfRollouts: Readonly<Record<string, Story>> = {
   }),
   'rollout: a restarted voter receives nothing': race(startDeaf, { members: 1 }),
   'rollout: an added voter asks too early': race(askFromOutside, { spares: 1 }),
+  'rollout: at most half of the old or the new voters have a wish': story(
+    { goal: 'a wish without a majority changed nothing', members: 1 },
+    wishByHalf,
+  ),
 };
 
 function story(setting: Setting, act: (operator: Operator) => Promise<void>): Story {
@@ -327,8 +331,13 @@ async function stopAll(operator: Operator): Promise<void> {
   const before = drawRelease(operator);
   await operator.roll(before);
   await operator.settle(before);
-  const after = { ...drawRelease(operator), members: before.members };
-  const member = run.random.chance(0.5) ? before.members : '';
+  const isNew = (id: string): boolean => !before.voters.includes(id);
+  const voters = [...'abcde'].filter((id) => id === before.voters[0] || isNew(id)).join('');
+  const drawn = run.random.chance(0.6) ? { ...operator.first, voters } : drawRelease(operator);
+  const after = { ...drawn, members: before.members };
+  // The member cannot dial voters that it has never heard of (assumption A).
+  const isReached = [...after.voters].filter(isNew).length < startQuorumOf(after);
+  const member = isReached && run.random.chance(0.7) ? before.members : '';
   const stopped = assumptions.running.filter(({ id }) => id !== member);
   await removeAll(operator, stopped);
   await startAll(operator, () => after, after.voters);
@@ -398,6 +407,17 @@ async function wishThree(operator: Operator): Promise<void> {
   const release = run.random.pick([first, ...wishes]);
   await operator.roll(release);
   await operator.converge(release);
+}
+
+/** Rule 16.3. The member is one of the wished voters. */
+async function wishByHalf(operator: Operator): Promise<void> {
+  const { first, run } = operator;
+  const [ids, voters] = run.random.pick([['ab', 'abcd'], ['da', 'ad']] as const);
+  const wish = { ...first, members: '', voters };
+  for (const id of ids) await operator.replace(run.sim.node(id), wish);
+  await requireNoChange(operator, [wish]);
+  await operator.roll(first);
+  await operator.converge(first);
 }
 
 /** In the end, the operator starts the voter, or goes back. */
