@@ -7,7 +7,9 @@ import { storiesOfRollouts } from './stories-of-rollouts.ts';
 
 const seeds = Array.from({ length: 2_000 }, (_, seed) => seed);
 
-test.each(Object.entries({ ...storiesOfChange, ...storiesOfRollouts }).filter(([, { goal }]) => goal))(
+test.each(
+  Object.entries({ ...storiesOfChange, ...storiesOfRollouts }).filter(([, { goal }]) => goal),
+)(
   'a story reaches its goal: %s',
   async (title, { goal = '' }) => {
     const reached: string[] = [];

@@ -4,7 +4,13 @@ import type { PlanMesh, SimNode } from '../../src/sim/index.ts';
 import { stateOf } from './assumptions.ts';
 import { faultyLeases, Operator, type RolloutGoal } from './operator.ts';
 import { type Release, startQuorumOf } from './release.ts';
-import { askFromOutside, followAcceptance, reportLate, restartAtProposal, startDeaf } from './rollout-races.ts';
+import {
+  askFromOutside,
+  followAcceptance,
+  reportLate,
+  restartAtProposal,
+  startDeaf,
+} from './rollout-races.ts';
 import { five, type Story, stall, three } from './story.ts';
 
 const leaseMs = 1_000;
@@ -412,7 +418,10 @@ async function wishThree(operator: Operator): Promise<void> {
 /** Rule 16.3. The member is one of the wished voters. */
 async function wishByHalf(operator: Operator): Promise<void> {
   const { first, run } = operator;
-  const [ids, voters] = run.random.pick([['ab', 'abcd'], ['da', 'ad']] as const);
+  const [ids, voters] = run.random.pick([
+    ['ab', 'abcd'],
+    ['da', 'ad'],
+  ] as const);
   const wish = { ...first, members: '', voters };
   for (const id of ids) await operator.replace(run.sim.node(id), wish);
   await requireNoChange(operator, [wish]);
