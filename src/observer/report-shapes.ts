@@ -114,7 +114,7 @@ const isDiscovery = objectOf<DiscoveryStatus>({
 const isRollout = objectOf<RolloutStatus>({
   code: anyOf<RolloutCode>(
     oneOf('old-voters', 'new-voters', 'absent', 'recovering', 'old-version', 'two-steps'),
-    oneOf('outdated', 'removed', 'outsiders'),
+    oneOf('pending', 'outdated', 'removed', 'outsiders'),
     oneOf('not-admitted', 'mixed-start', 'start-quorum', 'lost-voters', 'running-voters'),
   ),
   blocking: isFlag,

@@ -21,7 +21,10 @@ test('with replicas, every name needs its quorum', async () => {
 });
 
 test('a restarted voter is not ready before it votes', async () => {
-  const { world, a } = await meshOf(['a', 'b', 'c', 'm']);
+  const { world, a, m } = await meshOf(['a', 'b', 'c', 'm']);
+  // The restarted voter cannot skip its lease while a holder is silent.
+  await world.run(m.acquire('x'));
+  world.network.cut('m', 'a', 'b', 'c');
   await world.run(a.close(), 10);
   const again = await openPeer(world, { ...voterOptions('a', ['a', 'b', 'c']), members: true });
   await world.advance(3_000);

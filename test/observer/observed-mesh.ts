@@ -28,7 +28,9 @@ export async function observedMesh<const Ids extends readonly string[]>(
   options: PeerOptions = {},
   place: Place = {},
 ): Promise<Mesh<Ids> & { readonly observer: Observer }> {
-  const mesh = await meshOf(ids, options, { ...observable, ...place });
+  // With a wish, a single voter would first wait for other peers (rule 16.6).
+  const hasUniqueIds = ids.length === 1;
+  const mesh = await meshOf(ids, options, { ...observable, hasUniqueIds, ...place });
   const observer = await observerIn(mesh.world);
   // The first question makes each peer load its code, which takes real time.
   await answered(mesh.world, observer.report());

@@ -150,6 +150,17 @@ describe('a rollout that cannot end', () => {
     expect(await faultsAt(mesh, 'b')).toEqual([expect.stringContaining('take two steps')]);
   });
 
+  test('warns of a second mesh that lists a voter of this one', async () => {
+    const { options, warnings } = sharedLog();
+    const mesh = await meshOf('abc', options);
+    for (const id of 'de') mesh.world.network.cut(id, 'a');
+    await mesh.start('de', 'ade');
+    await mesh.untilReady('d');
+    mesh.world.network.mend('a', 'd', 'e');
+    await mesh.world.advance(3 * leaseMs);
+    expect(warnings).toContainEqual(expect.stringMatching(/^a: Closed the link to d: .* another/));
+  });
+
   test('names a removed voter that has restarted as a member', async () => {
     const mesh = await meshOf('abc');
     await mesh.roll('dab', 'abd');

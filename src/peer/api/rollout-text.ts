@@ -64,6 +64,10 @@ const describers: Record<RolloutCode, Describer> = {
     why: 'One change needs a voter that is in both lists, and at most 32 voters in all.',
     mend: `Change the voters in two steps, by way of a list in between. First ${undo}.`,
   }),
+  pending: () => ({
+    why: 'Enough voters have these options, so the mesh tries to change within 8 leases.',
+    mend: 'If this stays, check the state files, and that all voters reach the new voters.',
+  }),
   outdated: ({ peers, who }) => ({
     why: `The mesh has changed, and ${who} ${verb(peers, 'follows', 'follow')} it.`,
     mend: `Restart ${who} with the options in force.`,

@@ -98,6 +98,7 @@ export interface OptionDifference {
  * - `absent`, `recovering`: a new voter is not linked, or has just started.
  * - `old-version`: a linked peer has a version of lockmesh that cannot follow a change.
  * - `two-steps`: the lists of voters share no id, or have more than 32 ids together.
+ * - `pending`: the change is about to begin. After an abandoned change, it waits up to 8 leases.
  * - `outdated`: the mesh has changed since this peer started.
  * - `removed`: this peer, or those in `waitingFor`, are no longer voters, and can stop.
  * - `outsiders`: the mesh has `members: true` only because the peers in `waitingFor` run.
@@ -112,7 +113,7 @@ export interface OptionDifference {
  */
 export type RolloutCode =
   | ('old-voters' | 'new-voters' | 'absent' | 'recovering' | 'old-version' | 'two-steps')
-  | ('outdated' | 'removed' | 'outsiders')
+  | ('pending' | 'outdated' | 'removed' | 'outsiders')
   | ('not-admitted' | 'mixed-start' | 'start-quorum' | 'lost-voters' | 'running-voters');
 
 /** What a peer with fixed `voters` waits for, while its mesh options are not in force. */

@@ -27,6 +27,7 @@ import type { LinkStatus } from '../connections/remote.ts';
 import {
   clockAheadWarning,
   givesWayWarning,
+  otherMeshWarning,
   refusedWarning,
   stateFileWarning,
 } from '../events/warnings.ts';
@@ -356,6 +357,9 @@ export class Driver implements WatchedCore {
         return this.#links.send(output.to, encodeFrame(output.frame));
       case 'unlink':
         this.#context.log.write('debug', `Link closed: ${output.reason}`, { other: output.peer });
+        if (output.reason === 'mesh' && this.#context.mesh.hasFixedIds) {
+          this.#context.warner.warnSeldom(otherMeshWarning(output.peer));
+        }
         return this.#links.drop(output.peer, output.reason);
       case 'clock-ahead':
         return this.#onClockAhead(output);

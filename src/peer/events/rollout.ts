@@ -101,7 +101,7 @@ function findWait(sources: RolloutSources, ofWish: readonly OptionDifference[]):
     if (unlinked.length > 0) return { ...wait, code: reason, waitingFor: unlinked };
     return { ...wait, code: 'recovering', waitingFor: peers };
   }
-  if (outsiders.length === 0) return null;
+  if (outsiders.length === 0) return ofWish.length > 0 ? { ...wait, code: 'pending' } : null;
   const forOutsiders = { ...wait, waitingFor: outsiders, differences: [] };
   const areRemoved = outsiders.every((peer) => removed.has(peer));
   return { ...forOutsiders, code: areRemoved ? 'removed' : 'outsiders', peers: outsiders };

@@ -206,6 +206,14 @@ export function givesWayWarning(detail: string): PeerWarning {
   return { type: 'mesh-options', message };
 }
 
+export function otherMeshWarning(peer: string): PeerWarning {
+  const message =
+    `Closed the link to ${peer}: it runs in another mesh, with other voters. Both meshes can ` +
+    'grant the same lock. If they are one service, stop the peers of one mesh. Otherwise, give ' +
+    'each service its own mesh name, and check the urls in voters.';
+  return { type: 'refused', message, peer };
+}
+
 export function certificateWarning(): PeerWarning {
   const message =
     'Other peers refuse the certificate in tls.cert when this peer connects to them, because its ' +

@@ -128,15 +128,16 @@ export class FixedIds {
       return report?.fixed ? [[peer, report.fixed.wish] as const] : [];
     });
     const { recovery } = roles;
-    const aloneUntil = isFounded(agreement.state) ? 0 : this.#start.data.strandedAt;
+    const { waitsUntil } = this.#start.data;
     return {
       wish,
       wishes: new Map([[host.options.id, wish], ...linked]),
-      leaseEndsAt: Math.max(recovery?.isSettled === false ? recovery.endsAt : 0, aloneUntil),
+      leaseEndsAt: Math.max(recovery?.isSettled === false ? recovery.endsAt : 0, waitsUntil),
       start: this.isStarting ? this.#start.wait : null,
       obstacle: isMet ? null : wishes.obstacleOf(wish, configuration),
       outsiders: isKeptOpen ? wishes.outsidersOf(configuration).sort() : [],
-      exclusion: isExcluded ? wishes.absenceIn(configuration) : null,
+      exclusion:
+        isExcluded && wishes.wantsToVote(host.options.id) ? wishes.absenceIn(configuration) : null,
     };
   }
 
