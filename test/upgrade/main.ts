@@ -2,12 +2,14 @@
  * The upgrade test. For each release, today's peers replace its peers one after the other, while
  * all of them work. Then voters are rolled back, until the mesh has all versions. Then all are
  * killed and start again. A second mesh runs scheduled jobs through the same upgrade. The programs
- * of each release must also work with today's code.
+ * of each release must also work with today's code. Last, options change in rolling updates.
+ * With `--rollouts`, only that last part runs, in all its variants.
  */
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { parseArgs } from 'node:util';
 import { newKinds } from '../faults/kinds.ts';
 import { Mesh } from '../faults/mesh.ts';
 import { requireDoctor } from './doctor.ts';
@@ -15,6 +17,7 @@ import { requireJobs } from './jobs.ts';
 import { requirePrograms } from './programs.ts';
 import { type BuiltRelease, build, releases } from './released.ts';
 import { requireReports } from './reports.ts';
+import { requireRollouts } from './rollout.ts';
 import { requireSemaphore } from './semaphore.ts';
 
 type Version = Pick<BuiltRelease, 'canReport' | 'commit' | 'entry'>;
@@ -34,24 +37,30 @@ const today: Version = {
   entry: fileURLToPath(new URL('../../src/peer/index.js', import.meta.url)),
 };
 
+const { values } = parseArgs({ options: { rollouts: { type: 'boolean', default: false } } });
 console.log(`Building the releases ${releases.map(({ commit }) => commit).join(' and ')}`);
 const built = await Promise.all(releases.map(build));
-// These meshes are nearly idle, so they run beside the others.
-const jobs = built.map(async (release) => {
-  const summary = await requireJobs(startOf(release).lockmesh, startOf(today).lockmesh);
-  console.log(`ok: from ${release.commit}, ${summary}`);
-});
-for (const release of built) {
-  console.log(`All start as ${release.commit}`);
-  const start = () => startOf(release);
-  console.log(`ok: ${await Mesh.run({ ...plan, start }, (mesh) => upgrade(mesh, release))}`);
-  if (release.canReport) continue;
-  await requireDoctor(release.entry);
-  console.log(`ok: doctor says that a voter of ${release.commit} cannot report`);
+if (!values.rollouts) await requireUpgrades();
+await requireRollouts(built, values.rollouts);
+
+async function requireUpgrades(): Promise<void> {
+  // These meshes are nearly idle, so they run beside the others.
+  const jobs = built.map(async (release) => {
+    const summary = await requireJobs(startOf(release).lockmesh, startOf(today).lockmesh);
+    console.log(`ok: from ${release.commit}, ${summary}`);
+  });
+  for (const release of built) {
+    console.log(`All start as ${release.commit}`);
+    const start = () => startOf(release);
+    console.log(`ok: ${await Mesh.run({ ...plan, start }, (mesh) => upgrade(mesh, release))}`);
+    if (release.canReport) continue;
+    await requireDoctor(release.entry);
+    console.log(`ok: doctor says that a voter of ${release.commit} cannot report`);
+  }
+  await Promise.all(jobs);
+  await Promise.all(built.map(requirePrograms));
+  console.log("ok: the programs of each release work with today's code");
 }
-await Promise.all(jobs);
-await Promise.all(built.map(requirePrograms));
-console.log("ok: the programs of each release work with today's code");
 
 function startOf({ entry }: Version): { lockmesh: string } {
   return { lockmesh: pathToFileURL(entry).href };
