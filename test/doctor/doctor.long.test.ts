@@ -87,9 +87,9 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
 
   test('blames the asked voter if it differs from all others', async ({ ward }) => {
     await ward.startReady('b', 'c');
-    await ward.start('a', { options: { lease: 5_000 } });
+    await ward.start('a', { options: { mesh: 'other' } });
     const [, fault] = await ward.finds('✕ no-quorum', '✕ options a');
-    expect(fault?.mend).toContain(`Restart a with lease set to ${leaseMs}.`);
+    expect(fault?.mend).toBe('Restart a with mesh set to lockmesh.');
   });
 
   test('finds a wss url of a voter without TLS', async ({ ward }) => {
