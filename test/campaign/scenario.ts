@@ -124,7 +124,8 @@ async function play(run: Run, story: Story): Promise<void> {
         observers.set(node, run.leaders.observe(peer));
     });
   }
-  await sim.sleep(1);
+  // The operator of a rollout must see each fault, from the first moment on.
+  if (story.spares === undefined) await sim.sleep(1);
   const [one = sim.node(0), other = sim.node(1), ...rest] = random.shuffled(sim.nodes);
   await story.play(run, [one, other, ...rest]);
   await end(run, observers);
