@@ -106,7 +106,7 @@ describe.each([
     await mesh.world.run(mesh.peer('a').acquire('x'));
   });
 
-  test('a voter that returns after its wish was founded without it grants no lock alone', async () => {
+  test('a voter whose wish was founded without it grants no lock alone', async () => {
     const mesh = await Operator.of('a', {}, hasDisks);
     await mesh.world.run(mesh.peer('a').acquire('y'));
     await mesh.stop('a');
@@ -137,6 +137,14 @@ describe.each([
     await mesh.world.advance(4 * leaseMs);
     expect(mesh.peer('m').status().state).toBe('starting');
     expect(mesh.peer('a').status()).toMatchObject({ state: 'ready', epoch: 0, members: [] });
+  });
+
+  test('a quick rollout changes the mesh once, after its last restart', async () => {
+    const mesh = await Operator.of('abc', {}, hasDisks);
+    await mesh.roll('ab', 'abc', { lease: leaseMs / 2 });
+    expect(mesh.peer('a').status()).toMatchObject({ epoch: 0, change: null });
+    await mesh.roll('c', 'abc', { lease: leaseMs / 2 });
+    expect(mesh.peer('a').status()).toMatchObject({ epoch: 1, lease: leaseMs / 2 });
   });
 
   test('a removed voter can be added again', async () => {

@@ -49,6 +49,7 @@ export interface FixedIdsSnapshot {
   readonly start: StartSnapshot;
   readonly saved: SavedStateSnapshot;
   readonly staysOpenForMs: number;
+  readonly wishedForMs: number | null;
   readonly isDrained: boolean;
   readonly pause: { readonly leases: number; readonly endsAt: number };
 }
@@ -64,6 +65,8 @@ export class FixedIds {
   #isDrained = false;
   /** After an abandoned target, the next proposal waits (rule 16.3). */
   #pause = { leases: 0, endsAt: 0 };
+  /** Since when this voter could propose a target, without a break. */
+  #wishedSince: number | null = null;
 
   constructor(parts: FixedIdsParts, wish: Configuration) {
     this.#parts = parts;
@@ -156,6 +159,7 @@ export class FixedIds {
   onAdopted(before: MeshState): void {
     const { agreement, host, voter } = this.#parts;
     this.#isDrained = false;
+    this.#wishedSince = null;
     if (isSameEpoch(before, agreement.state)) {
       if (before.target === null || agreement.state.target !== null) return;
       const leases = Math.min(2 * this.#pause.leases || 1, pauseLeasesMax);
@@ -189,11 +193,19 @@ export class FixedIds {
     const proposes = first === host.options.id && host.at.now >= this.#pause.endsAt;
     this.#wishes.noteOutsiders(configuration);
     const wish = proposes ? this.#wishes.targetAfter(configuration) : null;
+    this.#wishedSince = wish === null ? null : (this.#wishedSince ?? host.at.now);
     if (agreement.wish !== null || wish === null) agreement.wish = wish;
-    else if (wish.voters.every(reports.isSaved)) {
+    else if (wish.voters.every(reports.isSaved) && !this.#expectsRestart(wish)) {
       agreement.wish = wish;
       agreement.open();
     }
+  }
+
+  /** While the wished voters differ, a rollout is about to restart the next one (rule 16.3). */
+  #expectsRestart({ voters }: Configuration): boolean {
+    const { at, options } = this.#parts.host;
+    if (voters.every((voter) => this.#wishes.has(voter, this.#wishes.own))) return false;
+    return at.now < (this.#wishedSince ?? at.now) + options.leaseMs / 4;
   }
 
   save(): void {
@@ -211,7 +223,7 @@ export class FixedIds {
     }
   }
 
-  /** Whether two peers without a vote keep their link, because one of them dials the other. */
+  /** Whether two peers without a vote keep their link, because one dials the other (rule 16.13). */
   keepsLinkTo(peer: PeerId): boolean {
     const { id } = this.#parts.host.options;
     return this.#wishes.own.voters.includes(peer) || !!this.#wishes.of(peer)?.voters.includes(id);
@@ -231,11 +243,13 @@ export class FixedIds {
       saved: { ...this.saved.data },
       staysOpenForMs: this.#wishes.staysOpenUntil - now,
       isDrained: this.#isDrained,
+      wishedForMs: this.#wishedSince === null ? null : now - this.#wishedSince,
       pause: { ...this.#pause, endsAt: this.#pause.endsAt - now },
     };
   }
 
-  restore({ start, saved, staysOpenForMs, isDrained, pause }: FixedIdsSnapshot): void {
+  restore(snapshot: FixedIdsSnapshot): void {
+    const { start, saved, staysOpenForMs, wishedForMs, isDrained, pause } = snapshot;
     const { now } = this.#parts.host.at;
     this.#start.data = {
       ...start,
@@ -245,6 +259,7 @@ export class FixedIds {
     this.saved.data = { ...saved };
     this.#wishes.staysOpenUntil = staysOpenForMs + now;
     this.#isDrained = isDrained;
+    this.#wishedSince = wishedForMs === null ? null : now - wishedForMs;
     this.#pause = { ...pause, endsAt: pause.endsAt + now };
   }
 }

@@ -69,7 +69,7 @@ export class Start {
     const { at, options } = parts.host;
     const isInformed = isFounded(agreement.state);
     const isDialled = options.fixedIds?.listens && wishes.own.voters.length === 1;
-    const aloneMs = isDialled ? Math.min(redialMs, options.leaseMs) : 0;
+    const aloneMs = isDialled ? Math.min(redialMs, wishes.own.leaseMs) : 0;
     const times = { waitsUntil: at.now + aloneMs, strandedAt: at.now + parts.voter.leaseMs };
     this.#parts = parts;
     this.#agreement = agreement;
