@@ -217,14 +217,12 @@ describe('run()', () => {
 
   test('lets a sleep end early by a signal', async () => {
     await runSim({ nodes: 1 }, async (sim) => {
-      await sim.node('a').peer.ready();
-      const readyAt = sim.now;
       const reason = await sim.node('a').run(async ({ peer, sleep }) => {
         const lock = await peer.acquire('x', { maxHold: 50 });
         return await sleep(60_000, { signal: lock.signal }).catch((error) => error.code);
       });
       expect(reason).toBe('ERR_LOCK_LOST');
-      expect(sim.now - readyAt).toBeLessThan(100);
+      expect(sim.now).toBeLessThan(100);
     });
   });
 });

@@ -158,7 +158,9 @@ function nodesOf({ nodes = 3, peer = {} }: SimOptions): readonly ResolvedNode[] 
   return all.map((node) => {
     const { id, spare, votes = !spare, disk = false, clock = {} } = node;
     const own = peerOptionsOf(act, typeof peer === 'function' ? peer({ id }) : peer);
-    const listen = votes || proposes in node ? { listen: { port: 7400 } } : {};
+    // A single voter that listens would first wait for other peers (rule 16.6).
+    const isDialled = (votes && all.length > 1) || proposes in node;
+    const listen = isDialled ? { listen: { port: 7400 } } : {};
     const logger = own.logger ?? false;
     const role = spare ? { members: true } : listen;
     const options: PeerOptions = { ...own, logger, ...shared, ...role, id };
