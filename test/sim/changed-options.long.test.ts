@@ -21,7 +21,7 @@ const rollouts: readonly [string, SimPeerOptions, SimChangedOptions][] = [
   ['all in place of a majority', { lease: 1_000 }, { quorum: 'unanimous' }],
   ['other clocks', { lease: 1_000 }, { maxClockDrift: 0.05 }],
   ['members', { lease: 1_000 }, { members: true }],
-  ['other addresses', { lease: 1_000 }, { voters: ['a:7500', 'b:7500', 'c'] }],
+  ['an address', { lease: 1_000 }, { members: true, voters: ['a', 'b:7500', 'c'] }],
 ];
 
 async function roll(sim: Sim, ids: string, peer: SimChangedOptions): Promise<void> {
