@@ -195,7 +195,7 @@ test('with replicas, only the voters of a name list it', async () => {
 });
 
 test('the report of an older peer has epoch 0, and null for what it lacks', async () => {
-  const { a } = await observedMesh(old);
+  const { a } = await observedMesh(['a']);
   const report = JSON.parse(JSON.stringify(observePeer(a).own()));
   delete report.status.epoch;
   delete report.status.discovery;
