@@ -194,6 +194,8 @@ export class Operator {
   /** Whether some node has the voters and the options of a release, apart from `members`. */
   isInForce(release: Release): boolean {
     return this.assumptions.running.some((node) => {
+      // A starting peer shows its wish.
+      if (!this.assumptions.hasStarted(node)) return false;
       return differences(node, release).every((option) => option === 'members');
     });
   }
