@@ -59,7 +59,9 @@ export class StartSteps {
   consider(): void {
     if (this.#hasVoted) return;
     const core = this.#core;
-    const { clock, isVoter, mesh, steps } = core;
+    const { clock, isVoter, mesh, start, steps } = core;
+    // A member by its own wish founds nothing, so its start is over.
+    if (this.#ending?.isUnseen && !start.options.voters.includes(core.core.peer)) return;
     if (this.#consideredIn < steps) this.#noteRunningMesh();
     this.#consideredIn = steps;
     const isInformed = this.#isInformed;
