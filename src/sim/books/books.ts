@@ -380,7 +380,7 @@ export class Books extends BookTopics implements Observer {
 
 /** A founder has not shown its stamp yet. Only its outputs tell which state is newer (16.2). */
 function mayBeOlder(state: State, core: CoreView, outputs: readonly Output[]): boolean {
-  if (core.mesh.foundedAt !== 0 || !core.hasRecovered) return false;
+  if (core.mesh.foundedAt !== 0 || !core.hasRecovered || isAlike(state, core.mesh)) return false;
   return !outputs.some((it) => it.type === 'configuration' && compareKnown(it, state) === 0);
 }
 

@@ -92,7 +92,10 @@ export class Greeting extends Checker {
     if (type === 'prepare') this.#onPrepare({ core, link, said }, message);
     // Until a quorum has voted there are rounds, and no peer is told of them.
     if (type !== 'settled' || core.readyIn >= link.greetedIn) return;
+    // In joint, the output `quorum` does not show whether the target has had one, too.
+    const mayBeStarting = core.meshesSince(core.readyIn).every(({ target }) => target !== null);
     for (const claim of core.claims.values()) {
+      if (mayBeStarting && claim.toldIn === Infinity) continue;
       if (claim.askedIn >= link.greetedIn || said.told.has(claim.number)) continue;
       if (!decidesOn(core.mesh, claim.asked.resources, link.peer)) continue;
       if (mayFollow(claim) || letsOthersFirst(claim)) continue;

@@ -68,6 +68,8 @@ export class Observing extends Checker {
       case 'commit':
         return this.#onRound(core, link, message);
       case 'leader':
+        // An outsider of a closed mesh ignores its voters (rule 16.10).
+        if (link.tenure === null) return;
         // An observer ignores a voter that no longer decides on the name (rule 12.6).
         if (!core.mesh.votersOf(message.name).includes(link.peer)) return;
         if (message.leader === null) this.#end(core, message.name, message.token);
