@@ -309,7 +309,7 @@ describe('peers that are no voters', () => {
     await world.advance(1_000);
     const detail =
       'm is not among the voters a b, and members is false. ' +
-      'Check its id, or set members: true on all peers';
+      'Check its id, or restart the voters with members: true, one at a time';
     expect(voter.refusals).toMatchObject([{ code: 'not-a-member', byUs: true, detail }]);
     expect(member.refusals).toMatchObject([{ code: 'not-a-member', byUs: false, detail }]);
   });

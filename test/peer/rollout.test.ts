@@ -147,6 +147,12 @@ describe.each([
     expect(mesh.peer('a').status()).toMatchObject({ epoch: 1, lease: leaseMs / 2 });
   });
 
+  test('two voters become one', async () => {
+    const mesh = await Operator.of('ab', {}, hasDisks);
+    await mesh.roll('ba', 'a');
+    expect(await mesh.outcome()).toMatchObject({ voters: 'a' });
+  });
+
   test('a removed voter can be added again', async () => {
     const mesh = await Operator.of('abcde', {}, hasDisks);
     await mesh.roll('acd', 'acd', { members: true });

@@ -146,9 +146,12 @@ export class FixedIds {
 
   /** Whether this peer may move to another founding. It may be another service (rule 16.2). */
   mayMoveTo({ configuration, target }: MeshState): boolean {
-    const { agreement, host } = this.#parts;
+    const { agreement, host, reports } = this.#parts;
+    const votesHere = (voter: PeerId): boolean =>
+      host.stateOf(voter) === 'voting' &&
+      isSameEpoch(reports.stateOf(voter) ?? agreement.state, agreement.state);
     const lists = [agreement.state.configuration.voters, this.#wishes.own.voters];
-    if (host.voters.inForce.hasQuorum((voter) => host.stateOf(voter) === 'voting')) {
+    if (host.voters.inForce.hasQuorum(votesHere)) {
       return lists.some((voters) => voters.join() === configuration.voters.join());
     }
     const isKnown = (voter: PeerId): boolean => lists.some((voters) => voters.includes(voter));

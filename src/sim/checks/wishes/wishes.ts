@@ -15,6 +15,7 @@ import {
   compareFoundings,
   compareKnown,
   isFirst,
+  isOtherMesh,
   isQuorumOf,
   type KnownState,
 } from '../../books/mesh-facts.ts';
@@ -139,7 +140,8 @@ class WishingCore {
     const votes = (voter: PeerId): boolean => {
       const link = links.get(voter);
       if (voter === core.peer) return isVoting;
-      // The link does not show the STATE that is being adopted yet.
+      const known = link?.report ?? mesh;
+      if (known.epoch !== mesh.epoch || isOtherMesh(known, mesh)) return false;
       return !!link?.tenure && !link.recovers && !link.report?.fixed?.isRecovering;
     };
     const theirs = [...configuration.voters, ...(target?.voters ?? [])];
