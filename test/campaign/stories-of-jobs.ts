@@ -260,10 +260,9 @@ async function callAtQuorums(run: Run, jobs: Schedulers, text: number): Promise<
     late = random.chance(0.3) ? other : undefined;
     if (late === undefined) continue;
     crash(run, one);
-    // Its recovery takes a lease, because the mesh has members.
-    await run.pass(0.9);
+    await sim.at('fetch sent', { node: one.id });
     stall(run, late, [one], 0.3);
-    await run.pass(0.12);
+    await run.pass(0.02);
   }
 }
 
