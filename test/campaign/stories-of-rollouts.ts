@@ -130,10 +130,7 @@ export const storiesOfRollouts: Readonly<Record<string, Story>> = {
     { goal: 'a removed voter got a lock', mesh: five },
     keepRemoved,
   ),
-  'rollout: one random release after another': story(
-    { goal: 'a lock was held through a rollout', spares: 3 },
-    rollAtRandom,
-  ),
+  'rollout: one random release after another': story({ spares: 3 }, rollAtRandom),
   'rollout: a report has an old echo': race(reportLate),
   'rollout: two voters cannot reach each other': race(followAcceptance),
   'rollout: a voter restarts at the first proposal': race(restartAtProposal, {

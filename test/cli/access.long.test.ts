@@ -113,6 +113,7 @@ test('a mesh without client certificates needs only its authority', async () => 
     logger: false,
   });
   onTestFinished(() => peer.close());
+  await peer.ready();
   const env = { LOCKMESH_URL: peer.url ?? '', LOCKMESH_SECRET: secret };
   expectFailure(await run(['status', '--tls-ca-file', cert], env), 2, 'NODE_EXTRA_CA_CERTS');
   const { stdout } = await run(['status'], { ...env, NODE_EXTRA_CA_CERTS: cert });

@@ -121,15 +121,19 @@ test('with replicas, the log says that some locks can still be granted', async (
   expect(log.lines[1]).toMatch(/^Some locks cannot be granted: 3 of 5 voters are available, 4/);
 });
 
-test('a member with other mesh options is told how to change them', async () => {
+test('a member with other mesh options is told that they are not in force', async () => {
   const world = new World();
   const log = new LogLines();
   await Promise.all(ids.map((id) => openPeer(world, { ...voterOptions(id, ids), members: true })));
   const { voters } = voterOptions('a', ids);
   const member = { id: 'm', voters, members: true, lease: 8_000 };
-  await openPeer(world, { ...member, logger: log });
-  await world.advance(3_000);
-  expect(log.lines.at(-1)).toMatch(/^No lock can .*option lease is .*To change mesh options, stop/);
+  const m = await openPeer(world, { ...member, logger: log });
+  await world.run(m.ready(), 11_000);
+  expect(m.status().rollout?.message).toMatch(/^The option lease is 8000 on m, and 10000 in force/);
+  await world.advance(600_000);
+  expect(log.lines.at(-1)).toMatch(
+    /option lease is 8000 on m.*restart m with the options in force/,
+  );
 });
 
 test('a reason that the caller has made is left as it is', async () => {
