@@ -61,7 +61,7 @@ export type SimPeerOptions = Omit<
 >;
 
 /** The peer options that a restart can change. With `discovery`, omit `voters` and `members`. */
-export interface SimChangedOptions extends SimPeerOptions {
+export type SimChangedOptions = SimPeerOptions & {
   /**
    * Whether the mesh takes members. A node outside its `voters` needs `true`.
    *
@@ -75,7 +75,7 @@ export interface SimChangedOptions extends SimPeerOptions {
    * @default as before
    */
   readonly voters?: readonly string[] | undefined;
-}
+};
 
 /** The simulated discovery of peers with `discover`. Times are in milliseconds. */
 export interface SimDiscoveryOptions {
