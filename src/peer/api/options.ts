@@ -260,7 +260,7 @@ export interface PeerOptions {
   /**
    * *Mesh.* Whether peers that are not `voters` may take locks. They need no address, and their
    * number may change. In exchange, a voter waits for one lease after its start, unless a quorum of
-   * other voters votes.
+   * other voters votes and all peers with locks answer. Its own crashed process does not answer.
    *
    * @default false
    */

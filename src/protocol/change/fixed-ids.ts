@@ -49,6 +49,7 @@ export interface FixedIdsSnapshot {
   readonly start: StartSnapshot;
   readonly saved: SavedStateSnapshot;
   readonly staysOpenForMs: number;
+  readonly staysForMs: number;
   readonly wishedForMs: number | null;
   readonly isDrained: boolean;
   readonly pause: { readonly leases: number; readonly endsAt: number };
@@ -67,6 +68,8 @@ export class FixedIds {
   #pause = { leases: 0, endsAt: 0 };
   /** Since when this voter could propose a target, without a break. */
   #wishedSince: number | null = null;
+  /** Until then, a voter may have skipped its lease with this founding's proposals (16.12). */
+  #staysUntil = 0;
 
   constructor(parts: FixedIdsParts, wish: Configuration) {
     this.#parts = parts;
@@ -147,6 +150,8 @@ export class FixedIds {
   /** Whether this peer may move to another founding. It may be another service (rule 16.2). */
   mayMoveTo({ configuration, target }: MeshState): boolean {
     const { agreement, host, reports } = this.#parts;
+    // A peer of a later founding takes no ballot of this one, so it drops no vote (rule 16.12).
+    if (host.at.now < this.#staysUntil && host.stateOf(host.options.id) === 'voting') return false;
     const votesHere = (voter: PeerId): boolean =>
       host.stateOf(voter) === 'voting' &&
       isSameEpoch(reports.stateOf(voter) ?? agreement.state, agreement.state);
@@ -163,6 +168,8 @@ export class FixedIds {
     const { agreement, host, voter } = this.#parts;
     this.#isDrained = false;
     this.#wishedSince = null;
+    const { ballot, configuration } = agreement.state;
+    if (ballot > 0 && configuration.members) this.#staysUntil = host.at.now + voter.leaseMs;
     if (isSameEpoch(before, agreement.state)) {
       if (before.target === null || agreement.state.target !== null) return;
       const leases = Math.min(2 * this.#pause.leases || 1, pauseLeasesMax);
@@ -246,6 +253,7 @@ export class FixedIds {
       saved: { ...this.saved.data },
       staysOpenForMs: this.#wishes.staysOpenUntil - now,
       isDrained: this.#isDrained,
+      staysForMs: this.#staysUntil - now,
       wishedForMs: this.#wishedSince === null ? null : now - this.#wishedSince,
       pause: { ...this.#pause, endsAt: this.#pause.endsAt - now },
     };
@@ -261,6 +269,7 @@ export class FixedIds {
     };
     this.saved.data = { ...saved };
     this.#wishes.staysOpenUntil = staysOpenForMs + now;
+    this.#staysUntil = snapshot.staysForMs + now;
     this.#isDrained = isDrained;
     this.#wishedSince = wishedForMs === null ? null : now - wishedForMs;
     this.#pause = { ...pause, endsAt: pause.endsAt + now };

@@ -202,6 +202,8 @@ export class Start {
     const { options, voters } = this.#parts.host;
     const { state } = this.#agreement;
     if (!state.configuration.members || state.target !== null) return false;
+    // A peer of version 2 may have linked before this process knew of an earlier proposal.
+    if ([...this.#parts.links.byPeer.values()].some(({ version }) => version < 3)) return false;
     const reportOf = (voter: PeerId) => {
       const report = this.#votes(voter) ? this.#linkTo(voter)?.report : null;
       return report && compareStates(report, state) === 0 ? report : null;
