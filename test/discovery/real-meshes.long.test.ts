@@ -53,7 +53,9 @@ test.each(['files', 'folder'])('a lock stays held if a cleaner deletes the %s', 
   await expectOneMesh([holder, other, late]);
   expect(await late.peer.tryAcquire('x')).toBeNull();
   expect([lock.held, foundedAt(late)]).toEqual([true, founded]);
-  expect(names.filter((name) => !existsSync(join(discover, name)))).toEqual([]);
+  // A member restores its file only once a second (rule 13.18).
+  const missing = () => names.filter((name) => !existsSync(join(discover, name)));
+  await expect.poll(missing, { timeout: 10_000 }).toEqual([]);
 });
 
 test('a peer with a wrong secret founds no second mesh in a folder', async () => {
