@@ -122,7 +122,7 @@ describe('refused', () => {
     ['a placeholder', 'secret', { secret: 'undefined' }, /received a placeholder/],
     ['a host with a port', 'listen.host', { listen: { host: 'a:1', port: 1 } }, /a port/],
     ['one url twice', 'voters.b', { ...base, voters: { ...voters, b: voters.a } }, /the url of a/],
-    ['an outsider', 'id', { ...base, id: 'd' }, /one of the voters \(a, b, c\), or members/],
+    ['an outsider', 'id', { ...base, id: 'd' }, /\(a, b, c\), .* add it to voters\. .* members/],
     ['a voter that nobody reaches', 'listen', { id: 'a', voters }, /other peers can reach/],
     ['half of the voters', 'quorum', { ...base, quorum: 1 }, /with 3 voters, 2 to 3, received 1$/],
     ['more than the voters', 'quorum', { ...base, quorum: 4 }, /received 4$/],

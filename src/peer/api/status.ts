@@ -100,7 +100,8 @@ export interface OptionDifference {
  * - `two-steps`: the lists of voters share no id, or have more than 32 ids together.
  * - `pending`: the change is about to begin. After an abandoned change, it waits up to 8 leases.
  * - `outdated`: the mesh has changed since this peer started.
- * - `removed`: this peer, or those in `waitingFor`, are no longer voters, and can stop.
+ * - `removed`: a removed voter still runs, and you can stop it. `waitingFor` lists such voters. It
+ *   is empty if the removed voter is this peer.
  * - `outsiders`: the mesh has `members: true` only because the peers in `waitingFor` run.
  *
  * The peer cannot vote, or can take no lock:

@@ -275,14 +275,15 @@ function isListener(value: unknown): value is TraceListener {
   return typeof value === 'function';
 }
 
-/** A peer votes and listens, or is a member of a mesh that takes members. */
+/** A peer is among its own voters and listens, or has `members: true` (rule 16.1). */
 function requireRole({ id, listen, mesh }: ResolvedOptions): void {
   const { members, voters } = mesh;
   if (!voters.includes(id)) {
     if (members) return;
     const message =
-      `Cannot create peer: id must be one of the voters (${voters.join(', ')}), or members must ` +
-      `be true on all peers of the mesh, received ${describeValue(id)}`;
+      `Cannot create peer: id must be one of the voters (${voters.join(', ')}), received ` +
+      `${describeValue(id)}. If this peer should vote, add it to voters. Otherwise, set members ` +
+      'to true on it. Unless it is a voter that leaves, the voters need that option, too';
     throw new ConfigError(message, { field: 'id' });
   }
   const isReached = members || voters.length > 1;
