@@ -1,11 +1,10 @@
 /** Changes that take long to test: many locks, and a second copy of the code. */
 
-import { expect, test, vi } from 'vitest';
-import type { PeerOptions } from '../../src/peer/api/options.ts';
-import { resolveOptions } from '../../src/peer/options/resolve-options.ts';
+import { expect, test } from 'vitest';
 import { errorOf } from '../harness/waiting.ts';
-import { voterOptions, type World } from '../harness/world.ts';
+import { voterOptions } from '../harness/world.ts';
 import { changingMesh, leaseMs, partsOf, propose } from './change-world.ts';
+import { openOld } from './old-peer.ts';
 
 test('100,000 locks stay held while all voters are replaced', { timeout: 300_000 }, async () => {
   const { world, m, n, replaceAll } = await changingMesh();
@@ -19,21 +18,6 @@ test('100,000 locks stay held while all voters are replaced', { timeout: 300_000
   const rivals = locks.filter((_, at) => at % 100 === 99).map(({ name }) => n.tryAcquire(name));
   expect(new Set(await world.run(Promise.all(rivals)))).toEqual(new Set([null]));
 });
-
-/** Today's code, as a member that offers only version 2 of the wire. */
-async function openOld(world: World, id: string, more: PeerOptions) {
-  const path = '../../src/protocol/wire/version.ts';
-  vi.resetModules();
-  vi.doMock(path, async (original) => {
-    return { ...(await original<object>()), protocolVersions: { min: 2, max: 2 } };
-  });
-  const { MeshPeer } = await import('../../src/peer/mesh-peer.ts');
-  vi.doUnmock(path);
-  // Otherwise the next test file of this worker would import this copy, and speak version 2.
-  vi.resetModules();
-  const options = resolveOptions({ ...more, listen: undefined, members: true, logger: false });
-  return await MeshPeer.open(options, world.runtime(id));
-}
 
 test('a linked peer of version 2 prevents a change, and keeps its lock (rule 12.13)', async () => {
   const { world, a } = await changingMesh();

@@ -58,8 +58,8 @@ describe('a normal rollout', () => {
     await mesh.world.advance(leaseMs);
     const added =
       'The option voters is [a b d] on d, and [a b c] in force. d is a member. 0 of 3 voters ' +
-      'have these options, 2 are needed. To change the mesh, restart a, b and c with them, one ' +
-      'at a time. Otherwise, stop d.';
+      'have these options, 2 are needed. To change the mesh, restart a and b with them, one ' +
+      'at a time. Stop c after the change. To give up the change, stop d.';
     expect(mesh.peer('d').status().rollout).toEqual({
       ...{ code: 'old-voters', blocking: false, message: added },
       ...{ voters: ['a', 'b', 'd'], waitingFor: ['a', 'b', 'c'] },
@@ -70,7 +70,7 @@ describe('a normal rollout', () => {
 
     await mesh.roll('a', 'abd', options);
     expect(await faultsAt(mesh, 'b')).toEqual([
-      expect.stringMatching(/on a and d, .* 1 of 3 voters has .* restart b and c with them/),
+      expect.stringMatching(/on a and d, .* 1 of 3 voters has .* restart b with them\. Stop c/),
     ]);
     expect(infos.join()).not.toContain('You can stop');
 
@@ -197,7 +197,7 @@ describe('a peer that cannot work', () => {
     const mesh = await meshOf('abc');
     await mesh.stop('c');
     await mesh.start('d', 'abd', options);
-    const cure = 'Start c. Or restart the running voters with the new list, one at a time';
+    const cure = 'Start c. Or restart a and b with the new list, one at a time';
     const call = mesh.peer('d').acquire('x', { timeout: 3_000 }).catch(String);
     expect(await mesh.world.run(call, 3_000)).toContain(cure);
     expect(await whyNotReady(mesh, 'd')).toContain(cure);

@@ -34,18 +34,27 @@ const inTwoSteps =
   'before. Or stop all peers, then start the new voters.';
 
 const describers: Record<RolloutCode, Describer> = {
-  'old-voters': ({ awaited, inForce, peers, undo, waitingFor, who }) => {
+  'old-voters': (words) => {
+    const { inForce, peers, undo, waitingFor, who } = words;
     const isMember = peers.every((peer) => !inForce.includes(peer));
     const role = isMember ? `${who} ${verb(peers, 'is a member', 'are members')}. ` : '';
     return {
       why: role + describeCount(inForce, waitingFor, 'voter'),
-      mend: `To change the mesh, restart ${awaited} with them, one at a time. Otherwise, ${undo}.`,
+      mend: `To change the mesh, ${describeSteps(words)} To give up the change, ${undo}.`,
     };
   },
-  'new-voters': ({ awaited, undo, voters, waitingFor }) => ({
-    why: describeCount(voters, waitingFor, 'new voter'),
-    mend: `To change the mesh, start ${awaited} with them. Otherwise, ${undo}.`,
-  }),
+  'new-voters': ({ inForce, undo, voters, waitingFor }) => {
+    const [running, added] = split(waitingFor, inForce);
+    const steps = [
+      added.length > 0 && `start ${listOf(added)} with them`,
+      running.length > 0 && describeRestarts(running, 'them'),
+    ];
+    const todo = steps.filter(Boolean).join('. Then ');
+    return {
+      why: describeCount(voters, waitingFor, 'new voter'),
+      mend: `To change the mesh, ${todo}. To give up the change, ${undo}.`,
+    };
+  },
   absent: ({ awaited, undo }) => ({
     why: `The mesh changes once all new voters run. It waits for ${awaited}.`,
     mend: `Start ${awaited}, or check the urls in voters. To give up the change, ${undo}.`,
@@ -80,12 +89,22 @@ const describers: Record<RolloutCode, Describer> = {
   outsiders: ({ awaited, waitingFor }) => ({
     what: `${awaited} ${verb(waitingFor, 'is', 'are')} not among the voters.`,
     why: `The mesh has members: true while ${awaited} ${verb(waitingFor, 'runs', 'run')}.`,
-    mend: `To add a voter, restart the voters with the new list. Otherwise, stop ${awaited}.`,
+    mend:
+      'To add a voter, restart the voters that stay with the new list, one at a time. ' +
+      `Otherwise, stop ${awaited}.`,
   }),
-  'not-admitted': ({ awaited, who }) => ({
-    why: `${who} can take no lock: a mesh without members admits a peer only if all voters run.`,
-    mend: `Start ${awaited}. Or restart the running voters with the new list, one at a time.`,
-  }),
+  'not-admitted': (words) => {
+    const { awaited, inForce, voters, waitingFor, who } = words;
+    const running = inForce.filter((voter) => !waitingFor.includes(voter));
+    // The change needs all new voters, and more than half of the voters in force (rule 16.3).
+    const canChange =
+      !waitingFor.some((voter) => voters.includes(voter)) && 2 * running.length > inForce.length;
+    const other = canChange ? ` Or ${describeRoll(running, 'the new list', words)}` : '';
+    return {
+      why: `${who} can take no lock: a mesh without members admits a peer only if all voters run.`,
+      mend: `Start ${awaited}.${other}`,
+    };
+  },
   'mixed-start': ({ awaited, differences, waitingFor, who }) => ({
     what: describeDifferences(differences, who, `on ${waitingFor[0]}`),
     why: `No mesh can form, because the options of ${who} differ from those of ${awaited}.`,
@@ -101,19 +120,25 @@ const describers: Record<RolloutCode, Describer> = {
       `${awaited && `Start ${awaited}. `}After a full stop, run ${listOf(voters)} with the same ` +
       'options: they form a new mesh after one lease.',
   }),
-  'running-voters': ({ awaited, waitingFor, who }) => ({
-    why:
-      `${who} cannot vote: too few of the voters in force answer, but ${awaited} still ` +
-      `${verb(waitingFor, 'votes', 'vote')}.`,
-    mend: `Start the missing voters. If they are gone, restart ${awaited} with these options.`,
-  }),
+  'running-voters': ({ awaited, voters, waitingFor, who }) => {
+    const [staying, leaving] = split(waitingFor, voters);
+    const steps = [
+      leaving.length > 0 && `stop ${listOf(leaving)}`,
+      staying.length > 0 && `restart ${listOf(staying)} with these options`,
+    ];
+    const todo = steps.filter(Boolean).join(', and ');
+    return {
+      why:
+        `${who} cannot vote: too few of the voters in force answer, but ${awaited} still ` +
+        `${verb(waitingFor, 'votes', 'vote')}.`,
+      mend: `Start the missing voters. If they are gone, ${todo}.`,
+    };
+  },
 };
 
 export function describeRollout(found: RolloutCase): RolloutText {
-  const { differences, inForce, peers, waitingFor } = found;
-  const who = listOf(peers);
-  const isAdded = peers.every((peer) => found.voters.includes(peer) && !inForce.includes(peer));
-  const undo = isAdded ? `stop ${who}` : `restart ${who} with the options in force`;
+  const { differences, peers, waitingFor } = found;
+  const [who, undo] = [listOf(peers), describeUndo(found)];
   const text = describers[found.code]({ ...found, who, awaited: listOf(waitingFor), undo });
   return { what: describeDifferences(differences, who, 'in force'), ...text };
 }
@@ -127,6 +152,45 @@ export function cureOfRefusal({ name, here, there }: OptionDifference): string |
     ? inTwoSteps
     : `To change ${name}, first upgrade each older lockmesh, with the old options. If the ` +
         'versions are equal, compare the urls in voters.';
+}
+
+/** An added voter cannot start with the options in force, because they do not list it. */
+function describeUndo({ inForce, peers, voters }: RolloutCase): string {
+  const [added, others] = split(peers, split(voters, inForce)[1]);
+  const steps = [
+    others.length > 0 && `restart ${listOf(others)} with the options in force`,
+    added.length > 0 && `stop ${listOf(added)}`,
+  ];
+  return steps.filter(Boolean).join(', then ');
+}
+
+/** The steps until more than half of the voters in force have the options (rule 16.3). */
+function describeSteps(found: RolloutCase): string {
+  const { inForce, peers, voters, waitingFor } = found;
+  const added = voters.filter((voter) => !inForce.includes(voter) && !peers.includes(voter));
+  const [staying, leaving] = split(waitingFor, voters);
+  const restarted = 2 * leaving.length < inForce.length ? staying : waitingFor;
+  const [, removed] = split(inForce, voters);
+  // A restarted voter votes only after it has heard a quorum of its new list (rule 16.5).
+  const first = `make sure that ${listOf(added)} ${verb(added, 'runs', 'run')} with them. Then `;
+  const last = removed.length > 0 ? ` Stop ${listOf(removed)} after the change.` : '';
+  return `${added.length > 0 ? first : ''}${describeRoll(restarted, 'them', found)}${last}`;
+}
+
+/** A voter that leaves can start with the new list only as a member. So it comes last. */
+function describeRoll(ids: readonly string[], options: string, { voters }: RolloutCase): string {
+  const [staying, leaving] = split(ids, voters);
+  const role = leaving.length > 0 ? ` Set members: true on ${listOf(leaving)}.` : '';
+  return `${describeRestarts([...staying, ...leaving], options)}.${role}`;
+}
+
+function describeRestarts(ids: readonly string[], options: string): string {
+  return `restart ${listOf(ids)} with ${options}${ids.length > 1 ? ', one at a time' : ''}`;
+}
+
+/** The ids that are in `list`, and the others. */
+function split(ids: readonly string[], list: readonly string[]): [string[], string[]] {
+  return [ids.filter((id) => list.includes(id)), ids.filter((id) => !list.includes(id))];
 }
 
 function describeDifferences(all: readonly OptionDifference[], who: string, where: string): string {

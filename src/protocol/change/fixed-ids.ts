@@ -140,7 +140,7 @@ export class FixedIds {
       wishes: new Map([[host.options.id, wish], ...linked]),
       leaseEndsAt: Math.max(recovery?.isSettled === false ? recovery.endsAt : 0, waitsUntil),
       start: this.isStarting ? this.#start.wait : null,
-      obstacle: isMet ? null : wishes.obstacleOf(wish, configuration),
+      obstacle: isMet ? null : wishes.obstacleOf(wishes.shared, configuration),
       outsiders: isKeptOpen ? wishes.outsidersOf(configuration).sort() : [],
       exclusion:
         isExcluded && wishes.wantsToVote(host.options.id) ? wishes.absenceIn(configuration) : null,

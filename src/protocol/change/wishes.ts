@@ -48,6 +48,14 @@ export class Wishes {
     return isSameOptions({ ...theirs, members }, wish);
   }
 
+  /** The own wish. A peer outside its own voters takes `members` from a voter that agrees. */
+  get shared(): Configuration {
+    const { id } = this.#parts.host.options;
+    if (this.wantsToVote(id)) return this.own;
+    const ofVoters = this.own.voters.flatMap((voter) => this.of(voter) ?? []);
+    return ofVoters.find((wish) => this.has(id, wish)) ?? this.own;
+  }
+
   /** Whether a peer is a voter by its own options. */
   wantsToVote(peer: PeerId): boolean {
     return this.of(peer)?.voters.includes(peer) ?? false;
