@@ -8,6 +8,12 @@ export interface Calls {
   readonly sequential: Call<Span & Keys & Bound, Latencies>;
   /** The same with several pairs at once. */
   readonly inFlight: Call<Span & Keys & Bound & { readonly claims: number }, Latencies>;
+  /** So many pairs of fresh keys, one every `everyMs`. */
+  readonly paced: Call<Keys & Pace, Latencies>;
+  /** Blocks the event loop half of the time. Returns the seconds of processor time for that. */
+  readonly block: Call<{ readonly untilMs: number; readonly spanMaxMs: number }, number>;
+  /** Opens a port of the relay that leads to `port`, and returns it. */
+  readonly relay: Call<{ readonly port: number; readonly holdMs: number }, number>;
   /** Contenders for one key, which hold it for no time. Returns a list of grants for each. */
   readonly contend: Call<Span & Contention, readonly Grants[]>;
   /** Takes and keeps locks of fresh keys. */
@@ -55,6 +61,12 @@ export type AnswerOf<Name extends CallName> = Calls[Name]['answer'];
 interface Span {
   readonly fromMs: number;
   readonly untilMs: number;
+}
+
+interface Pace {
+  readonly fromMs: number;
+  readonly everyMs: number;
+  readonly count: number;
 }
 
 /** After how many it ends early. */

@@ -45,6 +45,18 @@ export class Children {
   }
 }
 
+/** Runs `use` with processes of its own, and ends them afterwards. */
+export async function withChildren<Result>(
+  use: (children: Children) => Promise<Result>,
+): Promise<Result> {
+  const children = new Children();
+  try {
+    return await use(children);
+  } finally {
+    await children.end();
+  }
+}
+
 async function endChild({ process: child, signal }: Child): Promise<void> {
   if (hasEnded(child)) return;
   const exited = once(child, 'exit');

@@ -6,6 +6,12 @@ import { parseArgs } from 'node:util';
 import { type MeasureName, measureNames } from './measure-names.ts';
 import { type PermitMeasure, permitMeasures } from './permits/names.ts';
 import { type ScaleMeasure, scaleMeasures } from './scale/names.ts';
+import {
+  type ServiceSystem,
+  type Setting,
+  serviceSettings,
+  serviceSystems,
+} from './service/names.ts';
 import { type SystemName, systemNames } from './system-names.ts';
 
 /** What all suites understand. */
@@ -44,22 +50,35 @@ export interface PermitFlags extends Omit<CommonFlags, 'plot'> {
   readonly measures: readonly PermitMeasure[];
 }
 
-export type Flags = SpeedFlags | ScaleFlags | PermitFlags;
+/** What a free lock costs at the pace of a service. */
+export interface ServiceFlags extends Omit<CommonFlags, 'plot'> {
+  readonly suite: 'service';
+  readonly quick: boolean;
+  /** How many locks each system takes in a round. */
+  readonly pairs: number;
+  readonly measures: readonly Setting[];
+  readonly systems: readonly ServiceSystem[];
+}
+
+export type Flags = SpeedFlags | ServiceFlags | ScaleFlags | PermitFlags;
 
 export const usage: string = `Usage: npm run bench -- [options]
-  --suite NAME     speed, what a lock costs next to others (the default; it ends with permits),
+  --suite NAME     speed, what a lock costs in hot loops (the default, with the next two),
+                   service, what it costs at 50 a second in fresh processes,
                    permits, what a semaphore costs, or
                    scale, what it costs where a lock stays, and where there are many
   --json           end with a line of JSON
-  --plot           also draw bench/results/*.svg; not of permits
+  --plot           also draw bench/results/*.svg; of speed and scale
   --rounds N       how often each figure is taken; the median counts (3)
   --measures A,B   only these; of speed: ${measureNames.join(', ')};
+                   of service: ${serviceSettings.join(', ')};
                    of permits: ${permitMeasures.join(', ')};
                    of scale: ${scaleMeasures.join(', ')}
   --quick          only what the ratios need, except that of waiters; not of scale
-Of speed only:
-  --profile DIR    also write CPU profiles of the client of lockmesh-3, and tell what they show
-  --systems A,B    only these: ${systemNames.join(', ')}`;
+  --systems A,B    only these; of speed: ${systemNames.join(', ')};
+                   of service: ${serviceSystems.join(', ')}
+  --pairs N        of service: how many locks a system takes in a round (300; quick: 25)
+  --profile DIR    of speed: also profile the client of lockmesh-3, and tell what that shows`;
 
 /** @throws `TypeError` for what is not a flag, or not a value of one, or not of the suite */
 export function parseFlags(args: readonly string[]): Flags {
@@ -68,6 +87,7 @@ export function parseFlags(args: readonly string[]): Flags {
     options: {
       json: { type: 'boolean', default: false },
       measures: { type: 'string' },
+      pairs: { type: 'string' },
       plot: { type: 'boolean', default: false },
       profile: { type: 'string' },
       quick: { type: 'boolean', default: false },
@@ -77,7 +97,18 @@ export function parseFlags(args: readonly string[]): Flags {
     },
   });
   const { json, plot, profile = null, quick, suite } = values;
-  const common = { json, plot, rounds: roundsOf(values.rounds) };
+  const common = { json, plot, rounds: countOf('rounds', values.rounds) };
+  if (suite === 'service') {
+    refuse(suite, { '--plot': plot, '--profile': profile });
+    const whole = wholeService({ ...common, quick });
+    return {
+      ...whole,
+      pairs: values.pairs === undefined ? whole.pairs : countOf('pairs', values.pairs),
+      measures: namesIn('measures', values.measures, serviceSettings) ?? whole.measures,
+      systems: namesIn('systems', values.systems, serviceSystems) ?? whole.systems,
+    };
+  }
+  refuse(suite, { '--pairs': values.pairs });
   if (suite === 'scale') {
     refuse(suite, { '--quick': quick, '--profile': profile, '--systems': values.systems });
     const measures = namesIn('measures', values.measures, scaleMeasures) ?? scaleMeasures;
@@ -89,7 +120,9 @@ export function parseFlags(args: readonly string[]): Flags {
     return { suite, json, rounds: common.rounds, quick, measures };
   }
   if (suite !== 'speed') {
-    throw new TypeError(`Cannot run suite ${suite}: --suite takes speed, permits or scale`);
+    throw new TypeError(
+      `Cannot run suite ${suite}: --suite takes speed, service, permits or scale`,
+    );
   }
   return {
     suite,
@@ -99,6 +132,16 @@ export function parseFlags(args: readonly string[]): Flags {
     measures: namesIn('measures', values.measures, measureNames),
     systems: namesIn('systems', values.systems, systemNames),
   };
+}
+
+/** All settings and systems of the suite service. */
+export function wholeService({
+  json,
+  quick,
+  rounds,
+}: Pick<ServiceFlags, 'json' | 'quick' | 'rounds'>): ServiceFlags {
+  const all = { measures: serviceSettings, systems: serviceSystems };
+  return { suite: 'service', json, quick, rounds, pairs: quick ? 25 : 300, ...all };
 }
 
 /** Refuses the flags that a suite does not know. */
@@ -113,10 +156,10 @@ function refuse(
   }
 }
 
-function roundsOf(text: string): number {
-  const rounds = Number(text);
-  if (Number.isSafeInteger(rounds) && rounds > 0) return rounds;
-  throw new TypeError(`Cannot run so many rounds: --rounds must be 1 or more, received ${text}`);
+function countOf(flag: string, text: string): number {
+  const count = Number(text);
+  if (Number.isSafeInteger(count) && count > 0) return count;
+  throw new TypeError(`Cannot run so many ${flag}: --${flag} must be 1 or more, received ${text}`);
 }
 
 /** Those of `known` that `text` has, in their own order. */

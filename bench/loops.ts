@@ -135,7 +135,8 @@ class Contender {
   }
 }
 
-async function until(ms: number): Promise<void> {
+/** By the clock of the machine. */
+export async function until(ms: number): Promise<void> {
   const left = ms - clockMs();
   if (left > 0) await new Promise((resolve) => setTimeout(resolve, left));
 }

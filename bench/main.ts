@@ -1,8 +1,6 @@
 /**
  * `npm run bench`: what a lock costs with lockmesh, with what people would use instead, and with
- * bare WebSockets, side by side in one run; or, as the suite scale, what it costs where there is
- * much of something; or, as the suite permits, what a semaphore costs. bench.md tells how to read
- * it.
+ * bare WebSockets, side by side in one run. bench.md describes the suites.
  */
 
 import { cpus, release } from 'node:os';
@@ -10,6 +8,7 @@ import { Children } from './children.ts';
 import { type Flags, parseFlags, usage } from './flags.ts';
 import { runPermits } from './permits/suite.ts';
 import { runScale } from './scale/suite.ts';
+import { runService } from './service/suite.ts';
 import { runSpeed } from './speed.ts';
 import type { Stage } from './stage.ts';
 
@@ -39,6 +38,8 @@ function runSuite(stage: Stage): Promise<object> {
   switch (flags.suite) {
     case 'speed':
       return runSpeed(flags, stage);
+    case 'service':
+      return runService(flags, stage);
     case 'scale':
       return runScale(flags, stage);
     case 'permits':

@@ -5,7 +5,7 @@
 import type { Children } from './children.ts';
 import { leaseMs } from './clients/lock-client.ts';
 import type { LockmeshSetup } from './clients/setup.ts';
-import { freePorts } from './ports.ts';
+import { direct, freePorts, type Route } from './ports.ts';
 import type { Running } from './running.ts';
 import { startProcess, type WorkerProcess } from './worker-process.ts';
 
@@ -30,6 +30,10 @@ export interface MeshSpec {
   readonly nodeFlags?: readonly string[];
   /** Whether engines leave their heaps as they are while there is nothing to do. */
   readonly calm?: boolean;
+  /** How the voters are reached; directly, unless given. */
+  readonly route?: Route;
+  /** Whether each client takes one lock as a check before it is ready; yes, unless given. */
+  readonly probes?: boolean;
 }
 
 /** The clients are the members, or three of the voters where there are none. */
@@ -41,9 +45,12 @@ export async function startMesh(children: Children, spec: MeshSpec): Promise<Run
     counts = false,
     nodeFlags = [],
     calm = false,
+    route = direct,
+    probes = true,
   } = spec;
   const ports = await freePorts(spec.voters);
-  const voters = Object.fromEntries(ports.map((port, at) => [`v${at}`, port]));
+  const dialled = await Promise.all(ports.map(route));
+  const voters = Object.fromEntries(dialled.map((port, at) => [`v${at}`, port]));
   const voterIds = Object.keys(voters);
   const memberIds = Array.from({ length: members }, (_, at) => `m${at}`);
   const clientIds = members > 0 ? memberIds : voterIds.slice(0, clientProcesses);
@@ -53,10 +60,11 @@ export async function startMesh(children: Children, spec: MeshSpec): Promise<Run
       type: 'lockmesh',
       id,
       voters,
+      port: ports[voterIds.indexOf(id)] ?? null,
       leaseMs: spec.leaseMs ?? leaseMs,
       members: members > 0,
       replicas,
-      locks: clientIds.includes(id),
+      probes: probes && clientIds.includes(id),
       lingers: lingers && clientIds.includes(id) && !isFirst,
       counts,
       seals: spec.seals ?? false,

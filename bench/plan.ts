@@ -53,7 +53,7 @@ const quickMeasures: Readonly<Partial<Record<SystemName, readonly MeasureName[]>
   'lockmesh-3': ['sequential', 'in64', 'contended'],
   'lockmesh-5': ['sequential', 'contended'],
   redis: ['sequential', 'in64'],
-  'redis-pipelined': ['in64'],
+  'redis-pipelined': ['sequential', 'in64'],
   'redlock-3': ['in64'],
 };
 

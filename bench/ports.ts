@@ -7,6 +7,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 export { freePorts } from '../test/harness/free-ports.ts';
 
+/** From the port of a server to the port that its clients dial. */
+export type Route = (port: number) => Promise<number>;
+
+export const direct: Route = async (port) => port;
+
 /** Whether a server accepts connections on the port. */
 export function accepts(port: number): Promise<boolean> {
   return new Promise((resolve) => {

@@ -4,29 +4,35 @@
  */
 
 import { measure, startSystems } from './conductor.ts';
-import type { SpeedFlags } from './flags.ts';
+import { type SpeedFlags, wholeService } from './flags.ts';
 import { measureAlone } from './measures/alone.ts';
 import { type LifeFigures, measureLife } from './measures/life.ts';
 import { profileClient } from './measures/profile.ts';
 import { permitMeasures } from './permits/names.ts';
-import { type PermitSummary, runPermits } from './permits/suite.ts';
+import { runPermits } from './permits/suite.ts';
 import { draw } from './pictures.ts';
 import { planOf } from './plan.ts';
 import { type Ratios, ratiosOf } from './ratios.ts';
 import { lifeLines, overlapLines, ratioTable, tablesOf } from './report.ts';
 import type { Figures, Medians } from './results.ts';
+import { runService } from './service/suite.ts';
 import { resultsFolder, type Stage } from './stage.ts';
+import type { Summary } from './steps.ts';
 
 /** What the line of JSON tells of it. */
 interface SpeedSummary {
+  readonly service: Summary | null;
   readonly systems: Medians;
   readonly life: LifeFigures | null;
   readonly alone: Figures;
   readonly ratios: Ratios;
-  readonly permits: PermitSummary | null;
+  readonly permits: Summary | null;
 }
 
 export async function runSpeed(flags: SpeedFlags, { children, say }: Stage): Promise<SpeedSummary> {
+  const isWhole = flags.systems === null && flags.measures === null;
+  const service = isWhole ? await runService(wholeService(flags), { children, say }) : null;
+  if (isWhole) say('\nHot loops, in code that V8 has optimised');
   const plan = planOf(flags);
   const started = await startSystems(plan, children, say);
   const results = await measure({ flags, plan, started, say });
@@ -34,7 +40,6 @@ export async function runSpeed(flags: SpeedFlags, { children, say }: Stage): Pro
 
   const medians = results.medians();
   const rounds = Array.from({ length: plan.rounds }, (_, at) => results.round(at + 1));
-  const isWhole = flags.systems === null && flags.measures === null;
   const alone = isWhole ? measureAlone() : {};
   const ratios = ratiosOf(medians, rounds, alone);
   const byRound = rounds.map((round) => ratiosOf(round));
@@ -48,5 +53,5 @@ export async function runSpeed(flags: SpeedFlags, { children, say }: Stage): Pro
   const permits = isWhole ? await runPermits(permitFlags, { children, say }) : null;
   if (flags.profile !== null) await profileClient(flags.profile, say);
   if (flags.plot) for (const path of draw(medians, resultsFolder)) say(`drawn: ${path}`);
-  return { systems: medians, life, alone, ratios, permits };
+  return { service, systems: medians, life, alone, ratios, permits };
 }

@@ -10,9 +10,11 @@ import type { Children } from './children.ts';
 import { isInstalled } from './clients/packages.ts';
 import type { ClientSetup } from './clients/setup.ts';
 import { clientProcesses, startMesh } from './mesh.ts';
+import { direct, type Route } from './ports.ts';
 import type { Running } from './running.ts';
 import { postgresProgramAt, programAt } from './servers/programs.ts';
 import { startEtcd, startPostgres, startRedis } from './servers/services.ts';
+import type { ServiceSystem } from './service/names.ts';
 import type { SystemName } from './system-names.ts';
 import { startProcess } from './worker-process.ts';
 
@@ -47,10 +49,13 @@ const mesh = { needs: [], locks: true, heldMax: 0, waitersMax: 0 };
 const floor = { needs: [], locks: false, heldMax: 0, waitersMax: 0 };
 
 const catalogue: Readonly<Record<SystemName, Omit<System, 'name'>>> = {
-  'floor-one': { ...floor, start: (children) => startFloor(children, 1, false) },
-  'floor-two': { ...floor, start: (children) => startFloor(children, 2, false) },
-  'floor-four': { ...floor, start: (children) => startFloor(children, 4, false) },
-  'floor-batched': { ...floor, start: (children) => startFloor(children, 2, true) },
+  'floor-one': { ...floor, start: (children) => startFloor(children, { servers: 1 }) },
+  'floor-two': { ...floor, start: (children) => startFloor(children, { servers: 2 }) },
+  'floor-four': { ...floor, start: (children) => startFloor(children, { servers: 4 }) },
+  'floor-batched': {
+    ...floor,
+    start: (children) => startFloor(children, { servers: 2, batched: true }),
+  },
   central: { ...queues, start: startCentral },
   'lockmesh-1': {
     ...mesh,
@@ -72,12 +77,7 @@ const catalogue: Readonly<Record<SystemName, Omit<System, 'name'>>> = {
   'redlock-3': {
     ...services,
     needs: ['redis-server', 'ioredis', 'redlock'],
-    start: async (children) => {
-      const servers = await startRedis(children, 3);
-      const ports = servers.map(({ port }) => port);
-      const pids = servers.map(({ pid }) => pid);
-      return startClients(children, { type: 'redlock', ports }, pids);
-    },
+    start: startRedlock,
   },
   'etcd-3': {
     ...services,
@@ -106,12 +106,35 @@ function redisSystem(pipelines: boolean): Omit<System, 'name'> {
   return {
     ...services,
     needs: ['redis-server', 'ioredis'],
-    start: async (children) => {
-      const [server] = await startRedis(children, 1);
-      const { pid, port } = server ?? { pid: 0, port: 0 };
-      return startClients(children, { type: 'redis', port, pipelines }, [pid]);
-    },
+    start: (children) => startOneRedis(children, pipelines),
   };
+}
+
+/** The systems of the suite service. Each link takes the route, and no lock is taken yet. */
+export const routedStarts: Readonly<
+  Record<ServiceSystem, (children: Children, route: Route) => Promise<Running>>
+> = {
+  'lockmesh-3': (children, route) => startMesh(children, { voters: 3, route, probes: false }),
+  redis: (children, route) => startOneRedis(children, false, route),
+  'redlock-3': startRedlock,
+  'floor-two': (children, route) => startFloor(children, { servers: 2, route }),
+};
+
+async function startOneRedis(
+  children: Children,
+  pipelines: boolean,
+  route = direct,
+): Promise<Running> {
+  const [server] = await startRedis(children, 1);
+  const { pid, port } = server ?? { pid: 0, port: 0 };
+  return startClients(children, { type: 'redis', port: await route(port), pipelines }, [pid]);
+}
+
+async function startRedlock(children: Children, route = direct): Promise<Running> {
+  const servers = await startRedis(children, 3);
+  const ports = await Promise.all(servers.map(({ port }) => route(port)));
+  const pids = servers.map(({ pid }) => pid);
+  return startClients(children, { type: 'redlock', ports }, pids);
 }
 
 export function systemOf(name: SystemName): System {
@@ -148,17 +171,22 @@ export async function startClients(
   return { clients: await Promise.all(starts), others: [], services: pids };
 }
 
+interface FloorSpec {
+  readonly servers: number;
+  readonly batched?: boolean;
+  readonly route?: Route;
+}
+
 /** With two servers there are as many processes as with three peers. One is sent no releases. */
 async function startFloor(
   children: Children,
-  serverCount: number,
-  batched: boolean,
+  { servers, batched = false, route = direct }: FloorSpec,
 ): Promise<Running> {
   const others = await Promise.all(
-    Array.from({ length: serverCount }, () => startProcess({ type: 'echo-server' }, children)),
+    Array.from({ length: servers }, () => startProcess({ type: 'echo-server' }, children)),
   );
-  const ports = others.map(({ port }) => port);
-  const setup: ClientSetup = { type: 'floor', ports, batched, releases: serverCount > 1 };
+  const ports = await Promise.all(others.map(({ port }) => route(port)));
+  const setup: ClientSetup = { type: 'floor', ports, batched, releases: servers > 1 };
   return { clients: [await startProcess(setup, children)], others, services: [] };
 }
 

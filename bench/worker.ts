@@ -11,6 +11,7 @@ import type { ProcessSetup } from './clients/setup.ts';
 import { clockMs } from './clock.ts';
 import { runAgain, runContenders, runEach, runInFlight, runSequential } from './loops.ts';
 import { runBurst, runCallers, runSeries } from './permits/loops.ts';
+import { runBlocking, runPaced } from './service/loops.ts';
 
 type Handlers = {
   readonly [Name in CallName]: (order: OrderOf<Name>) => Promise<AnswerOf<Name>>;
@@ -28,6 +29,12 @@ const queued: Promise<unknown>[] = [];
 const handlers: Handlers = {
   sequential: (order) => runSequential(client(), order),
   inFlight: (order) => runInFlight(client(), order),
+  paced: (order) => runPaced(client(), order),
+  block: runBlocking,
+  relay: (order) => {
+    if (role.role === 'relay') return role.relay.open(order);
+    throw new Error('This process is no relay');
+  },
   contend: (order) => runContenders(client(), order),
   hold: async ({ prefix, count }) => {
     let next = 0;

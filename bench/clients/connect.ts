@@ -4,6 +4,7 @@
 
 import { serveCentral } from '../servers/central-server.ts';
 import { serveEcho } from '../servers/echo-server.ts';
+import { RelayServer } from '../servers/relay-server.ts';
 import { connectCentral } from './central-client.ts';
 import { connectEtcd } from './etcd-client.ts';
 import { connectFloor } from './floor-client.ts';
@@ -15,9 +16,10 @@ import { connectRedisSemaphore } from './redis-semaphore-client.ts';
 import { connectRedlock } from './redlock-client.ts';
 import type { ClientSetup, ProcessSetup } from './setup.ts';
 
-/** A client that locks, or a server on a port. */
+/** A client that locks, a server on a port, or the relay. */
 export type Role =
   | { readonly role: 'client'; readonly client: LockClient }
+  | { readonly role: 'relay'; readonly relay: RelayServer }
   | { readonly role: 'server'; readonly port: number };
 
 export async function takeRole(setup: ProcessSetup): Promise<Role> {
@@ -26,6 +28,8 @@ export async function takeRole(setup: ProcessSetup): Promise<Role> {
       return { role: 'server', port: await serveCentral() };
     case 'echo-server':
       return { role: 'server', port: await serveEcho() };
+    case 'relay-server':
+      return { role: 'relay', relay: new RelayServer() };
     default:
       return { role: 'client', client: await connect(setup) };
   }

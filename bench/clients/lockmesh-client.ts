@@ -11,7 +11,7 @@ export async function connectLockmesh(setup: LockmeshSetup): Promise<LockClient>
   const count = new MessageCount();
   const peer = await createPeer(optionsOf(setup, count));
   await peer.ready();
-  if (setup.locks) await assertOthersVote(peer);
+  if (setup.probes) await assertOthersVote(peer);
   return {
     acquire: (key) => peer.acquire(key),
     acquirePermit: (key, permits) => peer.semaphore(key, permits).acquire(),
@@ -50,17 +50,16 @@ async function assertOthersVote(peer: Peer): Promise<void> {
 }
 
 function optionsOf(setup: LockmeshSetup, count: MessageCount): PeerOptions {
-  const { id, voters, members, replicas, lingers, counts } = setup;
+  const { id, voters, port, members, replicas, lingers, counts } = setup;
   // A dial to 0.0.0.0 stays on loopback, but a peer cannot know that. So it seals the link.
   const host = setup.seals ? '0.0.0.0' : '127.0.0.1';
   const urls = Object.entries(voters).map(([each, port]) => [each, `ws://${host}:${port}`]);
-  const port = voters[id];
   return {
     id,
     lease: setup.leaseMs,
     limits: { claimsMax: 200_000, waitersMax: 20_000 },
     linger: lingers ? Number.POSITIVE_INFINITY : 0,
-    ...(port === undefined ? {} : { listen: { host: '127.0.0.1', port } }),
+    ...(port === null ? {} : { listen: { host: '127.0.0.1', port } }),
     logger: false,
     members,
     ...(replicas === null ? {} : { replicas }),

@@ -27,13 +27,16 @@ export interface FloorSetup {
 export interface LockmeshSetup {
   readonly type: 'lockmesh';
   readonly id: string;
+  /** The ports that are dialled. */
   readonly voters: Readonly<Record<string, number>>;
+  /** Where it listens; `null` for a member. */
+  readonly port: number | null;
   /** Whether there are members. */
   readonly members: boolean;
   /** How many of the voters there are for each name; `null` for all. */
   readonly replicas: number | null;
-  /** Whether it takes locks that are measured, rather than only vote for those of others. */
-  readonly locks: boolean;
+  /** Whether it first takes one lock, to check that it needs the votes of other processes. */
+  readonly probes: boolean;
   readonly leaseMs: number;
   /** Whether it keeps what it releases, until others want it. */
   readonly lingers: boolean;
@@ -48,4 +51,4 @@ export interface WsServerSetup {
   readonly type: 'central-server' | 'echo-server';
 }
 
-export type ProcessSetup = ClientSetup | WsServerSetup;
+export type ProcessSetup = ClientSetup | WsServerSetup | { readonly type: 'relay-server' };

@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Children } from '../children.ts';
+import { withChildren } from '../children.ts';
 import { leaseMs } from '../clients/lock-client.ts';
 import { clockMs } from '../clock.ts';
 import { startMesh } from '../mesh.ts';
@@ -38,13 +38,8 @@ export async function measureLife(): Promise<LifeFigures> {
   return { idlePercent, handOverMs, takeoverMs, leaseMs };
 }
 
-async function withMesh<Figure>(measure: (mesh: Running) => Promise<Figure>): Promise<Figure> {
-  const children = new Children();
-  try {
-    return await measure(await startMesh(children, { voters: 3 }));
-  } finally {
-    await children.end();
-  }
+function withMesh<Figure>(measure: (mesh: Running) => Promise<Figure>): Promise<Figure> {
+  return withChildren(async (children) => measure(await startMesh(children, { voters: 3 })));
 }
 
 async function measureIdle(mesh: Running): Promise<number> {

@@ -2,8 +2,7 @@
  * The figures of the suite permits: their loads, how they are calculated, and their goals.
  */
 
-import type { Goal } from '../goals.ts';
-import type { Raw } from '../scale/raw.ts';
+import { type Figure, ratio } from '../steps.ts';
 import type { BacklogLoad } from './backlog.ts';
 import type { FreeLoad } from './free.ts';
 
@@ -19,15 +18,6 @@ export const backlogLoads: readonly BacklogLoad[] = [32, 500].map((permits) => (
 }));
 
 export const rateLoad: BacklogLoad = { permits: 32, callers: 300, workMs: 20 };
-
-export interface Figure {
-  /** The key in the line of JSON. */
-  readonly name: string;
-  readonly title: string;
-  readonly goal: Goal;
-  /** `null` if a measurement is missing. */
-  readonly of: (raw: Raw) => number | null;
-}
 
 const patternTitles = { series: 'one after the other', burst: 'all at once' };
 
@@ -59,11 +49,6 @@ export const permitFigures: readonly Figure[] = [
     },
   },
 ];
-
-/** A cost can be negative after the subtraction on a busy machine. It must not meet a goal. */
-function ratio(of = 0, to = 0): number | null {
-  return of > 0 && to > 0 ? of / to : null;
-}
 
 function counted(permits: number): string {
   return permits === 1 ? '1 permit' : `${permits.toLocaleString('en')} permits`;

@@ -2,36 +2,24 @@
  * The suite permits: what a semaphore costs, and how well it uses its permits.
  */
 
-import { Children } from '../children.ts';
+import { withChildren } from '../children.ts';
 import type { PermitFlags } from '../flags.ts';
-import { type Judged, judged } from '../goals.ts';
 import { startMesh } from '../mesh.ts';
 import type { Running } from '../running.ts';
-import { mediansOf, type Raw } from '../scale/raw.ts';
-import { goalTable, rawTable } from '../scale/report.ts';
+import type { Raw } from '../scale/raw.ts';
+import { rawTable } from '../scale/report.ts';
 import { startRedis } from '../servers/services.ts';
 import type { Stage } from '../stage.ts';
+import { judgeRounds, type Step, type Summary, takeRound } from '../steps.ts';
 import { missingFor, skippedLine, startClients } from '../systems.ts';
-import { type BacklogFigures, type BacklogTimes, measureBacklog } from './backlog.ts';
+import { type BacklogTimes, measureBacklog } from './backlog.ts';
 import { backlogLoads, freeLoads, permitFigures, rateLoad } from './figures.ts';
-import { type FreeCost, type FreeTimes, measureFree } from './free.ts';
-
-/** The content of the line of JSON. */
-export interface PermitSummary {
-  readonly figures: Readonly<Record<string, Judged>>;
-  readonly medians: Raw;
-}
+import { type FreeTimes, measureFree } from './free.ts';
 
 interface Times {
   readonly free: FreeTimes;
   readonly backlog: BacklogTimes;
   readonly rate: BacklogTimes;
-}
-
-/** One load on one system. Its name is the prefix of its figures. */
-interface Step {
-  readonly name: string;
-  readonly take: (times: Times) => Promise<FreeCost | BacklogFigures>;
 }
 
 const fullTimes: Times = {
@@ -46,34 +34,21 @@ const quickTimes: Times = {
   rate: { gatherMs: 50, forMs: 100 },
 };
 
-export async function runPermits(flags: PermitFlags, { say }: Stage): Promise<PermitSummary> {
-  const children = new Children();
+export async function runPermits(flags: PermitFlags, { say }: Stage): Promise<Summary> {
   const rounds: Raw[] = [];
-  try {
+  await withChildren(async (children) => {
     const steps = await startSteps(flags, { children, say });
     // The warm-up is a whole round. A quick run has no time for it.
-    for (let round = flags.quick ? 1 : 0; round <= flags.rounds; round += 1) {
-      const startedMs = performance.now();
-      const found = await takeRound(steps, flags.quick ? quickTimes : fullTimes, say);
-      if (round > 0) rounds.push(found);
-      const title = round > 0 ? `round ${round} of ${flags.rounds}` : 'warm-up';
-      say(`permits, ${title}: ${((performance.now() - startedMs) / 1_000).toFixed(1)} s`);
+    if (!flags.quick) await takeRound('permits, warm-up', steps, say);
+    for (let round = 1; round <= flags.rounds; round += 1) {
+      rounds.push(await takeRound(`permits, round ${round} of ${flags.rounds}`, steps, say));
     }
-  } finally {
-    await children.end();
-  }
-  const medians = mediansOf(rounds);
-  const rows = permitFigures.map(({ of, ...row }) => ({
-    ...row,
-    figure: of(medians),
-    rounds: rounds.flatMap((round) => of(round) ?? []),
-  }));
-  say(`\n${rawTable(medians, rounds)}`);
-  say(
-    `\n${goalTable(flags.quick ? 'Permits (quick: no warm-up, so unreliable)' : 'Permits', rows)}`,
-  );
-  const figures = rows.map(({ name, goal, figure }) => [name, judged(goal, figure)] as const);
-  return { figures: Object.fromEntries(figures), medians };
+  });
+  const heading = flags.quick ? 'Permits (quick: no warm-up, so unreliable)' : 'Permits';
+  const { summary, table } = judgeRounds(heading, permitFigures, rounds);
+  say(`\n${rawTable(summary.medians, rounds)}`);
+  say(`\n${table}`);
+  return summary;
 }
 
 /** Starts the processes that the measures need. Returns the steps of a round. */
@@ -88,23 +63,24 @@ async function startSteps(
   const systems: Readonly<Record<string, Running>> = { lockmesh: mesh, ...rivals };
   // A backlog of 500 takes seconds in code that is not compiled yet.
   const isTaken = ({ permits }: { readonly permits: number }): boolean => !quick || permits !== 500;
+  const { free, backlog, rate } = quick ? quickTimes : fullTimes;
   const steps = {
     free: freeLoads.filter(isTaken).map(
       (load): Step => ({
         name: `${load.pattern}${load.permits}`,
-        take: ({ free }) => measureFree(mesh, load, free),
+        take: () => measureFree(mesh, load, free),
       }),
     ),
     backlog: backlogLoads.filter(isTaken).map(
       (load): Step => ({
         name: `backlog${load.permits}`,
-        take: ({ backlog }) => measureBacklog(mesh, load, backlog),
+        take: () => measureBacklog(mesh, load, backlog),
       }),
     ),
     rate: Object.entries(systems).map(
       ([name, system]): Step => ({
         name,
-        take: ({ rate }) => measureBacklog(system, rateLoad, rate),
+        take: () => measureBacklog(system, rateLoad, rate),
       }),
     ),
   };
@@ -128,20 +104,4 @@ async function startRivals(
   if (quick) return { redis: await start(false) };
   const [redis, redisPipelined] = await Promise.all([start(false), start(true)]);
   return { redis, redisPipelined };
-}
-
-/** A step that fails has no figures, and the round goes on. */
-async function takeRound(steps: readonly Step[], times: Times, say: Stage['say']): Promise<Raw> {
-  const found: Record<string, number> = {};
-  for (const { name, take } of steps) {
-    try {
-      const figures = Object.entries(await take(times));
-      for (const [figure, value] of figures) found[`${name}.${figure}`] = value;
-    } catch (error) {
-      const text = error instanceof Error ? error.message : String(error);
-      say(`permits: ${name} failed: ${text.split('\n')[0]}`);
-      process.exitCode = 1;
-    }
-  }
-  return found;
 }

@@ -48,7 +48,10 @@ describe('flags', () => {
     [['--rounds', '0'], 'received 0'],
     [['--rounds', 'some'], 'received some'],
     [['--fast'], "Unknown option '--fast'"],
-    [['--suite', 'width'], 'Cannot run suite width: --suite takes speed, permits or scale'],
+    [
+      ['--suite', 'width'],
+      'Cannot run suite width: --suite takes speed, service, permits or scale',
+    ],
     [['--suite', 'scale', '--quick'], 'with --quick: --quick is of another suite'],
     [['--suite', 'scale', '--systems', 'redis'], 'with --systems redis: --systems is of'],
     [['--suite', 'scale', '--profile', '/tmp/p'], 'with --profile /tmp/p: --profile is of'],
@@ -56,6 +59,10 @@ describe('flags', () => {
     [['--suite', 'permits', '--plot'], 'Cannot run suite permits with --plot'],
     [['--suite', 'permits', '--systems', 'redis'], 'Cannot run suite permits with --systems'],
     [['--suite', 'permits', '--measures', 'in64'], 'Cannot measure in64: --measures takes free'],
+    [['--suite', 'service', '--plot'], 'Cannot run suite service with --plot'],
+    [['--suite', 'service', '--pairs', '0'], '--pairs must be 1 or more, received 0'],
+    [['--suite', 'service', '--systems', 'etcd-3'], 'Cannot measure etcd-3'],
+    [['--pairs', '10'], 'Cannot run suite speed with --pairs 10'],
     [['--measures', 'lingering'], 'Cannot measure lingering'],
   ])('%j is refused', (args, message) => {
     expect(() => parseFlags(args)).toThrow(message);
@@ -101,6 +108,23 @@ describe('flags of the suite permits', () => {
   test('choose a quick run, and measures', () => {
     const flags = parseFlags(['--suite', 'permits', '--quick', '--measures', 'rate,free']);
     expect(flags).toMatchObject({ quick: true, measures: ['free', 'rate'] });
+  });
+});
+
+describe('flags of the suite service', () => {
+  test('are for three rounds of 300 pairs, in all settings and systems', () => {
+    expect(parseFlags(['--suite', 'service'])).toMatchObject({
+      measures: ['local', 'delayed', 'busy'],
+      pairs: 300,
+      rounds: 3,
+      systems: ['lockmesh-3', 'redis', 'redlock-3', 'floor-two'],
+    });
+  });
+
+  test('shorten a quick run, unless they give its length', () => {
+    const quick = ['--suite', 'service', '--quick'];
+    expect(parseFlags(quick)).toMatchObject({ pairs: 25 });
+    expect(parseFlags([...quick, '--pairs', '70'])).toMatchObject({ pairs: 70 });
   });
 });
 

@@ -1,0 +1,76 @@
+/**
+ * A round of a suite as a list of steps, and the summary of such rounds.
+ */
+
+import { type Goal, type Judged, judged } from './goals.ts';
+import { mediansOf, type Raw } from './scale/raw.ts';
+import { goalTable } from './scale/report.ts';
+import type { Stage } from './stage.ts';
+
+/** One load on one system. Its name is the prefix of its figures. */
+export interface Step {
+  readonly name: string;
+  readonly take: () => Promise<object>;
+}
+
+/** A figure with a goal. */
+export interface Figure {
+  /** The key in the line of JSON. */
+  readonly name: string;
+  readonly title: string;
+  readonly goal: Goal;
+  /** `null` if a measurement is missing. */
+  readonly of: (raw: Raw) => number | null;
+}
+
+/** The content of the line of JSON. */
+export interface Summary {
+  readonly figures: Readonly<Record<string, Judged>>;
+  readonly medians: Raw;
+}
+
+/** A step that fails has no figures, and the round goes on. */
+export async function takeRound(
+  title: string,
+  steps: readonly Step[],
+  say: Stage['say'],
+): Promise<Raw> {
+  const startedMs = performance.now();
+  const found: Record<string, number> = {};
+  for (const { name, take } of steps) {
+    try {
+      const figures = Object.entries(await take());
+      for (const [figure, value] of figures) found[`${name}.${figure}`] = value;
+    } catch (error) {
+      const text = error instanceof Error ? error.message : String(error);
+      say(`${title}: ${name} failed: ${text.split('\n')[0]}`);
+      process.exitCode = 1;
+    }
+  }
+  say(`${title}: ${((performance.now() - startedMs) / 1_000).toFixed(1)} s`);
+  return found;
+}
+
+/** The figures of the medians with their verdicts: for the line of JSON, and as a table. */
+export function judgeRounds(
+  heading: string,
+  figures: readonly Figure[],
+  rounds: readonly Raw[],
+): { readonly summary: Summary; readonly table: string } {
+  const medians = mediansOf(rounds);
+  const rows = figures.map(({ of, ...row }) => ({
+    ...row,
+    figure: of(medians),
+    rounds: rounds.flatMap((round) => of(round) ?? []),
+  }));
+  const verdicts = rows.map(({ name, goal, figure }) => [name, judged(goal, figure)] as const);
+  return {
+    summary: { figures: Object.fromEntries(verdicts), medians },
+    table: goalTable(heading, rows),
+  };
+}
+
+/** A cost can be negative after a subtraction on a busy machine. It must not meet a goal. */
+export function ratio(of = 0, to = 0): number | null {
+  return of > 0 && to > 0 ? of / to : null;
+}
