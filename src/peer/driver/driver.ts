@@ -36,9 +36,9 @@ import type { Runtime, WatchedCore } from '../runtime/runtime.ts';
 import { Departures } from './departures.ts';
 import type { DriverEvents } from './driver-events.ts';
 import { type Interruption, Interruptions } from './interruptions.ts';
-import { MarkSaver } from './mark-saver.ts';
 import { nodeOptionsOf } from './node-options.ts';
 import { type CoreContext, noteMark } from './peer-context.ts';
+import { StateSaver } from './state-saver.ts';
 
 /** The first claims of a burst leave at once, so that voters answer while the caller makes more. */
 const burstSize = 32;
@@ -51,7 +51,7 @@ export class Driver implements WatchedCore {
   readonly #context: CoreContext;
   readonly #runtime: Runtime;
   readonly #events: DriverEvents;
-  readonly #marks: MarkSaver;
+  readonly #saver: StateSaver;
   readonly #node: Node;
   readonly #links: Connections;
   readonly #alarm: Alarm;
@@ -81,7 +81,7 @@ export class Driver implements WatchedCore {
     this.#runtime = runtime;
     this.#events = events;
     this.#departures = new Departures(runtime);
-    this.#marks = new MarkSaver(durable, runtime, {
+    this.#saver = new StateSaver(durable, runtime, {
       onSaved: (input) => this.tell(input),
       onFailed: (error) =>
         this.#guard(() => {
@@ -364,9 +364,9 @@ export class Driver implements WatchedCore {
       case 'clock-ahead':
         return this.#onClockAhead(output);
       case 'persist':
-        return this.#marks.save(output.mark);
+        return this.#saver.save(output.mark);
       case 'save':
-        return this.#marks.keep(output);
+        return this.#saver.keep(output);
       default:
         return unreachable(output);
     }
@@ -430,7 +430,7 @@ export class Driver implements WatchedCore {
     }
     this.#guard(() => {
       this.#links.wake();
-      this.#marks.wake();
+      this.#saver.wake();
     });
     this.tell({ type: 'wake' });
   }
@@ -442,7 +442,7 @@ export class Driver implements WatchedCore {
       // The core's clock runs up to 1 ms ahead of the runtime's: see #time.
       nodeWake === undefined ? never : nodeWake - 1,
       this.#links.nextWakeMs() ?? never,
-      this.#marks.wakeAtMs ?? never,
+      this.#saver.wakeAtMs ?? never,
     );
     return at === never ? undefined : at;
   }

@@ -9,7 +9,7 @@ import type { Save } from '../../protocol/model/output.ts';
 import type { DurableState } from './durable-state.ts';
 
 /** Called back later, never from within `save` or `wake`. */
-export interface MarkSaverEvents {
+export interface StateSaverEvents {
   onSaved(input: Persisted | Saved): void;
   /** The next attempt is at `wakeAtMs`. */
   onFailed(error: unknown): void;
@@ -17,10 +17,10 @@ export interface MarkSaverEvents {
 
 const tryAgainMs = 1_000;
 
-export class MarkSaver {
+export class StateSaver {
   readonly #durable: DurableState;
   readonly #clock: { monotonic(): number };
-  readonly #events: MarkSaverEvents;
+  readonly #events: StateSaverEvents;
   /** The greatest mark that still has to be saved. */
   #unsaved: Stamp | undefined;
   /** The number of the latest `save` that still has to be written, or 0. */
@@ -28,7 +28,7 @@ export class MarkSaver {
   #isSaving = false;
   #wakeAtMs: number | undefined;
 
-  constructor(durable: DurableState, clock: { monotonic(): number }, events: MarkSaverEvents) {
+  constructor(durable: DurableState, clock: { monotonic(): number }, events: StateSaverEvents) {
     this.#durable = durable;
     this.#clock = clock;
     this.#events = events;
