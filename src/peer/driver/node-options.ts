@@ -28,12 +28,13 @@ export function nodeOptionsOf(
 
 function fixedIdsOf({ addresses, listen, mesh, ownUrl }: ResolvedOptions): FixedIdsOptions {
   // Only other peers dial a voter's own url, and they cannot use one that means "this machine".
-  const isOwnUsable = !isLocal(ownUrl) || [...addresses.values()].every(isLocal);
+  const isOwnUsable = !meansThisMachine(ownUrl) || [...addresses.values()].every(meansThisMachine);
   const urls = mesh.voters.map((voter) => addresses.get(voter) ?? (isOwnUsable ? ownUrl : ''));
   return { addresses: urls.map((url) => (isShareable(url) ? url : '')), listens: listen !== null };
 }
 
-function isLocal(url: string): boolean {
+/** Unlike `isLoopback`, this takes a url, and is true for `0.0.0.0` and `[::]`, too. */
+function meansThisMachine(url: string): boolean {
   return /^wss?:\/\/(localhost|127\.[\d.]+|0\.0\.0\.0|\[::1?\])(?![\w.-])/i.test(url);
 }
 
