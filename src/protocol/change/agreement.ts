@@ -43,7 +43,7 @@ export interface Reports {
 
 export interface AgreementSnapshot extends AgreementState {
   readonly hasAccepted: boolean;
-  readonly wish: Configuration | null;
+  readonly nextTarget: Configuration | null;
   readonly quietForMs: number;
   readonly floor: number;
 }
@@ -58,7 +58,7 @@ export class Agreement implements AgreementState {
   /** Whether this voter has accepted the proposal of `state`. */
   hasAccepted = false;
   /** What this voter proposes with its open ballot, if it may choose. */
-  wish: Configuration | null = null;
+  nextTarget: Configuration | null = null;
   readonly #host: Host;
   readonly #reports: Reports;
   /** When the state or the promise last changed, by the time listened. */
@@ -86,7 +86,7 @@ export class Agreement implements AgreementState {
   /** Rule 12.11: a voter stays bound until it adopts another target or epoch. */
   adopt(state: MeshState): void {
     const isNewEpoch = !isSameEpoch(state, this.state);
-    if (isNewEpoch || state.ballot >= this.promised) this.wish = null;
+    if (isNewEpoch || state.ballot >= this.promised) this.nextTarget = null;
     if (isNewEpoch || !isSameConfiguration(state.target, this.state.target)) this.isBound = false;
     if (isNewEpoch) this.promised = 0;
     this.hasAccepted = false;
@@ -131,7 +131,7 @@ export class Agreement implements AgreementState {
   /** When `wake` is due, by the time listened (rules 12.9, 12.12). */
   get dueAt(): number {
     const { target, ballot } = this.state;
-    if ((target === null && this.wish === null) || !this.isActive) return Infinity;
+    if ((target === null && this.nextTarget === null) || !this.isActive) return Infinity;
     if (this.#isOpen) return this.#isOutOfPatience ? Infinity : this.#movedAt + this.#patienceMs;
     const isBlocked = this.promised > ballot;
     const since = isBlocked ? this.#movedAt : Math.max(this.#movedAt, this.#targetHeardAt());
@@ -210,10 +210,10 @@ export class Agreement implements AgreementState {
     return { ...this.state, ballot: this.promised, target };
   }
 
-  /** Without a wish, this voter keeps a target that answers, and abandons any other. */
+  /** Without a next target, this voter keeps a target that answers, and abandons any other. */
   #wanted(): Configuration | null {
     const answers = this.#targetHeardAt() + this.#silenceMs > this.#host.at.listened;
-    return this.wish ?? (answers ? this.state.target : null);
+    return this.nextTarget ?? (answers ? this.state.target : null);
   }
 
   /** What a voter says with its promise of this voter's ballot; `null` without that promise. */
@@ -294,16 +294,16 @@ export class Agreement implements AgreementState {
   }
 
   snapshot(listened: number): AgreementSnapshot {
-    const { state, promised, isBound, hasAccepted, wish } = this;
-    const quietForMs = state.target === null && wish === null ? 0 : listened - this.#movedAt;
-    return { state, promised, isBound, hasAccepted, wish, quietForMs, floor: this.#floor };
+    const { state, promised, isBound, hasAccepted, nextTarget } = this;
+    const quietForMs = state.target === null && nextTarget === null ? 0 : listened - this.#movedAt;
+    return { state, promised, isBound, hasAccepted, nextTarget, quietForMs, floor: this.#floor };
   }
 
   /** The constructor has taken the other fields. */
-  restore({ floor, hasAccepted, wish, quietForMs }: AgreementSnapshot): void {
+  restore({ floor, hasAccepted, nextTarget, quietForMs }: AgreementSnapshot): void {
     this.#floor = floor;
     this.hasAccepted = hasAccepted;
-    this.wish = wish;
+    this.nextTarget = nextTarget;
     this.#movedAt = this.#host.at.listened - quietForMs;
   }
 }

@@ -202,11 +202,11 @@ export class FixedIds {
     const first = configuration.voters.find((voter) => host.stateOf(voter) === 'voting');
     const proposes = first === host.options.id && host.at.now >= this.#pause.endsAt;
     this.#wishes.noteOutsiders(configuration);
-    const wish = proposes ? this.#wishes.targetAfter(configuration) : null;
-    this.#wishedSince = wish === null ? null : (this.#wishedSince ?? host.at.now);
-    if (agreement.wish !== null || wish === null) agreement.wish = wish;
-    else if (wish.voters.every(reports.isSaved) && !this.#expectsRestart(wish)) {
-      agreement.wish = wish;
+    const next = proposes ? this.#wishes.targetAfter(configuration) : null;
+    this.#wishedSince = next === null ? null : (this.#wishedSince ?? host.at.now);
+    if (agreement.nextTarget !== null || next === null) agreement.nextTarget = next;
+    else if (next.voters.every(reports.isSaved) && !this.#expectsRestart(next)) {
+      agreement.nextTarget = next;
       agreement.open();
     }
   }

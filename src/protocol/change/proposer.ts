@@ -71,7 +71,7 @@ export class Proposer {
     if (this.#hasEnded(call)) {
       if (this.#host.voters.inForce.hasQuorum(this.#knowsEpoch)) this.#finish(null);
     } else if (call.ballot === 0 && agreement.state.target === null && !this.#obstacleOf(call)) {
-      agreement.wish = call.target;
+      agreement.nextTarget = call.target;
       agreement.open();
       this.#extend(call, agreement.promised);
     }
@@ -84,7 +84,7 @@ export class Proposer {
     const obstacle = this.#hasEnded(call) ? null : this.#obstacleOf(call);
     const unaware = this.#host.voters.inForce.voters.filter((voter) => !this.#knowsEpoch(voter));
     const peers = this.#hasEnded(call) ? unaware : this.#agreement.awaited();
-    this.#agreement.wish = null;
+    this.#agreement.nextTarget = null;
     const mayChange = call.ballot > 0 || this.#agreement.state.target !== null;
     this.#finish(mayChange || !obstacle ? { reason: 'timeout', peers } : obstacle);
   }
