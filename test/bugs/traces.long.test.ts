@@ -1,0 +1,38 @@
+/**
+ * Planted bugs that a trace finds. The campaign has no peer of version 2, and no story for a
+ * founding from clocks that were far ahead. The explorer has no fixed ids.
+ */
+
+import { expect, onTestFinished, test } from 'vitest';
+import { textOf } from '../tidy/sources.ts';
+import { parseBug } from './bugs.ts';
+import { plant } from './plant.ts';
+import { Thread } from './thread.ts';
+
+/** The check of each bug is the name of its trace. `wrong` is what the bug prints instead. */
+const planted = [
+  {
+    wrong: /^a has recovered[\s\S]*^a has recovered/m,
+    ...parseBug(`lease-skipped-beside-an-old-peer: check old-peer-keeps-the-lease, rules 16.12
+A restarted voter skips the lease although a peer of version 2 is linked to it.
+@ src/protocol/change/start.ts
+- .some(({ version }) => version < 3)
++ .some(({ version }) => version < 2)`),
+  },
+  {
+    wrong: /^a adopts[\s\S]*^run 10000$/m,
+    ...parseBug(`later-founding-wins-at-once: check later-founding-waits-for-the-lease, rules 16.12
+A voter moves to a later founding although another voter has just skipped the lease.
+@ src/protocol/change/fixed-ids.ts
+- this.#staysUntil = host.at.now + voter.leaseMs;
++ this.#staysUntil = host.at.now;`),
+  },
+];
+
+test.each(planted)('the trace $check finds $name', async ({ wrong, ...bug }) => {
+  const trace = textOf(`test/protocol/traces/${bug.check}.txt`);
+  const thread = new Thread(plant(bug));
+  onTestFinished(() => thread.close());
+  expect(trace).not.toMatch(wrong);
+  expect(await thread.call('test/harness/trace.ts', 'playTrace', [trace])).toMatch(wrong);
+});
