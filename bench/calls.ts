@@ -2,6 +2,8 @@
  * What the conductor of the benchmark asks of its processes, and what they answer.
  */
 
+import type { Place } from './clients/lock-client.ts';
+
 /** The calls by name: what each is given, and what it returns. */
 export interface Calls {
   /** Pairs of acquire and release, one after the other. */
@@ -26,8 +28,8 @@ export interface Calls {
   readonly burst: Call<Wanted & { readonly count: number }, null>;
   /** Callers that each hold a permit for `workMs`, again and again. Returns all their grants. */
   readonly work: Call<Span & Wanted & Work, Grants>;
-  /** Releases what `hold` and `burst` keep. */
-  readonly letGo: Call<null, null>;
+  /** Releases what `hold` and `burst` keep. Returns when it began, by the machine's clock. */
+  readonly letGo: Call<null, number>;
   /** Waits until nothing that `queue` asked for is left. */
   readonly drained: Call<null, null>;
   /** Takes and keeps one lock; returns when it had it, by the machine's clock. */
@@ -36,6 +38,9 @@ export interface Calls {
   readonly again: Call<{ readonly key: string; readonly count: number }, number>;
   /** Pairs of these keys, one after the other; returns how long each acquire took. */
   readonly each: Call<{ readonly keys: readonly string[] }, Float64Array>;
+  /** Creates a peer with `discover`. Returns when it was ready, by the machine's clock. */
+  readonly join: Call<null, number>;
+  readonly place: Call<null, Place>;
   /** How many locks it holds. */
   readonly holding: Call<null, number>;
   /** How many messages of the protocol were sent and heard so far, together. */

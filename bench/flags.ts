@@ -3,6 +3,7 @@
  */
 
 import { parseArgs } from 'node:util';
+import { type DiscoveryMeasure, discoveryMeasures, largeMeshes } from './discovery/names.ts';
 import { type MeasureName, measureNames } from './measure-names.ts';
 import { type PermitMeasure, permitMeasures } from './permits/names.ts';
 import { type ScaleMeasure, scaleMeasures } from './scale/names.ts';
@@ -60,12 +61,21 @@ export interface ServiceFlags extends Omit<CommonFlags, 'plot'> {
   readonly systems: readonly ServiceSystem[];
 }
 
-export type Flags = SpeedFlags | ServiceFlags | ScaleFlags | PermitFlags;
+/** What a mesh with `discover` costs. */
+export interface DiscoveryFlags extends Omit<ServiceFlags, 'suite' | 'measures' | 'systems'> {
+  readonly suite: 'discovery';
+  readonly measures: readonly DiscoveryMeasure[];
+}
+
+export type Flags = SpeedFlags | ServiceFlags | DiscoveryFlags | ScaleFlags | PermitFlags;
+
+const suitesText = 'speed, service, permits, discovery or scale';
 
 export const usage: string = `Usage: npm run bench -- [options]
   --suite NAME     speed, what a lock costs in hot loops (the default, with the next two),
                    service, what it costs at 50 a second in fresh processes,
-                   permits, what a semaphore costs, or
+                   permits, what a semaphore costs,
+                   discovery, what a mesh with discover costs, or
                    scale, what it costs where a lock stays, and where there are many
   --json           end with a line of JSON
   --plot           also draw bench/results/*.svg; of speed and scale
@@ -73,11 +83,12 @@ export const usage: string = `Usage: npm run bench -- [options]
   --measures A,B   only these; of speed: ${measureNames.join(', ')};
                    of service: ${serviceSettings.join(', ')};
                    of permits: ${permitMeasures.join(', ')};
+                   of discovery: ${discoveryMeasures.join(', ')};
                    of scale: ${scaleMeasures.join(', ')}
-  --quick          only what the ratios need, except that of waiters; not of scale
+  --quick          a short run, with unreliable figures; not of scale
   --systems A,B    only these; of speed: ${systemNames.join(', ')};
                    of service: ${serviceSystems.join(', ')}
-  --pairs N        of service: how many locks a system takes in a round (300; quick: 25)
+  --pairs N        of service and discovery: the locks of a system in a round (300; quick: 25)
   --profile DIR    of speed: also profile the client of lockmesh-3, and tell what that shows`;
 
 /** @throws `TypeError` for what is not a flag, or not a value of one, or not of the suite */
@@ -103,10 +114,16 @@ export function parseFlags(args: readonly string[]): Flags {
     const whole = wholeService({ ...common, quick });
     return {
       ...whole,
-      pairs: values.pairs === undefined ? whole.pairs : countOf('pairs', values.pairs),
+      pairs: pairsOf(quick, values.pairs),
       measures: namesIn('measures', values.measures, serviceSettings) ?? whole.measures,
       systems: namesIn('systems', values.systems, serviceSystems) ?? whole.systems,
     };
+  }
+  if (suite === 'discovery') {
+    refuse(suite, { '--plot': plot, '--profile': profile, '--systems': values.systems });
+    const pairs = pairsOf(quick, values.pairs);
+    const measures = discoveryMeasuresIn(values.measures, quick);
+    return { suite, json, rounds: common.rounds, quick, pairs, measures };
   }
   refuse(suite, { '--pairs': values.pairs });
   if (suite === 'scale') {
@@ -120,9 +137,7 @@ export function parseFlags(args: readonly string[]): Flags {
     return { suite, json, rounds: common.rounds, quick, measures };
   }
   if (suite !== 'speed') {
-    throw new TypeError(
-      `Cannot run suite ${suite}: --suite takes speed, service, permits or scale`,
-    );
+    throw new TypeError(`Cannot run suite ${suite}: --suite takes ${suitesText}`);
   }
   return {
     suite,
@@ -141,7 +156,7 @@ export function wholeService({
   rounds,
 }: Pick<ServiceFlags, 'json' | 'quick' | 'rounds'>): ServiceFlags {
   const all = { measures: serviceSettings, systems: serviceSystems };
-  return { suite: 'service', json, quick, rounds, pairs: quick ? 25 : 300, ...all };
+  return { suite: 'service', json, quick, rounds, pairs: pairsOf(quick), ...all };
 }
 
 /** Refuses the flags that a suite does not know. */
@@ -154,6 +169,19 @@ function refuse(
     const received = value === true ? flag : `${flag} ${value}`;
     throw new TypeError(`Cannot run suite ${suite} with ${received}: ${flag} is of another suite`);
   }
+}
+
+function pairsOf(quick: boolean, text?: string): number {
+  if (text !== undefined) return countOf('pairs', text);
+  return quick ? 25 : 300;
+}
+
+function discoveryMeasuresIn(
+  text: string | undefined,
+  quick: boolean,
+): readonly DiscoveryMeasure[] {
+  const known = discoveryMeasures.filter((name) => !quick || !largeMeshes.includes(name));
+  return namesIn('measures', text, known) ?? known;
 }
 
 function countOf(flag: string, text: string): number {

@@ -5,6 +5,7 @@
 
 import { cpus, release } from 'node:os';
 import { Children } from './children.ts';
+import { runDiscovery } from './discovery/suite.ts';
 import { type Flags, parseFlags, usage } from './flags.ts';
 import { runPermits } from './permits/suite.ts';
 import { runScale } from './scale/suite.ts';
@@ -40,6 +41,8 @@ function runSuite(stage: Stage): Promise<object> {
       return runSpeed(flags, stage);
     case 'service':
       return runService(flags, stage);
+    case 'discovery':
+      return runDiscovery(flags, stage);
     case 'scale':
       return runScale(flags, stage);
     case 'permits':

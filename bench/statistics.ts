@@ -1,6 +1,11 @@
 /**
- * Figures made of figures. None of them needs to be sorted before; of none, all are NaN.
+ * Figures made of figures. None of them needs to be sorted before; of none, all but the sum
+ * are NaN.
  */
+
+export function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0);
+}
 
 /** The middle one, or half way between the two in the middle. */
 export function median(values: readonly number[]): number {
@@ -23,9 +28,7 @@ export function quantile(values: Float64Array, share: number): number {
  * Systems", DEC Research Report TR-301, 1984.
  */
 export function jainIndex(shares: readonly number[]): number {
-  const sum = shares.reduce((total, share) => total + share, 0);
-  const squares = shares.reduce((total, share) => total + share * share, 0);
-  return (sum * sum) / (shares.length * squares);
+  return sum(shares) ** 2 / (shares.length * sum(shares.map((share) => share ** 2)));
 }
 
 /** The largest share divided by the smallest; Infinity if a share is 0. */

@@ -36,6 +36,7 @@ export type Need =
   | 'etcd'
   | 'postgres'
   | 'ioredis'
+  | 'proper-lockfile'
   | 'redis-semaphore'
   | 'redlock'
   | 'etcd3'

@@ -60,8 +60,9 @@ const handlers: Handlers = {
   },
   work: (order) => runCallers(client(), order),
   letGo: async () => {
+    const beganMs = clockMs();
     await Promise.all(held.splice(0).map((lock) => lock.release()));
-    return null;
+    return beganMs;
   },
   drained: async () => {
     const failures = (await Promise.all(queued.splice(0))).filter((error) => error !== null);
@@ -74,6 +75,11 @@ const handlers: Handlers = {
   },
   again: (order) => runAgain(client(), order),
   each: (order) => runEach(client(), order),
+  join: async () => {
+    await client().join?.();
+    return clockMs();
+  },
+  place: async () => client().place?.() ?? { votes: false, voters: 0, isSettled: false },
   holding: async () => client().holding?.() ?? Number.NaN,
   messages: async () => {
     const { sent, heard } = client().messages?.() ?? { sent: Number.NaN, heard: Number.NaN };

@@ -6,9 +6,11 @@ import { serveCentral } from '../servers/central-server.ts';
 import { serveEcho } from '../servers/echo-server.ts';
 import { RelayServer } from '../servers/relay-server.ts';
 import { connectCentral } from './central-client.ts';
+import { connectDiscover } from './discover-client.ts';
 import { connectEtcd } from './etcd-client.ts';
 import { connectFloor } from './floor-client.ts';
 import type { LockClient } from './lock-client.ts';
+import { connectLockfile } from './lockfile-client.ts';
 import { connectLockmesh } from './lockmesh-client.ts';
 import { connectPostgres } from './postgres-client.ts';
 import { connectRedis } from './redis-client.ts';
@@ -39,6 +41,10 @@ function connect(setup: ClientSetup): Promise<LockClient> {
   switch (setup.type) {
     case 'lockmesh':
       return connectLockmesh(setup);
+    case 'discover':
+      return connectDiscover(setup);
+    case 'lockfile':
+      return connectLockfile(setup.folder);
     case 'central':
       return connectCentral(setup.port);
     case 'floor':

@@ -19,7 +19,20 @@ export interface LockClient {
   holding?(): number;
   /** The messages sent and received so far; absent if the client does not count them. */
   messages?(): Messages;
+  /** Creates the peer, and waits until it is ready. Only with `discover`. */
+  join?(): Promise<void>;
+  /** Only with `discover`. */
+  place?(): Place;
   close(): Promise<void>;
+}
+
+/** Where a peer stands in a mesh that chooses its voters. */
+export interface Place {
+  readonly votes: boolean;
+  /** How many voters it knows. */
+  readonly voters: number;
+  /** Whether it is ready, and no change of the voters is under way. */
+  readonly isSettled: boolean;
 }
 
 /** How many messages of the protocol; a frame may hold many, or none. */

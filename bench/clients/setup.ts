@@ -5,6 +5,8 @@
 /** A client that locks, of the service on these ports of loopback. */
 export type ClientSetup =
   | LockmeshSetup
+  | DiscoverSetup
+  | { readonly type: 'lockfile'; readonly folder: string }
   | { readonly type: 'central'; readonly port: number }
   | FloorSetup
   | { readonly type: 'redis'; readonly port: number; readonly pipelines: boolean }
@@ -44,6 +46,13 @@ export interface LockmeshSetup {
   readonly counts: boolean;
   /** Whether it seals its links. */
   readonly seals: boolean;
+}
+
+/** A peer that finds the others in a folder, or on these ports of loopback. */
+export interface DiscoverSetup {
+  readonly type: 'discover';
+  readonly source: string | { readonly port: number; readonly ports: readonly number[] };
+  readonly leaseMs: number;
 }
 
 /** A bare server over WebSockets, on a free port that it tells. */

@@ -1,5 +1,5 @@
 /**
- * The figures of the suites scale and permits as text, for people.
+ * The figures of the suite scale and others as text, for people.
  */
 
 import { type Goal, goalText, verdict } from '../goals.ts';
@@ -8,12 +8,12 @@ import { type Figures, figureGoals, figureNames, figureTitles } from './figures.
 import type { Raw } from './raw.ts';
 
 /** What the figures are made of: the medians, and the range over the rounds. */
-export function rawTable(medians: Raw, rounds: readonly Raw[]): string {
+export function rawTable(medians: Raw, rounds: readonly Raw[], heading = 'Found'): string {
   const rows = Object.entries(medians).map(([name, value]) => {
     const values = rounds.flatMap((round) => round[name] ?? []);
     return [name, shown(value), rangeOf(values)];
   });
-  return `Found\n${aligned([['', 'median', 'rounds'], ...rows])}`;
+  return `${heading}\n${aligned([['', 'median', 'rounds'], ...rows])}`;
 }
 
 /** The figures, each with its range over the rounds and with what it is to be. */

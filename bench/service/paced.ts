@@ -7,7 +7,7 @@ import { until } from '../loops.ts';
 import { freshPrefix } from '../measures/span.ts';
 import { cpuSeconds } from '../proc.ts';
 import type { Running } from '../running.ts';
-import { quantile } from '../statistics.ts';
+import { quantile, sum } from '../statistics.ts';
 
 /** 50 locks a second. */
 export const everyMs = 20;
@@ -59,8 +59,4 @@ export async function measurePaced(
 async function usedSeconds({ clients, others, services }: Running): Promise<number> {
   const ours = await Promise.all([...clients, ...others].map((each) => each.call('cpu', null)));
   return sum(ours) + cpuSeconds(services);
-}
-
-export function sum(values: readonly number[]): number {
-  return values.reduce((total, value) => total + value, 0);
 }

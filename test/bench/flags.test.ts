@@ -48,10 +48,7 @@ describe('flags', () => {
     [['--rounds', '0'], 'received 0'],
     [['--rounds', 'some'], 'received some'],
     [['--fast'], "Unknown option '--fast'"],
-    [
-      ['--suite', 'width'],
-      'Cannot run suite width: --suite takes speed, service, permits or scale',
-    ],
+    [['--suite', 'width'], 'Cannot run suite width: --suite takes speed, service, permits,'],
     [['--suite', 'scale', '--quick'], 'with --quick: --quick is of another suite'],
     [['--suite', 'scale', '--systems', 'redis'], 'with --systems redis: --systems is of'],
     [['--suite', 'scale', '--profile', '/tmp/p'], 'with --profile /tmp/p: --profile is of'],
@@ -62,6 +59,8 @@ describe('flags', () => {
     [['--suite', 'service', '--plot'], 'Cannot run suite service with --plot'],
     [['--suite', 'service', '--pairs', '0'], '--pairs must be 1 or more, received 0'],
     [['--suite', 'service', '--systems', 'etcd-3'], 'Cannot measure etcd-3'],
+    [['--suite', 'discovery', '--systems', 'redis'], 'Cannot run suite discovery with --systems'],
+    [['--suite', 'discovery', '--quick', '--measures', 'mesh30'], 'Cannot measure mesh30'],
     [['--pairs', '10'], 'Cannot run suite speed with --pairs 10'],
     [['--measures', 'lingering'], 'Cannot measure lingering'],
   ])('%j is refused', (args, message) => {
@@ -125,6 +124,14 @@ describe('flags of the suite service', () => {
     const quick = ['--suite', 'service', '--quick'];
     expect(parseFlags(quick)).toMatchObject({ pairs: 25 });
     expect(parseFlags([...quick, '--pairs', '70'])).toMatchObject({ pairs: 70 });
+  });
+});
+
+describe('flags of the suite discovery', () => {
+  test('leave the large meshes out of a quick run', () => {
+    const small = ['member', 'folder', 'mesh3'];
+    expect(parseFlags(['--suite', 'discovery']).measures).toEqual([...small, 'mesh30', 'mesh100']);
+    expect(parseFlags(['--suite', 'discovery', '--quick']).measures).toEqual(small);
   });
 });
 

@@ -1,0 +1,50 @@
+/**
+ * The ratios and the tables of the suite discovery.
+ */
+
+import { mediansOf, type Raw } from '../scale/raw.ts';
+import { rawTable } from '../scale/report.ts';
+import { pacedTable } from '../service/figures.ts';
+import { ratio } from '../steps.ts';
+
+/** Each is a figure of one step, divided by that of another. */
+const ratios = {
+  memberOverVoter: ['member.member', 'member.voter', 'pairP50Ms'],
+  folderOverLockfile: ['folder.lockmesh', 'folder.proper-lockfile', 'pairP50Ms'],
+  folderP99OverLockfile: ['folder.lockmesh', 'folder.proper-lockfile', 'pairP99Ms'],
+  handOverOverLockfile: ['folder.lockmesh', 'folder.proper-lockfile', 'handOverP50Ms'],
+} as const;
+
+/** Leaves out a ratio whose measurements are missing. */
+export function discoveryRatios(raw: Raw): Raw {
+  const entries = Object.entries(ratios).flatMap(([name, [of, to, figure]]) => {
+    const value = ratio(raw[`${of}.${figure}`], raw[`${to}.${figure}`]);
+    return value === null ? [] : [[name, value] as const];
+  });
+  return Object.fromEntries(entries);
+}
+
+const pacedTables = [
+  ['member', 'a voter and a member, of four instances', ['voter', 'member']],
+  ['folder', 'three processes and a folder', ['lockmesh', 'proper-lockfile']],
+  ['instances', 'a member among so many instances (of 3: a voter)', ['3', '30', '100']],
+] as const;
+
+/** Only those that have figures. */
+export function discoveryTables(rounds: readonly Raw[]): readonly string[] {
+  const medians = mediansOf(rounds);
+  const paced = pacedTables
+    .filter(([prefix]) => Object.keys(medians).some((name) => name.startsWith(`${prefix}.`)))
+    .map(
+      ([prefix, title, names]) =>
+        `Free locks, 50 a second: ${title}\n${pacedTable(prefix, names, rounds)}`,
+    );
+  const rest = Object.entries(medians).filter(([name]) => !/\.(pair|acquire|cpu)/.test(name));
+  const ofMedians = discoveryRatios(medians);
+  const hasRatios = Object.keys(ofMedians).length > 0;
+  return [
+    ...paced,
+    ...(rest.length > 0 ? [rawTable(Object.fromEntries(rest), rounds)] : []),
+    ...(hasRatios ? [rawTable(ofMedians, rounds.map(discoveryRatios), 'Ratios')] : []),
+  ];
+}

@@ -1,0 +1,96 @@
+/**
+ * The suite discovery: what a mesh with `discover` costs, as a member, in a folder, and by size.
+ */
+
+import { type Children, withChildren } from '../children.ts';
+import { leaseMs } from '../clients/lock-client.ts';
+import type { DiscoveryFlags } from '../flags.ts';
+import type { Running } from '../running.ts';
+import { mediansOf, type Raw } from '../scale/raw.ts';
+import { measurePaced } from '../service/paced.ts';
+import type { Stage } from '../stage.ts';
+import { type Step, takeRound } from '../steps.ts';
+import { missingFor, skippedLine, startClients } from '../systems.ts';
+import { discoveryRatios, discoveryTables } from './figures.ts';
+import { formMesh, runningOf, startInstances } from './instances.ts';
+import { type Load, measureHandOver, measureSize } from './measures.ts';
+import type { DiscoveryMeasure } from './names.ts';
+
+/** The content of the line of JSON. */
+interface DiscoverySummary {
+  readonly ratios: Raw;
+  readonly medians: Raw;
+}
+
+const fullLoad = { handOvers: 200, idleMs: 10_000, leaseMs };
+/** A mesh on ports forms only after a lease. */
+const quickLoad = { handOvers: 20, idleMs: 1_000, leaseMs: 1_000 };
+
+export async function runDiscovery(
+  { measures, pairs, quick, rounds: roundCount }: DiscoveryFlags,
+  { say }: Stage,
+): Promise<DiscoverySummary> {
+  const load = { pairs, ...(quick ? quickLoad : fullLoad) };
+  const missing = measures.includes('folder') ? missingFor({ needs: ['proper-lockfile'] }) : [];
+  if (missing.length > 0) say(skippedLine('proper-lockfile', missing));
+  const steps: Readonly<Record<DiscoveryMeasure, readonly Step[]>> = {
+    member: [roleStep('voter', load), roleStep('member', load)],
+    folder: [folderStep(load), ...(missing.length > 0 ? [] : [lockfileStep(load)])],
+    mesh3: [sizeStep(3, load)],
+    mesh30: [sizeStep(30, load)],
+    mesh100: [sizeStep(100, load)],
+  };
+  const rounds: Raw[] = [];
+  for (let round = 1; round <= roundCount; round += 1) {
+    const taken = measures.filter((name) => round === 1 || name !== 'mesh100');
+    const title = `discovery, round ${round} of ${roundCount}`;
+    rounds.push(
+      await takeRound(
+        title,
+        taken.flatMap((name) => steps[name]),
+        say,
+      ),
+    );
+  }
+  if (quick) say('A quick run has a lease of 1 s, and its figures are unreliable.');
+  for (const table of discoveryTables(rounds)) say(`\n${table}`);
+  const medians = mediansOf(rounds);
+  return { ratios: discoveryRatios(medians), medians };
+}
+
+function roleStep(role: 'voter' | 'member', { pairs, leaseMs }: Load): Step {
+  return freshStep(`member.${role}`, async (children) => {
+    const all = await startInstances(children, { count: 4, source: 'ports', leaseMs });
+    const { voters, members } = await formMesh(all);
+    const running = role === 'voter' ? runningOf(voters, members) : runningOf(members, voters);
+    return measurePaced(running, { pairs, busy: false });
+  });
+}
+
+function folderStep(load: Load): Step {
+  return freshStep('folder.lockmesh', async (children) => {
+    const spec = { count: 3, source: 'folder', leaseMs: load.leaseMs } as const;
+    const { voters, readyMs } = await formMesh(await startInstances(children, spec));
+    return { readyMs, ...(await measureFolder(runningOf(voters), load)) };
+  });
+}
+
+function lockfileStep(load: Load): Step {
+  return freshStep('folder.proper-lockfile', async (children) => {
+    const setup = { type: 'lockfile', folder: children.folder } as const;
+    return measureFolder(await startClients(children, setup, []), load);
+  });
+}
+
+async function measureFolder(running: Running, load: Load): Promise<object> {
+  const paced = await measurePaced(running, { pairs: load.pairs, busy: false });
+  return { ...paced, ...(await measureHandOver(running, load)) };
+}
+
+function sizeStep(count: number, load: Load): Step {
+  return freshStep(`instances.${count}`, (children) => measureSize(children, count, load));
+}
+
+function freshStep(name: string, measure: (children: Children) => Promise<object>): Step {
+  return { name, take: () => withChildren(measure) };
+}
