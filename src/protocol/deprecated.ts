@@ -1,4 +1,4 @@
-/** The earlier names of renamed types. */
+/** The earlier names of renamed types, and types that no code uses any more. */
 
 import type { LeaderReport } from './coordinator/leaders.ts';
 import type { QuerySnapshot } from './coordinator/queries.ts';
@@ -11,6 +11,12 @@ import type { WaitReport } from './model/output.ts';
 import type { LastAnswer } from './voter/entry.ts';
 import type { SetBackSnapshot } from './voter/recovery.ts';
 
+/** @deprecated A round asks all voters at once, so a snapshot has no such part. */
+export interface BareQuorumSnapshot {
+  readonly fastest: readonly number[] | null;
+  readonly raceInMs: number;
+  readonly dueInMs: number;
+}
 /** @deprecated Use {@link ProbePath}. */
 export type Pursuit = ProbePath;
 /** @deprecated Use {@link RoundInfo}. */

@@ -11,7 +11,6 @@ export type { ProposalSnapshot } from './change/proposer.ts';
 export type { SavedStateSnapshot } from './change/saved-state.ts';
 export type { StartSnapshot, StartWait } from './change/start.ts';
 export type { Obstacle } from './change/wishes.ts';
-export type { BareQuorumSnapshot } from './coordinator/bare-quorum.ts';
 export type { BatchesSnapshot } from './coordinator/batches.ts';
 export type { ClaimData, ClaimState } from './coordinator/claim.ts';
 export type { ClaimView, CoordinatorSnapshot } from './coordinator/coordinator.ts';

@@ -55,7 +55,6 @@ async function blockHolder(run: Run, holder: SimNode, minority: readonly SimNode
     holder.pause(blockMs);
     void run.pass(2, 2).then(() => run.check('survival', lock.held, `${holder.id} has lost x`));
   };
-  // After this call, the holder may ask a bare quorum (rule 5.8).
   run.ask(holder, 0, { names: ['y'] });
   await sim.sleep(20);
   run.ask(holder, 3, { kind: random.pick(['acquire', 'acquire', 'try'] as const), onGrant });

@@ -103,8 +103,7 @@ export const releaseScopes: readonly Scope[] = [
   scope('two-resources', { claims: [claim('a', 'xy'), claim('b', 'xy')] }),
   scope('one-of-two-resources', { claims: [claim('a', 'xy'), claim('b', 'x')], goals: usual }),
   scope('same-peer', { claims: [claim('a', 'x'), claim('a', 'x')], goals: usual }),
-  // The second claim of a may ask a bare quorum (rule 5.8).
-  scope('bare-quorum', { claims: [claim('a', 'y'), claim('a', 'x'), claim('c', 'x')] }),
+  scope('second-claim', { claims: [claim('a', 'y'), claim('a', 'x'), claim('c', 'x')] }),
   scope('try', {
     claims: [claim('a', 'x', tries), claim('b', 'x', tries)],
     goals: ['granted', 'all over'],

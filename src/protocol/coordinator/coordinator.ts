@@ -13,7 +13,6 @@ import { type ClaimId, type PeerId, type RoundNumber, roundId, type Stamp } from
 import type { Call, LinkUp } from '../model/input.ts';
 import type { Abort, Chase, Release, Resource, VoterMessage } from '../model/message.ts';
 import type { Now } from '../model/now.ts';
-import { showsWaiting } from './bare-quorum.ts';
 import { type Claim, roundOf } from './claim.ts';
 import { allBehind, hasWaiterAhead } from './claim-queues.ts';
 import { Claims, type ClaimsSnapshot } from './claims.ts';
@@ -51,7 +50,7 @@ export class Coordinator {
     this.#host = host;
     this.#queries = new Queries(host);
     this.voterStates = new VoterStates(host);
-    this.rounds = new Rounds(host, this.voterStates);
+    this.rounds = new Rounds(host);
     this.leaders = new Leaders(host);
     this.claims = new Claims(host, this);
   }
@@ -69,7 +68,7 @@ export class Coordinator {
       case 'retire':
         return this.claims.retire();
       case 'look':
-        this.#sendHeldBack();
+        this.claims.beginBatches(Infinity);
         return this.#queries.ask(call);
       case 'observe':
         return this.leaders.observe(call.name, call.floor);
@@ -88,7 +87,6 @@ export class Coordinator {
     if (message.type === 'leader') return this.leaders.onLeader(voter, message);
     const round = this.rounds.get(message.round);
     if (round === undefined) return;
-    if (showsWaiting(message)) this.rounds.askAll();
     const claim = this.claims.of(round);
     switch (message.type) {
       case 'vote':
@@ -216,16 +214,10 @@ export class Coordinator {
   /** The state of a voter may have changed. The first quorum lets claims begin (rule 5.1). */
   onVoterStates(): void {
     const mayAdmit = this.voterStates.update();
-    if (!this.voterStates.isComplete) this.#sendHeldBack();
+    if (!this.voterStates.isComplete) this.claims.beginBatches(Infinity);
     if (!mayAdmit) return;
     for (const claim of this.claims.all()) if (claim.state === 'parked') this.claims.admit(claim);
     this.decideChanged();
-  }
-
-  /** Rules 5.8 and 5.9. */
-  #sendHeldBack(): void {
-    this.claims.beginBatches(Infinity);
-    this.rounds.askAll();
   }
 
   /** All questions have left. The time for their answers starts (rule 5.7). */
@@ -240,8 +232,7 @@ export class Coordinator {
   nextDueAt(deafMs: number): number {
     const { claims, leaders, rounds } = this;
     const silenceAt = Math.min(rounds.unanswered.nextDueAt(), this.#queries.nextDueAt());
-    const askAt = Math.min(rounds.retryAt, rounds.bareQuorum.dueAt);
-    return Math.min(silenceAt + deafMs, claims.nextDueAt(deafMs), askAt, leaders.dueAt);
+    return Math.min(silenceAt + deafMs, claims.nextDueAt(deafMs), rounds.retryAt, leaders.dueAt);
   }
 
   /** Applies the passing of time. The node calls this before each input. */
@@ -250,7 +241,6 @@ export class Coordinator {
     if (lease >= this.rounds.lossAt) for (const round of this.rounds.takeLost()) this.#lose(round);
     this.claims.expireCache(now);
     this.claims.beginBatches(now);
-    if (now >= this.rounds.bareQuorum.dueAt) this.rounds.askAll();
     if (now >= this.rounds.retryAt) this.rounds.retryOverloaded();
     this.claims.deadlocks.advance();
     this.decideChanged();

@@ -15,7 +15,7 @@ export class Regrouping {
   readonly #freed: readonly number[];
   readonly #endings: Endings;
   /** Most rounds have the same voters, and share one object for them. */
-  #last: { readonly asked: Round['asked']; readonly voters: VoterGroups } | undefined;
+  #last: { readonly before: VoterGroups; readonly voters: VoterGroups } | undefined;
 
   /** @param freed the slots that have lost their voter. Another voter may have them now. */
   constructor(voters: VoterSet, freed: readonly number[], endings: Endings) {
@@ -31,16 +31,15 @@ export class Regrouping {
       this.#endings.setVote(round, reply, null);
       round.replies[index] = undefined;
     }
-    if (this.#last?.asked !== round.asked || this.#voters.whole === null) {
-      this.#last = { asked: round.asked, voters: this.#votersOf(round) };
+    if (this.#last?.before !== round.voters || this.#voters.whole === null) {
+      this.#last = { before: round.voters, voters: this.#votersOf(round) };
     }
     round.voters = this.#last.voters;
-    round.asked = round.voters.indexes;
   }
 
-  #votersOf({ asked, resources }: Round): VoterGroups {
+  #votersOf({ resources, voters }: Round): VoterGroups {
     const { groups, indexes } = this.#voters.groupsOf(resources);
-    const kept = asked.filter((index) => !this.#freed.includes(index));
+    const kept = voters.indexes.filter((index) => !this.#freed.includes(index));
     const added = indexes.filter((index) => !kept.includes(index));
     for (const index of added) this.added.add(index);
     return { groups, indexes: [...kept, ...added].sort((one, other) => one - other) };

@@ -29,8 +29,6 @@ export interface Round {
   phase: Phase;
   resources: readonly Resource[];
   voters: VoterGroups;
-  /** The voters that have been sent PREPARE: all, or a bare quorum (rule 5.8). */
-  asked: readonly number[];
   readonly patience: Patience;
   readonly maxHoldMs: number;
   /** The value of a leader; `null` outside elections (rule 8.7). */

@@ -22,7 +22,6 @@ import {
 import type { Message, Queued, Refuse, Vote } from '../model/message.ts';
 import type { Now } from '../model/now.ts';
 import { conflicts, sharedOnly } from '../model/resources.ts';
-import { BareQuorum, type BareQuorumSnapshot } from './bare-quorum.ts';
 import type { Claim } from './claim.ts';
 import { Endings } from './endings.ts';
 import type { Host } from './host.ts';
@@ -52,7 +51,6 @@ import {
   VoteLeases,
   type VoteLeasesSnapshot,
 } from './vote-leases.ts';
-import type { VoterStates } from './voter-states.ts';
 
 export interface RoundsSnapshot {
   readonly rounds: readonly Round[];
@@ -61,7 +59,6 @@ export interface RoundsSnapshot {
   readonly leases: VoteLeasesSnapshot;
   readonly kept: KeptSnapshot;
   readonly unanswered: UnansweredSnapshot;
-  readonly bareQuorum: BareQuorumSnapshot;
 }
 
 const none: readonly never[] = [];
@@ -74,7 +71,6 @@ export class Rounds {
   readonly leases: VoteLeases;
   readonly endings: Endings;
   readonly unanswered: Unanswered;
-  readonly bareQuorum: BareQuorum;
   readonly #host: Host;
   #tickets: TicketPlace;
   readonly #byNumber = new Table<RoundNumber, Round>();
@@ -86,10 +82,9 @@ export class Rounds {
   retryAt: number = Infinity;
   readonly #overloaded = new Set<Round>();
 
-  constructor(host: Host, voterStates: VoterStates) {
+  constructor(host: Host) {
     this.#host = host;
     this.#tickets = ticketPlaceOf(host);
-    this.bareQuorum = new BareQuorum(host, voterStates);
     this.leases = new VoteLeases(host);
     this.endings = new Endings(host.options.limits.endingsMax);
     this.unanswered = new Unanswered(host.options.prepareTimeoutMs);
@@ -108,9 +103,6 @@ export class Rounds {
     const { request, number, lingerMs } = claim;
     const { at, clock } = this.#host;
     const voters = this.#host.voters.groupsOf(request.resources);
-    const bare = this.bareQuorum.choose(claim);
-    // Each voter gets the rounds in the order of their tickets.
-    if (bare === null) this.askAll();
     const span = lingerMs > 0 || claim.batchUntil > at.now ? spanAfter(usedSpan, this.#host) : 1;
     const isNext = span === 1 && mayTakeNextStamp(claim, this.#tickets, this.#host);
     const ticket = isNext ? clock.tick(at.wall) : clock.takeTicket(at.wall, this.#tickets);
@@ -120,7 +112,6 @@ export class Rounds {
       phase: undecided,
       resources: request.resources,
       voters,
-      asked: bare ?? voters.indexes,
       patience: request.patience,
       maxHoldMs: request.maxHoldMs,
       value: request.value,
@@ -141,26 +132,10 @@ export class Rounds {
     return round;
   }
 
-  /** Sends the current state of a round to the voters that it asks. */
+  /** Sends the current state of a round to all its voters, and to none later (rule 5.8). */
   prepare(round: Round): void {
     const message = prepareOf(round);
-    for (const index of round.asked) this.#post(index, message);
-  }
-
-  /** The rounds with a bare quorum, which are the newest, ask the other voters too (rule 5.8). */
-  askAll(): void {
-    if (this.bareQuorum.dueAt === Infinity) return;
-    this.bareQuorum.dueAt = Infinity;
-    const bare: Round[] = [];
-    for (const round of this.#byNumber.valuesFromLast()) {
-      if (round.asked.length === round.voters.indexes.length) break;
-      bare.push(round);
-    }
-    for (const round of bare.reverse()) {
-      const { asked } = round;
-      round.asked = round.voters.indexes;
-      for (const index of round.asked) if (!asked.includes(index)) this.#prepareAt(round, index);
-    }
+    for (const index of round.voters.indexes) this.#post(index, message);
   }
 
   /** Takes the least token above all known floors (rule 5.3). */
@@ -179,15 +154,11 @@ export class Rounds {
     round.phase = { state: 'committed', maxHoldUntil: later(this.#host.at.lease, round.maxHoldMs) };
     this.unanswered.delete(round.number);
     this.#scheduleLoss(round);
-    this.bareQuorum.onGranted(round);
     const commit: Message = { type: 'commit', round: round.number, token: round.token };
-    for (const index of round.asked) {
+    for (const index of round.voters.indexes) {
       if (mayBeDropped(round, index)) this.#prepareAt(round, index);
       else this.#post(index, commit);
-    }
-    // The holder may block its event loop, so the missing votes cannot wait (rule 5.11).
-    if (round.asked.length < round.voters.indexes.length) this.askAll();
-    for (const index of round.asked) {
+      // The holder may block its event loop, so the missing votes cannot wait (rule 5.11).
       const vote = round.replies[index]?.vote;
       if (!vote || !isUnconditional(vote)) this.#host.sendAtOnce(this.#host.voters.voterAt(index));
     }
@@ -211,7 +182,8 @@ export class Rounds {
    * @param mayBeAwaited whether this peer has other claims on the same names
    */
   end(round: Round, mayBeAwaited: boolean): void {
-    const { number, asked } = round;
+    const { number } = round;
+    const { indexes } = round.voters;
     const token = isCommitted(round) ? round.token : null;
     round.phase = ended;
     this.#byNumber.delete(number);
@@ -223,9 +195,9 @@ export class Rounds {
     }
     const message: Message =
       token === null ? { type: 'abort', round: number } : { type: 'release', round: number, token };
-    for (const index of asked) this.#post(index, message);
+    for (const index of indexes) this.#post(index, message);
     for (const peer of round.watchers) {
-      if (!asked.includes(this.#host.voters.indexOf(peer))) this.#host.post(peer, message);
+      if (!indexes.includes(this.#host.voters.indexOf(peer))) this.#host.post(peer, message);
     }
     if (mayBeAwaited) this.onEnded(this.#idOf(round), token);
   }
@@ -399,7 +371,6 @@ export class Rounds {
   /** Moves all rounds to the new voters (rule 12.6). @returns the slots that get further rounds */
   onVoterSet(freed: readonly number[]): ReadonlySet<number> {
     this.#tickets = ticketPlaceOf(this.#host);
-    this.bareQuorum.forget();
     this.leases.forgetEchoes(freed);
     const regrouping = new Regrouping(this.#host.voters, freed, this.endings);
     for (const round of this.#byNumber.values()) {
@@ -467,7 +438,7 @@ export class Rounds {
     return roundId(this.#host.options.id, this.#host.options.incarnation, number);
   }
 
-  snapshot({ now, lease, listened }: Now): RoundsSnapshot {
+  snapshot({ lease, listened }: Now): RoundsSnapshot {
     return {
       rounds: [...this.#byNumber.values()].map((round) => copyOf(round, -lease)),
       lastNumber: this.#lastNumber,
@@ -475,14 +446,12 @@ export class Rounds {
       leases: this.leases.snapshot(lease),
       kept: this.leases.snapshotKept(lease),
       unanswered: this.unanswered.snapshot(listened),
-      bareQuorum: this.bareQuorum.snapshot(now),
     };
   }
 
   restore(snapshot: RoundsSnapshot): void {
     const { lease, listened } = this.#host.at;
     this.#lastNumber = snapshot.lastNumber;
-    this.bareQuorum.restore(snapshot.bareQuorum);
     this.leases.restore(snapshot.leases, lease, snapshot.kept);
     this.unanswered.restore(snapshot.unanswered, listened);
     for (const [id, token] of snapshot.endings) this.endings.add(id, token);

@@ -14,7 +14,7 @@ export interface VoterStatesSnapshot {
 }
 
 export class VoterStates {
-  /** Whether all voters vote. Only then may a message wait to save work (rules 5.8, 5.9). */
+  /** Whether all voters vote. Only then may a message wait to save work (rule 5.9). */
   isComplete = true;
   readonly #host: Host;
   #states = new Map<PeerId, VoterState>();
