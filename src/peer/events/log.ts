@@ -2,7 +2,9 @@
  * The log of a peer. It accepts any logger with pino's methods. The only file that imports pino.
  */
 
-import pino from 'pino';
+import { writeSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import type Pino from 'pino';
 import type { Logger } from '../api/logger.ts';
 import { printable } from '../api/printable.ts';
 import { printableFields } from './printable-fields.ts';
@@ -30,19 +32,33 @@ export class Log {
 const defaultLogger: Logger = {
   debug() {},
   info() {},
-  warn: (fields, message) => stderrLogger().warn(fields, message),
-  error: (fields, message) => stderrLogger().error(fields, message),
+  warn: (fields, message) => writeToStderr('warn', fields, message),
+  error: (fields, message) => writeToStderr('error', fields, message),
 };
 
-/** Created at the first warning or error, to keep the start fast. */
+/** Created at the first warning or error, because pino takes as long to load as all the rest. */
 let shared: Logger | undefined;
 
-function stderrLogger(): Logger {
-  if (shared !== undefined) return shared;
+function writeToStderr(level: 'warn' | 'error', fields: object, message: string): void {
+  try {
+    shared ??= createPino();
+  } catch {
+    // A deploy may have removed the files, or the process has no file descriptor left.
+    const line = { level: level === 'warn' ? 40 : 50, name: 'lockmesh', ...fields, msg: message };
+    const json = JSON.stringify(line, (_, value) => (value instanceof Error ? value.stack : value));
+    writeSync(2, `${json}\n`);
+    return;
+  }
+  shared[level](fields, message);
+}
+
+function createPino(): Logger {
+  // `import()` would lose a warning right before an exit. A user's bundler follows only `require`.
+  const pino: typeof Pino =
+    typeof require === 'function' ? require('pino') : createRequire(import.meta.url)('pino');
   // The log goes to stderr, because stdout belongs to the application.
   const stderr = pino.destination(2);
   // A closed or full stderr must not bring the application down.
   stderr.on('error', () => {});
-  shared = pino({ name: 'lockmesh' }, stderr);
-  return shared;
+  return pino({ name: 'lockmesh' }, stderr);
 }
