@@ -152,7 +152,7 @@ export class Node {
     this.#emitChanges();
     this.#links.endStep();
     // The wait for an answer begins when the question has left, or cannot leave (rule 5.7).
-    if (!this.#isSending && !this.#changes.fixedIds?.waitsAlone) this.#coordinator.onSent();
+    if (!this.#links.isSending && !this.#changes.fixedIds?.waitsAlone) this.#coordinator.onSent();
     if (this.#outputs.length === 0) return nothing;
     const outputs = this.#outputs;
     this.#outputs = [];
@@ -272,14 +272,9 @@ export class Node {
     this.#at.lease = leaseNow(this.#leaseClock, time);
   }
 
-  /** Whether messages wait only for the end of a turn. */
-  get #isSending(): boolean {
-    return this.unsent && !this.#links.isHeldBack;
-  }
-
   /** Whether the turn of the last step went on until `now`, or a `wake` is late (rule 5.7). */
   #wasBusyUntil(now: TimeMs): boolean {
-    if (this.#isSending) return true;
+    if (this.#links.isSending) return true;
     if (now - this.#at.now < lateMsMin) return false;
     return now - (this.nextWake() ?? now) >= lateMsMin;
   }
@@ -371,6 +366,7 @@ export class Node {
 
   /** Each message may add more to the list. */
   #receiveOwn(): void {
+    if (this.#local.length === 0) return;
     for (const message of this.#local) this.#route(this.#self, message);
     while (this.#local.length > 0) this.#local.pop();
   }

@@ -1,6 +1,6 @@
 /**
  * Encodes and parses frames as MessagePack, value by value, without intermediate arrays.
- * docs/internals/bench.md compares this with msgpackr.
+ * docs/internals/bench.md gives the reason.
  */
 
 import type { Frame } from '../../protocol/model/message.ts';

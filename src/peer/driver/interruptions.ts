@@ -44,11 +44,12 @@ export class Interruptions {
     const jumpMs = time.wall - this.#last.wall - elapsedMs;
     const pauseMs = time.now - Math.max(expectedAt, this.#last.now);
     this.#last = time;
-    const notedMs = Math.min(stallMs, this.#mesh.options.leaseMs / 2);
-    if (pauseMs >= notedMs) this.#journal.noteStall(pauseMs);
     const ms = Math.max(jumpMs, pauseMs);
+    const notedMs = Math.min(stallMs, this.#mesh.options.leaseMs / 2);
+    if (ms < notedMs) return;
+    if (pauseMs >= notedMs) this.#journal.noteStall(pauseMs);
     // A pause may have begun right after the last step.
-    if (ms >= notedMs) this.#journal.pauses.add(time.now, jumpMs > pauseMs ? jumpMs : elapsedMs);
+    this.#journal.pauses.add(time.now, jumpMs > pauseMs ? jumpMs : elapsedMs);
     if (ms < this.#mesh.options.leaseMs / 2) return;
     this.#latest = { kind: jumpMs > pauseMs ? 'jump' : 'pause', ms, at: time.now };
   }

@@ -30,12 +30,14 @@ export class Deadlines<Item> {
 
   /** The earliest deadline; Infinity if there is none. */
   nextAt(): number {
+    if (this.#heap.length === 0) return Infinity;
     this.#sweep();
     return this.#first()?.at ?? Infinity;
   }
 
   /** Removes the earliest item if its deadline has come. */
   takeDue(now: number): Item | undefined {
+    if (this.#heap.length === 0) return undefined;
     const first = this.#first();
     if (first === undefined || first.at > now) return undefined;
     this.#removeFirst();

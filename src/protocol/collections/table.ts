@@ -34,16 +34,16 @@ export class Table<Key extends number | string, Value> {
   }
 
   get(key: Key): Value | undefined {
-    return this.#find(key, hashOf(key))?.value;
+    return this.#size === 0 ? undefined : this.#find(key, hashOf(key))?.value;
   }
 
   has(key: Key): boolean {
-    return this.#find(key, hashOf(key)) !== null;
+    return this.#size > 0 && this.#find(key, hashOf(key)) !== null;
   }
 
   set(key: Key, value: Value): void {
     const hash = hashOf(key);
-    const known = this.#find(key, hash);
+    const known = this.#size === 0 ? null : this.#find(key, hash);
     if (known !== null) {
       known.value = value;
       return;
@@ -62,6 +62,7 @@ export class Table<Key extends number | string, Value> {
 
   /** @returns the deleted value */
   delete(key: Key): Value | undefined {
+    if (this.#size === 0) return undefined;
     const hash = hashOf(key);
     const at = hash & (this.#buckets.length - 1);
     let before: Slot<Key, Value> | null = null;
@@ -86,7 +87,7 @@ export class Table<Key extends number | string, Value> {
   }
 
   clear(): void {
-    this.keepNewest(0);
+    if (this.#size > 0) this.keepNewest(0);
   }
 
   keepNewest(count: number): void {

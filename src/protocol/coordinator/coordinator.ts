@@ -120,8 +120,8 @@ export class Coordinator {
   /** Grants the claims that have a quorum of votes. The node calls this after each event. */
   decideChanged(): void {
     const { changed } = this.rounds;
-    // A grant can add rounds to the list.
-    for (const round of changed) this.#decide(round);
+    // A grant can add rounds to the list. Even an empty loop is slow until V8 has optimised it.
+    if (changed.length > 0) for (const round of changed) this.#decide(round);
     // `pop` keeps the array's capacity. Setting the length does not.
     while (changed.length > 0) changed.pop();
     this.claims.beginDeferred();

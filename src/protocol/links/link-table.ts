@@ -40,7 +40,7 @@ export class LinkTable {
   /** No link needs `keepAlive` before this time. A frame does not update it. */
   dueAt: number = Infinity;
   /** Whether all unsent messages wait for full connections (rule 3.6). */
-  isHeldBack = false;
+  #isHeldBack = false;
   readonly #host: LinksHost;
   readonly #onRemoved: (link: Link) => void;
   readonly #clockBound: ClockBound;
@@ -57,6 +57,11 @@ export class LinkTable {
 
   get hasUnsent(): boolean {
     return this.#unsent.length > 0;
+  }
+
+  /** Whether messages wait only for the end of a turn. */
+  get isSending(): boolean {
+    return this.#unsent.length > 0 && !this.#isHeldBack;
   }
 
   /** HELLO is the first message on a link (rule 3.1). */
@@ -109,6 +114,7 @@ export class LinkTable {
 
   /** Sends the frames that must leave before the application continues (rule 5.11). */
   endStep(): void {
+    if (this.#atOnce.length === 0) return;
     for (let to = this.#atOnce.shift(); to !== undefined; to = this.#atOnce.shift()) {
       const link = this.byPeer.get(to);
       if (link?.hasUnsent && !link.isFull) this.#sendEarly(link);
@@ -117,7 +123,7 @@ export class LinkTable {
 
   #queue(link: Link, message: Message): void {
     if (!link.hasUnsent && !this.#unsent.includes(link)) this.#unsent.push(link);
-    this.isHeldBack = false;
+    this.#isHeldBack = false;
     link.queue(message);
   }
 
@@ -170,13 +176,15 @@ export class LinkTable {
       if (link.unsentCount > limits.claimsMax + limits.entriesMax) this.close(link.peer, 'slow');
     }
     const links = this.#unsent;
-    for (const link of links) link.isFull = full.includes(link.peer);
-    for (const link of links) if (link.isUrgent && !link.isFull) this.#send(link);
+    for (const link of links) {
+      link.isFull = full.includes(link.peer);
+      if (link.isUrgent && !link.isFull) this.#send(link);
+    }
     for (const link of links) {
       if ((link.hasUnsent && !link.isFull) || link.owesEcho(leaseMs)) this.#send(link);
     }
     this.#unsent = links.filter(({ hasUnsent }) => hasUnsent);
-    this.isHeldBack = this.hasUnsent && this.#unsent.every(({ isFull }) => isFull);
+    this.#isHeldBack = this.hasUnsent && this.#unsent.every(({ isFull }) => isFull);
   }
 
   /** Closes silent links, and sends a frame on idle links (rule 6.2). */
@@ -212,13 +220,13 @@ export class LinkTable {
 
   snapshot(at: Now): LinksSnapshot {
     const links = [...this.byPeer.values()].map((link) => link.snapshot(at));
-    return { links, unsent: this.#unsent.map(({ peer }) => peer), isHeldBack: this.isHeldBack };
+    return { links, unsent: this.#unsent.map(({ peer }) => peer), isHeldBack: this.#isHeldBack };
   }
 
   restore({ links, unsent, isHeldBack }: LinksSnapshot): void {
     for (const saved of links) this.byPeer.set(saved.peer, Link.restore(saved, this.#host.at));
     this.#unsent = unsent.flatMap((peer) => this.byPeer.get(peer) ?? []);
-    this.isHeldBack = isHeldBack;
+    this.#isHeldBack = isHeldBack;
     this.#updateDueAt();
   }
 }

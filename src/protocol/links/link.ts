@@ -184,6 +184,7 @@ export class Link extends LinkState {
 
 /** How many of the first messages share a frame: at least one, if there are any. */
 function countInFrame(messages: readonly Message[]): number {
+  if (messages.length === 1) return 1;
   let bytes = 0;
   let count = 0;
   for (const message of messages) {
