@@ -63,7 +63,7 @@ export interface ConnectionHandlers {
   onOpen(): void;
   /** The bytes are valid only during the call. */
   onMessage(bytes: Uint8Array): void;
-  /** The backlog is 0 again, after it was greater at the end of a `send`. */
+  /** The backlog is 0 again, after a `send` left 64 KiB or more. It may also come for less. */
   onDrain?(): void;
   /**
    * The connection closed, or failed to open. Called once, as the last event.

@@ -71,6 +71,9 @@ export const defaultWebSocketLimits: WebSocketLimits = Object.freeze({
  */
 const attemptMs = 1_500;
 
+/** One such message cannot fill a link, so it needs no callback, which would cost a tick. */
+const smallBytes = 32 * 1_024;
+
 /** The types of ws do not know `closeTimeout` yet. */
 interface CloseTimeout {
   readonly closeTimeout: number;
@@ -273,7 +276,9 @@ class WebSocketConnection implements Connection {
 
   send(bytes: Uint8Array): void {
     if (this.#socket.readyState !== WebSocket.OPEN) return;
+    const isIdle = !this.#isBehind && this.#socket.bufferedAmount === 0;
     // Without a copy: ws may keep the bytes until the socket drains.
+    if (isIdle && bytes.length <= smallBytes) return this.#socket.send(bytes);
     this.#socket.send(bytes, this.#onSent);
     this.#isBehind = this.#socket.bufferedAmount > 0;
   }
