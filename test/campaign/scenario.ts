@@ -13,7 +13,7 @@ import {
   type SimReport,
   swarm,
 } from '../../src/sim/index.ts';
-import { proposes } from '../../src/sim/run/resolve-sim.ts';
+import { proposes, withoutTls } from '../../src/sim/run/resolve-sim.ts';
 import { Stream } from '../../src/sim/world/random.ts';
 import { type DeployedStory, runDeployed } from './deployed-run.ts';
 import { end } from './ending.ts';
@@ -96,7 +96,9 @@ export function titleOf(seed: number): string {
 export type SeedReport = SimReport & { readonly gapMs?: number };
 
 /** @throws {SimFailure} */
-export function runSeed(seed: number, more: SimOptions = {}): Promise<SeedReport> {
+export function runSeed(seed: number, given: SimOptions = {}): Promise<SeedReport> {
+  // Every second round of the slots sends early frames.
+  const more = Math.floor(seed / slots) % 2 === 1 ? { ...given, [withoutTls]: true } : given;
   const deployed = deployedStoryOf(seed);
   if (deployed !== undefined) return runDeployed(deployed[1], seed, more);
   const [, story] = storyOf(seed);

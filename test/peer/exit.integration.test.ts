@@ -80,6 +80,22 @@ test.each(['ws', 'wss'])('over %s, an exit ends all locks, and keeps its code', 
   expect((await peer.acquire(names, { timeout: 3_000 })).held).toBe(true);
 });
 
+test.each(['ws', 'wss'])('over %s, an exit right after a release ends all', async (scheme) => {
+  const program = `
+    import { setTimeout as sleep } from 'node:timers/promises';
+    import { createPeer } from 'lockmesh';
+    const peer = await createPeer(JSON.parse(process.argv[1]));
+    const first = await peer.acquire('first');
+    await sleep(10);
+    await peer.acquire('second');
+    await sleep(100);
+    void first.release();
+    process.exit();
+  `;
+  const { peer } = await afterExit(scheme, program);
+  expect((await peer.acquire(['first', 'second'], { timeout: 3_000 })).held).toBe(true);
+});
+
 test('the exit listeners of the program run while their locks are held', async () => {
   const flush = `process.on('exit', () => console.log(held.held)); await null;`;
   const { peer, stdout } = await afterExit('ws', `${holder} ${flush} process.exit();`);

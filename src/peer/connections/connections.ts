@@ -177,6 +177,15 @@ export class Connections {
     return false;
   }
 
+  /** Whether a frame for a voter would leave now, and keep no later frame waiting. */
+  get writesAtOnce(): boolean {
+    for (const { state } of this.#remotes.voters()) {
+      if (state.state !== 'up') continue;
+      if (state.connection.isTls || state.connection.backlog > 0) return false;
+    }
+    return true;
+  }
+
   /** Drops the bytes if the peer has no link. Closes a link whose backlog is too large. */
   send(peer: PeerId, bytes: Uint8Array): void {
     const state = this.#remotes.find(peer)?.state;

@@ -12,12 +12,14 @@ export function withSeal(connection: Connection, seal: Seal | null): Connection 
 class SealedConnection implements Connection {
   readonly remote: string;
   readonly isExposed = false;
+  readonly isTls: boolean;
   readonly #inner: Connection;
   readonly #seal: Seal;
   #isBroken = false;
 
   constructor(inner: Connection, seal: Seal) {
     this.remote = inner.remote;
+    this.isTls = inner.isTls;
     this.#inner = inner;
     this.#seal = seal;
   }

@@ -65,12 +65,14 @@ export class TrackedTransport implements Transport {
 class TrackedConnection implements Connection {
   readonly remote: string;
   readonly isExposed: boolean;
+  readonly isTls: boolean;
   readonly #inner: Connection;
   readonly #onGone: () => void;
 
   constructor(inner: Connection, onGone: () => void) {
     this.remote = inner.remote;
     this.isExposed = inner.isExposed;
+    this.isTls = inner.isTls;
     this.#inner = inner;
     this.#onGone = onGone;
     this.attach({ onClose() {}, onMessage() {}, onOpen() {} });
@@ -82,9 +84,7 @@ class TrackedConnection implements Connection {
 
   attach(handlers: ConnectionHandlers): void {
     this.#inner.attach({
-      onOpen: () => handlers.onOpen(),
-      onMessage: (bytes) => handlers.onMessage(bytes),
-      onDrain: () => handlers.onDrain?.(),
+      ...handlers,
       onClose: (...end) => {
         this.#onGone();
         handlers.onClose(...end);

@@ -20,6 +20,10 @@ export class Departures {
     this.#runtime = runtime;
   }
 
+  get isOpen(): boolean {
+    return this.#open !== null;
+  }
+
   get isBehind(): boolean {
     return this.#open?.isBehind ?? false;
   }

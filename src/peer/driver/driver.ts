@@ -3,9 +3,9 @@
  *
  *     links, calls, timer ──▶ tell ──▶ node.step ──▶ outputs, in order ──▶ links, events
  *
- * The messages of one turn of the event loop are sent at its end, in one frame for each peer. Only
- * a burst of claims sends an earlier frame too. A bug in the core ends only this driver, which then
- * calls `onCrash` once.
+ * The messages of one turn of the event loop are sent at its end, in one frame for each peer, or
+ * earlier by early-frames.ts. A bug in the core ends only this driver, which then calls `onCrash`
+ * once.
  */
 
 import { unreachable } from '../../protocol/model/assert.ts';
@@ -35,13 +35,13 @@ import { Alarm } from '../runtime/alarm.ts';
 import type { Runtime, WatchedCore } from '../runtime/runtime.ts';
 import { Departures } from './departures.ts';
 import type { DriverEvents } from './driver-events.ts';
+import { EarlyFrames } from './early-frames.ts';
 import { type Interruption, Interruptions } from './interruptions.ts';
 import { nodeOptionsOf } from './node-options.ts';
 import { type CoreContext, noteMark } from './peer-context.ts';
 import { StateSaver } from './state-saver.ts';
 
-/** The first claims of a burst leave at once, so that voters answer while the caller makes more. */
-const burstSize = 32;
+const flush = { type: 'flush' } as const;
 
 export class Driver implements WatchedCore {
   readonly peer: PeerId;
@@ -64,7 +64,7 @@ export class Driver implements WatchedCore {
   /** When this driver should run next, unless something happens before. */
   #expectedAt = Number.POSITIVE_INFINITY;
   #isTurnOpen = false;
-  #claimsInTurn = 0;
+  readonly #early = new EarlyFrames();
   readonly #departures: Departures;
   /** Whether messages of earlier turns wait, because a frame or a link was full. */
   #isBehind = false;
@@ -142,8 +142,10 @@ export class Driver implements WatchedCore {
   tell(input: Input): void {
     if (!this.#isRunning()) return;
     try {
-      this.#step(input);
-      if (input.type === 'acquire') this.#sendIfBurst();
+      const hasOutputs = this.#step(input);
+      // The application must get all outputs of a step, such as losses, before a frame leaves.
+      const mayLeave = !hasOutputs && !this.#isCarryingOut && this.#node.unsent;
+      if (mayLeave && this.#early.isDueAfter(input, this.#links)) this.#flush();
       this.#openTurn();
     } catch (error) {
       this.#crash(error);
@@ -215,7 +217,7 @@ export class Driver implements WatchedCore {
   retire(): void {
     this.tell({ type: 'retire' });
     this.#guard(() => {
-      while (this.#node.unsent) this.#step({ type: 'flush' });
+      while (this.#node.unsent) this.#step(flush);
     });
   }
 
@@ -322,7 +324,7 @@ export class Driver implements WatchedCore {
       // The array may grow during this loop. `shift` would move all its items each time.
       for (const output of this.#laterOutputs) this.#perform(output);
     } finally {
-      this.#laterOutputs.length = 0;
+      if (this.#laterOutputs.length > 0) this.#laterOutputs.length = 0;
       this.#isCarryingOut = false;
     }
   }
@@ -389,35 +391,27 @@ export class Driver implements WatchedCore {
     this.#runtime.endOfTurn(() => this.#guard(() => this.#endTurn()));
   }
 
-  #sendIfBurst(): void {
-    // The application must get all outputs of a step, such as losses, before a frame leaves.
-    if (this.#isCarryingOut || this.#hasEnded) return;
-    this.#claimsInTurn += 1;
-    // Behind a backlog, the frame would wait, while the core counts it as sent (rule 5.7).
-    if (this.#claimsInTurn === burstSize && !this.#links.hasBacklog) this.#flush();
-  }
-
   /** @returns whether a frame has left */
   #flush(): boolean {
     if (!this.#node.unsent) return false;
     const { full } = this.#links;
-    return this.#step({ type: 'flush', ...(full.size > 0 && { full: [...full] }) });
+    return this.#step(full.size === 0 ? flush : { ...flush, full: [...full] });
   }
 
   #endTurn(): void {
     this.#events.onTurnEnding();
     if (this.#hasEnded) return;
     this.#isTurnOpen = false;
-    this.#claimsInTurn = 0;
-    const { hasBacklog } = this.#links;
+    this.#early.endTurn();
+    const hadBacklog = this.#departures.isOpen && this.#links.hasBacklog;
     const hasSent = this.#flush();
     this.#isBehind = this.#node.unsent;
     // Later turns send the remaining messages. Full links must drain first.
     const goesOn = hasSent && this.#isBehind;
     if (goesOn) this.#openTurn();
     // A TLS socket takes one frame in a turn. An exit would lose this frame, or its own releases.
-    if (!goesOn || this.#departures.isBehind)
-      this.#departures.depart(hasBacklog || this.#links.hasBacklog ? 'next-turn' : 'now');
+    if (this.#departures.isOpen && (!goesOn || this.#departures.isBehind))
+      this.#departures.depart(hadBacklog || this.#links.hasBacklog ? 'next-turn' : 'now');
     const wakeAt = this.#nextWakeAt();
     this.#expectedAt = wakeAt ?? Number.POSITIVE_INFINITY;
     this.#alarm.set(wakeAt);

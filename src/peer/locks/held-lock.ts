@@ -200,8 +200,9 @@ export class HeldLock implements Lock, HeldByCaller {
   release(): Promise<void> {
     if (this.#record.state.state === 'held') {
       this.#record.state = released;
-      this.#keeper.release(this);
+      // A leader's signal aborts first, because the release may leave at once.
       this.#record.onReleased?.();
+      this.#keeper.release(this);
     }
     return this.#keeper.core.driver.sent();
   }

@@ -43,6 +43,8 @@ export interface Connection {
   readonly remote: string;
   /** Whether others can read and change the messages: this end sees neither TLS nor loopback. */
   readonly isExposed: boolean;
+  /** A TLS socket finishes a write only in the next turn, and keeps later writes until then. */
+  readonly isTls: boolean;
   /** Bytes accepted by `send` that have not left yet. */
   readonly backlog: number;
   /** Replaces the previous handlers. */

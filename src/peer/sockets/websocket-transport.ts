@@ -86,7 +86,7 @@ interface ConnectOptions {
   readonly autoSelectFamilyAttemptTimeout: number;
 }
 
-type OtherEnd = Pick<Connection, 'remote' | 'isExposed'>;
+type OtherEnd = Pick<Connection, 'remote' | 'isExposed' | 'isTls'>;
 
 type OnConnection = (connection: Connection) => void;
 
@@ -183,10 +183,8 @@ export class WebSocketTransport implements Transport {
       const { host, hostname, protocol } = new URL(url);
       const files = this.#files;
       if (files) options.createConnection = () => files.connect(host);
-      const end = {
-        remote: host,
-        isExposed: !files && protocol !== 'wss:' && !isLoopback(hostname),
-      };
+      const isTls = protocol === 'wss:';
+      const end = { remote: host, isExposed: !files && !isTls && !isLoopback(hostname), isTls };
       return new WebSocketConnection(new WebSocket(url, options), end, certificate);
     } catch (error) {
       return new FailedConnection(url, `Cannot dial ${url}: ${reasonOf(error)}`);
@@ -218,7 +216,7 @@ const findHost: LookupFunction = (host, { all }, callback) => {
 };
 
 /** The client of a socket file has no address. */
-const onThisMachine: OtherEnd = { remote: 'this machine', isExposed: false };
+const onThisMachine: OtherEnd = { remote: 'this machine', isExposed: false, isTls: false };
 
 function acceptWith(
   upgrader: WebSocketServer,
@@ -226,8 +224,9 @@ function acceptWith(
   known?: OtherEnd,
 ): OnUpgrade {
   return (request, socket, head) => {
-    const isExposed = !('encrypted' in socket || isLoopback(request.socket.remoteAddress ?? ''));
-    const end = known ?? { remote: remoteOf(request.socket), isExposed };
+    const isTls = 'encrypted' in socket;
+    const isExposed = !isTls && !isLoopback(request.socket.remoteAddress ?? '');
+    const end = known ?? { remote: remoteOf(request.socket), isExposed, isTls };
     try {
       upgrader.handleUpgrade(request, socket, head, (webSocket) => {
         const connection = new WebSocketConnection(webSocket, end);
@@ -243,6 +242,7 @@ function acceptWith(
 class WebSocketConnection implements Connection {
   readonly remote: string;
   readonly isExposed: boolean;
+  readonly isTls: boolean;
   readonly #socket: WebSocket;
   #handlers: ConnectionHandlers = noHandlers;
   /** Why the connection closes, once known. The first cause stays: it causes the later ones. */
@@ -256,6 +256,7 @@ class WebSocketConnection implements Connection {
   constructor(socket: WebSocket, end: OtherEnd, certificate?: CertificateWatch) {
     this.remote = end.remote;
     this.isExposed = end.isExposed;
+    this.isTls = end.isTls;
     this.#socket = socket;
     socket.on('open', () => this.guard(() => this.#handlers.onOpen()));
     socket.on('message', (data, isBinary) => this.#onMessage(data, isBinary));
@@ -336,6 +337,7 @@ class WebSocketConnection implements Connection {
 class FailedConnection implements Connection {
   readonly backlog = 0;
   readonly isExposed = false;
+  readonly isTls = false;
   readonly remote: string;
   #handlers: ConnectionHandlers = noHandlers;
 

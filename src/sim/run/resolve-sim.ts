@@ -24,6 +24,7 @@ export interface ResolvedSim {
   readonly faults: Swarm | Plan | null;
   readonly goals: readonly string[];
   readonly isCold: boolean;
+  readonly isTls: boolean;
   readonly latency: Latency;
   /** Runs of equal fingerprints and seeds are equal, if their scenarios are. */
   readonly fingerprint: string;
@@ -59,6 +60,9 @@ export const outside = 'outside';
  * listens even as a member, so a change can make it a voter. The key is no public option.
  */
 export const proposes: unique symbol = Symbol('proposes');
+
+/** With this key in the options, peers send early frames (early-frames.ts). It is not public. */
+export const withoutTls: unique symbol = Symbol('withoutTls');
 
 const act = 'simulate';
 const seedsMax = 10_000_000;
@@ -109,6 +113,7 @@ export function resolveSim(options: SimOptions): ResolvedSim {
     fingerprint: fingerprintOf(discovery === null ? parts : [...parts, discovery]),
     goals: goalsOf(options.goals ?? []),
     isCold: flagOf('cold', options.cold, false),
+    isTls: !(withoutTls in options),
     seeds: seedsOf(options.seeds ?? 1),
     shrinks: flagOf('shrink', options.shrink, true),
     timeoutMs: msOf(act, options.timeout ?? 600_000, 'timeout'),

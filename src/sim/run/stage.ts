@@ -64,6 +64,7 @@ export class Stage {
   constructor(options: ResolvedSim, { seed, steps, keepsSites = false, recorder }: StageSetup) {
     const mesh = meshOf(options, seed);
     const world = new World({ seed, latency: options.latency });
+    world.network.isTls = options.isTls;
     this.options = options;
     this.seed = seed;
     this.world = world;

@@ -13,6 +13,7 @@ import type { Actor } from './schedule.ts';
 export interface Wire extends ParcelWire {
   readonly kernel: Kernel;
   readonly effects: Effects;
+  readonly isTls: boolean;
   /** Told when both ends are done with it. */
   onGone(): void;
   /** A message of an earlier connection of the same direction, if one is known. */
@@ -34,6 +35,7 @@ export class End implements Connection {
   readonly remote: string;
   /** No simulated process reads the network. */
   readonly isExposed = false;
+  readonly isTls: boolean;
   readonly actor: Actor;
   /** The way that what is sent here takes. */
   readonly link: Link;
@@ -54,6 +56,7 @@ export class End implements Connection {
 
   constructor(wire: Wire, actor: Actor, way: { readonly link: Link; readonly remote: string }) {
     this.#wire = wire;
+    this.isTls = wire.isTls;
     this.actor = actor;
     this.link = way.link;
     this.remote = way.remote;

@@ -45,6 +45,8 @@ interface NetworkSetup {
 export class Network {
   /** Called with each new link. */
   readonly onLink: Set<(link: Link) => void> = new Set();
+  /** As over TLS, no call sends its frame by itself. So a scenario can act between the two. */
+  isTls = true;
   readonly #setup: NetworkSetup;
   readonly #links = new Map<string, Link>();
   readonly #listeners = new Map<string, Listening>();
@@ -223,6 +225,7 @@ export class Network {
       effects,
       dialler,
       isProgram,
+      isTls: this.isTls,
       onGone,
       earlier: (link, ordinal) => this.#remembered.get(link)?.get(Math.floor(ordinal / 2)) ?? null,
       remember: (link, ordinal, bytes) => {
