@@ -12,10 +12,10 @@ const warn = `
   await createPeer({ id: 'a', voters, listen: { host: '127.0.0.1', port: 0 } });
 `;
 
-function run(program: string) {
+function run(program: string, env = {}) {
   const main = `const { createPeer } = require('lockmesh');
     (async () => { ${program}; process.exit(); })()`;
-  const options = { cwd: projectRoot(), encoding: 'utf8', timeout: 20_000 } as const;
+  const options = { cwd: projectRoot(), env, encoding: 'utf8', timeout: 20_000 } as const;
   const { stdout, stderr } = spawnSync(process.execPath, ['-e', main], options);
   return {
     stdout,
@@ -28,21 +28,27 @@ function run(program: string) {
 
 const warning = { level: 40, name: 'lockmesh', peer: 'a', msg: expect.stringContaining('two') };
 
+const hasPino = `
+  await (await createPeer()).acquire('x');
+  console.log(require.resolve('pino') in require.cache)
+`;
+
 test('a peer without a warning does not load pino', () => {
-  const { stdout } = run(`
-    await (await createPeer()).acquire('x');
-    console.log(require.resolve('pino') in require.cache)`);
-  expect(stdout).toBe('false\n');
+  expect(run(hasPino).stdout).toBe('false\n');
+});
+
+test('under Jest, which refuses a load after the last test, pino is loaded at once', () => {
+  expect(run(hasPino, { JEST_WORKER_ID: '1' }).stdout).toBe('true\n');
 });
 
 test('a warning right before an exit is written by pino', () => {
-  expect(run(warn).lines).toMatchObject([{ ...warning, pid: expect.any(Number) }]);
+  expect(run(warn).lines).toMatchObject([{ ...warning, hostname: expect.any(String) }]);
 });
 
 test('a warning is written although pino cannot be loaded', () => {
   const { lines } = run(`
     require.extensions['.js'] = () => { throw new Error('EMFILE: too many open files'); };
     ${warn}`);
-  expect(lines).toMatchObject([warning]);
-  expect(lines[0]).not.toHaveProperty('pid');
+  expect(lines).toMatchObject([{ ...warning, time: expect.any(Number) }]);
+  expect(lines[0]).not.toHaveProperty('hostname');
 });

@@ -44,7 +44,9 @@ function writeToStderr(level: 'warn' | 'error', fields: object, message: string)
     shared ??= createPino();
   } catch {
     // A deploy may have removed the files, or the process has no file descriptor left.
-    const line = { level: level === 'warn' ? 40 : 50, name: 'lockmesh', ...fields, msg: message };
+    // biome-ignore lint/style/noRestrictedGlobals: pino reads this clock too
+    const own = { time: Date.now(), pid: process.pid, name: 'lockmesh' };
+    const line = { level: level === 'warn' ? 40 : 50, ...own, ...fields, msg: message };
     const json = JSON.stringify(line, (_, value) => (value instanceof Error ? value.stack : value));
     writeSync(2, `${json}\n`);
     return;
@@ -52,10 +54,17 @@ function writeToStderr(level: 'warn' | 'error', fields: object, message: string)
   shared[level](fields, message);
 }
 
+/** `import()` would lose a warning right before an exit. A bundler follows only `require`. */
+function loadPino(): typeof Pino {
+  return typeof require === 'function' ? require('pino') : createRequire(import.meta.url)('pino');
+}
+
+// Jest fails a run in which a module is loaded after the last test.
+// biome-ignore lint/nursery/noJsRestrictedProperties: this is no option of a peer
+const preloaded = process.env.JEST_WORKER_ID === undefined ? undefined : loadPino();
+
 function createPino(): Logger {
-  // `import()` would lose a warning right before an exit. A user's bundler follows only `require`.
-  const pino: typeof Pino =
-    typeof require === 'function' ? require('pino') : createRequire(import.meta.url)('pino');
+  const pino = preloaded ?? loadPino();
   // The log goes to stderr, because stdout belongs to the application.
   const stderr = pino.destination(2);
   // A closed or full stderr must not bring the application down.

@@ -200,9 +200,8 @@ export class HeldLock implements Lock, HeldByCaller {
   release(): Promise<void> {
     if (this.#record.state.state === 'held') {
       this.#record.state = released;
-      // A leader's signal aborts first, because the release may leave at once.
-      this.#record.onReleased?.();
       this.#keeper.release(this);
+      this.#record.onReleased?.();
     }
     return this.#keeper.core.driver.sent();
   }

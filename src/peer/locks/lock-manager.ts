@@ -300,8 +300,8 @@ export class LockManager implements LockKeeper {
     this.core.driver.tell({ type: 'wake' });
     // The wake-up usually reports the loss. If not, `lock.held` must still stay false.
     if (!this.held.has(id) || this.core.driver.holds(claim)) return;
-    this.#loseClaim(claim, 'lease');
     this.core.driver.tell({ type: 'release', claim });
+    this.#loseClaim(claim, 'lease');
   }
 
   /** The core ends, so every lock is lost. */
