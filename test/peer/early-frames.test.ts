@@ -52,7 +52,10 @@ describe('a peer with one call at a time', () => {
     const order: string[] = [];
     let resign = () => {};
     const work = (signal: AbortSignal, lock: Lock) => {
-      signal.addEventListener('abort', () => order.push(...sent(), 'abort'));
+      signal.addEventListener('abort', () => {
+        order.push(...sent(), 'abort');
+        void lock.release().then(() => order.push(...sent(), 'released'));
+      });
       resign = lock.release;
       return new Promise(() => {});
     };
@@ -60,6 +63,7 @@ describe('a peer with one call at a time', () => {
     await world.advance(10);
     sent();
     resign();
-    expect([...order, ...sent()]).toEqual(['abort', 'b: release', 'c: release']);
+    await world.settle();
+    expect(order).toEqual(['abort', 'b: release', 'c: release', 'released']);
   });
 });

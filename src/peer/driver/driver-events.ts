@@ -26,7 +26,7 @@ export type MeshOutput = Extract<
 export interface DriverEvents {
   onClaimOutput(output: ClaimOutput): void;
   onMeshOutput(output: MeshOutput): void;
-  /** The messages of this turn are about to leave. New claims still go with them. */
+  /** The remaining messages of this turn are about to leave. New claims still go with them. */
   onTurnEnding(): void;
   /** The hybrid clock of this peer is too far ahead of its wall clock. */
   onClockAhead(aheadMs: number): void;

@@ -138,13 +138,17 @@ export class Driver implements WatchedCore {
     this.#openTurn();
   }
 
-  /** Gives one input to the core, and carries out its outputs. */
-  tell(input: Input): void {
+  /**
+   * Gives one input to the core, and carries out its outputs.
+   *
+   * @param maySend whether a frame may leave within this call. Not if a signal has yet to abort
+   */
+  tell(input: Input, maySend = true): void {
     if (!this.#isRunning()) return;
     try {
       const hasOutputs = this.#step(input);
       // The application must get all outputs of a step, such as losses, before a frame leaves.
-      const mayLeave = !hasOutputs && !this.#isCarryingOut && this.#node.unsent;
+      const mayLeave = maySend && !hasOutputs && !this.#isCarryingOut && this.#node.unsent;
       if (mayLeave && this.#early.isDueAfter(input, this.#links)) this.#flush();
       this.#openTurn();
     } catch (error) {

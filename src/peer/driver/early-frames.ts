@@ -10,10 +10,10 @@ import type { Connections } from '../connections/connections.ts';
 const burstSize = 32;
 
 export class EarlyFrames {
-  /** These count the inputs of this turn that have left messages to send. */
+  /** The calls and the received frames of this turn that have left messages to send. */
   readonly #counts = { acquire: 0, release: 0, frame: 0 };
-  /** Whether the last turn with calls had only one. */
-  #isQuiet = true;
+  /** Of the last turn that had calls. */
+  #hadOneCall = true;
 
   /** Counts an input that has left messages to send. @returns whether they should leave now */
   isDueAfter({ type }: Input, links: Pick<Connections, 'hasBacklog' | 'writesAtOnce'>): boolean {
@@ -24,13 +24,13 @@ export class EarlyFrames {
     if (type === 'acquire' && counts.acquire === burstSize) return !links.hasBacklog;
     const isFirst = counts.acquire + counts.release + counts.frame === 1;
     // With TLS, a second frame would wait for the next turn, and an exit would lose its releases.
-    return isFirst && this.#isQuiet && links.writesAtOnce;
+    return isFirst && this.#hadOneCall && links.writesAtOnce;
   }
 
   endTurn(): void {
     const counts = this.#counts;
     const calls = counts.acquire + counts.release;
-    if (calls > 0) this.#isQuiet = calls === 1;
+    if (calls > 0) this.#hadOneCall = calls === 1;
     counts.acquire = 0;
     counts.release = 0;
     counts.frame = 0;

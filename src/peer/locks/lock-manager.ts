@@ -282,7 +282,9 @@ export class LockManager implements LockKeeper {
 
   release(lock: HeldLock): void {
     this.#forget(lock.id);
-    if (this.#shared.leave(lock)) this.core.driver.tell({ type: 'release', claim: lock.claim });
+    if (!this.#shared.leave(lock)) return;
+    // A leader's signal aborts after this call.
+    this.core.driver.tell({ type: 'release', claim: lock.claim }, !lock.isOfLeader);
   }
 
   holdLeftMs({ until }: HeldLock): number {
@@ -300,7 +302,7 @@ export class LockManager implements LockKeeper {
     this.core.driver.tell({ type: 'wake' });
     // The wake-up usually reports the loss. If not, `lock.held` must still stay false.
     if (!this.held.has(id) || this.core.driver.holds(claim)) return;
-    this.core.driver.tell({ type: 'release', claim });
+    this.core.driver.tell({ type: 'release', claim }, false);
     this.#loseClaim(claim, 'lease');
   }
 

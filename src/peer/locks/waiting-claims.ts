@@ -105,7 +105,7 @@ export class WaitingClaims implements Asker {
     this.#onChange();
   }
 
-  /** Calls back once, before the messages of this turn leave. */
+  /** Calls back once, at the end of this turn, before its last frame leaves. */
   atTurnEnd(callback: () => void): void {
     this.#atTurnEnd.add(callback);
   }

@@ -71,7 +71,10 @@ export const defaultWebSocketLimits: WebSocketLimits = Object.freeze({
  */
 const attemptMs = 1_500;
 
-/** One such message cannot fill a link, so it needs no callback, which would cost a tick. */
+/**
+ * One such message cannot fill a link: `fullBytes` and the least `backlogBytesMax` are 64 KiB. So
+ * it needs no callback, which would cost a tick.
+ */
 const smallBytes = 32 * 1_024;
 
 /** The types of ws do not know `closeTimeout` yet. */

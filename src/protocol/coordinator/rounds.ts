@@ -132,7 +132,7 @@ export class Rounds {
     return round;
   }
 
-  /** Sends the current state of a round to all its voters, and to none later (rule 5.8). */
+  /** Sends the current state of a round to all its voters at once (rule 5.8). */
   prepare(round: Round): void {
     const message = prepareOf(round);
     for (const index of round.voters.indexes) this.#post(index, message);
