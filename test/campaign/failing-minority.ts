@@ -47,21 +47,33 @@ async function race(run: Run, _holder: SimNode, minority: readonly SimNode[]) {
   }
 }
 
-/** The holder blocks its event loop from the grant on. Later the minority asks, and fails. */
+/**
+ * The holder blocks its event loop from the grant on. Later the minority asks, and fails. An older
+ * claim has reached one voter, and keeps that vote until the voter learns of the grant (rule 5.11).
+ */
 async function blockHolder(run: Run, holder: SimNode, minority: readonly SimNode[]) {
-  const { random, sim } = run;
+  const { mesh, random, sim } = run;
+  const others = sim.nodes.filter((node) => node !== holder && !minority.includes(node));
+  const [reached] = others;
+  const member = sim.nodes.slice(mesh.voters).findLast((node) => node !== holder);
+  const older = member ?? minority[0];
   const blockMs = run.leases(0.6, 0.7);
   const onGrant = (lock: Lock): void => {
     holder.pause(blockMs);
     void run.pass(2, 2).then(() => run.check('survival', lock.held, `${holder.id} has lost x`));
   };
-  run.ask(holder, 0, { names: ['y'] });
+  if (older !== undefined) {
+    const missed = sim.nodes.filter((node) => node !== older && node !== reached);
+    stall(run, older, missed, 0.04);
+    run.ask(older, 0);
+  }
   await sim.sleep(20);
   run.ask(holder, 3, { kind: random.pick(['acquire', 'acquire', 'try'] as const), onGrant });
   await sim.sleep(blockMs - random.between(15, 100));
   for (const node of minority) run.ask(node, 0);
   await sim.sleep(random.between(4, 10));
   for (const node of minority) fail(run, node);
+  if (member !== undefined) fail(run, member);
 }
 
 /** The holder is granted with the votes of the minority, whose claims reach the others first. */
