@@ -12,10 +12,10 @@ const warn = `
   await createPeer({ id: 'a', voters, listen: { host: '127.0.0.1', port: 0 } });
 `;
 
-function run(program: string, env = {}) {
-  const main = `const { createPeer } = require('lockmesh');
+function run(program: string, before = '') {
+  const main = `${before}; const { createPeer } = require('lockmesh');
     (async () => { ${program}; process.exit(); })()`;
-  const options = { cwd: projectRoot(), env, encoding: 'utf8', timeout: 20_000 } as const;
+  const options = { cwd: projectRoot(), encoding: 'utf8', timeout: 20_000 } as const;
   const { stdout, stderr } = spawnSync(process.execPath, ['-e', main], options);
   return {
     stdout,
@@ -38,7 +38,7 @@ test('a peer without a warning does not load pino', () => {
 });
 
 test('under Jest, which refuses a load after the last test, pino is loaded at once', () => {
-  expect(run(hasPino, { JEST_WORKER_ID: '1' }).stdout).toBe('true\n');
+  expect(run(hasPino, 'globalThis.jest = {}').stdout).toBe('true\n');
 });
 
 test('a warning right before an exit is written by pino', () => {

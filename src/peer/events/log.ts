@@ -7,6 +7,7 @@ import { createRequire } from 'node:module';
 import type Pino from 'pino';
 import type { Logger } from '../api/logger.ts';
 import { printable } from '../api/printable.ts';
+import { wallNow } from '../runtime/node-runtime.ts';
 import { printableFields } from './printable-fields.ts';
 
 /** Adds the peer's fields, escapes hidden characters, and ignores a logger that throws. */
@@ -44,8 +45,7 @@ function writeToStderr(level: 'warn' | 'error', fields: object, message: string)
     shared ??= createPino();
   } catch {
     // A deploy may have removed the files, or the process has no file descriptor left.
-    // biome-ignore lint/style/noRestrictedGlobals: pino reads this clock too
-    const own = { time: Date.now(), pid: process.pid, name: 'lockmesh' };
+    const own = { time: wallNow(), pid: process.pid, name: 'lockmesh' };
     const line = { level: level === 'warn' ? 40 : 50, ...own, ...fields, msg: message };
     const json = JSON.stringify(line, (_, value) => (value instanceof Error ? value.stack : value));
     writeSync(2, `${json}\n`);
@@ -59,9 +59,9 @@ function loadPino(): typeof Pino {
   return typeof require === 'function' ? require('pino') : createRequire(import.meta.url)('pino');
 }
 
-// Jest fails a run in which a module is loaded after the last test.
-// biome-ignore lint/nursery/noJsRestrictedProperties: this is no option of a peer
-const preloaded = process.env.JEST_WORKER_ID === undefined ? undefined : loadPino();
+/** Jest gives this to each module. It fails a run in which a module loads after the last test. */
+declare const jest: unknown;
+const preloaded = typeof jest === 'undefined' ? undefined : loadPino();
 
 function createPino(): Logger {
   const pino = preloaded ?? loadPino();

@@ -28,7 +28,7 @@ const { clearImmediate, clearInterval, clearTimeout, setImmediate, setInterval, 
   nodeTimers;
 /** Captured at load, like the timers, so that mocks do not affect a peer. */
 const monotonicNow = performance.now.bind(performance);
-const wallNow = Date.now;
+export const wallNow: () => number = Date.now;
 const { random } = Math;
 
 /** Calls a function outside the async context of the caller. */
