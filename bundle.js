@@ -15,10 +15,10 @@ const dir = 'dist/package';
 
 const entries = {
   index: 'src/peer/index.ts',
-  env: 'src/env/index.ts',
-  health: 'src/health/index.ts',
-  metrics: 'src/metrics/index.ts',
-  observer: 'src/observer/index.ts',
+  env: 'src/tools/env/index.ts',
+  health: 'src/tools/health/index.ts',
+  metrics: 'src/tools/metrics/index.ts',
+  observer: 'src/tools/observer/index.ts',
   protocol: 'src/protocol/index.ts',
   sim: 'src/sim/index.ts',
   'fast-check': 'src/sim/fast-check.ts',
@@ -94,17 +94,17 @@ const licence = {
   },
 };
 
-/** The constants of src/page/document.ts. As strings, they also survive a user's bundler. */
+/** The constants of src/tools/page/document.ts. As strings, they also survive a user's bundler. */
 async function buildPage() {
   const { output } = await build({
-    input: 'src/page/browser/main.tsx',
-    tsconfig: 'src/page/browser/tsconfig.json',
+    input: 'src/tools/page/browser/main.tsx',
+    tsconfig: 'src/tools/page/browser/tsconfig.json',
     write: false,
     output: { minify: true },
   });
   const notice = `/* Includes Preact. ${readFileSync('node_modules/preact/LICENSE', 'utf8')}*/`;
   const styles = ['base', 'layout', 'cards', 'pictures'].map((name) => {
-    return readFileSync(`src/page/browser/styles/${name}.css`, 'utf8');
+    return readFileSync(`src/tools/page/browser/styles/${name}.css`, 'utf8');
   });
   // A browser drops carriage returns before it checks the hashes of the security policy.
   const literal = (text) => JSON.stringify(text.replaceAll('\r', ''));
@@ -116,7 +116,7 @@ const commonjs = { dir, entryFileNames: '[name].cjs', chunkFileNames: '[name].cj
 await build([
   {
     ...common,
-    input: { ...entries, cli: 'src/cli/main.ts' },
+    input: { ...entries, cli: 'src/tools/cli/main.ts' },
     plugins: [licence],
     // Otherwise, code shared by the page and the commands moves into cli.cjs, which runs on load.
     experimental: { chunkOptimization: { mergeCommonChunks: false } },

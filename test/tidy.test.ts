@@ -48,7 +48,7 @@ describe('src', () => {
     ['pino', ['src/peer/events/log.ts']],
     [
       'prom-client',
-      ['client', 'gauges', 'index', 'instruments'].map((file) => `src/metrics/${file}.ts`),
+      ['client', 'gauges', 'index', 'instruments'].map((file) => `src/tools/metrics/${file}.ts`),
     ],
     ['vitest', ['src/sim/vitest.ts']],
     ['ws', ['src/peer/sockets/websocket-transport.ts']],
@@ -166,10 +166,10 @@ describe('the rules of the protocol', () => {
 describe('the public face', () => {
   const faces = [
     ['src/peer/index.ts', 'exports.txt'],
-    ['src/env/index.ts', 'exports-env.txt'],
-    ['src/health/index.ts', 'exports-health.txt'],
-    ['src/metrics/index.ts', 'exports-metrics.txt'],
-    ['src/observer/index.ts', 'exports-observer.txt'],
+    ['src/tools/env/index.ts', 'exports-env.txt'],
+    ['src/tools/health/index.ts', 'exports-health.txt'],
+    ['src/tools/metrics/index.ts', 'exports-metrics.txt'],
+    ['src/tools/observer/index.ts', 'exports-observer.txt'],
     ['src/sim/index.ts', 'exports-sim.txt'],
     ['src/sim/fast-check.ts', 'exports-sim-fast-check.txt'],
     ['src/sim/vitest.ts', 'exports-sim-vitest.txt'],

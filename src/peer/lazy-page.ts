@@ -26,7 +26,7 @@ export function lazyPage(peer: Peer, secrets: readonly string[], options: unknow
   return (request, response) => {
     if ('hijack' in response) response.hijack();
     const raw = 'hijack' in response ? response.raw : response;
-    loading ??= import('../page/peer-page.ts').then((page) =>
+    loading ??= import('../tools/page/peer-page.ts').then((page) =>
       page.peerPage(peer, { password, secrets, trustLoopback }),
     );
     loading

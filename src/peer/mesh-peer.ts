@@ -488,7 +488,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
 
 async function loadService(peer: Peer, log: Log): Promise<ObserverService | undefined> {
   try {
-    const { serviceOf } = await import('../observer/service.ts');
+    const { serviceOf } = await import('../tools/observer/service.ts');
     const parts = peerParts.get(peer);
     return parts && serviceOf(parts);
   } catch (err) {

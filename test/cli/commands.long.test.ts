@@ -1,7 +1,7 @@
 /** One command answers each question of an operator. */
 
 import { expect, test } from 'vitest';
-import { packageVersion } from '../../src/observer/own-report.ts';
+import { packageVersion } from '../../src/tools/observer/own-report.ts';
 import { run } from './command.ts';
 import { startMesh, waitFor } from './mesh.ts';
 

@@ -5,11 +5,11 @@ import { readFileSync } from 'node:fs';
 import { createServer, type ServerOptions } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { withObserver } from '../../src/cli/connect.ts';
-import { createObserver, observePeer } from '../../src/observer/index.ts';
 import { createPeer, type PeerOptions } from '../../src/peer/index.ts';
 import { WebSocketTransport } from '../../src/peer/sockets/websocket-transport.ts';
-import { findFaults } from '../../src/report/faults.ts';
+import { withObserver } from '../../src/tools/cli/connect.ts';
+import { createObserver, observePeer } from '../../src/tools/observer/index.ts';
+import { findFaults } from '../../src/tools/report/faults.ts';
 import { freePorts } from '../harness/free-ports.ts';
 
 const host = '127.0.0.1';

@@ -1,11 +1,11 @@
 /** A diagnosis rests on codes and facts. Only text from outside is read. */
 
 import { expect, test } from 'vitest';
-import { observePeer } from '../../src/observer/observe-peer.ts';
-import type { MeshReport } from '../../src/observer/report.ts';
 import type { PeerOptions } from '../../src/peer/index.ts';
 import { readCause, readFacts } from '../../src/peer/runtime/foreign-text.ts';
-import { findFaults } from '../../src/report/faults.ts';
+import { observePeer } from '../../src/tools/observer/observe-peer.ts';
+import type { MeshReport } from '../../src/tools/observer/report.ts';
+import { findFaults } from '../../src/tools/report/faults.ts';
 import { openPeer, type Place, voterOptions, World } from '../harness/world.ts';
 import { answered, observable } from '../observer/observed-mesh.ts';
 import { filesIn, textOf } from '../tidy/sources.ts';
@@ -77,12 +77,10 @@ test('no other file than foreign-text.ts searches a reason or a message', () => 
   const text = '(reason|message|detail|fault|lastError)';
   const methods = '(includes|startsWith|match|matchAll|split)';
   const search = new RegExp(`${text}\\??\\s*\\.${methods}\\(|\\.(exec|test)\\([\\w.]*${text}\\b`);
-  const paths = ['peer', 'observer', 'report', 'cli'].flatMap((folder) =>
-    filesIn(`src/${folder}`, '.ts'),
-  );
+  const paths = ['peer', 'tools'].flatMap((folder) => filesIn(`src/${folder}`, '.ts'));
   // `trace` splits a message into lines.
   const others = paths.filter((path) => !/(foreign-text|cli\/trace)\.ts$/.test(path));
-  expect(others).toContain('src/report/faults-links.ts');
+  expect(others).toContain('src/tools/report/faults-links.ts');
   expect(others.filter((path) => search.test(textOf(path)))).toEqual([]);
 });
 

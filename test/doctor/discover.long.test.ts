@@ -1,10 +1,10 @@
 /** `doctor --discover` examines real peers. It finds each fault, and none in a healthy mesh. */
 
 import { describe, expect, test } from 'vitest';
-import { doctorOfAll } from '../../src/cli/doctor-discover.ts';
-import { setupOf } from '../../src/observer/create-observer.ts';
 import type { PeerOptions } from '../../src/peer/index.ts';
-import type { Fault } from '../../src/report/faults.ts';
+import { doctorOfAll } from '../../src/tools/cli/doctor-discover.ts';
+import { setupOf } from '../../src/tools/observer/create-observer.ts';
+import type { Fault } from '../../src/tools/report/faults.ts';
 import {
   newFolder,
   Service,

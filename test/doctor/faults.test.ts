@@ -1,10 +1,10 @@
 /** Reports that real processes give only after minutes, or by chance. */
 
 import { expect, test } from 'vitest';
-import { doctor } from '../../src/cli/doctor.ts';
-import type * as reports from '../../src/observer/report.ts';
-import { findFaults } from '../../src/report/faults.ts';
-import { faultKinds } from '../../src/report/faults-model.ts';
+import { doctor } from '../../src/tools/cli/doctor.ts';
+import type * as reports from '../../src/tools/observer/report.ts';
+import { findFaults } from '../../src/tools/report/faults.ts';
+import { faultKinds } from '../../src/tools/report/faults-model.ts';
 import { textOf } from '../tidy/sources.ts';
 import { summaryOf } from './ward.ts';
 

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { PeerOptions } from '../../src/peer/index.ts';
-import type { Fault } from '../../src/report/faults.ts';
+import type { Fault } from '../../src/tools/report/faults.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { projectRoot } from '../project-root.ts';
 import type { Order, Patient } from './patient.ts';

@@ -1,7 +1,7 @@
 /** The commands find the voters by the same variables as a peer. */
 
 import { afterEach, expect, test, vi } from 'vitest';
-import { readAccess } from '../../src/cli/access.ts';
+import { readAccess } from '../../src/tools/cli/access.ts';
 
 afterEach(() => vi.unstubAllEnvs());
 

@@ -5,8 +5,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { type Environment, optionsFromEnv } from '../../src/env/index.ts';
 import { ConfigError } from '../../src/peer/index.ts';
+import { type Environment, optionsFromEnv } from '../../src/tools/env/index.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lockmesh-env-file-'));
 afterAll(() => rmSync(folder, { recursive: true }));

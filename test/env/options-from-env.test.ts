@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { type Environment, optionsFromEnv } from '../../src/env/index.ts';
-import { variables } from '../../src/env/variables.ts';
 import { ConfigError, createPeer } from '../../src/peer/index.ts';
+import { type Environment, optionsFromEnv } from '../../src/tools/env/index.ts';
+import { variables } from '../../src/tools/env/variables.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { errorOf } from '../harness/waiting.ts';
 

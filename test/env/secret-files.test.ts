@@ -6,8 +6,8 @@ import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from '
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
-import { type Environment, optionsFromEnv } from '../../src/env/index.ts';
-import { parseSecrets } from '../../src/env/secret-list.ts';
+import { type Environment, optionsFromEnv } from '../../src/tools/env/index.ts';
+import { parseSecrets } from '../../src/tools/env/secret-list.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lockmesh-secret-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -3,7 +3,6 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { expect, test, vi } from 'vitest';
-import { optionsFromEnv } from '../../src/env/index.ts';
 import { ConfigError } from '../../src/peer/api/errors.ts';
 import { DurableState } from '../../src/peer/driver/durable-state.ts';
 import { resolveOptions } from '../../src/peer/options/resolve-options.ts';
@@ -22,6 +21,7 @@ import {
   traceToHtml,
   traceToMermaid,
 } from '../../src/sim/index.ts';
+import { optionsFromEnv } from '../../src/tools/env/index.ts';
 import { Disk, meshOfThree, onePeer } from '../harness/world.ts';
 import { fuzz, fuzzTimeoutMs, unlessRefused } from './fuzz.ts';
 import { changeJsonLines, changeMessagePack, changeWord } from './mutate.ts';

@@ -2,20 +2,20 @@
 
 import { readFileSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
-import { Channel, messageBytesMax } from '../../src/observer/channel.ts';
-import { isQuestion, type Question } from '../../src/observer/questions.ts';
-import { isLocksReport, isMeshReport } from '../../src/observer/report-shapes.ts';
-import { serviceOf } from '../../src/observer/service.ts';
 import { encodeFrame, parseFrame } from '../../src/peer/codec/frame-codec.ts';
 import { observerMark } from '../../src/peer/connections/observer-gate.ts';
 import { makeProofs, transcript } from '../../src/peer/handshake/authentication.ts';
 import { DiallerHandshake, ListenerHandshake } from '../../src/peer/handshake/handshake.ts';
 import { encodeEnvelope, parseEnvelope } from '../../src/peer/handshake/handshake-messages.ts';
 import { peerParts } from '../../src/peer/peer-parts.ts';
-import { explainLock } from '../../src/report/explain-lock.ts';
-import { findFaults } from '../../src/report/faults.ts';
-import { lockCells, lockRows } from '../../src/report/lock-rows.ts';
-import { describeLoad, verdictOf, voterRows } from '../../src/report/summary.ts';
+import { Channel, messageBytesMax } from '../../src/tools/observer/channel.ts';
+import { isQuestion, type Question } from '../../src/tools/observer/questions.ts';
+import { isLocksReport, isMeshReport } from '../../src/tools/observer/report-shapes.ts';
+import { serviceOf } from '../../src/tools/observer/service.ts';
+import { explainLock } from '../../src/tools/report/explain-lock.ts';
+import { findFaults } from '../../src/tools/report/faults.ts';
+import { lockCells, lockRows } from '../../src/tools/report/lock-rows.ts';
+import { describeLoad, verdictOf, voterRows } from '../../src/tools/report/summary.ts';
 import { b, meet, options, replay } from '../harness/handshake-meeting.ts';
 import { World } from '../harness/world.ts';
 import { answered, observedMesh } from '../observer/observed-mesh.ts';

@@ -6,9 +6,9 @@ import type { AddressInfo } from 'node:net';
 import express from 'express';
 import fastify from 'fastify';
 import { expect, onTestFinished, test } from 'vitest';
-import { type HealthHandler, healthHandler } from '../../src/health/index.ts';
-import { observePeer } from '../../src/observer/index.ts';
 import { HistoryRecorder, recordPeer } from '../../src/sim/index.ts';
+import { type HealthHandler, healthHandler } from '../../src/tools/health/index.ts';
+import { observePeer } from '../../src/tools/observer/index.ts';
 import { meshOfThree, onePeer } from '../harness/world.ts';
 
 const servers: Record<string, (health: HealthHandler) => Server | Promise<Server>> = {

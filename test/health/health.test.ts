@@ -1,7 +1,7 @@
 /** `peer.health()` says whether to send requests to a peer, and whether to restart it. */
 
 import { expect, test } from 'vitest';
-import { healthHandler } from '../../src/health/index.ts';
+import { healthHandler } from '../../src/tools/health/index.ts';
 import { meshOf, onePeer, openPeer, voterOptions } from '../harness/world.ts';
 
 const unready = (message: string) => ({ live: true, ready: false, message });

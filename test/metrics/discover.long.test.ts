@@ -2,9 +2,9 @@
 
 import { Registry } from 'prom-client';
 import { expect, test } from 'vitest';
-import { registerMetrics } from '../../src/metrics/index.ts';
-import { observePeer } from '../../src/observer/index.ts';
-import { Feed } from '../../src/page/feed.ts';
+import { registerMetrics } from '../../src/tools/metrics/index.ts';
+import { observePeer } from '../../src/tools/observer/index.ts';
+import { Feed } from '../../src/tools/page/feed.ts';
 import { newFolder, Service, startPeer, until, untilSettled } from '../observer/instances.ts';
 
 test('a peer without a mesh is live and unready, and says why', async () => {

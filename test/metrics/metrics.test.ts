@@ -2,9 +2,9 @@
 
 import { Registry } from 'prom-client';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { registerMetrics } from '../../src/metrics/index.ts';
 import type { PeerOptions } from '../../src/peer/index.ts';
 import { HistoryRecorder, recordPeer } from '../../src/sim/index.ts';
+import { registerMetrics } from '../../src/tools/metrics/index.ts';
 import { errorOf, untilAborted, warningsOf } from '../harness/waiting.ts';
 import { meshOf, onePeer, openPeer, voterOptions } from '../harness/world.ts';
 import { textOf } from '../tidy/sources.ts';

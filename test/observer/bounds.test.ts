@@ -1,9 +1,9 @@
 /** No observer, and no bad report, harms a peer. */
 
 import { expect, test, vi } from 'vitest';
-import { observePeer } from '../../src/observer/index.ts';
 import { Dial } from '../../src/peer/connections/dial.ts';
 import { observerMark } from '../../src/peer/connections/observer-gate.ts';
+import { observePeer } from '../../src/tools/observer/index.ts';
 import { urlOf } from '../harness/manual-network.ts';
 import { errorOf, warningsOf } from '../harness/waiting.ts';
 import { observedMesh, observerIn } from './observed-mesh.ts';

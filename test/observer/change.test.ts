@@ -2,18 +2,18 @@
 
 import { Registry } from 'prom-client';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { doctor } from '../../src/cli/doctor.ts';
-import { status } from '../../src/cli/status.ts';
-import { registerMetrics } from '../../src/metrics/index.ts';
-import { observePeer } from '../../src/observer/index.ts';
-import { isPeerReport } from '../../src/observer/report-shapes.ts';
-import { listQueues } from '../../src/observer/voter-queues.ts';
-import { History } from '../../src/page/history.ts';
-import { describeMesh } from '../../src/page/overview.ts';
 import type { Peer, PeerOptions } from '../../src/peer/index.ts';
 import type { MeshChange } from '../../src/peer/options/resolve-change.ts';
 import { type PeerParts, peerParts } from '../../src/peer/peer-parts.ts';
-import { ChangeFinder } from '../../src/report/changes.ts';
+import { doctor } from '../../src/tools/cli/doctor.ts';
+import { status } from '../../src/tools/cli/status.ts';
+import { registerMetrics } from '../../src/tools/metrics/index.ts';
+import { observePeer } from '../../src/tools/observer/index.ts';
+import { isPeerReport } from '../../src/tools/observer/report-shapes.ts';
+import { listQueues } from '../../src/tools/observer/voter-queues.ts';
+import { History } from '../../src/tools/page/history.ts';
+import { describeMesh } from '../../src/tools/page/overview.ts';
+import { ChangeFinder } from '../../src/tools/report/changes.ts';
 import { urlOf } from '../harness/manual-network.ts';
 import { openPeer, voterOptions } from '../harness/world.ts';
 import { answered, observable, observedMesh } from './observed-mesh.ts';

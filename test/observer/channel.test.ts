@@ -1,8 +1,8 @@
 /** A channel parses only messages within its limits, and goes on after it has dropped one. */
 
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { Channel, messageBytesMax, valuesMax } from '../../src/observer/channel.ts';
 import { observerMark } from '../../src/peer/connections/observer-gate.ts';
+import { Channel, messageBytesMax, valuesMax } from '../../src/tools/observer/channel.ts';
 
 const isAnything = (_: unknown): _ is unknown => true;
 const answerOf = (value: string, id = 1): string => `{"id":${id},"value":${value},"at":0}`;

@@ -1,7 +1,7 @@
 /** Measures what an observer costs three voters that hold 10,000 locks. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createObserver } from '../../src/observer/index.ts';
+import { createObserver } from '../../src/tools/observer/index.ts';
 import { Mesh } from '../faults/mesh.ts';
 
 const spanMs = 15_000;

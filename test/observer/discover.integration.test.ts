@@ -1,7 +1,7 @@
 /** An observer with `discover` finds a peer with a quorum, and another when that peer ends. */
 
 import { expect, onTestFinished, test } from 'vitest';
-import { createObserver, type DiscoverObserverOptions } from '../../src/observer/index.ts';
+import { createObserver, type DiscoverObserverOptions } from '../../src/tools/observer/index.ts';
 import { newFolder, Service, secret, startPeer } from './instances.ts';
 
 async function observe(options: DiscoverObserverOptions) {

@@ -2,7 +2,7 @@
 
 import { Registry } from 'prom-client';
 import { expect, test } from 'vitest';
-import { registerMetrics } from '../../src/metrics/index.ts';
+import { registerMetrics } from '../../src/tools/metrics/index.ts';
 import { observedMesh } from './observed-mesh.ts';
 
 test('long names cut the list at 4 MiB, and the overdue job is in it and has series', async () => {

@@ -1,9 +1,9 @@
 /** The last runs of jobs that an observer lists. */
 
 import { expect, test } from 'vitest';
-import { observePeer } from '../../src/observer/index.ts';
 import { observerMark } from '../../src/peer/connections/observer-gate.ts';
 import type { Peer } from '../../src/peer/index.ts';
+import { observePeer } from '../../src/tools/observer/index.ts';
 import { errorOf } from '../harness/waiting.ts';
 import type { World } from '../harness/world.ts';
 import { observedMesh } from './observed-mesh.ts';

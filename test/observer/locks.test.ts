@@ -1,7 +1,7 @@
 /** The locks that an observer lists and steals. */
 
 import { expect, test } from 'vitest';
-import { observePeer } from '../../src/observer/index.ts';
+import { observePeer } from '../../src/tools/observer/index.ts';
 import { errorOf, untilAborted } from '../harness/waiting.ts';
 import { observedMesh } from './observed-mesh.ts';
 

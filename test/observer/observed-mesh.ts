@@ -1,9 +1,9 @@
 /** Peers and observers on a manual clock. */
 
 import { vi } from 'vitest';
-import type { Observer } from '../../src/observer/observer.ts';
-import { RemoteObserver } from '../../src/observer/remote-observer.ts';
 import type { PeerOptions } from '../../src/peer/api/options.ts';
+import type { Observer } from '../../src/tools/observer/observer.ts';
+import { RemoteObserver } from '../../src/tools/observer/remote-observer.ts';
 import { urlOf } from '../harness/manual-network.ts';
 import { type Mesh, meshOf, type Place, type World } from '../harness/world.ts';
 

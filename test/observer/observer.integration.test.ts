@@ -4,8 +4,12 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { type AddressInfo, createServer as createTcpServer, type Server } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { createObserver, type Observer, type ObserverOptions } from '../../src/observer/index.ts';
 import { createPeer, type Peer, type PeerOptions } from '../../src/peer/index.ts';
+import {
+  createObserver,
+  type Observer,
+  type ObserverOptions,
+} from '../../src/tools/observer/index.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { errorOf, warningsOf } from '../harness/waiting.ts';
 import { textOf } from '../tidy/sources.ts';

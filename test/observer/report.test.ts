@@ -1,7 +1,7 @@
 /** The report of a mesh under faults. */
 
 import { expect, test, vi } from 'vitest';
-import { observePeer } from '../../src/observer/index.ts';
+import { observePeer } from '../../src/tools/observer/index.ts';
 import { meshOf, openPeer, voterOptions, World } from '../harness/world.ts';
 import { answered, observable, observedMesh, observerIn } from './observed-mesh.ts';
 

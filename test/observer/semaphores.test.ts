@@ -1,12 +1,12 @@
 /** A semaphore is one entry of a report, and one row of a list. */
 
 import { expect, test } from 'vitest';
-import { observePeer } from '../../src/observer/index.ts';
-import type { LocksReport } from '../../src/observer/report.ts';
 import type { Semaphore } from '../../src/peer/index.ts';
-import { lockChanges } from '../../src/report/changes.ts';
-import { lockCells, lockRows } from '../../src/report/lock-rows.ts';
-import { splitPermits } from '../../src/report/permits.ts';
+import { observePeer } from '../../src/tools/observer/index.ts';
+import type { LocksReport } from '../../src/tools/observer/report.ts';
+import { lockChanges } from '../../src/tools/report/changes.ts';
+import { lockCells, lockRows } from '../../src/tools/report/lock-rows.ts';
+import { splitPermits } from '../../src/tools/report/permits.ts';
 import { errorOf } from '../harness/waiting.ts';
 import { answered, observedMesh } from './observed-mesh.ts';
 

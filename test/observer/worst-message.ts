@@ -2,8 +2,8 @@
 
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { Channel, messageBytesMax, valuesMax } from '../../src/observer/channel.ts';
 import { observerMark } from '../../src/peer/connections/observer-gate.ts';
+import { Channel, messageBytesMax, valuesMax } from '../../src/tools/observer/channel.ts';
 
 const most = valuesMax - 10;
 const keyOf = (at: number): string => `"k${at.toString(36)}"`;

@@ -1,10 +1,10 @@
 /** What the page says about a real mesh through an observer, and how often it asks. */
 
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { createObserver } from '../../src/observer/index.ts';
-import { Feed } from '../../src/page/feed.ts';
-import { SharedAnswers } from '../../src/page/shared-answers.ts';
-import { refreshMs } from '../../src/page/snapshot.ts';
+import { createObserver } from '../../src/tools/observer/index.ts';
+import { Feed } from '../../src/tools/page/feed.ts';
+import { SharedAnswers } from '../../src/tools/page/shared-answers.ts';
+import { refreshMs } from '../../src/tools/page/snapshot.ts';
 import { Site, secret } from './site.ts';
 
 const site = new Site();

@@ -1,7 +1,7 @@
 /** Wrong passwords are slow, and keep no address out for good. */
 
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { addressesMax, Guesses, lineMax, pauseMs } from '../../src/page/guesses.ts';
+import { addressesMax, Guesses, lineMax, pauseMs } from '../../src/tools/page/guesses.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

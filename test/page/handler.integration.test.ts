@@ -7,7 +7,7 @@ import { text } from 'node:stream/consumers';
 import express from 'express';
 import fastify from 'fastify';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { lineMax, pauseMs } from '../../src/page/guesses.ts';
+import { lineMax, pauseMs } from '../../src/tools/page/guesses.ts';
 import { Site, secret, signIn } from './site.ts';
 
 const site = new Site();

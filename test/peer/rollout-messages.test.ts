@@ -1,9 +1,9 @@
 /** In a rollout, each peer that waits says for whom and why, in the same words everywhere. */
 
 import { describe, expect, test } from 'vitest';
-import { observePeer } from '../../src/observer/observe-peer.ts';
 import type { PeerOptions } from '../../src/peer/api/options.ts';
-import { findFaults } from '../../src/report/faults.ts';
+import { observePeer } from '../../src/tools/observer/observe-peer.ts';
+import { findFaults } from '../../src/tools/report/faults.ts';
 import { answered, observable } from '../observer/observed-mesh.ts';
 import { leaseMs, Operator } from './operator.ts';
 

@@ -3,9 +3,9 @@
 import { once } from 'node:events';
 import { afterEach, expect, test, vi } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
-import { doctor } from '../../src/cli/doctor.ts';
-import { createObserver, observePeer } from '../../src/observer/index.ts';
 import { createPeer, type Peer, type PeerOptions } from '../../src/peer/index.ts';
+import { doctor } from '../../src/tools/cli/doctor.ts';
+import { createObserver, observePeer } from '../../src/tools/observer/index.ts';
 import { exposedHost } from '../harness/exposed-host.ts';
 import { Cleanups, loopback, portOf } from '../harness/sockets.ts';
 import { warningsOf } from '../harness/waiting.ts';

@@ -1,16 +1,16 @@
 /** How the command and the page describe jobs and their locks. */
 
 import { expect, test, vi } from 'vitest';
-import { listJobs, showJob } from '../../src/cli/jobs.ts';
-import type { Answer } from '../../src/cli/output.ts';
-import { observePeer } from '../../src/observer/index.ts';
-import { JobsFeed } from '../../src/page/jobs-feed.ts';
 import { recordName } from '../../src/peer/jobs/record-names.ts';
-import { explainLock } from '../../src/report/explain-lock.ts';
-import { describeJobs } from '../../src/report/job-rows.ts';
-import { isActive, lockRows } from '../../src/report/lock-rows.ts';
-import { purposeOf } from '../../src/report/own-locks.ts';
-import { formatMoment } from '../../src/report/text.ts';
+import { listJobs, showJob } from '../../src/tools/cli/jobs.ts';
+import type { Answer } from '../../src/tools/cli/output.ts';
+import { observePeer } from '../../src/tools/observer/index.ts';
+import { JobsFeed } from '../../src/tools/page/jobs-feed.ts';
+import { explainLock } from '../../src/tools/report/explain-lock.ts';
+import { describeJobs } from '../../src/tools/report/job-rows.ts';
+import { isActive, lockRows } from '../../src/tools/report/lock-rows.ts';
+import { purposeOf } from '../../src/tools/report/own-locks.ts';
+import { formatMoment } from '../../src/tools/report/text.ts';
 import { onePeer } from '../harness/world.ts';
 
 /** Two jobs have run twice, an hour apart, and then stopped. */

@@ -1,10 +1,10 @@
 /** What the commands and the page say about a mesh that waits on purpose. */
 
 import { expect, test } from 'vitest';
-import { status } from '../../src/cli/status.ts';
-import { observePeer } from '../../src/observer/index.ts';
-import { explainLock } from '../../src/report/explain-lock.ts';
-import { lockCells, lockRows } from '../../src/report/lock-rows.ts';
+import { status } from '../../src/tools/cli/status.ts';
+import { observePeer } from '../../src/tools/observer/index.ts';
+import { explainLock } from '../../src/tools/report/explain-lock.ts';
+import { lockCells, lockRows } from '../../src/tools/report/lock-rows.ts';
 import { untilAborted } from '../harness/waiting.ts';
 import { openPeer, voterOptions, World } from '../harness/world.ts';
 import { answered, observable, observedMesh } from '../observer/observed-mesh.ts';

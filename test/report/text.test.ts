@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { printable, printableJson, printableName } from '../../src/peer/api/printable.ts';
-import { commandFor, formatDuration } from '../../src/report/text.ts';
+import { commandFor, formatDuration } from '../../src/tools/report/text.ts';
 
 test.each([
   ['größe:漢字', 'größe:漢字'],

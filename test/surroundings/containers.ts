@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
-import { optionsFromEnv } from '../../src/env/index.ts';
+import { optionsFromEnv } from '../../src/tools/env/index.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { type Environment, type Recipes, terminate } from './recipes.ts';
 

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { createObserver } from '../../src/observer/index.ts';
+import { createObserver } from '../../src/tools/observer/index.ts';
 import { withCleanUp } from '../faults/clean-up.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { runInFolder } from './pm2-folder.ts';

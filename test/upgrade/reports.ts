@@ -1,7 +1,7 @@
 /** What an observer sees of a mesh that has peers of several versions. */
 
 import assert from 'node:assert/strict';
-import { createObserver } from '../../src/observer/index.ts';
+import { createObserver } from '../../src/tools/observer/index.ts';
 import type { Mesh } from '../faults/mesh.ts';
 
 export async function requireReports(

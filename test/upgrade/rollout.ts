@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
-import { createObserver } from '../../src/observer/index.ts';
+import { createObserver } from '../../src/tools/observer/index.ts';
 import { longestGap } from '../faults/changes.ts';
 import { newKinds } from '../faults/kinds.ts';
 import type { Span } from '../faults/losses.ts';

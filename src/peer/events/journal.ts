@@ -1,6 +1,6 @@
 /** What happened lately, for observers. Each kind has a list, so a burst hides no other kind. */
 
-import type { EventReport, StallReport } from '../../observer/report.ts';
+import type { EventReport, StallReport } from '../../tools/observer/report.ts';
 import type { Refusal } from '../connections/refusal-reports.ts';
 import type { FaultCode } from '../runtime/cause.ts';
 import type { Runtime } from '../runtime/runtime.ts';

@@ -1,0 +1,106 @@
+/** Finds the peers, the secret and the certificates in flags or environment variables. */
+
+import type { TlsOptions } from '../../peer/api/options.ts';
+import { sourceOf } from '../../peer/options/resolve-discovery.ts';
+import { describeUrl, isList } from '../../peer/options/voter-url.ts';
+import { secretsFromEnv, tlsFromEnv } from '../env/access-from-env.ts';
+import { type Environment, parseList, readVariable, refuseVariable } from '../env/values.ts';
+import { requireIntactNames } from '../env/variables.ts';
+import { voterUrlsFromEnv } from '../env/voters-from-env.ts';
+import { Failure, messageOf } from './failure.ts';
+import type { OutputFlags } from './output.ts';
+
+/** The flags of each command that asks a mesh. */
+export interface MeshFlags extends OutputFlags {
+  readonly url?: string;
+  readonly discover?: string;
+  readonly secret?: string;
+  readonly secretFile?: string;
+  readonly tlsCaFile?: string;
+  readonly tlsCertFile?: string;
+  readonly tlsKeyFile?: string;
+  readonly timeout: number;
+}
+
+export interface Access {
+  /** If this is set, `urls` is empty. */
+  readonly discover: string | undefined;
+  readonly urls: readonly string[];
+  readonly secret: readonly string[] | undefined;
+  readonly tls: TlsOptions | undefined;
+}
+
+const example = 'ws://10.0.0.1:7400';
+
+export function readAccess(flags: MeshFlags): Access {
+  const given = Object.entries({
+    LOCKMESH_URL: flags.url,
+    LOCKMESH_DISCOVER: flags.discover,
+    LOCKMESH_SECRET_FILE: flags.secretFile,
+    LOCKMESH_SECRET: flags.secret,
+    LOCKMESH_TLS_CA_FILE: flags.tlsCaFile,
+    LOCKMESH_TLS_CERT_FILE: flags.tlsCertFile,
+    LOCKMESH_TLS_KEY_FILE: flags.tlsKeyFile,
+  }).filter(([, value]) => value !== undefined);
+  const ofFlags = Object.fromEntries(given);
+  const env = { ...process.env, ...ofFlags };
+  try {
+    requireIntactNames(process.env);
+    const secret = readSecrets(flags, flags.secretFile === undefined ? env : ofFlags);
+    const tls = readTls(env);
+    const discover = readDiscover(flags, env);
+    return { discover, urls: discover === undefined ? readUrls(env, tls) : [], secret, tls };
+  } catch (error) {
+    if (error instanceof Failure) throw error;
+    const what = messageOf(error).replace(/LOCKMESH_(\w+)/g, (variable, words: string) => {
+      return variable in ofFlags ? `--${words.toLowerCase().replaceAll('_', '-')}` : variable;
+    });
+    throw new Failure('usage', what, 'See: npx lockmesh status --help');
+  }
+}
+
+/** `--secret` is taken as it is, so it can give a secret with a comma or with quotes. */
+function readSecrets({ secret, secretFile }: MeshFlags, env: Environment): Access['secret'] {
+  return secret !== undefined && secretFile === undefined ? [secret] : secretsFromEnv(env);
+}
+
+function readTls(env: Environment): TlsOptions | undefined {
+  const { ca, cert, key } = tlsFromEnv(env);
+  if (cert !== undefined && key !== undefined) return { ca, cert, key };
+  if ((ca ?? cert ?? key) === undefined) return undefined;
+  const mend = 'To trust an authority without a client certificate, set NODE_EXTRA_CA_CERTS.';
+  throw new Failure('usage', 'TLS needs both --tls-cert-file and --tls-key-file', mend);
+}
+
+/** A flag outranks a variable. `LOCKMESH_URL` is for commands only, so it outranks the rest. */
+function readDiscover({ discover, url }: MeshFlags, env: Environment): string | undefined {
+  if (discover !== undefined && url !== undefined) {
+    throw new Failure('usage', '--discover and --url exclude each other', 'Give one of them.');
+  }
+  if (discover === undefined && env.LOCKMESH_URL !== undefined) return undefined;
+  const text = readVariable(env, 'LOCKMESH_DISCOVER');
+  if (text === undefined) return undefined;
+  try {
+    sourceOf(text);
+    return text;
+  } catch {
+    const wanted = 'a DNS name with a port, as in billing-peers:7400, or an absolute path';
+    const why = `the value must be ${wanted}. For one address, use --url`;
+    return refuseVariable('LOCKMESH_DISCOVER', why);
+  }
+}
+
+function readUrls(env: Environment, tls: TlsOptions | undefined): readonly string[] {
+  const list = readVariable(env, 'LOCKMESH_URL');
+  const urls = list === undefined ? voterUrlsFromEnv(env, tls) : parseList(list, 'LOCKMESH_URL');
+  if (urls.length === 0) {
+    const mend =
+      `Set LOCKMESH_URL or --url, such as ${example}, or set --discover as the peers have it. ` +
+      'Or try: npx lockmesh demo';
+    throw new Failure('usage', 'The URL of a voter is missing', mend);
+  }
+  const invalid = urls.find((url) => !/^wss?:\/\//i.test(url) || !URL.canParse(url) || isList(url));
+  if (invalid === undefined) return urls;
+  const mend = `Give a URL such as ${example}, or several with commas.`;
+  throw new Failure('usage', `The URL ${describeUrl(invalid)} is invalid`, mend);
+}

@@ -1,0 +1,67 @@
+/** Gives a command its connection to a peer. */
+
+import { ConfigError } from '../../peer/api/errors.ts';
+import { setupOf } from '../observer/create-observer.ts';
+import { type Observer, ObserverError } from '../observer/observer.ts';
+import { type ObserverSetup, RemoteObserver } from '../observer/remote-observer.ts';
+import { clientCertificate } from '../observer/session.ts';
+import { type MeshFlags, readAccess } from './access.ts';
+import { Failure } from './failure.ts';
+
+export function withObserver<Result>(
+  flags: MeshFlags,
+  work: (observer: Observer) => Promise<Result>,
+): Promise<Result> {
+  return withSetup(flags, (setup) => observing(setup, work));
+}
+
+/** @throws {Failure} for the errors of the flags and of an observer */
+export async function withSetup<Result>(
+  flags: MeshFlags,
+  work: (setup: ObserverSetup) => Promise<Result>,
+): Promise<Result> {
+  const { discover, urls, secret, tls } = readAccess(flags);
+  const place = discover === undefined ? { url: urls } : { discover };
+  try {
+    return await work(setupOf({ ...place, secret, tls, timeout: flags.timeout }));
+  } catch (error) {
+    if (error instanceof ObserverError) throw failureOf(error);
+    if (!(error instanceof ConfigError || error instanceof TypeError)) throw error;
+    throw new Failure('usage', error.message, 'See: npx lockmesh --help');
+  }
+}
+
+export async function observing<Result>(
+  setup: ObserverSetup,
+  work: (observer: Observer) => Promise<Result>,
+): Promise<Result> {
+  const observer = await RemoteObserver.open(setup);
+  try {
+    return await work(observer);
+  } finally {
+    await observer.close();
+  }
+}
+
+/** For access, the advice here names the flags. */
+function failureOf({
+  code,
+  facts,
+  fault,
+  what,
+  advice = 'Ask another voter',
+}: ObserverError): Failure {
+  const refused = (mend: string): Failure => new Failure('refused', what, mend);
+  if (facts?.withoutSecret === 'there') {
+    return refused('Check the url, or leave out LOCKMESH_SECRET and the flags for a secret.');
+  }
+  if (code === 'secret') {
+    return refused('Set LOCKMESH_SECRET to the secret of the peers. A flag overrides it.');
+  }
+  if (facts?.clientCertificate) {
+    return refused(`Set --tls-cert-file and --tls-key-file to ${clientCertificate}.`);
+  }
+  if (fault === 'tls') return refused('Check --tls-ca-file, --tls-cert-file and --tls-key-file.');
+  const isRefused = code === 'too-old' || code === 'version' || code === 'busy';
+  return new Failure(isRefused ? 'refused' : 'unreachable', what, `${advice}.`);
+}

@@ -1,0 +1,118 @@
+/**
+ * One instance of the demo's service: it takes the lock, writes to the register, and releases the
+ * lock, until SIGTERM. All instances give `createPeer` the same options.
+ */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { LockmeshError } from '../../../peer/api/errors.ts';
+import { createPeer } from '../../../peer/create-peer.ts';
+import type { Lock, Peer } from '../../../peer/index.ts';
+import { print } from '../output.ts';
+import {
+  moment,
+  type Waking,
+  type WorkerNews,
+  type WorkerOrder,
+  type WorkerSetup,
+} from './messages.ts';
+import { RegisterClient } from './register-client.ts';
+import { startSideWork } from './side-work.ts';
+
+const setup: WorkerSetup = JSON.parse(process.env.DEMO_SETUP ?? '');
+const { name, folder, lease } = setup;
+
+const stopping = new AbortController();
+let shouldStay = false;
+
+export async function runWorker(): Promise<void> {
+  if (!process.connected) return;
+  process.on('SIGTERM', () => stopping.abort());
+  process.on('SIGINT', () => {}); // Ctrl-C reaches every process of the terminal: main decides
+  process.on('disconnect', () => process.exit());
+  process.on('message', (_order: WorkerOrder) => {
+    shouldStay = true;
+  });
+
+  const register = await RegisterClient.connect(setup.registerPort, name);
+  const peer = await createPeer({
+    discover: folder,
+    lease,
+    mesh: 'demo',
+    allowSteal: true,
+    prepareTimeout: lease / 3,
+    logger: setup.verbose && { debug: () => {}, info: log, warn: log, error: log },
+  });
+  await peer.ready();
+  tell({ type: 'ready', id: peer.id });
+  const tellVoters = (): void => {
+    const { epoch, voters } = peer.status();
+    tell({ type: 'voters', epoch, ids: voters.map(({ id }) => id) });
+  };
+  peer.on('configuration', tellVoters);
+  tellVoters();
+  if (setup.isWatched) startSideWork(peer, stopping.signal);
+
+  try {
+    while (!stopping.signal.aborted) await visit(peer, register);
+  } catch (error) {
+    if (error !== stopping.signal.reason) throw error;
+  }
+  await peer.close(); // releases what is held: the next one has it at once
+  register.close();
+  process.disconnect?.();
+}
+
+/** Takes the lock, enters the register, writes, leaves, and gives the lock back. */
+async function visit(peer: Peer, register: RegisterClient): Promise<void> {
+  const lock = await peer.acquire('the register', { signal: stopping.signal });
+  const { token } = lock;
+  await register.ask({ type: 'enter', token });
+  await register.ask({ type: 'write', token, value: `written by ${name}` });
+  await sleep(setup.isWatched ? 700 : 5);
+  if (shouldStay) await stayInside(lock, register);
+  const { held } = lock;
+  if (!held) tell({ type: 'lost' });
+  await register.ask({ type: 'leave', token, held });
+  if (stopping.signal.aborted) return; // shows that close() gives the lock back by itself
+  await lock.release();
+  await sleep(5 + Math.random() * 10);
+}
+
+/** Stays until SIGTERM, or until a pause is over; looks at the clock to notice one. */
+async function stayInside(lock: Lock, register: RegisterClient): Promise<void> {
+  shouldStay = false;
+  tell({ type: 'staying', token: lock.token });
+  const abort = new Promise<number>((resolve) => {
+    lock.signal.addEventListener('abort', () => resolve(moment()));
+  });
+  for (let last = moment(); !stopping.signal.aborted; last = moment()) {
+    await sleep(10);
+    if (moment() - last > 1_000) {
+      tell({ type: 'woke', ...(await lookAround(lock, register, abort)) });
+      return;
+    }
+  }
+}
+
+async function lookAround(
+  lock: Lock,
+  register: RegisterClient,
+  abort: Promise<number>,
+): Promise<Waking> {
+  const at = moment();
+  const { held, token } = lock;
+  // Deliberately wrong: writes although the lock is lost. This is what the fence is for.
+  const lateWriteTaken = await register.ask({ type: 'write', token, value: 'too late' });
+  const abortedAt = await abort;
+  const { reason } = lock.signal;
+  const code = reason instanceof LockmeshError ? reason.code : String(reason);
+  return { at, held, abortedAt, reason: code, lateWriteTaken };
+}
+
+function log(_fields: object, message: string): void {
+  print([`log of ${name}: ${message}`], process.stderr);
+}
+
+function tell(news: WorkerNews): void {
+  if (process.connected) process.send?.(news, () => {});
+}

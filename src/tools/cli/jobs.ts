@@ -1,0 +1,93 @@
+/** `lockmesh jobs`: when and where did each job last run, and how did it end? */
+
+import { printableName } from '../../peer/api/printable.ts';
+import type { JobReport, JobsReport, MeshView } from '../observer/index.ts';
+import { limitMax } from '../observer/questions.ts';
+import { describeJobs, isTroubled, jobCells, noEndMeans } from '../report/job-rows.ts';
+import type { Line } from '../report/line.ts';
+import { commandFor, formatCount, formatMoment } from '../report/text.ts';
+import { type LocksFlags, outageLines, rowsShown, unansweredLines } from './locks.ts';
+import type { Answer, Lines } from './output.ts';
+import { table } from './table.ts';
+
+const whatCounts = "A job is listed after its first run by runCoordinator, or with per: 'fire'.";
+
+export async function listJobs(view: MeshView, { all, search }: LocksFlags): Promise<Answer> {
+  const [report, found] = await Promise.all([
+    view.report(),
+    view.jobs({ search, limit: limitMax }),
+  ]);
+  const outage = outageLines(report);
+  const shown = all ? found.jobs : found.jobs.slice(0, rowsShown);
+  const lines = [...outage];
+  if (shown.length > 0) lines.push(describeJobs(found), '', ...jobTable(shown, found.at), '');
+  else if (search === undefined) lines.push('No run of a job is known.', whatCounts);
+  else lines.push(`No known job has "${search}" in its name.`);
+  if (shown.some(({ outcome }) => outcome === 'unreported')) lines.push(`No end: ${noEndMeans}.`);
+  const more = found.total - shown.length;
+  if (more > 0) {
+    const flags = all ? '--search TEXT' : '--all or --search TEXT';
+    lines.push(`${formatCount(more, 'job is', 'jobs are')} not listed. Use ${flags}.`);
+  }
+  lines.push(...unansweredLines(found, 'jobs'));
+  if (shown.length > 0) lines.push('For one job: npx lockmesh jobs NAME');
+  return { exitCode: outage.length === 0 ? 0 : 1, lines, json: found };
+}
+
+export async function showJob(view: MeshView, name: string): Promise<Answer> {
+  const [report, found] = await Promise.all([view.report(), findJob(view, name)]);
+  const [job] = found.jobs;
+  const outage = outageLines(report);
+  const unknown = [`No run of ${printableName(name)} is known.`, 'For all jobs: npx lockmesh jobs'];
+  const about = job ? jobLines(job, found.at) : unknown;
+  const isWell = job !== undefined && !isTroubled(job) && outage.length === 0;
+  const lines = [...outage, ...about, ...unansweredLines(found, 'jobs')];
+  return { exitCode: isWell ? 0 : 1, lines, json: found };
+}
+
+/** Also finds a task of node-cron by its own name, and a name that was copied with its escapes. */
+async function findJob(view: MeshView, name: string): Promise<JobsReport> {
+  const exact = await view.jobs({ name });
+  if (exact.jobs.length > 0) return exact;
+  const similar = await view.jobs({ search: name.replace(/\\.*/s, ''), limit: limitMax });
+  const job = similar.jobs.find((each) => {
+    return each.name === `cron:${name}` || printableName(each.name) === name;
+  });
+  return job ? { ...similar, jobs: [job], total: 1, truncated: false } : exact;
+}
+
+function jobTable(jobs: readonly JobReport[], at: number): Line[] {
+  const rows = jobs.map((job) => {
+    const { name, fire, started, peer, took, outcome } = jobCells(job, at);
+    return [name, fire, started, peer, took, outcome, job.overdue ? 'overdue' : ''];
+  });
+  const head = ['JOB', 'LAST FIRE', 'STARTED', 'ON', 'TOOK', 'OUTCOME', ''];
+  return table([head, ...rows], [2, 4]).map((line, index) => {
+    const job = jobs[index - 1];
+    return job && isTroubled(job) ? { ...line, tone: 'warning' } : line;
+  });
+}
+
+function jobLines(job: JobReport, at: number): Lines {
+  const { name, fire, started, peer, took, interval } = jobCells(job, at);
+  const endings = {
+    running: `The run still works. See: ${commandFor('locks', job.lock)}`,
+    succeeded: `The run succeeded after ${took}.`,
+    failed: `The run failed after ${took}. Look at the log of ${peer}.`,
+    completed: `The run completed after ${took}. node-cron does not report whether it failed.`,
+    unreported: `The run reported no end: ${noEndMeans}. Check its work.`,
+  };
+  const moment = formatMoment(job.startedAt, at);
+  const start = `${name} last started ${started}, at ${moment}, on ${peer}.`;
+  const lines: (Line | string)[] = [{ text: start, tone: 'strong' }, endings[job.outcome]];
+  if (job.fire !== null) lines.push(`Its fire was ${fire}.`);
+  if (job.intervalMs === null)
+    return [...lines, 'Its interval is unknown, so it is never overdue.'];
+  lines.push(`Its recent fires were at most ${interval} apart.`);
+  if (!job.overdue) return lines;
+  const step =
+    job.outcome === 'running'
+      ? 'With overlap: false, this run keeps the next one from starting.'
+      : 'Check that the instances still schedule it.';
+  return [...lines, { text: `The job is overdue. ${step}`, tone: 'warning' }];
+}

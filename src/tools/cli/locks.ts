@@ -1,0 +1,151 @@
+/** `lockmesh locks`: who holds each lock, and who waits? */
+
+import { printableName } from '../../peer/api/printable.ts';
+import type {
+  JobsReport,
+  LockReport,
+  LocksReport,
+  MeshReport,
+  MeshView,
+} from '../observer/index.ts';
+import { permitNamed } from '../observer/permit-names.ts';
+import { explainLock } from '../report/explain-lock.ts';
+import type { Line } from '../report/line.ts';
+import {
+  isActive,
+  isBlocking,
+  isInUse,
+  type LockRow,
+  lockCells,
+  lockRows,
+} from '../report/lock-rows.ts';
+import { joinPermits, splitPermits } from '../report/permits.ts';
+import { describeLoad, describeUnanswered, verdictOf, waitLines } from '../report/summary.ts';
+import { commandFor, formatCount, formatDuration } from '../report/text.ts';
+import { Failure } from './failure.ts';
+import type { Answer, Lines, OutputFlags } from './output.ts';
+import { faultLines } from './status.ts';
+import { table } from './table.ts';
+
+export interface LocksFlags extends OutputFlags {
+  readonly all?: true;
+  readonly search?: string;
+}
+
+/** Far more names than rows, because cached locks have no row. */
+export const namesAsked = 1_000;
+const namesMax = 10_000;
+export const rowsShown = 20;
+
+export async function listLocks(
+  view: MeshView,
+  { all, json, search }: LocksFlags,
+): Promise<Answer> {
+  const limit = all || json ? namesMax : namesAsked;
+  const [report, locks] = await Promise.all([
+    view.report(),
+    view.locks({ search, limit, semaphores: true }),
+  ]);
+  const rows = lockRows(locks);
+  const shown = all ? rows : rows.filter(isActive).slice(0, rowsShown);
+  const outage = outageLines(report);
+  const total = rows.length + locks.total - locks.locks.length;
+  const matches = `${formatCount(total, 'name contains', 'names contain')} "${search}".`;
+  const lines = [...outage, search === undefined ? describeLoad(report) : matches];
+  if (shown.length > 0) lines.push('', ...lockTable(shown, locks.at), '');
+  const more = total - shown.length;
+  if (more > 0) {
+    const flags = all ? '--search TEXT' : '--all or --search TEXT';
+    lines.push(`${formatCount(more, 'name is', 'names are')} not listed. Use ${flags}.`);
+  }
+  lines.push(...unansweredLines(locks));
+  if (shown.length > 0) lines.push('For one lock: npx lockmesh locks NAME');
+  return { exitCode: outage.length === 0 ? 0 : 1, lines, json: jsonOf(locks) };
+}
+
+/** Programs read each permit under its own name in `locks`. */
+function jsonOf(report: LocksReport): LocksReport & { readonly semaphores: readonly LockReport[] } {
+  const semaphores = joinPermits(report.locks).filter(({ permits }) => permits);
+  return { ...splitPermits(report), semaphores };
+}
+
+export async function showLock(view: MeshView, name: string): Promise<Answer> {
+  const [report, locks, others] = await Promise.all([
+    view.report(),
+    findLock(view, name),
+    view.locks({ semaphores: true }),
+  ]);
+  const exact = locks.locks.find((lock) => lock.name === name && !lock.permits);
+  const row = exact ? { ...exact, lockName: name } : lockRows(locks)[0];
+  const outage = outageLines(report);
+  const unanswered = describeUnanswered(locks);
+  const lines = [...outage];
+  if (row !== undefined) lines.push(...lockLines(row, report, others), ...unansweredLines(locks));
+  else if (unanswered !== null) lines.push(`${printableName(name)} may be free. ${unanswered}`);
+  else lines.push(`${printableName(name)} is free. No caller holds it or waits for it.`);
+  const isKnown = row !== undefined || unanswered === null;
+  return { exitCode: isKnown && outage.length === 0 ? 0 : 1, lines, json: jsonOf(locks) };
+}
+
+/** Finds the lock with this name, or else the semaphore with this name. */
+export async function findLock(view: MeshView, name: string): Promise<LocksReport> {
+  const exact = await view.locks({ name });
+  if (exact.locks.length > 0) return exact;
+  await refuseEscaped(view, name);
+  const whole = await view.locks({ name, semaphores: true });
+  if (whole.locks.length > 0) return whole;
+  // Older peers know only the names of the permits.
+  const similar = await view.locks({ search: name, limit: namesMax });
+  const locks = similar.locks.filter((lock) => permitNamed(lock.name)?.semaphore === name);
+  const isSemaphore = joinPermits(locks).some(({ permits }) => permits);
+  return isSemaphore ? { ...similar, locks, total: locks.length } : whole;
+}
+
+/** Tables show hidden characters as escapes. A copy of such a name must not be called free. */
+async function refuseEscaped(view: MeshView, name: string): Promise<void> {
+  if (!/\\[xuU]/.test(name)) return;
+  const search = name.slice(0, name.indexOf('\\')) || undefined;
+  const found = await view.locks({ search, limit: namesMax });
+  const all = [...found.locks, ...lockRows(found)];
+  const meant = all.find((lock) => lock.name !== name && printableName(lock.name) === name);
+  if (meant === undefined) return;
+  const mend = `Quote it as in: ${commandFor('locks', meant.name)}`;
+  throw new Failure('usage', `The name of the lock ${name} has hidden characters`, mend);
+}
+
+export function lockTable(rows: readonly LockRow[], at: number): Line[] {
+  const cells = rows.map((row) => lockCells(row, at));
+  return table([['LOCK', 'HELD BY', 'FOR', 'WAITING'], ...cells], [2]).map((line, index) => {
+    const row = rows[index - 1];
+    return row && isBlocking(row) ? { ...line, tone: 'warning' } : line;
+  });
+}
+
+export function unansweredLines(list: LocksReport | JobsReport, what?: 'jobs'): Line[] {
+  const text = describeUnanswered(list, what);
+  return text === null ? [] : [{ text, tone: 'warning' }];
+}
+
+function lockLines(row: LockRow, report: MeshReport, others: LocksReport): Lines {
+  const { who, why, steps } = explainLock(row, report, others);
+  const age = (since: number): string => formatDuration(others.at - since);
+  const holders = row.holders.slice(0, rowsShown).map((holder) => {
+    const { peer, kind, mode, since, slot, token } = holder;
+    const holds = slot === undefined ? 'holds' : `holds #${slot}`;
+    return [peer, isInUse(holder) ? holds : kind, age(since), mode, `${token}`];
+  });
+  const waiters = row.waiters
+    .slice(0, rowsShown)
+    .map(({ peer, since, mode }) => [peer, 'waits', age(since), mode]);
+  const claims = table([['PEER', 'STATE', 'FOR', 'MODE', 'TOKEN'], ...holders, ...waiters], [2]);
+  const lines: (Line | string)[] = [{ text: who, tone: 'strong' }, why, '', ...claims];
+  const more = row.holderCount + row.waiterCount - holders.length - waiters.length;
+  if (more > 0) lines.push(`and ${more} more`);
+  if (steps.length > 0) lines.push('', 'To free the lock:');
+  return [...lines, ...steps.map((step, index) => `${index + 1}  ${step}`)];
+}
+
+export function outageLines(report: MeshReport): Lines {
+  const verdict = verdictOf(report);
+  return verdict.grants === 'all' ? [] : [verdict, ...waitLines(report), ...faultLines(report), ''];
+}

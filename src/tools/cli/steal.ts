@@ -1,0 +1,99 @@
+/** `lockmesh steal`: takes a lock from its holder, so that the queue moves on. */
+
+import { createInterface } from 'node:readline';
+import { printableName } from '../../peer/api/printable.ts';
+import type { LockReport, Observer, StealReport } from '../observer/index.ts';
+import { describeHolders } from '../report/explain-lock.ts';
+import { lockRows } from '../report/lock-rows.ts';
+import { describeUnanswered, verdictOf } from '../report/summary.ts';
+import { commandFor, formatDuration, formatList } from '../report/text.ts';
+import { Failure } from './failure.ts';
+import { findLock } from './locks.ts';
+import { type Answer, print } from './output.ts';
+
+export async function steal(
+  observer: Observer,
+  name: string,
+  isConfirmed: boolean,
+): Promise<Answer> {
+  if (!isConfirmed && !(process.stdin.isTTY && process.stderr.isTTY)) {
+    throw new Failure('usage', 'steal asks first, but has no terminal', 'In a script, add --yes.');
+  }
+  const [report, locks] = await Promise.all([observer.report(), findLock(observer, name)]);
+  const shown = printableName(name);
+  const verdict = verdictOf(report);
+  // Without a quorum, the holder would lose the lock and no waiter would get it.
+  if (verdict.grants === 'none') throw notTaken(verdict.text, 'See: npx lockmesh status');
+  const exact = locks.locks.find((each) => each.name === name && !each.permits);
+  const lock = exact ? { ...exact, lockName: name } : lockRows(locks)[0];
+  if (lock === undefined || lock.holderCount === 0) {
+    const unanswered = describeUnanswered(locks);
+    if (unanswered !== null) throw notTaken(`${shown} may be free. ${unanswered}`, lookAgain(name));
+    const nothing = { from: [], next: null, token: null, tookMs: 0, reason: null };
+    return answerOf({ name, outcome: 'free', ...nothing });
+  }
+  if (!report.mesh.allowSteal) {
+    const lease = formatDuration(report.mesh.lease);
+    const mend = `Restart the holder. Its lock is free within ${lease}.`;
+    throw notTaken('This mesh does not have the option allowSteal', mend);
+  }
+  if (lock.permits) {
+    throw notTaken(
+      `${shown} is a semaphore`,
+      `Take one permit: ${commandFor('steal', lock.lockName)}`,
+    );
+  }
+  const warning = [
+    describeHolders(lock, locks.at),
+    'If the holder ignores the loss, only a store that checks tokens refuses its late writes.',
+  ];
+  print(warning, process.stderr);
+  if (!isConfirmed) await confirm(observer, lock);
+  return answerOf(await observer.steal(name));
+}
+
+/** The operator types the name and not "y", because the wrong terminal may be open. */
+async function confirm(observer: Observer, { name, holders }: LockReport): Promise<void> {
+  const typed = await ask('Type the name of the lock to take it: ');
+  if (typed !== name && typed !== printableName(name)) {
+    const mend = `Run the command again, and type ${printableName(name)}`;
+    throw notTaken('The name was not confirmed', mend);
+  }
+  const current = (await observer.locks({ name })).locks[0]?.holders ?? [];
+  if (current.every(({ token }) => holders.some((shown) => shown.token === token))) return;
+  throw notTaken('The lock has a new holder', lookAgain(name));
+}
+
+/** Resolves with `null` after Ctrl-C or Ctrl-D. */
+async function ask(question: string): Promise<string | null> {
+  const terminal = createInterface({ input: process.stdin, output: process.stderr });
+  const typed = await new Promise<string | null>((resolve) => {
+    terminal.once('close', () => resolve(null)).question(question, resolve);
+  });
+  terminal.close();
+  if (typed === null) print([''], process.stderr);
+  return typed;
+}
+
+function answerOf(json: StealReport): Answer {
+  const { outcome, from, next, token, tookMs, reason } = json;
+  const name = printableName(json.name);
+  if (outcome === 'free') {
+    return { exitCode: 0, lines: [`${name} is free. There is nothing to take.`], json };
+  }
+  if (outcome !== 'taken') {
+    const mend = `The holder may have lost the lock all the same. ${lookAgain(json.name)}`;
+    throw notTaken(reason ?? outcome, mend);
+  }
+  const taken = `Took ${name} from ${formatList(from)} in ${formatDuration(tookMs)}.`;
+  const waiter = token === null ? `${next} is next.` : `${next} holds it now, with token ${token}.`;
+  return { exitCode: 0, lines: [`${taken} ${next === null ? 'No call waits.' : waiter}`], json };
+}
+
+function notTaken(why: string, mend: string): Failure {
+  return new Failure('not-taken', `Not taken. ${why}`, mend);
+}
+
+function lookAgain(name: string): string {
+  return `See: ${commandFor('locks', name)}`;
+}

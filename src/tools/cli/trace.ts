@@ -1,0 +1,187 @@
+/** `lockmesh trace`: draws and checks traces, and checks histories. */
+
+import { basename } from 'node:path';
+import { readOperations } from '../../sim/history/ndjson.ts';
+import * as sim from '../../sim/index.ts';
+import { type JsonLine, parseLine } from '../../sim/json-lines.ts';
+import { mergeTraces } from '../../sim/trace/merge.ts';
+import { readRecords } from '../../sim/trace/read-trace.ts';
+import { isOfPeer } from '../../sim/trace/trace-event.ts';
+import { formatCount, formatList } from '../report/text.ts';
+import { Failure, messageOf } from './failure.ts';
+import type { Answer } from './output.ts';
+import { type Recording, readRecordings } from './recordings.ts';
+import { requireDistinct, requireWritable, writePrivately } from './trace-files.ts';
+import { TracePeriod } from './trace-period.ts';
+
+export interface TraceFlags {
+  readonly budget?: number;
+  readonly check?: true;
+  readonly from?: number;
+  readonly html?: string;
+  readonly mermaid?: string;
+  readonly model?: sim.HistoryModelName;
+  readonly out?: string;
+  readonly shiviz?: string;
+  readonly skew?: number;
+  readonly strict?: true;
+  readonly to?: number;
+  readonly without?: string;
+}
+
+const fileFlags = ['out', 'shiviz', 'mermaid', 'html'] as const;
+const traceFlags = [...fileFlags, 'from', 'to', 'skew', 'without'];
+const historyFlags = ['model', 'strict', 'budget'];
+
+export async function trace(paths: readonly string[], flags: TraceFlags): Promise<Answer> {
+  try {
+    requireDistinct(paths);
+    requireWritable(filesOf(flags), paths);
+    const input = await read(paths, flags);
+    if ('operations' in input) return judgeHistory(input.operations, flags);
+    return showTrace(input, paths, flags);
+  } catch (error) {
+    if (error instanceof Failure) throw error;
+    throw new Failure('usage', messageOf(error), 'See: npx lockmesh trace --help');
+  }
+}
+
+function filesOf(flags: TraceFlags) {
+  return fileFlags.flatMap((flag) => (flags[flag] ? [{ flag, path: flags[flag] }] : []));
+}
+
+interface ReadTrace {
+  readonly events: sim.Trace;
+  /** One sentence for each line that was left out. */
+  readonly notes: readonly string[];
+}
+
+/** The text of the files is garbage once this returns. */
+async function read(
+  paths: readonly string[],
+  flags: TraceFlags,
+): Promise<ReadTrace | { readonly operations: readonly sim.HistoryOperation[] }> {
+  const period = 'from' in flags || 'to' in flags ? new TracePeriod(flags.from, flags.to) : null;
+  const files = await readRecordings(paths, period);
+  const isHistory = files.some(({ lines }) => isOperation(lines.find(({ text }) => text !== '')));
+  const misfit = (isHistory ? traceFlags : historyFlags).find((flag) => flag in flags);
+  if (misfit) throw new Error(`--${misfit} needs a ${isHistory ? 'trace' : 'history'}`);
+  if (isHistory) return { operations: parse(files, ({ lines }) => readOperations(lines)).flat() };
+  const notes: string[] = [];
+  const records = parse(files, ({ path, lines }) => {
+    return readRecords(lines, (line) => notes.push(`${path}: line ${line} is cut`));
+  });
+  const events = mergeTraces(records);
+  if (events.some(isOfPeer) || (events.length > 0 && !period)) return { events, notes };
+  // A recorder that wrote nothing must not pass as a good run.
+  const where = period?.span ? ` in this period. They reach ${period.span}` : '';
+  throw new Error([`The files contain no records${where}`, ...notes].join('. '));
+}
+
+function isOperation(line: JsonLine | undefined): boolean {
+  const parsed = parseLine(line?.text ?? '');
+  return parsed.ok ? 'op' in Object(parsed.value) : /"op"\s*:/.test(line?.text ?? '');
+}
+
+function judgeHistory(
+  operations: readonly sim.HistoryOperation[],
+  { model, strict, budget }: TraceFlags,
+): Answer {
+  const json = sim.checkHistory(operations, {
+    ...(model !== undefined && { model }),
+    strict,
+    budget,
+  });
+  if (json.verdict === 'illegal') return { exitCode: 1, lines: json.message.split('\n'), json };
+  if (json.verdict === 'unknown') return { exitCode: 3, lines: [`Unknown: ${json.reason}`], json };
+  const lines = [`Ok as ${json.model}: ${json.operations} operations have an order`];
+  return { exitCode: 0, lines, json };
+}
+
+function showTrace(input: ReadTrace, paths: readonly string[], flags: TraceFlags): Answer {
+  const { events, notes } = input;
+  const without = (flags.without?.match(/[^,]+/g) ?? []).map((name) => {
+    if (name === 'exclusion' || name === 'tokens') return name;
+    throw new Error(`--without takes exclusion and tokens, received ${name}`);
+  });
+  const files = filesOf(flags);
+  const isChecked = flags.check || files.length === 0;
+  const report = isChecked ? sim.checkTrace(events, { without, clockSkew: flags.skew }) : undefined;
+  const skipped = without.map((name) => `${name}, because of --without`);
+  const shown = report && { ...report, unjudged: [...report.unjudged, ...skipped] };
+  const title = paths.map((path) => basename(path)).join(', ');
+  const draw = {
+    out: () => inParts(events),
+    shiviz: () => [sim.traceToShiviz(events)],
+    mermaid: () => [sim.traceToMermaid(events)],
+    html: () => [sim.traceToHtml(events, { title, report: shown })],
+  };
+  for (const { flag, path } of files) writePrivately(path, draw[flag]());
+  const written = files.map(({ path }) => path);
+  const processes = new Set(events.filter(isOfPeer).map((event) => event.process));
+  const lines = [
+    `${formatCount(events.length, 'event')} of ${formatList([...processes]) || 'no process'}`,
+    ...notes.map((note) => `Left out: ${note}`),
+    ...written.map((path) => `Written: ${path}`),
+  ];
+  const json = { written, leftOut: notes };
+  if (report === undefined) {
+    return {
+      exitCode: 0,
+      lines: [...lines, 'Not checked. To check, add --check'],
+      json,
+    };
+  }
+  const answer = judgeTrace(events, report, skipped);
+  return { ...answer, lines: [...lines, ...answer.lines], json: { ...answer.json, ...json } };
+}
+
+/** A whole trace can be longer than the longest string. */
+function* inParts(events: sim.Trace): Generator<string> {
+  for (let at = 0; at < events.length; at += 1_000) {
+    yield sim.formatTrace(events.slice(at, at + 1_000));
+  }
+}
+
+function judgeTrace(
+  events: sim.Trace,
+  report: sim.TraceReport,
+  skipped: readonly string[],
+): Answer {
+  const { compared, grants, notReplayed } = report;
+  // A simulation records its failure, and makes checks that a replay cannot make.
+  const recorded = events.flatMap((each) => {
+    return each.type === 'violation'
+      ? { check: each.check, event: each.id, message: each.message }
+      : [];
+  });
+  const findings = [...report.findings, ...recorded];
+  const unjudged = [...report.unjudged, ...skipped];
+  const lines = unjudged.map((why) => `Not judged: ${why}`);
+  for (const { check, event, message } of findings) {
+    lines.push(...`${check}: ${message} (${event})`.replaceAll('\n', '\n  ').split('\n'));
+  }
+  // Another version is one entry of `unjudged`. It leaves no guarantee unjudged.
+  const isPartial = report.unjudged.length > (notReplayed.length > 0 ? 1 : 0);
+  const exitCode = findings.length > 0 ? 1 : isPartial ? 3 : 0;
+  const result = {
+    0: unjudged.length > 0 ? 'no finding in what was judged' : 'nothing is wrong',
+    1: formatCount(findings.length, 'finding'),
+    3: 'no verdict, because records are missing. The judged parts have no finding',
+  }[exitCode];
+  lines.push(`${compared} steps run again, ${grants} grants checked: ${result}`);
+  return { exitCode, lines, json: { ...report, findings, unjudged } };
+}
+
+function parse<Records>(
+  files: readonly Recording[],
+  read: (file: Recording) => Records,
+): Records[] {
+  return files.map((file) => {
+    try {
+      return read(file);
+    } catch (error) {
+      throw new Error(`${file.path}: ${messageOf(error)}`);
+    }
+  });
+}

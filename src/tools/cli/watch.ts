@@ -1,0 +1,53 @@
+/** `lockmesh watch`: asks the mesh each second, until the operator ends it. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { printableName } from '../../peer/api/printable.ts';
+import { type MeshView, ObserverError } from '../observer/index.ts';
+import { ChangeFinder } from '../report/changes.ts';
+import { joinPermits, splitPermits } from '../report/permits.ts';
+import { formatCount, formatTime } from '../report/text.ts';
+import { namesAsked } from './locks.ts';
+import { isScreen, type OutputFlags, print, printJson } from './output.ts';
+import { WatchScreen } from './watch-screen.ts';
+
+export interface WatchFlags extends OutputFlags {
+  readonly search?: string;
+}
+
+export function watch(view: MeshView, flags: WatchFlags): Promise<never> {
+  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit());
+  if (flags.json || !isScreen() || !process.stdin.isTTY) return printChanges(view, flags);
+  return new WatchScreen(view, flags.search ?? '').run();
+}
+
+async function printChanges(view: MeshView, { json, search }: WatchFlags): Promise<never> {
+  const finder = new ChangeFinder();
+  const note = (text: string) => print([`${formatTime(Date.now())}  ${text}`], process.stderr);
+  let isAnswering = true;
+  let wasTruncated = false;
+  for (; ; await sleep(1_000)) {
+    try {
+      const [report, locks] = await Promise.all([
+        view.report(),
+        view.locks({ search, limit: namesAsked, semaphores: true }),
+      ]);
+      if (!isAnswering) note('The mesh answers again.');
+      if (locks.truncated && !wasTruncated) {
+        note(`Only the first ${formatCount(namesAsked, 'name')} are watched. Use --search TEXT.`);
+      }
+      isAnswering = true;
+      wasTruncated = locks.truncated;
+      // Programs read each permit under its own name.
+      const listed = json ? splitPermits(locks).locks : joinPermits(locks.locks);
+      for (const change of finder.next(report, { ...locks, locks: listed })) {
+        const name = printableName(change.name).padEnd(16);
+        if (json) printJson(change);
+        else print([`${formatTime(change.at)}  ${name}  ${change.text}`]);
+      }
+    } catch (error) {
+      if (!(error instanceof ObserverError)) throw error;
+      if (isAnswering) note(`No answer, so watch tries again each second. ${error.message}`);
+      isAnswering = false;
+    }
+  }
+}

@@ -1,0 +1,66 @@
+/**
+ * Completes the option `discover`, and refuses the variables that it excludes.
+ */
+
+import { isRecord, type RawOptions } from '../../peer/options/option-checks.ts';
+import { sourceOf } from '../../peer/options/resolve-discovery.ts';
+import { type Environment, refuseVariable } from './values.ts';
+
+interface Exclusion {
+  readonly why: string;
+  /** The variables behind each excluded option. */
+  readonly patterns: Readonly<Record<string, RegExp>>;
+}
+
+const excluded: Exclusion = {
+  why: 'The peers choose their ids and voters',
+  patterns: {
+    voters: /^LOCKMESH_(VOTERS|STATEFULSET_(NAME|PORT|SERVICE|SIZE))$/,
+    id: /^LOCKMESH_ID$/,
+    quorum: /^LOCKMESH_QUORUM$/,
+    replicas: /^LOCKMESH_REPLICAS$/,
+    stateFile: /^LOCKMESH_STATE_FILE$/,
+  },
+};
+
+const excludedByFolder: Exclusion = {
+  why: 'In a folder, the peers use socket files',
+  patterns: {
+    listen: /^LOCKMESH_LISTEN_(HOST|PORT)$/,
+    tls: /^LOCKMESH_TLS_(CA|CERT|KEY)_FILE$/,
+  },
+};
+
+/**
+ * Returns `listen` with the port of the DNS name, if `options` have only a host.
+ *
+ * @throws {ConfigError} for an invalid `discover`, and for a conflict that involves a variable
+ */
+export function discoveryFromEnv(env: Environment, options: RawOptions): RawOptions {
+  const source = sourceOf(options.discover);
+  refuseConflicts(env, options, excluded);
+  if (source.kind === 'folder') refuseConflicts(env, options, excludedByFolder);
+  const { listen } = options;
+  if (source.kind !== 'name' || !isRecord(listen) || listen.server !== undefined) return {};
+  return { listen: { ...listen, port: listen.port ?? source.port } };
+}
+
+function refuseConflicts(
+  env: Environment,
+  options: RawOptions,
+  { why, patterns }: Exclusion,
+): void {
+  const isByVariable = env.LOCKMESH_DISCOVER !== undefined;
+  const mend = 'Remove one of the two settings';
+  const names = Object.keys(env).filter((name) => env[name] !== undefined);
+  for (const [option, pattern] of Object.entries(patterns)) {
+    const variable = names.find((name) => pattern.test(name));
+    if (variable !== undefined) {
+      const other = isByVariable ? 'LOCKMESH_DISCOVER' : 'the option discover';
+      refuseVariable(variable, `${other} is set, too. ${why}. ${mend}`);
+    }
+    if (isByVariable && options[option] !== undefined) {
+      refuseVariable('LOCKMESH_DISCOVER', `the option ${option} is set, too. ${why}. ${mend}`);
+    }
+  }
+}

@@ -1,0 +1,80 @@
+/**
+ * Reads the file that a variable names, within limits of size and time. The file may be a pipe.
+ */
+
+import { isUtf8 } from 'node:buffer';
+import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
+import { ConfigError } from '../../peer/api/errors.ts';
+import { isRecord } from '../../peer/options/option-checks.ts';
+import { type Environment, parsePath, readVariable, refuseVariable } from './values.ts';
+
+/** Long enough to unlock the password manager that writes into a pipe. */
+const waitMsMax = 30_000;
+const pauseMs = 10;
+
+/** An error has neither the path nor a cause, because the "path" may be the secret by mistake. */
+export function readSmallFile(env: Environment, variable: string, bytesMax: number): Buffer | null {
+  const path = readVariable(env, variable);
+  if (path === undefined) return null;
+  let bytes: Buffer;
+  try {
+    bytes = readStart(parsePath(path, variable), bytesMax + 1, variable);
+  } catch (error) {
+    if (error instanceof ConfigError) throw error;
+    const mend = 'Set the path of a file that this process may read';
+    return refuseVariable(variable, `cannot read the file (${codeOf(error)}). ${mend}`);
+  }
+  if (bytes.length > bytesMax) {
+    const limit = `${bytesMax.toLocaleString('en-US')} bytes`;
+    refuseVariable(variable, `the file is larger than the limit of ${limit}. Check the path`);
+  }
+  if (!isUtf8(bytes) && /^(fffe|feff)/.test(bytes.toString('hex', 0, 2))) refuseUtf16(variable);
+  if (/^(([^\0]\0){4}|(\0[^\0]){4})/.test(bytes.toString('latin1', 0, 8))) refuseUtf16(variable);
+  if (bytes.toString().trim() === '') refuseVariable(variable, 'the file is empty');
+  return bytes;
+}
+
+function refuseUtf16(variable: string): never {
+  const why = 'the file is in UTF-16, as > in Windows PowerShell writes it';
+  return refuseVariable(variable, `${why}. Save it as UTF-8`);
+}
+
+function readStart(path: string, length: number, variable: string): Buffer {
+  const file = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
+  try {
+    // A named pipe seems to end until its writer has opened it. The pipe of a shell has its writer.
+    const isNamedPipe = fstatSync(file).isFIFO() && !/^\/(dev\/(fd|stdin)|proc)\b/.test(path);
+    const buffer = Buffer.alloc(length);
+    let [filled, waitedMs] = [0, 0];
+    while (filled < length) {
+      const count = readReady(file, buffer.subarray(filled));
+      if (count === 0 && (filled > 0 || !isNamedPipe)) break;
+      filled += count ?? 0;
+      if (count) continue;
+      if (waitedMs >= waitMsMax) {
+        const why = `the file is a pipe or a device that did not end in ${waitMsMax / 1_000} s`;
+        refuseVariable(variable, `${why}. Check the program that writes it`);
+      }
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, pauseMs);
+      waitedMs += pauseMs;
+    }
+    return buffer.subarray(0, filled);
+  } finally {
+    closeSync(file);
+  }
+}
+
+/** Returns `null` if a pipe has no bytes yet, and 0 at the end. */
+function readReady(file: number, buffer: Buffer): number | null {
+  try {
+    return readSync(file, buffer);
+  } catch (error) {
+    if (codeOf(error) === 'EAGAIN') return null;
+    if (codeOf(error) === 'EOF') return 0; // a pipe on Windows
+    throw error;
+  }
+}
+
+function codeOf(error: unknown): unknown {
+  return isRecord(error) ? error.code : 'unknown error';
+}

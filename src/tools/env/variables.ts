@@ -1,0 +1,130 @@
+/**
+ * The names of the environment variables.
+ */
+
+import type { PeerOptions } from '../../peer/api/options.ts';
+import { limitNames } from '../../peer/options/limits.ts';
+import { nearest } from '../../peer/options/option-checks.ts';
+import {
+  type Environment,
+  type Parser,
+  parseNumber,
+  parsePath,
+  parseSource,
+  parseSwitch,
+  parseTime,
+  parseTrace,
+  parseWord,
+  refuseVariable,
+} from './values.ts';
+
+type PlainOption = Exclude<
+  keyof PeerOptions,
+  'limits' | 'listen' | 'logger' | 'secret' | 'tls' | 'voters'
+>;
+
+const prefix = 'LOCKMESH_';
+
+/** The type makes the compiler ask for a variable when an option is added. */
+export const plainOptions: Readonly<Record<PlainOption, Parser>> = {
+  allowSteal: parseSwitch,
+  deadlockProbeAfter: parseTime,
+  discover: parseSource,
+  discoveryDelay: parseTime,
+  id: String,
+  insecure: parseSwitch,
+  lease: parseTime,
+  linger: parseTime,
+  maxClockAhead: parseTime,
+  maxClockDrift: parseNumber,
+  members: parseSwitch,
+  mesh: String,
+  prepareTimeout: parseTime,
+  queryScope: parseWord,
+  quorum: parseNumber,
+  replicas: parseNumber,
+  stateFile: parsePath,
+  trace: parseTrace,
+  zone: String,
+};
+
+export const variables: readonly string[] = [
+  ...Object.keys(plainOptions).map(variableOf),
+  ...limitNames.map((limit) => variableOf(`limits.${limit}`)),
+  'LOCKMESH_LISTEN_HOST',
+  'LOCKMESH_LISTEN_PORT',
+  'LOCKMESH_SECRET',
+  'LOCKMESH_SECRET_FILE',
+  'LOCKMESH_STATEFULSET_NAME',
+  'LOCKMESH_STATEFULSET_PORT',
+  'LOCKMESH_STATEFULSET_SERVICE',
+  'LOCKMESH_STATEFULSET_SIZE',
+  'LOCKMESH_TLS_CA_FILE',
+  'LOCKMESH_TLS_CERT_FILE',
+  'LOCKMESH_TLS_KEY_FILE',
+  'LOCKMESH_VOTERS',
+];
+
+/** `limits.claimsMax` → `LOCKMESH_LIMITS_CLAIMS_MAX`. */
+export function variableOf(option: string): string {
+  return prefix + option.replaceAll(/\.|(?=[A-Z])/g, '_').toUpperCase();
+}
+
+/**
+ * `node --env-file` leaves a byte-order mark, or an earlier line without `=`, in a name. No error
+ * shows that line, which may be a secret.
+ */
+export function requireIntactNames(env: Environment): void {
+  for (const [name, text] of Object.entries(env)) {
+    if (text === undefined) continue;
+    // This is all that Node keeps of such a file.
+    if (/^\uFFFD\uFFFD.?$/.test(name)) {
+      refuseVariable('--env-file', 'the file is in UTF-16, so Node ignores it. Save it as UTF-8');
+    }
+    for (const line of name.split(/[\r\n]/)) {
+      const [, meant] = /^[^\w#;/]*(?:export\s+|set\s+|env:)?(LOCKMESH_\w*)/i.exec(line) ?? [];
+      if (meant !== undefined && env[meant] !== text) refuseVariable(meant, damageOf(name, meant));
+    }
+  }
+}
+
+function damageOf(name: string, meant: string): string {
+  if (name.startsWith('\uFEFF')) {
+    return 'the name has a byte-order mark before it. Save the file as UTF-8 without BOM';
+  }
+  if (name.endsWith(meant) && /[\r\n]/.test(name)) {
+    const why = 'the name includes the line before it, which has only spaces or lacks an =';
+    return `${why}. Remove that line, or begin it with #`;
+  }
+  return `the name has other characters around it. Write the line as ${meant}=value`;
+}
+
+/** Never shows the value of an unknown variable, which may be a secret. */
+export function requireKnownNames(env: Environment): void {
+  requireIntactNames(env);
+  for (const [name, text] of Object.entries(env)) {
+    if (text === undefined || !/^LOCKMESH_\w*$/i.test(name)) continue;
+    if (variables.includes(name) || isOfOtherProgram(name, text)) continue;
+    const meant = similarVariable(name);
+    const hint = meant ? `Perhaps ${meant} was meant` : 'docs/options.md lists the variables';
+    refuseVariable(name, `the variable is unknown. ${hint}`);
+  }
+}
+
+function isOfOtherProgram(name: string, text: string): boolean {
+  // The commands and the simulator read these.
+  if (name === 'LOCKMESH_URL' || name.startsWith('LOCKMESH_SIM_')) return true;
+  // Kubernetes sets these in each pod, for each Service whose name begins with `lockmesh`.
+  if (name.endsWith('_PORT') && /^(tcp|udp|sctp):\/\//.test(text)) return true;
+  return /_SERVICE_(HOST|PORT(_\w+)?)$|_PORT_\d+_(TCP|UDP|SCTP)(_ADDR|_PORT|_PROTO)?$/.test(name);
+}
+
+/** Finds wrong letters, missing words as in `PORT`, and extra words as in `LEASE_MS`. */
+function similarVariable(name: string): string | undefined {
+  const given = name.slice(prefix.length).toUpperCase();
+  const known = variables.map((variable) => variable.slice(prefix.length));
+  const contains = (whole: string, part: string) => `_${whole}_`.includes(`_${part}_`);
+  const similar =
+    nearest(given, known) ?? known.find((one) => contains(one, given) || contains(given, one));
+  return similar && prefix + similar;
+}

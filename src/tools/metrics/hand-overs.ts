@@ -1,0 +1,82 @@
+/**
+ * Times hand-overs: from a release to the grant of a claim that was already waiting. A voter learns
+ * of both, so it needs only its own clock.
+ */
+
+import type { PeerId } from '../../protocol/model/ids.ts';
+import type { Input } from '../../protocol/model/input.ts';
+import type { Message, Resource } from '../../protocol/model/message.ts';
+
+export interface TimedClaim {
+  readonly resources: readonly Resource[];
+  readonly askedAt: number;
+}
+
+/** The newest grant of a name. */
+interface Turn {
+  readonly token: number;
+  releasedAt: number | null;
+}
+
+/** A full map is emptied, which only loses some samples. */
+const entriesMax = 10_000;
+
+export class HandOvers {
+  readonly #observe: (ms: number) => void;
+  readonly #turns = new Map<string, Turn>();
+  readonly #rounds = new Map<PeerId, Map<number, TimedClaim>>();
+
+  constructor(observe: (ms: number) => void) {
+    this.#observe = observe;
+  }
+
+  /** Follows the claims of other peers. */
+  onInput(input: Input, now: number): void {
+    if (input.type === 'link-up' || input.type === 'link-down') this.forget(input.peer);
+    if (input.type !== 'frame') return;
+    const rounds = this.#rounds.get(input.peer) ?? new Map();
+    this.#rounds.set(input.peer, rounds);
+    for (const message of input.frame.messages) this.#onMessage(rounds, message, now);
+  }
+
+  forget(peer: PeerId): void {
+    this.#rounds.delete(peer);
+  }
+
+  onGrant({ askedAt, resources }: TimedClaim, token: number, now: number): void {
+    if (this.#turns.size >= entriesMax) this.#turns.clear();
+    let freeAt = -Infinity;
+    for (const { name } of resources) {
+      const previous = this.#turns.get(name);
+      // The messages of different peers can overtake each other.
+      if (previous !== undefined && previous.token >= token) continue;
+      freeAt = Math.max(freeAt, previous?.releasedAt ?? -Infinity);
+      this.#turns.set(name, { token, releasedAt: null });
+    }
+    if (askedAt < freeAt) this.#observe(now - freeAt);
+  }
+
+  onRelease({ resources }: TimedClaim, token: number, now: number): void {
+    for (const { name } of resources) {
+      const turn = this.#turns.get(name);
+      // A shared lock is free after its last release, which may have an older token.
+      if (turn && (token >= turn.token || turn.releasedAt !== null)) turn.releasedAt = now;
+    }
+  }
+
+  #onMessage(rounds: Map<number, TimedClaim>, message: Message, now: number): void {
+    if (!('round' in message)) return;
+    const claim = rounds.get(message.round);
+    if (claim === undefined) {
+      if (message.type !== 'prepare') return;
+      if (rounds.size >= entriesMax) rounds.clear();
+      const asked = { resources: message.resources, askedAt: now };
+      rounds.set(message.round, asked);
+      if (message.committed) this.onGrant(asked, message.token, now);
+      return;
+    }
+    if (message.type === 'commit') this.onGrant(claim, message.token, now);
+    if (message.type === 'release') this.onRelease(claim, message.token, now);
+    if (message.type === 'release' || message.type === 'abort') rounds.delete(message.round);
+  }
+}

@@ -1,0 +1,109 @@
+/**
+ * Metrics for Prometheus, by prom-client or @prometheus-io/client. docs/monitoring.md lists them.
+ *
+ * @module
+ */
+
+import type { Registry } from 'prom-client';
+import type { Peer } from '../../peer/api/peer.ts';
+import { describeValue } from '../../peer/options/option-checks.ts';
+import { peerParts } from '../../peer/peer-parts.ts';
+import type { Runtime } from '../../peer/runtime/runtime.ts';
+import { type Client, clientFor } from './client.ts';
+import { type MeasuredPeer, registerGauges } from './gauges.ts';
+import { createInstruments, type Instruments } from './instruments.ts';
+import { jobsReader } from './jobs-reader.ts';
+import { LockMeter } from './lock-meter.ts';
+
+/** A `Registry` of prom-client, or of its successor `@prometheus-io/client`. */
+export interface MetricsRegistry {
+  /** Returns the metric with this name. */
+  getSingleMetric(name: string): object | undefined;
+  /** Adds a metric of the registry's own package. */
+  registerMetric(metric: never): void;
+}
+
+interface Registered {
+  readonly instruments: Instruments;
+  /** By their labels. */
+  readonly peers: Map<string, MeasuredPeer>;
+}
+
+/** The key is a metric and not its registry, because the caller may clear the registry. */
+const registered = new WeakMap<object, Registered>();
+
+const sampleEveryMs = 100;
+
+/**
+ * Adds the metrics of a peer to your registry. Call it right after `createPeer`, because earlier
+ * calls for locks are not measured. Several peers can share a registry.
+ *
+ * @throws `TypeError` for invalid arguments, if the peer is closed or has metrics already, or if
+ * the registry has an open peer with the same `mesh` and `id`
+ * @throws `AggregateError` if neither package is installed
+ */
+export function registerMetrics(peer: Peer, registry: MetricsRegistry): void {
+  const context = peerParts.get(peer);
+  if (context === undefined) {
+    refuse(`pass the result of await createPeer(), received ${describeValue(peer)}`);
+  }
+  const client = clientFor(registry);
+  if (!isRegistry(registry)) {
+    const wanted = 'a Registry of prom-client or of @prometheus-io/client';
+    refuse(`pass ${wanted}, received ${describeValue(registry)}`);
+  }
+  const { emitter, life, mesh, runtime } = context;
+  if (life.state !== 'open') refuse(`peer ${peer.id} is closed`);
+  if (runtime.meter) refuse(`peer ${peer.id} has metrics already. Register each peer once`);
+  const { instruments, peers } = registeredIn(registry, client);
+  const key = `${peer.id} of mesh ${mesh.options.name}`;
+  if (peers.has(key) && peers.get(key)?.peer.status().state !== 'closed') {
+    refuse(`the registry has another peer ${key}. Give each peer its own id`);
+  }
+  if (context.options.discovery !== null) removeReplaced(peers, mesh.options.name);
+  const meter = new LockMeter(context, instruments);
+  const { labels } = meter;
+  runtime.meter = meter;
+  peers.set(key, { peer, life, mesh, meter, jobs: jobsReader(context) });
+  emitter.add('lost', (_lock, { reason }) => instruments.losses.inc({ ...labels, reason }));
+  const stop = sampleEventLoop(runtime, (ms) => instruments.eventLoop.observe(labels, ms / 1_000));
+  emitter.add('close', stop);
+}
+
+/** With `discover`, the successor of a closed peer has another id, and so other series. */
+function removeReplaced(peers: Registered['peers'], meshName: string): void {
+  for (const [key, { life, mesh, meter }] of peers) {
+    if (life.state !== 'closed' || mesh.options.name !== meshName) continue;
+    meter.removeSeries();
+    peers.delete(key);
+  }
+}
+
+function isRegistry(registry: MetricsRegistry | undefined): registry is Registry {
+  return typeof registry?.getSingleMetric === 'function';
+}
+
+function registeredIn(registry: Registry, client: Client): Registered {
+  const grants = registry.getSingleMetric('lockmesh_grants_total');
+  const known = grants && registered.get(grants);
+  if (known !== undefined) return known;
+  const added = { instruments: createInstruments(registry, client), peers: new Map() };
+  registerGauges(registry, client, added.peers);
+  registered.set(added.instruments.grants, added);
+  return added;
+}
+
+/** Returns a function that stops the sampling. The timer does not keep the process alive. */
+function sampleEventLoop(runtime: Runtime, observe: (ms: number) => void): () => void {
+  let ranAt = runtime.monotonic();
+  const timer = setInterval(() => {
+    const now = runtime.monotonic();
+    observe(Math.max(0, now - ranAt - sampleEveryMs));
+    ranAt = now;
+  }, sampleEveryMs).unref();
+  return () => clearInterval(timer);
+}
+
+function refuse(why: string): never {
+  throw new TypeError(`Cannot register metrics: ${why}`);
+}

@@ -1,0 +1,186 @@
+/**
+ * Counts and times the calls, locks, fires and refusals of one peer.
+ */
+
+import { type ErrorCode, LockmeshError, type LostReason } from '../../peer/api/errors.ts';
+import { refusalCodes } from '../../peer/handshake/handshake-messages.ts';
+import { HeldLock } from '../../peer/locks/held-lock.ts';
+import type { PeerParts } from '../../peer/peer-parts.ts';
+import type { FireOutcome, Meter } from '../../peer/runtime/runtime.ts';
+import type { ClaimId } from '../../protocol/model/ids.ts';
+import type { Input } from '../../protocol/model/input.ts';
+import type { Granted, Output } from '../../protocol/model/output.ts';
+import { HandOvers, type TimedClaim } from './hand-overs.ts';
+import type { Instruments, PeerLabels } from './instruments.ts';
+
+const failureReasons: Partial<Record<ErrorCode, string>> = {
+  ERR_DEADLOCK: 'deadlock',
+  ERR_INTERNAL: 'closed',
+  ERR_CONFIG: 'closed',
+  ERR_LOCK_TIMEOUT: 'timeout',
+  ERR_NO_QUORUM: 'no-quorum',
+  ERR_OVERLOADED: 'overloaded',
+  ERR_PEER_CLOSED: 'closed',
+  ERR_REENTRANT: 'deadlock',
+};
+
+/** The type makes the compiler reject a missing reason. */
+const lostReasons: Record<LostReason, true> = {
+  failed: true,
+  lease: true,
+  'max-hold': true,
+  restarted: true,
+  stolen: true,
+};
+
+const fireOutcomes: Record<FireOutcome, true> = {
+  completed: true,
+  failed: true,
+  overlap: true,
+  succeeded: true,
+  'too-old': true,
+};
+
+type Counter = Instruments['grants'];
+
+interface OwnClaim extends TimedClaim {
+  grant: { readonly token: number; readonly at: number } | null;
+  /** A grant to the line of a semaphore counts only when a call takes it. */
+  isUntaken: boolean;
+}
+
+export class LockMeter implements Meter {
+  readonly labels: PeerLabels;
+  readonly #instruments: Instruments;
+  readonly #now: () => number;
+  readonly #handOvers: HandOvers;
+  readonly #mesh: PeerParts['mesh'];
+  readonly #manager: PeerParts['manager'];
+  /** The oldest call comes first. */
+  readonly #calls = new Set<{ readonly askedAt: number }>();
+  readonly #claims = new Map<ClaimId, OwnClaim>();
+
+  constructor({ manager, mesh, options, runtime }: PeerParts, instruments: Instruments) {
+    const { acquire, eventLoop, handOver, hold } = instruments;
+    const labels = { mesh: mesh.options.name, peer: options.id };
+    this.labels = labels;
+    this.#instruments = instruments;
+    this.#now = () => runtime.monotonic();
+    this.#handOvers = new HandOvers((ms) => handOver.observe(labels, ms / 1_000));
+    this.#mesh = mesh;
+    this.#manager = manager;
+    // Prometheus sees the first increase only if the series was 0 before.
+    for (const [counter, series] of this.#counterSeries()) counter.inc(series, 0);
+    for (const histogram of [acquire, eventLoop, handOver, hold]) histogram.zero(labels);
+  }
+
+  removeSeries(): void {
+    const { acquire, eventLoop, handOver, hold } = this.#instruments;
+    for (const [counter, series] of this.#counterSeries()) counter.remove(series);
+    for (const histogram of [acquire, eventLoop, handOver, hold]) histogram.remove(this.labels);
+  }
+
+  #counterSeries(): readonly (readonly [Counter, Record<string, string>])[] {
+    const { failures, fires, grants, losses, refusals } = this.#instruments;
+    const of = (counter: Counter, values: readonly string[], label = 'reason') => {
+      return values.map((value) => [counter, { ...this.labels, [label]: value }] as const);
+    };
+    return [
+      [grants, this.labels],
+      ...of(losses, Object.keys(lostReasons)),
+      ...of(fires, Object.keys(fireOutcomes), 'outcome'),
+      ...of(failures, [...Object.values(failureReasons), 'aborted', 'busy']),
+      ...of(refusals, [...refusalCodes.filter((code) => code !== 'crossing'), 'tls']),
+    ];
+  }
+
+  /** Only a voter of all names sees each holder before its own claims. */
+  get #seesAllHolders(): boolean {
+    const { replicas, voters } = this.#mesh.options;
+    return replicas === voters.length && voters.some((voter) => voter === this.labels.peer);
+  }
+
+  get waitingCount(): number {
+    return this.#calls.size;
+  }
+
+  get longestWaitMs(): number {
+    const [oldest] = this.#calls;
+    return oldest === undefined ? 0 : this.#now() - oldest.askedAt;
+  }
+
+  async measure<T>(ask: () => Promise<T>): Promise<T> {
+    const { acquire, failures } = this.#instruments;
+    const call = { askedAt: this.#now() };
+    this.#calls.add(call);
+    try {
+      const lock = await ask();
+      if (lock === null) failures.inc({ ...this.labels, reason: 'busy' });
+      else acquire.observe(this.labels, (this.#now() - call.askedAt) / 1_000);
+      if (lock instanceof HeldLock) this.#onTaken(lock);
+      return lock;
+    } catch (error) {
+      failures.inc({ ...this.labels, reason: reasonOf(error) });
+      throw error;
+    } finally {
+      this.#calls.delete(call);
+    }
+  }
+
+  #onTaken(lock: HeldLock): void {
+    const claim = this.#claims.get(lock.claim);
+    // A shared lock on the claim of its caller has no grant of the core.
+    if (claim?.isUntaken || lock.id !== lock.claim) this.#instruments.grants.inc(this.labels);
+    if (claim !== undefined) claim.isUntaken = false;
+  }
+
+  /** A series for each job would never end, and Prometheus would miss its first increase. */
+  onFire(_job: string, outcome: FireOutcome): void {
+    this.#instruments.fires.inc({ ...this.labels, outcome });
+  }
+
+  onRefused(reason: string): void {
+    this.#instruments.refusals.inc({ ...this.labels, reason });
+  }
+
+  onStep(input: Input, outputs: readonly Output[]): void {
+    const now = this.#now();
+    this.#handOvers.onInput(input, now);
+    if (input.type === 'acquire') {
+      const askedAt = this.#seesAllHolders ? now : Infinity;
+      const isUntaken = this.#manager.waiting.get(input.claim)?.call.isOfLine === true;
+      const { resources } = input;
+      this.#claims.set(input.claim, { resources, askedAt, grant: null, isUntaken });
+    }
+    if (input.type === 'release') this.#end(input.claim, now);
+    for (const output of outputs) {
+      if (output.type === 'granted') this.#grant(output, now);
+      if (output.type === 'failed' || output.type === 'lost') this.#end(output.claim, now);
+      if (output.type === 'unlink') this.#handOvers.forget(output.peer);
+    }
+  }
+
+  #grant({ claim: id, token }: Granted, now: number): void {
+    const claim = this.#claims.get(id);
+    if (!claim?.isUntaken) this.#instruments.grants.inc(this.labels);
+    // The claim may be older than this meter.
+    if (claim === undefined) return;
+    claim.grant = { token, at: now };
+    this.#handOvers.onGrant(claim, token, now);
+  }
+
+  #end(id: ClaimId, now: number): void {
+    const claim = this.#claims.get(id);
+    this.#claims.delete(id);
+    if (!claim?.grant) return;
+    const heldMs = now - claim.grant.at;
+    if (!claim.isUntaken) this.#instruments.hold.observe(this.labels, heldMs / 1_000);
+    this.#handOvers.onRelease(claim, claim.grant.token, now);
+  }
+}
+
+function reasonOf(error: unknown): string {
+  if (error instanceof LockmeshError) return failureReasons[error.code] ?? 'aborted';
+  // `AbortSignal.timeout()` is how callers of the Web Locks API set a timeout.
+  return error instanceof DOMException && error.name === 'TimeoutError' ? 'timeout' : 'aborted';
+}

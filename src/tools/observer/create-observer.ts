@@ -1,0 +1,81 @@
+/**
+ * Makes an observer out of its options, on Node's own clocks and sockets.
+ */
+
+import { ConfigError } from '../../peer/api/errors.ts';
+import type { DialOptions } from '../../peer/connections/dial.ts';
+import { numberOf, type RawOptions, recordOf, refuse } from '../../peer/options/option-checks.ts';
+import { secretsOf, tlsOf } from '../../peer/options/resolve-access.ts';
+import { describeSource, sourceOf } from '../../peer/options/resolve-discovery.ts';
+import { describeUrl, voterUrlOf } from '../../peer/options/voter-url.ts';
+import { NodeRuntime } from '../../peer/runtime/node-runtime.ts';
+import type { Transport } from '../../peer/runtime/transport.ts';
+import { checkTls } from '../../peer/sockets/secure-options.ts';
+import { WebSocketTransport } from '../../peer/sockets/websocket-transport.ts';
+import { openSource } from '../../peer/sources/open-source.ts';
+import type { DiscoverObserverOptions, Observer, ObserverOptions } from './observer.ts';
+import { defaultTimeoutMs } from './questions.ts';
+import { type ObserverSetup, RemoteObserver } from './remote-observer.ts';
+
+/**
+ * Connects to a mesh, by the `url` of a voter or by `discover`. The observer needs no id and no
+ * mesh options, and takes no part in the mesh. Close it to let the process end.
+ *
+ * @throws `ConfigError` for an invalid option
+ * @throws {@link ObserverError} if no address leads to a peer that accepts the observer
+ */
+export async function createObserver(
+  options: ObserverOptions | DiscoverObserverOptions,
+): Promise<Observer> {
+  return await RemoteObserver.open(setupOf(options));
+}
+
+/** @throws `ConfigError` for an invalid option */
+export function setupOf(options: unknown): ObserverSetup {
+  try {
+    return resolve(recordOf('options', options, ['discover', 'secret', 'timeout', 'tls', 'url']));
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    // The checks are those of a peer.
+    const message = error.message.replace('create peer', 'create observer');
+    throw new ConfigError(message, { field: error.field });
+  }
+}
+
+function resolve(raw: RawOptions): ObserverSetup {
+  const tls = tlsOf(raw.tls);
+  if (tls !== null) checkTls(tls);
+  const timeoutMs = numberOf('timeout', raw.timeout ?? defaultTimeoutMs, {
+    min: 1,
+    max: 3_600_000,
+  });
+  const access = { limits: { handshakeTimeoutMs: timeoutMs }, ...(tls !== null && { tls }) };
+  const dialling = (transport: Transport): DialOptions => {
+    const runtime = new NodeRuntime({ stateFile: null, transport, watcher: null, isAlone: false });
+    return { runtime, secrets: secretsOf(raw.secret), timeoutMs };
+  };
+  if (raw.discover === undefined) {
+    const given: readonly unknown[] = Array.isArray(raw.url) ? raw.url : [raw.url];
+    if (given.length === 0) refuse('url', 'at least one url', 'none');
+    const urls = given.map((url) => urlOf(url, tls !== null));
+    return { urls, ...dialling(new WebSocketTransport(access)) };
+  }
+  if (raw.url !== undefined) refuse('url', 'left out if discover is set', 'both');
+  const source = sourceOf(raw.discover);
+  if (source.kind === 'folder' && tls !== null) {
+    refuse('tls', 'left out if discover is a folder', 'certificates');
+  }
+  const { discovery, transport } = openSource(source, access);
+  const scheme = tls === null ? 'ws' : 'wss';
+  const list = () => discovery.list();
+  return { source: { name: describeSource(source), scheme, list }, ...dialling(transport) };
+}
+
+function urlOf(value: unknown, hasTls: boolean): string {
+  const url = voterUrlOf('url', value);
+  if (!/^wss?:\/\/[^\s\p{Cc}#]+$/u.test(url)) {
+    return refuse('url', 'a url such as ws://10.0.0.1:7400', describeUrl(url));
+  }
+  if (!hasTls || url.startsWith('wss:')) return url;
+  return refuse('url', 'a wss url, since tls is set', describeUrl(url));
+}

@@ -1,0 +1,107 @@
+/**
+ * Lists the last run of each job. A voter may have missed a write, so the latest run that any voter
+ * knows counts. One question to the voters is enough, except in two cases:
+ *
+ * - With `replicas`, the lock of a run may have other voters than its record.
+ * - If the lists are cut and differ, only a voter with an old run may have listed a job.
+ */
+
+import { isText, listOf } from '../../peer/options/shapes.ts';
+import type { Asker } from './asker.ts';
+import { type Answer, shiftOf } from './channel.ts';
+import { totalOf } from './locks-report.ts';
+import type { Question, Selection } from './questions.ts';
+import type { JobsReport } from './report.ts';
+import { isVoterRuns, type ListedRun, mostUrgent, type VoterRuns } from './voter-runs.ts';
+
+export async function reportJobs(asker: Asker, selection: Selection): Promise<JobsReport> {
+  const { core, mesh, options, runtime } = asker.parts;
+  const { replicas, voters } = mesh.options;
+  const notVoting = voters.filter((voter) => core.driver.voterState(voter) !== 'voting');
+  const first = await askForRuns(asker, voters, { type: 'runs', selection });
+  const known = latestOf([...first.values()]);
+  const total = Math.max(known.length, totalOf([...first.values()]));
+  let runs = mostUrgent(known, selection.limit);
+  let heard = [...first.keys()];
+  const unlocked = replicas < voters.length ? await findUnlocked(asker, heard, runs) : null;
+  const differ = [...first.values()].some(({ value }) => value.runs.length < known.length);
+  if ((differ && runs.length < total) || unlocked?.size) {
+    const names = runs.map(({ job }) => job.name);
+    const second = await askForRuns(asker, heard, { type: 'named-runs', names });
+    runs = latestOf([...second.values()], runs);
+    heard = [...second.keys()];
+  }
+  // A run reports its end before it releases its lock. So the later answers have that end.
+  const judged = runs.map((run): ListedRun => {
+    const isRunning = run.job.outcome === 'unreported' && unlocked?.has(keyOf(run)) === false;
+    return isRunning ? { ...run, job: { ...run.job, outcome: 'running' } } : run;
+  });
+  const jobs = mostUrgent(judged, selection.limit).map(({ job }) => job);
+  const silent = voters.filter((voter) => !heard.includes(voter));
+  return {
+    at: Math.floor(runtime.wall()),
+    from: options.id,
+    jobs,
+    total,
+    truncated: jobs.length < total,
+    unanswered: voters.length === 0 ? [options.id] : [...new Set([...notVoting, ...silent])].sort(),
+  };
+}
+
+async function askForRuns(
+  { ask }: Asker,
+  voters: readonly string[],
+  question: Question,
+): Promise<ReadonlyMap<string, Answer<VoterRuns>>> {
+  const asking = voters.map(async (voter) => {
+    const answer = await ask(voter, question, isVoterRuns);
+    return answer === null ? [] : [[voter, answer] as const];
+  });
+  return new Map((await Promise.all(asking)).flat());
+}
+
+/** The runs without an end whose lock no voter has. */
+async function findUnlocked(
+  { ask }: Asker,
+  voters: readonly string[],
+  runs: readonly ListedRun[],
+): Promise<ReadonlySet<string>> {
+  const open = runs.filter(({ job }) => job.outcome === 'unreported');
+  if (open.length === 0) return new Set();
+  const question = { type: 'locked', names: open.map(({ job }) => job.lock) } as const;
+  const answers = await Promise.all(voters.map((voter) => ask(voter, question, listOf(isText))));
+  const locked = new Set(answers.flatMap((answer) => answer?.value ?? []));
+  return new Set(open.filter(({ job }) => !locked.has(job.lock)).map(keyOf));
+}
+
+function keyOf({ job, token }: ListedRun): string {
+  return `${token} ${job.lock}`;
+}
+
+function latestOf(
+  answers: readonly Answer<VoterRuns>[],
+  earlier: readonly ListedRun[] = [],
+): ListedRun[] {
+  const byName = new Map(earlier.map((run) => [run.job.name, run]));
+  for (const answer of answers) {
+    const shiftMs = shiftOf(answer);
+    for (const run of answer.value.runs) {
+      const { job } = run;
+      const known = byName.get(job.name);
+      if (known && compareRuns(run, known) <= 0) continue;
+      byName.set(job.name, { ...run, job: { ...job, startedAt: job.startedAt + shiftMs } });
+    }
+  }
+  return [...byName.values()];
+}
+
+function compareRuns(one: ListedRun, other: ListedRun): number {
+  const later = one.token - other.token || one.startedAt - other.startedAt;
+  return later || knowledgeOf(one) - knowledgeOf(other);
+}
+
+/** Of one run, a voter with its end knows most, and then a voter with its lock. */
+function knowledgeOf({ job: { outcome } }: ListedRun): number {
+  if (outcome === 'unreported') return 0;
+  return outcome === 'running' ? 1 : 2;
+}

@@ -1,0 +1,227 @@
+/**
+ * Lists the locks of the mesh in two steps. The voters list their queues. Then the peers in these
+ * queues explain their claims. Each name shows the queue of one voter at one moment, so a hand-over
+ * between the steps does not show two holders. For whole semaphores, see semaphores-report.ts.
+ */
+
+import { Groups } from '../../protocol/model/groups.ts';
+import type { Asker } from './asker.ts';
+import { type Answer, shiftOf } from './channel.ts';
+import { type Followers, isOwnClaims, type OwnRound } from './own-claims.ts';
+import { describedIn } from './permit-names.ts';
+import type { Described, Selection } from './questions.ts';
+import type { HolderReport, LockReport, LocksReport, WaiterReport } from './report.ts';
+import { askSemaphores, wholeSemaphores } from './semaphores-report.ts';
+import {
+  claimsMax,
+  firstByRank,
+  isVoterQueues,
+  type ListedQueue,
+  type ListedRound,
+  uncontended,
+  type VoterQueues,
+} from './voter-queues.ts';
+
+interface Chosen {
+  readonly queue: ListedQueue;
+  readonly shiftMs: number;
+  readonly rank: number;
+}
+
+/** The answer of a peer about its claims. */
+interface Explanation {
+  readonly incarnation: number;
+  readonly shiftMs: number;
+  readonly rounds: ReadonlyMap<number, OwnRound>;
+  readonly followers: ReadonlyMap<string, Followers>;
+}
+
+type Explanations = ReadonlyMap<string, Explanation>;
+
+const holdingLengthMax = 4 * 1024 * 1024;
+
+export async function reportLocks(asker: Asker, selection: Selection): Promise<LocksReport> {
+  const { core, mesh, options, runtime } = asker.parts;
+  const { voters: all } = mesh.options;
+  const { name, limit, semaphores } = selection;
+  const voters = name === null || semaphores ? all : new Groups(mesh.options).votersOf(name);
+  const notVoting = voters.filter((voter) => core.driver.voterState(voter) !== 'voting');
+  const silent: string[] = [];
+  const askVoters = async (described?: Described): Promise<Answer<VoterQueues>[]> => {
+    const question = { type: 'queues', selection, ...(described && { described }) } as const;
+    const asking = voters.map(async (voter) => {
+      if (silent.includes(voter)) return null;
+      const answer = await asker.ask(voter, question, isVoterQueues);
+      if (answer === null) silent.push(voter);
+      return answer && (described ? asIfDescribed(answer, described) : answer);
+    });
+    return (await Promise.all(asking)).filter((reply) => reply !== null);
+  };
+  let answers = await askVoters();
+  const permitPeers = new Set(answers.flatMap(({ value }) => value.permitPeers ?? []));
+  for (const voter of silent) permitPeers.delete(voter);
+  const found = await askSemaphores(asker, [...permitPeers], selection);
+  if (found.described.semaphores.length > 0) answers = await askVoters(found.described);
+  const semaphoreOf = describedIn(found.described.semaphores);
+  const queues = chooseQueues(answers);
+  const permits = queues.filter(({ queue }) => semaphoreOf(queue.name) !== undefined);
+  const known = queues.filter(({ queue }) => semaphoreOf(queue.name) === undefined);
+  const chosen = firstByRank(known, limit);
+  const explanations = await askCoordinators(asker, [...chosen, ...permits], silent);
+  const describe = (each: Chosen): LockReport => describeLock(each, explanations);
+  const inUse = [...chosen.map(describe), ...wholeSemaphores(found, permits.map(describe))]
+    .filter(({ holderCount, waiterCount }) => holderCount + waiterCount > 0)
+    .sort((one, other) => rankOf(one) - rankOf(other));
+  const locks = inUse.slice(0, limit);
+  const unchosen = Math.max(known.length, totalOf(answers)) - chosen.length;
+  const unlisted = unchosen + inUse.length - locks.length;
+  return {
+    at: Math.floor(runtime.wall()),
+    from: options.id,
+    locks: withBoundedHolding(locks),
+    total: locks.length + unlisted,
+    truncated: unlisted > 0,
+    // A peer without a mesh cannot say that a lock is free.
+    unanswered: all.length === 0 ? [options.id] : [...new Set([...notVoting, ...silent])].sort(),
+  };
+}
+
+/** An older voter lists all claims on permits, and counts the permits as names. */
+function asIfDescribed(answer: Answer<VoterQueues>, described: Described): Answer<VoterQueues> {
+  if (answer.value.permitPeers !== undefined) return answer;
+  const semaphoreOf = describedIn(described.semaphores);
+  const isOther = ({ peer }: ListedRound): boolean => !described.peers.includes(peer);
+  const queues = answer.value.queues.flatMap((queue) => {
+    if (semaphoreOf(queue.name) === undefined) return queue;
+    const [holders, waiters] = [queue.holders.filter(isOther), queue.waiters.filter(isOther)];
+    if (holders.length + waiters.length === 0) return [];
+    return { ...queue, holders, holderCount: holders.length, waiters, waiterCount: waiters.length };
+  });
+  return { ...answer, value: { queues, totals: {} } };
+}
+
+/** Many waiters can refer to one round. A copy of its `holding` for each could take gigabytes. */
+function withBoundedHolding(locks: readonly LockReport[]): LockReport[] {
+  let length = 0;
+  const bounded = (waiter: WaiterReport): WaiterReport => {
+    if (length <= holdingLengthMax) for (const name of waiter.holding) length += name.length + 16;
+    return length <= holdingLengthMax ? waiter : { ...waiter, holding: [] };
+  };
+  return locks.map((lock) => ({ ...lock, waiters: lock.waiters.map(bounded) }));
+}
+
+function rankOf({ holders, waiters }: ListedQueue | LockReport): number {
+  return waiters[0]?.since ?? uncontended + (holders[0]?.since ?? 0);
+}
+
+/** The voters of a group know the same names, so each group counts once. */
+export function totalOf(answers: readonly Answer<Pick<VoterQueues, 'totals'>>[]): number {
+  const byGroup = new Map<string, number>();
+  for (const [group, count] of answers.flatMap(({ value }) => Object.entries(value.totals))) {
+    byGroup.set(group, Math.max(count, byGroup.get(group) ?? 0));
+  }
+  return [...byGroup.values()].reduce((sum, count) => sum + count, 0);
+}
+
+function chooseQueues(answers: readonly Answer<VoterQueues>[]): Chosen[] {
+  const byName = new Map<string, Chosen>();
+  for (const answer of answers) {
+    const shiftMs = shiftOf(answer);
+    for (const queue of answer.value.queues) {
+      const known = byName.get(queue.name);
+      if (known !== undefined && !knowsMore(queue, known.queue)) continue;
+      byName.set(queue.name, { queue, shiftMs, rank: rankOf(queue) + shiftMs });
+    }
+  }
+  return [...byName.values()];
+}
+
+/** The newer holder decides, then the longer queue. */
+function knowsMore(one: ListedQueue, other: ListedQueue): boolean {
+  const newer = (one.holders.at(-1)?.token ?? 0) - (other.holders.at(-1)?.token ?? 0);
+  return (newer || one.holderCount - other.holderCount || one.waiterCount - other.waiterCount) > 0;
+}
+
+function peersIn({ holders, waiters }: ListedQueue): ReadonlySet<string> {
+  return new Set([...holders, ...waiters].map(({ peer }) => peer));
+}
+
+async function askCoordinators(
+  asker: Asker,
+  chosen: readonly Chosen[],
+  silent: readonly string[],
+): Promise<Explanations> {
+  const namesByPeer = new Map<string, string[]>();
+  for (const { queue } of chosen) {
+    for (const peer of peersIn(queue)) {
+      const names = namesByPeer.get(peer) ?? [];
+      names.push(queue.name);
+      namesByPeer.set(peer, names);
+    }
+  }
+  for (const peer of silent) namesByPeer.delete(peer);
+  const explanations = new Map<string, Explanation>();
+  const asking = [...namesByPeer].map(async ([peer, names]) => {
+    const answer = await asker.ask(peer, { type: 'claims', names }, isOwnClaims);
+    if (answer === null) return;
+    const { incarnation, rounds, followers } = answer.value;
+    explanations.set(peer, {
+      incarnation,
+      shiftMs: shiftOf(answer),
+      rounds: new Map(rounds.map((own) => [own.round, own])),
+      followers: new Map(followers.map((own) => [own.name, own])),
+    });
+  });
+  await Promise.all(asking);
+  return explanations;
+}
+
+function describeLock({ queue, shiftMs }: Chosen, explanations: Explanations): LockReport {
+  const explanationOf = ({ peer, incarnation }: ListedRound): Explanation | undefined => {
+    const explanation = explanations.get(peer);
+    return explanation?.incarnation === incarnation ? explanation : undefined;
+  };
+  const sinceOf = (listed: ListedRound, own: OwnRound | undefined): number => {
+    if (own === undefined || own.since === null) return listed.since + shiftMs;
+    return own.since + (explanationOf(listed)?.shiftMs ?? 0);
+  };
+  const holders = queue.holders.flatMap((listed): HolderReport[] => {
+    const explanation = explanationOf(listed);
+    const own = explanation?.rounds.get(listed.round);
+    // The holder has released the lock since. With waiters, the next holder is not known yet.
+    if (explanation && !own && queue.waiterCount === 0) return [];
+    const { peer, mode } = listed;
+    const kind = explanation ? (own?.kind ?? 'held') : 'unknown';
+    const token = own?.token ?? listed.token;
+    return [
+      { peer, mode, since: sinceOf(listed, own), token, kind, permits: own?.permits ?? null },
+    ];
+  });
+  const waiters = queue.waiters.map((listed): WaiterReport => {
+    const own = explanationOf(listed)?.rounds.get(listed.round);
+    const since = sinceOf(listed, own?.kind === null ? own : undefined);
+    return { peer: listed.peer, mode: listed.mode, since, holding: own?.holding ?? [] };
+  });
+  const followers = followersIn(queue, explanations);
+  return {
+    name: queue.name,
+    holders: holders.sort((one, other) => one.since - other.since),
+    holderCount: queue.holderCount - (queue.holders.length - holders.length),
+    waiters: [...waiters, ...followers.listed].slice(0, claimsMax),
+    waiterCount: queue.waiterCount + followers.count,
+  };
+}
+
+function followersIn(queue: ListedQueue, explanations: Explanations): Omit<Followers, 'name'> {
+  const listed: WaiterReport[] = [];
+  let count = 0;
+  for (const peer of peersIn(queue)) {
+    const explanation = explanations.get(peer);
+    const own = explanation?.followers.get(queue.name);
+    if (explanation === undefined || own === undefined) continue;
+    count += own.count;
+    for (const waiter of own.listed)
+      listed.push({ ...waiter, since: waiter.since + explanation.shiftMs });
+  }
+  return { count, listed: listed.sort((one, other) => one.since - other.since) };
+}

@@ -1,0 +1,98 @@
+/**
+ * Collects the reports of all peers.
+ */
+
+import { isFlag } from '../../peer/options/shapes.ts';
+import { peerId } from '../../protocol/model/ids.ts';
+import type { Asker } from './asker.ts';
+import { shiftOf } from './channel.ts';
+import type { MeshReport, PeerEntry, PeerReport, ProbeReport } from './report.ts';
+import { isPeerReport, isProbes } from './report-shapes.ts';
+
+export const askedMembersMax = 256;
+
+type Heard = Pick<PeerEntry, 'report' | 'missing' | 'roundTripMs' | 'clockOffsetMs'>;
+
+export async function reportMesh(asker: Asker, probe: boolean): Promise<MeshReport> {
+  const { peer, runtime } = asker.parts;
+  const { addresses: urls, options } = asker.parts.mesh;
+  const { leaseMs: lease, ...mesh } = options;
+  const { members } = peer.status();
+  const asked = [...new Set([...mesh.voters, peer.id, ...members.slice(0, askedMembersMax)])];
+  const heard = new Map(
+    await Promise.all(asked.map(async (id) => [id, await hear(asker, id)] as const)),
+  );
+  const reporting = asked.filter((id) => heard.get(id)?.report);
+  const probes = await collectProbes(asker, probe ? reporting : []);
+  const links = [...heard.values()].flatMap(({ report }) => report?.links ?? []);
+  const addresses = new Map(links.map((link) => [link.peer, link.url ?? link.address]));
+  const ids = new Set([...mesh.voters, ...[...asked, ...addresses.keys()].sort()]);
+  const linked = new Set(members);
+  const peers = [...ids].map((id): PeerEntry => {
+    const entry = heard.get(id) ?? unheard(linked.has(id) ? 'unasked' : 'unreachable');
+    return {
+      id,
+      role: mesh.voters.includes(peerId(id)) ? 'voter' : 'member',
+      address: urls.get(peerId(id)) || addresses.get(id) || entry.report?.url || null,
+      ...entry,
+      report: entry.report && { ...entry.report, probes: probes.get(id) ?? null },
+    };
+  });
+  const settings = { ...mesh, voters: [...mesh.voters], lease };
+  return { at: Math.floor(runtime.wall()), from: peer.id, mesh: settings, peers };
+}
+
+async function hear({ ask, parts }: Asker, id: string): Promise<Heard> {
+  const own = await ask(id, { type: 'own' }, isPeerReport);
+  if (own === null) {
+    const { driver } = parts.core;
+    if (driver.parts.links.toReporter(peerId(id))) return unheard('silent');
+    const isLinked = driver.linkStatus().some(({ peer, state }) => peer === id && state === 'up');
+    return unheard(isLinked ? 'too-old' : 'unreachable');
+  }
+  // The first round trip includes the time to make the report, and perhaps to load this code.
+  const clock = (await ask(id, { type: 'clock' }, isFlag)) ?? own;
+  const { roundTripMs, clockOffsetMs } = clock;
+  return { report: shifted(own.value, shiftOf(clock)), missing: null, roundTripMs, clockOffsetMs };
+}
+
+function unheard(missing: PeerEntry['missing']): Heard {
+  return { report: null, missing, roundTripMs: null, clockOffsetMs: null };
+}
+
+/** Only a few peers probe at once, because a voter limits its connections in the handshake. */
+async function collectProbes(
+  { ask, parts, waitMs }: Asker,
+  ids: readonly string[],
+): Promise<ReadonlyMap<string, readonly ProbeReport[]>> {
+  const { options, runtime } = parts;
+  const probes = new Map<string, readonly ProbeReport[]>();
+  const lastStartMs = runtime.monotonic() + waitMs;
+  const remaining = ids.values();
+  const work = async (): Promise<void> => {
+    for (const id of remaining) {
+      if (runtime.monotonic() > lastStartMs) return;
+      const answer = await ask(id, { type: 'probes', waitMs: waitMs * 0.75 }, isProbes);
+      if (answer !== null) probes.set(id, answer.value);
+    }
+  };
+  const length = Math.min(ids.length, Math.ceil(options.linkLimits.strangersMax / 4));
+  await Promise.all(Array.from({ length }, work));
+  return probes;
+}
+
+function shifted(report: PeerReport, ms: number): PeerReport {
+  const shiftAt = <T extends { at: number }>(item: T): T => ({ ...item, at: item.at + ms });
+  const shiftSince = <T extends { since: number }>(item: T): T => {
+    return { ...item, since: item.since + ms };
+  };
+  return {
+    ...shiftAt(report),
+    startedAt: report.startedAt + ms,
+    status: { ...report.status, voters: report.status.voters.map(shiftSince) },
+    links: report.links.map(shiftSince),
+    refusals: report.refusals.map(shiftAt),
+    events: report.events.map(shiftAt),
+    stalls: report.stalls.map(shiftAt),
+  };
+}

@@ -1,0 +1,58 @@
+/**
+ * The view from a peer of this process.
+ */
+
+import type { Peer } from '../../peer/api/peer.ts';
+import { refuse } from '../../peer/options/call-checks.ts';
+import { isFlag, type Shape } from '../../peer/options/shapes.ts';
+import { peerParts } from '../../peer/peer-parts.ts';
+import type { Asker } from './asker.ts';
+import { ObserverError, type PeerView } from './observer.ts';
+import { ownReport } from './own-report.ts';
+import {
+  defaultTimeoutMs,
+  listQuestionOf,
+  type MeshQuestion,
+  meshQuestionOf,
+  waitWithin,
+} from './questions.ts';
+import type { ClockReport } from './report.ts';
+import { isJobsReport, isLocksReport, isMeshReport } from './report-shapes.ts';
+import { serviceOf } from './service.ts';
+
+/**
+ * Reads the mesh through a peer of this process, over the links that the peer has.
+ *
+ * @throws `TypeError` if `peer` does not come from this copy of lockmesh
+ */
+export function observePeer(peer: Peer): PeerView {
+  const parts =
+    peerParts.get(peer) ?? refuse('observe', 'pass the result of await createPeer()', peer);
+  const asker = serviceOf(parts).asker(waitWithin(defaultTimeoutMs));
+  const fail = (code: 'busy' | 'closed', why: string): never => {
+    const details = { code, url: peer.url ?? '', peer: peer.id, fault: null };
+    throw new ObserverError(`Cannot ask ${peer.id}: ${why}`, details);
+  };
+  const ask = async <T>(question: MeshQuestion, shape: Shape<T>): Promise<T> => {
+    if (parts.life.state === 'closed') fail('closed', 'the peer was closed');
+    const answer = await asker.ask(peer.id, question, shape);
+    return answer?.value ?? fail('busy', 'the peer has too many questions. Ask less often');
+  };
+  return {
+    own: () => ownReport(parts),
+    clocks: () => measureClocks(asker),
+    report: async (options) => ask(meshQuestionOf(options, defaultTimeoutMs), isMeshReport),
+    locks: async (options) =>
+      ask(listQuestionOf('locks', options, defaultTimeoutMs), isLocksReport),
+    jobs: async (options) => ask(listQuestionOf('jobs', options, defaultTimeoutMs), isJobsReport),
+  };
+}
+
+async function measureClocks({ ask, parts }: Asker): Promise<readonly ClockReport[]> {
+  const others = parts.mesh.options.voters.filter((voter) => voter !== parts.options.id);
+  const measuring = others.map(async (peer) => {
+    const answer = await ask(peer, { type: 'clock' }, isFlag);
+    return answer && { peer, roundTripMs: answer.roundTripMs, clockOffsetMs: answer.clockOffsetMs };
+  });
+  return (await Promise.all(measuring)).filter((clock) => clock !== null);
+}

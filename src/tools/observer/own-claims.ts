@@ -1,0 +1,159 @@
+/**
+ * What a peer knows about its own claims, and voters do not: the kind of each lock, the exact
+ * times, and the claims that wait without a round (rule 8.5).
+ */
+
+import type { Call } from '../../peer/locks/call.ts';
+import type { HeldLock } from '../../peer/locks/held-lock.ts';
+import {
+  isAmount,
+  isText,
+  isTime,
+  listOf,
+  objectOf,
+  orNull,
+  type Shape,
+} from '../../peer/options/shapes.ts';
+import type { PeerParts } from '../../peer/peer-parts.ts';
+import { type Claim, isWaiting } from '../../protocol/coordinator/claim.ts';
+import type { HolderReport, WaiterReport } from './report.ts';
+import { isKind, isWaiter } from './report-shapes.ts';
+import { claimsMax } from './voter-queues.ts';
+
+export interface OwnRound {
+  readonly round: number;
+  /** `null` while the claim waits. */
+  readonly kind: HolderReport['kind'] | null;
+  /** `null` for a cached lock. */
+  readonly since: number | null;
+  readonly token: number | null;
+  readonly permits: number | null;
+  readonly holding: readonly string[];
+}
+
+/** The claims on one name that have no round. */
+export interface Followers {
+  readonly name: string;
+  readonly count: number;
+  readonly listed: readonly WaiterReport[];
+}
+
+export interface OwnClaims {
+  readonly incarnation: number;
+  readonly rounds: readonly OwnRound[];
+  readonly followers: readonly Followers[];
+}
+
+export const isOwnClaims: Shape<OwnClaims> = objectOf<OwnClaims>({
+  incarnation: isAmount,
+  rounds: listOf(
+    objectOf({
+      round: isAmount,
+      kind: orNull(isKind),
+      since: orNull(isTime),
+      token: orNull(isAmount),
+      permits: orNull(isAmount),
+      holding: listOf(isText),
+    }),
+  ),
+  followers: listOf(objectOf({ name: isText, count: isAmount, listed: listOf(isWaiter) })),
+});
+
+const holdingMax = 32;
+
+export function listClaims(parts: PeerParts, names: readonly string[]): OwnClaims {
+  const { driver } = parts.core;
+  const tallies = new Map(
+    names.map((name) => [
+      name,
+      { name, held: 0, asking: 0, count: 0, listed: [] as WaiterReport[] },
+    ]),
+  );
+  const rounds: OwnRound[] = [];
+  const lines = linesOf(parts);
+  for (const claim of driver.parts.node.tables.claims.all()) {
+    const line = lines(claim);
+    for (const { name, mode } of claim.resources) {
+      const tally = tallies.get(name);
+      if (tally === undefined) continue;
+      const own = (): OwnRound => ({ ...describe(claim, parts), ...line?.first });
+      if (claim.round !== null) {
+        const count = isWaiting(claim) ? ++tally.asking : ++tally.held;
+        if (count <= claimsMax) rounds.push(own());
+      } else if (++tally.count <= claimsMax) {
+        const { since, holding } = own();
+        tally.listed.push({ peer: driver.peer, mode, since: since ?? driver.time.wall, holding });
+      }
+      if (line === undefined) continue;
+      tally.count += line.count - 1;
+      // A copy of the line for each of 1,024 names would be too large.
+      tally.listed.push(...line.unlisted.splice(0));
+    }
+  }
+  const followers = [...tallies.values()]
+    .filter(({ count }) => count > 0)
+    .map(({ name, count, listed }) => ({ name, count, listed }));
+  return { incarnation: driver.incarnation, rounds, followers };
+}
+
+/** The calls of a line. Each claim of the line stands for all of them. */
+interface Line {
+  readonly count: number;
+  readonly first: Pick<OwnRound, 'since' | 'holding'>;
+  readonly unlisted: WaiterReport[];
+}
+
+function linesOf(parts: PeerParts): (claim: Claim) => Line | undefined {
+  const lines = new Map<string, Line>();
+  for (const { semaphore, line } of parts.manager.pools) {
+    const calls = [...line.calls.values()].slice(0, claimsMax);
+    const [oldest, ...unlisted] = calls.map((call) => describeCall(call, parts));
+    if (oldest === undefined) continue;
+    const first = { since: oldest.since, holding: oldest.holding };
+    lines.set(`${semaphore.permits} ${semaphore.name}`, {
+      count: line.calls.size,
+      first,
+      unlisted,
+    });
+  }
+  return ({ request }) => {
+    const call = parts.manager.waiting.get(request.claim)?.call;
+    const semaphore = call?.isOfLine ? call.request.semaphore : undefined;
+    return semaphore && lines.get(`${semaphore.permits} ${semaphore.name}`);
+  };
+}
+
+export function describeCall(call: Call, { core, manager, runtime }: PeerParts): WaiterReport {
+  const { outer = [], resources } = call.request;
+  const [claim] = call.claims.flatMap((id) => manager.waiting.get(id) ?? []);
+  const held = outer.filter((lock) => lock.held && lock.claimOf(manager) !== undefined);
+  return {
+    peer: core.driver.peer,
+    mode: resources[0]?.mode ?? 'exclusive',
+    since: claim?.since ?? Math.round(runtime.wall() - runtime.monotonic() + call.askedAt),
+    holding: held.flatMap((lock) => lock.resources.map(({ name }) => name)).slice(0, holdingMax),
+  };
+}
+
+function describe(claim: Claim, { manager }: PeerParts): OwnRound {
+  const { claim: id, holding = [] } = claim.request;
+  const lock = manager.held.get(id);
+  const kind = isWaiting(claim) ? null : kindOf(claim, lock);
+  const names = kind === null ? holding.flatMap((held) => manager.held.get(held)?.names ?? []) : [];
+  return {
+    round: claim.round?.number ?? claim.number,
+    kind,
+    since: lock?.acquiredAt ?? manager.waiting.get(id)?.since ?? null,
+    token: lock?.token ?? null,
+    permits: lock?.permits ?? null,
+    holding: names.slice(0, holdingMax),
+  };
+}
+
+function kindOf({ state }: Claim, lock: HeldLock | undefined): HolderReport['kind'] {
+  // The first lock on a shared claim may end before the locks within it.
+  if (lock === undefined) return state === 'cached' ? 'cached' : 'held';
+  if (lock.isRemembered) return 'remembered';
+  if (lock.isOfLeader) return 'leader';
+  return lock.permits === null ? 'held' : 'permit';
+}

@@ -1,0 +1,112 @@
+/**
+ * What a peer knows about semaphores, and voters do not: which names are permits, and which calls
+ * wait in a line.
+ */
+
+import type { Call } from '../../peer/locks/call.ts';
+import { isAmount, isText, listOf, objectOf, type Shape } from '../../peer/options/shapes.ts';
+import type { PeerParts } from '../../peer/peer-parts.ts';
+import { describeCall } from './own-claims.ts';
+import { describedIn, permitNamed } from './permit-names.ts';
+import type { KnownSemaphore, Selection } from './questions.ts';
+import type { HolderReport, WaiterReport } from './report.ts';
+import { isHolder, isWaiter } from './report-shapes.ts';
+import { claimsMax } from './voter-queues.ts';
+
+/** The part of one peer in a semaphore. */
+export interface OwnPermits {
+  readonly name: string;
+  /** The numbers of permits that the callers use. */
+  readonly permits: readonly number[];
+  /** All held slots, also those of unlisted holders. */
+  readonly slots: readonly number[];
+  readonly holders: readonly HolderReport[];
+  readonly waiters: readonly WaiterReport[];
+  readonly waiterCount: number;
+}
+
+export const isOwnPermits: Shape<readonly OwnPermits[]> = listOf(
+  objectOf<OwnPermits>({
+    name: isText,
+    permits: listOf(isAmount),
+    slots: listOf(isAmount),
+    holders: listOf(isHolder),
+    waiters: listOf(isWaiter),
+    waiterCount: isAmount,
+  }),
+);
+
+/** The permits of further semaphores are listed under their own names. */
+const semaphoresMax = 1_000;
+
+/** The most holders, and the most waiters, of one answer. */
+const listedMax = 5_000;
+
+/** Each name once, with its greatest number. Large semaphores come first: they have most names. */
+export function largestOf(semaphores: readonly KnownSemaphore[]): KnownSemaphore[] {
+  const sizes = new Map<string, number>();
+  for (const { name, permits } of semaphores) {
+    sizes.set(name, Math.max(permits, sizes.get(name) ?? 0));
+  }
+  return Array.from(sizes, ([name, permits]) => ({ name, permits }))
+    .sort((one, other) => other.permits - one.permits)
+    .slice(0, semaphoresMax);
+}
+
+/** The semaphores that this peer holds or waits for. A search also finds one by a permit's name. */
+export function listSemaphores({ manager }: PeerParts, selection: Selection): KnownSemaphore[] {
+  const used = manager.waitingCalls().flatMap(({ request }) => request.semaphore ?? []);
+  for (const { name, permits } of manager.held.values()) {
+    if (permits !== null) used.push({ name: permitNamed(name)?.semaphore ?? name, permits });
+  }
+  const text = selection.search.toLowerCase();
+  const slot = /#\d*$/.exec(text)?.[0] ?? '';
+  return largestOf(
+    used.filter(({ name }) => {
+      return (selection.name ?? name) === name && (name + slot).toLowerCase().includes(text);
+    }),
+  );
+}
+
+/** A plain lock on the name of a permit takes that permit, so it counts too. */
+export function listPermits(parts: PeerParts, semaphores: readonly KnownSemaphore[]): OwnPermits[] {
+  const { core, manager } = parts;
+  const permitOf = describedIn(semaphores);
+  const tallies = new Map(
+    semaphores.map(({ name }) => {
+      return [name, { sizes: new Set<number>(), held: [] as HolderReport[], calls: [] as Call[] }];
+    }),
+  );
+  for (const { acquiredAt: since, permits, resources, token } of manager.held.values()) {
+    for (const { name, mode } of resources) {
+      const permit = permitOf(name);
+      const tally = permit && tallies.get(permit.semaphore);
+      if (permit === undefined || tally === undefined) continue;
+      if (permits !== null) tally.sizes.add(permits);
+      const kind = permits === null ? 'held' : 'permit';
+      const { peer } = core.driver;
+      tally.held.push({ peer, mode, since, token, kind, permits, slot: permit.slot });
+    }
+  }
+  for (const call of manager.waitingCalls()) {
+    const { resources, semaphore } = call.request;
+    if (semaphore) tallies.get(semaphore.name)?.sizes.add(semaphore.permits);
+    const wanted = resources.flatMap(({ name }) => permitOf(name)?.semaphore ?? []);
+    for (const name of semaphore ? [semaphore.name] : new Set(wanted)) {
+      tallies.get(name)?.calls.push(call);
+    }
+  }
+  const used = [...tallies].filter(([, { held, calls }]) => held.length + calls.length > 0);
+  const count = Math.min(claimsMax, Math.ceil(listedMax / used.length));
+  return used.map(([name, { sizes, held, calls }]) => {
+    const oldest = calls.sort((one, other) => one.number - other.number).slice(0, count);
+    return {
+      name,
+      permits: [...sizes],
+      slots: held.flatMap(({ slot }) => slot ?? []),
+      holders: held.slice(0, count),
+      waiters: oldest.map((call) => describeCall(call, parts)),
+      waiterCount: calls.length,
+    };
+  });
+}

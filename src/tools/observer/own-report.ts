@@ -1,0 +1,68 @@
+/**
+ * What a peer reports about itself. No message is sent.
+ */
+
+import { versions } from 'node:process';
+import type { LinkStatus } from '../../peer/connections/remote.ts';
+import type { PeerParts } from '../../peer/peer-parts.ts';
+import { protocolVersions } from '../../protocol/wire/version.ts';
+import type { LinkReport, PeerCounts, PeerReport } from './report.ts';
+
+/** A test compares this with package.json, which a user's bundle cannot read. */
+export const packageVersion = '0.1.0';
+
+export function ownReport(parts: PeerParts): PeerReport {
+  const { core, durable, journal, options, peer, runtime } = parts;
+  const { stateFile: path } = options;
+  const { message: fault = null, detail } = durable.fault ?? {};
+  const events = [...journal.warnings, ...journal.changes, ...journal.losses];
+  return {
+    at: Math.floor(runtime.wall()),
+    startedAt: journal.startedAt,
+    url: peer.url,
+    status: peer.status(),
+    versions: { lockmesh: packageVersion, node: versions.node, protocol: { ...protocolVersions } },
+    links: core.driver
+      .linkStatus()
+      .filter((link) => isWorthReporting(link, parts))
+      .map((link) => describeLink(link, parts)),
+    probes: null,
+    refusals: journal.refusals.map(({ at, cause: { code, ...facts }, peer, remote, byUs }) => {
+      const { detail: reason, option = null } = facts;
+      return { at, code, peer, address: remote, byUs, reason, facts, option };
+    }),
+    events: events.sort((one, other) => one.at - other.at),
+    stalls: [...journal.stalls],
+    stateFile: path === null ? null : { path, fault, ...(detail && { detail }) },
+    counts: countsOf(parts),
+  };
+}
+
+/** Around a change, a missing link is a fault only after a dial has failed. */
+function isWorthReporting(link: LinkStatus, { changes, mesh }: PeerParts): boolean {
+  if (link.state === 'up') return true;
+  if (mesh.options.voters.includes(link.peer) && !changes.isLinking) return true;
+  return mesh.voters.includes(link.peer) && link.attempts > 0;
+}
+
+function describeLink(link: LinkStatus, { mesh, runtime }: PeerParts): LinkReport {
+  const { peer, state } = link;
+  const since = Math.round(runtime.wall() - (runtime.monotonic() - link.sinceMs));
+  const known = { peer, state, since, url: mesh.addresses.get(peer) || null };
+  if (state === 'up') {
+    return { ...known, address: link.remote, code: null, reason: null, exposed: link.isExposed };
+  }
+  const { code, ...facts } = link.cause ?? { code: 'connecting', detail: 'not linked yet' };
+  return { ...known, address: null, code, reason: link.lastError ?? facts.detail, facts };
+}
+
+function countsOf({ journal, manager }: PeerParts): PeerCounts {
+  let held = 0;
+  for (const lock of manager.held.values()) if (!lock.isRemembered) held += 1;
+  return {
+    held,
+    waiting: manager.waitingCalls().filter(({ request }) => !request.isCampaign).length,
+    grants: manager.grantCount,
+    refusals: Object.fromEntries(journal.refusalCounts),
+  };
+}

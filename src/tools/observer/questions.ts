@@ -1,0 +1,123 @@
+/**
+ * The questions that a peer answers, made from the arguments of a call or from received JSON.
+ */
+
+import { lockName, nameOf, optionsOf, refuse } from '../../peer/options/call-checks.ts';
+import {
+  anyOf,
+  isAmount,
+  isFlag,
+  isText,
+  listOf,
+  objectOf,
+  oneOf,
+  orNull,
+  type Shape,
+  within,
+} from '../../peer/options/shapes.ts';
+import { nameBytesMax } from '../../protocol/model/resources.ts';
+import { orAbsent } from './report-shapes.ts';
+
+export interface Selection {
+  readonly name: string | null;
+  readonly search: string;
+  readonly limit: number;
+  readonly semaphores?: boolean | undefined;
+}
+
+/** A semaphore, with the greatest number of permits that a peer uses. */
+export interface KnownSemaphore {
+  readonly name: string;
+  readonly permits: number;
+}
+
+/** These peers have described their claims on these semaphores, so a voter leaves them out. */
+export interface Described {
+  readonly semaphores: readonly KnownSemaphore[];
+  readonly peers: readonly string[];
+}
+
+/** The peer asks other peers, and waits `waitMs` for each of their answers. */
+export type MeshQuestion =
+  | { readonly type: 'mesh'; readonly probe: boolean; readonly waitMs: number }
+  | { readonly type: 'locks' | 'jobs'; readonly selection: Selection; readonly waitMs: number };
+
+export type Question =
+  | MeshQuestion
+  | { readonly type: 'steal'; readonly name: string; readonly waitMs: number }
+  | { readonly type: 'own' | 'clock' | 'steal-time' }
+  | { readonly type: 'probes'; readonly waitMs: number }
+  | { readonly type: 'runs' | 'semaphores'; readonly selection: Selection }
+  | {
+      readonly type: 'queues';
+      readonly selection: Selection;
+      readonly described?: Described | undefined;
+    }
+  | { readonly type: 'permits'; readonly semaphores: readonly KnownSemaphore[] }
+  | { readonly type: 'claims' | 'named-runs' | 'locked'; readonly names: readonly string[] };
+
+export const defaultTimeoutMs = 5_000;
+
+/** The most names of one list. */
+export const limitMax = 10_000;
+const waitMsMax = 10_000;
+
+const isLimit = (value: unknown): value is number => {
+  return Number.isInteger(value) && within(1, limitMax)(value);
+};
+const isShort = (value: unknown): value is string => isText(value) && value.length <= nameBytesMax;
+const isWait = within(0, waitMsMax);
+const isSelection = objectOf<Selection>({
+  name: orNull(isShort),
+  search: isShort,
+  limit: isLimit,
+  semaphores: orAbsent(isFlag),
+});
+
+export const isSemaphores: Shape<readonly KnownSemaphore[]> = listOf(
+  objectOf({ name: isShort, permits: isAmount }),
+);
+const isDescribed = objectOf<Described>({ semaphores: isSemaphores, peers: listOf(isShort) });
+
+export const isQuestion: Shape<Question> = anyOf<Question>(
+  objectOf({ type: oneOf('mesh'), probe: isFlag, waitMs: isWait }),
+  objectOf({ type: oneOf('locks', 'jobs'), selection: isSelection, waitMs: isWait }),
+  objectOf({ type: oneOf('steal'), name: isShort, waitMs: isWait }),
+  objectOf({ type: oneOf('own', 'clock', 'steal-time') }),
+  objectOf({ type: oneOf('probes'), waitMs: isWait }),
+  objectOf({ type: oneOf('runs', 'semaphores'), selection: isSelection }),
+  objectOf({ type: oneOf('queues'), selection: isSelection, described: orAbsent(isDescribed) }),
+  objectOf({ type: oneOf('permits'), semaphores: isSemaphores }),
+  objectOf({ type: oneOf('claims', 'named-runs', 'locked'), names: listOf(isShort) }),
+);
+
+/** An answer needs several exchanges in a row. A silent peer must not make the caller time out. */
+export function waitWithin(timeoutMs: number): number {
+  return Math.min(waitMsMax, timeoutMs / 4);
+}
+
+/** @throws `TypeError` */
+export function meshQuestionOf(options: unknown, timeoutMs: number): MeshQuestion {
+  const { probe = false } = optionsOf(options, 'report', ['probe']);
+  if (!isFlag(probe)) return refuse('report', 'probe must be true or false', probe);
+  return { type: 'mesh', probe, waitMs: waitWithin(timeoutMs) };
+}
+
+/** @throws `TypeError` */
+export function listQuestionOf(
+  type: 'locks' | 'jobs',
+  options: unknown,
+  timeoutMs: number,
+): MeshQuestion {
+  const act = `list ${type}`;
+  const known = ['limit', 'name', 'search', ...(type === 'locks' ? ['semaphores'] : [])];
+  const { name, search = '', limit = 100, semaphores = false } = optionsOf(options, act, known);
+  if (!isFlag(semaphores)) return refuse(act, 'semaphores must be true or false', semaphores);
+  if (!isShort(search)) {
+    return refuse(act, `search must be a string of at most ${nameBytesMax} characters`, search);
+  }
+  if (!isLimit(limit)) return refuse(act, 'limit must be a whole number from 1 to 10,000', limit);
+  const only = name === undefined ? null : nameOf(name, { ...lockName, act });
+  const selection = { name: only, search, limit, ...(semaphores && { semaphores }) };
+  return { type, selection, waitMs: waitWithin(timeoutMs) };
+}

@@ -1,0 +1,180 @@
+/**
+ * An observer that asks one peer over a connection of its own, and then turns to another peer.
+ */
+
+import type { DialOptions } from '../../peer/connections/dial.ts';
+import { lockName, nameOf } from '../../peer/options/call-checks.ts';
+import { isAmount, type Shape } from '../../peer/options/shapes.ts';
+import {
+  type JobsOptions,
+  type LocksOptions,
+  type Observer,
+  ObserverError,
+  type ReportOptions,
+} from './observer.ts';
+import { listQuestionOf, meshQuestionOf, type Question, waitWithin } from './questions.ts';
+import type { JobsReport, LocksReport, MeshReport, StealReport } from './report.ts';
+import { isJobsReport, isLocksReport, isMeshReport, isStealReport } from './report-shapes.ts';
+import { isTelling, Session } from './session.ts';
+import { Survey, type SurveySetup } from './survey.ts';
+
+interface UrlSetup extends DialOptions {
+  readonly urls: readonly string[];
+}
+
+export type ObserverSetup = UrlSetup | SurveySetup;
+
+/** In a rolling update, the next peer may be the next to end. */
+const attemptsMax = 3;
+
+/** The first version of the wire protocol with records (rule 14.10). */
+const recordsVersion = 3;
+
+export class RemoteObserver implements Observer {
+  url = '';
+  readonly #setup: ObserverSetup;
+  /** The latest session. It may be closed. */
+  #session: Session | undefined;
+  #connecting: Promise<Session> | undefined;
+  #survey: Survey | undefined;
+  #callCount = 0;
+  /** Whether the latest answer suggests that another peer knows more. */
+  #isDoubted = false;
+  #isClosed = false;
+
+  private constructor(setup: ObserverSetup) {
+    this.#setup = setup;
+  }
+
+  static async open(setup: ObserverSetup): Promise<RemoteObserver> {
+    const observer = new RemoteObserver(setup);
+    await observer.#connected();
+    return observer;
+  }
+
+  async report(options?: ReportOptions): Promise<MeshReport> {
+    const report = await this.#read(meshQuestionOf(options, this.#setup.timeoutMs), isMeshReport);
+    const asked = report.peers.find(({ id }) => id === report.from);
+    this.#isDoubted ||= asked?.report?.status.state !== 'ready';
+    return report;
+  }
+
+  async locks(options?: LocksOptions): Promise<LocksReport> {
+    const question = listQuestionOf('locks', options, this.#setup.timeoutMs);
+    const locks = await this.#read(question, isLocksReport);
+    this.#isDoubted ||= locks.unanswered.length > 0;
+    return locks;
+  }
+
+  async jobs(options?: JobsOptions): Promise<JobsReport> {
+    const question = listQuestionOf('jobs', options, this.#setup.timeoutMs);
+    try {
+      const jobs = await this.#read(question, isJobsReport);
+      this.#isDoubted ||= jobs.unanswered.length > 0;
+      return jobs;
+    } catch (error) {
+      const isDeclined = error instanceof ObserverError && error.code === 'busy';
+      throw (isDeclined && (await this.#explainAge(error.peer))) || error;
+    }
+  }
+
+  async steal(name: string): Promise<StealReport> {
+    nameOf(name, { ...lockName, act: 'steal' });
+    const extraMs = await this.#read({ type: 'steal-time' }, isAmount);
+    const waitMs = waitWithin(this.#setup.timeoutMs);
+    // A second attempt could take the lock from the next holder.
+    return unwrap(await this.#ask({ type: 'steal', name, waitMs }, isStealReport, extraMs));
+  }
+
+  close(): Promise<void> {
+    this.#isClosed = true;
+    this.#session?.close();
+    this.#survey?.close();
+    return Promise.resolve();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** An older peer declines a question for jobs, as a busy peer does. Only its version tells. */
+  async #explainAge(peer: string | null): Promise<ObserverError | undefined> {
+    const mesh = await this.report().catch(() => null);
+    const versions = mesh?.peers.find(({ id }) => id === peer)?.report?.versions;
+    if (versions === undefined || versions.protocol.max >= recordsVersion) return undefined;
+    return this.#session?.error('too-old', `${peer} has a version of lockmesh that lists no jobs`);
+  }
+
+  /** With discovery, a peer that ends is normal. Then another peer gets the question. */
+  async #read<T>(question: Question, shape: Shape<T>): Promise<T> {
+    const attempts = 'urls' in this.#setup ? 1 : attemptsMax;
+    for (let attempt = 1; ; attempt++) {
+      const answer = await this.#ask(question, shape);
+      const isBroken = answer instanceof ObserverError && answer.code === 'unreachable';
+      if (!isBroken || attempt === attempts) return unwrap(answer);
+    }
+  }
+
+  async #ask<T>(question: Question, shape: Shape<T>, extraMs = 0): Promise<T | ObserverError> {
+    this.#requireOpen();
+    if (this.#isDoubted && this.#callCount === 0 && 'source' in this.#setup) this.#session?.close();
+    this.#callCount += 1;
+    try {
+      const answer = await (await this.#connected()).ask(question, shape, extraMs);
+      if (answer instanceof ObserverError) this.#requireOpen();
+      return answer;
+    } finally {
+      this.#callCount -= 1;
+    }
+  }
+
+  async #connected(): Promise<Session> {
+    if (this.#connecting === undefined && this.#session?.isClosed === false) return this.#session;
+    const setup = this.#setup;
+    this.#isDoubted = false;
+    this.#connecting ??= ('urls' in setup ? this.#tryUrls(setup) : this.#search(setup)).finally(
+      () => {
+        this.#connecting = undefined;
+      },
+    );
+    return await this.#connecting;
+  }
+
+  /** Tries the url of the last connection last. */
+  async #tryUrls(setup: UrlSetup): Promise<Session> {
+    const { urls } = setup;
+    const first = urls.indexOf(this.url) + 1;
+    const errors: ObserverError[] = [];
+    for (const url of [...urls.slice(first), ...urls.slice(0, first)]) {
+      const session = this.#use(new Session(url, setup));
+      const error = await session.open();
+      this.#requireOpen();
+      if (error === null) return session;
+      errors.push(error);
+    }
+    throw errors.find(isTelling) ?? errors[0];
+  }
+
+  async #search(setup: SurveySetup): Promise<Session> {
+    this.#survey = new Survey(setup);
+    const found = await this.#survey.findBest();
+    if (found instanceof Session && this.#isClosed) found.close();
+    this.#requireOpen();
+    return this.#use(unwrap(found));
+  }
+
+  #use(session: Session): Session {
+    this.#session = session;
+    this.url = session.url;
+    return session;
+  }
+
+  #requireOpen(): void {
+    if (this.#isClosed) throw this.#session?.error('closed', 'the observer was closed');
+  }
+}
+
+function unwrap<T>(answer: T | ObserverError): T {
+  if (answer instanceof ObserverError) throw answer;
+  return answer;
+}

@@ -1,0 +1,240 @@
+/**
+ * Answers the questions of observers, of other peers and of this process. A peer loads this file
+ * at the first question.
+ */
+
+import type { ObserverService } from '../../peer/connections/observer-gate.ts';
+import type { PeerParts } from '../../peer/peer-parts.ts';
+import type { Timer } from '../../peer/runtime/runtime.ts';
+import type { Connection } from '../../peer/runtime/transport.ts';
+import { unreachable } from '../../protocol/model/assert.ts';
+import { type PeerId, peerId } from '../../protocol/model/ids.ts';
+import type { Asker } from './asker.ts';
+import { Channel, messageBytesMax } from './channel.ts';
+import { reportJobs } from './jobs-report.ts';
+import { reportLocks } from './locks-report.ts';
+import { reportMesh } from './mesh-report.ts';
+import { listClaims } from './own-claims.ts';
+import { listPermits, listSemaphores } from './own-permits.ts';
+import { ownReport } from './own-report.ts';
+import { ownQuestion, Pacer } from './pacer.ts';
+import { probeVoters } from './probes.ts';
+import type { MeshQuestion, Question } from './questions.ts';
+import { isJobsReport, isLocksReport, isMeshReport } from './report-shapes.ts';
+import { steal, stealTimeOf } from './steal.ts';
+import { listQueues } from './voter-queues.ts';
+import { listNamedRuns, listRuns } from './voter-runs.ts';
+
+const linkLimits = { partBytes: 32 * 1024, receivedBytesMax: messageBytesMax, questionsMax: 128 };
+const observerLimits = { partBytes: 512 * 1024, receivedBytesMax: 16 * 1024, questionsMax: 8 };
+
+/** The other questions are for peers. An observer could avoid the pacer with them. */
+const ofObservers: readonly Question['type'][] = [
+  'mesh',
+  'locks',
+  'jobs',
+  'own',
+  'steal',
+  'steal-time',
+];
+
+const reportShapes = { mesh: isMeshReport, locks: isLocksReport, jobs: isJobsReport };
+
+/** A silent observer loses its place after this time, plus the time of a steal. */
+const idleMs = 60_000;
+
+const services = new WeakMap<PeerParts, Service>();
+
+export function serviceOf(parts: PeerParts): Service {
+  const service = services.get(parts) ?? new Service(parts);
+  services.set(parts, service);
+  return service;
+}
+
+export class Service implements ObserverService {
+  readonly #parts: PeerParts;
+  readonly #pacer: Pacer;
+  readonly #observers = new Map<Connection, { readonly channel: Channel; idle: Timer }>();
+  /** A channel goes with its link. Its open questions then time out. */
+  readonly #links = new WeakMap<Connection, Channel>();
+  readonly #running = new Map<string, Promise<unknown>>();
+
+  constructor(parts: PeerParts) {
+    this.#parts = parts;
+    this.#pacer = new Pacer(parts);
+  }
+
+  onObserver(connection: Connection): void {
+    const channel = new Channel({
+      ...observerLimits,
+      runtime: this.#parts.runtime,
+      send: (bytes) => {
+        if (connection.backlog <= 2 * observerLimits.partBytes) connection.send(bytes);
+        else connection.destroy('The observer does not read');
+      },
+      answer: async (question) => {
+        if (!ofObservers.includes(question.type)) return undefined;
+        if (question.type === 'own' && !(await this.#pacer.admit(ownQuestion))) return undefined;
+        return await this.answer(question, connection.remote);
+      },
+      onMalformed: () => connection.destroy('The observer sent a malformed message'),
+    });
+    this.#observers.set(connection, { channel, idle: this.#cutWhenIdle(connection) });
+  }
+
+  onMessage(connection: Connection, bytes: Uint8Array, peer?: PeerId): void {
+    if (peer !== undefined) return this.#channelOn(connection, peer).receive(bytes);
+    const observer = this.#observers.get(connection);
+    if (observer === undefined) return;
+    observer.idle.cancel();
+    observer.idle = this.#cutWhenIdle(connection);
+    observer.channel.receive(bytes);
+  }
+
+  onClose(connection: Connection): void {
+    const observer = this.#observers.get(connection);
+    this.#observers.delete(connection);
+    observer?.idle.cancel();
+    observer?.channel.close();
+  }
+
+  /**
+   * Resolves to `undefined` to decline. A bug here must not end the peer.
+   *
+   * @param observer the address of the observer, if an observer asks
+   */
+  async answer(question: Question, observer?: string): Promise<unknown> {
+    try {
+      return await this.#route(question, observer);
+    } catch (err) {
+      const message = 'Cannot answer an observer because of a bug in lockmesh. Please report it';
+      this.#parts.log.write('error', message, { err });
+      return undefined;
+    }
+  }
+
+  asker(waitMs: number): Asker {
+    const ask: Asker['ask'] = async (id, question, shape) => {
+      if (id === this.#parts.options.id) {
+        const value = await this.answer(question);
+        return shape(value) ? { value, roundTripMs: 0, clockOffsetMs: 0 } : null;
+      }
+      const link = this.#linkTo(peerId(id));
+      const answer = link && (await this.#channelOn(link, peerId(id)).ask(question, shape, waitMs));
+      return typeof answer === 'object' ? answer : null;
+    };
+    return { parts: this.#parts, waitMs, ask };
+  }
+
+  #route(question: Question, observer: string | undefined): unknown {
+    switch (question.type) {
+      case 'mesh':
+      case 'locks':
+      case 'jobs':
+        return this.#collect(question);
+      case 'steal': {
+        if (observer === undefined) return undefined;
+        // A second steal would take the lock from the next holder.
+        const { name, waitMs } = question;
+        return this.#share(`steal ${name}`, () => steal(this.asker(waitMs), name, observer));
+      }
+      case 'steal-time':
+        return stealTimeOf(this.#parts);
+      case 'own':
+        return ownReport(this.#parts);
+      case 'clock':
+        return true;
+      case 'probes':
+        return this.#share('probes', () => probeVoters(this.#parts, question.waitMs));
+      case 'queues':
+        return listQueues(this.#parts, question.selection, question.described);
+      case 'semaphores':
+        return listSemaphores(this.#parts, question.selection);
+      case 'permits':
+        return listPermits(this.#parts, question.semaphores);
+      case 'claims':
+        return listClaims(this.#parts, question.names);
+      case 'runs':
+        return listRuns(this.#parts, question.selection);
+      case 'named-runs':
+        return listNamedRuns(this.#parts, question.names);
+      case 'locked': {
+        const { queues } = this.#parts.core.driver.parts.node.tables;
+        return question.names.filter((name) => queues.has(name));
+      }
+      default:
+        return unreachable(question);
+    }
+  }
+
+  async #collect(question: MeshQuestion): Promise<unknown> {
+    if (!(await this.#pacer.admit(question))) return undefined;
+    const { mesh } = this.#parts;
+    const { epoch } = mesh.state;
+    const report = await this.#gather(question);
+    // A new epoch closes links and moves names, so the answers may not fit together.
+    return mesh.state.epoch === epoch ? report : this.#gather(question);
+  }
+
+  async #gather(question: MeshQuestion): Promise<unknown> {
+    const { changes, runtime } = this.#parts;
+    // The first moments of an epoch would look like an outage.
+    while (changes.awaitsQuorum) await new Promise<void>((done) => runtime.setTimer(20, done));
+    const voter = this.#voterToAsk();
+    const waitMs = voter === undefined ? question.waitMs : question.waitMs / 2;
+    if (voter !== undefined) {
+      const shape = reportShapes[question.type];
+      const answer = await this.asker(4 * waitMs).ask<unknown>(
+        voter,
+        { ...question, waitMs },
+        shape,
+      );
+      if (answer !== null) return answer.value;
+    }
+    if (question.type === 'mesh') return reportMesh(this.asker(waitMs), question.probe);
+    const list = question.type === 'jobs' ? reportJobs : reportLocks;
+    return list(this.asker(waitMs), question.selection);
+  }
+
+  /** A member has no links to other members. If it is not ready, its own view explains more. */
+  #voterToAsk(): PeerId | undefined {
+    const { core, mesh, options, peer } = this.#parts;
+    const { voters } = mesh.options;
+    if (voters.includes(options.id) || peer.status().state !== 'ready') return undefined;
+    return voters.find((id) => core.driver.voterState(id) === 'voting' && this.#linkTo(id));
+  }
+
+  /** Calls with the same key share the work that is running. */
+  #share(key: string, work: () => Promise<unknown>): Promise<unknown> {
+    const running = this.#running.get(key) ?? work().finally(() => this.#running.delete(key));
+    this.#running.set(key, running);
+    return running;
+  }
+
+  #linkTo(peer: PeerId): Connection | undefined {
+    return this.#parts.core.driver.parts.links.toReporter(peer);
+  }
+
+  #channelOn(link: Connection, peer: PeerId): Channel {
+    const known = this.#links.get(link);
+    if (known !== undefined) return known;
+    const { core, log, runtime } = this.#parts;
+    const channel = new Channel({
+      ...linkLimits,
+      runtime,
+      send: (bytes) => {
+        if (this.#linkTo(peer) === link) core.driver.parts.links.write(peer, link, bytes);
+      },
+      answer: (question) => this.answer(question),
+      // The link stays, because locks depend on it.
+      onMalformed: () => log.write('debug', 'Dropped a malformed report', { other: peer }),
+    });
+    this.#links.set(link, channel);
+    return channel;
+  }
+
+  #cutWhenIdle(connection: Connection): Timer {
+    const ms = idleMs + stealTimeOf(this.#parts);
+    return this.#parts.runtime.setTimer(ms, () => connection.close('The observer was idle'));
+  }
+}

@@ -1,0 +1,141 @@
+/**
+ * One connection of an observer to one peer.
+ */
+
+import { printable } from '../../peer/api/printable.ts';
+import { Dial, DialError, type DialOptions } from '../../peer/connections/dial.ts';
+import type { Shape } from '../../peer/options/shapes.ts';
+import { Channel, messageBytesMax, type NoAnswer } from './channel.ts';
+import { ObserverError, type ObserverErrorCode } from './observer.ts';
+import type { Question } from './questions.ts';
+import type { FaultCode } from './report.ts';
+
+const advice: Readonly<Record<ObserverErrorCode, string>> = {
+  unreachable: 'Check the url, or ask another voter',
+  secret: 'Use the secret that the peers have',
+  'other-service': 'Use the url of a voter',
+  'too-old': 'Upgrade that peer, or ask another voter',
+  version: 'Use the version of lockmesh that the peers have',
+  busy: 'Try later, or ask another voter',
+  timeout: 'Set a longer timeout, or ask another voter',
+  closed: 'Create a new observer',
+};
+
+function adviceFor(cause: DialError | undefined): string | undefined {
+  if (cause?.facts.withoutSecret === 'there') return 'Check the url, or leave out the secret';
+  if (cause?.facts.clientCertificate) return `Set tls.cert and tls.key to ${clientCertificate}`;
+  return cause?.code === 'tls' ? 'Check the url, and the option tls' : undefined;
+}
+
+/** What a peer with `tls.ca` needs from a client. */
+export const clientCertificate: string =
+  'a valid certificate that allows client authentication, from the authority of the peers';
+
+const codeByFault: Partial<Record<FaultCode, ObserverErrorCode>> = {
+  secret: 'secret',
+  'other-service': 'other-service',
+  version: 'version',
+  crowded: 'busy',
+};
+
+const failures: Readonly<Record<NoAnswer, readonly [ObserverErrorCode, string]>> = {
+  declined: ['busy', 'the peer has too many questions, or the answer is too large'],
+  timeout: ['timeout', 'the peer did not answer in time'],
+  malformed: ['version', 'the answer is unreadable'],
+  closed: ['unreachable', 'the connection broke'],
+};
+
+export class Session {
+  readonly url: string;
+  readonly #options: DialOptions;
+  readonly #dial: Dial;
+  readonly #channel: Channel;
+  #isClosed = false;
+
+  /** Call `open` at once. */
+  constructor(url: string, options: DialOptions) {
+    this.url = url;
+    this.#options = options;
+    this.#dial = new Dial(url, options);
+    this.#channel = new Channel({
+      runtime: options.runtime,
+      partBytes: 16 * 1024,
+      receivedBytesMax: messageBytesMax,
+      questionsMax: 0,
+      send: (bytes) => this.#dial.connection.send(bytes),
+      answer: () => Promise.resolve(undefined),
+      onMalformed: () => {
+        this.#channel.close('malformed');
+        this.close();
+      },
+    });
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /** The id that the other side gave. */
+  get peer(): string | null {
+    return this.#dial.peer;
+  }
+
+  /** Resolves to `null`, or to the reason why the session has closed. */
+  async open(): Promise<ObserverError | null> {
+    const error = await this.#shakeHands();
+    if (error !== null) {
+      this.close();
+      return error;
+    }
+    this.#dial.connection.attach({
+      onOpen() {},
+      onMessage: (bytes) => this.#channel.receive(bytes),
+      onClose: () => this.close(),
+    });
+    return null;
+  }
+
+  /** Never rejects. */
+  async ask<T>(question: Question, shape: Shape<T>, extraMs = 0): Promise<T | ObserverError> {
+    const answer = await this.#channel.ask(question, shape, this.#options.timeoutMs + extraMs);
+    if (typeof answer === 'object') return answer.value;
+    // The host may be gone without a sign.
+    if (answer === 'timeout') this.close();
+    return this.error(...failures[answer]);
+  }
+
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#channel.close();
+    this.#dial.connection.destroy('The observer gave up the connection');
+  }
+
+  error(code: ObserverErrorCode, why: string, cause?: DialError): ObserverError {
+    const { code: fault = null, facts } = cause ?? {};
+    const details = { code, url: this.url, peer: this.peer, fault, facts };
+    const shown = this.url.replace(/(?<=\/\/)[^/]*@/, ''); // may be the password of a proxy
+    return new ObserverError(printable(`Cannot ask ${shown}: ${why}`), {
+      ...details,
+      advice: adviceFor(cause) ?? advice[code],
+    });
+  }
+
+  async #shakeHands(): Promise<ObserverError | null> {
+    try {
+      if (!(await this.#dial.greet())) {
+        return this.error('too-old', `${this.peer} has a version of lockmesh without observers`);
+      }
+      await this.#dial.prove();
+      return null;
+    } catch (error) {
+      if (!(error instanceof DialError)) throw error;
+      return this.error(codeByFault[error.code] ?? 'unreachable', error.message, error);
+    }
+  }
+}
+
+/** A peer that answered explains more than a dead address. */
+export function isTelling({ code, fault }: ObserverError): boolean {
+  return code !== 'unreachable' || fault === 'tls';
+}

@@ -1,0 +1,68 @@
+/**
+ * Steals a lock for an observer, and releases it at once.
+ */
+
+import { describeValue, messageOf } from '../../peer/options/option-checks.ts';
+import type { PeerParts } from '../../peer/peer-parts.ts';
+import { Groups } from '../../protocol/model/groups.ts';
+import type { Asker } from './asker.ts';
+import { reportLocks } from './locks-report.ts';
+import type { LockReport, StealReport } from './report.ts';
+
+/** A steal waits for the lease of an unreachable holder (rule 8.8). */
+export function stealTimeOf({ mesh, options }: PeerParts): number {
+  const leaseMs = Math.max(mesh.options.leaseMs, mesh.state.target?.leaseMs ?? 0);
+  return leaseMs + 2 * options.prepareTimeoutMs;
+}
+
+/** @param observer the address of the observer, for the log */
+export async function steal(asker: Asker, name: string, observer: string): Promise<StealReport> {
+  const { log, mesh, peer, runtime } = asker.parts;
+  const before = await look(asker, name);
+  const holders = before?.holders.filter(({ kind }) => kind !== 'cached') ?? [];
+  const from = [...new Set(holders.map((holder) => holder.peer))];
+  const report = { name, from, next: null, token: null, tookMs: 0, reason: null };
+  if (from.length > 0 && !mesh.allowsSteal) return { ...report, outcome: 'not-allowed' };
+  const reason = whyNoQuorum(asker.parts, name);
+  if (reason !== null) return { ...report, outcome: 'failed', reason };
+  if (from.length === 0) return { ...report, outcome: 'free' };
+  log.write('warn', `The observer at ${observer} steals ${describeValue(name)}`, { from });
+  const startedMs = runtime.monotonic();
+  const elapsed = (): number => Math.round(runtime.monotonic() - startedMs);
+  try {
+    const timeout = stealTimeOf(asker.parts);
+    const lock = await peer.acquire(name, { steal: true, linger: 0, holding: [], timeout });
+    await lock.release();
+    return { ...report, outcome: 'taken', tookMs: elapsed(), ...(await findNext(asker, lock)) };
+  } catch (error) {
+    return { ...report, outcome: 'failed', tookMs: elapsed(), reason: messageOf(error) };
+  }
+}
+
+async function look(asker: Asker, name: string): Promise<LockReport | undefined> {
+  return (await reportLocks(asker, { name, search: '', limit: 1 })).locks[0];
+}
+
+function whyNoQuorum({ core, mesh }: PeerParts, name: string): string | null {
+  const { quorum, replicas } = mesh.options;
+  const group = new Groups(mesh.options).votersOf(name);
+  const voting = group.filter((voter) => core.driver.voterState(voter) === 'voting').length;
+  return voting >= quorum ? null : `${voting} of ${replicas} voters vote, ${quorum} are needed`;
+}
+
+/** The hand-over takes a few messages, so this looks a few times. */
+async function findNext(
+  asker: Asker,
+  stolen: { readonly name: string; readonly token: number },
+): Promise<Pick<StealReport, 'next' | 'token'>> {
+  const { runtime } = asker.parts;
+  const deadlineMs = runtime.monotonic() + asker.waitMs / 2;
+  for (let looks = 1; ; looks++) {
+    const lock = await look(asker, stolen.name);
+    const holder = lock?.holders.find(({ token }) => token > stolen.token);
+    if (holder !== undefined) return { next: holder.peer, token: holder.token };
+    const next = lock?.waiters[0]?.peer ?? null;
+    if (next === null || looks === 5 || runtime.monotonic() > deadlineMs)
+      return { next, token: null };
+  }
+}

@@ -1,0 +1,154 @@
+/**
+ * Asks the addresses of a source of discovery, to find the best peer or to hear all peers.
+ */
+
+import { printable } from '../../peer/api/printable.ts';
+import type { DialOptions } from '../../peer/connections/dial.ts';
+import { messageOf } from '../../peer/options/option-checks.ts';
+import type { Timer } from '../../peer/runtime/runtime.ts';
+import { ObserverError } from './observer.ts';
+import { waitWithin } from './questions.ts';
+import type { FaultCode, PeerReport } from './report.ts';
+import { isMeshReport, isPeerReport } from './report-shapes.ts';
+import { isTelling, Session } from './session.ts';
+
+export interface SurveySetup extends DialOptions {
+  readonly source: {
+    /** For messages. */
+    readonly name: string;
+    readonly scheme: 'ws' | 'wss';
+    list(): Promise<readonly string[]>;
+  };
+}
+
+/** What one address has answered. */
+export interface Sighting {
+  readonly address: string;
+  readonly answer: PeerReport | ObserverError;
+}
+
+/** Each wave dials twice as many addresses. So a healthy mesh gets few connections. */
+const waveMs = 50;
+
+/** Call one method, once. */
+export class Survey {
+  readonly #setup: SurveySetup;
+  readonly #sessions = new Map<string, Session>();
+  readonly #sightings: Sighting[] = [];
+  readonly #timers: Timer[] = [];
+  #end: () => void = () => {};
+  readonly #ended = new Promise<undefined>((resolve) => {
+    this.#end = () => resolve(undefined);
+  });
+
+  constructor(setup: SurveySetup) {
+    this.#setup = setup;
+  }
+
+  /** Resolves to one sighting for each address, or to the reason why there is no list. */
+  async hearAll(): Promise<readonly Sighting[] | ObserverError> {
+    const error = await this.#run(({ address }) => this.#sessions.get(address)?.close());
+    this.close();
+    return error ?? this.#sightings.sort((one, other) => one.address.localeCompare(other.address));
+  }
+
+  /**
+   * Resolves to the first peer with a quorum. Otherwise, it takes the oldest peer, which knows best
+   * why no mesh forms. The caller closes the session.
+   */
+  async findBest(): Promise<Session | ObserverError> {
+    const error = await this.#run(({ answer }) => {
+      if (answer instanceof ObserverError) return;
+      if (answer.status.state === 'ready') this.#end();
+      else this.#after(waitWithin(this.#setup.timeoutMs), this.#end);
+    });
+    const [best] = this.#sightings
+      .flatMap(({ address, answer }) =>
+        answer instanceof ObserverError ? [] : { address, answer },
+      )
+      .sort((one, other) => rankOf(one.answer) - rankOf(other.answer));
+    const session = best && this.#sessions.get(best.address);
+    if (best !== undefined) this.#sessions.delete(best.address);
+    this.close();
+    return session ?? error ?? this.#explain();
+  }
+
+  close(): void {
+    this.#end();
+    for (const timer of this.#timers) timer.cancel();
+    for (const session of this.#sessions.values()) session.close();
+  }
+
+  async #run(onSighting: (sighting: Sighting) => void): Promise<ObserverError | undefined> {
+    const addresses = await Promise.race([this.#list(), this.#ended]);
+    if (addresses === undefined || addresses instanceof ObserverError) return addresses;
+    const asking = addresses.map(async (address, index) => {
+      const delayMs = waveMs * Math.floor(Math.log2(index + 1));
+      await new Promise<void>((resolve) => this.#after(delayMs, resolve));
+      const sighting = { address, answer: await this.#ask(address) };
+      this.#sightings.push(sighting);
+      onSighting(sighting);
+    });
+    await Promise.race([Promise.all(asking), this.#ended]);
+    return undefined;
+  }
+
+  async #list(): Promise<readonly string[] | ObserverError> {
+    const { source, timeoutMs } = this.#setup;
+    try {
+      const addresses = await new Promise<readonly string[]>((resolve, reject) => {
+        const timer = this.#after(timeoutMs, () => {
+          reject(new Error(`it gave no list within ${timeoutMs} ms`));
+        });
+        source
+          .list()
+          .then(resolve, reject)
+          .finally(() => timer.cancel());
+      });
+      return addresses.length > 0 ? [...new Set(addresses)] : this.#error('it lists no instance');
+    } catch (error) {
+      return this.#error(messageOf(error));
+    }
+  }
+
+  async #ask(address: string): Promise<Sighting['answer']> {
+    const session = new Session(`${this.#setup.source.scheme}://${address}`, this.#setup);
+    this.#sessions.set(address, session);
+    const own = (await session.open()) ?? (await session.ask({ type: 'own' }, isPeerReport));
+    if (!(own instanceof ObserverError) || session.isClosed) return own;
+    // An older peer gives an observer its own report only within that of the mesh.
+    const waitMs = waitWithin(this.#setup.timeoutMs);
+    const mesh = await session.ask({ type: 'mesh', probe: false, waitMs }, isMeshReport);
+    if (mesh instanceof ObserverError) return mesh;
+    return mesh.peers.find(({ id }) => id === session.peer)?.report ?? own;
+  }
+
+  #explain(): ObserverError {
+    const errors = this.#sightings.flatMap(({ answer }) => {
+      return answer instanceof ObserverError ? answer : [];
+    });
+    const [first] = errors;
+    const why = `no listed address answers (${first?.facts?.detail ?? 'the connection broke'})`;
+    return errors.find(isTelling) ?? this.#error(why, first?.fault ?? null);
+  }
+
+  #error(why: string, fault: FaultCode | null = 'unresolved'): ObserverError {
+    const { name } = this.#setup.source;
+    return new ObserverError(printable(`Cannot ask ${name}: ${why.replace(/\.$/, '')}`), {
+      ...{ code: 'unreachable', url: '', peer: null, fault },
+      advice: 'Use the discover of running instances',
+    });
+  }
+
+  #after(ms: number, then: () => void): Timer {
+    const timer = this.#setup.runtime.setTimer(ms, then);
+    this.#timers.push(timer);
+    return timer;
+  }
+}
+
+/** The smallest is the best. */
+function rankOf({ startedAt, status: { state } }: PeerReport): number {
+  if (state === 'ready') return 0;
+  return state === 'starting' || state === 'unready' ? startedAt : Number.MAX_VALUE;
+}

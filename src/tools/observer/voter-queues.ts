@@ -1,0 +1,190 @@
+/**
+ * A voter counts all its matching queues, and lists only the most urgent ones.
+ */
+
+import type { LockMode } from '../../peer/api/lock.ts';
+import {
+  isAmount,
+  isCounts,
+  isText,
+  isTime,
+  listOf,
+  objectOf,
+  type Shape,
+} from '../../peer/options/shapes.ts';
+import type { PeerParts } from '../../peer/peer-parts.ts';
+import { aheadMs } from '../../protocol/model/clock.ts';
+import { Groups } from '../../protocol/model/groups.ts';
+import { isPeerId, wallMs } from '../../protocol/model/ids.ts';
+import type { Entry, EntryQueue } from '../../protocol/voter/entry.ts';
+import { describedIn, permitNamed, selects } from './permit-names.ts';
+import type { Described, Selection } from './questions.ts';
+import { isMode, orAbsent } from './report-shapes.ts';
+
+export interface ListedRound {
+  readonly peer: string;
+  readonly incarnation: number;
+  readonly round: number;
+  readonly mode: LockMode;
+  readonly since: number;
+  readonly token: number;
+}
+
+export interface ListedQueue {
+  readonly name: string;
+  readonly holders: readonly ListedRound[];
+  readonly holderCount: number;
+  readonly waiters: readonly ListedRound[];
+  readonly waiterCount: number;
+}
+
+export interface VoterQueues {
+  readonly queues: readonly ListedQueue[];
+  /** The number of matching names, for each group of voters. */
+  readonly totals: Readonly<Record<string, number>>;
+  /** The peers with claims on matching names that may be permits. An older voter has no list. */
+  readonly permitPeers?: readonly string[] | undefined;
+}
+
+const isRounds = listOf(
+  objectOf<ListedRound>({
+    peer: isPeerId,
+    incarnation: isAmount,
+    round: isAmount,
+    mode: isMode,
+    since: isTime,
+    token: isAmount,
+  }),
+);
+
+export const isVoterQueues: Shape<VoterQueues> = objectOf<VoterQueues>({
+  queues: listOf(
+    objectOf({
+      name: isText,
+      holders: isRounds,
+      holderCount: isAmount,
+      waiters: isRounds,
+      waiterCount: isAmount,
+    }),
+  ),
+  totals: isCounts,
+  permitPeers: orAbsent(listOf(isPeerId)),
+});
+
+/** The most holders, and the most waiters, that are listed for a name. */
+export const claimsMax = 100;
+
+const listBytesMax = 4 * 1024 * 1024;
+const roundBytes = 200;
+
+/** Greater than any time. Adding it sorts a lock without waiters behind those with waiters. */
+export const uncontended = 2e15;
+
+interface Candidate {
+  readonly name: string;
+  readonly queue: EntryQueue;
+  readonly rank: number;
+  /** The peers whose claims are left out. */
+  readonly skipped?: ReadonlySet<string>;
+}
+
+type SinceOf = (entry: Entry) => number;
+
+/** The permits of described semaphores come last. They count neither for `limit` nor as names. */
+export function listQueues(
+  parts: PeerParts,
+  selection: Selection,
+  described?: Described,
+): VoterQueues {
+  const { name: only, search, limit, semaphores } = selection;
+  const { driver } = parts.core;
+  const { voters, replicas } = parts.mesh.options;
+  const { queues } = driver.parts.node.tables;
+  const { now, wall } = driver.time;
+  const sinceOf: SinceOf = ({ committedAt, ticket }) => {
+    return committedAt === null
+      ? Math.min(wall, aheadMs(ticket, wallMs(0)))
+      : wall - (now - committedAt);
+  };
+  const semaphoreOf = describedIn(described?.semaphores ?? []);
+  const skipped = new Set(described?.peers);
+  const permitPeers = new Set<string>();
+  const permits: Candidate[] = [];
+  const groups = replicas < voters.length ? new Groups(parts.mesh.options) : null;
+  const position = voters.indexOf(parts.options.id);
+  const text = search.toLowerCase();
+  const totals: Record<number, number> = {};
+  let best: Candidate[] = [];
+  let rankMax = Number.POSITIVE_INFINITY;
+  for (const queue of only === null || semaphores ? queues.values() : [queues.get(only)]) {
+    if (!queue?.first) continue;
+    const { name, item } = queue.first;
+    const isDescribed = semaphoreOf(name) !== undefined;
+    if (!isDescribed && !selects(name, only, text)) continue;
+    const group = groups?.groupOf(name).mask ?? 0;
+    // A voter gets all names of a round. For a name of another group, it knows a part of the queue.
+    if (groups !== null && (position < 0 || ((group >>> position) & 1) === 0)) continue;
+    if (isDescribed) {
+      if (peersOf(queue).some((peer) => !skipped.has(peer)))
+        permits.push({ name, queue, rank: 0, skipped });
+      continue;
+    }
+    if (semaphores && permitNamed(name)) for (const peer of peersOf(queue)) permitPeers.add(peer);
+    if (only !== null && name !== only) continue;
+    totals[group] = (totals[group] ?? 0) + 1;
+    const waiter = firstWaiter(queue);
+    const rank = waiter ? sinceOf(waiter) : uncontended + sinceOf(item);
+    if (rank >= rankMax || best.push({ name, queue, rank }) < 2 * limit) continue;
+    best = firstByRank(best, limit);
+    rankMax = best.at(-1)?.rank ?? rankMax;
+  }
+  const listed = describeAll([...firstByRank(best, limit), ...permits], sinceOf);
+  return { queues: listed, totals, permitPeers: [...permitPeers] };
+}
+
+function peersOf(queue: EntryQueue): string[] {
+  const peers: string[] = [];
+  for (let place = queue.first; place !== null; place = place.next) peers.push(place.item.peer);
+  return peers;
+}
+
+export function firstByRank<T extends { readonly rank: number }>(all: T[], limit: number): T[] {
+  return all.sort((one, other) => one.rank - other.rank).slice(0, limit);
+}
+
+function firstWaiter(queue: EntryQueue): Entry | undefined {
+  let place = queue.first;
+  while (place !== null && place.item.committedAt !== null) place = place.next;
+  return place?.item;
+}
+
+function describeAll(candidates: readonly Candidate[], sinceOf: SinceOf): ListedQueue[] {
+  const listed: ListedQueue[] = [];
+  let bytes = 0;
+  for (const candidate of candidates) {
+    const queue = describe(candidate, sinceOf);
+    const rounds = queue.holders.length + queue.waiters.length;
+    bytes += Buffer.byteLength(JSON.stringify(candidate.name)) + rounds * roundBytes;
+    if (bytes > listBytesMax) break;
+    listed.push(queue);
+  }
+  return listed;
+}
+
+function describe({ name, queue, skipped }: Candidate, sinceOf: SinceOf): ListedQueue {
+  const holders: ListedRound[] = [];
+  const waiters: ListedRound[] = [];
+  let holderCount = 0;
+  let waiterCount = 0;
+  for (let place = queue.first; place !== null; place = place.next) {
+    const { committedAt, peer, incarnation, round, token } = place.item;
+    if (skipped?.has(peer)) continue;
+    if (committedAt === null) waiterCount += 1;
+    else holderCount += 1;
+    const list = committedAt === null ? waiters : holders;
+    if (list.length === claimsMax) continue;
+    const mode = place.isExclusive ? 'exclusive' : 'shared';
+    list.push({ peer, incarnation, round, mode, since: sinceOf(place.item), token });
+  }
+  return { name, holders, holderCount, waiters, waiterCount };
+}

@@ -1,0 +1,112 @@
+/**
+ * A voter counts the matching jobs that it knows, and lists the last runs of the most urgent ones.
+ */
+
+import { type KnownRun, knownRuns } from '../../peer/jobs/last-run.ts';
+import { prefixOf, recordName } from '../../peer/jobs/record-names.ts';
+import {
+  isAmount,
+  isCounts,
+  isTime,
+  listOf,
+  objectOf,
+  type Shape,
+} from '../../peer/options/shapes.ts';
+import type { PeerParts } from '../../peer/peer-parts.ts';
+import { Groups } from '../../protocol/model/groups.ts';
+import type { Selection } from './questions.ts';
+import type { JobReport } from './report.ts';
+import { isJob } from './report-shapes.ts';
+
+export interface ListedRun {
+  /** The outcome is `unreported` also if only other voters have the lock of the run. */
+  readonly job: JobReport;
+  readonly token: number;
+  /** By the clock of the run's peer. It orders the runs that share a lock, and so a token. */
+  readonly startedAt: number;
+}
+
+export interface VoterRuns {
+  readonly runs: readonly ListedRun[];
+  /** The number of matching jobs, for each group of voters. */
+  readonly totals: Readonly<Record<string, number>>;
+}
+
+export const isVoterRuns: Shape<VoterRuns> = objectOf<VoterRuns>({
+  runs: listOf(objectOf({ job: isJob, token: isAmount, startedAt: isTime })),
+  totals: isCounts,
+});
+
+/**
+ * The tenth covers the day on which the clocks change, and the minute covers a deploy. The rule in
+ * examples/monitoring/alerts.yaml has the same figures.
+ */
+const lateness = { factor: 1.1, ms: 60_000 };
+
+/** A record may take this long to reach a voter. Its age does not include that time (rule 14.8). */
+const transitMs = 2_000;
+
+const listBytesMax = 4 * 1024 * 1024;
+
+export function listRuns(parts: PeerParts, { name, search, limit }: Selection): VoterRuns {
+  const only = name === null ? null : recordName('last', name).slice(prefixOf('last').length);
+  const text = search.toLowerCase();
+  const all = runsOf(parts, (job) => (only ?? job) === job && job.toLowerCase().includes(text));
+  const groups = new Groups(parts.mesh.options);
+  const totals: Record<number, number> = {};
+  for (const { job } of all) {
+    const { mask } = groups.groupOf(`${prefixOf('last')}${job.name}`);
+    totals[mask] = (totals[mask] ?? 0) + 1;
+  }
+  return { runs: mostUrgent(all, limit), totals };
+}
+
+export function listNamedRuns(parts: PeerParts, names: readonly string[]): VoterRuns {
+  const wanted = new Set(names);
+  const all = runsOf(parts, (job) => wanted.has(job));
+  return { runs: mostUrgent(all, all.length), totals: {} };
+}
+
+/** The start of the sorted list, within the limit and the bound on bytes. */
+export function mostUrgent(runs: readonly ListedRun[], limit: number): ListedRun[] {
+  const sorted = runs.toSorted(({ job: one }, { job: other }) => {
+    return rankOf(one) - rankOf(other) || (one.name < other.name ? -1 : 1);
+  });
+  let bytes = 0;
+  return sorted.slice(0, limit).filter((run) => {
+    bytes += Buffer.byteLength(JSON.stringify(run));
+    return bytes <= listBytesMax;
+  });
+}
+
+/** Names that were made for one run come last, so that they do not push out scheduled jobs. */
+function rankOf({ fire, intervalMs, outcome, overdue }: JobReport): number {
+  if (overdue) return 0;
+  const isScheduled = intervalMs !== null || typeof fire === 'string';
+  return (outcome === 'failed' || outcome === 'unreported' ? 1 : 3) + (isScheduled ? 0 : 1);
+}
+
+function runsOf({ core, runtime }: PeerParts, isWanted: (job: string) => boolean): ListedRun[] {
+  const wall = runtime.wall();
+  return knownRuns(core.driver, runtime.monotonic())
+    .filter(({ job }) => isWanted(job))
+    .map((run) => ({ job: describe(run, wall), token: run.token, startedAt: run.startedAt }));
+}
+
+function describe(run: KnownRun, wall: number): JobReport {
+  const { ageMs, end, fire, intervalMs, isLocked, job, lock, peer, startedAt } = run;
+  // Whole seconds keep the time of a run the same from one report to the next.
+  const shiftMs = wall - ageMs - startedAt;
+  const shiftSeconds = Math.abs(shiftMs) < transitMs ? 0 : Math.round(shiftMs / 1_000);
+  return {
+    name: job,
+    fire: fire === '' ? null : fire,
+    startedAt: startedAt + shiftSeconds * 1_000,
+    peer,
+    outcome: end?.outcome ?? (isLocked ? 'running' : 'unreported'),
+    tookMs: end?.afterMs ?? null,
+    lock,
+    intervalMs,
+    overdue: intervalMs !== null && ageMs > lateness.factor * intervalMs + lateness.ms,
+  };
+}

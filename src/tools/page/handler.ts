@@ -1,0 +1,78 @@
+/**
+ * Answers the requests of the page. The data is at the path of the document, with `?data`. So the
+ * page needs one route, and works under any prefix.
+ */
+
+import type { IncomingMessage, OutgoingHttpHeaders, RequestListener } from 'node:http';
+import { nameBytesMax } from '../../protocol/model/resources.ts';
+import type { MeshView } from '../observer/observer.ts';
+import { type Access, Guard } from './access.ts';
+import { buildDocument } from './document.ts';
+import { Feed } from './feed.ts';
+
+interface Answer {
+  readonly status: number;
+  readonly body: string;
+  readonly headers?: OutgoingHttpHeaders;
+}
+
+const commonHeaders = {
+  'Cache-Control': 'no-store',
+  'Content-Security-Policy': "default-src 'none'; frame-ancestors 'none'",
+  'Content-Type': 'text/plain; charset=utf-8',
+  'Cross-Origin-Resource-Policy': 'same-origin',
+  'Referrer-Policy': 'no-referrer',
+  'X-Content-Type-Options': 'nosniff',
+};
+
+/** Serves the page of an observer or a peer. The handler needs no closing. */
+export function pageHandler(view: MeshView, access: Access = {}): RequestListener {
+  const feed = new Feed(view);
+  const guard = new Guard(access);
+  return async (request, response) => {
+    const { status, body, headers }: Answer =
+      (await guard.refusalOf(request, response)) ??
+      (await answer(request, feed).catch(describeFailure));
+    // A timeout of the application may have answered meanwhile.
+    if (response.headersSent) return;
+    response.writeHead(status, {
+      ...commonHeaders,
+      ...(status === 401 && { 'WWW-Authenticate': 'Basic realm="lockmesh", charset="UTF-8"' }),
+      ...headers,
+    });
+    response.end(request.method === 'HEAD' ? undefined : body);
+  };
+}
+
+async function answer(request: IncomingMessage, feed: Feed): Promise<Answer> {
+  if (request.method !== 'GET' && request.method !== 'HEAD') {
+    return { status: 405, body: 'This page only reads. Use GET.', headers: { Allow: 'GET, HEAD' } };
+  }
+  const query = new URLSearchParams(/\?.*/.exec(request.url ?? '')?.[0]);
+  if (!query.has('data')) {
+    const { html, policy } = buildDocument();
+    const headers = {
+      'Content-Type': 'text/html; charset=utf-8',
+      'Content-Security-Policy': policy,
+    };
+    return { status: 200, body: html, headers };
+  }
+  // The application may allow other origins on all its routes (CORS).
+  if (
+    request.headers.origin !== undefined ||
+    /-site$/.test(`${request.headers['sec-fetch-site']}`)
+  ) {
+    return { status: 403, body: 'Another site cannot read this data. Open the page itself.' };
+  }
+  const textOf = (field: string): string => query.get(field) ?? '';
+  const question = { search: textOf('search'), lock: textOf('lock'), job: textOf('job') };
+  if (Object.values(question).some((text) => Buffer.byteLength(text) > nameBytesMax)) {
+    return { status: 400, body: `A name has at most ${nameBytesMax} bytes. Use a shorter name.` };
+  }
+  const body = JSON.stringify(await feed.snapshot(question));
+  return { status: 200, body, headers: { 'Content-Type': 'application/json' } };
+}
+
+function describeFailure(error: unknown): Answer {
+  return { status: 503, body: error instanceof Error ? error.message : String(error) };
+}

@@ -1,0 +1,80 @@
+/** Describes locks for the page, in the words of the commands. */
+
+import { printable, printableName } from '../../peer/api/printable.ts';
+import type { LocksReport, MeshReport } from '../observer/report.ts';
+import { explainLock } from '../report/explain-lock.ts';
+import { isInUse, type LockRow, lockCells } from '../report/lock-rows.ts';
+import { describeUnanswered } from '../report/summary.ts';
+import { commandFor, formatCount, formatDuration } from '../report/text.ts';
+import type { ChosenLock, Claim, Row } from './snapshot.ts';
+
+export const rowsMax = 13;
+const claimsMax = 6;
+
+/** The candidates of an election do not count: they wait for as long as the leader runs. */
+export function hasQueue({ holders, waiterCount }: LockRow): boolean {
+  return waiterCount > 0 && holders[0]?.kind !== 'leader';
+}
+
+export function describeRow(row: LockRow, { mesh }: MeshReport, { at }: LocksReport): Row {
+  const [name, heldBy, age, waiting] = lockCells(row, at);
+  const [, holder = heldBy, kind = ''] = /^(.*) \((.*)\)$/.exec(heldBy) ?? [];
+  const isStuck = hasQueue(row) && row.waiters.some(({ since }) => at - since > mesh.lease);
+  // The key of a semaphore must not change when its oldest permit does.
+  const key = row.permits ? `${row.name}#0` : row.name;
+  return { key, name, holder, kind, age, waiting, isStuck };
+}
+
+export function describeQueue({ waiters, waiterCount }: LockRow, { at }: LocksReport): string {
+  const wait = formatDuration(at - (waiters[0]?.since ?? at));
+  return `has ${formatCount(waiterCount, 'waiter')}. The longest wait is ${wait}.`;
+}
+
+/** @param count how many rows the report has, shown or not */
+export function describeList(found: LocksReport, count: number, search: string): string {
+  const unanswered = describeUnanswered(found);
+  const note = (text: string): string => (unanswered ? `${text} ${unanswered}` : text);
+  if (found.truncated || count > rowsMax) {
+    const all = formatCount(found.truncated ? found.total : count, 'name');
+    return note(
+      `${Math.min(count, rowsMax)} of ${all}, the longest wait first. Search for the rest.`,
+    );
+  }
+  if (count > 0) return note(`${formatCount(count, 'name')}, the longest wait first.`);
+  if (search !== '') return note(`No known lock has "${printable(search)}" in its name.`);
+  return note(unanswered ? 'No lock is known here.' : 'No lock is held, and no call waits.');
+}
+
+export function describeChosen(row: LockRow, report: MeshReport, locks: LocksReport): ChosenLock {
+  const { steps, why } = explainLock(row, report, locks);
+  const command = commandFor('steal', row.lockName);
+  const holders = row.holders.filter(isInUse).slice(0, claimsMax);
+  const claimOf = ({ peer, since }: Claim): Claim => ({ peer: printable(peer), since });
+  return {
+    ...describeRow(row, report, locks),
+    why,
+    holders: holders.map((holder) => ({ ...claimOf(holder), token: holder.token })),
+    waiters: row.waiters.slice(0, claimsMax).map(claimOf),
+    unlisted: Math.max(0, row.holderCount - claimsMax) + Math.max(0, row.waiterCount - claimsMax),
+    steps: steps.map((step) => step.replace(` ${command}`, '')),
+    command: steps.at(-1)?.endsWith(command) ? command : null,
+  };
+}
+
+/** @param locks a report that would list the lock, if a voter that answered knew it */
+export function describeAbsent(key: string, locks: LocksReport): ChosenLock {
+  const unanswered = describeUnanswered(locks);
+  const why = unanswered ? `This lock may be free. ${unanswered}` : 'This lock is free.';
+  const name = printableName(key);
+  return {
+    key,
+    name,
+    why,
+    holders: [],
+    waiters: [],
+    unlisted: 0,
+    isStuck: false,
+    steps: [],
+    command: null,
+  };
+}

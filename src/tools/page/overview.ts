@@ -1,0 +1,124 @@
+/** Describes the mesh for the page, in the words of the commands. */
+
+import { printable, printableName } from '../../peer/api/printable.ts';
+import type { EventReport, LocksReport, MeshReport, PeerEntry } from '../observer/report.ts';
+import { addressRows, describeDiscovery } from '../report/discovery.ts';
+import { findFaults } from '../report/faults.ts';
+import { lockRows } from '../report/lock-rows.ts';
+import { epochLines, type VoterRow, verdictOf, voterRows, waitLines } from '../report/summary.ts';
+import type { History } from './history.ts';
+import { describeQueue, describeRow, hasQueue } from './locks.ts';
+import type { Discovery, Incident, MapPeer, Overview, Voter } from './snapshot.ts';
+
+const incidentsMax = 6;
+const addressesMax = 10;
+
+const ofOutage = ['no-quorum', 'not-listed', 'refusing-addresses', 'silent-address'];
+
+const lostBecause: Readonly<Record<string, string>> = {
+  lease: 'its lease expired',
+  'max-hold': 'maxHold was reached',
+  restarted: 'the peer restarted',
+  stolen: 'the lock was stolen',
+  failed: 'a fault closed the peer',
+};
+
+export function describeMesh(report: MeshReport, locks: LocksReport, history: History): Overview {
+  const { text, tone } = verdictOf(report);
+  const [headline = '', ...votes] = text.split(/(?<=\.) /);
+  const worst = lockRows(locks).find(hasQueue);
+  const sum = (key: 'held' | 'waiting'): number => {
+    return report.peers.reduce((total, peer) => total + (peer.report?.counts[key] ?? 0), 0);
+  };
+  return {
+    at: locks.at,
+    mesh: printable(report.mesh.name),
+    from: printable(report.from),
+    health: tone === 'bad' || tone === 'warning' ? tone : 'good',
+    headline,
+    votes: votes.join(' '),
+    epoch: epochLines(report)[0] ?? null,
+    wait: waitLines(report)[0] ?? null,
+    discovery: discoveryOf(report),
+    worst: worst
+      ? { ...describeRow(worst, report, locks), waiting: describeQueue(worst, locks) }
+      : null,
+    isPartial: report.peers.some((peer) => peer.report === null),
+    held: sum('held'),
+    waiting: sum('waiting'),
+    rates: history.rates,
+    voters: voterRows(report).map(describeVoter),
+    members: report.peers.filter(({ role }) => role === 'member').map(describePeer),
+    faults: findFaults(report),
+    handOvers: history.handOvers,
+    incidents: findIncidents(report),
+  };
+}
+
+function discoveryOf(report: MeshReport): Discovery | null {
+  const text = describeDiscovery(report);
+  const rows = addressRows(report);
+  const addresses = rows.slice(0, addressesMax);
+  return text === null ? null : { text, addresses, unlisted: rows.length - addresses.length };
+}
+
+function describePeer({ id, missing, report, roundTripMs }: PeerEntry): MapPeer {
+  const linked = report?.status.voters.filter(
+    ({ self, state }) => !self && state !== 'unreachable',
+  );
+  return {
+    id: printable(id),
+    health: missing === 'silent' || missing === 'unreachable' ? 'bad' : 'good',
+    roundTripMs,
+    links: linked?.map((voter) => printable(voter.id)) ?? null,
+  };
+}
+
+function describeVoter(voter: VoterRow): Voter {
+  const { address, report, since, state } = voter;
+  const trouble = state === 'recovers' ? 'warning' : 'bad';
+  return {
+    ...describePeer(voter),
+    health: state === 'votes' ? 'good' : trouble,
+    state,
+    since,
+    address: printable(address ?? ''),
+    held: report?.counts.held ?? null,
+    waiting: report?.counts.waiting ?? null,
+  };
+}
+
+function findIncidents({ from, peers }: MeshReport): Incident[] {
+  const all = peers.flatMap(({ id, report }) => {
+    // Every peer sees the voters change, so the view of one peer is enough.
+    const events = report?.events.filter(({ type }) => type !== 'voter' || id === from);
+    return describeEvents(id, events ?? []);
+  });
+  return all
+    .sort((one, other) => other.at - one.at)
+    .slice(0, incidentsMax)
+    .map((incident) => ({ ...incident, text: printable(incident.text) }));
+}
+
+function describeEvents(peer: string, events: readonly EventReport[]): Incident[] {
+  const missing = new Set<string>();
+  const lastReady = events.findLastIndex(({ type }) => type === 'ready');
+  return events.flatMap((event, index): Incident | [] => {
+    const { at, type } = event;
+    // These warnings speak of the present, so they would contradict the headline.
+    if (type === 'warning' && ofOutage.includes(event.warning) && index < lastReady) return [];
+    if (type === 'warning') return { at, health: 'warning', text: `${peer}: ${event.message}` };
+    if (type === 'lost') {
+      const reason = lostBecause[event.reason] ?? event.reason;
+      const name = printableName(event.name);
+      return { at, health: 'bad', text: `${peer} lost ${name}, because ${reason}.` };
+    }
+    if (type !== 'voter') return [];
+    if (event.state === 'unreachable') {
+      missing.add(event.voter);
+      return { at, health: 'bad', text: `${event.voter} became unreachable.` };
+    }
+    const isBack = event.state === 'voting' && missing.delete(event.voter);
+    return isBack ? { at, health: 'good', text: `${event.voter} votes again.` } : [];
+  });
+}

@@ -1,0 +1,43 @@
+/** Says how a peer with `discover` has found its mesh, for `status` and the page. */
+
+import { printable } from '../../peer/api/printable.ts';
+import type { AddressStatus } from '../../peer/api/status.ts';
+import type { MeshReport } from '../observer/report.ts';
+import { askedStatus } from './faults-model.ts';
+import { formatCount, formatDuration, formatTime } from './text.ts';
+
+/** All texts are printable. */
+export interface AddressRow {
+  readonly address: string;
+  readonly result: AddressStatus['result'];
+  /** The id of the peer, or why the address is silent. */
+  readonly detail: string;
+}
+
+/** The source, and the founding of the mesh; `null` for fixed voters. */
+export function describeDiscovery(report: MeshReport): string | null {
+  const discovery = askedStatus(report)?.discovery;
+  if (!discovery) return null;
+  const { foundedAt, list, source } = discovery;
+  const count = formatCount(list.length, 'address', 'addresses');
+  const listed = `Discovery: ${printable(source)} lists ${count}.`;
+  if (foundedAt === null) return listed;
+  const age = formatDuration(report.at - foundedAt);
+  return `${listed} The mesh was founded ${age} ago, at ${formatTime(foundedAt)}.`;
+}
+
+const order = ['silent', 'refuses', 'unasked', 'answers'];
+
+/** The addresses that the asked peer knows. Those in trouble come first. */
+export function addressRows(report: MeshReport): AddressRow[] {
+  const ids = new Map(
+    report.peers.map((peer) => [peer.report?.status.discovery?.address, peer.id]),
+  );
+  return (askedStatus(report)?.discovery?.addresses ?? [])
+    .map(({ address, result, detail }): AddressRow => {
+      const id = ids.get(address);
+      const row = { address: printable(address), result, detail: printable(detail ?? '') };
+      return id === undefined ? row : { ...row, result: 'answers', detail: printable(id) };
+    })
+    .sort((one, other) => order.indexOf(one.result) - order.indexOf(other.result));
+}

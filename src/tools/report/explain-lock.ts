@@ -1,0 +1,122 @@
+/** Says who holds one lock, why its waiters do not get it, and how to free it. */
+
+import { printable, printableName } from '../../peer/api/printable.ts';
+import type { LockReport, LocksReport, MeshReport } from '../observer/report.ts';
+import {
+  countPermits,
+  holderIds,
+  isBlocking,
+  isInUse,
+  type LockRow,
+  nameHolders,
+} from './lock-rows.ts';
+import { purposeOf } from './own-locks.ts';
+import { countWaiters, verdictOf } from './summary.ts';
+import { commandFor, formatCount, formatDuration, formatList, formatTime } from './text.ts';
+
+/** All sentences are printable. */
+export interface LockExplanation {
+  readonly who: string;
+  readonly why: string;
+  /** How to free the lock, the mildest step first. Empty if an operator has nothing to do. */
+  readonly steps: readonly string[];
+}
+
+/** @param others the locks among which a deadlock is searched */
+export function explainLock(
+  row: LockRow,
+  report: MeshReport,
+  others: LocksReport,
+): LockExplanation {
+  const count = isBlocking(row)
+    ? countWaiters(row.waiterCount)
+    : formatCount(row.waiterCount, 'candidate waits', 'candidates wait');
+  const waiters = row.waiterCount === 0 ? '' : ` ${count}.`;
+  const who = describeHolders(row, others.at) + waiters;
+  const passing = whyItPasses(row, report);
+  const reason = passing ?? findDeadlock(row, others, report.mesh.lease) ?? whyItStays(row);
+  const purpose = purposeOf(row.name);
+  const why = printable((purpose ? `${purpose.sentence} ${reason}` : reason) + noteOnSizes(row));
+  return { who, why, steps: passing === null ? stepsToFree(row, report).map(printable) : [] };
+}
+
+function noteOnSizes({ permits = [] }: LockRow): string {
+  if (permits.length < 2) return '';
+  const sizes = formatList(permits.map(String));
+  return ` Callers use different numbers of permits: ${sizes}. The greatest number is the limit.`;
+}
+
+export function describeHolders(lock: LockReport, at: number): string {
+  const shown = printableName(lock.name);
+  const holder = lock.holders.find(isInUse);
+  if (holder === undefined) return `No caller holds ${shown}.`;
+  const name = lock.permits ? `${countPermits(lock)} of ${shown}` : shown;
+  const held = `${nameHolders(lock)} ${holderIds(lock).length === 1 ? 'has' : 'have'} held ${name}`;
+  const age = `${lock.holderCount > 1 ? 'up to ' : ''}${formatDuration(at - holder.since)}`;
+  return `${held} for ${age}, since ${formatTime(holder.since)}.`;
+}
+
+/** `null` if the lock stays until its holder acts. */
+function whyItPasses({ holders }: LockRow, report: MeshReport): string | null {
+  const holder = holders.find(isInUse) ?? holders[0];
+  if (holder === undefined) {
+    if (verdictOf(report).grants !== 'all') return 'Too few voters vote. See: npx lockmesh status';
+    return 'The lock is being handed over, or its first waiter also needs another lock.';
+  }
+  const { kind, peer } = holder;
+  if (kind === 'cached') {
+    return `${peer} has released the lock, and caches it. The next caller gets it at once.`;
+  }
+  if (kind === 'remembered') {
+    return `${peer} has finished this run. The lock keeps older peers from repeating it.`;
+  }
+  const isGone = holders.every((each) => {
+    const entry = report.peers.find(({ id }) => id === each.peer);
+    return entry === undefined || entry.missing === 'unreachable' || entry.missing === 'silent';
+  });
+  if (!isGone) {
+    if (verdictOf(report).grants !== 'none') return null;
+    return 'Too few voters vote, so the holder may lose the lock. Bring the voters back first.';
+  }
+  const lease = formatDuration(report.mesh.lease);
+  return `${peer} does not answer. If it has stopped, the lock expires within ${lease}.`;
+}
+
+function whyItStays(row: LockRow): string {
+  if (row.holders[0]?.kind === 'leader') {
+    return `${nameHolders(row)} is the leader, and keeps the lock until it resigns or stops.`;
+  }
+  const renews = holderIds(row).length === 1 ? 'renews' : 'renew';
+  if (row.permits) return `${nameHolders(row)} ${renews} the permits, so no lease expires.`;
+  return `${nameHolders(row)} ${renews} the lock, so its lease does not expire.`;
+}
+
+/** Peers often wait for each other briefly, so only a wait of more than one lease counts. */
+function findDeadlock(row: LockRow, { locks, at }: LocksReport, lease: number): string | null {
+  const holderThatWaits = (held: LockReport, wanted: LockReport): string | undefined => {
+    const waiters = wanted.waiters.filter(({ since }) => at - since > lease);
+    const holders = held.holders.filter(({ kind }) => kind === 'held');
+    return holders.find(({ peer }) => waiters.some((waiter) => waiter.peer === peer))?.peer;
+  };
+  for (const other of locks) {
+    if (other.name === row.name) continue;
+    const [ours, theirs] = [holderThatWaits(row, other), holderThatWaits(other, row)];
+    if (ours === undefined || theirs === undefined || ours === theirs) continue;
+    const name = printableName(other.name);
+    return `This may be a deadlock: ${ours} waits for ${name}, which ${theirs} holds.`;
+  }
+  return null;
+}
+
+function stepsToFree(row: LockRow, { mesh, peers }: MeshReport): string[] {
+  const [id, second] = holderIds(row);
+  const address = second ? null : peers.find((peer) => peer.id === id)?.address;
+  const holder = second ? 'a holder' : id;
+  const steps = [
+    `Look at ${nameHolders(row)}${address ? ` (${address})` : ''}. If the work goes on, wait.`,
+    `If ${holder} hangs, restart it. Its lock is free within ${formatDuration(mesh.lease)}.`,
+  ];
+  if (!mesh.allowSteal) return steps;
+  const what = row.permits ? 'the oldest permit' : 'the lock';
+  return [...steps, `If you cannot, take ${what}: ${commandFor('steal', row.lockName)}`];
+}

@@ -1,0 +1,281 @@
+/** Describes why peers cannot link. */
+
+import { cureOfRefusal } from '../../peer/api/rollout-text.ts';
+import type { MeshReport } from '../observer/report.ts';
+import { type Fault, formatPeers, isDiscovered, isVoter, reportingPeers } from './faults-model.ts';
+import {
+  groupSymptoms,
+  kindOf,
+  type LinkFaultKind,
+  type Symptom,
+  type Symptoms,
+  withoutSecretOf,
+} from './faults-symptoms.ts';
+import { formatDuration, formatList } from './text.ts';
+
+/** The symptoms of one cause. */
+interface Case {
+  readonly report: MeshReport;
+  readonly symptoms: Symptoms;
+  readonly first: Symptom;
+  /** Lists of ids, for a sentence. */
+  readonly witnesses: string;
+  readonly targets: string;
+}
+
+type Description = Pick<Fault, 'what' | 'mend'> & Partial<Pick<Fault, 'peer' | 'why'>>;
+
+const describers: Record<LinkFaultKind, (found: Case) => Description> = {
+  certificate: describeCertificate,
+  clock: describeClock,
+  'dead-name': describeDeadName,
+  'duplicate-id': describeDuplicate,
+  'one-way': describeOneWay,
+  options: describeOptions,
+  refused: describeRefused,
+  secret: describeSecret,
+  unreachable: describeUnreachable,
+  version: describeVersion,
+  'wrong-address': describeWrongAddress,
+};
+
+/** Peers with `discover` have no ids and urls to correct, and replace a lost voter. */
+const mendsWithDiscover: Partial<Record<LinkFaultKind, (found: Case) => string>> = {
+  options: ({ targets }) => `Give ${targets} the options mesh and discover of the other peers.`,
+  refused: ({ targets }) => `Check the log of ${targets}, and limits.membersMax on all peers.`,
+  unreachable: replaced,
+  'wrong-address': replaced,
+};
+
+function replaced({ report, targets }: Case): string {
+  const within = `within about ${formatDuration(report.mesh.lease)}`;
+  return `A mesh with a quorum replaces ${targets} ${within}. If it runs, check the network.`;
+}
+
+export function findLinkFaults(report: MeshReport): Fault[] {
+  return groupSymptoms(report).map((symptoms) => {
+    const [first] = symptoms;
+    const witnesses = formatPeers(symptoms.map(({ witness }) => witness));
+    const targets = formatPeers(symptoms.map(({ target }) => target));
+    const found = { report, symptoms, first, witnesses, targets };
+    const code = kindOf(first);
+    const shared = targets === first.target ? first.target : first.witness;
+    const { peer = shared, what, why = describeHarm(found), mend } = describers[code](found);
+    const urgent = symptoms.some(({ isLinked }) => !isLinked);
+    const other = isDiscovered(report) ? mendsWithDiscover[code]?.(found) : undefined;
+    return { code, peer, urgent, what, why, mend: other ?? mend };
+  });
+}
+
+function describeHarm({ report, symptoms, first, witnesses, targets }: Case): string {
+  if (!isVoter(first.target, report)) {
+    const host = first.address.replace(/:\d+$/, '');
+    const when = `${formatDuration(first.ageMs)} ago`;
+    return `A refused peer gets no lock. ${first.target} tried to join from ${host}, ${when}.`;
+  }
+  const cutOff = symptoms.filter(({ isLinked }) => !isLinked).map(({ witness }) => witness);
+  return cutOff.length === 0
+    ? `The link works now. If it breaks, ${witnesses} cannot open it again.`
+    : `${formatPeers(cutOff)} cannot get votes from ${targets}.`;
+}
+
+function describeUnreachable({ report, first, symptoms, witnesses }: Case): Description {
+  const { code, target } = first;
+  const age = formatDuration(Math.max(...symptoms.map(({ ageMs }) => ageMs)));
+  const isRunning = reportingPeers(report).some(({ report: { links, probes } }) => {
+    if (probes?.some((probe) => probe.voter === target && probe.code !== null)) return false;
+    return links.some(({ peer, state }) => peer === target && state === 'up');
+  });
+  if (isRunning) {
+    return {
+      what: `${target} is unreachable from ${witnesses} for ${age}: ${describeFailure(first)}.`,
+      mend: `Other peers reach ${target}. Check its url on ${witnesses}, and the firewalls.`,
+    };
+  }
+  return {
+    what: `${target} is unreachable for ${age}: ${describeFailure(first)}.`,
+    mend:
+      code === 'connection-refused'
+        ? `Start ${target}. If it runs, compare its listen option with its url in voters.`
+        : `Check that ${target} runs, that its event loop is not blocked, and the firewalls.`,
+  };
+}
+
+function describeFailure(symptom: Symptom): string {
+  const { address, code } = symptom;
+  if (code === 'connection-refused') return `nothing listens on ${authorityOf(address)}`;
+  if (code === 'timeout') return `${authorityOf(address)} does not answer`;
+  return code === 'no-route' ? `there is no route to ${authorityOf(address)}` : clauseOf(symptom);
+}
+
+function describeOneWay({ first, symptoms, witnesses, targets }: Case): Description {
+  const ports = formatPeers(symptoms.map(({ address }) => authorityOf(address)));
+  const failure = first.code === 'connection-refused' ? 'refused' : describeFailure(first);
+  return {
+    what: `${witnesses} cannot connect to ${targets} (${failure}), although they are linked.`,
+    mend: `Open ${ports} for ${witnesses} in the firewall. Check listen on ${targets}.`,
+  };
+}
+
+function describeDeadName({ symptoms, witnesses, targets }: Case): Description {
+  const hosts = new Set(symptoms.map(({ address }) => authorityOf(address).replace(/:\d+$/, '')));
+  return {
+    what: `${witnesses} cannot resolve ${formatList([...hosts])}, in the url of ${targets}.`,
+    mend:
+      `Correct DNS, or voters on ${witnesses}. ` +
+      'If the name belongs to a stopped container, start the container.',
+  };
+}
+
+function describeWrongAddress({ first, witnesses }: Case): Description {
+  const { address, answeredAs, target } = first;
+  const status = first.facts.httpStatus;
+  const isOtherPeer = answeredAs !== null && answeredAs !== target;
+  const other = isOtherPeer ? `the peer ${answeredAs} answers` : clauseOf(first);
+  const answer = status === undefined ? other : `a web server answers with HTTP ${status}`;
+  const proxy = ` If that is a proxy, check that it passes WebSockets, and that ${target} runs.`;
+  return {
+    what: `${address} does not lead to ${target}: ${answer}.`,
+    mend: `Correct the url of ${target} in voters on ${witnesses}.${status ? proxy : ''}`,
+  };
+}
+
+function describeCertificate({ first, witnesses, targets }: Case): Description {
+  const { clientCertificate } = first.facts;
+  if (clientCertificate !== undefined) {
+    const state = clientCertificate === 'missing' ? 'is missing for' : 'is refused by';
+    return {
+      peer: witnesses === first.witness ? first.witness : first.target,
+      what: `The client certificate of ${witnesses} ${state} ${targets}.`,
+      mend:
+        `Set tls.cert on ${witnesses} to a valid certificate that allows client authentication, ` +
+        `from an authority that ${targets} can verify.`,
+    };
+  }
+  return {
+    what: `TLS fails from ${witnesses} to ${targets}: ${clauseOf(first)}.`,
+    mend: 'Check that both sides have the option tls. Then check each ca and each cert.',
+  };
+}
+
+function describeDuplicate({ first }: Case): Description {
+  const { id = first.target, addresses } = first.facts.duplicate ?? {};
+  const places = addresses ? ` at ${formatList(addresses)}` : '';
+  return {
+    peer: id,
+    what: `Two processes used the id ${id}${places}, ${formatDuration(first.ageMs)} ago.`,
+    why: 'The later process is refused. In a network partition, both could hold the same lock.',
+    mend: 'Give each process its own id, such as its host name.',
+  };
+}
+
+function describeRefused({ first, witnesses }: Case): Description {
+  const { code, target } = first;
+  return {
+    what: `${target} cannot link with ${witnesses}: ${clauseOf(first)}.`,
+    mend:
+      code === 'crowded'
+        ? 'Raise limits.membersMax or limits.strangersMax on the voters, or run fewer clients.'
+        : `Check the id, the voters and the clock of ${target}.`,
+  };
+}
+
+/** The two sides of a disagreement. The odd side should change. */
+interface Sides {
+  readonly peer: string;
+  readonly odd: string;
+  readonly others: string;
+  readonly isTargetOdd: boolean;
+}
+
+/** If most voters disagree with the asked peer, the asked peer is the odd one. */
+function sidesOf({ report, symptoms, first, witnesses, targets }: Case): Sides {
+  const { voters } = report.mesh;
+  const against = voters.filter((id) => symptoms.some(({ target }) => target === id));
+  return against.length > voters.length / 2
+    ? { peer: first.witness, odd: witnesses, others: targets, isTargetOdd: false }
+    : { peer: first.target, odd: targets, others: witnesses, isTargetOdd: true };
+}
+
+function describeSecret(found: Case): Description {
+  const { peer, odd, others, isTargetOdd } = sidesOf(found);
+  const without = withoutSecretOf(found.symptoms);
+  const isOddWithout = without === (isTargetOdd ? 'there' : 'here');
+  const secret = isOddWithout
+    ? 'no secret, unlike'
+    : without
+      ? 'a secret, unlike'
+      : 'another secret than';
+  const mend =
+    without === undefined || isOddWithout
+      ? `Restart ${odd} with the secret of ${others}.`
+      : `Give all peers the same secret, or restart ${odd} without one.`;
+  const isKnown = isVoter(found.first.target, found.report);
+  return {
+    peer,
+    what: `${odd} ${odd === peer ? 'has' : 'have'} ${secret} ${others}.`,
+    // Without the secret, a client can claim any id.
+    mend: isKnown ? mend : `Check that this address is yours. ${mend}`,
+  };
+}
+
+function describeOptions(found: Case): Description {
+  const { peer, odd, others, isTargetOdd } = sidesOf(found);
+  const { option } = found.first.facts;
+  if (option === undefined) {
+    const what = `The mesh options of ${odd} differ: ${clauseOf(found.first)}.`;
+    return { peer, what, mend: `Restart ${odd} with the options of ${others}.` };
+  }
+  const { name, here, there } = option;
+  const values = isTargetOdd ? [there, here] : [here, there];
+  const [wrong, right] = values.map((value) => (name === 'voters' ? `[${value}]` : value));
+  const undo = `Restart ${odd} with ${name} set to ${right}.`;
+  const cure = cureOfRefusal(option);
+  return {
+    peer,
+    what: `The option ${name} is ${wrong} on ${odd}, and ${right} on ${others}.`,
+    mend: cure === null ? undo : `${undo} ${cure}`,
+  };
+}
+
+function describeVersion(found: Case): Description {
+  const { first, witnesses, targets } = found;
+  const { peer, odd, others } = sidesOf(found);
+  const { here: ours, there: theirs } = first.facts.versions ?? {};
+  const what = `The version of lockmesh on ${odd} does not work with the version on ${others}`;
+  if (theirs === undefined || ours === undefined) {
+    return { peer, what: `${what}.`, mend: 'Upgrade lockmesh on the side with the older version.' };
+  }
+  return {
+    peer,
+    what: `${what}: ${first.target} has protocol ${theirs}, ${first.witness} has ${ours}.`,
+    mend:
+      theirs < ours
+        ? `Upgrade lockmesh on ${targets}.`
+        : `Upgrade lockmesh on ${witnesses}, or undo the upgrade of ${targets}.`,
+  };
+}
+
+function describeClock(found: Case): Description {
+  const { peer, odd, others, isTargetOdd } = sidesOf(found);
+  const leadMs = (found.first.facts.aheadMs ?? 0) * (isTargetOdd ? 1 : -1);
+  const lead = leadMs === 0 ? 'far from' : formatLead(leadMs);
+  return {
+    peer,
+    what: `The clock of ${odd} is ${lead} ${others}, which is more than maxClockAhead allows.`,
+    mend: `Set the clock of ${odd} by a time service (NTP).`,
+  };
+}
+
+export function formatLead(ms: number): string {
+  return `${formatDuration(Math.abs(ms))} ${ms > 0 ? 'ahead of' : 'behind'}`;
+}
+
+function authorityOf(url: string): string {
+  return URL.canParse(url) ? new URL(url).host : url;
+}
+
+/** The detail without a full stop. */
+function clauseOf({ facts }: Symptom): string {
+  return facts.detail.trim().replace(/\.$/, '');
+}

@@ -1,0 +1,38 @@
+/** Finds the peers whose mesh options are not in force. That may be a rollout, or a typo. */
+
+import { describeRollout, type RolloutCase } from '../../peer/api/rollout-text.ts';
+import type { MeshReport } from '../observer/report.ts';
+import { type Fault, reportingPeers } from './faults-model.ts';
+
+export function findRolloutFaults(report: MeshReport): Fault[] {
+  const all = reportingPeers(report).flatMap(({ id, report: { status } }): RolloutCase[] => {
+    const { rollout, voters } = status;
+    if (rollout === null) return [];
+    const isOfOthers = rollout.differences.length === 0 && !rollout.blocking;
+    const peers = isOfOthers ? rollout.waitingFor : [id];
+    return [{ ...rollout, peers, inForce: voters.map((voter) => voter.id) }];
+  });
+  // The voters know less about a peer outside than that peer does.
+  const explained = all.flatMap(({ differences, peers }) => (differences.length > 0 ? peers : []));
+  const cases = new Map<string, RolloutCase>();
+  for (const each of all) {
+    const isOfOthers = each.differences.length === 0 && !each.blocking;
+    const own = isOfOthers ? each.peers.filter((peer) => !explained.includes(peer)) : each.peers;
+    if (own.length === 0) continue;
+    const key = keyOf(each);
+    const first = cases.get(key);
+    if (first && each.code === 'mixed-start') continue;
+    const peers = [...new Set([...(first?.peers ?? []), ...own])];
+    cases.set(key, { ...(first ?? each), peers, ...(isOfOthers && { waitingFor: peers }) });
+  }
+  return [...cases.values()].map((found) => {
+    const peer = found.peers[0] ?? null;
+    return { code: 'options', peer, urgent: found.blocking, ...describeRollout(found) };
+  });
+}
+
+/** Peers with the same key share one fault. */
+function keyOf({ blocking, code, differences }: RolloutCase): string {
+  const isOne = code === 'mixed-start' || code === 'removed';
+  return isOne ? code : JSON.stringify([code, blocking, differences]);
+}

@@ -1,0 +1,177 @@
+/** Finds the faults of a mesh in its report, for `doctor`, `status` and the page. */
+
+import { printable } from '../../peer/api/printable.ts';
+import { readWriteError } from '../../peer/runtime/foreign-text.ts';
+import type { MeshReport } from '../observer/report.ts';
+import {
+  addressesOf,
+  findAddressFaults,
+  type Listing,
+  reportsOf,
+  strangerKinds,
+} from './faults-addresses.ts';
+import { findDiscoveryFaults, seekersOf } from './faults-discovery.ts';
+import { findLinkFaults, formatLead } from './faults-links.ts';
+import {
+  askedStatus,
+  type Fault,
+  faultKinds,
+  isDiscovered,
+  isSilent,
+  type ReportingPeer,
+  reportingPeers,
+} from './faults-model.ts';
+import { findRolloutFaults } from './faults-rollout.ts';
+import { formatCount, formatDuration } from './text.ts';
+
+export type { Fault } from './faults-model.ts';
+
+/** A pause of an event loop counts as mended after this time. */
+export const stallAgeMsMax: number = 15 * 60_000;
+
+const noListing: Listing = { source: '', findings: [] };
+
+/** A time service keeps clocks much closer than this. */
+const clockOffsetMsMax = 1_000;
+
+/**
+ * Returns the worst fault first. A port that is closed one way shows only with `probe`.
+ *
+ * @param listing the answers of all listed addresses, if they were asked
+ */
+export function findFaults(report: MeshReport, listing: Listing = noListing): readonly Fault[] {
+  const peers = reportingPeers(report);
+  const seekers = seekersOf([...reportsOf(listing), ...peers.map((peer) => peer.report)]);
+  const all = [
+    ...findNoQuorum(report),
+    ...findAddressFaults(listing),
+    ...findDiscoveryFaults(seekers, addressesOf(listing, ...strangerKinds)),
+    ...findLinkFaults(report),
+    ...findRolloutFaults(report),
+    ...report.peers.flatMap(({ id }) => findSilence(id, report)),
+    ...peers.flatMap(findStateFileFault),
+    ...peers.flatMap((peer) => findStall(peer, report)),
+    ...findWrongClocks(report),
+    ...findTwoVoters(report),
+  ].sort((one, other) => rankOf(one) - rankOf(other));
+  // A cause can show in two ways, such as a wrong clock that also closes links.
+  const isFirst = (fault: Fault): boolean => {
+    return fault === all.find(({ code, peer }) => code === fault.code && peer === fault.peer);
+  };
+  return all.filter(isFirst).map((fault) => ({
+    ...fault,
+    what: printable(fault.what),
+    why: printable(fault.why),
+    mend: printable(fault.mend),
+  }));
+}
+
+function rankOf({ code, urgent }: Fault): number {
+  return faultKinds.indexOf(code) + (urgent ? 0 : faultKinds.length);
+}
+
+/** The voters whose votes the asked peer can get now. */
+export function votingVoters(report: MeshReport): readonly string[] {
+  const { from, peers } = report;
+  const voters = peers.find(({ id }) => id === from)?.report?.status.voters ?? [];
+  // These voters still seem to vote.
+  const mute = peers.filter((peer) => isSilent(peer.id, report) || peer.report?.stateFile?.fault);
+  return voters
+    .filter(({ id, state }) => state === 'voting' && !mute.some((peer) => peer.id === id))
+    .map(({ id }) => id);
+}
+
+function findNoQuorum(report: MeshReport): Fault[] {
+  const { lease, quorum, replicas, voters } = report.mesh;
+  const voting = votingVoters(report).length;
+  // With so many voters, each group has a quorum (rule 10.3).
+  const needed = voters.length - replicas + quorum;
+  if (voting >= needed) return [];
+  const sound = report.peers.filter(({ role, missing, report: own }) => {
+    return role === 'voter' && (missing ?? 'too-old') === 'too-old' && !own?.stateFile?.fault;
+  });
+  const locks = voting < quorum ? 'any lock' : 'some locks';
+  const votes = `${voting} of ${voters.length} voters vote, ${needed} must`;
+  const cause = voters.length > 0 ? votes : 'it has no mesh yet';
+  const what = `${report.from} cannot get ${locks}: ${cause}.`;
+  const discovery = askedStatus(report)?.discovery;
+  if (discovery) {
+    const why = discovery.waiting?.message ?? 'Calls wait, and holders can lose their locks.';
+    const mend = 'Mend any other fault. Then the peers find or form a mesh by themselves.';
+    return [{ code: 'no-quorum', peer: null, urgent: true, what, why, mend }];
+  }
+  const why = 'Calls wait or fail, and holders can lose their locks.';
+  const mend =
+    sound.length >= needed
+      ? `Mend any other fault. After a start, a voter waits up to ${formatDuration(lease)}.`
+      : `Bring back ${formatCount(needed - sound.length, 'voter')}. The other faults say how.`;
+  return [{ code: 'no-quorum', peer: null, urgent: true, what, why, mend }];
+}
+
+function findSilence(id: string, report: MeshReport): Fault[] {
+  if (!isSilent(id, report)) return [];
+  const what = `${id} is linked, but does not answer.`;
+  const why = `If ${id} stays silent for one lease, it loses its links and its locks.`;
+  const mend = `Check that the event loop of ${id} is not blocked, and that its machine runs.`;
+  return [{ code: 'unreachable', peer: id, urgent: true, what, why, mend }];
+}
+
+function findStateFileFault({ id, report: { stateFile } }: ReportingPeer): Fault[] {
+  if (!stateFile?.fault) return [];
+  const reason = stateFile.detail ?? readWriteError(stateFile.fault, stateFile.path);
+  const what = `${id} cannot write its state file ${stateFile.path}: ${reason}.`;
+  const why = `${id} casts no new votes, although it is linked.`;
+  const mend = `Check the path, its permissions and the free space. ${id} retries by itself.`;
+  return [{ code: 'state-file', peer: id, urgent: true, what, why, mend }];
+}
+
+function findStall({ id, report: own }: ReportingPeer, { at, mesh }: MeshReport): Fault[] {
+  const [stall] = own.stalls
+    .filter((each) => at - each.at <= stallAgeMsMax && each.ms >= mesh.lease / 2)
+    .sort((one, other) => other.ms - one.ms);
+  if (stall === undefined) return [];
+  const { length: lost } = own.events.filter((event) => {
+    const isExpiry = event.type === 'lost' && event.reason === 'lease';
+    return isExpiry && Math.abs(event.at - stall.at) <= mesh.lease / 2;
+  });
+  const when = `${formatDuration(stall.ms)}, ${formatDuration(at - stall.at)} ago`;
+  const what = `The event loop of ${id} was blocked for ${when}.`;
+  const lease = formatDuration(mesh.lease);
+  const why =
+    lost > 0
+      ? `${id} lost ${formatCount(lost, 'lock')}, because the lease is ${lease}.`
+      : `A peer loses its locks if a pause comes close to the lease of ${lease}.`;
+  const mend = 'Move long computations to a worker thread, or set a longer lease on all peers.';
+  return [{ code: 'stall', peer: id, urgent: false, what, why, mend }];
+}
+
+/** Compares each clock with the median clock, because the asked peer may have the wrong one. */
+function findWrongClocks(report: MeshReport): Fault[] {
+  const clocks = report.peers
+    .flatMap(({ id, clockOffsetMs: offsetMs, roundTripMs }) => {
+      return offsetMs === null ? [] : [{ id, offsetMs, errorMs: (roundTripMs ?? 0) / 2 }];
+    })
+    .sort((one, other) => one.offsetMs - other.offsetMs);
+  const median = clocks[Math.floor((clocks.length - 1) / 2)];
+  if (median === undefined) return [];
+  const allowedMs = Math.min(clockOffsetMsMax, report.mesh.lease / 2) + median.errorMs;
+  const more = isDiscovered(report) ? '' : ', and give each voter a stateFile';
+  return clocks
+    .filter(({ offsetMs, errorMs }) => Math.abs(offsetMs - median.offsetMs) > allowedMs + errorMs)
+    .map(({ id, offsetMs }) => ({
+      code: 'clock',
+      peer: id,
+      urgent: false,
+      what: `The clock of ${id} is ${formatLead(offsetMs - median.offsetMs)} ${median.id}.`,
+      why: 'If clocks are far apart, a job can run twice, and tokens can decrease after a restart.',
+      mend: `Set both clocks by a time service (NTP)${more}.`,
+    }));
+}
+
+function findTwoVoters(report: MeshReport): Fault[] {
+  if (report.mesh.voters.length !== 2 || isDiscovered(report)) return [];
+  const what = 'This mesh has two voters.';
+  const why = 'If either voter stops, locks cannot be granted.';
+  const mend = 'Add a third voter to voters, in a rolling update. A small machine is enough.';
+  return [{ code: 'two-voters', peer: null, urgent: false, what, why, mend }];
+}

@@ -1,0 +1,56 @@
+/** Describes the last runs of jobs, for the command and the page. All texts are printable. */
+
+import { printable, printableName } from '../../peer/api/printable.ts';
+import type { JobReport, JobsReport } from '../observer/report.ts';
+import { formatCount, formatDuration, formatList, formatMoment } from './text.ts';
+
+export interface JobCells {
+  readonly name: string;
+  readonly fire: string;
+  readonly started: string;
+  readonly peer: string;
+  /** For a running job, the time so far. */
+  readonly took: string;
+  readonly outcome: string;
+  readonly interval: string;
+}
+
+export const noEndMeans = 'the process crashed or closed, or the run lost its lock';
+
+export function jobCells(job: JobReport, at: number): JobCells {
+  const { fire, intervalMs, outcome, startedAt } = job;
+  const tookMs = outcome === 'running' ? at - startedAt : job.tookMs;
+  return {
+    name: printableName(job.name),
+    fire: typeof fire === 'number' ? formatMoment(fire, at) : printableName(fire ?? '-'),
+    started: `${formatDuration(at - startedAt)} ago`,
+    peer: printable(job.peer),
+    took: tookMs === null ? '-' : formatDuration(tookMs),
+    outcome: outcome === 'unreported' ? 'no end' : outcome,
+    interval: intervalMs === null ? '-' : formatDuration(roundInterval(intervalMs)),
+  };
+}
+
+/** A measured hour may be a few milliseconds short, and must not read as 59 minutes. */
+function roundInterval(ms: number): number {
+  return ms < 900 ? ms : Math.round(ms / 100) * 100;
+}
+
+export function isTroubled({ outcome, overdue }: JobReport): boolean {
+  return overdue || outcome === 'failed' || outcome === 'unreported';
+}
+
+/** `12 jobs: 1 overdue and 2 failed.` */
+export function describeJobs({ jobs, total, truncated }: JobsReport): string {
+  const counts = {
+    overdue: jobs.filter(({ overdue }) => overdue),
+    failed: jobs.filter(({ outcome }) => outcome === 'failed'),
+    'with no end': jobs.filter(({ outcome }) => outcome === 'unreported'),
+  };
+  // Jobs in trouble come first, so a cut list has all of them unless it has nothing else.
+  const least = truncated && jobs.every(isTroubled) ? 'at least ' : '';
+  const troubles = Object.entries(counts)
+    .filter(([, { length }]) => length > 0)
+    .map(([words, { length }]) => `${least}${formatCount(length, words, words)}`);
+  return `${formatCount(total, 'job')}${troubles.length > 0 ? `: ${formatList(troubles)}` : ''}.`;
+}

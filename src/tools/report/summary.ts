@@ -1,0 +1,144 @@
+/** Says whether the mesh grants locks, and how busy it is. */
+
+import { describeConfiguration } from '../../peer/api/configuration-text.ts';
+import { printable, printableName } from '../../peer/api/printable.ts';
+import type { LocksReport, MeshReport, PeerEntry } from '../observer/report.ts';
+import { askedStatus, isDiscovered } from './faults-model.ts';
+import type { Line } from './line.ts';
+import { isBlocking, lockRows } from './lock-rows.ts';
+import { commandFor, formatCount, formatDuration, formatList } from './text.ts';
+
+export interface VoterRow extends PeerEntry {
+  readonly state: 'votes' | 'recovers' | 'cannot write' | 'silent' | 'unreachable' | 'refused';
+  /** Since when the voter is linked or unreachable; `null` if that is not the age of `state`. */
+  readonly since: number | null;
+  readonly reason: string | null;
+}
+
+export interface Verdict extends Line {
+  /** Which names can be locked. `some` needs the option `replicas`. */
+  readonly grants: 'all' | 'some' | 'none';
+  /** How many more voters may fail. */
+  readonly spare: number;
+}
+
+const refusals = ['secret', 'version', 'mesh', 'duplicate', 'stale-incarnation', 'clock-ahead'];
+
+/** The voters, as the asked peer sees them. */
+export function voterRows({ peers, from }: MeshReport): VoterRow[] {
+  const asked = peers.find(({ id }) => id === from)?.report;
+  const voters = peers.filter(({ role }) => role === 'voter');
+  return voters.map((peer) => {
+    const seen = asked?.status.voters.find(({ id }) => id === peer.id);
+    const row = { ...peer, since: seen?.since ?? null, reason: seen?.reason ?? null };
+    if (seen === undefined || seen.state === 'unreachable') {
+      const code = asked?.links.find((link) => link.peer === peer.id)?.code;
+      return { ...row, state: refusals.includes(code ?? '') ? 'refused' : 'unreachable' };
+    }
+    const fault = peer.report?.stateFile?.fault;
+    if (fault) return { ...row, state: 'cannot write', since: null, reason: fault };
+    if (peer.missing === 'silent') return { ...row, state: 'silent', since: null };
+    return { ...row, state: seen.state === 'voting' ? 'votes' : 'recovers' };
+  });
+}
+
+export function verdictOf(report: MeshReport): Verdict {
+  const { voters, quorum, replicas } = report.mesh;
+  const seen = `as seen from ${printable(report.from)}`;
+  if (voters.length === 0) {
+    const text = `No lock can be granted, ${seen}. It has no mesh yet.`;
+    return { grants: 'none', spare: 0, tone: 'bad', text };
+  }
+  const voting = voterRows(report).filter(({ state }) => state === 'votes').length;
+  // In the worst case, all missing voters decide on the same name.
+  const spare = replicas - quorum - (voters.length - voting);
+  const needed =
+    replicas < voters.length
+      ? `a lock needs ${quorum} of its ${replicas}`
+      : formatCount(quorum, 'is needed', 'are needed');
+  const verb = voting === 1 ? 'votes' : 'vote';
+  const votes = `${voting} of ${voters.length} voters ${verb}, and ${needed}.`;
+  if (spare < 0) {
+    const grants = voting < quorum ? 'none' : 'some';
+    const which = grants === 'none' ? 'No lock' : 'Only some locks';
+    const text = `${which} can be granted, ${seen}. ${votes}`;
+    return { grants, spare: 0, tone: 'bad', text: text + describeRecovery(report) };
+  }
+  if (askedStatus(report)?.change?.blocking) {
+    const text = `Locks wait for the new voters, ${seen}. ${votes}`;
+    return { grants: 'none', spare: 0, tone: 'bad', text };
+  }
+  const granted = { grants: 'all', spare, tone: 'strong' } as const;
+  if (voters.length === 1) {
+    const advice = isDiscovered(report)
+      ? 'Three or more instances get three voters.'
+      : 'In production, run three.';
+    return { ...granted, text: `Locks are granted by one voter alone. ${advice}` };
+  }
+  if (spare > 0) return { ...granted, text: `Locks are granted. ${votes} ${spare} may fail.` };
+  return {
+    ...granted,
+    tone: 'warning',
+    text: `Locks are granted, with no voter to spare. ${votes}`,
+  };
+}
+
+/** Has no countdown, because `watch` prints each new text. */
+function describeRecovery(report: MeshReport): string {
+  const ids = voterRows(report).flatMap(({ id, state }) => (state === 'recovers' ? id : []));
+  if (ids.length === 0) return '';
+  const who = `${printable(formatList(ids))} ${ids.length === 1 ? 'waits' : 'wait'}`;
+  return ` ${who} after a start, normally for up to ${formatDuration(report.mesh.lease)}.`;
+}
+
+/** The epoch, with its voters or with the change that is under way. */
+export function describeEpoch(report: MeshReport): string {
+  const { epoch = 0, change = null } = askedStatus(report) ?? {};
+  return printable(describeConfiguration({ epoch, voters: report.mesh.voters, change }));
+}
+
+/** Has no line for the first configuration of fixed voters, and none without a mesh. */
+export function epochLines(report: MeshReport): string[] {
+  const { epoch, change } = askedStatus(report) ?? {};
+  return epoch || change ? [describeEpoch(report)] : [];
+}
+
+/** What the asked peer waits for, if it has `discover`. The text may count down. */
+export function waitLines(report: MeshReport): string[] {
+  const waiting = askedStatus(report)?.discovery?.waiting;
+  return waiting ? [printable(waiting.message)] : [];
+}
+
+/** Counts the locks and waiters of the peers that reported. */
+export function describeLoad({ peers }: MeshReport): string {
+  const sum = (key: 'held' | 'waiting'): number => {
+    return peers.reduce((total, { report }) => total + (report?.counts[key] ?? 0), 0);
+  };
+  const held = formatCount(sum('held'), 'lock is held', 'locks are held');
+  const scope = peers.some(({ report }) => report === null) ? ', on the peers that answered' : '';
+  return `${held}, and ${countWaiters(sum('waiting'))}${scope}.`;
+}
+
+export function countWaiters(count: number): string {
+  return formatCount(count, 'call waits', 'calls wait');
+}
+
+/** `null` if no call waits. */
+export function describeLongestWait(locks: LocksReport): string | null {
+  const lock = lockRows(locks).find(isBlocking);
+  if (lock?.waiters[0] === undefined) return null;
+  const wait = formatDuration(locks.at - lock.waiters[0].since);
+  const command = commandFor('locks', lock.name);
+  return `The longest wait is ${wait}, for ${printableName(lock.name)}. See: ${command}`;
+}
+
+/** `null` if all voters have answered. */
+export function describeUnanswered(
+  { from, unanswered }: Pick<LocksReport, 'from' | 'unanswered'>,
+  what: 'locks' | 'jobs' = 'locks',
+): string | null {
+  if (unanswered.length === 0) return null;
+  // The asked peer has no mesh, or still recovers.
+  if (unanswered.join() === from) return `${printable(from)} may not know all ${what} yet.`;
+  return `${printable(formatList(unanswered))} did not answer, and may know more.`;
+}
