@@ -48,7 +48,7 @@ export function inNest(): Promise<void> {
 
 async function compile(recipes: Recipes, title: string): Promise<void> {
   const page = readFileSync(join(projectRoot(), 'docs/frameworks.md'), 'utf8');
-  const section = page.split('\n## ').find((text) => text.startsWith(title)) ?? '';
+  const section = page.split(/\n#+ /).find((text) => text.startsWith(title)) ?? '';
   const blocks = section.matchAll(/^```\w+\n(?:\/\/ (\S+)\n)?(.*?)^```/gms);
   for (const [, file = 'main.ts', code] of blocks) recipes.write(file, code + work);
   await compileFolder(recipes);

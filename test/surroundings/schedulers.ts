@@ -75,8 +75,9 @@ export function withSchedulers(): Promise<void> {
 }
 
 function writeProgram(recipes: Recipes): void {
-  const page = readFileSync(join(projectRoot(), 'docs/leaders-and-jobs.md'), 'utf8');
-  const sections = page.split(/\n#+ /);
+  const sections = ['leaders-and-jobs.md', 'frameworks.md']
+    .flatMap((page) => readFileSync(join(projectRoot(), 'docs', page), 'utf8').split(/\n#+ /))
+    .filter((text) => text.includes('```'));
   const titles = [...schedulers.map(({ title }) => title), 'setInterval', 'Work that is done once'];
   for (const title of titles) {
     const section = sections.find((text) => text.startsWith(`${title}\n`)) ?? '';
