@@ -43,7 +43,7 @@ const none: readonly string[] = [];
 
 describe('src', () => {
   test.each([
-    ['fast-check', ['src/sim/commands/lock-commands.ts', 'src/sim/plans/plan-arbitrary.ts']],
+    ['fast-check', ['src/sim/commands/lock-commands.ts', 'src/sim/deprecated/plan-arbitrary.ts']],
     ['msgpackr', ['src/peer/codec/codec.ts', 'src/peer/codec/result-codec.ts']],
     ['pino', ['src/peer/events/log.ts']],
     [

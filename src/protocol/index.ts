@@ -51,7 +51,7 @@ export type { Transfer, TransfersSnapshot } from './records/transfers.ts';
 export type { DurableMarkSnapshot } from './voter/durable-mark.ts';
 export type { EndedBucket } from './voter/ended-floors.ts';
 export type { EntrySnapshot, LastAnswer } from './voter/entry.ts';
-export type { LeadingEntry, ObserversSnapshot } from './voter/observers.ts';
+export type { LeadingEntry, ObserversSnapshot } from './voter/leader-reports.ts';
 export type { QueueTableSnapshot } from './voter/queue-table.ts';
 export type { RecoverySnapshot, SetBackSnapshot } from './voter/recovery.ts';
 export type { Sender, SessionsSnapshot } from './voter/sessions.ts';

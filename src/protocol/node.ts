@@ -12,7 +12,7 @@ import { Changes } from './change/changes.ts';
 import type { WishView } from './change/fixed-ids.ts';
 import { coordinatorOptions, voterOptions } from './change/joint-options.ts';
 import { type ClaimView, Coordinator } from './coordinator/coordinator.ts';
-import type { Host } from './coordinator/host.ts';
+import type { Host } from './coordinator/node-context.ts';
 import type { Link } from './links/link.ts';
 import { LinkTable } from './links/link-table.ts';
 import { VoterRoles } from './links/voter-roles.ts';

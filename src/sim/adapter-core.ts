@@ -12,10 +12,10 @@ export {
   Player,
   peers,
 } from './commands/lock-player.ts';
-export type { DrawOptions, StrategyName } from './plans/draw-plan.ts';
-export { drawPlan } from './plans/draw-plan.ts';
-export { parsePlan } from './plans/parse-plan.ts';
-export type { Plan } from './plans/plan.ts';
+export type { DrawOptions, StrategyName } from './deprecated/draw-plan.ts';
+export { drawPlan } from './deprecated/draw-plan.ts';
+export { parsePlan } from './deprecated/parse-plan.ts';
+export type { Plan } from './deprecated/plan.ts';
 export { knownOptions, numberOf, refuse } from './refusals.ts';
 export { resolveSim } from './run/resolve-sim.ts';
 export type { Scenario } from './run/run-once.ts';

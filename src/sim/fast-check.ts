@@ -6,5 +6,5 @@
 
 export { type LockCommandsOptions, LockScript, lockCommands } from './commands/lock-commands.ts';
 export type { LockCommand, LockSubject, One } from './commands/lock-player.ts';
-export type { DrawOptions, StrategyName } from './plans/draw-plan.ts';
-export { simPlan } from './plans/plan-arbitrary.ts';
+export type { DrawOptions, StrategyName } from './deprecated/draw-plan.ts';
+export { simPlan } from './deprecated/plan-arbitrary.ts';

@@ -10,23 +10,24 @@
 // world/     simulated time, machines, disks and network
 // guards/    refuse real clocks, timers and sockets during a run
 // faults/    how faults are drawn and applied
-// books/     a model of each peer, built from its inputs and outputs
-// checks/    one file for each check; they listen to the books
+// model/     a model of each peer, built from its inputs and outputs
+// checks/    one file for each check; they listen to the model
 // history/   records and judges the calls of an application
 // trace/     records, replays and shows the steps of peers
 // commands/  model-based tests with fast-check
-// plans/     runs as plain data (deprecated)
+// deprecated/ runs as plain data (plans), and old export formats
 
 export type { NodeSizes } from '../protocol/node.ts';
 export { Violation } from './checks/checker.ts';
+export { parsePlan } from './deprecated/parse-plan.ts';
+export type * from './deprecated/plan.ts';
+// By name: a bundler of types takes the constant for a value otherwise.
+export type { planVersion } from './deprecated/plan.ts';
+export { traceToShiviz } from './deprecated/to-shiviz.ts';
 export type { Fault, FaultKind, PlanLimits, PlanMesh, Shape, When } from './faults/fault.ts';
 export { type SimFaultKind, type Swarm, type SwarmOptions, swarm } from './faults/swarm.ts';
 export { RealWorldError } from './guards/real-world-error.ts';
 export * from './history/index.ts';
-export { parsePlan } from './plans/parse-plan.ts';
-export type * from './plans/plan.ts';
-// By name: a bundler of types takes the constant for a value otherwise.
-export type { planVersion } from './plans/plan.ts';
 export type { Scenario } from './run/run-once.ts';
 export { runSim, type SimReport } from './run/run-sim.ts';
 export * from './run/sim-errors.ts';
@@ -62,7 +63,6 @@ export { formatTrace } from './trace/format-trace.ts';
 export { readTrace, TraceSyntaxError } from './trace/read-trace.ts';
 export { type HtmlOptions, traceToHtml } from './trace/to-html.ts';
 export { type MermaidOptions, traceToMermaid } from './trace/to-mermaid.ts';
-export { traceToShiviz } from './trace/to-shiviz.ts';
 export type {
   FromSimulator,
   PeerEvent,

@@ -8,7 +8,7 @@ import type { Peer } from '../../src/peer/index.ts';
 import { peerParts } from '../../src/peer/peer-parts.ts';
 import type { MeshState } from '../../src/protocol/model/configuration.ts';
 import type { Fault, SimNode } from '../../src/sim/index.ts';
-import type { Stage } from '../../src/sim/run/stage.ts';
+import type { Stage } from '../../src/sim/run/run-state.ts';
 import { stageOfSim } from '../../src/sim/scenario/sim.ts';
 import { type Release, startQuorumOf } from './release.ts';
 import type { Run } from './run.ts';

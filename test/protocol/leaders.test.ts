@@ -3,8 +3,8 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import type { Host } from '../../src/protocol/coordinator/host.ts';
 import { Leaders } from '../../src/protocol/coordinator/leaders.ts';
+import type { Host } from '../../src/protocol/coordinator/node-context.ts';
 import {
   type Leader,
   type LeaderChanged,
@@ -18,7 +18,7 @@ import {
 import { firstState } from '../../src/protocol/model/configuration.ts';
 import { VoterSet } from '../../src/protocol/model/voter-set.ts';
 import { Entry } from '../../src/protocol/voter/entry.ts';
-import { Observers } from '../../src/protocol/voter/observers.ts';
+import { Observers } from '../../src/protocol/voter/leader-reports.ts';
 import { nodeOptions } from '../harness/node-options.ts';
 import { nowOf, prepareOf } from '../harness/samples.ts';
 import { senderOf } from '../harness/voter-rig.ts';

@@ -3,7 +3,7 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { parsePlan } from '../../src/sim/plans/parse-plan.ts';
+import { parsePlan } from '../../src/sim/deprecated/parse-plan.ts';
 import { ask, smallPlan } from './small-plan.ts';
 
 const plan = smallPlan([

@@ -4,9 +4,9 @@
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { parsePlan } from '../../src/sim/plans/parse-plan.ts';
-import type { Plan } from '../../src/sim/plans/plan.ts';
-import { simPlan } from '../../src/sim/plans/plan-arbitrary.ts';
+import { parsePlan } from '../../src/sim/deprecated/parse-plan.ts';
+import type { Plan } from '../../src/sim/deprecated/plan.ts';
+import { simPlan } from '../../src/sim/deprecated/plan-arbitrary.ts';
 
 function crashCount({ steps }: Plan): number {
   return steps.filter(({ act }) => act.do === 'crash').length;

@@ -2,7 +2,12 @@
  * A plan to begin with, in tests.
  */
 
-import { type Operation, type Plan, type PlanStep, planVersion } from '../../src/sim/plans/plan.ts';
+import {
+  type Operation,
+  type Plan,
+  type PlanStep,
+  planVersion,
+} from '../../src/sim/deprecated/plan.ts';
 import { latencies } from '../../src/sim/world/latency.ts';
 
 /** Three voters, nothing wrong with them, and these steps. */

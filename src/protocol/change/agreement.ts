@@ -5,7 +5,7 @@
  *     open a ballot ─▶ a quorum promises ─▶ propose ─▶ a quorum accepts ─▶ the next epoch
  */
 
-import type { Host } from '../coordinator/host.ts';
+import type { Host } from '../coordinator/node-context.ts';
 import {
   type AgreementState,
   type Configuration,

@@ -4,7 +4,7 @@
  *     waiting: for the voters, or for another change ─▶ asking: with a ballot ─▶ a quorum knows
  */
 
-import type { Host } from '../coordinator/host.ts';
+import type { Host } from '../coordinator/node-context.ts';
 import { type Configuration, isSameConfiguration, votersMax } from '../model/configuration.ts';
 import { Groups } from '../model/groups.ts';
 import type { PeerId } from '../model/ids.ts';

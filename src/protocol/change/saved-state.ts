@@ -1,6 +1,6 @@
 /** What the state file has of the agreement. A step of it counts only once it is saved (16.9). */
 
-import type { Host } from '../coordinator/host.ts';
+import type { Host } from '../coordinator/node-context.ts';
 import { type AgreementState, isFirstState } from '../model/configuration.ts';
 
 export interface SavedStateSnapshot {

@@ -7,7 +7,7 @@ import { Table } from '../collections/table.ts';
 import { later, type TimeMs } from '../model/ids.ts';
 import { isExclusive } from '../model/resources.ts';
 import { type Claim, followerOf, isWaiting } from './claim.ts';
-import type { Host } from './host.ts';
+import type { Host } from './node-context.ts';
 import type { VoterStates } from './voter-states.ts';
 
 /** How long a lock stays hot. */

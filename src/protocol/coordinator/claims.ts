@@ -29,8 +29,8 @@ import {
   nextInLine,
 } from './claim-queues.ts';
 import { Deadlocks } from './deadlocks.ts';
-import type { Host } from './host.ts';
 import type { Leaders } from './leaders.ts';
+import type { Host } from './node-context.ts';
 import { grantedToken, hasOthersAhead, isAnswered, type Round } from './round.ts';
 import type { Rounds } from './rounds.ts';
 import type { VoterStates } from './voter-states.ts';

@@ -14,7 +14,7 @@ import type { Acquire } from '../model/input.ts';
 import type { Chase, Hop, ProbePath } from '../model/message.ts';
 import { hopNamesMax, hopsMax, isExclusive } from '../model/resources.ts';
 import { type Claim, isWaiting, roundOf } from './claim.ts';
-import type { Host } from './host.ts';
+import type { Host } from './node-context.ts';
 import { isDropped } from './round.ts';
 
 /** One attempt continues from so many claims of a holder. The next attempt takes the next ones. */

@@ -4,7 +4,7 @@ import { noStamp } from '../model/clock.ts';
 import type { PeerId, Stamp } from '../model/ids.ts';
 import type { Leader, Leading } from '../model/message.ts';
 import type { LeaderView } from '../model/output.ts';
-import type { Host } from './host.ts';
+import type { Host } from './node-context.ts';
 import { isCommitted, type Round } from './round.ts';
 
 /** The last report of one voter. */

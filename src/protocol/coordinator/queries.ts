@@ -5,7 +5,7 @@ import { greater } from '../model/clock.ts';
 import { type LookNumber, type PeerId, type RoundId, roundId } from '../model/ids.ts';
 import type { LookAround } from '../model/input.ts';
 import type { RoundInfo, View } from '../model/message.ts';
-import type { Host } from './host.ts';
+import type { Host } from './node-context.ts';
 
 /** A query that waits for replies. */
 export interface QuerySnapshot {

@@ -24,8 +24,8 @@ import type { Now } from '../model/now.ts';
 import { conflicts, sharedOnly } from '../model/resources.ts';
 import type { Claim } from './claim.ts';
 import { Endings } from './endings.ts';
-import type { Host } from './host.ts';
 import { liveOf } from './live.ts';
+import type { Host } from './node-context.ts';
 import { Regrouping } from './regrouping.ts';
 import {
   type CastVote,

@@ -4,7 +4,7 @@ import { stampAt, type TicketPlace, ticketLeadMsMax, ticketSlots } from '../mode
 import { hashOfText } from '../model/hash.ts';
 import type { VoterSet } from '../model/voter-set.ts';
 import type { Claim } from './claim.ts';
-import type { Host } from './host.ts';
+import type { Host } from './node-context.ts';
 
 /** A used-up span grows by this factor, up to one millisecond of stamps. */
 const spanGrowth = 16;

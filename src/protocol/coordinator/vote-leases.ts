@@ -5,7 +5,7 @@
 
 import type { Incarnation, RoundNumber, SessionNumber } from '../model/ids.ts';
 import { countMs, freshMs } from '../model/lease-times.ts';
-import type { Host } from './host.ts';
+import type { Host } from './node-context.ts';
 import { isCommitted, isUnconditional, type Round } from './round.ts';
 
 export interface SessionId {

@@ -4,7 +4,7 @@ import type { Group, Groups } from '../model/groups.ts';
 import type { PeerId } from '../model/ids.ts';
 import type { Resource } from '../model/message.ts';
 import type { VoterState } from '../model/output.ts';
-import type { Host } from './host.ts';
+import type { Host } from './node-context.ts';
 
 export interface VoterStatesSnapshot {
   readonly states: readonly (readonly [PeerId, VoterState])[];

@@ -7,7 +7,7 @@ import type { KnownHolder, VoterAnswer, WaitReport } from '../model/output.ts';
 import { isSameGroup } from '../model/voter-set.ts';
 import { queueOf } from '../queue/queue.ts';
 import type { Claim } from './claim.ts';
-import type { Host } from './host.ts';
+import type { Host } from './node-context.ts';
 import { aheadAt, hasOthersAhead, isUnconditional, type Round, type VoterReply } from './round.ts';
 import type { VoterStates } from './voter-states.ts';
 

@@ -4,7 +4,7 @@
  */
 
 import type { Coordinator } from '../coordinator/coordinator.ts';
-import type { Host } from '../coordinator/host.ts';
+import type { Host } from '../coordinator/node-context.ts';
 import { noStamp } from '../model/clock.ts';
 import { later, type PeerId, type SessionNumber, sessionNumber, timeMs } from '../model/ids.ts';
 import type { LinkUp, OptionsDiffer } from '../model/input.ts';

@@ -1,6 +1,6 @@
 /** The peers of wire version 2. They keep no records, and remember a fire by a lock (14.10). */
 
-import type { Host } from '../coordinator/host.ts';
+import type { Host } from '../coordinator/node-context.ts';
 import type { Link } from '../links/link.ts';
 import type { PeerId } from '../model/ids.ts';
 

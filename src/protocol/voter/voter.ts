@@ -43,8 +43,8 @@ import {
   notice,
   wasSent,
 } from './entry.ts';
+import { Observers, type ObserversSnapshot } from './leader-reports.ts';
 import { Notices } from './notices.ts';
-import { Observers, type ObserversSnapshot } from './observers.ts';
 import { QueueTable, type QueueTableSnapshot } from './queue-table.ts';
 import {
   type Linked,

@@ -5,8 +5,8 @@
 
 import type { RoundNumber } from '../../protocol/model/ids.ts';
 import type { Failed, Granted, Lost } from '../../protocol/model/output.ts';
-import type { Books } from '../books/books.ts';
-import type { Claim, CoreView } from '../books/core-view.ts';
+import type { Claim, CoreView } from '../model/core-view.ts';
+import type { Books } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';
 

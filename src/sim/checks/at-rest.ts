@@ -4,8 +4,8 @@
  */
 
 import type { PeerId } from '../../protocol/model/ids.ts';
-import type { Books } from '../books/books.ts';
-import type { CoreView } from '../books/core-view.ts';
+import type { CoreView } from '../model/core-view.ts';
+import type { Books } from '../model/mesh-model.ts';
 import type { Host } from '../world/host.ts';
 import { Checker } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';

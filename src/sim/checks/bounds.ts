@@ -4,8 +4,8 @@
  */
 
 import type { NodeSizes } from '../../protocol/node.ts';
-import type { Books } from '../books/books.ts';
-import type { CoreView, LinkView } from '../books/core-view.ts';
+import type { CoreView, LinkView } from '../model/core-view.ts';
+import type { Books } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeCore } from './wording.ts';
 

@@ -1,9 +1,9 @@
 /** The goals of a mesh that changes its configuration (protocol.md, section 12). */
 
 import type { MeshOptions } from '../../protocol/model/configuration.ts';
-import type { Books } from '../books/books.ts';
-import type { CoreView } from '../books/core-view.ts';
-import type { KnownState } from '../books/mesh-facts.ts';
+import type { CoreView } from '../model/core-view.ts';
+import type { KnownState } from '../model/mesh-facts.ts';
+import type { Books } from '../model/mesh-model.ts';
 
 export const changeGoalNames = [
   'a change allowed or forbade stealing',

@@ -2,7 +2,7 @@
 
 import { printable } from '../../peer/api/printable.ts';
 import type { Input } from '../../protocol/model/input.ts';
-import type { Books } from '../books/books.ts';
+import type { Books } from '../model/mesh-model.ts';
 
 /** A check found that a guarantee or a protocol rule was violated. */
 export class Violation extends Error {

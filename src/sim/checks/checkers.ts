@@ -1,26 +1,26 @@
 /** The list of checkers. */
 
-import type { Books } from '../books/books.ts';
+import type { Books } from '../model/mesh-model.ts';
 import { Answers } from './answers.ts';
 import { AtRest } from './at-rest.ts';
 import { Bounds } from './bounds.ts';
+import { Lingering } from './cached-locks.ts';
 import type { OnViolation } from './checker.ts';
+import { Polite } from './contended-signal.ts';
 import { Contention } from './contention.ts';
 import { Crash } from './crash.ts';
 import { Deadlocks } from './deadlocks.ts';
 import { Epochs } from './epochs.ts';
 import { Exclusion } from './exclusion.ts';
 import { Floors } from './floors.ts';
-import { Greeting } from './greeting.ts';
 import { Groups } from './groups.ts';
 import { Leases } from './leases.ts';
-import { Lingering } from './lingering.ts';
-import { Looking } from './looking.ts';
+import { Greeting } from './link-order.ts';
 import { LostIsFinal } from './lost-is-final.ts';
 import { Messages } from './messages.ts';
 import { Observing } from './observing.ts';
 import { OneMesh } from './one-mesh.ts';
-import { Polite } from './polite.ts';
+import { Looking } from './queries.ts';
 import { Records } from './records.ts';
 import { RecoveryWait } from './recovery-wait.ts';
 import { Replies } from './replies.ts';

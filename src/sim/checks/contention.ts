@@ -5,9 +5,9 @@
 
 import type { RoundNumber } from '../../protocol/model/ids.ts';
 import type { Message } from '../../protocol/model/message.ts';
-import type { Books } from '../books/books.ts';
-import type { CoreView, LinkView } from '../books/core-view.ts';
-import { isSurelyBehind, type KeptEntry, mayBeOver } from '../books/kept-entry.ts';
+import type { CoreView, LinkView } from '../model/core-view.ts';
+import { isSurelyBehind, type KeptEntry, mayBeOver } from '../model/kept-entry.ts';
+import type { Books } from '../model/mesh-model.ts';
 import { Checker, hasSentAll } from './checker.ts';
 import { describeCore, describeNames } from './wording.ts';
 

@@ -1,7 +1,7 @@
 /** No peer has an internal error. */
 
 import { InternalError } from '../../peer/api/errors.ts';
-import type { Books } from '../books/books.ts';
+import type { Books } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClocks } from './wording.ts';
 

@@ -7,7 +7,6 @@
 import { type PeerId, partsOf, type RoundNumber, roundId } from '../../protocol/model/ids.ts';
 import type { Hop, Resource } from '../../protocol/model/message.ts';
 import { conflicts } from '../../protocol/model/resources.ts';
-import type { Books } from '../books/books.ts';
 import {
   type Aged,
   agedOf,
@@ -19,9 +18,10 @@ import {
   keptOut,
   type Span,
   waitOf,
-} from '../books/claim-spans.ts';
-import type { Claim } from '../books/core-view.ts';
-import { aroundAt, type Search, Searches, undecidedAt } from '../books/searches.ts';
+} from '../model/claim-spans.ts';
+import type { Claim } from '../model/core-view.ts';
+import type { Books } from '../model/mesh-model.ts';
+import { aroundAt, type Search, Searches, undecidedAt } from '../model/searches.ts';
 import { Checker } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';
 

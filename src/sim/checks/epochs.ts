@@ -5,9 +5,9 @@
  */
 
 import type { MeshOptions } from '../../protocol/model/configuration.ts';
-import type { Books } from '../books/books.ts';
-import type { CoreView, LinkView } from '../books/core-view.ts';
-import { compareKnown, isAlike, isQuorumOf, type KnownState } from '../books/mesh-facts.ts';
+import type { CoreView, LinkView } from '../model/core-view.ts';
+import { compareKnown, isAlike, isQuorumOf, type KnownState } from '../model/mesh-facts.ts';
+import type { Books } from '../model/mesh-model.ts';
 import { Checker, hasSentAll } from './checker.ts';
 import { describeCore } from './wording.ts';
 

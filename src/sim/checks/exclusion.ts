@@ -3,8 +3,8 @@
  * valid if the clocks of its holder say so, even while the holder is paused.
  */
 
-import type { Books } from '../books/books.ts';
-import type { Claim } from '../books/core-view.ts';
+import type { Claim } from '../model/core-view.ts';
+import type { Books } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClaim, describeClocks } from './wording.ts';
 

@@ -3,9 +3,9 @@
  * round ahead of it (rules 4.2, 4.6, 4.7).
  */
 
-import type { Books } from '../books/books.ts';
-import type { CoreView } from '../books/core-view.ts';
-import type { KeptEntry } from '../books/kept-entry.ts';
+import type { CoreView } from '../model/core-view.ts';
+import type { KeptEntry } from '../model/kept-entry.ts';
+import type { Books } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeCore, describeNames } from './wording.ts';
 

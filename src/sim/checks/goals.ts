@@ -2,8 +2,8 @@
 
 import type { Hop, Message, Prepare } from '../../protocol/model/message.ts';
 import type { Failure, LeaderView, Looked, Lost } from '../../protocol/model/output.ts';
-import type { Books } from '../books/books.ts';
-import type { Claim, CoreView, LinkView } from '../books/core-view.ts';
+import type { Claim, CoreView, LinkView } from '../model/core-view.ts';
+import type { Books } from '../model/mesh-model.ts';
 import type { Effect } from '../world/effects.ts';
 import { changeGoalNames, watchChangeGoals } from './change-goals.ts';
 

@@ -4,9 +4,9 @@
  */
 
 import type { Message, Prepare } from '../../protocol/model/message.ts';
-import type { Books } from '../books/books.ts';
-import type { Claim, CoreView, LinkView } from '../books/core-view.ts';
-import { decidesOn } from '../books/mesh-facts.ts';
+import type { Claim, CoreView, LinkView } from '../model/core-view.ts';
+import { decidesOn } from '../model/mesh-facts.ts';
+import type { Books } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClaim } from './wording.ts';
 

@@ -1,14 +1,14 @@
 /** Runs the checkers. A guarantee counts only if the faults leave its assumptions true. */
 
 import type { MeshOptions } from '../../protocol/model/configuration.ts';
-import { Books } from '../books/books.ts';
 import type { Fault, FaultStep, PlanMesh } from '../faults/fault.ts';
 import { quietKinds } from '../faults/fault-catalogue.ts';
+import { Books } from '../model/mesh-model.ts';
 import type { Host } from '../world/host.ts';
 import type { World } from '../world/world.ts';
 import type { Violation } from './checker.ts';
 import { startCheckers } from './checkers.ts';
-import { watchCircles } from './circles.ts';
+import { watchCircles } from './deadlock-progress.ts';
 import { Goals } from './goals.ts';
 
 /** Checks of promises that need clocks of which the rates agree (protocol.md, section 1). */

@@ -4,8 +4,8 @@
  * have no limit. After a change of state, a kept deadline may stand in for the votes (rule 12.5).
  */
 
-import type { Books } from '../books/books.ts';
-import type { Claim, CoreView } from '../books/core-view.ts';
+import type { Claim, CoreView } from '../model/core-view.ts';
+import type { Books } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClaim, describeClocks } from './wording.ts';
 

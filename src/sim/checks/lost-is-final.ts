@@ -1,7 +1,7 @@
 /** A claim that was invalid for a moment is reported as lost in the next step (rule 6.6). */
 
-import type { Books } from '../books/books.ts';
-import type { Claim, CoreView } from '../books/core-view.ts';
+import type { Claim, CoreView } from '../model/core-view.ts';
+import type { Books } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClaim, describeClocks } from './wording.ts';
 

@@ -6,9 +6,9 @@
 
 import type { Commit, Message, Observe, Prepare } from '../../protocol/model/message.ts';
 import type { Output } from '../../protocol/model/output.ts';
-import type { Books } from '../books/books.ts';
-import type { Claim, CoreView, LinkView } from '../books/core-view.ts';
-import type { KeptEntry } from '../books/kept-entry.ts';
+import type { Claim, CoreView, LinkView } from '../model/core-view.ts';
+import type { KeptEntry } from '../model/kept-entry.ts';
+import type { Books } from '../model/mesh-model.ts';
 import type { SeenStep } from '../world/world.ts';
 import { Checker, hasSentAll } from './checker.ts';
 import { describeCore } from './wording.ts';

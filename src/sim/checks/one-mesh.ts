@@ -3,8 +3,8 @@
  * mesh can hold locks while one of its cores has a valid claim, or runs and reports a quorum.
  */
 
-import type { Books } from '../books/books.ts';
-import type { CoreView } from '../books/core-view.ts';
+import type { CoreView } from '../model/core-view.ts';
+import type { Books } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeCore } from './wording.ts';
 

@@ -8,9 +8,9 @@ import type { ClaimId } from '../../protocol/model/ids.ts';
 import type { ReadRecord, WriteRecord } from '../../protocol/model/input.ts';
 import { isRecordMessage, type Message } from '../../protocol/model/message.ts';
 import type { Recorded } from '../../protocol/model/output.ts';
-import type { Books } from '../books/books.ts';
-import type { Claim, CoreView, LinkView } from '../books/core-view.ts';
-import { isBefore, RecordLosses, type SafeRecord } from '../books/record-losses.ts';
+import type { Claim, CoreView, LinkView } from '../model/core-view.ts';
+import type { Books } from '../model/mesh-model.ts';
+import { isBefore, RecordLosses, type SafeRecord } from '../model/record-losses.ts';
 import { Checker } from './checker.ts';
 import { describeCore } from './wording.ts';
 

@@ -7,15 +7,15 @@
 
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { Vote } from '../../protocol/model/message.ts';
-import type { Books } from '../books/books.ts';
-import type { CoreView } from '../books/core-view.ts';
+import type { CoreView } from '../model/core-view.ts';
+import type { Books } from '../model/mesh-model.ts';
 import {
   areVotesDropped,
   isLeaseOver,
   longestLeaseMs,
   sinceStartMs,
   whyUnsettled,
-} from '../books/recovery-facts.ts';
+} from '../model/recovery-facts.ts';
 import { Checker } from './checker.ts';
 import { describeCore } from './wording.ts';
 

@@ -6,8 +6,8 @@
 import { bytesOf, frameBytesMax } from '../../protocol/links/link.ts';
 import type { RoundNumber } from '../../protocol/model/ids.ts';
 import { isRecordMessage, type Message } from '../../protocol/model/message.ts';
-import type { Books } from '../books/books.ts';
-import type { CoreView, LinkView } from '../books/core-view.ts';
+import type { CoreView, LinkView } from '../model/core-view.ts';
+import type { Books } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeCore } from './wording.ts';
 

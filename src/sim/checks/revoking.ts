@@ -4,9 +4,9 @@
  */
 
 import type { Message } from '../../protocol/model/message.ts';
-import type { Books } from '../books/books.ts';
-import type { CoreView, LinkView } from '../books/core-view.ts';
-import { isSurelyBehind, type KeptEntry, mayBeOver } from '../books/kept-entry.ts';
+import type { CoreView, LinkView } from '../model/core-view.ts';
+import { isSurelyBehind, type KeptEntry, mayBeOver } from '../model/kept-entry.ts';
+import type { Books } from '../model/mesh-model.ts';
 import { Checker, hasSentAll } from './checker.ts';
 import { describeCore, describeNames } from './wording.ts';
 

@@ -7,9 +7,9 @@
 import { Table } from '../../protocol/collections/table.ts';
 import type { RoundNumber } from '../../protocol/model/ids.ts';
 import type { Message } from '../../protocol/model/message.ts';
-import type { Books } from '../books/books.ts';
-import type { Claim, CoreView } from '../books/core-view.ts';
-import { hasQuorum } from '../books/decided.ts';
+import type { Claim, CoreView } from '../model/core-view.ts';
+import { hasQuorum } from '../model/decided.ts';
+import type { Books } from '../model/mesh-model.ts';
 import { Checker, hasSentAll } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';
 

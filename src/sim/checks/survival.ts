@@ -8,9 +8,9 @@
 
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { Input } from '../../protocol/model/input.ts';
-import type { Books } from '../books/books.ts';
-import type { Claim, CoreView, LinkView } from '../books/core-view.ts';
-import { admits, isOtherMesh, type MeshFacts } from '../books/mesh-facts.ts';
+import type { Claim, CoreView, LinkView } from '../model/core-view.ts';
+import { admits, isOtherMesh, type MeshFacts } from '../model/mesh-facts.ts';
+import type { Books } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClaim } from './wording.ts';
 

@@ -4,8 +4,8 @@
  */
 
 import type { ClaimId, Stamp } from '../../protocol/model/ids.ts';
-import type { Books } from '../books/books.ts';
-import type { Claim, CoreView } from '../books/core-view.ts';
+import type { Claim, CoreView } from '../model/core-view.ts';
+import type { Books } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClaim, describeCore, msOf } from './wording.ts';
 

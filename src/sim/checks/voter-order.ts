@@ -5,9 +5,9 @@
  * holder may pass a round: a committed one, or one whose vote is stale (rules 4.10, 4.11).
  */
 
-import type { Books } from '../books/books.ts';
-import type { CoreView } from '../books/core-view.ts';
-import type { KeptEntry, VoteBefore } from '../books/kept-entry.ts';
+import type { CoreView } from '../model/core-view.ts';
+import type { KeptEntry, VoteBefore } from '../model/kept-entry.ts';
+import type { Books } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClocks, describeCore, describeNames } from './wording.ts';
 

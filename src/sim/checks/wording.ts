@@ -1,7 +1,7 @@
 /** Claims, times and clocks in words, for the messages of violations. */
 
 import type { Resource } from '../../protocol/model/message.ts';
-import type { Claim, CoreView } from '../books/core-view.ts';
+import type { Claim, CoreView } from '../model/core-view.ts';
 import type { Host } from '../world/host.ts';
 
 /** Who, to whom several machines may answer. */

@@ -3,7 +3,7 @@
 import type { Mishap } from '../world/link.ts';
 import { driftPpmMax } from '../world/machine-clock.ts';
 import type { Fault, FaultKind, Shape } from './fault.ts';
-import type { Scene, Target } from './scene.ts';
+import type { Scene, Target } from './fault-sampler.ts';
 
 /** One way to draw a fault. A kind has several variants if they have different effects. */
 export interface FaultVariant {

@@ -2,8 +2,8 @@
 
 import type { Host } from '../world/host.ts';
 import { describeFault, hostsHurtBy } from './describe-fault.ts';
+import { addGuest, type FaultsSetup } from './extra-processes.ts';
 import type { Fault } from './fault.ts';
-import { addGuest, type FaultsSetup } from './guests.ts';
 import { NetworkFaults } from './network-faults.ts';
 
 /** How long after it a fault that is over at once counts as active. */

@@ -6,7 +6,7 @@
 import { type Stream, type Weighted, weighted } from '../world/random.ts';
 import type { Fault, FaultKind } from './fault.ts';
 import { type FaultVariant, faultCatalogue, quietKinds } from './fault-catalogue.ts';
-import type { Scene, Target } from './scene.ts';
+import type { Scene, Target } from './fault-sampler.ts';
 
 /** How often a kind that the mesh has no place for is drawn anew. */
 const triesMax = 6;

@@ -5,8 +5,8 @@ import type { Point } from '../world/point.ts';
 import { type Weighted, weighted } from '../world/random.ts';
 import type { Fault, FaultKind, FaultStep, PlanMesh, When } from './fault.ts';
 import { shapes } from './fault-catalogue.ts';
+import type { Scene } from './fault-sampler.ts';
 import type { Menu } from './menu.ts';
-import type { Scene } from './scene.ts';
 
 export type Strategy = (scene: Scene, menu: Menu) => readonly FaultStep[];
 

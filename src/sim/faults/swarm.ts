@@ -4,8 +4,8 @@ import { knownOptions, msOf, refuse } from '../refusals.ts';
 import { Stream, type Weighted, weighted } from '../world/random.ts';
 import type { FaultKind, FaultStep, PlanMesh } from './fault.ts';
 import { quietKinds } from './fault-catalogue.ts';
+import { Scene } from './fault-sampler.ts';
 import { Menu } from './menu.ts';
-import { Scene } from './scene.ts';
 import {
   aimed,
   partitions,

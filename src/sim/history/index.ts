@@ -1,11 +1,11 @@
 /** Lock histories: their format, and functions to record, check, write and read them. */
 
+export { type JepsenModel, toJepsen, toPorcupine } from '../deprecated/other-checkers.ts';
 export { type CheckHistoryOptions, checkHistory } from './check-history.ts';
 export { HistoryError } from './history-error.ts';
 export type { HistoryModel, HistoryModelName } from './lock-rules.ts';
 export { formatHistory, parseHistory } from './ndjson.ts';
 export type { HistoryAct, HistoryName, HistoryOperation, HistoryResult } from './operation.ts';
-export { type JepsenModel, toJepsen, toPorcupine } from './other-checkers.ts';
 export { type RecordPeerOptions, recordPeer } from './record-peer.ts';
 export {
   type HistoryAsk,

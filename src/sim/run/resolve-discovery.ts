@@ -1,6 +1,6 @@
 /** Validates the option `discovery` of a simulation, and adds its defaults. */
 
-import { hostsMax } from '../plans/parse-plan.ts';
+import { hostsMax } from '../deprecated/parse-plan.ts';
 import { knownOptions, msOf, numberOf, refuse, wordOf } from '../refusals.ts';
 import type { DiscoverySetting } from '../world/discovery.ts';
 import type { SimDiscoveryOptions } from './sim-options.ts';

@@ -2,10 +2,10 @@
 
 import type { PeerOptions } from '../../peer/api/options.ts';
 import { type ResolvedOptions, resolveOptions } from '../../peer/options/resolve-options.ts';
+import { hostsMax, isLatency, parsePlan } from '../deprecated/parse-plan.ts';
+import type { Plan } from '../deprecated/plan.ts';
 import type { PlanMesh } from '../faults/fault.ts';
 import { isSwarm, needsDisks, type Swarm } from '../faults/swarm.ts';
-import { hostsMax, isLatency, parsePlan } from '../plans/parse-plan.ts';
-import type { Plan } from '../plans/plan.ts';
 import { functionOf, knownOptions, msOf, numberOf, refuse } from '../refusals.ts';
 import type { Trace } from '../trace/trace-event.ts';
 import type { DiscoverySetting } from '../world/discovery.ts';

@@ -11,8 +11,8 @@ import { Sim } from '../scenario/sim.ts';
 import { type Halt, tasksAtOnceMax, tasksMax } from '../world/kernel.ts';
 import type { Task } from '../world/schedule.ts';
 import type { ResolvedSim } from './resolve-sim.ts';
+import { Stage, type StageFailure, type StageSetup } from './run-state.ts';
 import { SimHangError } from './sim-errors.ts';
-import { Stage, type StageFailure, type StageSetup } from './stage.ts';
 import { formatMs } from './waits.ts';
 import type { Witness } from './witness.ts';
 

@@ -1,8 +1,8 @@
 /** The options of a simulation. resolve-sim.ts checks them and adds the defaults. */
 
 import type { PeerOptions } from '../../peer/api/options.ts';
+import type { Plan } from '../deprecated/plan.ts';
 import type { Swarm } from '../faults/swarm.ts';
-import type { Plan } from '../plans/plan.ts';
 import type { Trace } from '../trace/trace-event.ts';
 import type { Latency } from '../world/latency.ts';
 

@@ -1,7 +1,7 @@
 /** Calls to a service outside the mesh, such as a database. Its links can have faults, too. */
 
 import { outside } from '../run/resolve-sim.ts';
-import type { Stage } from '../run/stage.ts';
+import type { Stage } from '../run/run-state.ts';
 import type { Process } from '../world/process.ts';
 
 /**

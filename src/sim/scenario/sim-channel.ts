@@ -2,7 +2,7 @@
 
 import type { Connection } from '../../peer/runtime/transport.ts';
 import { functionOf, refuse } from '../refusals.ts';
-import type { Stage } from '../run/stage.ts';
+import type { Stage } from '../run/run-state.ts';
 import type { Process } from '../world/process.ts';
 
 /** Where the programs of a node listen. */

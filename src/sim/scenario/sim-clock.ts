@@ -2,7 +2,7 @@
 
 import { numberOf } from '../refusals.ts';
 import { driftOf } from '../run/resolve-sim.ts';
-import type { Stage } from '../run/stage.ts';
+import type { Stage } from '../run/run-state.ts';
 import type { Host } from '../world/host.ts';
 
 const yearMs = 366 * 86_400_000;

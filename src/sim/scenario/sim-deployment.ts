@@ -1,10 +1,10 @@
 /** The instances of a service with `discover`, as an orchestrator adds and removes them. */
 
-import { hostsMax } from '../plans/parse-plan.ts';
+import { hostsMax } from '../deprecated/parse-plan.ts';
 import { functionOf, knownOptions, msOf, numberOf, refuse } from '../refusals.ts';
 import { hostOf, instanceOf, nameAt, peerOptionsOf } from '../run/resolve-sim.ts';
+import type { Stage } from '../run/run-state.ts';
 import type { SimPeerOptions } from '../run/sim-options.ts';
-import type { Stage } from '../run/stage.ts';
 import type { Discovery } from '../world/discovery.ts';
 import type { Host } from '../world/host.ts';
 import { Stream } from '../world/random.ts';

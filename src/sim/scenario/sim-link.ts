@@ -3,7 +3,7 @@
 import { parseFrame } from '../../peer/codec/frame-codec.ts';
 import type { Message } from '../../protocol/model/message.ts';
 import { numberOf, wordOf } from '../refusals.ts';
-import type { Stage } from '../run/stage.ts';
+import type { Stage } from '../run/run-state.ts';
 import type { Link, Tap } from '../world/link.ts';
 import { messageTypes } from '../world/point.ts';
 

@@ -2,7 +2,7 @@
 
 import type { Fault, Shape } from '../faults/fault.ts';
 import { msOf, refuse, wordOf } from '../refusals.ts';
-import type { Stage } from '../run/stage.ts';
+import type { Stage } from '../run/run-state.ts';
 
 /** How a partition is made, and for how long. */
 export interface SimPartitionOptions {

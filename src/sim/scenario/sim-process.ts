@@ -2,7 +2,7 @@
 
 import type { Peer } from '../../peer/api/peer.ts';
 import { functionOf, msOf } from '../refusals.ts';
-import type { Stage } from '../run/stage.ts';
+import type { Stage } from '../run/run-state.ts';
 import type { Host } from '../world/host.ts';
 import { Stream } from '../world/random.ts';
 import { callOutside } from './outside.ts';

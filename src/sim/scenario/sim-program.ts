@@ -1,7 +1,7 @@
 /** A program of a node. It starts with each process, is aborted by a stop, dies in a crash. */
 
 import { PeerClosedError } from '../../peer/api/errors.ts';
-import type { Stage } from '../run/stage.ts';
+import type { Stage } from '../run/run-state.ts';
 import type { Host } from '../world/host.ts';
 import { createSimProcess, type SimProcess } from './sim-process.ts';
 

@@ -1,6 +1,6 @@
 /** Manual delivery of messages. The scenario decides the order, and delivery takes no time. */
 
-import type { Stage } from '../run/stage.ts';
+import type { Stage } from '../run/run-state.ts';
 import { kindOfMessage, type Parcel, type ParcelWire } from '../world/link.ts';
 import type { Passing } from '../world/point.ts';
 import type { SimNodeName } from './sim-node.ts';

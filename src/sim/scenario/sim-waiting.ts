@@ -1,8 +1,8 @@
 /** Waits for a condition or a point of the protocol, with a timeout. */
 
 import { functionOf, knownOptions, msOf, numberOf, wordOf } from '../refusals.ts';
+import type { Stage } from '../run/run-state.ts';
 import { SimTimeoutError } from '../run/sim-errors.ts';
-import type { Stage } from '../run/stage.ts';
 import { formatMs } from '../run/waits.ts';
 import { type Passing, type Point, pointNames } from '../world/point.ts';
 

@@ -3,7 +3,7 @@
 import type { Shape } from '../faults/fault.ts';
 import { knownOptions, msOf, refuse } from '../refusals.ts';
 import { outside } from '../run/resolve-sim.ts';
-import type { Stage } from '../run/stage.ts';
+import type { Stage } from '../run/run-state.ts';
 import type { Point } from '../world/point.ts';
 import { SimDeployment } from './sim-deployment.ts';
 import { SimLink } from './sim-link.ts';

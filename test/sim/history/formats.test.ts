@@ -1,9 +1,9 @@
 /** Histories as text: read, written, and exported for other checkers. */
 
 import { describe, expect, test } from 'vitest';
+import { toJepsen, toPorcupine } from '../../../src/sim/deprecated/other-checkers.ts';
 import { formatHistory, parseHistory } from '../../../src/sim/history/ndjson.ts';
 import type { HistoryOperation } from '../../../src/sim/history/operation.ts';
-import { toJepsen, toPorcupine } from '../../../src/sim/history/other-checkers.ts';
 
 const history: readonly HistoryOperation[] = [
   { client: 'a', op: 'acquire', names: ['x'], call: 0, return: 2, result: 'ok', token: 7 },

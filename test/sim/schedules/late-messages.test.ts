@@ -3,7 +3,7 @@
  */
 
 import { describe, expect } from 'vitest';
-import { type Plan, planVersion } from '../../../src/sim/plans/plan.ts';
+import { type Plan, planVersion } from '../../../src/sim/deprecated/plan.ts';
 import { simTest } from '../../../src/sim/vitest.ts';
 import { ask, failed, granted } from './asked.ts';
 

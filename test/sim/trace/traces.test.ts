@@ -2,6 +2,7 @@
 
 import { Script } from 'node:vm';
 import { beforeAll, describe, expect, test } from 'vitest';
+import { traceToShiviz } from '../../../src/sim/deprecated/to-shiviz.ts';
 import { runSim } from '../../../src/sim/run/run-sim.ts';
 import type { Sim } from '../../../src/sim/scenario/sim.ts';
 import { checkTrace } from '../../../src/sim/trace/check-trace.ts';
@@ -10,7 +11,6 @@ import { readTrace, TraceSyntaxError } from '../../../src/sim/trace/read-trace.t
 import { storyOf } from '../../../src/sim/trace/story.ts';
 import { traceToHtml } from '../../../src/sim/trace/to-html.ts';
 import { traceToMermaid } from '../../../src/sim/trace/to-mermaid.ts';
-import { traceToShiviz } from '../../../src/sim/trace/to-shiviz.ts';
 import { isOfPeer, type Trace } from '../../../src/sim/trace/trace-event.ts';
 
 /** Two claims of one name, a crash of its holder, and a cut. */

@@ -3,8 +3,8 @@
 import type { AgreementState } from '../../../protocol/model/configuration.ts';
 import type { State } from '../../../protocol/model/message.ts';
 import type { Save } from '../../../protocol/model/output.ts';
-import type { CoreView } from '../../books/core-view.ts';
-import { compareFoundings, compareKnown } from '../../books/mesh-facts.ts';
+import type { CoreView } from '../../model/core-view.ts';
+import { compareFoundings, compareKnown } from '../../model/mesh-facts.ts';
 
 export class SavedSteps {
   readonly #core: CoreView;

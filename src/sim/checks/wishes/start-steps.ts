@@ -10,8 +10,8 @@ import {
 } from '../../../protocol/model/configuration.ts';
 import type { PeerId } from '../../../protocol/model/ids.ts';
 import type { State } from '../../../protocol/model/message.ts';
-import type { CoreView, LinkView } from '../../books/core-view.ts';
-import { compareKnown, isQuorumOf, type MeshFacts } from '../../books/mesh-facts.ts';
+import type { CoreView, LinkView } from '../../model/core-view.ts';
+import { compareKnown, isQuorumOf, type MeshFacts } from '../../model/mesh-facts.ts';
 import {
   areVotesDropped,
   isLeaseOver,
@@ -19,7 +19,7 @@ import {
   sinceStartMs,
   votesAt,
   whyUnsettled,
-} from '../../books/recovery-facts.ts';
+} from '../../model/recovery-facts.ts';
 import { textOf } from '../epochs.ts';
 import { hasWish, isStartQuorumOf, wishOf } from './wish-counts.ts';
 

@@ -2,7 +2,7 @@
 
 import { isSameOptions, type MeshOptions } from '../../../protocol/model/configuration.ts';
 import type { PeerId } from '../../../protocol/model/ids.ts';
-import type { CoreView } from '../../books/core-view.ts';
+import type { CoreView } from '../../model/core-view.ts';
 import { textOf } from '../epochs.ts';
 
 export function wishOf({ core, links, start }: CoreView, peer: PeerId): MeshOptions | undefined {

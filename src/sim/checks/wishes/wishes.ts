@@ -9,8 +9,7 @@
 import type { MeshOptions } from '../../../protocol/model/configuration.ts';
 import type { PeerId } from '../../../protocol/model/ids.ts';
 import type { State } from '../../../protocol/model/message.ts';
-import type { Books } from '../../books/books.ts';
-import type { CoreView } from '../../books/core-view.ts';
+import type { CoreView } from '../../model/core-view.ts';
 import {
   compareFoundings,
   compareKnown,
@@ -18,8 +17,9 @@ import {
   isOtherMesh,
   isQuorumOf,
   type KnownState,
-} from '../../books/mesh-facts.ts';
-import { sameStateAt, votesAt } from '../../books/recovery-facts.ts';
+} from '../../model/mesh-facts.ts';
+import type { Books } from '../../model/mesh-model.ts';
+import { sameStateAt, votesAt } from '../../model/recovery-facts.ts';
 import { Checker } from '../checker.ts';
 import { isOwnState, textOf } from '../epochs.ts';
 import { describeCore } from '../wording.ts';

@@ -5,9 +5,9 @@
  */
 
 import { conflicts } from '../../protocol/model/resources.ts';
-import type { Books } from '../books/books.ts';
-import { agedOf, type ClaimSpan, ClaimSpans, isOlder } from '../books/claim-spans.ts';
-import type { CoreView } from '../books/core-view.ts';
+import { agedOf, type ClaimSpan, ClaimSpans, isOlder } from '../model/claim-spans.ts';
+import type { CoreView } from '../model/core-view.ts';
+import type { Books } from '../model/mesh-model.ts';
 import type { Host } from '../world/host.ts';
 import { slowestMs } from '../world/latency.ts';
 import { type OnViolation, Violation } from './checker.ts';

@@ -1,8 +1,8 @@
 /** Writes histories for other checkers: Knossos (of Jepsen) and Porcupine. */
 
-import { HistoryError } from './history-error.ts';
-import { numberOf } from './maps.ts';
-import { requireOperations } from './ndjson.ts';
+import { HistoryError } from '../history/history-error.ts';
+import { numberOf } from '../history/maps.ts';
+import { requireOperations } from '../history/ndjson.ts';
 import {
   type HistoryOperation,
   holdOf,
@@ -10,7 +10,7 @@ import {
   isShared,
   namesOf,
   returnOf,
-} from './operation.ts';
+} from '../history/operation.ts';
 
 /**
  * - `mutex`: `:acquire` and `:release`, for `knossos.model/mutex`. Their value, which that model

@@ -6,8 +6,8 @@
 import type { PeerId, Stamp } from '../../protocol/model/ids.ts';
 import type { Resource } from '../../protocol/model/message.ts';
 import { conflicts, isBefore, isExclusive, sharedOnly } from '../../protocol/model/resources.ts';
-import type { Books } from './books.ts';
 import type { Claim } from './core-view.ts';
+import type { Books } from './mesh-model.ts';
 
 /** One claim; Infinity for moments that have not come. */
 export interface ClaimSpan {

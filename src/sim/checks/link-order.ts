@@ -9,10 +9,10 @@
 
 import type { RoundNumber } from '../../protocol/model/ids.ts';
 import { isRecordMessage, type Message, type Prepare } from '../../protocol/model/message.ts';
-import type { Books } from '../books/books.ts';
-import type { CoreView, LinkView } from '../books/core-view.ts';
-import { letsOthersFirst, mayFollow } from '../books/kept-round.ts';
-import { decidesOn } from '../books/mesh-facts.ts';
+import type { CoreView, LinkView } from '../model/core-view.ts';
+import { letsOthersFirst, mayFollow } from '../model/kept-round.ts';
+import { decidesOn } from '../model/mesh-facts.ts';
+import type { Books } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';
 

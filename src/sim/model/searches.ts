@@ -3,9 +3,9 @@
 import { Table } from '../../protocol/collections/table.ts';
 import { type PeerId, partsOf, type RoundId, roundId } from '../../protocol/model/ids.ts';
 import type { Chase, Hop, Probe } from '../../protocol/model/message.ts';
-import type { Books } from './books.ts';
 import type { CoreView } from './core-view.ts';
 import type { KeptEntry } from './kept-entry.ts';
+import type { Books } from './mesh-model.ts';
 
 /** One attempt of one claim (rule 9.1). */
 export interface Search {

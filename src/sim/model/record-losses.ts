@@ -6,9 +6,9 @@
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { RecordVersion } from '../../protocol/model/record.ts';
 import type { Effect } from '../world/effects.ts';
-import type { Books } from './books.ts';
 import type { CoreView } from './core-view.ts';
 import { compareKnown, isAlike, type MeshFacts } from './mesh-facts.ts';
+import type { Books } from './mesh-model.ts';
 
 /** A record that a quorum has had. */
 export interface SafeRecord extends RecordVersion {

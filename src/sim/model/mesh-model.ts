@@ -13,15 +13,15 @@ import type { Message, State } from '../../protocol/model/message.ts';
 import type { Failed, Granted, Lost, Output, SendFrame } from '../../protocol/model/output.ts';
 import type { Host } from '../world/host.ts';
 import type { Observer, SeenStep, World } from '../world/world.ts';
-import { BookTopics } from './book-topics.ts';
 import { ClaimIndex, othersThan } from './claim-index.ts';
 import { type Claim, CoreView, type LinkView } from './core-view.ts';
 import { type Decided, foresee, noteSupport, noteSupportBefore, roundOf } from './decided.ts';
 import { adopt, countEcho, followSession } from './following.ts';
-import { hear, isUnlinkOf } from './hearing.ts';
 import type { KeptSession } from './kept-entry.ts';
 import { isPassedOn, mayLinger, roundAgainOf } from './kept-round.ts';
 import { compareKnown, factsOf, firstFactsOf, isAlike, type KnownState } from './mesh-facts.ts';
+import { BookTopics } from './model-events.ts';
+import { hear, isUnlinkOf } from './receiving.ts';
 
 export class Books extends BookTopics implements Observer {
   readonly world: World;

@@ -1,8 +1,8 @@
 /** Writes a trace for ShiViz (https://bestchai.bitbucket.io/shiviz). */
 
 import { printable } from '../../peer/api/printable.ts';
-import { kindOf, titleOf } from './describe-event.ts';
-import { isOfPeer, type Trace } from './trace-event.ts';
+import { kindOf, titleOf } from '../trace/describe-event.ts';
+import { isOfPeer, type Trace } from '../trace/trace-event.ts';
 
 const header = '(?<host>\\S*) (?<clock>{.*})\\n(?<event>.*)';
 

@@ -7,9 +7,9 @@
 
 import type { ClaimId, RoundNumber } from '../../protocol/model/ids.ts';
 import type { Message } from '../../protocol/model/message.ts';
-import type { Books } from '../books/books.ts';
-import type { Claim, CoreView, LinkView } from '../books/core-view.ts';
-import { isOnSame } from '../books/kept-round.ts';
+import type { Claim, CoreView, LinkView } from '../model/core-view.ts';
+import { isOnSame } from '../model/kept-round.ts';
+import type { Books } from '../model/mesh-model.ts';
 import type { SeenStep } from '../world/world.ts';
 import { Checker, hasSentAll } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';

@@ -7,9 +7,9 @@ import { type LookNumber, type PeerId, roundId } from '../../protocol/model/ids.
 import type { LookAround } from '../../protocol/model/input.ts';
 import type { Look, Message, RoundInfo, View } from '../../protocol/model/message.ts';
 import type { Looked } from '../../protocol/model/output.ts';
-import type { Books } from '../books/books.ts';
-import type { CoreView, LinkView } from '../books/core-view.ts';
-import { type KeptEntry, mayBeOver, unvoted } from '../books/kept-entry.ts';
+import type { CoreView, LinkView } from '../model/core-view.ts';
+import { type KeptEntry, mayBeOver, unvoted } from '../model/kept-entry.ts';
+import type { Books } from '../model/mesh-model.ts';
 import type { SeenStep } from '../world/world.ts';
 import { Checker } from './checker.ts';
 import { describeCore } from './wording.ts';

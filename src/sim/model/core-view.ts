@@ -20,7 +20,7 @@ import { EntriesKept } from './entries-kept.ts';
 import { HeldLooks } from './held-looks.ts';
 import type { KeptSession } from './kept-entry.ts';
 import { compareKnown, decidesOn, type MeshFacts } from './mesh-facts.ts';
-import { type Tenure, VotesHeard } from './votes-heard.ts';
+import { type Tenure, VotesHeard } from './received-votes.ts';
 
 /** A claim, from when it is asked for to its end. */
 export interface Claim {

@@ -5,10 +5,10 @@
 
 import type { ClaimId, RoundNumber } from '../../protocol/model/ids.ts';
 import { conflicts } from '../../protocol/model/resources.ts';
-import type { Books } from '../books/books.ts';
-import type { Claim, CoreView, LinkView } from '../books/core-view.ts';
-import { mayLinger } from '../books/kept-round.ts';
-import { decidesOn } from '../books/mesh-facts.ts';
+import type { Claim, CoreView, LinkView } from '../model/core-view.ts';
+import { mayLinger } from '../model/kept-round.ts';
+import { decidesOn } from '../model/mesh-facts.ts';
+import type { Books } from '../model/mesh-model.ts';
 import type { SeenStep } from '../world/world.ts';
 import { Checker, hasSentAll } from './checker.ts';
 import { describeClaim } from './wording.ts';
