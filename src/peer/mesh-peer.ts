@@ -67,7 +67,7 @@ import { LockManager } from './locks/lock-manager.ts';
 import { Queries } from './locks/queries.ts';
 import { MeshSemaphore } from './locks/semaphore.ts';
 import { Unreleased } from './locks/unreleased.ts';
-import { MeshLocks } from './locks/web-locks.ts';
+import { WebLocks } from './locks/web-locks.ts';
 import { optionsOf, refuse } from './options/call-checks.ts';
 import { CurrentMesh } from './options/current-mesh.ts';
 import type { ResolvedOptions } from './options/resolve-options.ts';
@@ -161,7 +161,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     this.#queries = new Queries(context, manager);
     this.#elections = new Elections({ ...context, manager });
     this.#jobs = createJobs({ ...context, core: this.#core, manager }, journal.pauses);
-    this.locks = new MeshLocks(manager, this.#queries, mesh);
+    this.locks = new WebLocks(manager, this.#queries, mesh);
     const proposals = new Proposals(context, this.#core);
     this.#proposals = proposals;
     const parts = { journal, manager, proposals, changes: this.#changes, core: this.#core };

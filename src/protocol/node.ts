@@ -12,7 +12,7 @@ import { Changes } from './change/changes.ts';
 import type { WishView } from './change/fixed-ids.ts';
 import { coordinatorOptions, voterOptions } from './change/joint-options.ts';
 import { type ClaimView, Coordinator } from './coordinator/coordinator.ts';
-import type { Host } from './coordinator/node-context.ts';
+import type { NodeContext } from './coordinator/node-context.ts';
 import type { Link } from './links/link.ts';
 import { LinkTable } from './links/link-table.ts';
 import { VoterRoles } from './links/voter-roles.ts';
@@ -92,7 +92,7 @@ export class Node {
     this.#at = { ...time, lease: leaseNow(this.#leaseClock, time), listened: time.now };
     this.#listening = new ListeningClock(options.prepareTimeoutMs);
     this.#persistAsked = mark;
-    const host: Host = {
+    const context: NodeContext = {
       options: coordinatorOptions(options, kept.state),
       voters: this.#voters,
       clock: this.#clock,
@@ -110,16 +110,21 @@ export class Node {
         return entry === undefined ? [] : holdersAhead(entry, this.#at.now);
       },
     };
-    this.#links = new LinkTable(host, (link) => {
+    this.#links = new LinkTable(context, (link) => {
       this.#roles.onUnlinked(link);
       this.#records.onUnlinked(link.peer);
     });
-    this.#coordinator = new Coordinator(host);
+    this.#coordinator = new Coordinator(context);
     this.#voter = new Voter(voterOptions(options, kept.state), (to, message) => {
       // Another incarnation would take the answer for one to its own round (rule 4.9).
-      if (to.peer === id || this.#isLinked(to)) host.post(to.peer, message);
+      if (to.peer === id || this.#isLinked(to)) context.post(to.peer, message);
     });
-    const parts = { host, links: this.#links, voter: this.#voter, coordinator: this.#coordinator };
+    const parts = {
+      context,
+      links: this.#links,
+      voter: this.#voter,
+      coordinator: this.#coordinator,
+    };
     this.#roles = new VoterRoles(parts);
     const receiveOwn = (): void => this.#receiveOwn();
     const records = new Records({ ...parts, roles: this.#roles });
@@ -259,7 +264,7 @@ export class Node {
       endings: rounds.endings.known.size,
       awaiting: rounds.endings.awaited.size,
       elections: leaders.size,
-      observed: this.#voter.observers.size,
+      observed: this.#voter.leaderReports.size,
     };
   }
 

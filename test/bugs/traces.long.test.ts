@@ -24,8 +24,8 @@ A restarted voter skips the lease although a peer of version 2 is linked to it.
     ...parseBug(`later-founding-wins-at-once: check later-founding-waits-for-the-lease, rules 16.12
 A voter moves to a later founding although another voter has just skipped the lease.
 @ src/protocol/change/fixed-ids.ts
-- this.#staysUntil = host.at.now + voter.leaseMs;
-+ this.#staysUntil = host.at.now;`),
+- this.#staysUntil = context.at.now + voter.leaseMs;
++ this.#staysUntil = context.at.now;`),
   },
 ];
 

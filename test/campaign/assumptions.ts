@@ -8,7 +8,7 @@ import type { Peer } from '../../src/peer/index.ts';
 import { peerParts } from '../../src/peer/peer-parts.ts';
 import type { MeshState } from '../../src/protocol/model/configuration.ts';
 import type { Fault, SimNode } from '../../src/sim/index.ts';
-import type { Stage } from '../../src/sim/run/run-state.ts';
+import type { RunState } from '../../src/sim/run/run-state.ts';
 import { stageOfSim } from '../../src/sim/scenario/sim.ts';
 import { type Release, startQuorumOf } from './release.ts';
 import type { Run } from './run.ts';
@@ -21,7 +21,7 @@ export class Assumptions {
   /** Whether a voter may lose its disk. Assumption C then needs clocks that agree. */
   readonly wipes: boolean;
   readonly #run: Run;
-  readonly #stage: Stage;
+  readonly #runState: RunState;
   readonly #ready = new WeakSet<Peer>();
   /** Whether a random crash may complete a start quorum. That costs the run its other faults. */
   readonly #crashesQuorums: boolean;
@@ -29,14 +29,14 @@ export class Assumptions {
 
   constructor(run: Run) {
     const { mesh, random, sim } = run;
-    const stage = stageOfSim.get(sim);
-    if (stage === undefined) throw new Error('The simulation has no stage');
+    const runState = stageOfSim.get(sim);
+    if (runState === undefined) throw new Error('The simulation has no runState');
     this.#run = run;
-    this.#stage = stage;
+    this.#runState = runState;
     const clocksAgree = mesh.clocks.every(({ offsetMs }) => Math.abs(offsetMs) < mesh.leaseMs / 2);
     this.wipes = mesh.hasDisk && clocksAgree && random.chance(0.4);
     this.#crashesQuorums = random.chance(0.5);
-    stage.chance.admits = (fault) => this.#admits(fault);
+    runState.chance.admits = (fault) => this.#admits(fault);
     for (const node of sim.nodes) {
       void node.run(({ peer }) => peer.ready().then(() => this.#ready.add(peer), ignore));
     }
@@ -78,7 +78,7 @@ export class Assumptions {
   /** Ends all faults. None begins until all nodes are ready. */
   shelter(): void {
     this.#isSheltered = true;
-    this.#stage.faults.healAll();
+    this.#runState.faults.healAll();
   }
 
   /** Whether the node may crash now. If so, the caller must crash it. */

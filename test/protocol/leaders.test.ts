@@ -4,7 +4,7 @@
 
 import { describe, expect, test } from 'vitest';
 import { Leaders } from '../../src/protocol/coordinator/leaders.ts';
-import type { Host } from '../../src/protocol/coordinator/node-context.ts';
+import type { NodeContext } from '../../src/protocol/coordinator/node-context.ts';
 import {
   type Leader,
   type LeaderChanged,
@@ -18,7 +18,7 @@ import {
 import { firstState } from '../../src/protocol/model/configuration.ts';
 import { VoterSet } from '../../src/protocol/model/voter-set.ts';
 import { Entry } from '../../src/protocol/voter/entry.ts';
-import { Observers } from '../../src/protocol/voter/leader-reports.ts';
+import { LeaderReports } from '../../src/protocol/voter/leader-reports.ts';
 import { nodeOptions } from '../harness/node-options.ts';
 import { nowOf, prepareOf } from '../harness/samples.ts';
 import { senderOf } from '../harness/voter-rig.ts';
@@ -45,7 +45,7 @@ class Room {
       voters: new VoterSet(firstState(options)),
       post: (to, message) => void this.said.push({ to, ...(message as Observe) }),
       emit: (output) => void this.#changes.push(output as LeaderChanged),
-    } as Partial<Host> as Host);
+    } as Partial<NodeContext> as NodeContext);
   }
 
   at(ms: number): Leaders {
@@ -169,9 +169,9 @@ describe('a voter', () => {
     return entry;
   }
 
-  function observersOf(namesMax = 10): { observers: Observers; said: string[] } {
+  function observersOf(namesMax = 10): { observers: LeaderReports; said: string[] } {
     const said: string[] = [];
-    const observers = new Observers(namesMax, ({ peer }, { name, token, leader }) => {
+    const observers = new LeaderReports(namesMax, ({ peer }, { name, token, leader }) => {
       said.push(`${peer} ${name} ${token} ${leader?.value ?? '-'}`);
     });
     return { observers, said };

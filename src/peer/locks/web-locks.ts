@@ -19,7 +19,7 @@ import {
 } from './lock-request.ts';
 import type { Queries } from './queries.ts';
 
-export class MeshLocks implements Locks {
+export class WebLocks implements Locks {
   readonly #manager: LockManager;
   readonly #queries: Queries;
   readonly #mesh: Pick<CurrentMesh, 'allowsSteal'>;

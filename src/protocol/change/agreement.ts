@@ -5,7 +5,7 @@
  *     open a ballot ─▶ a quorum promises ─▶ propose ─▶ a quorum accepts ─▶ the next epoch
  */
 
-import type { Host } from '../coordinator/node-context.ts';
+import type { NodeContext } from '../coordinator/node-context.ts';
 import {
   type AgreementState,
   type Configuration,
@@ -59,26 +59,30 @@ export class Agreement implements AgreementState {
   hasAccepted = false;
   /** What this voter proposes with its open ballot, if it may choose. */
   nextTarget: Configuration | null = null;
-  readonly #host: Host;
+  readonly #context: NodeContext;
   readonly #reports: Reports;
   /** When the state or the promise last changed, by the time listened. */
   #movedAt: number;
   /** With fixed ids: an earlier process may have had a part in the ballots up to here (16.8). */
   #floor: number;
 
-  constructor(host: Host, reports: Reports, { state, promised, isBound }: AgreementState) {
-    this.#host = host;
+  constructor(
+    context: NodeContext,
+    reports: Reports,
+    { state, promised, isBound }: AgreementState,
+  ) {
+    this.#context = context;
     this.#reports = reports;
     this.state = state;
     this.promised = promised;
     this.isBound = isBound;
-    this.#movedAt = host.at.listened;
+    this.#movedAt = context.at.listened;
     this.#floor = this.#hasFixedIds ? promised : 0;
   }
 
   /** Whether this peer takes part: it is an old voter that votes (rules 12.9, 12.13). */
   get isActive(): boolean {
-    const { options, stateOf, voters } = this.#host;
+    const { options, stateOf, voters } = this.#context;
     if (!voters.inForce.voters.includes(options.id)) return false;
     return stateOf(options.id) === 'voting' && this.#reports.ofVersion2().length === 0;
   }
@@ -91,12 +95,12 @@ export class Agreement implements AgreementState {
     if (isNewEpoch) this.promised = 0;
     this.hasAccepted = false;
     this.state = state;
-    this.#movedAt = this.#host.at.listened;
+    this.#movedAt = this.#context.at.listened;
   }
 
   /** Rule 12.9. The remainder of a ballot names its owner, so no two voters open the same one. */
   open(above: number = 0): void {
-    const { at, clock } = this.#host;
+    const { at, clock } = this.#context;
     const now = this.#hasFixedIds ? clock.tick(at.wall) : 0;
     const last = Math.max(this.promised, lastChangeOf(this.state), this.#floor, above, now);
     this.#promise(last - (last % votersMax) + votersMax + this.#position);
@@ -106,14 +110,14 @@ export class Agreement implements AgreementState {
 
   /** Rule 16.8. @param wasSaved whether this peer started with its saved state */
   onRecovered(wasSaved: boolean): void {
-    this.#floor = Math.max(this.promised, this.#host.clock.last);
+    this.#floor = Math.max(this.promised, this.#context.clock.last);
     if (!wasSaved && this.state.target !== null) this.isBound = true;
   }
 
   /** Takes every step that the reports allow. @returns the state to adopt next, if there is one */
   review(): MeshState | null {
     // A voter in recovery proposes only to have its forgotten votes dropped (rule 16.12).
-    if (this.state.target === null && this.#asksToDrop(this.#host.options.id))
+    if (this.state.target === null && this.#asksToDrop(this.#context.options.id))
       return this.#proposal();
     if (!this.isActive) return this.#decision();
     for (const voter of this.state.configuration.voters) {
@@ -142,12 +146,12 @@ export class Agreement implements AgreementState {
 
   /** Rule 12.12. */
   wake(): void {
-    if (this.#host.at.listened >= this.dueAt && !this.#isOpen) this.open();
+    if (this.#context.at.listened >= this.dueAt && !this.#isOpen) this.open();
   }
 
   /** The peers for which the change waits, as far as this peer knows. */
   awaited(): readonly PeerId[] {
-    const { inForce, target } = this.#host.voters;
+    const { inForce, target } = this.#context.voters;
     if (target === null) return [];
     const absent = this.#isSupported(target)
       ? []
@@ -159,12 +163,12 @@ export class Agreement implements AgreementState {
 
   #promise(ballot: number): void {
     this.promised = ballot;
-    this.#movedAt = this.#host.at.listened;
+    this.#movedAt = this.#context.at.listened;
   }
 
   /** Rule 12.11. */
   #accept(): void {
-    const { target } = this.#host.voters;
+    const { target } = this.#context.voters;
     if (this.hasAccepted || target === null || this.promised > this.state.ballot) return;
     if (!this.#isSupported(target)) return;
     if (this.#reports.unacknowledged().length > 0) return;
@@ -184,7 +188,7 @@ export class Agreement implements AgreementState {
   /** Rule 12.12. */
   #decision(): MeshState | null {
     const { ballot, epoch, target } = this.state;
-    if (target === null || !this.#host.voters.inForce.hasQuorum(this.#accepts)) return null;
+    if (target === null || !this.#context.voters.inForce.hasQuorum(this.#accepts)) return null;
     const next = {
       ...this.state,
       epoch: epoch + 1,
@@ -197,12 +201,12 @@ export class Agreement implements AgreementState {
 
   /** Rule 12.10. This peer has adopted the newest proposal of all voters that have promised. */
   #proposal(): MeshState | null {
-    const { inForce } = this.#host.voters;
+    const { inForce } = this.#context.voters;
     if (!this.#isOpen || !inForce.hasQuorum((voter) => this.#promiseOf(voter) !== null))
       return null;
     const mayBeDecided = inForce.hasQuorum((voter) => this.#promiseOf(voter) !== 'unbound');
     const isMissing = (voter: PeerId): boolean =>
-      this.#promiseOf(voter) === null && this.#host.stateOf(voter) === 'voting';
+      this.#promiseOf(voter) === null && this.#context.stateOf(voter) === 'voting';
     if (mayBeDecided && !this.#isOutOfPatience && inForce.voters.some(isMissing)) return null;
     const target = mayBeDecided ? this.state.target : this.#wanted();
     if (target === null && this.state.target === null && !inForce.voters.some(this.#asksToDrop))
@@ -212,7 +216,7 @@ export class Agreement implements AgreementState {
 
   /** Without a next target, this voter keeps a target that answers, and abandons any other. */
   #wanted(): Configuration | null {
-    const answers = this.#targetHeardAt() + this.#silenceMs > this.#host.at.listened;
+    const answers = this.#targetHeardAt() + this.#silenceMs > this.#context.at.listened;
     return this.nextTarget ?? (answers ? this.state.target : null);
   }
 
@@ -220,7 +224,7 @@ export class Agreement implements AgreementState {
   #promiseOf(voter: PeerId): 'bound' | 'unbound' | null {
     const report = this.#reports.stateOf(voter);
     if (!this.#reports.isSaved(voter)) return null;
-    if (voter === this.#host.options.id) {
+    if (voter === this.#context.options.id) {
       if (!this.isActive) return null;
       return this.isBound ? 'bound' : 'unbound';
     }
@@ -234,19 +238,19 @@ export class Agreement implements AgreementState {
 
   /** Whether a voter in recovery waits for any new proposal (rule 16.12). */
   readonly #asksToDrop = (voter: PeerId): boolean => {
-    if (!this.#hasFixedIds || this.#host.stateOf(voter) !== 'recovering') return false;
+    if (!this.#hasFixedIds || this.#context.stateOf(voter) !== 'recovering') return false;
     return (this.#reports.stateOf(voter) ?? this).promised > this.state.ballot;
   };
 
   readonly #accepts = (voter: PeerId): boolean => {
-    const own = voter === this.#host.options.id ? this : this.#sameStateOf(voter);
+    const own = voter === this.#context.options.id ? this : this.#sameStateOf(voter);
     return !!own?.hasAccepted && this.#reports.isSaved(voter);
   };
 
   /** Whether a voter votes, and reports the proposal. */
   readonly #supports = (voter: PeerId): boolean => {
-    if (this.#host.stateOf(voter) !== 'voting' || !this.#reports.isSaved(voter)) return false;
-    return voter === this.#host.options.id || this.#sameStateOf(voter) !== undefined;
+    if (this.#context.stateOf(voter) !== 'voting' || !this.#reports.isSaved(voter)) return false;
+    return voter === this.#context.options.id || this.#sameStateOf(voter) !== undefined;
   };
 
   #sameStateOf(peer: PeerId): State | undefined {
@@ -256,7 +260,7 @@ export class Agreement implements AgreementState {
 
   /** The latest time since which enough of the target has been heard. Rule 16.4 may need all. */
   #targetHeardAt(): number {
-    const { target } = this.#host.voters;
+    const { target } = this.#context.voters;
     const { heardAt } = this.#reports;
     const times = target?.voters.map(heardAt).sort((one, other) => (one < other ? 1 : -1)) ?? [];
     if (this.#hasFixedIds && !this.isBound) {
@@ -272,25 +276,25 @@ export class Agreement implements AgreementState {
   }
 
   get #hasFixedIds(): boolean {
-    return this.#host.options.fixedIds !== undefined;
+    return this.#context.options.fixedIds !== undefined;
   }
 
   get #position(): number {
-    return this.state.configuration.voters.indexOf(this.#host.options.id);
+    return this.state.configuration.voters.indexOf(this.#context.options.id);
   }
 
   /** Holders have three quarters of a lease, so a change must not block them for long. */
   get #silenceMs(): number {
-    return this.#host.options.leaseMs / 3;
+    return this.#context.options.leaseMs / 3;
   }
 
   /** How long a proposer waits for the promises beyond a quorum. */
   get #patienceMs(): number {
-    return Math.ceil(this.#host.options.leaseMs / 12);
+    return Math.ceil(this.#context.options.leaseMs / 12);
   }
 
   get #isOutOfPatience(): boolean {
-    return this.#host.at.listened >= this.#movedAt + this.#patienceMs;
+    return this.#context.at.listened >= this.#movedAt + this.#patienceMs;
   }
 
   snapshot(listened: number): AgreementSnapshot {
@@ -304,6 +308,6 @@ export class Agreement implements AgreementState {
     this.#floor = floor;
     this.hasAccepted = hasAccepted;
     this.nextTarget = nextTarget;
-    this.#movedAt = this.#host.at.listened - quietForMs;
+    this.#movedAt = this.#context.at.listened - quietForMs;
   }
 }

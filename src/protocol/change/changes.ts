@@ -65,26 +65,26 @@ export class Changes {
 
   /** @param wish only with fixed ids */
   constructor(parts: ChangeParts, kept: AgreementState, wish: Configuration | null) {
-    const { host } = parts;
+    const { context } = parts;
     const reports = this.#reports(parts);
     this.#parts = parts;
-    this.#agreement = new Agreement(host, reports, kept);
-    this.#proposer = new Proposer(host, this.#agreement, reports);
-    parts.roles.isAdmitted = admits(kept.state, host.options);
+    this.#agreement = new Agreement(context, reports, kept);
+    this.#proposer = new Proposer(context, this.#agreement, reports);
+    parts.roles.isAdmitted = admits(kept.state, context.options);
     const more = { agreement: this.#agreement, reports, kept: () => this.#kept };
     if (wish !== null) this.fixedIds = new FixedIds({ ...parts, ...more }, wish);
     this.#isAwake = !this.#isUntouched;
   }
 
-  #reports({ host, links, records, voter }: ChangeParts): Reports {
+  #reports({ context, links, records, voter }: ChangeParts): Reports {
     return {
       stateOf: (peer) => links.byPeer.get(peer)?.report ?? undefined,
       isLinked: (peer) => {
         const link = links.byPeer.get(peer);
-        return peer === host.options.id || (link?.greeted === true && !link.recovering);
+        return peer === context.options.id || (link?.greeted === true && !link.recovering);
       },
       heardAt: (peer) => {
-        if (host.stateOf(peer) !== 'voting') return -Infinity;
+        if (context.stateOf(peer) !== 'voting') return -Infinity;
         return links.byPeer.get(peer)?.freshAt ?? Infinity;
       },
       unacknowledged: () => {
@@ -97,12 +97,12 @@ export class Changes {
       },
       isSaved: (peer) => {
         const own =
-          peer === host.options.id ? this.fixedIds : links.byPeer.get(peer)?.report?.fixed;
+          peer === context.options.id ? this.fixedIds : links.byPeer.get(peer)?.report?.fixed;
         return own?.isSaved ?? true;
       },
       isFresh: (peer) => {
         const echo = links.byPeer.get(peer)?.echoReceived ?? Infinity;
-        return echo + freshMs(host.options) > host.at.lease;
+        return echo + freshMs(context.options) > context.at.lease;
       },
     };
   }
@@ -232,7 +232,7 @@ export class Changes {
 
   /** Rules 12.4 to 12.8. */
   #adopt(state: MeshState): void {
-    const { coordinator, host, links, receiveOwn, roles, voter } = this.#parts;
+    const { coordinator, context, links, receiveOwn, roles, voter } = this.#parts;
     if (this.#isTwin(state)) {
       this.#agreement.state = state;
       return;
@@ -243,21 +243,21 @@ export class Changes {
     const hasOtherOptions = !isSameOptions(state.configuration, before.configuration);
     const isOtherMesh = !isSameFounding(state, before);
     const { origin: _, ...fields } = state;
-    host.emit({ type: 'configuration', ...fields });
+    context.emit({ type: 'configuration', ...fields });
     if (isOtherMesh) this.#beforeDecision = null;
     if (isOtherMesh && hasOtherOptions) coordinator.loseAll();
     coordinator.rounds.keepDeadlines();
     this.#agreement.adopt(state);
     this.#acknowledged.clear();
-    const { all: votersBefore } = host.voters;
-    const freed = host.voters.change(state, (peer) => roles.isCounted(peer));
-    const { leaseMs: oldLeaseMs } = host.options;
-    host.options = coordinatorOptions(host.options, state);
-    voter.setOptions(voterOptions(host.options, state));
+    const { all: votersBefore } = context.voters;
+    const freed = context.voters.change(state, (peer) => roles.isCounted(peer));
+    const { leaseMs: oldLeaseMs } = context.options;
+    context.options = coordinatorOptions(context.options, state);
+    voter.setOptions(voterOptions(context.options, state));
     links.onLeaseChanged(oldLeaseMs);
     const isChange = hasOtherOptions || (isNewEpoch && !isOtherMesh);
     if (isChange || state.target !== null) this.#closeVersion2();
-    roles.isAdmitted = admits(state, host.options);
+    roles.isAdmitted = admits(state, context.options);
     roles.followVoterSet(votersBefore);
     this.fixedIds?.onAdopted(before);
     // STATE goes before any vote or PREPARE of the new state (rule 12.2).
@@ -308,19 +308,19 @@ export class Changes {
   }
 
   #hasAcknowledged({ peer, incarnation }: Sender): boolean {
-    if (peer === this.#parts.host.options.id) return this.#isAcknowledged;
+    if (peer === this.#parts.context.options.id) return this.#isAcknowledged;
     return this.#acknowledged.get(peer) === incarnation;
   }
 
   /** Two members need no link once both know that they are members (rule 12.14). */
   #closeIdleLinks(): void {
-    const { host, links, roles } = this.#parts;
+    const { context, links, roles } = this.#parts;
     if (this.state.target !== null) this.#closeVersion2();
     if (roles.isVoter) return this.fixedIds?.closeMembers();
     for (const link of links.byPeer.values()) {
       if (this.fixedIds?.keepsLinkTo(link.peer)) continue;
       const isKnown = link.report !== null && this.agrees(link);
-      if (isKnown && !host.voters.has(link.peer)) links.close(link.peer, 'members');
+      if (isKnown && !context.voters.has(link.peer)) links.close(link.peer, 'members');
     }
   }
 

@@ -75,7 +75,7 @@ export class FixedIds {
     this.#parts = parts;
     this.#wishes = new Wishes(parts, wish);
     this.#start = new Start(parts, parts.agreement, this.#wishes);
-    this.saved = new SavedState(parts.host, this.isInformed ? parts.kept() : null);
+    this.saved = new SavedState(parts.context, this.isInformed ? parts.kept() : null);
   }
 
   get isInformed(): boolean {
@@ -84,13 +84,15 @@ export class FixedIds {
 
   /** Whether other peers wait for this peer's recovery. They do not wait for a member's. */
   get isStarting(): boolean {
-    const { host, roles } = this.#parts;
-    return roles.recovery !== null && (roles.isVoter || this.#wishes.wantsToVote(host.options.id));
+    const { context, roles } = this.#parts;
+    return (
+      roles.recovery !== null && (roles.isVoter || this.#wishes.wantsToVote(context.options.id))
+    );
   }
 
   /** Whether a single voter waits for other peers to dial it (rule 16.6). */
   get waitsAlone(): boolean {
-    return this.#parts.host.at.now < this.#start.data.waitsUntil && this.isStarting;
+    return this.#parts.context.at.now < this.#start.data.waitsUntil && this.isStarting;
   }
 
   get isSaved(): boolean {
@@ -112,8 +114,8 @@ export class FixedIds {
 
   /** On the monotonic clock. */
   get dueAt(): number {
-    const { agreement, host, roles } = this.#parts;
-    const after = (at: number): number => (at > host.at.now ? at : Infinity);
+    const { agreement, context, roles } = this.#parts;
+    const after = (at: number): number => (at > context.at.now ? at : Infinity);
     if (roles.recovery !== null && this.isStarting) {
       const { strandedAt, waitsUntil } = this.#start.data;
       return Math.min(after(roles.recovery.endsAt), after(strandedAt), after(waitsUntil));
@@ -123,13 +125,13 @@ export class FixedIds {
   }
 
   get view(): WishView {
-    const { agreement, host, links, roles } = this.#parts;
+    const { agreement, context, links, roles } = this.#parts;
     const { configuration, target } = agreement.state;
     const wishes = this.#wishes;
     const wish = wishes.own;
-    const isMet = target !== null || wishes.has(host.options.id, configuration);
+    const isMet = target !== null || wishes.has(context.options.id, configuration);
     const isKeptOpen = !isMet && isSameOptions({ ...wish, members: true }, configuration);
-    const isExcluded = !configuration.members && !configuration.voters.includes(host.options.id);
+    const isExcluded = !configuration.members && !configuration.voters.includes(context.options.id);
     const linked = [...links.byPeer.values()].flatMap(({ peer, report }) => {
       return report?.fixed ? [[peer, report.fixed.wish] as const] : [];
     });
@@ -137,26 +139,29 @@ export class FixedIds {
     const { waitsUntil } = this.#start.data;
     return {
       wish,
-      wishes: new Map([[host.options.id, wish], ...linked]),
+      wishes: new Map([[context.options.id, wish], ...linked]),
       leaseEndsAt: Math.max(recovery?.isSettled === false ? recovery.endsAt : 0, waitsUntil),
       start: this.isStarting ? this.#start.wait : null,
       obstacle: isMet ? null : wishes.obstacleOf(wishes.shared, configuration),
       outsiders: isKeptOpen ? wishes.outsidersOf(configuration).sort() : [],
       exclusion:
-        isExcluded && wishes.wantsToVote(host.options.id) ? wishes.absenceIn(configuration) : null,
+        isExcluded && wishes.wantsToVote(context.options.id)
+          ? wishes.absenceIn(configuration)
+          : null,
     };
   }
 
   /** Whether this peer may move to another founding. It may be another service (rule 16.2). */
   mayMoveTo({ configuration, target }: MeshState): boolean {
-    const { agreement, host, reports } = this.#parts;
+    const { agreement, context, reports } = this.#parts;
     // A peer of a later founding takes no ballot of this one, so it drops no vote (rule 16.12).
-    if (host.at.now < this.#staysUntil && host.stateOf(host.options.id) === 'voting') return false;
+    if (context.at.now < this.#staysUntil && context.stateOf(context.options.id) === 'voting')
+      return false;
     const votesHere = (voter: PeerId): boolean =>
-      host.stateOf(voter) === 'voting' &&
+      context.stateOf(voter) === 'voting' &&
       isSameEpoch(reports.stateOf(voter) ?? agreement.state, agreement.state);
     const lists = [agreement.state.configuration.voters, this.#wishes.own.voters];
-    if (host.voters.inForce.hasQuorum(votesHere)) {
+    if (context.voters.inForce.hasQuorum(votesHere)) {
       return lists.some((voters) => voters.join() === configuration.voters.join());
     }
     const isKnown = (voter: PeerId): boolean => lists.some((voters) => voters.includes(voter));
@@ -165,20 +170,20 @@ export class FixedIds {
 
   /** @param before the state that this peer had */
   onAdopted(before: MeshState): void {
-    const { agreement, host, voter } = this.#parts;
+    const { agreement, context, voter } = this.#parts;
     this.#isDrained = false;
     this.#wishedSince = null;
     const { ballot, configuration } = agreement.state;
-    if (ballot > 0 && configuration.members) this.#staysUntil = host.at.now + voter.leaseMs;
+    if (ballot > 0 && configuration.members) this.#staysUntil = context.at.now + voter.leaseMs;
     if (isSameEpoch(before, agreement.state)) {
       if (before.target === null || agreement.state.target !== null) return;
       const leases = Math.min(2 * this.#pause.leases || 1, pauseLeasesMax);
-      this.#pause = { leases, endsAt: host.at.now + leases * voter.leaseMs };
+      this.#pause = { leases, endsAt: context.at.now + leases * voter.leaseMs };
       return;
     }
-    this.#pause = { leases: 0, endsAt: host.at.now };
+    this.#pause = { leases: 0, endsAt: context.at.now };
     this.#start.onEpoch();
-    this.#wishes.staysOpenUntil = host.at.now + voter.leaseMs;
+    this.#wishes.staysOpenUntil = context.at.now + voter.leaseMs;
   }
 
   /** Ends the recovery if it may end. @returns a state that this peer founds first */
@@ -195,15 +200,15 @@ export class FixedIds {
 
   /** Proposes what the peers wish (rule 16.3), and notes what this voter may report (16.12). */
   review(): void {
-    const { agreement, host, reports } = this.#parts;
+    const { agreement, context, reports } = this.#parts;
     const { ballot, configuration, target } = agreement.state;
     if (target !== null || !agreement.isActive) return;
     this.#isDrained ||= ballot > 0 && reports.unacknowledged().length === 0;
-    const first = configuration.voters.find((voter) => host.stateOf(voter) === 'voting');
-    const proposes = first === host.options.id && host.at.now >= this.#pause.endsAt;
+    const first = configuration.voters.find((voter) => context.stateOf(voter) === 'voting');
+    const proposes = first === context.options.id && context.at.now >= this.#pause.endsAt;
     this.#wishes.noteOutsiders(configuration);
     const next = proposes ? this.#wishes.targetAfter(configuration) : null;
-    this.#wishedSince = next === null ? null : (this.#wishedSince ?? host.at.now);
+    this.#wishedSince = next === null ? null : (this.#wishedSince ?? context.at.now);
     if (agreement.nextTarget !== null || next === null) agreement.nextTarget = next;
     else if (next.voters.every(reports.isSaved) && !this.#expectsRestart(next)) {
       agreement.nextTarget = next;
@@ -213,7 +218,7 @@ export class FixedIds {
 
   /** While the wished voters differ, a rollout is about to restart the next one (rule 16.3). */
   #expectsRestart({ voters }: Configuration): boolean {
-    const { at, options } = this.#parts.host;
+    const { at, options } = this.#parts.context;
     if (voters.every((voter) => this.#wishes.has(voter, this.#wishes.own))) return false;
     return at.now < (this.#wishedSince ?? at.now) + options.leaseMs / 4;
   }
@@ -235,14 +240,14 @@ export class FixedIds {
 
   /** Whether two peers without a vote keep their link, because one dials the other (rule 16.13). */
   keepsLinkTo(peer: PeerId): boolean {
-    const { id } = this.#parts.host.options;
+    const { id } = this.#parts.context.options;
     return this.#wishes.own.voters.includes(peer) || !!this.#wishes.of(peer)?.voters.includes(id);
   }
 
   /** A peer that has never been a voter has nothing to keep (rule 16.9). */
   get #saves(): boolean {
-    const { host, roles } = this.#parts;
-    if (host.options.durableMark === null || !this.isInformed) return false;
+    const { context, roles } = this.#parts;
+    if (context.options.durableMark === null || !this.isInformed) return false;
     return roles.isVoter || this.saved.data.asked !== null;
   }
 
@@ -261,7 +266,7 @@ export class FixedIds {
 
   restore(snapshot: FixedIdsSnapshot): void {
     const { start, saved, staysOpenForMs, wishedForMs, isDrained, pause } = snapshot;
-    const { now } = this.#parts.host.at;
+    const { now } = this.#parts.context.at;
     this.#start.data = {
       ...start,
       strandedAt: start.strandedAt + now,

@@ -4,7 +4,7 @@
  *     waiting: for the voters, or for another change ─▶ asking: with a ballot ─▶ a quorum knows
  */
 
-import type { Host } from '../coordinator/node-context.ts';
+import type { NodeContext } from '../coordinator/node-context.ts';
 import { type Configuration, isSameConfiguration, votersMax } from '../model/configuration.ts';
 import { Groups } from '../model/groups.ts';
 import type { PeerId } from '../model/ids.ts';
@@ -25,13 +25,13 @@ export interface ProposalSnapshot {
 const leasesMax = 3;
 
 export class Proposer {
-  readonly #host: Host;
+  readonly #context: NodeContext;
   readonly #agreement: Agreement;
   readonly #reports: Reports;
   #call: ProposalSnapshot | null = null;
 
-  constructor(host: Host, agreement: Agreement, reports: Reports) {
-    this.#host = host;
+  constructor(context: NodeContext, agreement: Agreement, reports: Reports) {
+    this.#context = context;
     this.#agreement = agreement;
     this.#reports = reports;
   }
@@ -46,7 +46,7 @@ export class Proposer {
   }
 
   propose(target: Configuration): void {
-    const { at, emit, options } = this.#host;
+    const { at, emit, options } = this.#context;
     const reason = this.#refusalOf(target);
     if (reason !== null) return emit({ type: 'proposed', failure: { reason, peers: [] } });
     const { epoch } = this.#agreement.state;
@@ -57,7 +57,7 @@ export class Proposer {
   #refusalOf(target: Configuration): ProposalFailure['reason'] | null {
     const { configuration } = this.#agreement.state;
     if (this.#call !== null) return 'busy';
-    if (!configuration.voters.includes(this.#host.options.id)) return 'not-a-voter';
+    if (!configuration.voters.includes(this.#context.options.id)) return 'not-a-voter';
     if (!configuration.members || !target.members) return 'no-members';
     const { size } = new Set([...configuration.voters, ...target.voters]);
     return size > votersMax ? 'too-many-voters' : null;
@@ -69,7 +69,7 @@ export class Proposer {
     if (call === null) return;
     const agreement = this.#agreement;
     if (this.#hasEnded(call)) {
-      if (this.#host.voters.inForce.hasQuorum(this.#knowsEpoch)) this.#finish(null);
+      if (this.#context.voters.inForce.hasQuorum(this.#knowsEpoch)) this.#finish(null);
     } else if (call.ballot === 0 && agreement.state.target === null && !this.#obstacleOf(call)) {
       agreement.nextTarget = call.target;
       agreement.open();
@@ -80,9 +80,9 @@ export class Proposer {
   /** Fails a call whose time is up. Its change may still be decided later. */
   wake(): void {
     const call = this.#call;
-    if (call === null || this.#host.at.listened < call.deadline) return;
+    if (call === null || this.#context.at.listened < call.deadline) return;
     const obstacle = this.#hasEnded(call) ? null : this.#obstacleOf(call);
-    const unaware = this.#host.voters.inForce.voters.filter((voter) => !this.#knowsEpoch(voter));
+    const unaware = this.#context.voters.inForce.voters.filter((voter) => !this.#knowsEpoch(voter));
     const peers = this.#hasEnded(call) ? unaware : this.#agreement.awaited();
     this.#agreement.nextTarget = null;
     const mayChange = call.ballot > 0 || this.#agreement.state.target !== null;
@@ -101,7 +101,7 @@ export class Proposer {
 
   /** In joint, no lock is granted without the target. So a change that cannot end never begins. */
   #obstacleOf({ target }: ProposalSnapshot): ProposalFailure | null {
-    const { options, stateOf, voters } = this.#host;
+    const { options, stateOf, voters } = this.#context;
     const old = this.#reports.ofVersion2();
     if (old.length > 0) return { reason: 'old-version', peers: old };
     const votes = (voter: PeerId): boolean => stateOf(voter) === 'voting';
@@ -116,18 +116,18 @@ export class Proposer {
   }
 
   readonly #knowsEpoch = (voter: PeerId): boolean => {
-    if (voter === this.#host.options.id) return true;
+    if (voter === this.#context.options.id) return true;
     return (this.#reports.stateOf(voter)?.epoch ?? 0) >= this.#agreement.state.epoch;
   };
 
   #extend(call: ProposalSnapshot, ballot: number): void {
     const leaseMs = Math.max(this.#agreement.state.configuration.leaseMs, call.target.leaseMs);
-    this.#call = { ...call, ballot, deadline: this.#host.at.listened + leasesMax * leaseMs };
+    this.#call = { ...call, ballot, deadline: this.#context.at.listened + leasesMax * leaseMs };
   }
 
   #finish(failure: ProposalFailure | null): void {
     this.#call = null;
-    this.#host.emit({ type: 'proposed', failure });
+    this.#context.emit({ type: 'proposed', failure });
   }
 
   snapshot(listened: number): ProposalSnapshot | null {
@@ -135,6 +135,6 @@ export class Proposer {
   }
 
   restore(call: ProposalSnapshot | null): void {
-    this.#call = call && { ...call, deadline: call.deadline + this.#host.at.listened };
+    this.#call = call && { ...call, deadline: call.deadline + this.#context.at.listened };
   }
 }

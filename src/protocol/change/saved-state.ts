@@ -1,6 +1,6 @@
 /** What the state file has of the agreement. A step of it counts only once it is saved (16.9). */
 
-import type { Host } from '../coordinator/node-context.ts';
+import type { NodeContext } from '../coordinator/node-context.ts';
 import { type AgreementState, isFirstState } from '../model/configuration.ts';
 
 export interface SavedStateSnapshot {
@@ -13,10 +13,10 @@ export interface SavedStateSnapshot {
 
 export class SavedState {
   data: SavedStateSnapshot;
-  readonly #host: Host;
+  readonly #context: NodeContext;
 
-  constructor(host: Host, asked: AgreementState | null) {
-    this.#host = host;
+  constructor(context: NodeContext, asked: AgreementState | null) {
+    this.#context = context;
     this.data = { asked, askedNumber: 0, savedNumber: 0 };
   }
 
@@ -29,7 +29,7 @@ export class SavedState {
     if (this.#wasAsked(kept)) return;
     const number = this.#canWait(kept) ? 0 : ++this.data.askedNumber;
     this.data.asked = kept;
-    this.#host.emit({ type: 'save', kept, number });
+    this.#context.emit({ type: 'save', kept, number });
   }
 
   onSaved(number: number): void {

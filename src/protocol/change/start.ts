@@ -66,7 +66,7 @@ export class Start {
   readonly #wishes: Wishes;
 
   constructor(parts: NodeParts, agreement: Agreement, wishes: Wishes) {
-    const { at, options } = parts.host;
+    const { at, options } = parts.context;
     const isInformed = isFounded(agreement.state);
     const isDialled = options.fixedIds?.listens && wishes.own.voters.length === 1;
     const aloneMs = isDialled ? Math.min(redialMs, wishes.own.leaseMs) : 0;
@@ -79,14 +79,14 @@ export class Start {
 
   /** This peer knows other voters now, and gives them a lease to answer. */
   onEpoch(): void {
-    const { host, voter } = this.#parts;
-    this.data.strandedAt = host.at.now + voter.leaseMs;
+    const { context, voter } = this.#parts;
+    this.data.strandedAt = context.at.now + voter.leaseMs;
     this.data.ballot = 0;
   }
 
   /** @returns a state to found, whether the recovery ends, or that it goes on for `wait` */
   review(recovery: Recovery): MeshState | 'vote' | 'wait' {
-    const { now } = this.#parts.host.at;
+    const { now } = this.#parts.context.at;
     const isOver = recovery.isOver(now) && now >= this.data.waitsUntil;
     const canRun = isFounded(this.#agreement.state) && this.#canRun();
     this.#noteStranded(canRun, isOver);
@@ -103,11 +103,11 @@ export class Start {
 
   /** Rule 16.7. */
   #noteStranded(canRun: boolean, isOver: boolean): void {
-    const { host, voter } = this.#parts;
-    if (canRun || host.voters.all.some(this.#votes))
-      this.data.strandedAt = host.at.now + voter.leaseMs;
+    const { context, voter } = this.#parts;
+    if (canRun || context.voters.all.some(this.#votes))
+      this.data.strandedAt = context.at.now + voter.leaseMs;
     this.isStranded =
-      isOver && isFounded(this.#agreement.state) && host.at.now >= this.data.strandedAt;
+      isOver && isFounded(this.#agreement.state) && context.at.now >= this.data.strandedAt;
   }
 
   /** The wished voters that this peer has not heard; `null` if it has heard enough (rule 16.5). */
@@ -128,7 +128,7 @@ export class Start {
   /** Whether the known state is the wish, or has the voters to change by section 12 (16.7). */
   #canRun(): boolean {
     const { configuration, target } = this.#agreement.state;
-    const { all, inForce, target: next } = this.#parts.host.voters;
+    const { all, inForce, target: next } = this.#parts.context.voters;
     if (target === null && isSameOptions(configuration, this.#wishes.own)) return true;
     this.data.hasSeenQuorum ||= inForce.hasQuorum(this.#votes);
     if (this.data.hasSeenQuorum) return true;
@@ -140,7 +140,7 @@ export class Start {
   /** Rule 16.5. */
   #isHeard(peer: PeerId, recovery: Recovery): boolean {
     const link = this.#linkTo(peer);
-    if (link === undefined) return peer === this.#parts.host.options.id;
+    if (link === undefined) return peer === this.#parts.context.options.id;
     return recovery.isSettled || link.echoReceived >= this.data.startedAt + recovery.leaseMs / 2;
   }
 
@@ -154,7 +154,7 @@ export class Start {
 
   /** Rules 16.6 and 16.7. */
   #obstacleToFounding(): StartWait | null {
-    const { options, voters } = this.#parts.host;
+    const { options, voters } = this.#parts.context;
     const wishes = this.#wishes;
     const isAnew = isFounded(this.#agreement.state);
     const missing = voters.all.filter((voter) => !this.#isLinked(voter));
@@ -189,7 +189,7 @@ export class Start {
 
   /** Rule 16.2. */
   #founding(): MeshState {
-    const { at, clock } = this.#parts.host;
+    const { at, clock } = this.#parts.context;
     const { own } = this.#wishes;
     const foundedAt = Math.max(clock.tick(at.wall), lastChangeOf(this.#agreement.state) + 1);
     const configuration = this.#wishes.withAddresses(own, own);
@@ -199,7 +199,7 @@ export class Start {
 
   /** Opens a ballot, and says whether all coordinators have taken its proposal (rule 16.12). */
   #areVotesDropped(): boolean {
-    const { options, voters } = this.#parts.host;
+    const { options, voters } = this.#parts.context;
     const { state } = this.#agreement;
     if (!state.configuration.members || state.target !== null) return false;
     // A peer of version 2 may have linked before this process knew of an earlier proposal.
@@ -223,7 +223,7 @@ export class Start {
   }
 
   readonly #isLinked = (peer: PeerId): boolean =>
-    peer === this.#parts.host.options.id || this.#linkTo(peer) !== undefined;
+    peer === this.#parts.context.options.id || this.#linkTo(peer) !== undefined;
 
   /** Whether another peer votes, even if this peer may not count its votes (rule 16.10). */
   readonly #votes = (peer: PeerId): boolean => {

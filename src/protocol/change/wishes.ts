@@ -31,13 +31,13 @@ export class Wishes {
   constructor(parts: NodeParts, own: Configuration) {
     this.#parts = parts;
     this.own = own;
-    this.staysOpenUntil = parts.host.at.now + parts.voter.leaseMs;
+    this.staysOpenUntil = parts.context.at.now + parts.voter.leaseMs;
   }
 
   /** The wish of this peer, or of a linked peer. */
   of(peer: PeerId): Configuration | undefined {
-    const { host, links } = this.#parts;
-    return peer === host.options.id ? this.own : links.byPeer.get(peer)?.report?.fixed?.wish;
+    const { context, links } = this.#parts;
+    return peer === context.options.id ? this.own : links.byPeer.get(peer)?.report?.fixed?.wish;
   }
 
   /** A peer outside its own voters must set `members`, so that option does not count (16.1). */
@@ -50,7 +50,7 @@ export class Wishes {
 
   /** The own wish. A peer outside its own voters takes `members` from a voter that agrees. */
   get shared(): Configuration {
-    const { id } = this.#parts.host.options;
+    const { id } = this.#parts.context.options;
     if (this.wantsToVote(id)) return this.own;
     const ofVoters = this.own.voters.flatMap((voter) => this.of(voter) ?? []);
     return ofVoters.find((wish) => this.has(id, wish)) ?? this.own;
@@ -62,13 +62,13 @@ export class Wishes {
   }
 
   noteOutsiders(present: Configuration): void {
-    const { at } = this.#parts.host;
+    const { at } = this.#parts.context;
     if (this.outsidersOf(present).length > 0) this.staysOpenUntil = at.now + present.leaseMs;
   }
 
   /** The configuration that should follow `present`; `null` if none can. */
   targetAfter(present: Configuration): Configuration | null {
-    const { at } = this.#parts.host;
+    const { at } = this.#parts.context;
     const wishes = this.#linked()
       .filter((peer) => this.wantsToVote(peer))
       .flatMap((peer) => this.of(peer) ?? []);
@@ -99,11 +99,11 @@ export class Wishes {
   }
 
   absenceIn({ voters }: Configuration): Obstacle | null {
-    const { host, links } = this.#parts;
+    const { context, links } = this.#parts;
     const old = [...links.byPeer.values()].filter(({ version }) => version < 3);
     if (old.length > 0) return { reason: 'old-version', peers: old.map(({ peer }) => peer) };
     const peers = voters.filter((voter) => {
-      if (voter === host.options.id) return false;
+      if (voter === context.options.id) return false;
       const fixed = links.byPeer.get(voter)?.report?.fixed;
       return fixed === undefined || fixed.isRecovering;
     });
@@ -125,8 +125,8 @@ export class Wishes {
   }
 
   #linked(): PeerId[] {
-    const { host, links } = this.#parts;
-    const all = [host.options.id, ...links.byPeer.keys()];
+    const { context, links } = this.#parts;
+    const all = [context.options.id, ...links.byPeer.keys()];
     return all.filter((peer) => this.of(peer) !== undefined);
   }
 }

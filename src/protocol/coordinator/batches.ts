@@ -7,7 +7,7 @@ import { Table } from '../collections/table.ts';
 import { later, type TimeMs } from '../model/ids.ts';
 import { isExclusive } from '../model/resources.ts';
 import { type Claim, followerOf, isWaiting } from './claim.ts';
-import type { Host } from './node-context.ts';
+import type { NodeContext } from './node-context.ts';
 import type { VoterStates } from './voter-states.ts';
 
 /** How long a lock stays hot. */
@@ -25,13 +25,13 @@ const hotMax = 256;
 export type BatchesSnapshot = readonly (readonly [name: string, hotForMs: number])[];
 
 export class Batches {
-  readonly #host: Host;
+  readonly #context: NodeContext;
   readonly #voterStates: VoterStates;
   /** By the name of each claim's `place`, the latest last. */
   readonly #hotUntil = new Table<string, TimeMs>();
 
-  constructor(host: Host, voterStates: VoterStates) {
-    this.#host = host;
+  constructor(context: NodeContext, voterStates: VoterStates) {
+    this.#context = context;
     this.#voterStates = voterStates;
   }
 
@@ -39,20 +39,20 @@ export class Batches {
   onGranted({ place }: Claim): void {
     if (!place?.isExclusive || place.next === null) return;
     this.#hotUntil.delete(place.name);
-    this.#hotUntil.set(place.name, later(this.#host.at.now, hotMs));
+    this.#hotUntil.set(place.name, later(this.#context.at.now, hotMs));
     this.#hotUntil.keepNewest(hotMax);
   }
 
   /** Opens a batch for a claim that is about to begin, if its lock is hot. */
   open(claim: Claim): void {
-    const { now } = this.#host.at;
+    const { now } = this.#context.at;
     const isHot = (this.#hotUntil.get(claim.place?.name ?? '') ?? now) > now;
     if (isHot && this.#allows(claim)) claim.batchUntil = later(now, batchMs);
   }
 
   /** @returns whether the claim has joined a batch in which the claim ahead waits */
   join(claim: Claim, ahead: Claim): boolean {
-    const isOpen = isWaiting(ahead) && ahead.batchUntil > this.#host.at.now;
+    const isOpen = isWaiting(ahead) && ahead.batchUntil > this.#context.at.now;
     if (!isOpen || !this.#allows(claim)) return false;
     claim.batchUntil = ahead.batchUntil;
     return true;
@@ -60,7 +60,7 @@ export class Batches {
 
   #allows(claim: Claim): boolean {
     // If one vote decides, spare tokens would move the clock ahead of the wall clock.
-    return !this.#host.voters.decidesAlone && this.#voterStates.isComplete && isPlain(claim);
+    return !this.#context.voters.decidesAlone && this.#voterStates.isComplete && isPlain(claim);
   }
 
   snapshot(now: TimeMs): BatchesSnapshot {
@@ -68,7 +68,7 @@ export class Batches {
   }
 
   restore(snapshot: BatchesSnapshot): void {
-    for (const [name, ms] of snapshot) this.#hotUntil.set(name, later(this.#host.at.now, ms));
+    for (const [name, ms] of snapshot) this.#hotUntil.set(name, later(this.#context.at.now, ms));
   }
 }
 

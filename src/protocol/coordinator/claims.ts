@@ -30,7 +30,7 @@ import {
 } from './claim-queues.ts';
 import { Deadlocks } from './deadlocks.ts';
 import type { Leaders } from './leaders.ts';
-import type { Host } from './node-context.ts';
+import type { NodeContext } from './node-context.ts';
 import { grantedToken, hasOthersAhead, isAnswered, type Round } from './round.ts';
 import type { Rounds } from './rounds.ts';
 import type { VoterStates } from './voter-states.ts';
@@ -49,7 +49,7 @@ const noClaims: readonly ClaimId[] = [];
 
 export class Claims {
   readonly deadlocks: Deadlocks;
-  readonly #host: Host;
+  readonly #context: NodeContext;
   readonly #rounds: Rounds;
   readonly #voterStates: VoterStates;
   readonly #leaders: Leaders;
@@ -67,13 +67,16 @@ export class Claims {
   /** A closing peer caches no lock (rule 8.4). */
   #isRetired = false;
 
-  constructor(host: Host, parts: { rounds: Rounds; voterStates: VoterStates; leaders: Leaders }) {
-    this.#host = host;
+  constructor(
+    context: NodeContext,
+    parts: { rounds: Rounds; voterStates: VoterStates; leaders: Leaders },
+  ) {
+    this.#context = context;
     this.#rounds = parts.rounds;
     this.#voterStates = parts.voterStates;
     this.#leaders = parts.leaders;
-    this.#batches = new Batches(host, parts.voterStates);
-    this.deadlocks = new Deadlocks(host, (id) => this.held(id) !== undefined);
+    this.#batches = new Batches(context, parts.voterStates);
+    this.deadlocks = new Deadlocks(context, (id) => this.held(id) !== undefined);
   }
 
   get size(): number {
@@ -92,12 +95,12 @@ export class Claims {
 
   isBlocked(id: ClaimId): boolean {
     const claim = this.#byId.get(id);
-    return claim !== undefined && isBlocked(claim, this.#host);
+    return claim !== undefined && isBlocked(claim, this.#context);
   }
 
   standingOf(id: ClaimId): WaitReport | undefined {
     const claim = this.#byId.get(id);
-    return claim && waitReportOf(claim, this.#host, this.#voterStates);
+    return claim && waitReportOf(claim, this.#context, this.#voterStates);
   }
 
   of(round: Round): Claim {
@@ -125,11 +128,11 @@ export class Claims {
       this.#queues.add(claim);
       return this.#reuseRound(cached, claim);
     }
-    const { claimsMax } = this.#host.options.limits;
+    const { claimsMax } = this.#context.options.limits;
     const dropped = cached ?? (this.size < claimsMax ? undefined : this.#cache.takeDue(Infinity));
     if (dropped !== undefined) this.end(dropped);
     if (this.size >= claimsMax) {
-      return this.#host.emit({ type: 'failed', claim: id, failure: { reason: 'claims-max' } });
+      return this.#context.emit({ type: 'failed', claim: id, failure: { reason: 'claims-max' } });
     }
     const claim = this.#create(request, this.#rounds.reserveNumber());
     this.#startTimers(claim);
@@ -137,7 +140,7 @@ export class Claims {
   }
 
   #create(request: Acquire, number: RoundNumber): Claim {
-    const { at, options } = this.#host;
+    const { at, options } = this.#context;
     const { patience, timeoutMs } = request;
     const isTry = patience === 'try';
     const nextAttempt = this.deadlocks.firstAttempt(request);
@@ -171,7 +174,7 @@ export class Claims {
 
   startTries(listened: TimeMs): void {
     if (this.#unsentTries.length === 0) return;
-    const { prepareTimeoutMs } = this.#host.options;
+    const { prepareTimeoutMs } = this.#context.options;
     for (const claim of this.#unsentTries.splice(0).filter(isWaiting)) {
       claim.deadline = later(listened, Math.min(claim.request.timeoutMs, prepareTimeoutMs));
       this.#tryTimeouts.add(claim.deadline, claim);
@@ -213,7 +216,7 @@ export class Claims {
   #beginLine(member: Claim | undefined): void {
     if (!member?.follows) return;
     for (const follower of followersOf(member.follows.head)) {
-      follower.batchUntil = this.#host.at.now;
+      follower.batchUntil = this.#context.at.now;
       this.#begin(follower);
     }
   }
@@ -276,7 +279,7 @@ export class Claims {
     // A batch keeps one token for each claim that waits by now: the last ones (rule 5.9).
     if (round.given === 0 && claim.lingerMs === 0) round.span = batchSize(claim, round.span);
     round.given += 1;
-    this.#host.emit({
+    this.#context.emit({
       type: 'granted',
       claim: id,
       round: round.number,
@@ -301,7 +304,7 @@ export class Claims {
     if (claim.state !== 'held' || !passesOn) return this.end(claim);
     if (next === undefined) {
       claim.state = 'cached';
-      claim.deadline = later(this.#host.at.now, claim.lingerMs);
+      claim.deadline = later(this.#context.at.now, claim.lingerMs);
       this.#queues.rank(claim);
       this.#cache.add(claim.deadline, claim);
     } else if (hasTokenLeft(claim)) this.#reuseRound(claim, next);
@@ -344,8 +347,8 @@ export class Claims {
   }
 
   lose(claim: Claim, reason: Lost['reason']): void {
-    if (claim.state === 'held')
-      this.#host.emit({ type: 'lost', claim: claim.request.claim, reason });
+    const { request, state } = claim;
+    if (state === 'held') this.#context.emit({ type: 'lost', claim: request.claim, reason });
     this.end(claim);
   }
 
@@ -356,8 +359,8 @@ export class Claims {
       failed = failed.concat(reason === 'busy' ? triesBehind(claim) : followersOf(claim));
     }
     for (const each of failed) {
-      const standing = waitReportOf(each, this.#host, this.#voterStates);
-      this.#host.emit({ type: 'failed', claim: each.request.claim, failure: { reason, standing } });
+      const failure = { reason, standing: waitReportOf(each, this.#context, this.#voterStates) };
+      this.#context.emit({ type: 'failed', claim: each.request.claim, failure });
     }
     // The last ends first, so that no follower begins a round.
     for (const each of failed.reverse()) this.end(each);
@@ -395,7 +398,7 @@ export class Claims {
   #reportContended(claim: Claim): void {
     if (claim.contended !== 'watched') return;
     claim.contended = 'reported';
-    this.#host.emit({ type: 'wanted', claim: claim.request.claim });
+    this.#context.emit({ type: 'wanted', claim: claim.request.claim });
   }
 
   /** Rule 8.9. */
@@ -425,7 +428,7 @@ export class Claims {
 
   /** Fails the claims that have waited for as long as they may. */
   expireWaits(): void {
-    const { at } = this.#host;
+    const { at } = this.#context;
     for (;;) {
       const claim = this.#timeouts.takeDue(at.now) ?? this.#tryTimeouts.takeDue(at.listened);
       if (claim === undefined) return;
@@ -456,7 +459,7 @@ export class Claims {
     this.deadlocks.restore(probesPassed);
     for (const data of claims) {
       const round = this.#rounds.get(data.number) ?? null;
-      const claim = { ...shifted(data, this.#host.at, 1), round, place: null, follows: null };
+      const claim = { ...shifted(data, this.#context.at, 1), round, place: null, follows: null };
       this.#byId.set(claim.request.claim, claim);
       if (isWaiting(claim)) this.#startTimers(claim);
     }

@@ -17,7 +17,7 @@ import { type Claim, roundOf } from './claim.ts';
 import { allBehind, hasWaiterAhead } from './claim-queues.ts';
 import { Claims, type ClaimsSnapshot } from './claims.ts';
 import { Leaders, type LeadersSnapshot } from './leaders.ts';
-import type { Host } from './node-context.ts';
+import type { NodeContext } from './node-context.ts';
 import { Queries, type QuerySnapshot } from './queries.ts';
 import { type CastVote, grantedToken, isCommitted, type Round, tally } from './round.ts';
 import { Rounds, type RoundsSnapshot } from './rounds.ts';
@@ -44,15 +44,15 @@ export class Coordinator {
   readonly voterStates: VoterStates;
   readonly leaders: Leaders;
   readonly #queries: Queries;
-  readonly #host: Host;
+  readonly #context: NodeContext;
 
-  constructor(host: Host) {
-    this.#host = host;
-    this.#queries = new Queries(host);
-    this.voterStates = new VoterStates(host);
-    this.rounds = new Rounds(host);
-    this.leaders = new Leaders(host);
-    this.claims = new Claims(host, this);
+  constructor(context: NodeContext) {
+    this.#context = context;
+    this.#queries = new Queries(context);
+    this.voterStates = new VoterStates(context);
+    this.rounds = new Rounds(context);
+    this.leaders = new Leaders(context);
+    this.claims = new Claims(context, this);
   }
 
   onCall(call: Call): void {
@@ -81,7 +81,7 @@ export class Coordinator {
 
   /** Ignores a message from a peer that is no voter, or about a round that has ended. */
   onVoterMessage(voter: PeerId, message: VoterMessage): void {
-    const index = this.#host.voters.indexOf(voter);
+    const index = this.#context.voters.indexOf(voter);
     if (index < 0) return;
     if (message.type === 'view') return this.#queries.onView(voter, message);
     if (message.type === 'leader') return this.leaders.onLeader(voter, message);
@@ -107,7 +107,11 @@ export class Coordinator {
         // The answer is RELEASE for a cached lock, and COMMIT for a held lock (rule 8.3).
         this.claims.contend(claim);
         if (claim.state !== 'held') return;
-        return this.#host.post(voter, { type: 'commit', round: round.number, token: round.token });
+        return this.#context.post(voter, {
+          type: 'commit',
+          round: round.number,
+          token: round.token,
+        });
       case 'revoke':
         return this.#onRevoke(claim, message.token);
       case 'chase':
@@ -144,12 +148,12 @@ export class Coordinator {
   }
 
   readonly #isFresh = (index: number, vote: CastVote): boolean =>
-    this.rounds.leases.isFresh(index, vote, this.#host.at.lease);
+    this.rounds.leases.isFresh(index, vote, this.#context.at.lease);
 
   /** A loss is final (rule 6.6). */
   #lose(round: Round): void {
     const { phase } = round;
-    const isMaxHold = phase.state === 'committed' && phase.maxHoldUntil <= this.#host.at.lease;
+    const isMaxHold = phase.state === 'committed' && phase.maxHoldUntil <= this.#context.at.lease;
     this.claims.lose(this.claims.of(round), isMaxHold ? 'max-hold' : 'lease');
   }
 
@@ -166,7 +170,7 @@ export class Coordinator {
     // The stealing claim was granted before this one, or will raise its token.
     if (token <= round.token) return;
     // It began before the mesh forbade stealing (rule 12.4).
-    if (!this.#host.options.allowSteal) return;
+    if (!this.#context.options.allowSteal) return;
     // Otherwise a waiting claim of this peer is granted for a moment, and stolen from in turn.
     for (const other of allBehind(claim)) {
       if (other.state !== 'asking' || other.request.patience === 'steal') continue;
@@ -180,7 +184,7 @@ export class Coordinator {
     if (claim === undefined) return;
     this.claims.end(claim);
     const failure = { reason: 'deadlock', cycle: chase.path } as const;
-    this.#host.emit({ type: 'failed', claim: claim.request.claim, failure });
+    this.#context.emit({ type: 'failed', claim: claim.request.claim, failure });
   }
 
   /** Another peer has ended a round. This is the hand-over by one message (rule 5.2). */
@@ -193,7 +197,7 @@ export class Coordinator {
 
   /** A voter has sent HELLO (rule 3.4). */
   onLinked(voter: PeerId, session: SessionId): void {
-    const index = this.#host.voters.indexOf(voter);
+    const index = this.#context.voters.indexOf(voter);
     this.rounds.onSession(index, session);
     this.rounds.resend(index);
     this.leaders.resend(voter);
@@ -202,11 +206,11 @@ export class Coordinator {
   /** The voter set has changed (rule 12.6). @returns the voters that get further rounds */
   onVoterSet(freed: readonly number[]): readonly PeerId[] {
     this.leaders.onVoterSet();
-    return [...this.rounds.onVoterSet(freed)].map((index) => this.#host.voters.voterAt(index));
+    return [...this.rounds.onVoterSet(freed)].map((index) => this.#context.voters.voterAt(index));
   }
 
   onUnlinked(voter: PeerId): void {
-    this.rounds.onUnlinked(this.#host.voters.indexOf(voter));
+    this.rounds.onUnlinked(this.#context.voters.indexOf(voter));
     this.#queries.onUnlinked(voter);
     this.leaders.onUnlinked(voter);
   }
@@ -222,7 +226,7 @@ export class Coordinator {
 
   /** All questions have left. The time for their answers starts (rule 5.7). */
   onSent(): void {
-    const { listened } = this.#host.at;
+    const { listened } = this.#context.at;
     this.rounds.unanswered.start(listened);
     this.claims.startTries(listened);
     this.#queries.startTimers(listened);
@@ -237,7 +241,7 @@ export class Coordinator {
 
   /** Applies the passing of time. The node calls this before each input. */
   advance(): void {
-    const { now, lease } = this.#host.at;
+    const { now, lease } = this.#context.at;
     if (lease >= this.rounds.lossAt) for (const round of this.rounds.takeLost()) this.#lose(round);
     this.claims.expireCache(now);
     this.claims.beginBatches(now);
@@ -250,11 +254,11 @@ export class Coordinator {
   /** Ends waits. The node calls this only after it has read all that had arrived (rule 5.7). */
   expireWaits(): void {
     for (;;) {
-      const number = this.rounds.unanswered.firstOverdue(this.#host.at.listened);
+      const number = this.rounds.unanswered.firstOverdue(this.#context.at.listened);
       const round = number === undefined ? undefined : this.rounds.get(number);
       if (round === undefined) break;
       // Discovery brings a quorum back, and the next core asks again (rule 13.21).
-      if (this.#host.options.discovery && this.claims.of(round).request.patience !== 'try') {
+      if (this.#context.options.discovery && this.claims.of(round).request.patience !== 'try') {
         this.rounds.unanswered.delete(round.number);
         continue;
       }

@@ -14,7 +14,7 @@ import type { Acquire } from '../model/input.ts';
 import type { Chase, Hop, ProbePath } from '../model/message.ts';
 import { hopNamesMax, hopsMax, isExclusive } from '../model/resources.ts';
 import { type Claim, isWaiting, roundOf } from './claim.ts';
-import type { Host } from './node-context.ts';
+import type { NodeContext } from './node-context.ts';
 import { isDropped } from './round.ts';
 
 /** One attempt continues from so many claims of a holder. The next attempt takes the next ones. */
@@ -24,7 +24,7 @@ const onwardsMax = 16;
 const passedMax = 1_000;
 
 export class Deadlocks {
-  readonly #host: Host;
+  readonly #context: NodeContext;
   readonly #isHeld: (claim: ClaimId) => boolean;
   /** The waiting claims, by the locks that their callers hold. */
   readonly #byHeld = new Table<ClaimId, Set<Claim>>();
@@ -32,8 +32,8 @@ export class Deadlocks {
   /** The latest forwarded attempt, by origin and claim. */
   readonly #passed = new Table<string, number>();
 
-  constructor(host: Host, isHeld: (claim: ClaimId) => boolean) {
-    this.#host = host;
+  constructor(context: NodeContext, isHeld: (claim: ClaimId) => boolean) {
+    this.#context = context;
     this.#isHeld = isHeld;
   }
 
@@ -43,7 +43,7 @@ export class Deadlocks {
 
   /** If `holding` is a guess, the claim skips the attempts of one lease (rule 9.5). */
   firstAttempt({ isGuess }: Acquire): number {
-    const { deadlockProbeMs, leaseMs } = this.#host.options;
+    const { deadlockProbeMs, leaseMs } = this.#context.options;
     return isGuess ? Math.max(0, Math.ceil(leaseMs / deadlockProbeMs) - 1) : 0;
   }
 
@@ -64,9 +64,9 @@ export class Deadlocks {
 
   /** Starts the probes that are due (rule 9.1). */
   advance(): void {
-    const { now } = this.#host.at;
+    const { now } = this.#context.at;
     for (let claim = this.#due.takeDue(now); claim; claim = this.#due.takeDue(now)) {
-      claim.probeAt = later(now, this.#host.options.deadlockProbeMs);
+      claim.probeAt = later(now, this.#context.options.deadlockProbeMs);
       this.#due.add(claim.probeAt, claim);
       if (claim.round === null || !claim.holding.some(this.#isHeld)) continue;
       const { ticket } = claim.round;
@@ -91,7 +91,7 @@ export class Deadlocks {
   #blockersOf(target: Claim, { attempt }: Chase): Claim[] {
     // Within one group, the voter has followed the edges of a waiting claim by itself (rule 9.2).
     if (target.state === 'asking') {
-      return this.#host.voters.inForce.groupsOf(target.resources).length > 1 ? [target] : [];
+      return this.#context.voters.inForce.groupsOf(target.resources).length > 1 ? [target] : [];
     }
     if (target.state !== 'held') return [];
     const waiting = [...(this.#byHeld.get(target.request.claim) ?? [])];
@@ -100,7 +100,7 @@ export class Deadlocks {
 
   /** The origin, and some of the older claims. Only age counts, also for a stealing claim. */
   #onwards(blockers: readonly Claim[], { origin, ticket: than, attempt }: Chase): Claim[] {
-    const { id } = this.#host.options;
+    const { id } = this.#context.options;
     const first = partsOf(origin);
     const back = blockers.filter((it) => it.number === first.number && this.#idOf(it) === origin);
     const older = blockers.filter((claim) => {
@@ -138,7 +138,7 @@ export class Deadlocks {
 
   /** Asks one voter in each group, this peer first, and one more at each attempt (rule 9.1). */
   #probe(claim: Claim, path: ProbePath): void {
-    const { voters, options } = this.#host;
+    const { voters, options } = this.#context;
     const round = roundOf(claim);
     const asked = round.voters.groups.flatMap((group) => {
       return group.indexes
@@ -151,18 +151,18 @@ export class Deadlocks {
   }
 
   #send(voter: PeerId, { number }: Claim, path: ProbePath): void {
-    this.#host.post(voter, { type: 'probe', round: number, ...path });
+    this.#context.post(voter, { type: 'probe', round: number, ...path });
   }
 
   #hop(voter: PeerId, target: Claim, waiting: Claim): Hop {
-    const { id: peer, incarnation } = this.#host.options;
+    const { id: peer, incarnation } = this.#context.options;
     const holds = target === waiting ? [] : namesOf(target);
     const wants = namesOf(waiting);
     return { peer, incarnation, round: waiting.number, via: target.number, voter, holds, wants };
   }
 
   #idOf({ number }: Claim): RoundId {
-    return roundId(this.#host.options.id, this.#host.options.incarnation, number);
+    return roundId(this.#context.options.id, this.#context.options.incarnation, number);
   }
 
   snapshot(): readonly (readonly [string, number])[] {

@@ -4,7 +4,7 @@ import { noStamp } from '../model/clock.ts';
 import type { PeerId, Stamp } from '../model/ids.ts';
 import type { Leader, Leading } from '../model/message.ts';
 import type { LeaderView } from '../model/output.ts';
-import type { Host } from './node-context.ts';
+import type { NodeContext } from './node-context.ts';
 import { isCommitted, type Round } from './round.ts';
 
 /** The last report of one voter. */
@@ -33,12 +33,12 @@ export type LeadersSnapshot = readonly ObservedElection[];
 export class Leaders {
   /** No report expires before this time. */
   dueAt: number = Infinity;
-  readonly #host: Host;
+  readonly #context: NodeContext;
   readonly #elections = new Map<string, ObservedElection>();
   readonly #changed = new Set<ObservedElection>();
 
-  constructor(host: Host) {
-    this.#host = host;
+  constructor(context: NodeContext) {
+    this.#context = context;
   }
 
   get size(): number {
@@ -60,15 +60,15 @@ export class Leaders {
   }
 
   #subscribe(name: string, isOn: boolean): void {
-    const { voters, post } = this.#host;
+    const { voters, post } = this.#context;
     for (const voter of voters.votersOf(name)) post(voter, { type: 'observe', name, isOn });
   }
 
   /** A voter forgets an observer with its link. */
   resend(voter: PeerId): void {
     for (const name of this.#elections.keys()) {
-      if (!this.#host.voters.votersOf(name).includes(voter)) continue;
-      this.#host.post(voter, { type: 'observe', name, isOn: true });
+      if (!this.#context.voters.votersOf(name).includes(voter)) continue;
+      this.#context.post(voter, { type: 'observe', name, isOn: true });
     }
   }
 
@@ -82,7 +82,7 @@ export class Leaders {
 
   /** Observes each election at its new voters. The reports of the others expire (rule 12.6). */
   onVoterSet(): void {
-    const { post, voters } = this.#host;
+    const { post, voters } = this.#context;
     for (const { name, reports } of this.#elections.values()) {
       const unasked = new Set(voters.votersOf(name));
       for (const report of reports) {
@@ -96,14 +96,14 @@ export class Leaders {
   }
 
   #expire(report: LeaderReport): void {
-    report.until = this.#host.at.now + this.#host.options.leaseMs;
+    report.until = this.#context.at.now + this.#context.options.leaseMs;
     this.dueAt = Math.min(this.dueAt, report.until);
   }
 
   onLeader(voter: PeerId | null, { name, token, leader }: Omit<Leader, 'type'>): void {
     const election = this.#elections.get(name);
-    if (voter !== null && !this.#host.voters.votersOf(name).includes(voter)) {
-      return this.#host.post(voter, { type: 'observe', name, isOn: false });
+    if (voter !== null && !this.#context.voters.votersOf(name).includes(voter)) {
+      return this.#context.post(voter, { type: 'observe', name, isOn: false });
     }
     if (election === undefined) return;
     const at = election.reports.findIndex((other) => other.voter === voter);
@@ -117,12 +117,12 @@ export class Leaders {
   onOwnRound(round: Round): void {
     const { resources, token, value } = round;
     if (value === null) return;
-    const leader = isCommitted(round) ? { peer: this.#host.options.id, value } : null;
+    const leader = isCommitted(round) ? { peer: this.#context.options.id, value } : null;
     for (const { name } of resources) this.onLeader(null, { name, token, leader });
   }
 
   advance(): void {
-    const { now } = this.#host.at;
+    const { now } = this.#context.at;
     if (now < this.dueAt) return;
     this.dueAt = Infinity;
     for (const election of this.#elections.values()) {
@@ -140,7 +140,7 @@ export class Leaders {
       if (leader?.token === election.shown?.token) continue;
       election.shown = leader;
       if (leader !== null) election.floor = leader.token;
-      this.#host.emit({ type: 'leader', name: election.name, leader });
+      this.#context.emit({ type: 'leader', name: election.name, leader });
     }
     this.#changed.clear();
   }
@@ -150,7 +150,7 @@ export class Leaders {
   }
 
   restore(snapshot: LeadersSnapshot): void {
-    for (const election of snapshot.map((saved) => shifted(saved, this.#host.at.now))) {
+    for (const election of snapshot.map((saved) => shifted(saved, this.#context.at.now))) {
       this.#elections.set(election.name, election);
       for (const { until } of election.reports) this.dueAt = Math.min(this.dueAt, until);
     }

@@ -8,7 +8,7 @@ import type { CoreOptions } from '../model/options.ts';
 import type { Output, VoterState } from '../model/output.ts';
 import type { VoterSet } from '../model/voter-set.ts';
 
-export interface Host {
+export interface NodeContext {
   /** A change of the configuration replaces this object (rule 12.8). */
   options: CoreOptions;
   readonly voters: VoterSet;

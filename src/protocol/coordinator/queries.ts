@@ -5,7 +5,7 @@ import { greater } from '../model/clock.ts';
 import { type LookNumber, type PeerId, type RoundId, roundId } from '../model/ids.ts';
 import type { LookAround } from '../model/input.ts';
 import type { RoundInfo, View } from '../model/message.ts';
-import type { Host } from './node-context.ts';
+import type { NodeContext } from './node-context.ts';
 
 /** A query that waits for replies. */
 export interface QuerySnapshot {
@@ -19,11 +19,11 @@ export interface QuerySnapshot {
 }
 
 export class Queries {
-  readonly #host: Host;
+  readonly #context: NodeContext;
   readonly #open = new Table<LookNumber, QuerySnapshot>();
 
-  constructor(host: Host) {
-    this.#host = host;
+  constructor(context: NodeContext) {
+    this.#context = context;
   }
 
   nextDueAt(): number {
@@ -31,7 +31,7 @@ export class Queries {
   }
 
   ask({ look, name }: LookAround): void {
-    const { voters, post, stateOf } = this.#host;
+    const { voters, post, stateOf } = this.#context;
     const asked = name === null ? voters.all : voters.votersOf(name);
     const awaited = asked.filter((voter) => stateOf(voter) !== 'unlinked');
     const unanswered = asked.filter((voter) => stateOf(voter) !== 'voting');
@@ -46,7 +46,7 @@ export class Queries {
     if (this.#open.size === 0) return;
     for (const query of this.#open.valuesFromLast()) {
       if (query.until !== Infinity) return;
-      query.until = listened + this.#host.options.prepareTimeoutMs;
+      query.until = listened + this.#context.options.prepareTimeoutMs;
     }
   }
 
@@ -67,7 +67,7 @@ export class Queries {
 
   expire(): void {
     for (let query = this.#open.firstValue(); query; query = this.#open.firstValue()) {
-      if (query.until > this.#host.at.listened) return;
+      if (query.until > this.#context.at.listened) return;
       this.#finish(query);
     }
   }
@@ -85,7 +85,7 @@ export class Queries {
       const known = rounds.get(id);
       rounds.set(id, known === undefined ? info : merged(known, info));
     }
-    this.#host.emit({
+    this.#context.emit({
       type: 'looked',
       look,
       sights: [...rounds.values()].sort(byPriority),
@@ -100,7 +100,7 @@ export class Queries {
 
   restore(queries: readonly QuerySnapshot[]): void {
     for (const query of queries) {
-      this.#open.set(query.look, { ...query, until: query.until + this.#host.at.listened });
+      this.#open.set(query.look, { ...query, until: query.until + this.#context.at.listened });
     }
   }
 }

@@ -25,7 +25,7 @@ import { conflicts, sharedOnly } from '../model/resources.ts';
 import type { Claim } from './claim.ts';
 import { Endings } from './endings.ts';
 import { liveOf } from './live.ts';
-import type { Host } from './node-context.ts';
+import type { NodeContext } from './node-context.ts';
 import { Regrouping } from './regrouping.ts';
 import {
   type CastVote,
@@ -71,7 +71,7 @@ export class Rounds {
   readonly leases: VoteLeases;
   readonly endings: Endings;
   readonly unanswered: Unanswered;
-  readonly #host: Host;
+  readonly #context: NodeContext;
   #tickets: TicketPlace;
   readonly #byNumber = new Table<RoundNumber, Round>();
   #lastNumber = 0;
@@ -82,12 +82,12 @@ export class Rounds {
   retryAt: number = Infinity;
   readonly #overloaded = new Set<Round>();
 
-  constructor(host: Host) {
-    this.#host = host;
-    this.#tickets = ticketPlaceOf(host);
-    this.leases = new VoteLeases(host);
-    this.endings = new Endings(host.options.limits.endingsMax);
-    this.unanswered = new Unanswered(host.options.prepareTimeoutMs);
+  constructor(context: NodeContext) {
+    this.#context = context;
+    this.#tickets = ticketPlaceOf(context);
+    this.leases = new VoteLeases(context);
+    this.endings = new Endings(context.options.limits.endingsMax);
+    this.unanswered = new Unanswered(context.options.prepareTimeoutMs);
   }
 
   get(number: RoundNumber): Round | undefined {
@@ -101,10 +101,10 @@ export class Rounds {
   /** Rule 5.1. A batch, and a lock that may be cached, get several tokens (rules 5.9, 8.1). */
   begin(claim: Claim, usedSpan: number): Round {
     const { request, number, lingerMs } = claim;
-    const { at, clock } = this.#host;
-    const voters = this.#host.voters.groupsOf(request.resources);
-    const span = lingerMs > 0 || claim.batchUntil > at.now ? spanAfter(usedSpan, this.#host) : 1;
-    const isNext = span === 1 && mayTakeNextStamp(claim, this.#tickets, this.#host);
+    const { at, clock } = this.#context;
+    const voters = this.#context.voters.groupsOf(request.resources);
+    const span = lingerMs > 0 || claim.batchUntil > at.now ? spanAfter(usedSpan, this.#context) : 1;
+    const isNext = span === 1 && mayTakeNextStamp(claim, this.#tickets, this.#context);
     const ticket = isNext ? clock.tick(at.wall) : clock.takeTicket(at.wall, this.#tickets);
     const round: Round = {
       number,
@@ -122,7 +122,7 @@ export class Rounds {
       asksForWaiters: lingerMs > 0,
       isContended: false,
       isRecorded: false,
-      replies: new Array(this.#host.voters.slots.length),
+      replies: new Array(this.#context.voters.slots.length),
       watchers: none,
     };
     clock.merge(round.token);
@@ -145,13 +145,16 @@ export class Rounds {
     round.token = nextStamp(token);
     // The lock is contended, so further tokens would not be used.
     round.span = 1;
-    this.#host.clock.merge(round.token);
+    this.#context.clock.merge(round.token);
     this.prepare(round);
   }
 
   /** Rule 5.2. A voter without the entry gets PREPARE: its vote helps to keep the lock. */
   commit(round: Round): void {
-    round.phase = { state: 'committed', maxHoldUntil: later(this.#host.at.lease, round.maxHoldMs) };
+    round.phase = {
+      state: 'committed',
+      maxHoldUntil: later(this.#context.at.lease, round.maxHoldMs),
+    };
     this.unanswered.delete(round.number);
     this.#scheduleLoss(round);
     const commit: Message = { type: 'commit', round: round.number, token: round.token };
@@ -160,7 +163,8 @@ export class Rounds {
       else this.#post(index, commit);
       // The holder may block its event loop, so the missing votes cannot wait (rule 5.11).
       const vote = round.replies[index]?.vote;
-      if (!vote || !isUnconditional(vote)) this.#host.sendAtOnce(this.#host.voters.voterAt(index));
+      if (!vote || !isUnconditional(vote))
+        this.#context.sendAtOnce(this.#context.voters.voterAt(index));
     }
   }
 
@@ -197,7 +201,7 @@ export class Rounds {
       token === null ? { type: 'abort', round: number } : { type: 'release', round: number, token };
     for (const index of indexes) this.#post(index, message);
     for (const peer of round.watchers) {
-      if (!indexes.includes(this.#host.voters.indexOf(peer))) this.#host.post(peer, message);
+      if (!indexes.includes(this.#context.voters.indexOf(peer))) this.#context.post(peer, message);
     }
     if (mayBeAwaited) this.onEnded(this.#idOf(round), token);
   }
@@ -228,8 +232,8 @@ export class Rounds {
 
   /** Sends WATCH for endings that this peer would not receive as a voter (rule 10.4). */
   #watchEndings({ voters }: Round, { pending }: CastVote): void {
-    const { options, post } = this.#host;
-    const own = this.#host.voters.indexOf(options.id);
+    const { options, post } = this.#context;
+    const own = this.#context.voters.indexOf(options.id);
     if (voters.groups.every(({ indexes }) => indexes.includes(own))) return;
     for (const id of pending) {
       const { peer, incarnation, number } = partsOf(id);
@@ -266,13 +270,13 @@ export class Rounds {
     }
     this.#countAnswers(round);
     const why = refusal(round);
-    if (why !== null) this.unanswered.answer(round.number, this.#host.at.listened);
+    if (why !== null) this.unanswered.answer(round.number, this.#context.at.listened);
     else if (reason === 'overloaded') this.#retryLater(round);
     return why;
   }
 
   #retryLater(round: Round): void {
-    const { at, options } = this.#host;
+    const { at, options } = this.#context;
     this.#overloaded.add(round);
     this.retryAt = Math.min(this.retryAt, at.now + options.prepareTimeoutMs);
   }
@@ -318,7 +322,7 @@ export class Rounds {
   /** Starts or stops the time in which a quorum must answer an undecided round (rule 5.6). */
   #countAnswers(round: Round): void {
     if (!isAnswered(round)) return this.unanswered.add(round.number);
-    this.unanswered.answer(round.number, this.#host.at.listened);
+    this.unanswered.answer(round.number, this.#context.at.listened);
     if (round.patience !== 'steal' || round.isRecorded) return;
     // The stealing round can win, so voters may send REVOKE to the holder (rule 8.8).
     round.isRecorded = true;
@@ -327,7 +331,7 @@ export class Rounds {
 
   /** In a new session, a voter has forgotten the generations of its votes (rules 6.5, 7.2). */
   onSession(index: number, session: SessionId): void {
-    if (!this.leases.enter(index, session, this.#host.at.lease)) return;
+    if (!this.leases.enter(index, session, this.#context.at.lease)) return;
     for (const round of this.#byNumber.values()) {
       const reply = round.replies[index];
       if (reply !== undefined) reply.yielded = generation(0);
@@ -370,9 +374,9 @@ export class Rounds {
 
   /** Moves all rounds to the new voters (rule 12.6). @returns the slots that get further rounds */
   onVoterSet(freed: readonly number[]): ReadonlySet<number> {
-    this.#tickets = ticketPlaceOf(this.#host);
+    this.#tickets = ticketPlaceOf(this.#context);
     this.leases.forgetEchoes(freed);
-    const regrouping = new Regrouping(this.#host.voters, freed, this.endings);
+    const regrouping = new Regrouping(this.#context.voters, freed, this.endings);
     for (const round of this.#byNumber.values()) {
       regrouping.move(round);
       if (!isCommitted(round)) this.#countAnswers(round);
@@ -384,28 +388,28 @@ export class Rounds {
   /** New voters do not know the old tokens, but the clock has passed them (rule 12.7). */
   raiseUndecided(): void {
     for (const round of this.#byNumber.values()) {
-      if (!isCommitted(round)) this.raise(round, this.#host.clock.last);
+      if (!isCommitted(round)) this.raise(round, this.#context.clock.last);
     }
   }
 
   /** Rule 6.4. */
   onEcho(index: number, echo: number): void {
-    if (!this.leases.renew(index, echo, this.#host.at.lease)) return;
+    if (!this.leases.renew(index, echo, this.#context.at.lease)) return;
     for (const round of this.#byNumber.values()) this.changed.push(round);
   }
 
   /** Whether a committed round is still valid. If so, `lossAt` covers it from now on. */
   scheduleLossIfValid(round: Round): boolean {
-    if (this.leases.isKeeping) this.leases.reviewKept(round, this.#host.at.lease);
+    if (this.leases.isKeeping) this.leases.reviewKept(round, this.#context.at.lease);
     const until = this.leases.validUntil(round);
-    if (until <= this.#host.at.lease) return false;
+    if (until <= this.#context.at.lease) return false;
     this.lossAt = Math.min(this.lossAt, until);
     return true;
   }
 
   /** The rounds that have become invalid. It reads all rounds only if a session has expired. */
   takeLost(): Iterable<Round> {
-    const { lease } = this.#host.at;
+    const { lease } = this.#context.at;
     const limits = this.leases.limits();
     const lost = new Set<Round>();
     if (limits.some((limit) => this.lossAt <= limit && limit <= lease)) {
@@ -431,11 +435,11 @@ export class Rounds {
   }
 
   #post(index: number, message: Message): void {
-    this.#host.post(this.#host.voters.voterAt(index), message);
+    this.#context.post(this.#context.voters.voterAt(index), message);
   }
 
   #idOf({ number }: Round): RoundId {
-    return roundId(this.#host.options.id, this.#host.options.incarnation, number);
+    return roundId(this.#context.options.id, this.#context.options.incarnation, number);
   }
 
   snapshot({ lease, listened }: Now): RoundsSnapshot {
@@ -450,7 +454,7 @@ export class Rounds {
   }
 
   restore(snapshot: RoundsSnapshot): void {
-    const { lease, listened } = this.#host.at;
+    const { lease, listened } = this.#context.at;
     this.#lastNumber = snapshot.lastNumber;
     this.leases.restore(snapshot.leases, lease, snapshot.kept);
     this.unanswered.restore(snapshot.unanswered, listened);

@@ -4,19 +4,19 @@ import { stampAt, type TicketPlace, ticketLeadMsMax, ticketSlots } from '../mode
 import { hashOfText } from '../model/hash.ts';
 import type { VoterSet } from '../model/voter-set.ts';
 import type { Claim } from './claim.ts';
-import type { Host } from './node-context.ts';
+import type { NodeContext } from './node-context.ts';
 
 /** A used-up span grows by this factor, up to one millisecond of stamps. */
 const spanGrowth = 16;
 const spanMax = 4_096;
 
 /** How many tokens a batch or a cacheable lock gets, if its last round has used up `usedSpan`. */
-export function spanAfter(usedSpan: number, { voters }: Host): number {
+export function spanAfter(usedSpan: number, { voters }: NodeContext): number {
   return Math.max(2, slotsPerVoter(voters), Math.min(usedSpan * spanGrowth, spanMax));
 }
 
 /** Keeps this peer's tickets apart from those of all voters, and of most members (rule 5.1). */
-export function ticketPlaceOf({ options, voters }: Host): TicketPlace {
+export function ticketPlaceOf({ options, voters }: NodeContext): TicketPlace {
   const { id, maxClockAheadMs } = options;
   const index = voters.all.indexOf(id);
   const slot = index < 0 ? (hashOfText(id) >>> 0) % ticketSlots : index * slotsPerVoter(voters);
@@ -32,7 +32,7 @@ export function ticketPlaceOf({ options, voters }: Host): TicketPlace {
 export function mayTakeNextStamp(
   { place }: Claim,
   own: TicketPlace,
-  { at, clock, voters }: Host,
+  { at, clock, voters }: NodeContext,
 ): boolean {
   const ahead = place?.previous?.item.round;
   const used = (clock.last % ticketSlots) - own.slot + 1;

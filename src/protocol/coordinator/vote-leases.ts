@@ -5,7 +5,7 @@
 
 import type { Incarnation, RoundNumber, SessionNumber } from '../model/ids.ts';
 import { countMs, freshMs } from '../model/lease-times.ts';
-import type { Host } from './node-context.ts';
+import type { NodeContext } from './node-context.ts';
 import { isCommitted, isUnconditional, type Round } from './round.ts';
 
 export interface SessionId {
@@ -27,7 +27,7 @@ export type KeptSnapshot = readonly (readonly [RoundNumber, inMs: number])[];
 const none: readonly never[] = [];
 
 export class VoteLeases {
-  readonly #host: Pick<Host, 'options' | 'voters'>;
+  readonly #context: Pick<NodeContext, 'options' | 'voters'>;
   #countMs = 0;
   /** A vote is fresh while it counts for longer than this (rule 5.10). */
   #reserveMs = 0;
@@ -39,8 +39,8 @@ export class VoteLeases {
   /** Reused, because each read of `lock.held` sorts limits. */
   readonly #limits: number[] = [];
 
-  constructor(host: Pick<Host, 'options' | 'voters'>) {
-    this.#host = host;
+  constructor(context: Pick<NodeContext, 'options' | 'voters'>) {
+    this.#context = context;
     this.forgetEchoes(none);
   }
 
@@ -71,7 +71,7 @@ export class VoteLeases {
 
   /** The lease may have changed, so no earlier echo counts (rule 12.5). */
   forgetEchoes(freed: readonly number[]): void {
-    const { options, voters } = this.#host;
+    const { options, voters } = this.#context;
     this.#countMs = countMs(options);
     this.#reserveMs = this.#countMs - freshMs(options);
     this.#sessions = voters.slots.map((voter, index) => {
@@ -92,7 +92,8 @@ export class VoteLeases {
     if (before?.incarnation === incarnation && before.session === session) return false;
     const earlier = this.#sessions[index]?.filter(({ limit }) => limit > now) ?? [];
     // This peer's own vote never expires.
-    const limit = this.#host.voters.voterAt(index) === this.#host.options.id ? Infinity : -Infinity;
+    const limit =
+      this.#context.voters.voterAt(index) === this.#context.options.id ? Infinity : -Infinity;
     this.#sessions[index] = [{ incarnation, session, limit }, ...earlier];
     return true;
   }

@@ -4,7 +4,7 @@ import type { Group, Groups } from '../model/groups.ts';
 import type { PeerId } from '../model/ids.ts';
 import type { Resource } from '../model/message.ts';
 import type { VoterState } from '../model/output.ts';
-import type { Host } from './node-context.ts';
+import type { NodeContext } from './node-context.ts';
 
 export interface VoterStatesSnapshot {
   readonly states: readonly (readonly [PeerId, VoterState])[];
@@ -16,13 +16,13 @@ export interface VoterStatesSnapshot {
 export class VoterStates {
   /** Whether all voters vote. Only then may a message wait to save work (rule 5.9). */
   isComplete = true;
-  readonly #host: Host;
+  readonly #context: NodeContext;
   #states = new Map<PeerId, VoterState>();
   #seen: VoterStatesSnapshot['seen'] = [];
   #hasQuorum = false;
 
-  constructor(host: Host) {
-    this.#host = host;
+  constructor(context: NodeContext) {
+    this.#context = context;
   }
 
   /** The state that was last reported. */
@@ -32,11 +32,11 @@ export class VoterStates {
 
   wasSeenFor(resources: readonly Resource[]): boolean {
     if (this.#seen === null) return true;
-    return this.#host.voters.groupsOf(resources).groups.every((group) => this.wasSeenIn(group));
+    return this.#context.voters.groupsOf(resources).groups.every((group) => this.wasSeenIn(group));
   }
 
   wasSeenIn({ indexes, quorum }: Group): boolean {
-    const { voters } = this.#host;
+    const { voters } = this.#context;
     return (
       indexes.filter((index) => this.#seen?.includes(voters.voterAt(index)) ?? true).length >=
       quorum
@@ -45,7 +45,7 @@ export class VoterStates {
 
   /** Reports each change once. @returns whether a group may have its first quorum now */
   update(): boolean {
-    const { emit, stateOf, voters } = this.#host;
+    const { emit, stateOf, voters } = this.#context;
     const states = voters.all.map((voter) => [voter, stateOf(voter)] as const);
     for (const [voter, state] of states) {
       if (state !== this.stateOf(voter)) emit({ type: 'voter', voter, state });
@@ -66,7 +66,7 @@ export class VoterStates {
   #set(states: VoterStatesSnapshot['states']): void {
     this.#states = new Map(states);
     this.isComplete =
-      this.#host.voters.target === null && states.every(([, it]) => it === 'voting');
+      this.#context.voters.target === null && states.every(([, it]) => it === 'voting');
   }
 
   snapshot(): VoterStatesSnapshot {

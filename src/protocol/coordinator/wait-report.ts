@@ -7,7 +7,7 @@ import type { KnownHolder, VoterAnswer, WaitReport } from '../model/output.ts';
 import { isSameGroup } from '../model/voter-set.ts';
 import { queueOf } from '../queue/queue.ts';
 import type { Claim } from './claim.ts';
-import type { Host } from './node-context.ts';
+import type { NodeContext } from './node-context.ts';
 import { aheadAt, hasOthersAhead, isUnconditional, type Round, type VoterReply } from './round.ts';
 import type { VoterStates } from './voter-states.ts';
 
@@ -15,36 +15,40 @@ import type { VoterStates } from './voter-states.ts';
 const walkMax = 256;
 
 /** Whether the claim waits for another claim, or for voters that other names do not need. */
-export function isBlocked({ resources, round, state }: Claim, host: Host): boolean {
+export function isBlocked({ resources, round, state }: Claim, context: NodeContext): boolean {
   if (state === 'following' || (round !== null && hasOthersAhead(round))) return true;
-  const { voters } = host;
+  const { voters } = context;
   return voters.groupsOf(resources).groups.some(({ indexes, quorum }) => {
-    const voting = indexes.filter((index) => host.stateOf(voters.voterAt(index)) === 'voting');
+    const voting = indexes.filter((index) => context.stateOf(voters.voterAt(index)) === 'voting');
     return indexes.length < voters.all.length && voting.length < quorum;
   });
 }
 
 /** A follower gets the answers to the round that it follows. */
-export function waitReportOf(claim: Claim, host: Host, voterStates: VoterStates): WaitReport {
+export function waitReportOf(
+  claim: Claim,
+  context: NodeContext,
+  voterStates: VoterStates,
+): WaitReport {
   const head = claim.follows?.head ?? claim;
   const replies = head.round?.replies ?? [];
-  const asked = host.voters.groupsOf(claim.resources);
+  const asked = context.voters.groupsOf(claim.resources);
   const voters = asked.indexes.map((index): VoterAnswer => {
-    const voter = host.voters.voterAt(index);
-    if (host.stateOf(voter) === 'unlinked') return { voter, answer: 'unlinked' };
+    const voter = context.voters.voterAt(index);
+    if (context.stateOf(voter) === 'unlinked') return { voter, answer: 'unlinked' };
     return { voter, answer: head.round === null ? 'unasked' : answerOf(replies[index]) };
   });
   const decides = (group: Group, resource: Resource): boolean =>
-    host.voters.groupsOf([resource]).groups.some((other) => isSameGroup(group, other));
+    context.voters.groupsOf([resource]).groups.some((other) => isSameGroup(group, other));
   const groups = asked.groups.map((group) => ({
     names: claim.resources.filter((it) => decides(group, it)).map(({ name }) => name),
-    voters: group.indexes.map((index) => host.voters.voterAt(index)),
+    voters: group.indexes.map((index) => context.voters.voterAt(index)),
     seen: voterStates.wasSeenIn(group),
-    ...(host.voters.target !== null && { quorum: group.quorum }),
+    ...(context.voters.target !== null && { quorum: group.quorum }),
   }));
-  const local = host.holdersAhead(head.number);
+  const local = context.holdersAhead(head.number);
   const holders = holdersOf(replies, local);
-  if (head.state === 'held') holders.push({ peer: host.options.id, heldForMs: null });
+  if (head.state === 'held') holders.push({ peer: context.options.id, heldForMs: null });
   const ahead = Math.max(local.length, ...Array.from(replies, aheadAt)) + aheadInLine(claim);
   return { voters, groups, holders, ahead };
 }

@@ -21,7 +21,7 @@ import type { VoterSet } from '../model/voter-set.ts';
 import { ClockBound } from './clock-bound.ts';
 import { Link, type LinkSnapshot } from './link.ts';
 
-interface LinksHost {
+interface LinksContext {
   readonly options: CoreOptions;
   readonly voters: VoterSet;
   readonly clock: HybridClock;
@@ -41,7 +41,7 @@ export class LinkTable {
   dueAt: number = Infinity;
   /** Whether all unsent messages wait for full connections (rule 3.6). */
   #isHeldBack = false;
-  readonly #host: LinksHost;
+  readonly #context: LinksContext;
   readonly #onRemoved: (link: Link) => void;
   readonly #clockBound: ClockBound;
   /** The links that need a frame at the end of the turn. */
@@ -49,10 +49,10 @@ export class LinkTable {
   /** The peers that need a frame at the end of this step. */
   readonly #atOnce: PeerId[] = [];
 
-  constructor(host: LinksHost, onRemoved: (link: Link) => void) {
-    this.#host = host;
+  constructor(context: LinksContext, onRemoved: (link: Link) => void) {
+    this.#context = context;
     this.#onRemoved = onRemoved;
-    this.#clockBound = new ClockBound(host.options, host.voters);
+    this.#clockBound = new ClockBound(context.options, context.voters);
   }
 
   get hasUnsent(): boolean {
@@ -66,7 +66,7 @@ export class LinkTable {
 
   /** HELLO is the first message on a link (rule 3.1). */
   add(remote: LinkUp, hello: Hello): Link {
-    const link = new Link(remote.peer, remote.incarnation, this.#host.at);
+    const link = new Link(remote.peer, remote.incarnation, this.#context.at);
     link.version = remote.version ?? link.version;
     link.ownSession = hello.session;
     link.sentRecovering = hello.recovering;
@@ -87,7 +87,7 @@ export class LinkTable {
   /** Removes a link, and asks the driver to close its connection. */
   close(peer: PeerId, reason: UnlinkReason): void {
     this.remove(peer);
-    this.#host.emit({ type: 'unlink', peer, reason });
+    this.#context.emit({ type: 'unlink', peer, reason });
   }
 
   /** Drops the message unless the peer has sent HELLO. A new link gets the full state (3.4). */
@@ -136,14 +136,14 @@ export class LinkTable {
       this.close(peer, fault);
       return undefined;
     }
-    this.#host.clock.merge(frame.clock);
-    link.receive(frame, this.#host.at.listened);
+    this.#context.clock.merge(frame.clock);
+    link.receive(frame, this.#context.at.listened);
     return link;
   }
 
   #faultOf(link: Link, frame: Frame): UnlinkReason | undefined {
     if (frame.sequence !== link.sequenceReceived + 1) return 'sequence';
-    const { at, clock, emit } = this.#host;
+    const { at, clock, emit } = this.#context;
     const { peer } = link;
     const clocks = { peer, theirs: frame.clock, ours: clock.last, wall: at.wall };
     const ahead = this.#clockBound.judge(clocks);
@@ -164,13 +164,13 @@ export class LinkTable {
 
   /** Sends an empty frame at the end of the turn if the peer needs a newer echo (rule 6.2). */
   echo(link: Link): void {
-    const isOwed = link.owesEcho(this.#host.options.leaseMs);
+    const isOwed = link.owesEcho(this.#context.options.leaseMs);
     if (isOwed && !this.#unsent.includes(link)) this.#unsent.push(link);
   }
 
   /** Rule 3.6. */
   flush(full: readonly PeerId[] = []): void {
-    const { leaseMs, limits } = this.#host.options;
+    const { leaseMs, limits } = this.#context.options;
     for (const link of this.#unsent) {
       // The full state on a new link takes fewer messages.
       if (link.unsentCount > limits.claimsMax + limits.entriesMax) this.close(link.peer, 'slow');
@@ -189,7 +189,7 @@ export class LinkTable {
 
   /** Closes silent links, and sends a frame on idle links (rule 6.2). */
   keepAlive(): void {
-    const { at, options } = this.#host;
+    const { at, options } = this.#context;
     if (at.now < this.dueAt) return;
     for (const link of this.byPeer.values()) {
       if (link.silentAt(options.leaseMs) <= at.listened) this.close(link.peer, 'silent');
@@ -199,7 +199,7 @@ export class LinkTable {
   }
 
   #updateDueAt(): void {
-    const { at, options } = this.#host;
+    const { at, options } = this.#context;
     this.dueAt = Infinity;
     for (const link of this.byPeer.values()) {
       const silentAt = link.silentAt(options.leaseMs) + at.now - at.listened;
@@ -214,7 +214,7 @@ export class LinkTable {
   }
 
   #send(link: Link): void {
-    const { at, clock, emit } = this.#host;
+    const { at, clock, emit } = this.#context;
     emit({ type: 'frame', to: link.peer, frame: link.takeFrame(clock.last, at) });
   }
 
@@ -224,7 +224,7 @@ export class LinkTable {
   }
 
   restore({ links, unsent, isHeldBack }: LinksSnapshot): void {
-    for (const saved of links) this.byPeer.set(saved.peer, Link.restore(saved, this.#host.at));
+    for (const saved of links) this.byPeer.set(saved.peer, Link.restore(saved, this.#context.at));
     this.#unsent = unsent.flatMap((peer) => this.byPeer.get(peer) ?? []);
     this.#isHeldBack = isHeldBack;
     this.#updateDueAt();

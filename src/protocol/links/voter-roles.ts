@@ -4,7 +4,7 @@
  */
 
 import type { Coordinator } from '../coordinator/coordinator.ts';
-import type { Host } from '../coordinator/node-context.ts';
+import type { NodeContext } from '../coordinator/node-context.ts';
 import { noStamp } from '../model/clock.ts';
 import { later, type PeerId, type SessionNumber, sessionNumber, timeMs } from '../model/ids.ts';
 import type { LinkUp, OptionsDiffer } from '../model/input.ts';
@@ -19,7 +19,7 @@ import type { LinkTable } from './link-table.ts';
 
 /** The parts of one node. */
 export interface NodeParts {
-  readonly host: Host;
+  readonly context: NodeContext;
   readonly links: LinkTable;
   readonly voter: Voter;
   readonly coordinator: Coordinator;
@@ -39,7 +39,7 @@ export class VoterRoles {
 
   /** A voter starts in recovery. */
   constructor(parts: NodeParts) {
-    const { at, options, voters } = parts.host;
+    const { at, options, voters } = parts.context;
     const { leaseMs } = parts.voter;
     this.#parts = parts;
     this.#self = { peer: options.id, incarnation: options.incarnation };
@@ -81,43 +81,43 @@ export class VoterRoles {
   }
 
   onLinkUp(remote: LinkUp): Link {
-    const { host, links } = this.#parts;
-    const { incarnation } = host.options;
+    const { context, links } = this.#parts;
+    const { incarnation } = context.options;
     const session = this.#openSession(remote);
     const recovering = this.isRecoveringVoter;
-    this.recovery?.agree(remote.peer, host.at.now);
+    this.recovery?.agree(remote.peer, context.at.now);
     return links.add(remote, { type: 'hello', incarnation, session, recovering });
   }
 
   #openSession(peer: Linked): SessionNumber {
-    const { host, voter } = this.#parts;
+    const { context, voter } = this.#parts;
     if (!this.isVoter) return sessionNumber(0);
-    return voter.openSession(peer, later(host.at.now, voter.leaseMs));
+    return voter.openSession(peer, later(context.at.now, voter.leaseMs));
   }
 
   /** Makes this peer a voter or a member (rule 12.14). `before` is the last voter set. */
   followVoterSet(before: readonly PeerId[]): void {
-    const { coordinator, host, links, voter } = this.#parts;
+    const { coordinator, context, links, voter } = this.#parts;
     this.hasChanged = true;
-    this.recovery?.follow({ ...host.options, leaseMs: voter.leaseMs }, host.voters, before);
-    if (host.voters.has(this.#self.peer) === this.isVoter) return;
+    this.recovery?.follow({ ...context.options, leaseMs: voter.leaseMs }, context.voters, before);
+    if (context.voters.has(this.#self.peer) === this.isVoter) return;
     this.isVoter = !this.isVoter;
     if (!this.isVoter) {
       voter.retire();
       coordinator.onUnlinked(this.#self.peer);
-      if (this.recovery !== null && !host.options.fixedIds) this.endRecovery();
+      if (this.recovery !== null && !context.options.fixedIds) this.endRecovery();
     }
     // A new id has forgotten no vote, so it needs no recovery.
     const isNew = this.isVoter && voter.isRecovering && this.recovery === null;
-    if (isNew) voter.leaveRecovery(noStamp, host.at.now);
+    if (isNew) voter.leaveRecovery(noStamp, context.at.now);
     for (const link of links.byPeer.values()) link.ownSession = this.#openSession(link);
   }
 
   /** Sends the rounds to new voters, and to the voters in `asked`, which get more (rule 12.6). */
   followSessions(asked: readonly PeerId[]): void {
-    const { coordinator, host, links, voter } = this.#parts;
+    const { coordinator, context, links, voter } = this.#parts;
     const resend = (peer: PeerId): void => {
-      if (asked.includes(peer)) coordinator.rounds.resend(host.voters.indexOf(peer));
+      if (asked.includes(peer)) coordinator.rounds.resend(context.voters.indexOf(peer));
     };
     if (this.isVoter && !voter.sessions.has(this.#self)) this.openOwnSession();
     else if (this.isVoter) resend(this.#self.peer);
@@ -128,9 +128,9 @@ export class VoterRoles {
 
   /** A new session is like a new link (rules 3.4, 12.14). @returns whether the session changed */
   followSession(link: Link): boolean {
-    const { coordinator, host, links } = this.#parts;
+    const { coordinator, context, links } = this.#parts;
     const { peer, incarnation, countedSession } = link;
-    const counts = this.isAdmitted && host.voters.indexOf(peer) >= 0;
+    const counts = this.isAdmitted && context.voters.indexOf(peer) >= 0;
     const session = counts ? link.session : sessionNumber(0);
     if (session === countedSession) return false;
     this.hasChanged = true;
@@ -138,7 +138,7 @@ export class VoterRoles {
     if (countedSession !== 0) coordinator.onUnlinked(peer);
     if (session === 0) return true;
     // If this voter gives way, the others must wait too (rule 7.7).
-    const mustSendSettled = link.recovering && host.voters.has(peer) && !this.recovery?.givesWay;
+    const mustSendSettled = link.recovering && context.voters.has(peer) && !this.recovery?.givesWay;
     // SETTLED comes after all rounds (rule 3.4).
     coordinator.onLinked(peer, { incarnation, session });
     if (mustSendSettled) links.post(peer, { type: 'settled', incarnation });
@@ -166,7 +166,7 @@ export class VoterRoles {
   onUnlinked({ peer, countedSession }: Link): void {
     const { coordinator, voter } = this.#parts;
     this.hasChanged = true;
-    voter.observers.forget(peer);
+    voter.leaderReports.forget(peer);
     if (countedSession !== 0) coordinator.onUnlinked(peer);
   }
 
@@ -177,23 +177,23 @@ export class VoterRoles {
     this.recovery.differ(input);
     if (input.precedence === null) return;
     if (mustGiveWay({ ...this.#self, precedence }, { ...input, precedence: input.precedence })) {
-      this.recovery.giveWay(input, this.#parts.host.at.now);
+      this.recovery.giveWay(input, this.#parts.context.at.now);
     }
   }
 
   /** Rule 7.3. */
   checkRecovery(): void {
-    if (this.recovery?.isOver(this.#parts.host.at.now)) this.endRecovery();
+    if (this.recovery?.isOver(this.#parts.context.at.now)) this.endRecovery();
   }
 
   endRecovery(): void {
-    const { host, links, voter } = this.#parts;
+    const { context, links, voter } = this.#parts;
     this.recovery = null;
     this.hasChanged = true;
     // The clock covers the forgotten tokens: it has merged the clock of each SETTLED, or a lease
     // has passed (rule 7.5).
-    voter.leaveRecovery(host.clock.tick(host.at.wall), host.at.now);
-    if (!this.isVoter && host.options.fixedIds) return;
+    voter.leaveRecovery(context.clock.tick(context.at.wall), context.at.now);
+    if (!this.isVoter && context.options.fixedIds) return;
     for (const peer of links.byPeer.keys()) links.post(peer, { type: 'recovered' });
   }
 }

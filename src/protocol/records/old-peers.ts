@@ -1,6 +1,6 @@
 /** The peers of wire version 2. They keep no records, and remember a fire by a lock (14.10). */
 
-import type { Host } from '../coordinator/node-context.ts';
+import type { NodeContext } from '../coordinator/node-context.ts';
 import type { Link } from '../links/link.ts';
 import type { PeerId } from '../model/ids.ts';
 
@@ -8,11 +8,11 @@ import type { PeerId } from '../model/ids.ts';
 export type OldPeersSnapshot = readonly (readonly [PeerId, inMs: number])[];
 
 export class OldPeers {
-  readonly #host: Host;
+  readonly #context: NodeContext;
   readonly #until = new Map<PeerId, number>();
 
-  constructor(host: Host) {
-    this.#host = host;
+  constructor(context: NodeContext) {
+    this.#context = context;
   }
 
   /** Whether an old peer runs, or may still hold a lock. */
@@ -32,18 +32,18 @@ export class OldPeers {
 
   /** A voter counts as old until it links with a later version. A member may never return. */
   onUnlinked(peer: PeerId): void {
-    if (!this.#host.voters.has(peer)) this.#end(peer);
+    if (!this.#context.voters.has(peer)) this.#end(peer);
   }
 
   #end(peer: PeerId): void {
     if (!this.has(peer)) return;
     this.#forgetEnded();
-    this.#until.set(peer, this.#host.at.now + this.#host.options.leaseMs);
+    this.#until.set(peer, this.#context.at.now + this.#context.options.leaseMs);
   }
 
   #forgetEnded(): void {
     for (const [peer, until] of this.#until)
-      if (until <= this.#host.at.now) this.#until.delete(peer);
+      if (until <= this.#context.at.now) this.#until.delete(peer);
   }
 
   snapshot(now: number): OldPeersSnapshot {
@@ -52,6 +52,6 @@ export class OldPeers {
   }
 
   restore(snapshot: OldPeersSnapshot): void {
-    for (const [peer, inMs] of snapshot) this.#until.set(peer, this.#host.at.now + inMs);
+    for (const [peer, inMs] of snapshot) this.#until.set(peer, this.#context.at.now + inMs);
   }
 }

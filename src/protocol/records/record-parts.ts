@@ -12,9 +12,9 @@ export interface RecordParts extends NodeParts {
 }
 
 /** Whether a message about records reaches this peer now (rule 14.10). */
-export function isReachable({ host, links }: NodeParts, peer: PeerId): boolean {
+export function isReachable({ context, links }: NodeParts, peer: PeerId): boolean {
   const link = links.byPeer.get(peer);
-  return peer === host.options.id || (link?.greeted === true && link.version >= 3);
+  return peer === context.options.id || (link?.greeted === true && link.version >= 3);
 }
 
 /** The other peers that a message about records reaches, in the order in which they linked. */

@@ -22,7 +22,7 @@ import {
 } from '../model/record.ts';
 import { aged, type DatedRecord, dated, newer } from './dated-record.ts';
 
-export interface TableHost {
+export interface TableContext {
   readonly options: CoreOptions;
   readonly at: Now;
 }
@@ -55,7 +55,7 @@ const historyShare = 1 / 5;
 const smallBytesMax = 4_096;
 
 export class RecordTable {
-  readonly #host: TableHost;
+  readonly #context: TableContext;
   readonly #isLocked: (name: string) => boolean;
   readonly #live = new Table<string, Slot>();
   /** In the order of expiry. */
@@ -65,8 +65,8 @@ export class RecordTable {
   /** Of the live slots. */
   #bytes = 0;
 
-  constructor(host: TableHost, isLocked: (name: string) => boolean) {
-    this.#host = host;
+  constructor(context: TableContext, isLocked: (name: string) => boolean) {
+    this.#context = context;
     this.#isLocked = isLocked;
   }
 
@@ -86,7 +86,7 @@ export class RecordTable {
     const slot = this.#find(name);
     if (slot === undefined) return undefined;
     const { promised, record } = slot;
-    return { name, promised, record: record && aged(record, this.#host.at.now) };
+    return { name, promised, record: record && aged(record, this.#context.at.now) };
   }
 
   all(): RecordSlot[] {
@@ -120,7 +120,7 @@ export class RecordTable {
 
   /** Keeps the greater promise and the later record. That is safe for any write (rule 14.1). */
   merge({ name, promised, record }: RecordSlot): void {
-    const { at, options } = this.#host;
+    const { at, options } = this.#context;
     const slot = this.#revive(name);
     const next = newer(slot.record, record && dated(record, at.now));
     slot.isSure &&= compareVersions(next, slot.record) === 0;
@@ -149,7 +149,7 @@ export class RecordTable {
 
   /** Rules 14.8 and 14.9. */
   expire(): void {
-    const { at, options } = this.#host;
+    const { at, options } = this.#context;
     for (let slot = this.#deadlines.takeDue(at.now); slot; slot = this.#deadlines.takeDue(at.now)) {
       if (slot.expiresAt <= at.now && this.#isLocked(slot.name)) {
         slot.expiresAt = at.now + options.leaseMs;
@@ -171,7 +171,7 @@ export class RecordTable {
   }
 
   #isHistory({ record }: Slot): boolean {
-    return record?.isHistory === true && this.#host.at.now - record.writtenAt < historyMs;
+    return record?.isHistory === true && this.#context.at.now - record.writtenAt < historyMs;
   }
 
   #find(name: string): Slot | undefined {
@@ -182,7 +182,7 @@ export class RecordTable {
   #revive(name: string): Slot {
     const live = this.#live.get(name);
     if (live !== undefined) return live;
-    const { at, options } = this.#host;
+    const { at, options } = this.#context;
     const slot = this.#history.delete(name) ?? emptySlot(name);
     slot.expiresAt = at.now + options.leaseMs;
     return this.#add(slot);
@@ -197,7 +197,7 @@ export class RecordTable {
 
   get #limits(): { readonly recordBytesMax: number; readonly recordsMax: number } {
     const { recordBytesMax = defaultLimits.recordBytesMax, recordsMax = defaultLimits.recordsMax } =
-      this.#host.options.limits;
+      this.#context.options.limits;
     return { recordBytesMax, recordsMax };
   }
 
@@ -210,7 +210,7 @@ export class RecordTable {
   }
 
   restore(slots: readonly SlotSnapshot[]): void {
-    const { now } = this.#host.at;
+    const { now } = this.#context.at;
     for (const { expiresInMs, record, ...saved } of slots) {
       const expiresAt = now + (expiresInMs ?? 0);
       const slot = { ...saved, record: record && dated(record, now), expiresAt };

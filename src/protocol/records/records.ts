@@ -45,8 +45,8 @@ export class Records {
   #restoration: Restoration | null;
 
   constructor(node: NodeParts & { readonly roles: VoterRoles }) {
-    this.table = new RecordTable(node.host, (name) => node.voter.table.queues.has(name));
-    this.#parts = { ...node, table: this.table, oldPeers: new OldPeers(node.host) };
+    this.table = new RecordTable(node.context, (name) => node.voter.table.queues.has(name));
+    this.#parts = { ...node, table: this.table, oldPeers: new OldPeers(node.context) };
     this.#requests = new Requests(this.#parts);
     this.#transfers = new Transfers(this.#parts);
     this.#restoration = node.roles.isVoter ? new Restoration(this.#parts) : null;
@@ -69,7 +69,7 @@ export class Records {
     this.#use(true);
     if (call.type !== 'inherit') return this.#requests.begin(call);
     // A clock that was set back (rule 7.6) must not meet the tokens of the old clock again.
-    const { last } = this.#parts.host.clock;
+    const { last } = this.#parts.context.clock;
     for (const slot of call.slots) if (slot.promised <= last) this.table.copy(slot);
   }
 
@@ -78,7 +78,7 @@ export class Records {
   }
 
   onMessage(peer: PeerId, message: RecordMessage): void {
-    const { host } = this.#parts;
+    const { context } = this.#parts;
     this.#use(message.type === 'offer' && message.isFirst);
     switch (message.type) {
       case 'read':
@@ -93,7 +93,7 @@ export class Records {
       case 'copy':
         for (const slot of message.slots) this.table.copy(slot);
         if (message.ends !== null) this.#restoration?.onCopy(peer, message.ends);
-        return host.post(peer, { type: 'copied' });
+        return context.post(peer, { type: 'copied' });
       case 'copied':
         return this.#transfers.onCopied(peer);
       default:
@@ -122,11 +122,11 @@ export class Records {
 
   /** This peer has adopted a newer state, and has sent it (rule 14.6). */
   onState(): void {
-    const { host, roles } = this.#parts;
+    const { context, roles } = this.#parts;
     // A peer with fixed ids may learn only now that it has been a voter (rule 16.5).
     if (roles.isRecoveringVoter && this.#restoration === null) {
       this.#restoration = new Restoration(this.#parts);
-      if (this.isInUse) host.emit({ type: 'records', state: 'copying', missing: [] });
+      if (this.isInUse) context.emit({ type: 'records', state: 'copying', missing: [] });
     }
     if (!this.isInUse) return;
     this.#transfers.onState();
@@ -136,7 +136,7 @@ export class Records {
 
   /** Takes the steps that have become possible. The node calls this at the end of each step. */
   review(): void {
-    const { options, voters } = this.#parts.host;
+    const { options, voters } = this.#parts.context;
     this.table.expire();
     this.#requests.reviewStalled();
     const missing = this.#restoration?.review() ?? null;
@@ -147,7 +147,7 @@ export class Records {
   }
 
   #complete(missing: readonly PeerId[], isFirst: boolean = false): void {
-    const { emit, options } = this.#parts.host;
+    const { emit, options } = this.#parts.context;
     this.#restoration = null;
     emit({ type: 'records', state: 'complete', missing });
     this.#offer(isFirst);
@@ -157,9 +157,9 @@ export class Records {
   /** @param isFirst whether the mesh begins to use records now (rule 14.11) */
   #use(isFirst: boolean): void {
     if (this.isInUse) return;
-    const { host, roles } = this.#parts;
+    const { context, roles } = this.#parts;
     this.isInUse = true;
-    if (roles.isRecoveringVoter) host.emit({ type: 'records', state: 'copying', missing: [] });
+    if (roles.isRecoveringVoter) context.emit({ type: 'records', state: 'copying', missing: [] });
     // This voter had no link with a peer that knew. Its other links may be about to come.
     else if (!isFirst) this.#restoration?.wait();
     else if (this.#restoration?.dueAt === Infinity) return this.#complete([], true);
@@ -167,13 +167,13 @@ export class Records {
   }
 
   #offer(isFirst: boolean): void {
-    const { post } = this.#parts.host;
+    const { post } = this.#parts.context;
     for (const peer of reachablePeers(this.#parts)) post(peer, { type: 'offer', isFirst });
   }
 
   /** Rule 14.3. A peer that must not answer still keeps a write. OFFER repeats the request. */
   #serve(peer: PeerId, message: Read | Write): void {
-    const { host, oldPeers, roles } = this.#parts;
+    const { context, oldPeers, roles } = this.#parts;
     const { name, request } = message;
     const written = message.type === 'write' ? message.record : null;
     const promised = message.type === 'write' ? message.record.token : message.token;
@@ -183,7 +183,7 @@ export class Records {
     const isRead = outcome === 'ok' && written === null;
     const record = isRead ? (this.table.get(name)?.record ?? null) : null;
     const isCopy = record !== null && this.table.isCopy(name);
-    host.post(peer, {
+    context.post(peer, {
       type: 'record',
       request,
       outcome: isCopy ? 'copy' : outcome,
@@ -203,12 +203,12 @@ export class Records {
 
   /** This voter may crash in the work that this write allows, so it sends at once (rule 14.7). */
   #passOn(writer: PeerId, write: Write): void {
-    const { host } = this.#parts;
-    if (!host.voters.decidesAlone) return;
+    const { context } = this.#parts;
+    if (!context.voters.decidesAlone) return;
     for (const heir of this.#heirs()) {
       if (heir === writer) continue;
-      host.post(heir, { ...write, request: 0 });
-      if (write.record.keepMs > 0) host.sendAtOnce(heir);
+      context.post(heir, { ...write, request: 0 });
+      if (write.record.keepMs > 0) context.sendAtOnce(heir);
     }
   }
 

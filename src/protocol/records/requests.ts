@@ -62,7 +62,7 @@ export class Requests {
 
   /** Ignores a claim that is not held, because its caller gets the output `lost`. */
   begin(call: ReadRecord | WriteRecord): void {
-    const { coordinator, host, table } = this.#parts;
+    const { coordinator, context, table } = this.#parts;
     const { claim, name } = call;
     const held = coordinator.claims.held(claim);
     if (!held?.round) return;
@@ -71,13 +71,13 @@ export class Requests {
     const isShared = call.type === 'read' && !held.resources.some(isExclusive);
     const token = isShared ? noStamp : grantedToken(held.round);
     const own = table.get(name)?.record;
-    const record = own ? dated(own, host.at.now) : null;
+    const record = own ? dated(own, context.at.now) : null;
     const unasked = { number: 0, answers: [], hasOldPeer: false };
     const request: Request = { claim, name, token, phase: 'read', record, ...unasked };
     this.#byClaim.set(claim, request);
     if (call.type === 'read') return this.#start(request);
     const { value, keepMs, isHistory } = call;
-    this.#write(request, { value, keepMs, isHistory, writtenAt: host.at.now });
+    this.#write(request, { value, keepMs, isHistory, writtenAt: context.at.now });
   }
 
   drop(claim: ClaimId): void {
@@ -100,7 +100,7 @@ export class Requests {
     const version =
       record && outcome === 'ok' ? { token: record.token, serial: record.serial } : null;
     request.answers = [...request.answers, { voter, isFull: outcome === 'full', version }];
-    request.record = newer(request.record, record && dated(record, this.#parts.host.at.now));
+    request.record = newer(request.record, record && dated(record, this.#parts.context.at.now));
     request.hasOldPeer ||= answer.hasOldPeer;
     this.#review(request);
   }
@@ -108,7 +108,7 @@ export class Requests {
   /** A peer has linked, or answers from now on. */
   askAgain(peer: PeerId): void {
     for (const request of [...this.#byClaim.values()]) {
-      const isOfGroup = this.#parts.host.voters.votersOf(request.name).includes(peer);
+      const isOfGroup = this.#parts.context.voters.votersOf(request.name).includes(peer);
       if (isOfGroup && !hasAnswered(request, peer)) this.#ask(request, peer);
       this.#review(request);
     }
@@ -138,12 +138,13 @@ export class Requests {
     request.number = ++this.#lastNumber;
     request.answers = [];
     this.#byNumber.set(request.number, request);
-    for (const voter of this.#parts.host.voters.votersOf(request.name)) this.#ask(request, voter);
+    for (const voter of this.#parts.context.voters.votersOf(request.name))
+      this.#ask(request, voter);
     this.#review(request);
   }
 
   #ask({ name, number: request, phase, record, token }: Request, voter: PeerId): void {
-    const { at, post } = this.#parts.host;
+    const { at, post } = this.#parts.context;
     if (!isReachable(this.#parts, voter)) return;
     if (phase === 'read' || record === null) post(voter, { type: 'read', request, name, token });
     else post(voter, { type: 'write', request, name, record: aged(record, at.now) });
@@ -151,7 +152,7 @@ export class Requests {
 
   #review(request: Request): void {
     const { answers, name, phase, record, token } = request;
-    const { groups } = this.#parts.host.voters.groupsOf([{ name, mode: 'exclusive' }]);
+    const { groups } = this.#parts.context.voters.groupsOf([{ name, mode: 'exclusive' }]);
     const isQuorum = (some: readonly CountedAnswer[]): boolean =>
       groups.every((group) =>
         this.#hasQuorum(group, (it) => some.some(({ voter }) => voter === it)),
@@ -172,37 +173,39 @@ export class Requests {
 
   /** Why the linked voters of a group cannot be a quorum, if waiting does not mend that. */
   #failureIn(group: Group, { answers }: Request): 'full' | 'old-voters' | null {
-    const { host, oldPeers } = this.#parts;
-    const voters = group.indexes.map((index) => host.voters.voterAt(index));
+    const { context, oldPeers } = this.#parts;
+    const voters = group.indexes.map((index) => context.voters.voterAt(index));
     const hasOld = voters.some((voter) => oldPeers.has(voter));
     const isFull = (peer: PeerId): boolean => answers.some((it) => it.voter === peer && it.isFull);
     // The lock of an old peer may end while the request waits for a recovery (rule 14.10).
     const mayAnswer = (peer: PeerId): boolean =>
-      isReachable(this.#parts, peer) && !(hasOld && host.stateOf(peer) === 'recovering');
+      isReachable(this.#parts, peer) && !(hasOld && context.stateOf(peer) === 'recovering');
     if (this.#hasQuorum(group, (voter) => mayAnswer(voter) && !isFull(voter))) return null;
     if (voters.some(isFull)) return 'full';
     return hasOld ? 'old-voters' : null;
   }
 
   #hasQuorum({ indexes, quorum }: Group, test: (voter: PeerId) => boolean): boolean {
-    return indexes.filter((index) => test(this.#parts.host.voters.voterAt(index))).length >= quorum;
+    return (
+      indexes.filter((index) => test(this.#parts.context.voters.voterAt(index))).length >= quorum
+    );
   }
 
   /** An answer counts as long as a vote does (rule 14.4). */
   #counts(voter: PeerId): boolean {
-    const { coordinator, host } = this.#parts;
-    const session = coordinator.rounds.leases.currentOf(host.voters.indexOf(voter));
-    return session !== undefined && session.limit > host.at.lease;
+    const { coordinator, context } = this.#parts;
+    const session = coordinator.rounds.leases.currentOf(context.voters.indexOf(voter));
+    return session !== undefined && session.limit > context.at.lease;
   }
 
   #finish(request: Request, outcome: Recorded['outcome']): void {
-    const { host, oldPeers, table } = this.#parts;
+    const { context, oldPeers, table } = this.#parts;
     const { claim, name } = request;
     this.drop(claim);
-    const record = outcome === 'ok' && request.record ? aged(request.record, host.at.now) : null;
+    const record = outcome === 'ok' && request.record ? aged(request.record, context.at.now) : null;
     if (record !== null) table.learn(name, record);
     const hasOldPeer = request.hasOldPeer || oldPeers.isAny;
-    host.emit({ type: 'recorded', claim, outcome, record, hasOldPeer });
+    context.emit({ type: 'recorded', claim, outcome, record, hasOldPeer });
   }
 
   snapshot(now: number): RequestsSnapshot {
@@ -215,7 +218,7 @@ export class Requests {
   restore({ lastNumber, open }: RequestsSnapshot): void {
     this.#lastNumber = lastNumber;
     for (const { record, ...saved } of open) {
-      const request = { ...saved, record: record && dated(record, this.#parts.host.at.now) };
+      const request = { ...saved, record: record && dated(record, this.#parts.context.at.now) };
       this.#byClaim.set(request.claim, request);
       this.#byNumber.set(request.number, request);
       this.#stalled.add(request);

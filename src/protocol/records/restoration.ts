@@ -30,12 +30,12 @@ export class Restoration {
 
   constructor(parts: RecordParts) {
     this.#parts = parts;
-    this.#survivors = parts.host.options.discovery?.survivors ?? [];
+    this.#survivors = parts.context.options.discovery?.survivors ?? [];
     if (this.#survivors.length > 0) this.wait();
   }
 
   get dueAt(): number {
-    return this.#waitsUntil > this.#parts.host.at.now ? this.#waitsUntil : Infinity;
+    return this.#waitsUntil > this.#parts.context.at.now ? this.#waitsUntil : Infinity;
   }
 
   onCopy(peer: PeerId, state: CopyState): void {
@@ -45,22 +45,23 @@ export class Restoration {
   onUnlinked(peer: PeerId): void {
     if (this.#copies.get(peer) === 'complete') return;
     this.#copies.delete(peer);
-    if (!this.#parts.host.voters.has(peer) && !this.#survivors.includes(peer)) return;
+    if (!this.#parts.context.voters.has(peer) && !this.#survivors.includes(peer)) return;
     this.#isSecondRound = false;
     this.wait();
   }
 
   /** Asks for copies. @returns `null` while it waits, and then the peers that it did without */
   review(): readonly PeerId[] | null {
-    const { host, roles } = this.#parts;
+    const { context, roles } = this.#parts;
     if (!roles.isVoter) return [];
     if (roles.recovery !== null) return null;
-    if (this.#isCovered(host.voters.inForce) && this.#isCovered(host.voters.target)) return [];
+    if (this.#isCovered(context.voters.inForce) && this.#isCovered(context.voters.target))
+      return [];
     const sources = this.#sources();
     for (const peer of sources) if (!this.#copies.has(peer)) this.#ask(peer);
     if (sources.some((peer) => this.#copies.get(peer) === 'asked')) return null;
     const missing = sources.filter((peer) => !this.#copies.has(peer));
-    if (missing.length > 0 && host.at.now < this.#waitsUntil) return null;
+    if (missing.length > 0 && context.at.now < this.#waitsUntil) return null;
     const partial = sources.filter((peer) => this.#copies.get(peer) === 'partial');
     if (partial.length === 0 || this.#isSecondRound) return missing;
     // Only two partial copies from each show that these voters were incomplete at one time.
@@ -76,21 +77,21 @@ export class Restoration {
 
   /** If one voter decides, no other voter needs to have its records. So all peers are asked. */
   #sources(): PeerId[] {
-    const { host, oldPeers } = this.#parts;
-    const others = host.voters.decidesAlone ? reachablePeers(this.#parts) : [];
-    const all = new Set([...host.voters.all, ...this.#survivors, ...others]);
-    return [...all].filter((peer) => peer !== host.options.id && !oldPeers.has(peer)).sort();
+    const { context, oldPeers } = this.#parts;
+    const others = context.voters.decidesAlone ? reachablePeers(this.#parts) : [];
+    const all = new Set([...context.voters.all, ...this.#survivors, ...others]);
+    return [...all].filter((peer) => peer !== context.options.id && !oldPeers.has(peer)).sort();
   }
 
   #ask(peer: PeerId): void {
     if (!isReachable(this.#parts, peer)) return;
     this.#copies.set(peer, 'asked');
-    this.#parts.host.post(peer, { type: 'fetch' });
+    this.#parts.context.post(peer, { type: 'fetch' });
   }
 
   /** Gives each unlinked peer a lease from now. */
   wait(): void {
-    const { at, options } = this.#parts.host;
+    const { at, options } = this.#parts.context;
     this.#waitsUntil = at.now + options.leaseMs;
   }
 
@@ -102,6 +103,6 @@ export class Restoration {
   restore({ copies, isSecondRound, waitsForMs }: RestorationSnapshot): void {
     this.#copies = new Map(copies);
     this.#isSecondRound = isSecondRound;
-    this.#waitsUntil = waitsForMs > 0 ? this.#parts.host.at.now + waitsForMs : -Infinity;
+    this.#waitsUntil = waitsForMs > 0 ? this.#parts.context.at.now + waitsForMs : -Infinity;
   }
 }

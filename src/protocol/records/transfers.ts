@@ -37,7 +37,7 @@ export class Transfers {
 
   /** Whether a quorum of the target has all that this voter had when it entered joint. */
   get hasHandedOver(): boolean {
-    const { options, voters } = this.#parts.host;
+    const { options, voters } = this.#parts.context;
     const has = (it: PeerId): boolean => this.#served.has(it) && !this.#running.has(it);
     return voters.target?.hasQuorum((voter) => voter === options.id || has(voter)) ?? false;
   }
@@ -45,7 +45,7 @@ export class Transfers {
   /** Sends the records to each of these peers once. Only a complete voter may call this. */
   serve(peers: readonly PeerId[]): void {
     for (const peer of peers) {
-      if (peer === this.#parts.host.options.id || this.#served.has(peer)) continue;
+      if (peer === this.#parts.context.options.id || this.#served.has(peer)) continue;
       if (!isReachable(this.#parts, peer)) continue;
       this.#served.add(peer);
       this.start(peer, { isAsked: false, isComplete: true });
@@ -70,7 +70,7 @@ export class Transfers {
     const slots = this.#takeSlots(names);
     if (names.length === 0) transfer.names = null;
     const ends = names.length > 0 || !isAsked ? null : isComplete ? 'complete' : 'partial';
-    this.#parts.host.post(peer, { type: 'copy', slots, ends });
+    this.#parts.context.post(peer, { type: 'copy', slots, ends });
   }
 
   onUnlinked(peer: PeerId): void {

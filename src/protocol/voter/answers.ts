@@ -36,7 +36,7 @@ const holdersMax = 8;
 const holdersSearchMax = 16;
 
 /** What `Answers` needs from its voter. */
-interface Host {
+interface AnswersContext {
   readonly post: Post;
   /** Removes an entry that was never granted. Returns the entries behind it. */
   readonly drop: (entry: Entry) => readonly Entry[];
@@ -52,16 +52,16 @@ export class Answers {
   readonly passing: Deadlines<Entry> = new Deadlines(isStillWaiting);
   readonly #lookAhead: number;
   readonly #table: QueueTable;
-  readonly #host: Host;
+  readonly #context: AnswersContext;
   /** The `tries` of all queues. */
   readonly #tries = new Set<Entry>();
   readonly #toReview: Entry[] = [];
 
-  constructor(options: CoreOptions, table: QueueTable, host: Host) {
+  constructor(options: CoreOptions, table: QueueTable, context: AnswersContext) {
     this.mark = new DurableMark(options.durableMark);
     this.#lookAhead = options.limits.lookAhead;
     this.#table = table;
-    this.#host = host;
+    this.#context = context;
   }
 
   /** Sends the answer that is due for `entry`, unless its coordinator has it already. */
@@ -116,7 +116,7 @@ export class Answers {
       ahead = Math.max(ahead, queueOf(place).size - 1);
     }
     const holders = holdersAhead(entry, now);
-    this.#host.post(entry, { type: 'queued', round: entry.round, ahead, holders, floor });
+    this.#context.post(entry, { type: 'queued', round: entry.round, ahead, holders, floor });
   }
 
   /** Remembers a holder that may pass the rounds ahead if they do not yield (rule 4.11). */
@@ -188,8 +188,8 @@ export class Answers {
     entry.notices |= notice.refuse;
     this.unwatchTry(entry);
     const holders = holdersAhead(entry, now);
-    this.#host.post(entry, { type: 'refuse', round: entry.round, reason: 'busy', holders });
-    if (!isRanked(entry)) this.review(this.#host.drop(entry), noStamp, now);
+    this.#context.post(entry, { type: 'refuse', round: entry.round, reason: 'busy', holders });
+    if (!isRanked(entry)) this.review(this.#context.drop(entry), noStamp, now);
   }
 
   #vote(entry: Entry, ahead: readonly Entry[], now: TimeMs): void {
@@ -208,7 +208,7 @@ export class Answers {
     entry.answerFloor = floor;
     const after = ahead.map(({ id }) => id);
     const { generation } = entry;
-    this.#host.post(entry, { type: 'vote', round, generation, token, after, floor });
+    this.#context.post(entry, { type: 'vote', round, generation, token, after, floor });
     // While the entry was unranked, it blocked the entries behind it.
     if (isFirstVote) this.reviewBehind(entry, noStamp, now);
   }

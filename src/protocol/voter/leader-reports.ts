@@ -21,16 +21,16 @@ export interface LeadingEntry extends Sender {
 }
 
 /** One peer, on its present link, and what it observes. */
-interface Observer {
+interface Subscription {
   readonly to: Sender;
   readonly names: Set<string>;
 }
 
-export class Observers {
+export class LeaderReports {
   readonly #namesMax: number;
   readonly #post: (to: Sender, message: Leader) => void;
-  readonly #observers = new Map<PeerId, Observer>();
-  readonly #byName = new Table<string, Set<Observer>>();
+  readonly #observers = new Map<PeerId, Subscription>();
+  readonly #byName = new Table<string, Set<Subscription>>();
   /** The committed entry with the greatest token. A later grant proves that the others ended. */
   readonly #leading = new Table<string, Entry>();
 
@@ -113,7 +113,7 @@ export class Observers {
     }
   }
 
-  #observerFor({ peer, incarnation }: Sender): Observer {
+  #observerFor({ peer, incarnation }: Sender): Subscription {
     const known = this.#observers.get(peer);
     if (known !== undefined) return known;
     const observer = { to: { peer, incarnation }, names: new Set<string>() };
@@ -121,14 +121,14 @@ export class Observers {
     return observer;
   }
 
-  #add(observer: Observer, name: string): void {
+  #add(observer: Subscription, name: string): void {
     observer.names.add(name);
     const others = this.#byName.get(name);
     if (others === undefined) this.#byName.set(name, new Set([observer]));
     else others.add(observer);
   }
 
-  #remove(observer: Observer, name: string): void {
+  #remove(observer: Subscription, name: string): void {
     const others = this.#byName.get(name);
     others?.delete(observer);
     if (others?.size === 0) this.#byName.delete(name);

@@ -43,7 +43,7 @@ import {
   notice,
   wasSent,
 } from './entry.ts';
-import { Observers, type ObserversSnapshot } from './leader-reports.ts';
+import { LeaderReports, type ObserversSnapshot } from './leader-reports.ts';
 import { Notices } from './notices.ts';
 import { QueueTable, type QueueTableSnapshot } from './queue-table.ts';
 import {
@@ -72,7 +72,7 @@ export class Voter {
   expiryAt: TimeMs = timeMs(Number.POSITIVE_INFINITY);
   readonly table: QueueTable;
   readonly sessions: Sessions;
-  readonly observers: Observers;
+  readonly leaderReports: LeaderReports;
   #options: CoreOptions;
   readonly #post: Post;
   readonly #answers: Answers;
@@ -87,7 +87,7 @@ export class Voter {
     this.#post = post;
     this.table = new QueueTable(options.limits);
     this.sessions = new Sessions(options);
-    this.observers = new Observers(options.limits.electionsMax, post);
+    this.leaderReports = new LeaderReports(options.limits.electionsMax, post);
     const drop = (entry: Entry): readonly Entry[] => this.#end(entry, null);
     this.#answers = new Answers(options, this.table, { post, drop });
     this.#notices = new Notices(post, this.#answers, this.sessions);
@@ -113,9 +113,9 @@ export class Voter {
 
   /** This peer is no voter any more. It ends all sessions, and sends nothing (rule 12.14). */
   retire(): void {
-    this.observers.forgetAll();
+    this.leaderReports.forgetAll();
     for (const entry of this.sessions.takeExpired(timeMs(Infinity)).entries) {
-      this.observers.onEnd(entry, null);
+      this.leaderReports.onEnd(entry, null);
       this.#remove(entry, entry.token);
     }
     this.#resetExpiry();
@@ -139,7 +139,7 @@ export class Voter {
     for (const entry of this.#unrecorded) {
       if (entry.recordedBy !== null && entry.recordedBy <= now) this.#startSteal(entry);
     }
-    for (const entry of entries) this.observers.onEnd(entry, null);
+    for (const entry of entries) this.leaderReports.onEnd(entry, null);
     const behind = entries.map((entry) => this.#remove(entry, entry.token));
     for (const others of behind) outdateVotes(others);
     for (const others of behind) this.#answers.review(others, noStamp, now);
@@ -231,7 +231,8 @@ export class Voter {
   /** Call before `onLive` if an omitted round may only have left this voter (rule 12.6). */
   forgetLeaders(from: Sender, { first, last, rounds }: Live): void {
     for (const entry of this.sessions.entriesBetween(from, first, last)) {
-      if (entry.value !== null && !rounds.includes(entry.round)) this.observers.onEnd(entry, null);
+      if (entry.value !== null && !rounds.includes(entry.round))
+        this.leaderReports.onEnd(entry, null);
     }
   }
 
@@ -245,8 +246,8 @@ export class Voter {
 
   /** Rule 8.7. */
   onObserve(from: Sender, { name, isOn }: Observe): void {
-    if (isOn) this.observers.observe(from, name);
-    else this.observers.unobserve(from, name);
+    if (isOn) this.leaderReports.observe(from, name);
+    else this.leaderReports.unobserve(from, name);
   }
 
   /** Rule 9.2. Forwards a deadlock probe to the rounds that block this round. */
@@ -315,7 +316,7 @@ export class Voter {
     if (isCommitted(entry)) return;
     entry.committedAt = now;
     this.#answers.unwatchTry(entry);
-    this.observers.onCommit(entry);
+    this.leaderReports.onCommit(entry);
     this.#limitHold(entry);
     if (!isRanked(entry)) this.table.rank(entry);
     if (!isFirst(entry)) {
@@ -361,7 +362,7 @@ export class Voter {
   /** Ends a round, with its last token if it may have been held. Returns the entries behind. */
   #end(entry: Entry, token: Stamp | null): readonly Entry[] {
     this.sessions.entriesOf(entry).delete(entry.round);
-    this.observers.onEnd(entry, token);
+    this.leaderReports.onEnd(entry, token);
     return this.#remove(entry, token);
   }
 
@@ -418,7 +419,7 @@ export class Voter {
       sessions: this.sessions.snapshot(now),
       table: { entries, ...this.table.snapshot() },
       mark: this.#answers.mark.snapshot(),
-      observers: this.observers.snapshot(),
+      observers: this.leaderReports.snapshot(),
       recovering: this.#answers.recovering,
     };
   }
@@ -438,7 +439,7 @@ export class Voter {
       if (entry.recordedBy !== null) this.#delaySteal(entry, now);
     }
     this.#answers.mark.restore(snapshot.mark);
-    this.observers.restore(snapshot.observers, (owner, round) =>
+    this.leaderReports.restore(snapshot.observers, (owner, round) =>
       this.sessions.entryOf(owner, round),
     );
     this.#resetExpiry();

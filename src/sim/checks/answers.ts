@@ -6,7 +6,7 @@
 import type { RoundNumber } from '../../protocol/model/ids.ts';
 import type { Failed, Granted, Lost } from '../../protocol/model/output.ts';
 import type { Claim, CoreView } from '../model/core-view.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';
 
@@ -16,16 +16,16 @@ function beganLater(older: Claim, { core, askedIn }: Claim): boolean {
 }
 
 export class Answers extends Checker {
-  watch(books: Books): void {
-    books.granted.push((claim, { round }) => this.#onGranted(claim, round));
-    books.unasked.push((core, output) => this.#onUnasked(core, output));
+  watch(model: MeshModel): void {
+    model.granted.push((claim, { round }) => this.#onGranted(claim, round));
+    model.unasked.push((core, output) => this.#onUnasked(core, output));
   }
 
   #onGranted(claim: Claim, round: RoundNumber): void {
     if (round !== claim.number) {
       this.violate(`${describeClaim(claim)}, is numbered ${round}`);
     }
-    for (const other of this.books.claims.olderWaiting(claim)) {
+    for (const other of this.model.claims.olderWaiting(claim)) {
       // A stealing claim waits only for other stealing claims (rule 8.8).
       if (claim.asked.patience === 'steal' && other.asked.patience !== 'steal') continue;
       if (beganLater(other, claim)) continue;

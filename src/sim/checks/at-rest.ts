@@ -5,7 +5,7 @@
 
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { CoreView } from '../model/core-view.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import type { Host } from '../world/host.ts';
 import { Checker } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';
@@ -14,19 +14,19 @@ export class AtRest extends Checker {
   /** By core: when it last gave up its link to a peer for silence, in true time. */
   readonly #silent = new WeakMap<CoreView, Map<PeerId, number>>();
 
-  watch(books: Books): void {
-    books.rested.push(() => this.#check());
-    books.unlinked.push((core, { peer, reason }) => {
+  watch(model: MeshModel): void {
+    model.rested.push(() => this.#check());
+    model.unlinked.push((core, { peer, reason }) => {
       if (reason !== 'silent') return;
       const silent = this.#silent.get(core) ?? new Map<PeerId, number>();
-      this.#silent.set(core, silent.set(peer, this.books.world.nowMs));
+      this.#silent.set(core, silent.set(peer, this.model.world.nowMs));
     });
   }
 
   #check(): void {
     const cores: CoreView[] = [];
-    for (const host of this.books.world.hosts.values()) {
-      const core = this.books.present.get(host);
+    for (const host of this.model.world.hosts.values()) {
+      const core = this.model.present.get(host);
       if (!host.isUp || core === undefined) continue;
       cores.push(core);
       this.#checkSizes(core);
@@ -72,7 +72,7 @@ export class AtRest extends Checker {
         else isComplete = false;
       }
     }
-    const { openCount } = this.books.world.network;
+    const { openCount } = this.model.world.network;
     // Where a pair is not linked, it may be trying to.
     if (openCount === links / 2 || (openCount > links / 2 && !isComplete)) return;
     this.violate(`at rest, ${openCount} connections are open for ${links / 2} linked pairs`);
@@ -101,6 +101,6 @@ export class AtRest extends Checker {
    */
   #hasJustLeft(core: CoreView, other: CoreView): boolean {
     const leftAtMs = this.#silent.get(core)?.get(other.core.peer);
-    return leftAtMs !== undefined && this.books.world.nowMs - leftAtMs < core.mesh.leaseMs / 4;
+    return leftAtMs !== undefined && this.model.world.nowMs - leftAtMs < core.mesh.leaseMs / 4;
   }
 }

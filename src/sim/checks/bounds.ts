@@ -5,7 +5,7 @@
 
 import type { NodeSizes } from '../../protocol/node.ts';
 import type { CoreView, LinkView } from '../model/core-view.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeCore } from './wording.ts';
 
@@ -20,10 +20,10 @@ export class Bounds extends Checker {
   #instantUs = -1;
   #stepsAtOnce = 0;
 
-  watch(books: Books): void {
-    books.stepped.push((core) => this.#onStepped(core));
-    books.keptAlive.push((core, link) => this.#onKeptAlive(core, link));
-    books.said.push((core, link, message) => {
+  watch(model: MeshModel): void {
+    model.stepped.push((core) => this.#onStepped(core));
+    model.keptAlive.push((core, link) => this.#onKeptAlive(core, link));
+    model.sent.push((core, link, message) => {
       if (message.type !== 'vote' || message.after.length <= core.mesh.limits.lookAhead) return;
       const after = `a vote after ${message.after.length} rounds`;
       const { lookAhead } = core.mesh.limits;
@@ -32,7 +32,7 @@ export class Bounds extends Checker {
   }
 
   #onStepped(core: CoreView): void {
-    const { nowUs } = this.books.world.kernel;
+    const { nowUs } = this.model.world.kernel;
     if (nowUs !== this.#instantUs) {
       this.#instantUs = nowUs;
       this.#stepsAtOnce = 0;

@@ -9,7 +9,7 @@ import type { ClaimId, RoundNumber } from '../../protocol/model/ids.ts';
 import type { Message } from '../../protocol/model/message.ts';
 import type { Claim, CoreView, LinkView } from '../model/core-view.ts';
 import { isOnSame } from '../model/kept-round.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import type { SeenStep } from '../world/world.ts';
 import { Checker, hasSentAll } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';
@@ -20,19 +20,19 @@ interface Due {
   readonly round: RoundNumber;
 }
 
-export class Lingering extends Checker {
+export class CachedLocks extends Checker {
   readonly #told = new WeakSet<Claim>();
   readonly #wanted = new WeakMap<CoreView, Set<RoundNumber>>();
   readonly #due = new Map<CoreView, Due[]>();
 
-  watch(books: Books): void {
-    books.granted.push((claim) => this.#onGranted(claim));
-    books.heard.push((core, link, message) => this.#onHeard(core, link, message));
-    books.stepped.push((core, seen) => this.#onStepped(core, seen));
-    books.told.push((core, output) => {
+  watch(model: MeshModel): void {
+    model.granted.push((claim) => this.#onGranted(claim));
+    model.received.push((core, link, message) => this.#onReceived(core, link, message));
+    model.stepped.push((core, seen) => this.#onStepped(core, seen));
+    model.emitted.push((core, output) => {
       if (output.type === 'wanted') this.#onWanted(core, output.claim);
     });
-    books.gone.push((core) => this.#due.delete(core));
+    model.gone.push((core) => this.#due.delete(core));
   }
 
   #onGranted(claim: Claim): void {
@@ -69,7 +69,7 @@ export class Lingering extends Checker {
     } else this.#told.add(known);
   }
 
-  #onHeard(core: CoreView, link: LinkView, message: Message): void {
+  #onReceived(core: CoreView, link: LinkView, message: Message): void {
     if (message.type !== 'contended') return;
     const { round } = message;
     const isIdle = core.lingering.has(round);

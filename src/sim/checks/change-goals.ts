@@ -3,7 +3,7 @@
 import type { MeshOptions } from '../../protocol/model/configuration.ts';
 import type { CoreView } from '../model/core-view.ts';
 import type { KnownState } from '../model/mesh-facts.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 
 export const changeGoalNames = [
   'a change allowed or forbade stealing',
@@ -39,28 +39,28 @@ const bySizes: Readonly<Record<string, ChangeGoal>> = {
   '3 5': 'a change went from three voters to five',
 };
 
-export function watchChangeGoals(books: Books, reach: Reach): void {
+export function watchChangeGoals(model: MeshModel, reach: Reach): void {
   /** What the death of each core would reach, by its latest STATE. */
   const atDeath = new WeakMap<CoreView, ChangeGoal>();
-  books.adopting.push((core, state) => onAdopting(core, state, reach));
-  books.granted.push(({ mesh }) => {
+  model.adopting.push((core, state) => onAdopting(core, state, reach));
+  model.granted.push(({ mesh }) => {
     if (mesh.target !== null) reach('a claim was granted in joint');
   });
-  books.released.push(({ core, mesh, state }) => {
+  model.released.push(({ core, mesh, state }) => {
     if (state !== 'held' || mesh.target !== null || mesh.epoch === core.mesh.epoch) return;
     reach('a lock was held from before a change until after it');
   });
-  books.expired.push(({ mesh }) => {
+  model.expired.push(({ mesh }) => {
     if (mesh.target !== null) reach('a session expired with entries in joint');
   });
-  books.said.push((core, _link, message) => {
+  model.sent.push((core, _link, message) => {
     if (message.type !== 'state') return;
     atDeath.delete(core);
     if (message.promised > message.ballot)
       atDeath.set(core, 'a voter crashed after it had promised');
     if (message.hasAccepted) atDeath.set(core, 'a voter crashed after it had accepted');
   });
-  books.gone.push((core) => {
+  model.gone.push((core) => {
     if (core.process.isAlive) return;
     const goal = atDeath.get(core);
     if (goal !== undefined) reach(goal);

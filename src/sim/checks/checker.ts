@@ -1,8 +1,8 @@
-/** A checker listens to the books (books.ts), and reports violations of one rule. */
+/** A checker listens to the model (mesh-model.ts), and reports violations of one rule. */
 
 import { printable } from '../../peer/api/printable.ts';
 import type { Input } from '../../protocol/model/input.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 
 /** A check found that a guarantee or a protocol rule was violated. */
 export class Violation extends Error {
@@ -22,21 +22,21 @@ export class Violation extends Error {
 export type OnViolation = (violation: Violation) => void;
 
 export abstract class Checker {
-  protected readonly books: Books;
+  protected readonly model: MeshModel;
   readonly #name: string;
   readonly #onViolation: OnViolation;
 
-  constructor(name: string, books: Books, onViolation: OnViolation) {
+  constructor(name: string, model: MeshModel, onViolation: OnViolation) {
     this.#name = name;
-    this.books = books;
+    this.model = model;
     this.#onViolation = onViolation;
   }
 
   /** Subscribes to the events that the check needs. */
-  abstract watch(books: Books): void;
+  abstract watch(model: MeshModel): void;
 
   protected violate(message: string): void {
-    const { nowMs } = this.books.world;
+    const { nowMs } = this.model.world;
     this.#onViolation(new Violation(this.#name, `At ${nowMs} ms: ${printable(message)}`, nowMs));
   }
 }

@@ -1,12 +1,12 @@
 /** The list of checkers. */
 
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import { Answers } from './answers.ts';
 import { AtRest } from './at-rest.ts';
 import { Bounds } from './bounds.ts';
-import { Lingering } from './cached-locks.ts';
+import { CachedLocks } from './cached-locks.ts';
 import type { OnViolation } from './checker.ts';
-import { Polite } from './contended-signal.ts';
+import { ContendedSignal } from './contended-signal.ts';
 import { Contention } from './contention.ts';
 import { Crash } from './crash.ts';
 import { Deadlocks } from './deadlocks.ts';
@@ -15,12 +15,12 @@ import { Exclusion } from './exclusion.ts';
 import { Floors } from './floors.ts';
 import { Groups } from './groups.ts';
 import { Leases } from './leases.ts';
-import { Greeting } from './link-order.ts';
+import { LinkOrder } from './link-order.ts';
 import { LostIsFinal } from './lost-is-final.ts';
 import { Messages } from './messages.ts';
 import { Observing } from './observing.ts';
 import { OneMesh } from './one-mesh.ts';
-import { Looking } from './queries.ts';
+import { Queries } from './queries.ts';
 import { Records } from './records.ts';
 import { RecoveryWait } from './recovery-wait.ts';
 import { Replies } from './replies.ts';
@@ -46,11 +46,11 @@ const checkers = {
   leases: Leases,
   'lost-is-final': LostIsFinal,
   survival: Survival,
-  lingering: Lingering,
+  lingering: CachedLocks,
   contention: Contention,
-  polite: Polite,
+  polite: ContendedSignal,
   stealing: Stealing,
-  looking: Looking,
+  looking: Queries,
   revoking: Revoking,
   observing: Observing,
   deadlocks: Deadlocks,
@@ -58,7 +58,7 @@ const checkers = {
   'voter-order': VoterOrder,
   floors: Floors,
   replies: Replies,
-  greeting: Greeting,
+  greeting: LinkOrder,
   recovery: RecoveryWait,
   wishes: Wishes,
   bounds: Bounds,
@@ -69,12 +69,12 @@ const checkers = {
 
 /** Starts all checkers, except the skipped ones. */
 export function startCheckers(
-  books: Books,
+  model: MeshModel,
   onViolation: OnViolation,
   skipped: readonly string[] = [],
 ): void {
   for (const [name, Check] of Object.entries(checkers)) {
-    if (!skipped.includes(name)) new Check(name, books, onViolation).watch(books);
+    if (!skipped.includes(name)) new Check(name, model, onViolation).watch(model);
   }
 }
 

@@ -8,7 +8,7 @@ import { conflicts } from '../../protocol/model/resources.ts';
 import type { Claim, CoreView, LinkView } from '../model/core-view.ts';
 import { mayLinger } from '../model/kept-round.ts';
 import { decidesOn } from '../model/mesh-facts.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import type { SeenStep } from '../world/world.ts';
 import { Checker, hasSentAll } from './checker.ts';
 import { describeClaim } from './wording.ts';
@@ -23,27 +23,27 @@ interface Holders {
   readonly asking: Map<Claim, Set<LinkView>>;
 }
 
-export class Polite extends Checker {
+export class ContendedSignal extends Checker {
   readonly #holders = new WeakMap<CoreView, Holders>();
 
-  watch(books: Books): void {
-    books.heard.push((core, _link, message) => {
+  watch(model: MeshModel): void {
+    model.received.push((core, _link, message) => {
       if (message.type !== 'contended') return;
       if (core.byNumber.has(message.round)) this.#of(core).contended.add(message.round);
     });
-    books.asked.push((claim) => this.#onAsked(claim));
-    books.shared.push((claim) => this.#onShared(claim));
-    books.said.push((core, link, message) => {
+    model.asked.push((claim) => this.#onAsked(claim));
+    model.shared.push((claim) => this.#onShared(claim));
+    model.sent.push((core, link, message) => {
       if (message.type !== 'prepare' || !message.committed || !message.lingers) return;
       const claim = core.byNumber.get(message.round);
       if (claim !== undefined) this.#of(core).asking.get(claim)?.delete(link);
     });
-    books.told.push((core, output) => {
+    model.emitted.push((core, output) => {
       if (output.type !== 'wanted') return;
       const claim = core.claims.get(output.claim);
       if (claim !== undefined) this.#of(core).asking.delete(claim);
     });
-    books.stepped.push((core, seen) => this.#onStepped(core, seen));
+    model.stepped.push((core, seen) => this.#onStepped(core, seen));
   }
 
   /** Rule 8.4. */
@@ -78,7 +78,7 @@ export class Polite extends Checker {
     const claim = core.claims.get(id);
     if (claim?.state !== 'held') return;
     const { asking, wanted } = this.#of(core);
-    for (const other of this.books.claims.rivals(claim, 'waiting')) {
+    for (const other of this.model.claims.rivals(claim, 'waiting')) {
       if (other.core === core) wanted.add(claim);
     }
     const links = [...core.links.values()].filter((link) => mustHear(claim, link));

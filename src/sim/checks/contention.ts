@@ -7,7 +7,7 @@ import type { RoundNumber } from '../../protocol/model/ids.ts';
 import type { Message } from '../../protocol/model/message.ts';
 import type { CoreView, LinkView } from '../model/core-view.ts';
 import { isSurelyBehind, type KeptEntry, mayBeOver } from '../model/kept-entry.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker, hasSentAll } from './checker.ts';
 import { describeCore, describeNames } from './wording.ts';
 
@@ -31,15 +31,15 @@ interface Voter {
 export class Contention extends Checker {
   readonly #voters = new WeakMap<CoreView, Voter>();
 
-  watch(books: Books): void {
-    books.heard.push((core, link, message) => this.#onHeard(core, link, message));
-    books.said.push((core, link, message) => this.#onSaid(core, link, message));
-    books.stepped.push((core, { step }) => {
+  watch(model: MeshModel): void {
+    model.received.push((core, link, message) => this.#onReceived(core, link, message));
+    model.sent.push((core, link, message) => this.#onSent(core, link, message));
+    model.stepped.push((core, { step }) => {
       if (hasSentAll(step.input)) this.#check(core);
     });
   }
 
-  #onHeard(core: CoreView, link: LinkView, message: Message): void {
+  #onReceived(core: CoreView, link: LinkView, message: Message): void {
     if (message.type !== 'prepare' && message.type !== 'commit') return;
     const { round } = message;
     const entry = link.session?.entries.get(round);
@@ -54,7 +54,7 @@ export class Contention extends Checker {
     if (untold.has(entry)) for (const { name } of entry.resources) changed.add(name);
   }
 
-  #onSaid(core: CoreView, link: LinkView, message: Message): void {
+  #onSent(core: CoreView, link: LinkView, message: Message): void {
     const { type } = message;
     if (type !== 'contended' && type !== 'vote' && type !== 'queued') return;
     const entry = link.session?.entries.get(message.round);

@@ -1,14 +1,14 @@
 /** No peer has an internal error. */
 
 import { InternalError } from '../../peer/api/errors.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClocks } from './wording.ts';
 
 export class Crash extends Checker {
-  watch(books: Books): void {
-    books.turned.push(() => {
-      for (const { host, error } of books.world.failures) {
+  watch(model: MeshModel): void {
+    model.turned.push(() => {
+      for (const { host, error } of model.world.failures) {
         if (!(error instanceof InternalError)) continue;
         const stack = error.cause instanceof Error ? error.cause.stack : undefined;
         this.violate(`${host.name} (${describeClocks(host)}): ${stack ?? error.message}`);

@@ -7,7 +7,7 @@
 import { conflicts } from '../../protocol/model/resources.ts';
 import { agedOf, type ClaimSpan, ClaimSpans, isOlder } from '../model/claim-spans.ts';
 import type { CoreView } from '../model/core-view.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import type { Host } from '../world/host.ts';
 import { slowestMs } from '../world/latency.ts';
 import { type OnViolation, Violation } from './checker.ts';
@@ -22,7 +22,7 @@ const timerMs = 2;
 /** With more claims that hold and wait, a probe may need further attempts (rule 9.3). */
 const boundMax = 16;
 
-interface CirclesSetup {
+interface ProgressSetup {
   readonly onViolation: OnViolation;
   readonly maxClockDrift: number;
   isFaulty(): boolean;
@@ -33,15 +33,15 @@ interface Cycle {
   readonly sinceMs: number;
 }
 
-export function watchCircles(setup: CirclesSetup, books: Books): void {
-  const { world } = books;
+export function watchDeadlockProgress(setup: ProgressSetup, model: MeshModel): void {
+  const { world } = model;
   const { isFaulty, maxClockDrift, onViolation } = setup;
   const first = [...world.hosts.values()];
-  const spans = new ClaimSpans(books);
+  const spans = new ClaimSpans(model);
   /** By the youngest claim. */
   let cycles = new Map<ClaimSpan, Cycle>();
   let nextMs = 0;
-  books.stepped.push(({ mesh: { limits } }) => {
+  model.stepped.push(({ mesh: { limits } }) => {
     if (spans.bound.size === 0 || world.nowMs < nextMs) return;
     nextMs = world.nowMs + lookMs;
     const before = cycles;
@@ -55,7 +55,7 @@ export function watchCircles(setup: CirclesSetup, books: Books): void {
     const staying = [...world.hosts.values()].filter((host) => {
       return !host.isGone && (host.instance !== null || first.includes(host));
     });
-    if (isBlocked || isFaulty() || !areWell(staying, books)) return;
+    if (isBlocked || isFaulty() || !areWell(staying, model)) return;
     const delayMs = links.reduce((most, link) => Math.max(most, slowestMs(link.latency)), 0);
     for (const youngest of spans.bound) {
       const claims = circleOf(youngest, spans);
@@ -74,7 +74,7 @@ export function watchCircles(setup: CirclesSetup, books: Books): void {
 }
 
 /** Whether all peers are up, linked as they may be, and vote. */
-function areWell(hosts: readonly Host[], { present }: Books): boolean {
+function areWell(hosts: readonly Host[], { present }: MeshModel): boolean {
   const cores = hosts.flatMap((host) => (host.isUp ? (present.get(host) ?? []) : []));
   if (cores.length < hosts.length) return false;
   return cores.every((core) => {

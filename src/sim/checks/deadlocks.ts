@@ -20,7 +20,7 @@ import {
   waitOf,
 } from '../model/claim-spans.ts';
 import type { Claim } from '../model/core-view.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import { aroundAt, type Search, Searches, undecidedAt } from '../model/searches.ts';
 import { Checker } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';
@@ -32,23 +32,23 @@ interface Between extends Aged {
 }
 
 export class Deadlocks extends Checker {
-  readonly #spans = new ClaimSpans(this.books);
+  readonly #spans = new ClaimSpans(this.model);
   readonly #now = (): number => this.#spans.now;
-  readonly #searches = new Searches(this.books, this.#now, (core, { round, origin, attempt }) => {
+  readonly #searches = new Searches(this.model, this.#now, (core, { round, origin, attempt }) => {
     const what = `attempt ${attempt} of ${origin} from its round ${round}`;
     this.violate(`${describeCore(core)} forwards ${what} twice`);
   });
   /** What the caller of a claim that fails in this step holds. */
   #holding: readonly Claim[] = [];
 
-  watch(books: Books): void {
-    books.failed.push((claim, { failure }) => {
+  watch(model: MeshModel): void {
+    model.failed.push((claim, { failure }) => {
       if (failure.reason === 'deadlock') this.#onFailed(claim, failure.cycle);
     });
-    books.lost.push((claim) => {
+    model.lost.push((claim) => {
       this.#holding = this.#holding.filter((each) => each !== claim);
     });
-    books.stepped.push((core) => {
+    model.stepped.push((core) => {
       for (const { asked } of this.#holding) {
         if (core.core.holds(asked.claim)) continue;
         this.violate(`claim ${asked.claim} ends silently after a deadlock of its caller`);
@@ -99,7 +99,7 @@ export class Deadlocks extends Checker {
 
   /** What waits as far as a voter knew when it was asked once more, or knows. */
   #known(voter: PeerId, searches: readonly Search[], during: Span): readonly Between[] {
-    const present = [...this.books.present.values()].filter((each) => each.core.peer === voter);
+    const present = [...this.model.present.values()].filter((each) => each.core.peer === voter);
     const kept = present.flatMap(undecidedAt);
     const before = searches.flatMap((search) => search.kept.get(voter) ?? none);
     const entries = new Set([...before, ...kept]);

@@ -7,7 +7,7 @@
 import type { MeshOptions } from '../../protocol/model/configuration.ts';
 import type { CoreView, LinkView } from '../model/core-view.ts';
 import { compareKnown, isAlike, isQuorumOf, type KnownState } from '../model/mesh-facts.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker, hasSentAll } from './checker.ts';
 import { describeCore } from './wording.ts';
 
@@ -17,17 +17,17 @@ export class Epochs extends Checker {
   readonly #told = new WeakMap<CoreView, KnownState>();
   readonly #said = new WeakMap<LinkView, KnownState>();
 
-  watch(books: Books): void {
-    books.begun.push((core) => this.#told.set(core, core.mesh));
-    books.told.push((core, output) => {
+  watch(model: MeshModel): void {
+    model.begun.push((core) => this.#told.set(core, core.mesh));
+    model.emitted.push((core, output) => {
       if (output.type === 'configuration') this.#onTold(core, output);
     });
-    books.said.push((core, link, message) => {
+    model.sent.push((core, link, message) => {
       if (message.type !== 'state') return;
       this.#said.set(link, message);
       this.#requireSameMeaning(core, message);
     });
-    books.stepped.push((core, { step }) => {
+    model.stepped.push((core, { step }) => {
       if (core.past.length === 0 && core.mesh.foundedAt === undefined) return;
       if (!isAlike(this.#told.get(core) ?? core.mesh, core.mesh)) {
         this.violate(`${describeCore(core)} does not adopt ${nameOf(core.mesh)}`);

@@ -4,17 +4,17 @@
  */
 
 import type { Claim } from '../model/core-view.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClaim, describeClocks } from './wording.ts';
 
 export class Exclusion extends Checker {
-  watch(books: Books): void {
-    books.granted.push((claim) => this.#check(claim));
+  watch(model: MeshModel): void {
+    model.granted.push((claim) => this.#check(claim));
   }
 
   #check(claim: Claim): void {
-    for (const rival of this.books.claims.rivals(claim, 'held')) {
+    for (const rival of this.model.claims.rivals(claim, 'held')) {
       if (!rival.core.core.holds(rival.asked.claim)) continue;
       const clocks = describeClocks(rival.core.host);
       this.violate(

@@ -5,13 +5,13 @@
 
 import type { CoreView } from '../model/core-view.ts';
 import type { KeptEntry } from '../model/kept-entry.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeCore, describeNames } from './wording.ts';
 
 export class Floors extends Checker {
-  watch(books: Books): void {
-    books.voted.push((core, entry) => this.#check(core, entry));
+  watch(model: MeshModel): void {
+    model.voted.push((core, entry) => this.#check(core, entry));
   }
 
   #check(core: CoreView, entry: KeptEntry): void {

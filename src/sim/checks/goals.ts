@@ -3,7 +3,7 @@
 import type { Hop, Message, Prepare } from '../../protocol/model/message.ts';
 import type { Failure, LeaderView, Looked, Lost } from '../../protocol/model/output.ts';
 import type { Claim, CoreView, LinkView } from '../model/core-view.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import type { Effect } from '../world/effects.ts';
 import { changeGoalNames, watchChangeGoals } from './change-goals.ts';
 
@@ -92,46 +92,46 @@ const byFailure: Readonly<Partial<Record<Failure['reason'], Goal>>> = {
 };
 
 export class Goals {
-  readonly #books: Books;
+  readonly #model: MeshModel;
   readonly #reached = new Set<Goal>();
   /** Waiting claims that found a holder. */
   readonly #behind = new WeakSet<Claim>();
   /** Cores that have lost a quorum. */
   readonly #bereft = new WeakSet<CoreView>();
 
-  constructor(books: Books) {
-    this.#books = books;
-    watchChangeGoals(books, (goal) => this.#reach(goal));
-    books.begun.push(({ host, isRestarted }) => {
+  constructor(model: MeshModel) {
+    this.#model = model;
+    watchChangeGoals(model, (goal) => this.#reach(goal));
+    model.begun.push(({ host, isRestarted }) => {
       if (isRestarted && host.disk !== null) this.#reach('a peer restarted with its state file');
     });
-    books.gone.push((core) => this.#onGone(core));
-    books.asked.push((claim) => {
-      if (isAny(books.claims.rivals(claim, 'held'))) this.#behind.add(claim);
+    model.gone.push((core) => this.#onGone(core));
+    model.asked.push((claim) => {
+      if (isAny(model.claims.rivals(claim, 'held'))) this.#behind.add(claim);
     });
-    books.granted.push((claim) => this.#onGranted(claim));
-    books.failed.push((_claim, { failure }) => {
+    model.granted.push((claim) => this.#onGranted(claim));
+    model.failed.push((_claim, { failure }) => {
       const goal = byFailure[failure.reason];
       if (goal !== undefined) this.#reach(goal);
       if (failure.reason === 'deadlock') this.#onDeadlock(failure.cycle);
     });
-    books.lost.push((claim, { reason }) => this.#onLost(claim, reason));
-    books.released.push(({ state }) => {
+    model.lost.push((claim, { reason }) => this.#onLost(claim, reason));
+    model.released.push(({ state }) => {
       if (state === 'waiting') this.#reach('a claim was given up by its caller');
     });
-    books.linked.push((core, { session }) => {
+    model.linked.push((core, { session }) => {
       if (session === null || !core.entries.hasOlder(session)) return;
       this.#reach('a voter kept entries of an older incarnation');
     });
-    books.unlinked.push((_core, { reason }) => {
+    model.unlinked.push((_core, { reason }) => {
       if (reason === 'sequence') this.#reach('a link was closed for a gap in its frames');
     });
-    books.heard.push((core, link, message) => this.#onHeard(core, link, message));
-    books.stepped.push((_core, { step: { input } }) => {
+    model.received.push((core, link, message) => this.#onReceived(core, link, message));
+    model.stepped.push((_core, { step: { input } }) => {
       if (input.type === 'persisted') this.#reach('a mark was made durable');
       if (input.type === 'downgrade') this.#reach('a holder shared what it had held alone');
     });
-    books.voted.push((core, entry) => {
+    model.voted.push((core, entry) => {
       if (entry.committedAt === null) return;
       const ahead = core.entries.aheadOf(entry, core.time.now);
       const hasPassed = ahead.some((it) => it.committedAt === null && !entry.after.includes(it.id));
@@ -140,8 +140,8 @@ export class Goals {
       if (core.mesh.leaseMs === core.mesh.ofVoter.leaseMs) return;
       this.#reach('a holder passed a round in a joint with two leases');
     });
-    books.said.push((core, _link, message) => this.#onSaid(core, message));
-    books.told.push((core, output) => {
+    model.sent.push((core, _link, message) => this.#onSent(core, message));
+    model.emitted.push((core, output) => {
       if (output.type === 'leader') this.#onLeader(core, output.leader);
       if (output.type === 'wanted') this.#reach('a holder was told that others want its lock');
       if (output.type === 'quorum') this.#onQuorum(core, output.present);
@@ -156,7 +156,7 @@ export class Goals {
       const effect = byEffect[goal];
       return effect === undefined
         ? this.#reached.has(goal)
-        : this.#books.world.effects.of(effect) > 0;
+        : this.#model.world.effects.of(effect) > 0;
     });
   }
 
@@ -172,7 +172,7 @@ export class Goals {
 
   #onGranted(claim: Claim): void {
     const { core, asked } = claim;
-    const { claims } = this.#books;
+    const { claims } = this.#model;
     this.#reach('a claim was granted');
     if (asked.value !== null) this.#reach('a peer was elected');
     if (asked.patience === 'try') this.#reach('a try was granted');
@@ -212,11 +212,11 @@ export class Goals {
     this.#reach('a claim was lost by its lease');
     if (core.hamperedUs < core.steppedUs) return;
     this.#reach('a holder went on after its lease and found it lost');
-    this.#books.world.effects.count('processes paused past their lease');
+    this.#model.world.effects.count('processes paused past their lease');
   }
 
   #onDeadlock(cycle: readonly Hop[]): void {
-    const cores = [...this.#books.present.values()];
+    const cores = [...this.#model.present.values()];
     const ways = cycle.map(({ peer, round, via }) => {
       const core = cores.find((each) => each.core.peer === peer);
       return { core, target: core?.byNumber.get(via), isBetween: round === via };
@@ -265,7 +265,7 @@ export class Goals {
     this.#reach('a quorum was lost');
   }
 
-  #onHeard(core: CoreView, link: LinkView, message: Message): void {
+  #onReceived(core: CoreView, link: LinkView, message: Message): void {
     switch (message.type) {
       case 'prepare':
         if (!core.isVoting && link.session !== null) this.#onAskedInRecovery(message);
@@ -291,7 +291,7 @@ export class Goals {
     if (committed) this.#reach('a held claim was told to a voter in recovery');
   }
 
-  #onSaid(core: CoreView, message: Message): void {
+  #onSent(core: CoreView, message: Message): void {
     switch (message.type) {
       case 'prepare':
         if (message.token !== message.ticket && !message.lingers) this.#reach('a token was raised');

@@ -6,16 +6,16 @@
 import type { Message, Prepare } from '../../protocol/model/message.ts';
 import type { Claim, CoreView, LinkView } from '../model/core-view.ts';
 import { decidesOn } from '../model/mesh-facts.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClaim } from './wording.ts';
 
 export class Groups extends Checker {
-  watch(books: Books): void {
-    books.said.push((core, link, message) => this.#onSaid(core, link, message));
+  watch(model: MeshModel): void {
+    model.sent.push((core, link, message) => this.#onSent(core, link, message));
   }
 
-  #onSaid(core: CoreView, link: LinkView, message: Message): void {
+  #onSent(core: CoreView, link: LinkView, message: Message): void {
     switch (message.type) {
       case 'prepare':
       case 'commit':

@@ -3,12 +3,12 @@
 import type { MeshOptions } from '../../protocol/model/configuration.ts';
 import type { Fault, FaultStep, PlanMesh } from '../faults/fault.ts';
 import { quietKinds } from '../faults/fault-catalogue.ts';
-import { Books } from '../model/mesh-model.ts';
+import { MeshModel } from '../model/mesh-model.ts';
 import type { Host } from '../world/host.ts';
 import type { World } from '../world/world.ts';
 import type { Violation } from './checker.ts';
 import { startCheckers } from './checkers.ts';
-import { watchCircles } from './deadlock-progress.ts';
+import { watchDeadlockProgress } from './deadlock-progress.ts';
 import { Goals } from './goals.ts';
 
 /** Checks of promises that need clocks of which the rates agree (protocol.md, section 1). */
@@ -40,7 +40,7 @@ interface JudgeSetup {
 
 export class Judge {
   readonly #setup: JudgeSetup;
-  readonly #books: Books;
+  readonly #model: MeshModel;
   readonly #goals: Goals;
   readonly #made: Fault[];
   /** The weakest options that a peer has had, for the assumptions. */
@@ -53,14 +53,14 @@ export class Judge {
     this.#setup = setup;
     this.#weakest = setup;
     this.#made = steps.map(({ act }) => act);
-    const books = new Books(world);
+    const model = new MeshModel(world);
     const onViolation = (violation: Violation): void => {
       if (this.#isPromised(violation.check)) setup.onViolation(violation);
     };
-    this.#books = books;
-    startCheckers(books, onViolation);
-    watchCircles({ ...setup, onViolation }, books);
-    this.#goals = new Goals(books);
+    this.#model = model;
+    startCheckers(model, onViolation);
+    watchDeadlockProgress({ ...setup, onViolation }, model);
+    this.#goals = new Goals(model);
   }
 
   /** The built-in goals that this run has reached. */
@@ -93,11 +93,11 @@ export class Judge {
   }
 
   checkAtRest(): void {
-    for (const tell of this.#books.rested) tell();
+    for (const tell of this.#model.rested) tell();
   }
 
   onDeath(host: Host): void {
-    this.#books.onDeath(host);
+    this.#model.onDeath(host);
   }
 
   #isPromised(check: string): boolean {

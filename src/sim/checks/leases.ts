@@ -5,13 +5,13 @@
  */
 
 import type { Claim, CoreView } from '../model/core-view.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClaim, describeClocks } from './wording.ts';
 
 export class Leases extends Checker {
-  watch(books: Books): void {
-    books.stepped.push((core, { step }) => {
+  watch(model: MeshModel): void {
+    model.stepped.push((core, { step }) => {
       // Nothing else makes a claim valid for longer.
       if (core.held.size > 0 && step.input.type === 'frame') this.#check(core);
     });

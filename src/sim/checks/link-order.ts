@@ -12,7 +12,7 @@ import { isRecordMessage, type Message, type Prepare } from '../../protocol/mode
 import type { CoreView, LinkView } from '../model/core-view.ts';
 import { letsOthersFirst, mayFollow } from '../model/kept-round.ts';
 import { decidesOn } from '../model/mesh-facts.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';
 
@@ -31,15 +31,15 @@ interface Said {
   hasToldUndecided: boolean;
 }
 
-export class Greeting extends Checker {
+export class LinkOrder extends Checker {
   readonly #said = new WeakMap<LinkView, Said>();
   /** By core: the incarnation of each peer that it was linked with last. */
   readonly #met = new WeakMap<CoreView, Map<string, number>>();
 
-  watch(books: Books): void {
-    books.linked.push((core, link) => this.#onLinked(core, link));
-    books.said.push((core, link, message) => this.#onSaid(core, link, message));
-    books.skipped.push((core, link, sequence) => {
+  watch(model: MeshModel): void {
+    model.linked.push((core, link) => this.#onLinked(core, link));
+    model.sent.push((core, link, message) => this.#onSent(core, link, message));
+    model.skipped.push((core, link, sequence) => {
       this.#object(core, link, `accepts frame ${sequence} out of order`);
     });
   }
@@ -60,7 +60,7 @@ export class Greeting extends Checker {
     this.#said.set(link, { isAgain, isRestarted, ...nothing });
   }
 
-  #onSaid(core: CoreView, link: LinkView, message: Message): void {
+  #onSent(core: CoreView, link: LinkView, message: Message): void {
     const said = this.#said.get(link);
     if (said === undefined) return;
     if (message.type === 'hello') {
@@ -76,11 +76,11 @@ export class Greeting extends Checker {
     }
     if (isRecordMessage(message)) return;
     const isToVoter = core.countsOn(link) && !link.hasChanged;
-    if (isToVoter && said.isAgain) this.#onSaidToVoter({ core, link, said }, message);
+    if (isToVoter && said.isAgain) this.#onSentToVoter({ core, link, said }, message);
     said.last = type;
   }
 
-  #onSaidToVoter(
+  #onSentToVoter(
     { core, link, said }: { core: CoreView; link: LinkView; said: Said },
     message: Message,
   ): void {

@@ -1,13 +1,13 @@
 /** A claim that was invalid for a moment is reported as lost in the next step (rule 6.6). */
 
 import type { Claim, CoreView } from '../model/core-view.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClaim, describeClocks } from './wording.ts';
 
 export class LostIsFinal extends Checker {
-  watch(books: Books): void {
-    books.stepped.push((core) => {
+  watch(model: MeshModel): void {
+    model.stepped.push((core) => {
       if (core.held.size > 0) this.#check(core);
     });
   }

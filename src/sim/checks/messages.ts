@@ -6,7 +6,7 @@
 
 import type { Message } from '../../protocol/model/message.ts';
 import type { Claim, CoreView } from '../model/core-view.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClaim } from './wording.ts';
 
@@ -30,11 +30,11 @@ const ofVoters: ReadonlySet<string> = new Set<Message['type']>([
 ]);
 
 export class Messages extends Checker {
-  watch(books: Books): void {
-    books.said.push((core, _link, message) => {
+  watch(model: MeshModel): void {
+    model.sent.push((core, _link, message) => {
       if (ofCoordinators.has(message.type)) this.#count(core, message);
     });
-    books.heard.push((core, _link, message) => {
+    model.received.push((core, _link, message) => {
       if (ofVoters.has(message.type)) this.#count(core, message);
     });
   }
@@ -53,7 +53,7 @@ export class Messages extends Checker {
 
   #allowed(claim: Claim): number {
     const { core, asked, account } = claim;
-    const { claims, linkUps } = this.books;
+    const { claims, linkUps } = this.model;
     const open = claims.askedOnNamesOf(claim) - account.endedBefore - asked.resources.length;
     const events = open + linkUps - account.linkUpsBefore;
     const voters = new Set(core.meshesSince(0).flatMap((mesh) => mesh.voters));

@@ -8,7 +8,7 @@ import type { Commit, Message, Observe, Prepare } from '../../protocol/model/mes
 import type { Output } from '../../protocol/model/output.ts';
 import type { Claim, CoreView, LinkView } from '../model/core-view.ts';
 import type { KeptEntry } from '../model/kept-entry.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import type { SeenStep } from '../world/world.ts';
 import { Checker, hasSentAll } from './checker.ts';
 import { describeCore } from './wording.ts';
@@ -39,25 +39,25 @@ export class Observing extends Checker {
   /** Name, peer, token and value of each grant to a candidate. */
   readonly #elected = new Set<string>();
 
-  watch(books: Books): void {
-    books.heard.push((core, link, message) => this.#onHeard(core, link, message));
-    books.said.push((core, link, message) => {
+  watch(model: MeshModel): void {
+    model.received.push((core, link, message) => this.#onReceived(core, link, message));
+    model.sent.push((core, link, message) => {
       const due = this.#due.get(core)?.get(link);
       if (message.type === 'observe' && message.isOn) due?.asks.delete(message.name);
       if (message.type === 'leader') due?.answers.delete(message.name);
     });
-    books.granted.push((claim) => this.#onGranted(claim));
-    books.released.push((claim) => this.#onEnded(claim));
-    books.lost.push((claim) => this.#onEnded(claim));
-    books.stepped.push((core, { step }) => this.#onStepped(core, step));
-    books.adopting.push((core, { configuration, target }) => {
+    model.granted.push((claim) => this.#onGranted(claim));
+    model.released.push((claim) => this.#onEnded(claim));
+    model.lost.push((claim) => this.#onEnded(claim));
+    model.stepped.push((core, { step }) => this.#onStepped(core, step));
+    model.adopting.push((core, { configuration, target }) => {
       const voters = [...configuration.voters, ...(target?.voters ?? [])];
       if (!voters.includes(core.core.peer)) this.#forgetObservers(core);
     });
-    books.gone.push((core) => this.#due.delete(core));
+    model.gone.push((core) => this.#due.delete(core));
   }
 
-  #onHeard(core: CoreView, link: LinkView, message: Message): void {
+  #onReceived(core: CoreView, link: LinkView, message: Message): void {
     switch (message.type) {
       case 'hello':
         for (const name of this.#observed.get(core)?.keys() ?? []) this.#mustAsk(core, link, name);

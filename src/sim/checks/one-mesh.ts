@@ -4,7 +4,7 @@
  */
 
 import type { CoreView } from '../model/core-view.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeCore } from './wording.ts';
 
@@ -15,22 +15,22 @@ export class OneMesh extends Checker {
   readonly #stale = new WeakSet<CoreView>();
   #hasTwoOrigins = false;
 
-  watch(books: Books): void {
-    books.begun.push((core) => {
+  watch(model: MeshModel): void {
+    model.begun.push((core) => {
       if (core.origin === null) return;
       this.#cores.set(core, false);
       this.#countOrigins();
     });
-    books.gone.push((core) => {
+    model.gone.push((core) => {
       if (this.#cores.delete(core)) this.#countOrigins();
     });
-    books.told.push((core, output) => {
+    model.emitted.push((core, output) => {
       if (output.type === 'quorum' && core.origin !== null) this.#cores.set(core, output.present);
     });
-    books.stepped.push((core) => {
+    model.stepped.push((core) => {
       if (this.#hasTwoOrigins) this.#stale.delete(core);
     });
-    books.turned.push(() => {
+    model.turned.push(() => {
       if (this.#hasTwoOrigins) this.#check();
     });
   }

@@ -9,7 +9,7 @@ import type { Look, Message, RoundInfo, View } from '../../protocol/model/messag
 import type { Looked } from '../../protocol/model/output.ts';
 import type { CoreView, LinkView } from '../model/core-view.ts';
 import { type KeptEntry, mayBeOver, unvoted } from '../model/kept-entry.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import type { SeenStep } from '../world/world.ts';
 import { Checker } from './checker.ts';
 import { describeCore } from './wording.ts';
@@ -44,24 +44,24 @@ interface Open {
 /** A timer may be later than it was set for by less than this. */
 const lateMs = 20;
 
-export class Looking extends Checker {
+export class Queries extends Checker {
   readonly #answers = new WeakMap<LinkView, Map<LookNumber, Answer>>();
   readonly #open = new WeakMap<CoreView, Map<LookNumber, Open>>();
   /** The rounds that the voter refuses in this step, and those that its answers omit. */
   readonly #refused = new Set<string>();
   readonly #omitted = new Set<string>();
 
-  watch(books: Books): void {
-    books.heard.push((core, link, message) => this.#onHeard(core, link, message));
-    books.said.push((core, link, message) => {
+  watch(model: MeshModel): void {
+    model.received.push((core, link, message) => this.#onReceived(core, link, message));
+    model.sent.push((core, link, message) => {
       if (message.type === 'view') this.#onViewSaid(core, link, message);
       if (message.type === 'refuse')
         this.#refused.add(roundId(link.peer, link.incarnation, message.round));
     });
-    books.stepped.push((core, seen) => this.#onStepped(core, seen));
+    model.stepped.push((core, seen) => this.#onStepped(core, seen));
   }
 
-  #onHeard(core: CoreView, link: LinkView, message: Message): void {
+  #onReceived(core: CoreView, link: LinkView, message: Message): void {
     if (message.type === 'look' && core.isVoter) this.#onLookHeard(core, link, message);
     if (message.type !== 'view') return;
     const all = this.#open.get(core);

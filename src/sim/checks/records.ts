@@ -9,7 +9,7 @@ import type { ReadRecord, WriteRecord } from '../../protocol/model/input.ts';
 import { isRecordMessage, type Message } from '../../protocol/model/message.ts';
 import type { Recorded } from '../../protocol/model/output.ts';
 import type { Claim, CoreView, LinkView } from '../model/core-view.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import { isBefore, RecordLosses, type SafeRecord } from '../model/record-losses.ts';
 import { Checker } from './checker.ts';
 import { describeCore } from './wording.ts';
@@ -45,7 +45,7 @@ interface Question {
 }
 
 export class Records extends Checker {
-  readonly #losses = new RecordLosses(this.books);
+  readonly #losses = new RecordLosses(this.model);
   readonly #registers = new Map<string, Register>();
   readonly #requests = new WeakMap<Claim, Request>();
   /** The unanswered questions on each link, by their numbers. */
@@ -53,13 +53,13 @@ export class Records extends Checker {
   /** By name: the question with the greatest token that each voter has acknowledged. */
   readonly #promises = new WeakMap<CoreView, Map<string, Question>>();
 
-  watch(books: Books): void {
-    books.recording.push((core, call) => this.#onCall(core, call));
-    books.told.push((core, output) => {
+  watch(model: MeshModel): void {
+    model.recording.push((core, call) => this.#onCall(core, call));
+    model.emitted.push((core, output) => {
       if (output.type === 'recorded') this.#onRecorded(core, output);
     });
-    books.heard.push((core, link, message) => this.#onHeard(core, link, message));
-    books.said.push((core, link, message) => this.#onSaid(core, link, message));
+    model.received.push((core, link, message) => this.#onReceived(core, link, message));
+    model.sent.push((core, link, message) => this.#onSent(core, link, message));
   }
 
   #onCall(core: CoreView, call: ReadRecord | WriteRecord): void {
@@ -71,7 +71,7 @@ export class Records extends Checker {
     this.#requests.set(claim, { name, since: this.#losses.now, before: { ...register } });
     if (call.type === 'read') return;
     const keepUs = 1_000 * call.keepMs * (1 - core.mesh.configuration.maxClockDrift);
-    const keptUntilUs = this.books.world.kernel.nowUs + keepUs;
+    const keptUntilUs = this.model.world.kernel.nowUs + keepUs;
     register.writes.push({ token: claim.grant.token, value: call.value, keptUntilUs });
   }
 
@@ -108,7 +108,7 @@ export class Records extends Checker {
   }
 
   #onMissed(core: CoreView, { safe, writes }: Readonly<Register>, what: string): void {
-    const { effects, kernel } = this.books.world;
+    const { effects, kernel } = this.model.world;
     if (safe === null || writes.some(({ keptUntilUs }) => keptUntilUs <= kernel.nowUs)) return;
     const excuse = this.#losses.excuseFor(safe, core);
     if (excuse !== null) effects.count(excuse);
@@ -116,7 +116,7 @@ export class Records extends Checker {
   }
 
   /** A voter keeps a promise for at least a lease (rule 14.8). */
-  #onHeard(core: CoreView, link: LinkView, message: Message): void {
+  #onReceived(core: CoreView, link: LinkView, message: Message): void {
     if (message.type !== 'read' && message.type !== 'write') return;
     const { name, request } = message;
     const questions = this.#questions.get(link) ?? new Map<number, Question>();
@@ -129,7 +129,7 @@ export class Records extends Checker {
     questions.set(request, { name, token, at, promised });
   }
 
-  #onSaid(core: CoreView, link: LinkView, message: Message): void {
+  #onSent(core: CoreView, link: LinkView, message: Message): void {
     if (!isRecordMessage(message)) return;
     const sends = `${describeCore(core)} sends ${message.type} to ${link.peer}`;
     if (link.version < 3) this.violate(`${sends}, on a link of version ${link.version}`);

@@ -8,7 +8,7 @@
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { Vote } from '../../protocol/model/message.ts';
 import type { CoreView } from '../model/core-view.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import {
   areVotesDropped,
   isLeaseOver,
@@ -25,20 +25,20 @@ export class RecoveryWait extends Checker {
   /** The last step in which a core could leave recovery. A member leaves unseen: Infinity. */
   readonly #mayLeaveIn = new WeakMap<CoreView, number>();
 
-  watch(books: Books): void {
-    books.begun.push((core) => {
+  watch(model: MeshModel): void {
+    model.begun.push((core) => {
       if (core.origin !== null && !this.#founders.has(core.origin))
         this.#founders.set(core.origin, core);
     });
-    books.considering.push((core) => {
+    model.considering.push((core) => {
       if (core.isVoting || this.#mayLeave(core)) return;
       if (!isLeaseOver(core) && whyUnsettled(core) !== null && !areVotesDropped(core)) return;
       this.#mayLeaveIn.set(core, core.isVoter ? core.steps : Infinity);
     });
-    books.said.push((core, link, message) => {
+    model.sent.push((core, link, message) => {
       if (message.type === 'vote') this.#checkVote(core, link.peer, message);
     });
-    books.told.push((core, output) => {
+    model.emitted.push((core, output) => {
       if (output.type !== 'voter' || output.voter !== core.core.peer || !core.isVoting) return;
       if (!isNewId(core) && this.#founders.get(core.origin ?? 0) !== core) this.#check(core);
       this.#mayLeaveIn.set(core, Infinity);

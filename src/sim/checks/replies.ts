@@ -7,7 +7,7 @@ import { bytesOf, frameBytesMax } from '../../protocol/links/link.ts';
 import type { RoundNumber } from '../../protocol/model/ids.ts';
 import { isRecordMessage, type Message } from '../../protocol/model/message.ts';
 import type { CoreView, LinkView } from '../model/core-view.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeCore } from './wording.ts';
 
@@ -22,13 +22,13 @@ export class Replies extends Checker {
   /** How many frames may lack an answer: one with a record, and one that ends before the next. */
   readonly #spare = new WeakMap<LinkView, number>();
 
-  watch(books: Books): void {
-    books.heard.push((core, link, message) => {
+  watch(model: MeshModel): void {
+    model.received.push((core, link, message) => {
       if (message.type === 'prepare') this.#onAsked(core, link, message.round);
     });
-    books.said.push((_core, link, message) => this.#onSaid(link, message));
-    books.keptAlive.push((_core, link) => this.#onSaid(link, null));
-    books.stepped.push((core, { step: { input } }) => {
+    model.sent.push((_core, link, message) => this.#onSent(link, message));
+    model.keptAlive.push((_core, link) => this.#onSent(link, null));
+    model.stepped.push((core, { step: { input } }) => {
       if (input.type === 'flush') this.#full.set(core, input.full);
       if (this.#speaking.size > 0) this.#check(core);
     });
@@ -41,7 +41,7 @@ export class Replies extends Checker {
     link.unanswered.set(round, core.steps);
   }
 
-  #onSaid(link: LinkView, message: Message | null): void {
+  #onSent(link: LinkView, message: Message | null): void {
     const { asked, unanswered } = link;
     if (unanswered.size > 0) {
       this.#speaking.set(link, (this.#speaking.get(link) ?? 0) + (message ? bytesOf(message) : 0));

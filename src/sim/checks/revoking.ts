@@ -6,7 +6,7 @@
 import type { Message } from '../../protocol/model/message.ts';
 import type { CoreView, LinkView } from '../model/core-view.ts';
 import { isSurelyBehind, type KeptEntry, mayBeOver } from '../model/kept-entry.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker, hasSentAll } from './checker.ts';
 import { describeCore, describeNames } from './wording.ts';
 
@@ -18,20 +18,20 @@ export class Revoking extends Checker {
   /** Of which the owner has been told since. */
   readonly #told = new WeakSet<KeptEntry>();
 
-  watch(books: Books): void {
-    books.heard.push((core, link, message) => this.#onHeard(core, link, message));
-    books.said.push((_core, link, message) => {
+  watch(model: MeshModel): void {
+    model.received.push((core, link, message) => this.#onReceived(core, link, message));
+    model.sent.push((_core, link, message) => {
       if (message.type !== 'revoke') return;
       const entry = link.session?.entries.get(message.round);
       if (entry !== undefined) this.#told.add(entry);
     });
-    books.stepped.push((core, { step }) => {
+    model.stepped.push((core, { step }) => {
       if (this.#stealing.size > 0 && hasSentAll(step.input)) this.#check(core);
     });
-    books.gone.push((core) => this.#stealing.delete(core));
+    model.gone.push((core) => this.#stealing.delete(core));
   }
 
-  #onHeard(core: CoreView, link: LinkView, message: Message): void {
+  #onReceived(core: CoreView, link: LinkView, message: Message): void {
     if (message.type !== 'prepare') return;
     const entry = link.session?.entries.get(message.round);
     if (entry === undefined) return;

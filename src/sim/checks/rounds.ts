@@ -9,7 +9,7 @@ import type { RoundNumber } from '../../protocol/model/ids.ts';
 import type { Message } from '../../protocol/model/message.ts';
 import type { Claim, CoreView } from '../model/core-view.ts';
 import { hasQuorum } from '../model/decided.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker, hasSentAll } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';
 
@@ -29,14 +29,14 @@ export class Rounds extends Checker {
   readonly #fates = new WeakMap<CoreView, Table<RoundNumber, Fate>>();
   readonly #turns = new WeakMap<CoreView, Turn>();
 
-  watch(books: Books): void {
-    books.granted.push((claim) => this.#onGranted(claim));
-    books.released.push(({ core, number }) => {
+  watch(model: MeshModel): void {
+    model.granted.push((claim) => this.#onGranted(claim));
+    model.released.push(({ core, number }) => {
       const turn = this.#turns.get(core);
       if (turn?.granted.has(number) && !core.lingering.has(number)) turn.released.add(number);
     });
-    books.said.push((core, _link, message) => this.#onSaid(core, message));
-    books.stepped.push((core, { step: { input, outputs } }) => {
+    model.sent.push((core, _link, message) => this.#onSent(core, message));
+    model.stepped.push((core, { step: { input, outputs } }) => {
       if (input.type === 'release') return;
       const turn = this.#turns.get(core) ?? { granted: new Set(), released: new Set() };
       this.#turns.set(core, turn);
@@ -65,7 +65,7 @@ export class Rounds extends Checker {
     );
   }
 
-  #onSaid(core: CoreView, message: Message): void {
+  #onSent(core: CoreView, message: Message): void {
     if (message.type === 'abort') this.#decide(core, message.round, 'aborted');
     if (message.type !== 'commit') return;
     this.#decide(core, message.round, 'granted');

@@ -6,7 +6,7 @@
 import type { Message } from '../../protocol/model/message.ts';
 import type { Lost } from '../../protocol/model/output.ts';
 import type { Claim, CoreView } from '../model/core-view.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClaim } from './wording.ts';
 
@@ -27,17 +27,17 @@ export class Stealing extends Checker {
   /** Held, and revoked in this step. */
   readonly #revoked = new Set<Claim>();
 
-  watch(books: Books): void {
-    books.asked.push((claim) => this.#onAsked(claim));
-    books.granted.push((claim) => this.#onGranted(claim));
-    books.lost.push((claim, lost) => this.#onLost(claim, lost));
-    books.failed.push((claim) => this.#onOver(claim));
-    books.released.push((claim) => this.#onOver(claim));
-    books.gone.push(({ claims }) => {
+  watch(model: MeshModel): void {
+    model.asked.push((claim) => this.#onAsked(claim));
+    model.granted.push((claim) => this.#onGranted(claim));
+    model.lost.push((claim, lost) => this.#onLost(claim, lost));
+    model.failed.push((claim) => this.#onOver(claim));
+    model.released.push((claim) => this.#onOver(claim));
+    model.gone.push(({ claims }) => {
       for (const claim of claims.values()) this.#onOver(claim);
     });
-    books.heard.push((core, _link, message) => this.#onHeard(core, message));
-    books.stepped.push((core) => {
+    model.received.push((core, _link, message) => this.#onReceived(core, message));
+    model.stepped.push((core) => {
       if (this.#revoked.size > 0) this.#onStepped(core);
     });
   }
@@ -79,7 +79,7 @@ export class Stealing extends Checker {
     if (!isStolen) this.violate(`${describeClaim(claim)}, is lost as stolen, but no claim steals`);
   }
 
-  #onHeard(core: CoreView, message: Message): void {
+  #onReceived(core: CoreView, message: Message): void {
     if (message.type !== 'revoke' || !core.mesh.allowSteal) return;
     const claim = core.byNumber.get(message.round);
     const token = claim?.grant?.token;

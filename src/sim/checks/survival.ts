@@ -10,7 +10,7 @@ import type { PeerId } from '../../protocol/model/ids.ts';
 import type { Input } from '../../protocol/model/input.ts';
 import type { Claim, CoreView, LinkView } from '../model/core-view.ts';
 import { admits, isOtherMesh, type MeshFacts } from '../model/mesh-facts.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClaim } from './wording.ts';
 
@@ -41,20 +41,20 @@ export class Survival extends Checker {
   readonly #writingSince = new WeakMap<CoreView, number>();
   readonly #periods = new WeakMap<CoreView, Period[]>();
 
-  watch(books: Books): void {
-    books.linked.push((core, link) => this.#onLinked(core, link));
-    books.adopting.push((core, state) => {
+  watch(model: MeshModel): void {
+    model.linked.push((core, link) => this.#onLinked(core, link));
+    model.adopting.push((core, state) => {
       if (isOtherMesh(core.mesh, state) || !admits(state, core.core.peer)) this.#trouble(core);
       this.#periods.set(core, [...(this.#periods.get(core) ?? []), this.#periodOf(core)]);
     });
-    books.told.push((core, output) => {
+    model.emitted.push((core, output) => {
       if (output.type === 'voter' && output.voter === core.core.peer && !core.hasChangedRole)
         this.#trouble(core);
       if (output.type !== 'persist' || this.#writingSince.has(core)) return;
-      this.#writingSince.set(core, books.world.nowMs);
+      this.#writingSince.set(core, model.world.nowMs);
     });
-    books.stepped.push((core, { step: { input } }) => this.#onStep(core, input));
-    books.lost.push((claim, { reason }) => {
+    model.stepped.push((core, { step: { input } }) => this.#onStep(core, input));
+    model.lost.push((claim, { reason }) => {
       if (reason === 'lease' && claim.core.mesh.leaseMs >= leaseMsMin) this.#check(claim);
     });
   }
@@ -72,7 +72,7 @@ export class Survival extends Checker {
   #periodOf(core: CoreView): Period {
     const { mesh, leaseMs: endedLeaseMs, links } = core;
     const healthy = mesh.voters.filter((voter) => this.#isHealthy(core, voter));
-    const endedAtMs = this.books.world.nowMs;
+    const endedAtMs = this.model.world.nowMs;
     return { mesh, healthy, linked: [...links.keys()], endedAtMs, endedLeaseMs };
   }
 
@@ -116,7 +116,7 @@ export class Survival extends Checker {
     if (link === undefined || this.#isLate(holder, link) || !this.#wasCalm(link, holder)) {
       return false;
     }
-    return [...this.books.present.values()].some((other) => {
+    return [...this.model.present.values()].some((other) => {
       const { peer, incarnation } = other.core;
       return peer === voter && incarnation === link.incarnation && this.#votes(other);
     });
@@ -135,15 +135,15 @@ export class Survival extends Checker {
 
   #isWritingLate(core: CoreView): boolean {
     const since = this.#writingSince.get(core) ?? Infinity;
-    return this.books.world.nowMs - since > writeMax * core.mesh.leaseMs;
+    return this.model.world.nowMs - since > writeMax * core.mesh.leaseMs;
   }
 
   #wasCalm(part: CoreView | LinkView, { mesh }: CoreView): boolean {
     const troubledAt = this.#troubledAt.get(part) ?? -Infinity;
-    return this.books.world.nowMs - troubledAt > healthyFor * mesh.leaseMs;
+    return this.model.world.nowMs - troubledAt > healthyFor * mesh.leaseMs;
   }
 
   #trouble(part: CoreView | LinkView): void {
-    this.#troubledAt.set(part, this.books.world.nowMs);
+    this.#troubledAt.set(part, this.model.world.nowMs);
   }
 }

@@ -5,7 +5,7 @@
 
 import type { ClaimId, Stamp } from '../../protocol/model/ids.ts';
 import type { Claim, CoreView } from '../model/core-view.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClaim, describeCore, msOf } from './wording.ts';
 
@@ -25,8 +25,8 @@ interface OnName {
 export class Tokens extends Checker {
   readonly #names = new Map<string, OnName>();
 
-  watch(books: Books): void {
-    books.granted.push((claim, { token }) => this.#check(claim, token));
+  watch(model: MeshModel): void {
+    model.granted.push((claim, { token }) => this.#check(claim, token));
   }
 
   #check(claim: Claim, token: Stamp): void {

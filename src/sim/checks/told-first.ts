@@ -8,7 +8,7 @@ import type { Peer } from '../../peer/api/peer.ts';
 import { peerParts } from '../../peer/peer-parts.ts';
 import { type Stamp, stamp } from '../../protocol/model/ids.ts';
 import type { Claim } from '../model/core-view.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import type { Host } from '../world/host.ts';
 import type { SeenStep } from '../world/world.ts';
 import { Checker } from './checker.ts';
@@ -24,17 +24,17 @@ export class ToldFirst extends Checker {
   /** Losses of this turn that a resigning peer has reported before its core (rule 13.11). */
   readonly #toldEarly = new Set<Stamp>();
 
-  watch(books: Books): void {
-    books.granted.push((claim) => this.#onGranted(claim));
-    books.lost.push((claim) => {
+  watch(model: MeshModel): void {
+    model.granted.push((claim) => this.#onGranted(claim));
+    model.lost.push((claim) => {
       const { peer } = claim.core.host;
       // A peer that waits for its hand-over has taken all locks back already (rule 13.16).
       const handsOver =
         claim.core.origin !== null && peer && peerParts.get(peer)?.life.state === 'closing';
       if (peer !== null && !handsOver) this.#expect(claim);
     });
-    books.stepped.push((_core, seen) => this.#onStepped(seen));
-    books.turned.push(() => this.#onTurn());
+    model.stepped.push((_core, seen) => this.#onStepped(seen));
+    model.turned.push(() => this.#onTurn());
   }
 
   #onStepped(seen: SeenStep): void {
@@ -62,7 +62,7 @@ export class ToldFirst extends Checker {
 
   #onGranted(claim: Claim): void {
     this.#listenAt(claim.core.host);
-    for (const rival of this.books.claims.rivals(claim, 'held')) {
+    for (const rival of this.model.claims.rivals(claim, 'held')) {
       // That would be worse, and is looked for elsewhere.
       if (rival.core.core.holds(rival.asked.claim)) continue;
       const { host, hamperedUs, steppedUs } = rival.core;

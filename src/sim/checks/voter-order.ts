@@ -7,13 +7,13 @@
 
 import type { CoreView } from '../model/core-view.ts';
 import type { KeptEntry, VoteBefore } from '../model/kept-entry.ts';
-import type { Books } from '../model/mesh-model.ts';
+import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClocks, describeCore, describeNames } from './wording.ts';
 
 export class VoterOrder extends Checker {
-  watch(books: Books): void {
-    books.voted.push((core, entry, before) => this.#check(core, entry, before));
+  watch(model: MeshModel): void {
+    model.voted.push((core, entry, before) => this.#check(core, entry, before));
   }
 
   #check(core: CoreView, entry: KeptEntry, before: VoteBefore): void {

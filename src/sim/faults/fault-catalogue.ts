@@ -3,13 +3,13 @@
 import type { Mishap } from '../world/link.ts';
 import { driftPpmMax } from '../world/machine-clock.ts';
 import type { Fault, FaultKind, Shape } from './fault.ts';
-import type { Scene, Target } from './fault-sampler.ts';
+import type { FaultSampler, Target } from './fault-sampler.ts';
 
 /** One way to draw a fault. A kind has several variants if they have different effects. */
 export interface FaultVariant {
   readonly kind: FaultKind;
   /** Returns `null` if the fault does not apply to the mesh. */
-  draw(scene: Scene, target: Target): Fault | null;
+  draw(sampler: FaultSampler, target: Target): Fault | null;
 }
 
 function variant(kind: FaultKind, draw: FaultVariant['draw']): FaultVariant {
@@ -23,47 +23,52 @@ const hostFaults: readonly FaultVariant[] = [
   crash({ network: 'reset, tail lost' }),
   crash({ network: 'silent' }),
   crash({ disk: 'last write lost' }),
-  variant('stop', (scene, { host }) => ({ do: 'stop', host, drainMs: 0, forMs: scene.downTime() })),
-  variant('stop', (scene, { host }) => {
-    return { do: 'stop', host, drainMs: 1 + scene.leases(0, 0.5), forMs: scene.downTime() };
+  variant('stop', (sampler, { host }) => ({
+    do: 'stop',
+    host,
+    drainMs: 0,
+    forMs: sampler.downTime(),
+  })),
+  variant('stop', (sampler, { host }) => {
+    return { do: 'stop', host, drainMs: 1 + sampler.leases(0, 0.5), forMs: sampler.downTime() };
   }),
-  variant('pause', (scene, { host }) => ({ do: 'pause', host, forMs: scene.spell() })),
+  variant('pause', (sampler, { host }) => ({ do: 'pause', host, forMs: sampler.spell() })),
   // Where clocks are set back, too, nothing is promised: see assumptions.ts.
-  variant('suspend', (scene, { host }) => {
-    if (scene.wallClocks.mayGoBack) return null;
-    const isLong = scene.chance.chance(0.2);
-    return { do: 'suspend', host, forMs: isLong ? scene.leases(2, 6) : scene.spell() };
+  variant('suspend', (sampler, { host }) => {
+    if (sampler.wallClocks.mayGoBack) return null;
+    const isLong = sampler.chance.chance(0.2);
+    return { do: 'suspend', host, forMs: isLong ? sampler.leases(2, 6) : sampler.spell() };
   }),
-  variant('slow', (scene, { host }) => {
-    const turnUs = scene.chance.between(50, scene.mesh.leaseMs * 5);
-    return { do: 'slow', host, turnUs, forMs: scene.spell() };
+  variant('slow', (sampler, { host }) => {
+    const turnUs = sampler.chance.between(50, sampler.mesh.leaseMs * 5);
+    return { do: 'slow', host, turnUs, forMs: sampler.spell() };
   }),
   jump((ms) => ms > 0),
   jump((ms) => ms < 0),
-  variant('strobe', (scene, { host }) => {
-    const ms = scene.wallClocks.mayGoBack ? scene.wallClocks.jump(host, scene.chance) : null;
+  variant('strobe', (sampler, { host }) => {
+    const ms = sampler.wallClocks.mayGoBack ? sampler.wallClocks.jump(host, sampler.chance) : null;
     if (ms === null) return null;
-    return { do: 'strobe', host, ms, everyMs: scene.leases(0.05, 0.5), forMs: scene.spell() };
+    return { do: 'strobe', host, ms, everyMs: sampler.leases(0.05, 0.5), forMs: sampler.spell() };
   }),
   variant('drift', ({ chance }, { host }) => {
     const isExtreme = chance.chance(0.5);
     const ppm = isExtreme ? driftPpmMax : chance.between(0, driftPpmMax);
     return { do: 'drift', host, ppm: chance.pick([0 - ppm, ppm]) };
   }),
-  variant('disk', (scene, { host }) => disk(scene, { host, extraMs: 0, fails: true })),
-  variant('disk', (scene, { host }) => {
-    return disk(scene, { host, extraMs: 1 + scene.leases(0, 0.5), fails: false });
+  variant('disk', (sampler, { host }) => disk(sampler, { host, extraMs: 0, fails: true })),
+  variant('disk', (sampler, { host }) => {
+    return disk(sampler, { host, extraMs: 1 + sampler.leases(0, 0.5), fails: false });
   }),
 ];
 
 function crash(how: Partial<Pick<Crash, 'network' | 'disk'>>): FaultVariant {
-  return variant('crash', (scene, { host }) => {
-    const { chance, mesh } = scene;
+  return variant('crash', (sampler, { host }) => {
+    const { chance, mesh } = sampler;
     if (how.disk !== undefined && !mesh.hasDisk) return null;
     const network = chance.pick(['reset', 'reset', 'reset, tail lost', 'silent'] as const);
     const last = chance.pick(['last write kept', 'last write lost'] as const);
     const lost = mesh.hasDisk ? last : 'last write kept';
-    return { do: 'crash', host, network, disk: lost, ...how, forMs: scene.downTime() };
+    return { do: 'crash', host, network, disk: lost, ...how, forMs: sampler.downTime() };
   });
 }
 
@@ -75,12 +80,12 @@ function jump(isSuch: (ms: number) => boolean): FaultVariant {
 }
 
 function disk(
-  scene: Scene,
+  sampler: FaultSampler,
   how: { readonly host: number; readonly extraMs: number; readonly fails: boolean },
 ): Fault | null {
   // Members keep nothing on disk.
-  if (!scene.mesh.hasDisk || how.host >= scene.mesh.voters) return null;
-  return { do: 'disk', ...how, forMs: scene.spell() };
+  if (!sampler.mesh.hasDisk || how.host >= sampler.mesh.voters) return null;
+  return { do: 'disk', ...how, forMs: sampler.spell() };
 }
 
 const mishaps: readonly Mishap[] = [
@@ -105,15 +110,15 @@ export const shapes: readonly Shape[] = [
 ];
 
 const linkFaults: readonly FaultVariant[] = [
-  variant('hold', (scene, { host, other }) => {
-    const [from, to] = scene.chance.shuffled([host, other]);
+  variant('hold', (sampler, { host, other }) => {
+    const [from, to] = sampler.chance.shuffled([host, other]);
     if (from === undefined || to === undefined) return null;
-    return { do: 'hold', from, to, forMs: scene.spell() };
+    return { do: 'hold', from, to, forMs: sampler.spell() };
   }),
   variant('reset', (_, { host, other }) => ({ do: 'reset', a: host, b: other, toldMs: [0, 0] })),
-  variant('reset', (scene, { host, other }) => {
-    const late = 1 + scene.leases(0, 0.6);
-    const toldMs = scene.chance.chance(0.5) ? ([0, late] as const) : ([late, 0] as const);
+  variant('reset', (sampler, { host, other }) => {
+    const late = 1 + sampler.leases(0, 0.6);
+    const toldMs = sampler.chance.chance(0.5) ? ([0, late] as const) : ([late, 0] as const);
     return { do: 'reset', a: host, b: other, toldMs };
   }),
   variant('half-open', (_, { host, other }) => ({
@@ -126,63 +131,66 @@ const linkFaults: readonly FaultVariant[] = [
     return { do: 'half-open', a: host, b: other, told: chance.pick(['a', 'b']) };
   }),
   variant('storm', (_, { host }) => ({ do: 'storm', host })),
-  variant('refuse', (scene, { host, other }) => ({
+  variant('refuse', (sampler, { host, other }) => ({
     do: 'refuse',
     a: host,
     b: other,
-    forMs: scene.spell(),
+    forMs: sampler.spell(),
   })),
-  variant('lag', (scene, { host, other }) => {
-    const factor = scene.chance.pick([2, 10, 100, 1_000]);
-    return { ...lag(scene, host, other), factor };
+  variant('lag', (sampler, { host, other }) => {
+    const factor = sampler.chance.pick([2, 10, 100, 1_000]);
+    return { ...lag(sampler, host, other), factor };
   }),
-  variant('lag', (scene, { host, other }) => {
-    return { ...lag(scene, host, other), extraMs: 1 + scene.leases(0, 0.45) };
+  variant('lag', (sampler, { host, other }) => {
+    return { ...lag(sampler, host, other), extraMs: 1 + sampler.leases(0, 0.45) };
   }),
   ...mishaps.map(hostile),
   ...shapes.map(partition),
-  variant('partition', (scene) => ({
-    ...divide(scene, scene.chance.pick(shapes.filter((shape) => shape !== 'swizzle'))),
-    periodMs: 1 + scene.leases(0.05, 1),
-    forMs: scene.leases(1, 4),
+  variant('partition', (sampler) => ({
+    ...divide(sampler, sampler.chance.pick(shapes.filter((shape) => shape !== 'swizzle'))),
+    periodMs: 1 + sampler.leases(0.05, 1),
+    forMs: sampler.leases(1, 4),
   })),
-  variant('partition', (scene) => ({ ...divide(scene, scene.chance.pick(shapes)), breaks: true })),
+  variant('partition', (sampler) => ({
+    ...divide(sampler, sampler.chance.pick(shapes)),
+    breaks: true,
+  })),
 ];
 
-function lag(scene: Scene, host: number, other: number): Fault & { do: 'lag' } {
-  const isBack = scene.chance.chance(0.5);
+function lag(sampler: FaultSampler, host: number, other: number): Fault & { do: 'lag' } {
+  const isBack = sampler.chance.chance(0.5);
   const [from, to] = isBack ? [other, host] : [host, other];
-  return { do: 'lag', from, to, factor: 1, extraMs: 0, forMs: scene.spell() + scene.spell() };
+  return { do: 'lag', from, to, factor: 1, extraMs: 0, forMs: sampler.spell() + sampler.spell() };
 }
 
 function hostile(mishap: Mishap): FaultVariant {
-  return variant('hostile', (scene, { host, other }) => {
-    const ppm = scene.chance.pick([10_000, 50_000, 200_000]);
-    const isBack = scene.chance.chance(0.5);
+  return variant('hostile', (sampler, { host, other }) => {
+    const ppm = sampler.chance.pick([10_000, 50_000, 200_000]);
+    const isBack = sampler.chance.chance(0.5);
     const [from, to] = isBack ? [other, host] : [host, other];
-    return { do: 'hostile', from, to, mishap, ppm, forMs: scene.spell() + scene.spell() };
+    return { do: 'hostile', from, to, mishap, ppm, forMs: sampler.spell() + sampler.spell() };
   });
 }
 
 function partition(shape: Shape): FaultVariant {
-  return variant('partition', (scene) => divide(scene, shape));
+  return variant('partition', (sampler) => divide(sampler, shape));
 }
 
-function divide(scene: Scene, shape: Shape): Fault & { do: 'partition' } {
-  const order = scene.chance.shuffled(scene.hosts());
-  const breaks = scene.chance.chance(0.3);
-  return { do: 'partition', shape, order, breaks, periodMs: 0, forMs: scene.spell() };
+function divide(sampler: FaultSampler, shape: Shape): Fault & { do: 'partition' } {
+  const order = sampler.chance.shuffled(sampler.hosts());
+  const breaks = sampler.chance.chance(0.3);
+  return { do: 'partition', shape, order, breaks, periodMs: 0, forMs: sampler.spell() };
 }
 
 const guestFaults: readonly FaultVariant[] = [
-  variant('duplicate', (scene, { host }) => ({
+  variant('duplicate', (sampler, { host }) => ({
     do: 'duplicate',
     host,
-    forMs: scene.leases(0.3, 3),
+    forMs: sampler.leases(0.3, 3),
   })),
   joiner('close'),
   joiner('crash'),
-  variant('misfit', (scene) => ({ do: 'misfit', forMs: scene.leases(0.3, 2) })),
+  variant('misfit', (sampler) => ({ do: 'misfit', forMs: sampler.leases(0.3, 2) })),
 ];
 
 /** In the order in which they are drawn. */
@@ -204,8 +212,8 @@ export const quietKinds: ReadonlySet<FaultKind> = new Set([
 ]);
 
 function joiner(leaves: 'close' | 'crash'): FaultVariant {
-  return variant('join', (scene) => {
-    if (scene.mesh.members === 0) return null;
-    return { do: 'join', leaves, forMs: scene.leases(0.5, 3) };
+  return variant('join', (sampler) => {
+    if (sampler.mesh.members === 0) return null;
+    return { do: 'join', leaves, forMs: sampler.leases(0.5, 3) };
   });
 }

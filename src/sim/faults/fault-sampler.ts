@@ -4,7 +4,7 @@ import type { Stream } from '../world/random.ts';
 import type { PlanMesh } from './fault.ts';
 import { WallClocks } from './wall-clocks.ts';
 
-interface SceneSetup {
+interface FaultSamplerSetup {
   readonly mesh: PlanMesh;
   /** When the faults are over. */
   readonly healAtMs: number;
@@ -17,13 +17,13 @@ export interface Target {
   readonly other: number;
 }
 
-export class Scene {
+export class FaultSampler {
   readonly mesh: PlanMesh;
   readonly healAtMs: number;
   readonly chance: Stream;
   readonly wallClocks: WallClocks;
 
-  constructor({ mesh, healAtMs, chance }: SceneSetup) {
+  constructor({ mesh, healAtMs, chance }: FaultSamplerSetup) {
     this.mesh = mesh;
     this.healAtMs = healAtMs;
     this.chance = chance;

@@ -6,7 +6,7 @@
 import { type Stream, type Weighted, weighted } from '../world/random.ts';
 import type { Fault, FaultKind } from './fault.ts';
 import { type FaultVariant, faultCatalogue, quietKinds } from './fault-catalogue.ts';
-import type { Scene, Target } from './fault-sampler.ts';
+import type { FaultSampler, Target } from './fault-sampler.ts';
 
 /** How often a kind that the mesh has no place for is drawn anew. */
 const triesMax = 6;
@@ -45,10 +45,10 @@ export class Menu {
   }
 
   /** A fault about `target`, or `null` when nothing fits. */
-  fault(scene: Scene, target: Target = scene.target()): Fault | null {
+  fault(sampler: FaultSampler, target: Target = sampler.target()): Fault | null {
     if (this.#items.length === 0) return null;
     for (let tries = 0; tries < triesMax; tries += 1) {
-      const fault = weighted(scene.chance, this.#items).draw(scene, target);
+      const fault = weighted(sampler.chance, this.#items).draw(sampler, target);
       if (fault !== null) return fault;
     }
     return null;

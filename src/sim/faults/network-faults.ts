@@ -120,15 +120,15 @@ export class NetworkFaults {
 
   /** Cuts one after the other off, and lets them back in another order. */
   #swizzle({ order, forMs, breaks }: Fault & { do: 'partition' }): () => void {
-    const stages = stagesOf(order);
+    const runStates = stagesOf(order);
     const releases: (() => void)[] = [];
-    const stepMs = Math.max(1, Math.floor(forMs / (2 * stages.length)));
+    const stepMs = Math.max(1, Math.floor(forMs / (2 * runStates.length)));
     let isOver = false;
-    stages.forEach((cuts, at) => {
+    runStates.forEach((cuts, at) => {
       this.#setup.later(at * stepMs, () => {
         if (!isOver && !this.#setup.isFrozen()) releases.push(this.#cut(cuts, breaks));
       });
-      this.#setup.later((stages.length + at) * stepMs, () => {
+      this.#setup.later((runStates.length + at) * stepMs, () => {
         if (!this.#setup.isFrozen()) releases.shift()?.();
       });
     });

@@ -5,14 +5,14 @@ import type { Point } from '../world/point.ts';
 import { type Weighted, weighted } from '../world/random.ts';
 import type { Fault, FaultKind, FaultStep, PlanMesh, When } from './fault.ts';
 import { shapes } from './fault-catalogue.ts';
-import type { Scene } from './fault-sampler.ts';
+import type { FaultSampler } from './fault-sampler.ts';
 import type { Menu } from './menu.ts';
 
-export type Strategy = (scene: Scene, menu: Menu) => readonly FaultStep[];
+export type Strategy = (sampler: FaultSampler, menu: Menu) => readonly FaultStep[];
 
 /** Any fault at any time. */
-export const uniform: Strategy = (scene, menu) => {
-  const { chance } = scene;
+export const uniform: Strategy = (sampler, menu) => {
+  const { chance } = sampler;
   // Some runs have too many faults for progress. Their grants must still be correct.
   const count = weighted(chance, [
     [4, chance.between(1, 4)],
@@ -21,34 +21,34 @@ export const uniform: Strategy = (scene, menu) => {
   ]);
   const steps: FaultStep[] = [];
   for (let at = 0; at < count; at += 1) {
-    const act = menu.fault(scene);
-    if (act !== null) steps.push({ when: { atMs: scene.moment() }, act });
+    const act = menu.fault(sampler);
+    if (act !== null) steps.push({ when: { atMs: sampler.moment() }, act });
   }
   return steps;
 };
 
 /** Holders are paused or cut off for longer than their lease, and then continue. */
-export const stalls: Strategy = (scene) => {
-  const { chance } = scene;
+export const stalls: Strategy = (sampler) => {
+  const { chance } = sampler;
   return Array.from({ length: chance.between(2, 8) }, (): FaultStep => {
-    const host = scene.host();
-    return { when: momentOf(scene, host), act: stallOf(scene, host) };
+    const host = sampler.host();
+    return { when: momentOf(sampler, host), act: stallOf(sampler, host) };
   });
 };
 
 /** At any time, or just when it was granted something. */
-function momentOf(scene: Scene, host: number): When {
-  const { chance } = scene;
-  if (chance.chance(0.6)) return { atMs: scene.moment() };
+function momentOf(sampler: FaultSampler, host: number): When {
+  const { chance } = sampler;
+  if (chance.chance(0.6)) return { atMs: sampler.moment() };
   return { point: 'all votes in', host, nth: chance.between(1, chance.chance(0.7) ? 5 : 100) };
 }
 
-function stallOf(scene: Scene, host: number): Fault {
-  const { chance } = scene;
-  const forMs = scene.leases(1.05, chance.chance(0.7) ? 2 : 4);
+function stallOf(sampler: FaultSampler, host: number): Fault {
+  const { chance } = sampler;
+  const forMs = sampler.leases(1.05, chance.chance(0.7) ? 2 : 4);
   if (chance.chance(0.6)) return { do: 'pause', host, forMs };
   if (chance.chance(0.4)) return { do: 'suspend', host, forMs };
-  const rest = scene.hosts().filter((other) => other !== host);
+  const rest = sampler.hosts().filter((other) => other !== host);
   const order = [host, ...chance.shuffled(rest)];
   const breaks = chance.chance(0.5);
   return { do: 'partition', shape: 'isolate', order, breaks, periodMs: 0, forMs };
@@ -103,51 +103,51 @@ const aimable: ReadonlySet<FaultKind> = new Set([
 ]);
 
 /** A moment of the protocol, at one host, or at any. */
-function aim(scene: Scene, host: number): When {
-  const { chance } = scene;
+function aim(sampler: FaultSampler, host: number): When {
+  const { chance } = sampler;
   const point = weighted(chance, stakes);
   const nth = chance.chance(0.6) ? chance.between(1, 3) : chance.between(1, 12);
   return { point, host: chance.chance(0.8) ? host : null, nth };
 }
 
 /** Faults at points of the protocol, for example just after a COMMIT was sent. */
-export const aimed: Strategy = (scene, menu) => {
-  const { chance } = scene;
+export const aimed: Strategy = (sampler, menu) => {
+  const { chance } = sampler;
   const choice = menu.only(aimable);
   const steps: FaultStep[] = [];
   const count = chance.between(1, 8);
   for (let at = 0; at < count; at += 1) {
-    const target = scene.target();
-    const when = aim(scene, target.host);
+    const target = sampler.target();
+    const when = aim(sampler, target.host);
     // Often it is the far end of the link that is hurt, not the one that has just spoken.
     const victim = chance.chance(0.6) ? target : { host: target.other, other: target.host };
-    const act = choice.fault(scene, victim);
+    const act = choice.fault(sampler, victim);
     if (act !== null) steps.push({ when, act });
   }
   return steps;
 };
 
 /** Partitions of all shapes that follow or overlap each other, and a few other faults. */
-export const partitions: Strategy = (scene, menu) => {
-  const { chance, healAtMs } = scene;
+export const partitions: Strategy = (sampler, menu) => {
+  const { chance, healAtMs } = sampler;
   const steps: FaultStep[] = [];
   const some = chance.shuffled(shapes).slice(0, chance.between(1, 3));
-  let atMs = scene.leases(0, 0.5);
+  let atMs = sampler.leases(0, 0.5);
   while (atMs < healAtMs && steps.length < 8) {
     const shape = chance.pick(some);
-    const forMs = shape === 'swizzle' ? scene.leases(1, 4) : scene.spell();
+    const forMs = shape === 'swizzle' ? sampler.leases(1, 4) : sampler.spell();
     const flaps = shape !== 'swizzle' && chance.chance(0.2);
     const act = {
-      ...({ do: 'partition', shape, order: chance.shuffled(scene.hosts()), forMs } as const),
+      ...({ do: 'partition', shape, order: chance.shuffled(sampler.hosts()), forMs } as const),
       breaks: chance.chance(0.3),
-      periodMs: flaps ? 1 + scene.leases(0.05, 0.6) : 0,
+      periodMs: flaps ? 1 + sampler.leases(0.05, 0.6) : 0,
     };
     steps.push({ when: { atMs }, act });
-    atMs += chance.chance(0.7) ? forMs + scene.leases(0, 1) : scene.leases(0, 0.5);
+    atMs += chance.chance(0.7) ? forMs + sampler.leases(0, 1) : sampler.leases(0, 0.5);
   }
   for (let count = chance.between(0, 3); count > 0; count -= 1) {
-    const act = menu.fault(scene);
-    if (act !== null) steps.push({ when: { atMs: scene.moment() }, act });
+    const act = menu.fault(sampler);
+    if (act !== null) steps.push({ when: { atMs: sampler.moment() }, act });
   }
   return steps;
 };
@@ -159,36 +159,36 @@ const classes = [1, 1, 3, 10, 30, 100, 300, 1_000];
  * After probabilistic concurrency testing (Burckhardt et al., 2010). Each direction of a link has a
  * priority, which sets its speed. At a few moments, one direction or host becomes the slowest.
  */
-export const priorities: Strategy = (scene) => {
-  const { chance } = scene;
-  const { latency, leaseMs } = scene.mesh;
+export const priorities: Strategy = (sampler) => {
+  const { chance } = sampler;
+  const { latency, leaseMs } = sampler.mesh;
   const usualMs = delayUs(latency, 0x8000_0000) / 1_000;
   // Slower than half a lease is not slow but dead.
   const bearable = classes.filter((factor) => factor * usualMs < leaseMs / 2);
-  const steps = directionsOf(scene.mesh).flatMap(([from, to]): FaultStep[] => {
+  const steps = directionsOf(sampler.mesh).flatMap(([from, to]): FaultStep[] => {
     const factor = chance.pick(bearable);
     if (factor === 1) return [];
-    const extraMs = chance.chance(0.2) ? scene.leases(0, 0.2) : 0;
-    const act = { do: 'lag', from, to, factor, extraMs, forMs: scene.healAtMs } as const;
+    const extraMs = chance.chance(0.2) ? sampler.leases(0, 0.2) : 0;
+    const act = { do: 'lag', from, to, factor, extraMs, forMs: sampler.healAtMs } as const;
     return [{ when: { atMs: 0 }, act }];
   });
   const changes = chance.between(1, 3);
   for (let at = 0; at < changes; at += 1) {
-    const host = scene.host();
-    const when = chance.chance(0.8) ? aim(scene, host) : { atMs: scene.moment() };
-    steps.push({ when, act: demotion(scene, host) });
+    const host = sampler.host();
+    const when = chance.chance(0.8) ? aim(sampler, host) : { atMs: sampler.moment() };
+    steps.push({ when, act: demotion(sampler, host) });
   }
   return steps;
 };
 
 /** From now on a direction comes after all others, or a host does. */
-function demotion(scene: Scene, host: number): Fault {
-  const { chance } = scene;
-  const [from = host, to = host] = chance.shuffled([host, scene.peerOf(host)]);
-  const forMs = scene.leases(0.3, 1.6);
+function demotion(sampler: FaultSampler, host: number): Fault {
+  const { chance } = sampler;
+  const [from = host, to = host] = chance.shuffled([host, sampler.peerOf(host)]);
+  const forMs = sampler.leases(0.3, 1.6);
   if (chance.chance(0.5)) return { do: 'hold', from, to, forMs };
   if (chance.chance(0.5)) return { do: 'pause', host, forMs };
-  return { do: 'lag', from, to, factor: 1, extraMs: 1 + scene.leases(0.1, 0.45), forMs };
+  return { do: 'lag', from, to, factor: 1, extraMs: 1 + sampler.leases(0.1, 0.45), forMs };
 }
 
 /** The directions of all pairs that may have a link. */
@@ -202,29 +202,32 @@ function directionsOf({ voters, members }: PlanMesh): readonly (readonly [number
 }
 
 /** Slow or one-way links around restarts, so that some peers learn of a restart late. */
-export const slowLinks: Strategy = (scene, menu) => {
-  const { chance } = scene;
+export const slowLinks: Strategy = (sampler, menu) => {
+  const { chance } = sampler;
   const steps: FaultStep[] = [];
   for (let count = chance.between(0, 3); count > 0; count -= 1) {
-    const from = scene.host();
-    const extraMs = scene.leases(0.02, 0.45);
-    const lag = { do: 'lag', from, to: scene.peerOf(from), factor: 1, extraMs } as const;
-    steps.push({ when: { atMs: scene.moment() }, act: { ...lag, forMs: scene.leases(0.5, 4) } });
+    const from = sampler.host();
+    const extraMs = sampler.leases(0.02, 0.45);
+    const lag = { do: 'lag', from, to: sampler.peerOf(from), factor: 1, extraMs } as const;
+    steps.push({
+      when: { atMs: sampler.moment() },
+      act: { ...lag, forMs: sampler.leases(0.5, 4) },
+    });
   }
   for (let count = chance.between(1, 3); count > 0; count -= 1) {
-    const atMs = scene.moment();
-    const host = scene.voter();
+    const atMs = sampler.moment();
+    const host = sampler.voter();
     const network = chance.pick(['reset', 'reset, tail lost', 'silent'] as const);
     const act = { do: 'crash', host, network, disk: 'last write kept' } as const;
-    steps.push({ when: { atMs }, act: { ...act, forMs: scene.downTime() } });
+    steps.push({ when: { atMs }, act: { ...act, forMs: sampler.downTime() } });
     // A second one at about the same time, now and then.
     if (chance.chance(0.3)) {
       const when = { atMs: atMs + chance.between(0, 20) };
-      steps.push({ when, act: { ...act, host: scene.voter(), forMs: scene.downTime() } });
+      steps.push({ when, act: { ...act, host: sampler.voter(), forMs: sampler.downTime() } });
     }
-    for (const other of scene.hosts()) {
+    for (const other of sampler.hosts()) {
       if (other === host) continue;
-      const forMs = scene.spell();
+      const forMs = sampler.spell();
       const when = { atMs: Math.max(0, atMs - chance.between(0, 20)) };
       const isHeard = chance.chance(0.5);
       const isHearing = chance.chance(0.5);
@@ -232,7 +235,7 @@ export const slowLinks: Strategy = (scene, menu) => {
       if (!isHearing) steps.push({ when, act: { do: 'hold', from: other, to: host, forMs } });
     }
   }
-  const act = menu.fault(scene);
-  if (act !== null) steps.push({ when: { atMs: scene.moment() }, act });
+  const act = menu.fault(sampler);
+  if (act !== null) steps.push({ when: { atMs: sampler.moment() }, act });
   return steps;
 };

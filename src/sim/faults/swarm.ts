@@ -4,7 +4,7 @@ import { knownOptions, msOf, refuse } from '../refusals.ts';
 import { Stream, type Weighted, weighted } from '../world/random.ts';
 import type { FaultKind, FaultStep, PlanMesh } from './fault.ts';
 import { quietKinds } from './fault-catalogue.ts';
-import { Scene } from './fault-sampler.ts';
+import { FaultSampler } from './fault-sampler.ts';
 import { Menu } from './menu.ts';
 import {
   aimed,
@@ -145,8 +145,8 @@ export function drawFaultSteps(
 ): readonly FaultStep[] {
   const allowed = new Set(guests ? [...kinds, ...guestKinds] : kinds);
   const draw = (place: Strategy, stream: string, menu: Menu): readonly FaultStep[] => {
-    const scene = new Scene({ mesh, healAtMs: forMs, chance: Stream.of(seed, stream) });
-    return place(scene, menu).filter(({ act }) => allowed.has(act.do));
+    const sampler = new FaultSampler({ mesh, healAtMs: forMs, chance: Stream.of(seed, stream) });
+    return place(sampler, menu).filter(({ act }) => allowed.has(act.do));
   };
   const menu = Menu.drawn(Stream.of(seed, 'swarm/menu'), allowed);
   let faults = draw(

@@ -7,7 +7,7 @@ import type { PeerId, Stamp } from '../../protocol/model/ids.ts';
 import type { Resource } from '../../protocol/model/message.ts';
 import { conflicts, isBefore, isExclusive, sharedOnly } from '../../protocol/model/resources.ts';
 import type { Claim } from './core-view.ts';
-import type { Books } from './mesh-model.ts';
+import type { MeshModel } from './mesh-model.ts';
 
 /** One claim; Infinity for moments that have not come. */
 export interface ClaimSpan {
@@ -43,27 +43,27 @@ export class ClaimSpans {
   readonly #ended: ClaimSpan[] = [];
   #now = 0;
 
-  constructor(books: Books) {
-    books.asked.push((claim) => this.#onAsked(claim));
-    books.said.push((core, _link, message) => {
+  constructor(model: MeshModel) {
+    model.asked.push((claim) => this.#onAsked(claim));
+    model.sent.push((core, _link, message) => {
       if (message.type !== 'prepare') return;
       const claim = core.byNumber.get(message.round);
       const span = claim === undefined ? undefined : this.of(claim);
       if (span?.claim.number === message.round) span.ticket ??= message.ticket;
     });
-    books.granted.push((claim) => {
+    model.granted.push((claim) => {
       const span = this.of(claim);
       if (span === undefined) return;
       span.grantedAt = this.#now;
       this.bound.delete(span);
     });
-    books.failed.push((claim) => this.#onEnded(claim));
-    books.lost.push((claim) => this.#onEnded(claim));
-    books.released.push((claim) => this.#onEnded(claim));
-    books.gone.push(({ claims }) => {
+    model.failed.push((claim) => this.#onEnded(claim));
+    model.lost.push((claim) => this.#onEnded(claim));
+    model.released.push((claim) => this.#onEnded(claim));
+    model.gone.push(({ claims }) => {
       for (const claim of claims.values()) this.#onEnded(claim);
     });
-    books.stepped.push((core, { step: { input } }) => {
+    model.stepped.push((core, { step: { input } }) => {
       if (input.type === 'downgrade') this.#onShared(core.claims.get(input.claim));
       if (this.bound.size === 0 && this.#ended.length > 0) this.#forget(this.#ended.length);
       this.#now += 1;

@@ -20,7 +20,7 @@ import { EntriesKept } from './entries-kept.ts';
 import { HeldLooks } from './held-looks.ts';
 import type { KeptSession } from './kept-entry.ts';
 import { compareKnown, decidesOn, type MeshFacts } from './mesh-facts.ts';
-import { type Tenure, VotesHeard } from './received-votes.ts';
+import { ReceivedVotes, type Tenure } from './received-votes.ts';
 
 /** A claim, from when it is asked for to its end. */
 export interface Claim {
@@ -145,7 +145,7 @@ export class CoreView {
   readonly looks: HeldLooks<Claim>;
   /** The claims that were released last on rounds that may linger, until RELEASE (rule 8.2). */
   readonly lingering: Map<RoundNumber, Claim> = new Map();
-  readonly votes: VotesHeard;
+  readonly votes: ReceivedVotes;
   readonly entries: EntriesKept;
   /** The other voters that have said SETTLED to this incarnation. */
   readonly settled: Set<PeerId> = new Set();
@@ -191,7 +191,7 @@ export class CoreView {
     this.isRestarted = isRestarted;
     this.origin = at.origin;
     this.isVoter = mesh.voters.includes(core.peer);
-    this.votes = new VotesHeard(mesh);
+    this.votes = new ReceivedVotes(mesh);
     this.entries = new EntriesKept(mesh.ofVoter.leaseMs);
     this.time = time;
     this.leaseMs = time.now;
@@ -282,7 +282,7 @@ export class CoreView {
   }
 
   /** What a coordinator says of its rounds. */
-  noteSaid(to: PeerId, message: Message): void {
+  noteSent(to: PeerId, message: Message): void {
     if (message.type === 'release') this.#letGo(message.round);
     if (message.type === 'live') this.#tellLive(to, message);
     if (message.type === 'state' && message.hasAcknowledged) {

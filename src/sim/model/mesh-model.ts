@@ -12,7 +12,7 @@ import type { Acquire, FrameArrived, Input, LinkUp } from '../../protocol/model/
 import type { Message, State } from '../../protocol/model/message.ts';
 import type { Failed, Granted, Lost, Output, SendFrame } from '../../protocol/model/output.ts';
 import type { Host } from '../world/host.ts';
-import type { Observer, SeenStep, World } from '../world/world.ts';
+import type { SeenStep, World, WorldListener } from '../world/world.ts';
 import { ClaimIndex, othersThan } from './claim-index.ts';
 import { type Claim, CoreView, type LinkView } from './core-view.ts';
 import { type Decided, foresee, noteSupport, noteSupportBefore, roundOf } from './decided.ts';
@@ -20,10 +20,10 @@ import { adopt, countEcho, followSession } from './following.ts';
 import type { KeptSession } from './kept-entry.ts';
 import { isPassedOn, mayLinger, roundAgainOf } from './kept-round.ts';
 import { compareKnown, factsOf, firstFactsOf, isAlike, type KnownState } from './mesh-facts.ts';
-import { BookTopics } from './model-events.ts';
-import { hear, isUnlinkOf } from './receiving.ts';
+import { ModelEvents } from './model-events.ts';
+import { isUnlinkOf, receive } from './receiving.ts';
 
-export class Books extends BookTopics implements Observer {
+export class MeshModel extends ModelEvents implements WorldListener {
   readonly world: World;
   readonly claims: ClaimIndex = new ClaimIndex();
   /** The cores that hold something. */
@@ -60,7 +60,7 @@ export class Books extends BookTopics implements Observer {
     const decided = foresee(core, outputs);
     if (decided.size > 0) noteSupport(decided);
     this.#consider(core);
-    if (input.type === 'frame') this.#hearFrame(core, input, { outputs, decided });
+    if (input.type === 'frame') this.#receiveFrame(core, input, { outputs, decided });
     else this.#take(core, input, outputs);
     if (decided.size > 0) noteSupport(decided);
     this.#consider(core);
@@ -71,7 +71,7 @@ export class Books extends BookTopics implements Observer {
     }
     core.steppedUs = this.world.kernel.nowUs;
     core.looks.look();
-    for (const tell of this.stepped) tell(core, seen);
+    for (const notify of this.stepped) notify(core, seen);
     if (input.type !== 'flush' || input.full !== undefined) return;
     core.sentAllIn = core.steps;
     if (core.links.size > 0) core.shownAllIn = core.steps;
@@ -82,7 +82,7 @@ export class Books extends BookTopics implements Observer {
     for (const core of this.holders) {
       if (!core.host.machine.isPrompt) core.hamperedUs = this.world.kernel.nowUs;
     }
-    for (const tell of this.turned) tell();
+    for (const notify of this.turned) notify();
   }
 
   /** A core has ended. Its process may live on, and its unreleased locks expire. */
@@ -118,13 +118,13 @@ export class Books extends BookTopics implements Observer {
     this.#started.add(host);
     this.#cores.set(core, view);
     this.present.set(host, view);
-    for (const tell of this.begun) tell(view);
+    for (const notify of this.begun) notify(view);
     return view;
   }
 
   #close(core: CoreView): void {
     if (core.isVoter) this.world.effects.count('votes forgotten', core.entries.votedCount());
-    for (const tell of this.gone) tell(core);
+    for (const notify of this.gone) notify(core);
     for (const claim of core.claims.values()) this.claims.remove(claim);
     core.claims.clear();
     core.held.clear();
@@ -141,7 +141,7 @@ export class Books extends BookTopics implements Observer {
       core.mesh = factsOf(core.mesh, state);
       return false;
     }
-    for (const tell of this.adopting) tell(core, state);
+    for (const notify of this.adopting) notify(core, state);
     adopt(core, state);
     this.linkUps += 1;
     return true;
@@ -149,14 +149,14 @@ export class Books extends BookTopics implements Observer {
 
   #consider(core: CoreView): void {
     if (core.isVoting && core.mesh.target === null) return;
-    for (const tell of this.considering) tell(core);
+    for (const notify of this.considering) notify(core);
   }
 
   #expire(core: CoreView, now: TimeMs): void {
     for (const { entries } of core.entries.expire(now)) {
       if (entries.size === 0) continue;
       this.world.effects.count('leases expired');
-      for (const tell of this.expired) tell(core);
+      for (const notify of this.expired) notify(core);
     }
   }
 
@@ -168,20 +168,20 @@ export class Books extends BookTopics implements Observer {
         const claim = core.claims.get(input.claim);
         if (claim === undefined) return;
         this.#end(claim, mayLinger(claim) || isPassedOn(claim, outputs));
-        for (const tell of this.released) tell(claim);
+        for (const notify of this.released) notify(claim);
         return;
       }
       case 'downgrade': {
         const shared = this.claims.share(core.claims.get(input.claim));
-        if (shared !== null) for (const tell of this.shared) tell(shared);
+        if (shared !== null) for (const notify of this.shared) notify(shared);
         return;
       }
       case 'read':
       case 'write':
-        for (const tell of this.recording) tell(core, input);
+        for (const notify of this.recording) notify(core, input);
         return;
       case 'saved':
-        for (const tell of this.saved) tell(core, input.number);
+        for (const notify of this.saved) notify(core, input.number);
         return;
       case 'link-up':
         return this.#link(core, input);
@@ -213,7 +213,7 @@ export class Books extends BookTopics implements Observer {
     core.claims.set(asked.claim, claim);
     core.open(claim);
     this.claims.add(claim);
-    for (const tell of this.asked) tell(claim);
+    for (const notify of this.asked) notify(claim);
   }
 
   #end(claim: Claim, lingers: boolean = false): void {
@@ -251,10 +251,10 @@ export class Books extends BookTopics implements Observer {
       ...{ asked: new Set(), unanswered: new Map() },
     };
     core.links.set(peer, link);
-    for (const tell of this.linked) tell(core, link);
+    for (const notify of this.linked) notify(core, link);
   }
 
-  #hearFrame(
+  #receiveFrame(
     core: CoreView,
     { peer, frame }: FrameArrived,
     { outputs, decided }: { outputs: readonly Output[]; decided: Decided },
@@ -265,7 +265,7 @@ export class Books extends BookTopics implements Observer {
     if (link.session !== null) core.entries.renew(link.session, core.time.now);
     core.seeClock(frame.clock);
     if (frame.sequence !== link.sequence + 1) {
-      for (const tell of this.skipped) tell(core, link, frame.sequence);
+      for (const notify of this.skipped) notify(core, link, frame.sequence);
     }
     link.sequence = frame.sequence;
     link.heard = Math.max(link.heard, frame.stamp);
@@ -286,8 +286,8 @@ export class Books extends BookTopics implements Observer {
         followSession(core, link, message.session);
         countEcho(core, link, frame.echo);
       }
-      hear(core, link, message);
-      for (const tell of this.heard) tell(core, link, message);
+      receive(core, link, message);
+      for (const notify of this.received) notify(core, link, message);
       if (message.type === 'settled') this.#consider(core);
     }
   }
@@ -295,7 +295,7 @@ export class Books extends BookTopics implements Observer {
   #carry(core: CoreView, output: Output): void {
     switch (output.type) {
       case 'frame':
-        return this.#say(core, output);
+        return this.#send(core, output);
       case 'granted':
       case 'failed':
       case 'lost':
@@ -303,7 +303,7 @@ export class Books extends BookTopics implements Observer {
       case 'unlink':
         core.unlink(output.peer);
         if (output.reason === 'silent') this.world.effects.count('links closed as silent');
-        for (const tell of this.unlinked) tell(core, output);
+        for (const notify of this.unlinked) notify(core, output);
         return;
       case 'quorum':
         if (output.present) core.readyIn = Math.min(core.readyIn, core.steps);
@@ -313,13 +313,13 @@ export class Books extends BookTopics implements Observer {
         break;
       default:
     }
-    for (const tell of this.told) tell(core, output);
+    for (const notify of this.emitted) notify(core, output);
   }
 
   #answer(core: CoreView, output: Granted | Failed | Lost): void {
     const claim = core.claims.get(output.claim);
     if (claim === undefined || (claim.state === 'held') !== (output.type === 'lost')) {
-      for (const tell of this.unasked) tell(core, output);
+      for (const notify of this.unasked) notify(core, output);
       return;
     }
     if (output.type === 'granted') {
@@ -331,37 +331,37 @@ export class Books extends BookTopics implements Observer {
       core.held.add(claim);
       core.looks.add(claim);
       this.holders.add(core);
-      for (const tell of this.granted) tell(claim, output);
+      for (const notify of this.granted) notify(claim, output);
       for (const other of othersThan(claim)) {
         this.#end(other);
-        for (const tell of this.released) tell(other);
+        for (const notify of this.released) notify(other);
       }
       return;
     }
     this.#end(claim);
     if (output.type === 'lost') {
       if (output.reason === 'lease') core.looks.lookAtAll();
-      for (const tell of this.lost) tell(claim, output);
+      for (const notify of this.lost) notify(claim, output);
     } else {
       if (output.failure.reason === 'claims-max') core.takeBackNumber();
-      for (const tell of this.failed) tell(claim, output);
+      for (const notify of this.failed) notify(claim, output);
     }
   }
 
-  #say(core: CoreView, { to, frame }: SendFrame): void {
+  #send(core: CoreView, { to, frame }: SendFrame): void {
     const link = core.links.get(to);
     core.seeClock(frame.clock);
     // Its stamp is what its lease clock shows.
     if (frame.stamp > core.leaseMs) core.leaseMs = frame.stamp;
     if (link === undefined) return;
-    if (frame.messages.length === 0) for (const tell of this.keptAlive) tell(core, link);
+    if (frame.messages.length === 0) for (const notify of this.keptAlive) notify(core, link);
     link.sentAt = core.time.now;
     link.echoed = frame.echo;
     for (const message of frame.messages) {
       if (link.session !== null) this.#answerOther(core, link.session, message);
       if (message.type === 'state' && isAlike(message, core.mesh)) this.#adopt(core, message);
-      core.noteSaid(link.peer, message);
-      for (const tell of this.said) tell(core, link, message);
+      core.noteSent(link.peer, message);
+      for (const notify of this.sent) notify(core, link, message);
     }
   }
 
@@ -374,11 +374,11 @@ export class Books extends BookTopics implements Observer {
     if (entry === undefined) return;
     const before = core.entries.vote(entry, message);
     if (before === null) return;
-    for (const tell of this.voted) tell(core, entry, before);
+    for (const notify of this.voted) notify(core, entry, before);
   }
 }
 
-/** A founder has not shown its stamp yet. Only its outputs tell which state is newer (16.2). */
+/** A founder has not shown its stamp yet. Only its outputs notify which state is newer (16.2). */
 function mayBeOlder(state: State, core: CoreView, outputs: readonly Output[]): boolean {
   if (core.mesh.foundedAt !== 0 || !core.hasRecovered || isAlike(state, core.mesh)) return false;
   return !outputs.some((it) => it.type === 'configuration' && compareKnown(it, state) === 0);

@@ -54,7 +54,7 @@ function isFor(voted: Stamp, token: Stamp): boolean {
 /** How many endings are remembered at least: more than any core does by default. */
 const endingsMin = 20_000;
 
-export class VotesHeard {
+export class ReceivedVotes {
   #countMs: number;
   #freshMs: number;
   readonly #endingsMax: number;

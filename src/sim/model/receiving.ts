@@ -11,7 +11,7 @@ import type { Output } from '../../protocol/model/output.ts';
 import type { CoreView, LinkView } from './core-view.ts';
 import type { KeptSession } from './kept-entry.ts';
 
-export function hear(core: CoreView, link: LinkView, message: Message): void {
+export function receive(core: CoreView, link: LinkView, message: Message): void {
   switch (message.type) {
     case 'hello':
     case 'queued':

@@ -8,7 +8,7 @@ import type { RecordVersion } from '../../protocol/model/record.ts';
 import type { Effect } from '../world/effects.ts';
 import type { CoreView } from './core-view.ts';
 import { compareKnown, isAlike, type MeshFacts } from './mesh-facts.ts';
-import type { Books } from './mesh-model.ts';
+import type { MeshModel } from './mesh-model.ts';
 
 /** A record that a quorum has had. */
 export interface SafeRecord extends RecordVersion {
@@ -29,7 +29,7 @@ interface Period {
 type Versions = Map<string, RecordVersion>;
 
 export class RecordLosses {
-  readonly #books: Books;
+  readonly #model: MeshModel;
   readonly #periods: Period[] = [];
   /** The running cores that have all their records. A core that begins as a member needs none. */
   readonly #complete = new Set<CoreView>();
@@ -41,27 +41,27 @@ export class RecordLosses {
   /** When each link of a core last ended, by its monotonic clock. */
   readonly #unlinkedAt = new WeakMap<CoreView, Map<PeerId, number>>();
 
-  constructor(books: Books) {
-    this.#books = books;
-    books.begun.push((core) => {
+  constructor(model: MeshModel) {
+    this.#model = model;
+    model.begun.push((core) => {
       if (!core.isVoter) this.#complete.add(core);
       this.#unlinkedAt.set(core, new Map());
       this.#follow(core);
     });
-    books.gone.push((core) => this.#complete.delete(core));
-    books.unlinked.push((core, { peer }) => this.#unlinkedAt.get(core)?.set(peer, core.time.now));
-    books.stepped.push((core, { step: { input } }) => {
+    model.gone.push((core) => this.#complete.delete(core));
+    model.unlinked.push((core, { peer }) => this.#unlinkedAt.get(core)?.set(peer, core.time.now));
+    model.stepped.push((core, { step: { input } }) => {
       if (input.type === 'link-down') this.#unlinkedAt.get(core)?.set(input.peer, core.time.now);
     });
-    books.heard.push((core, _link, message) => {
+    model.received.push((core, _link, message) => {
       if (message.type === 'write') this.notice(core, message.name, message.record);
       if (message.type !== 'copy') return;
       for (const { name, record } of message.slots) if (record) this.notice(core, name, record);
     });
-    books.said.push((core, _link, message) => {
+    model.sent.push((core, _link, message) => {
       if (message.type === 'state') this.#follow(core);
     });
-    books.told.push((core, output) => {
+    model.emitted.push((core, output) => {
       if (output.type === 'configuration') this.#follow(core);
       if (output.type !== 'records' || output.state !== 'complete') return;
       this.#onComplete(core, output.missing);
@@ -113,7 +113,7 @@ export class RecordLosses {
     const { leaseMs } = core.mesh;
     const isSilent = (peer: PeerId): boolean =>
       core.time.now - (this.#unlinkedAt.get(core)?.get(peer) ?? -Infinity) >= leaseMs;
-    const fromUs = this.#books.world.kernel.nowUs - leaseMs * 1_000;
+    const fromUs = this.#model.world.kernel.nowUs - leaseMs * 1_000;
     this.#periods.push(this.#periodOf(core));
     for (const { failed } of this.#periods.filter(({ endedUs }) => endedUs >= fromUs)) {
       for (const peer of missing.filter(isSilent)) failed.add(peer);
@@ -122,7 +122,7 @@ export class RecordLosses {
     if (core.origin === null || this.#foundings.has(core.origin)) return;
     const isSource = (other: CoreView): boolean =>
       other === core || (core.links.get(other.core.peer)?.greetedIn ?? Infinity) < core.steps;
-    const sources = [...this.#books.present.values()].filter(isSource);
+    const sources = [...this.#model.present.values()].filter(isSource);
     const had = sources.map(({ process }) => new Map(this.#had.get(process)));
     this.#foundings.set(core.origin, { had, since: this.now });
   }
@@ -131,7 +131,7 @@ export class RecordLosses {
     const mesh = this.#meshes.get(origin) ?? own;
     const failed = new Set(mesh.voters);
     for (const core of this.#complete) if (core.origin === origin) failed.delete(core.core.peer);
-    return { origin, mesh, failed, endedUs: this.#books.world.kernel.nowUs };
+    return { origin, mesh, failed, endedUs: this.#model.world.kernel.nowUs };
   }
 }
 

@@ -5,7 +5,7 @@ import { type PeerId, partsOf, type RoundId, roundId } from '../../protocol/mode
 import type { Chase, Hop, Probe } from '../../protocol/model/message.ts';
 import type { CoreView } from './core-view.ts';
 import type { KeptEntry } from './kept-entry.ts';
-import type { Books } from './mesh-model.ts';
+import type { MeshModel } from './mesh-model.ts';
 
 /** One attempt of one claim (rule 9.1). */
 export interface Search {
@@ -30,8 +30,12 @@ export class Searches {
    * @param now the moment, as claims are timed by
    * @param onAgain told of what is passed on from a claim once more (rule 9.3)
    */
-  constructor(books: Books, now: () => number, onAgain: (core: CoreView, probe: Probe) => void) {
-    books.said.push((core, { peer: to }, message) => {
+  constructor(
+    model: MeshModel,
+    now: () => number,
+    onAgain: (core: CoreView, probe: Probe) => void,
+  ) {
+    model.sent.push((core, { peer: to }, message) => {
       if (message.type !== 'probe' || message.passed < message.path.length) return;
       const { peer, incarnation } = core.core;
       const { passedOn } = this.#searchOf(message);
@@ -39,10 +43,11 @@ export class Searches {
       if (passedOn.has(way)) onAgain(core, message);
       passedOn.add(way);
     });
-    books.heard.push((core, _link, message) => {
-      if (message.type === 'probe' || message.type === 'chase') this.#onHeard(core, message, now());
+    model.received.push((core, _link, message) => {
+      if (message.type === 'probe' || message.type === 'chase')
+        this.#onReceived(core, message, now());
     });
-    books.stepped.push(() => {
+    model.stepped.push(() => {
       this.#back.clear();
     });
   }
@@ -55,7 +60,7 @@ export class Searches {
     return keys.flatMap((key) => this.#all.get(key) ?? []);
   }
 
-  #onHeard(core: CoreView, message: Probe | Chase, now: number): void {
+  #onReceived(core: CoreView, message: Probe | Chase, now: number): void {
     const { type, path, passed, ...of } = message;
     const search = this.#searchOf(of);
     const isFirst = passed === path.length;

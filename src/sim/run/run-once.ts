@@ -11,7 +11,7 @@ import { Sim } from '../scenario/sim.ts';
 import { type Halt, tasksAtOnceMax, tasksMax } from '../world/kernel.ts';
 import type { Task } from '../world/schedule.ts';
 import type { ResolvedSim } from './resolve-sim.ts';
-import { Stage, type StageFailure, type StageSetup } from './run-state.ts';
+import { RunState, type RunStateFailure, type RunStateSetup } from './run-state.ts';
 import { SimHangError } from './sim-errors.ts';
 import { formatMs } from './waits.ts';
 import type { Witness } from './witness.ts';
@@ -20,7 +20,7 @@ import type { Witness } from './witness.ts';
 export type Scenario = (sim: Sim) => void | Promise<void>;
 
 /** Which run it is. */
-export interface RunSetup extends StageSetup {
+export interface RunSetup extends RunStateSetup {
   readonly sim: ResolvedSim;
   /** Sees each event. */
   readonly onTask?: (task: Task, count: number) => void;
@@ -29,7 +29,7 @@ export interface RunSetup extends StageSetup {
 /** What is known of a run. Of two runs that are the same all of it is equal. */
 export interface OneRun {
   readonly seed: number;
-  readonly failure: StageFailure | null;
+  readonly failure: RunStateFailure | null;
   /** The last lines of what happened, where it failed. */
   readonly events: readonly string[];
   readonly simulatedMs: number;
@@ -52,74 +52,74 @@ const eventsMax = 40;
 /** Never rejects for what the scenario does: that is a failure of the run. */
 export async function runOnce(setup: RunSetup, scenario: Scenario): Promise<OneRun> {
   const { sim, onTask } = setup;
-  const stage = new Stage(sim, setup);
-  const { kernel } = stage.world;
+  const runState = new RunState(sim, setup);
+  const { kernel } = runState.world;
   kernel.onTask = onTask ?? null;
-  stage.world.asks.onCircle = (name, count, site) => {
+  runState.world.asks.onCircle = (name, count, site) => {
     const why =
       `Node ${name} received more than ${count} calls while no time passed, last at ${site}. ` +
       'Sleep before each retry.';
-    stage.fail('hang', hangError(stage, why));
+    runState.fail('hang', hangError(runState, why));
   };
   const play = (): Promise<Halt | null> => {
     let isOver = false;
     kernel.noteMicrotasks();
-    live(stage, scenario).then(
+    live(runState, scenario).then(
       () => {
         isOver = true;
       },
-      (error: unknown) => stage.fail('scenario', error),
+      (error: unknown) => runState.fail('scenario', error),
     );
-    return kernel.run(() => isOver || stage.failure !== null, sim.timeoutMs * 1_000);
+    return kernel.run(() => isOver || runState.failure !== null, sim.timeoutMs * 1_000);
   };
-  const halt = await runGuarded(play, (error) => stage.fail('real world', error));
-  if (halt !== null) stage.fail('hang', hangError(stage, whyHalted(stage, halt)));
-  stage.end();
-  return reportOf(stage);
+  const halt = await runGuarded(play, (error) => runState.fail('real world', error));
+  if (halt !== null) runState.fail('hang', hangError(runState, whyHalted(runState, halt)));
+  runState.end();
+  return reportOf(runState);
 }
 
-async function live(stage: Stage, scenario: Scenario): Promise<void> {
-  const sim = new Sim(stage);
-  const started = stage.hosts.filter(({ isGone }) => !isGone).map((host) => host.start());
-  if (stage.options.isCold) {
-    for (const start of started) start.catch((error: unknown) => stage.fail('scenario', error));
+async function live(runState: RunState, scenario: Scenario): Promise<void> {
+  const sim = new Sim(runState);
+  const started = runState.hosts.filter(({ isGone }) => !isGone).map((host) => host.start());
+  if (runState.options.isCold) {
+    for (const start of started) start.catch((error: unknown) => runState.fail('scenario', error));
   } else {
-    const wait = stage.waits.begin(null, 'has not begun: a peer is not ready');
+    const wait = runState.waits.begin(null, 'has not begun: a peer is not ready');
     const peers = await Promise.all(started);
     await Promise.all(peers.map((peer) => peer.ready()));
-    stage.waits.end(wait);
+    runState.waits.end(wait);
   }
-  stage.arm();
+  runState.arm();
   await scenario(sim);
 }
 
-function whyHalted(stage: Stage, halt: Halt): string {
+function whyHalted(runState: RunState, halt: Halt): string {
   const whys: Readonly<Record<Halt, string>> = {
     'nothing-left':
       'Nothing is left to happen, and the scenario has not ended. ' +
       'Check for a promise that never settles.',
     standstill: `More than ${tasksAtOnceMax} events at one instant: check for an endless loop`,
     'task-limit': `The scenario did not end within ${tasksMax} events`,
-    'time-limit': `The scenario did not end within ${formatMs(stage.options.timeoutMs)}`,
+    'time-limit': `The scenario did not end within ${formatMs(runState.options.timeoutMs)}`,
   };
   return whys[halt];
 }
 
-function hangError(stage: Stage, why: string): SimHangError {
-  const nodes = stage.hosts.map(({ name, peer, machine }) => {
+function hangError(runState: RunState, why: string): SimHangError {
+  const nodes = runState.hosts.map(({ name, peer, machine }) => {
     const state = peer === null ? 'down' : peer.status().state;
     return `${name} is ${state}${machine.isPaused ? ', and paused' : ''}`;
   });
-  return new SimHangError(why, { nodes, waits: stage.waits.describe() });
+  return new SimHangError(why, { nodes, waits: runState.waits.describe() });
 }
 
-function reportOf(stage: Stage): OneRun {
-  const { failure, grants, seed, trail, witness } = stage;
-  const { delivered, effects, kernel, nowMs } = stage.world;
+function reportOf(runState: RunState): OneRun {
+  const { failure, grants, seed, trail, witness } = runState;
+  const { delivered, effects, kernel, nowMs } = runState.world;
   return {
     ...{ seed, failure, witness },
     events: failure === null ? [] : trail.last(eventsMax),
-    witnessed: stage.witnessed,
+    witnessed: runState.witnessed,
     simulatedMs: failure?.atMs ?? nowMs,
     grants: grants.count,
     grantsUnderFault: grants.underFault,

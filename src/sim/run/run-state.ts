@@ -19,7 +19,7 @@ import { AcquireWaits, Waits } from './waits.ts';
 import { Witness } from './witness.ts';
 
 /** Why a run failed. */
-export interface StageFailure {
+export interface RunStateFailure {
   /** `scenario`, `node a`, `hang`, or the name of a check. */
   readonly source: string;
   readonly error: unknown;
@@ -27,7 +27,7 @@ export interface StageFailure {
 }
 
 /** Which run it is. */
-export interface StageSetup {
+export interface RunStateSetup {
   readonly seed: number;
   /** What goes wrong by itself. */
   readonly steps: readonly FaultStep[];
@@ -37,7 +37,7 @@ export interface StageSetup {
   readonly recorder?: TraceRecorder | undefined;
 }
 
-export class Stage {
+export class RunState {
   readonly options: ResolvedSim;
   readonly seed: number;
   readonly world: World;
@@ -59,9 +59,9 @@ export class Stage {
   readonly #steps: readonly FaultStep[];
   readonly #recorder: TraceRecorder | undefined;
   readonly #spoils = new Set<() => void>();
-  #failure: StageFailure | null = null;
+  #failure: RunStateFailure | null = null;
 
-  constructor(options: ResolvedSim, { seed, steps, keepsSites = false, recorder }: StageSetup) {
+  constructor(options: ResolvedSim, { seed, steps, keepsSites = false, recorder }: RunStateSetup) {
     const mesh = meshOf(options, seed);
     const world = new World({ seed, latency: options.latency });
     world.network.isTls = options.isTls;
@@ -102,7 +102,7 @@ export class Stage {
     return this.world.nowMs;
   }
 
-  get failure(): StageFailure | null {
+  get failure(): RunStateFailure | null {
     return this.#failure;
   }
 

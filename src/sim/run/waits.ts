@@ -4,7 +4,7 @@ import type { WatchedCore } from '../../peer/runtime/runtime.ts';
 import type { ClaimId } from '../../protocol/model/ids.ts';
 import { type CallSite, callSite } from '../call-site.ts';
 import type { Actor } from '../world/schedule.ts';
-import type { Observer, SeenStep } from '../world/world.ts';
+import type { SeenStep, WorldListener } from '../world/world.ts';
 
 /** One call that has not returned. */
 export interface Wait {
@@ -75,7 +75,7 @@ export function formatMs(ms: number): string {
 const framesMax = 28;
 
 /** Records each unanswered `acquire` as a wait. */
-export class AcquireWaits implements Observer {
+export class AcquireWaits implements WorldListener {
   readonly #waits: Waits;
   readonly #pending = new Map<WatchedCore, Map<ClaimId, Wait>>();
 

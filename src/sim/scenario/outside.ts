@@ -1,7 +1,7 @@
 /** Calls to a service outside the mesh, such as a database. Its links can have faults, too. */
 
 import { outside } from '../run/resolve-sim.ts';
-import type { Stage } from '../run/run-state.ts';
+import type { RunState } from '../run/run-state.ts';
 import type { Process } from '../world/process.ts';
 
 /**
@@ -9,20 +9,20 @@ import type { Process } from '../world/process.ts';
  * a process that still lives, when its machine runs.
  */
 export function callOutside<Result>(
-  stage: Stage,
+  runState: RunState,
   process: Process,
   act: () => Result | Promise<Result>,
 ): Promise<Result> {
-  const { kernel, network } = stage.world;
+  const { kernel, network } = runState.world;
   const there = network.link(process.name, outside);
   const back = network.link(outside, process.name);
-  const wait = stage.waits.begin(process, 'waits for an answer from outside');
+  const wait = runState.waits.begin(process, 'waits for an answer from outside');
   return new Promise((resolve, reject) => {
     if (!process.isAlive) return;
     const answer = (settle: () => void): void => {
       const run = (): void => {
         kernel.noteMicrotasks();
-        stage.waits.end(wait);
+        runState.waits.end(wait);
         settle();
       };
       back.whenOpen(null, () => {

@@ -2,7 +2,7 @@
 
 import type { Connection } from '../../peer/runtime/transport.ts';
 import { functionOf, refuse } from '../refusals.ts';
-import type { Stage } from '../run/run-state.ts';
+import type { RunState } from '../run/run-state.ts';
 import type { Process } from '../world/process.ts';
 
 /** Where the programs of a node listen. */
@@ -22,7 +22,7 @@ interface Receiver {
 export class SimChannel implements AsyncIterable<unknown> {
   /** The other end: the id of its node, and a port. */
   readonly remote: string;
-  readonly #stage: Stage;
+  readonly #runState: RunState;
   readonly #process: Process;
   readonly #connection: Connection;
   readonly #unsent: Uint8Array[] = [];
@@ -33,11 +33,11 @@ export class SimChannel implements AsyncIterable<unknown> {
 
   /** @internal */
   constructor(
-    stage: Stage,
+    runState: RunState,
     process: Process,
     { connection, isOpen }: { readonly connection: Connection; readonly isOpen: boolean },
   ) {
-    this.#stage = stage;
+    this.#runState = runState;
     this.#process = process;
     this.#connection = connection;
     this.#state = isOpen ? 'open' : 'connecting';
@@ -69,7 +69,7 @@ export class SimChannel implements AsyncIterable<unknown> {
   receive(): Promise<unknown> {
     if (this.#arrived.length > 0) return Promise.resolve(this.#arrived.shift());
     if (this.isClosed) return Promise.reject(this.#closedError());
-    const { waits } = this.#stage;
+    const { waits } = this.#runState;
     const wait = waits.begin(this.#process, `waits for a message from ${this.remote}`);
     return new Promise((resolve, reject) => {
       this.#receivers.push({
@@ -123,7 +123,7 @@ export class SimChannel implements AsyncIterable<unknown> {
     if (this.isClosed) return;
     this.#state = 'closed';
     this.#reason = reason;
-    this.#stage.world.kernel.noteMicrotasks();
+    this.#runState.world.kernel.noteMicrotasks();
     for (const { reject } of this.#receivers.splice(0)) reject(this.#closedError());
   }
 
@@ -146,23 +146,23 @@ function parsed(bytes: Uint8Array): unknown {
 
 /** Opens a channel from a process to what listens on a node. */
 export function connectTo(
-  stage: Stage,
+  runState: RunState,
   process: Process,
   { node, service }: { readonly node: string; readonly service: string },
 ): SimChannel {
   requireService('connect', service);
-  if (!stage.world.hosts.has(node)) {
-    const known = [...stage.world.hosts.keys()].join(', ');
+  if (!runState.world.hosts.has(node)) {
+    const known = [...runState.world.hosts.keys()].join(', ');
     return refuse('connect', `the node must be one of ${known}`, node);
   }
-  const transport = stage.world.network.transport(process, '', true);
+  const transport = runState.world.network.transport(process, '', true);
   const connection = transport.dial(urlOfService(node, service));
-  return new SimChannel(stage, process, { connection, isOpen: false });
+  return new SimChannel(runState, process, { connection, isOpen: false });
 }
 
 /** Accepts channels that others open to a process. */
 export function listenOn(
-  stage: Stage,
+  runState: RunState,
   process: Process,
   {
     service,
@@ -173,8 +173,8 @@ export function listenOn(
   functionOf('listen', onChannel, 'the listener');
   if (!process.isAlive) return;
   const url = urlOfService(process.name, service);
-  void stage.world.network.transport(process, url, true).listen((connection) => {
-    onChannel(new SimChannel(stage, process, { connection, isOpen: true }));
+  void runState.world.network.transport(process, url, true).listen((connection) => {
+    onChannel(new SimChannel(runState, process, { connection, isOpen: true }));
   });
 }
 

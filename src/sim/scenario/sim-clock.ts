@@ -2,20 +2,20 @@
 
 import { numberOf } from '../refusals.ts';
 import { driftOf } from '../run/resolve-sim.ts';
-import type { Stage } from '../run/run-state.ts';
+import type { RunState } from '../run/run-state.ts';
 import type { Host } from '../world/host.ts';
 
 const yearMs = 366 * 86_400_000;
 
 /** The wall clock and the monotonic clock of one node. */
 export class SimClock {
-  readonly #stage: Stage;
+  readonly #runState: RunState;
   readonly #host: Host;
   readonly #index: number;
 
   /** @internal */
-  constructor(stage: Stage, host: Host, index: number) {
-    this.#stage = stage;
+  constructor(runState: RunState, host: Host, index: number) {
+    this.#runState = runState;
     this.#host = host;
     this.#index = index;
   }
@@ -39,7 +39,7 @@ export class SimClock {
   jump(ms: number): void {
     const bounds = { what: 'the time', least: -yearMs, most: yearMs };
     numberOf(`set the clock of ${this.#host.name}`, ms, bounds);
-    this.#stage.begin({ do: 'jump', host: this.#index, ms });
+    this.#runState.begin({ do: 'jump', host: this.#index, ms });
   }
 
   /**
@@ -51,19 +51,19 @@ export class SimClock {
    */
   drift(ppm: number): void {
     driftOf(`set the clock of ${this.#host.name}`, ppm, 'the drift');
-    this.#stage.begin({ do: 'drift', host: this.#index, ppm });
+    this.#runState.begin({ do: 'drift', host: this.#index, ppm });
   }
 
   /** Stops the monotonic clock. The process continues to run, but its timers do not fire. */
   freeze(): void {
-    this.#stage.judge?.noteFrozen();
-    this.#host.machine.clock.freeze(this.#stage.world.kernel.nowUs);
+    this.#runState.judge?.noteFrozen();
+    this.#host.machine.clock.freeze(this.#runState.world.kernel.nowUs);
     this.#host.process.onClockChange();
   }
 
   /** Restarts a frozen clock from the time at which it stopped. */
   thaw(): void {
-    this.#host.machine.clock.thaw(this.#stage.world.kernel.nowUs);
+    this.#host.machine.clock.thaw(this.#runState.world.kernel.nowUs);
     this.#host.process.onClockChange();
   }
 }

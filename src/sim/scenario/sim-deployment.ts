@@ -3,7 +3,7 @@
 import { hostsMax } from '../deprecated/parse-plan.ts';
 import { functionOf, knownOptions, msOf, numberOf, refuse } from '../refusals.ts';
 import { hostOf, instanceOf, nameAt, peerOptionsOf } from '../run/resolve-sim.ts';
-import type { Stage } from '../run/run-state.ts';
+import type { RunState } from '../run/run-state.ts';
 import type { SimPeerOptions } from '../run/sim-options.ts';
 import type { Discovery } from '../world/discovery.ts';
 import type { Host } from '../world/host.ts';
@@ -66,7 +66,7 @@ export interface SimAnswerOptions {
 
 /** What a deployment needs of its `Sim`. */
 interface DeploymentSetup {
-  readonly stage: Stage;
+  readonly runState: RunState;
   readonly discovery: Discovery;
   /** The deployment adds its new nodes to this list. */
   readonly nodes: SimNode[];
@@ -79,7 +79,7 @@ const graceMs = 30_000;
 /** The instances of a simulation with the option `discovery`. Each instance is a node. */
 export class SimDeployment {
   readonly #setup: DeploymentSetup;
-  readonly #stage: Stage;
+  readonly #runState: RunState;
   readonly #chance: Stream;
   readonly #services: SimService<unknown>[] = [];
   /** The instances whose addresses are silent for good. */
@@ -90,8 +90,8 @@ export class SimDeployment {
   /** @internal */
   constructor(setup: DeploymentSetup) {
     this.#setup = setup;
-    this.#stage = setup.stage;
-    this.#chance = Stream.of(setup.stage.seed, 'deployment');
+    this.#runState = setup.runState;
+    this.#chance = Stream.of(setup.runState.seed, 'deployment');
   }
 
   /** The instances that the platform keeps, oldest first. A crashed instance is one of them. */
@@ -123,7 +123,7 @@ export class SimDeployment {
    * @throws {ConfigError} for invalid peer options
    */
   add(options: SimAddOptions = {}): SimNode {
-    const [act, stage, { nodes }] = ['add an instance', this.#stage, this.#setup];
+    const [act, runState, { nodes }] = ['add an instance', this.#runState, this.#setup];
     knownOptions(act, options, ['boot', 'lag', 'peer']);
     const bootMs = msOf(act, options.boot ?? this.#chance.between(250, 5_000), 'boot');
     const lagMs = options.lag === undefined ? undefined : msOf(act, options.lag, 'lag');
@@ -131,15 +131,15 @@ export class SimDeployment {
     const peer = { ...this.#release, ...peerOptionsOf(act, options.peer) };
     const index = nodes.length;
     let free = index;
-    while (stage.world.hosts.has(nameAt(free))) free += 1;
-    const resolved = instanceOf(stage.options, { id: nameAt(free), index, peer });
-    const host = stage.add(hostOf(resolved, stage.seed), lagMs);
-    const node = new SimNode(stage, host, index);
+    while (runState.world.hosts.has(nameAt(free))) free += 1;
+    const resolved = instanceOf(runState.options, { id: nameAt(free), index, peer });
+    const host = runState.add(hostOf(resolved, runState.seed), lagMs);
+    const node = new SimNode(runState, host, index);
     nodes.push(node);
     for (const service of this.#services) void node.run(service);
     const { process } = host;
-    stage.later(bootMs, () => {
-      if (process.isAlive) stage.faults.start(host);
+    runState.later(bootMs, () => {
+      if (process.isAlive) runState.faults.start(host);
     });
     return node;
   }
@@ -162,11 +162,11 @@ export class SimDeployment {
     if (!host.isGone && node.isUp) {
       const signalMs = this.#chance.between(0, this.#chance.pick([0, 20, 2_000]));
       process.sleep(signalMs, () => void node.stop({ drain }));
-      this.#stage.later(drain + graceMs, () => this.kill(node.id));
+      this.#runState.later(drain + graceMs, () => this.kill(node.id));
     }
     host.isGone = true;
     if (node.isUp) {
-      await waitUntil(this.#stage, () => !process.isAlive, { what: `${node.id} has stopped` });
+      await waitUntil(this.#runState, () => !process.isAlive, { what: `${node.id} has stopped` });
     }
     this.kill(node.id);
   }
@@ -218,7 +218,7 @@ export class SimDeployment {
     knownOptions('roll', options, ['drain', 'peer']);
     const drain = msOf('roll', options.drain ?? 0, 'drain');
     const peer = { ...this.#release, ...peerOptionsOf('roll', options.peer) };
-    instanceOf(this.#stage.options, { id: nameAt(0), index: 0, peer });
+    instanceOf(this.#runState.options, { id: nameAt(0), index: 0, peer });
     this.#release = peer;
     const old = this.#chance.shuffled(this.instances);
     const size = Math.ceil(old.length / 4);
@@ -228,7 +228,7 @@ export class SimDeployment {
       const added = batch.map(() => this.add());
       const isDone = (node: SimNode): boolean => isReady(node) || this.#hostOf(node).isGone;
       const what = `${added.map(({ id }) => id).join(', ')} are ready`;
-      await waitUntil(this.#stage, () => added.every(isDone), { what });
+      await waitUntil(this.#runState, () => added.every(isDone), { what });
       removals.push(...batch.map(({ id }) => this.remove(id, { drain })));
     }
     await Promise.all(removals);
@@ -249,7 +249,7 @@ export class SimDeployment {
     const isOutside = from === undefined ? () => true : this.#testOf(from);
     const what = `${group} is separated from ${from ?? 'all others'}`;
     this.#spoil(act, { what, for: options.for }, () => {
-      return isolate(this.#stage.world, { isInside, isOutside, refuses });
+      return isolate(this.#runState.world, { isInside, isOutside, refuses });
     });
   }
 
@@ -261,7 +261,7 @@ export class SimDeployment {
   unlist(which: SimNodeName): void {
     const act = 'unlist an instance';
     const { instance } = this.#hostOf(this.#setup.find(act, which));
-    const source = this.#stage.options.discovery?.source;
+    const source = this.#runState.options.discovery?.source;
     if (source !== 'dns') refuse(act, "the source of discovery must be 'dns'", source);
     if (instance !== null) this.#setup.discovery.unlist(instance);
   }
@@ -291,8 +291,8 @@ export class SimDeployment {
    * @throws `TypeError` for an invalid time
    */
   allowTwoMeshes(ms: number): void {
-    const untilMs = this.#stage.nowMs + msOf('allow two meshes', ms);
-    this.#stage.judge?.allowTwoMeshes(untilMs);
+    const untilMs = this.#runState.nowMs + msOf('allow two meshes', ms);
+    this.#runState.judge?.allowTwoMeshes(untilMs);
   }
 
   #disturb(how: 'fails' | 'is frozen', options: SimAnswerOptions): void {
@@ -304,14 +304,14 @@ export class SimDeployment {
   }
 
   #spoil(act: string, fault: { what: string; for: unknown }, begin: () => () => void): void {
-    const [stage, { what }] = [this.#stage, fault];
+    const [runState, { what }] = [this.#runState, fault];
     const forMs = fault.for === undefined ? null : msOf(act, fault.for, 'for');
-    const ends = [stage.world.onFault(() => ({ what, hosts: [], lasts: true })), begin()];
-    stage.trail.note(what);
-    const undo = stage.spoil(() => {
+    const ends = [runState.world.onFault(() => ({ what, hosts: [], lasts: true })), begin()];
+    runState.trail.note(what);
+    const undo = runState.spoil(() => {
       for (const end of ends) end();
     });
-    if (forMs !== null) stage.later(forMs, undo);
+    if (forMs !== null) runState.later(forMs, undo);
   }
 
   #testOf(group: SimGroup): (host: Host) => boolean {
@@ -324,7 +324,7 @@ export class SimDeployment {
   }
 
   #zoneOf(act: string, zone: unknown): string {
-    const length = this.#stage.options.discovery?.zones ?? 0;
+    const length = this.#runState.options.discovery?.zones ?? 0;
     const usual = Array.from({ length }, (_, at) => `zone-${at + 1}`);
     const known = [...new Set([...usual, ...this.#setup.nodes.map((node) => node.zone)])];
     const found = known.find((each) => each === zone);
@@ -332,7 +332,7 @@ export class SimDeployment {
   }
 
   #hostOf({ id, index }: SimNode): Host {
-    return this.#stage.hosts[index] ?? refuse('find the node', 'it must be of this run', id);
+    return this.#runState.hosts[index] ?? refuse('find the node', 'it must be of this run', id);
   }
 }
 

@@ -3,7 +3,7 @@
 import { parseFrame } from '../../peer/codec/frame-codec.ts';
 import type { Message } from '../../protocol/model/message.ts';
 import { numberOf, wordOf } from '../refusals.ts';
-import type { Stage } from '../run/run-state.ts';
+import type { RunState } from '../run/run-state.ts';
 import type { Link, Tap } from '../world/link.ts';
 import { messageTypes } from '../world/point.ts';
 
@@ -62,15 +62,15 @@ export class SimLink {
   readonly from: string;
   /** The id of the node that receives. */
   readonly to: string;
-  readonly #stage: Stage;
+  readonly #runState: RunState;
   readonly #link: Link;
   readonly #tap: Tap = (bytes) => this.#pass(bytes);
   readonly #undo = new Set<() => void>();
   #drops: SimDrop[] = [];
 
   /** @internal */
-  constructor(stage: Stage, link: Link) {
-    this.#stage = stage;
+  constructor(runState: RunState, link: Link) {
+    this.#runState = runState;
     this.#link = link;
     this.from = link.from;
     this.to = link.to;
@@ -85,7 +85,7 @@ export class SimLink {
   hold(): void {
     const link = this.#link;
     link.hold();
-    this.#undo.add(this.#stage.spoil(() => link.release()));
+    this.#undo.add(this.#runState.spoil(() => link.release()));
   }
 
   /** Undoes every `hold` and `slow` of this link. */
@@ -108,7 +108,7 @@ export class SimLink {
     const end = (): void => {
       link.slowness /= factor;
     };
-    this.#undo.add(this.#stage.spoil(end));
+    this.#undo.add(this.#runState.spoil(end));
   }
 
   /**
@@ -133,7 +133,7 @@ export class SimLink {
 
   /** Breaks the connections of the two nodes, in both directions; both ends notice at once. */
   break(): void {
-    this.#stage.world.network.reset(this.from, this.to, [0, 0]);
+    this.#runState.world.network.reset(this.from, this.to, [0, 0]);
   }
 
   #pass(bytes: Uint8Array): Uint8Array | null {

@@ -5,7 +5,7 @@ import { resolveOptions } from '../../peer/options/resolve-options.ts';
 import type { NodeSizes } from '../../protocol/node.ts';
 import { functionOf, knownOptions, msOf, refuse, wordOf } from '../refusals.ts';
 import { restartOptionsOf } from '../run/resolve-restart.ts';
-import type { Stage } from '../run/run-state.ts';
+import type { RunState } from '../run/run-state.ts';
 import type { SimChangedOptions } from '../run/sim-options.ts';
 import type { Host, Kill } from '../world/host.ts';
 import type { Death } from '../world/network.ts';
@@ -67,7 +67,7 @@ export class SimNode {
   readonly id: string;
   /** The node's index in `sim.nodes`. */
   readonly index: number;
-  readonly #stage: Stage;
+  readonly #runState: RunState;
   readonly #host: Host;
   readonly #programs: Program[] = [];
   /** Called once at the next start, or end, of a process. */
@@ -80,20 +80,20 @@ export class SimNode {
   #members: boolean;
 
   /** @internal */
-  constructor(stage: Stage, host: Host, index: number) {
-    this.#stage = stage;
+  constructor(runState: RunState, host: Host, index: number) {
+    this.#runState = runState;
     this.#host = host;
     this.index = index;
-    this.#members = stage.options.nodes.some(({ isSpare, votes }) => !votes && !isSpare);
+    this.#members = runState.options.nodes.some(({ isSpare, votes }) => !votes && !isSpare);
     hostOfNode.set(this, host);
     this.id = host.name;
-    this.clock = new SimClock(stage, host, index);
+    this.clock = new SimClock(runState, host, index);
     host.onStarted = (peer) => this.#started(peer);
     host.onRemoved = () => {
       this.resume();
       for (const end of this.#revivals.splice(0)) end();
     };
-    stage.onDeath.add((dead) => {
+    runState.onDeath.add((dead) => {
       if (dead === host) for (const tell of this.#onDeath.splice(0)) tell();
     });
   }
@@ -167,7 +167,7 @@ export class SimNode {
     for (const program of this.#programs) program.stop();
     // They hear of it before the peer closes.
     await new Promise<void>((resolve) => {
-      this.#stage.later(0, resolve);
+      this.#runState.later(0, resolve);
     });
     if (!this.isUp) return;
     const ended = this.#waits('stops', this.#onDeath);
@@ -208,7 +208,7 @@ export class SimNode {
     if (this.#host.instance !== null && this.#host.isGone) {
       throw new Error(`Cannot ${act}: the instance was removed. Add a new one`);
     }
-    const restart = { host: this.#host, hosts: this.#stage.hosts, members: this.#members };
+    const restart = { host: this.#host, hosts: this.#runState.hosts, members: this.#members };
     const changed = restartOptionsOf(restart, options.peer);
     const { mesh } = resolveOptions(changed);
     await this.stop();
@@ -218,12 +218,12 @@ export class SimNode {
     this.#host.options = changed;
     if (this.#host.instance === null) {
       this.#host.isGone = false;
-      this.#stage.judge?.noteOptions(this.#host, mesh);
+      this.#runState.judge?.noteOptions(this.#host, mesh);
     }
     const started = this.#waits<Peer>('starts', this.#onStart);
     this.#revivals.splice(0).at(-1)?.();
     // Whatever else has stopped it.
-    if (!this.#host.process.isAlive) this.#stage.faults.start(this.#host);
+    if (!this.#host.process.isAlive) this.#runState.faults.start(this.#host);
     return await started;
   }
 
@@ -275,7 +275,7 @@ export class SimNode {
         resolve(await service(process));
       };
       const name = `program ${this.#programs.length + 1}`;
-      const program = new Program(this.#stage, this.#host, { body, name });
+      const program = new Program(this.#runState, this.#host, { body, name });
       this.#programs.push(program);
       program.start();
     });
@@ -286,22 +286,22 @@ export class SimNode {
     for (const program of this.#programs) program.start();
   }
 
-  #begin(fault: Parameters<Stage['begin']>[0]): () => void {
-    return this.#stage.begin(fault);
+  #begin(fault: Parameters<RunState['begin']>[0]): () => void {
+    return this.#runState.begin(fault);
   }
 
   #stand(ms: number | undefined, end: () => void): void {
     this.#pauses.push(end);
-    if (ms !== undefined) this.#stage.later(ms, end);
+    if (ms !== undefined) this.#runState.later(ms, end);
   }
 
   /** Resolves at the next call of the list; meanwhile the scenario waits. */
   #waits<Told = void>(what: string, list: ((told: Told) => void)[]): Promise<Told> {
-    const { kernel } = this.#stage.world;
-    const wait = this.#stage.waits.begin(null, `waits until ${this.id} ${what}`);
+    const { kernel } = this.#runState.world;
+    const wait = this.#runState.waits.begin(null, `waits until ${this.id} ${what}`);
     return new Promise((resolve) => {
       list.push((told) => {
-        this.#stage.waits.end(wait);
+        this.#runState.waits.end(wait);
         kernel.noteMicrotasks();
         resolve(told);
       });

@@ -2,7 +2,7 @@
 
 import type { Fault, Shape } from '../faults/fault.ts';
 import { msOf, refuse, wordOf } from '../refusals.ts';
-import type { Stage } from '../run/run-state.ts';
+import type { RunState } from '../run/run-state.ts';
 
 /** How a partition is made, and for how long. */
 export interface SimPartitionOptions {
@@ -60,7 +60,7 @@ const shapes: Readonly<Record<Shape, true>> = Object.freeze({
 
 /** @throws `TypeError` for invalid options */
 export function beginPartition(
-  stage: Stage,
+  runState: RunState,
   { groups, shape, order }: Division,
   options: SimPartitionOptions,
 ): SimPartition {
@@ -75,11 +75,11 @@ export function beginPartition(
     requireShape(shape, forMs);
     faults.push({ do: 'partition', shape, order, breaks, periodMs, forMs });
   }
-  const ends = faults.map((fault) => stage.begin(fault));
+  const ends = faults.map((fault) => runState.begin(fault));
   const heal = (): void => {
     for (const end of ends.splice(0)) end();
   };
-  if (options.for !== undefined) stage.later(forMs, heal);
+  if (options.for !== undefined) runState.later(forMs, heal);
   return { heal };
 }
 

@@ -2,7 +2,7 @@
 
 import type { Peer } from '../../peer/api/peer.ts';
 import { functionOf, msOf } from '../refusals.ts';
-import type { Stage } from '../run/run-state.ts';
+import type { RunState } from '../run/run-state.ts';
 import type { Host } from '../world/host.ts';
 import { Stream } from '../world/random.ts';
 import { callOutside } from './outside.ts';
@@ -57,47 +57,47 @@ export type SimService<Result> = (process: SimProcess) => Result | Promise<Resul
 
 /** What the program of one start is given. */
 export function createSimProcess(
-  stage: Stage,
+  runState: RunState,
   host: Host,
   { peer, signal, stream }: { readonly peer: Peer; readonly signal: AbortSignal; stream: string },
 ): SimProcess {
   const { process } = host;
-  const chance = Stream.of(stage.seed, stream);
+  const chance = Stream.of(runState.seed, stream);
   return {
     id: host.name,
     peer,
     signal,
-    connect: (node, service) => connectTo(stage, process, { node, service }),
-    listen: (service, onChannel) => listenOn(stage, process, { service, onChannel }),
+    connect: (node, service) => connectTo(runState, process, { node, service }),
+    listen: (service, onChannel) => listenOn(runState, process, { service, onChannel }),
     now: () => process.monotonic(),
     random: () => chance.next() / 0x1_0000_0000,
-    request: (act) => callOutside(stage, process, functionOf('call', act, 'the request')),
-    sleep: (ms, options = {}) => sleepOn(stage, process, { ms, ...options }),
+    request: (act) => callOutside(runState, process, functionOf('call', act, 'the request')),
+    sleep: (ms, options = {}) => sleepOn(runState, process, { ms, ...options }),
     wall: () => process.wall(),
   };
 }
 
 function sleepOn(
-  stage: Stage,
+  runState: RunState,
   process: Host['process'],
   { ms, signal }: SimSleepOptions & { readonly ms: number },
 ): Promise<void> {
   msOf('sleep', ms);
   if (signal?.aborted === true) {
-    return stage.world.onAsk(process.name, true) ?? Promise.reject(signal.reason);
+    return runState.world.onAsk(process.name, true) ?? Promise.reject(signal.reason);
   }
-  const wait = stage.waits.begin(process, `sleeps for ${ms} ms`);
+  const wait = runState.waits.begin(process, `sleeps for ${ms} ms`);
   return new Promise((resolve, reject) => {
     const onAbort = (): void => {
       if (!process.isAlive) return;
       timer.cancel();
-      stage.waits.end(wait);
-      stage.world.kernel.noteMicrotasks();
+      runState.waits.end(wait);
+      runState.world.kernel.noteMicrotasks();
       reject(signal?.reason);
     };
     const timer = process.sleep(ms, () => {
       signal?.removeEventListener('abort', onAbort);
-      stage.waits.end(wait);
+      runState.waits.end(wait);
       resolve();
     });
     signal?.addEventListener('abort', onAbort, { once: true });

@@ -1,12 +1,12 @@
 /** A program of a node. It starts with each process, is aborted by a stop, dies in a crash. */
 
 import { PeerClosedError } from '../../peer/api/errors.ts';
-import type { Stage } from '../run/run-state.ts';
+import type { RunState } from '../run/run-state.ts';
 import type { Host } from '../world/host.ts';
 import { createSimProcess, type SimProcess } from './sim-process.ts';
 
 export class Program {
-  readonly #stage: Stage;
+  readonly #runState: RunState;
   readonly #host: Host;
   readonly #name: string;
   readonly #body: (process: SimProcess) => Promise<void>;
@@ -15,14 +15,14 @@ export class Program {
 
   /** @param body what runs; how the host's programs are told apart */
   constructor(
-    stage: Stage,
+    runState: RunState,
     host: Host,
     {
       body,
       name,
     }: { readonly body: (process: SimProcess) => Promise<void>; readonly name: string },
   ) {
-    this.#stage = stage;
+    this.#runState = runState;
     this.#host = host;
     this.#body = body;
     this.#name = name;
@@ -32,12 +32,12 @@ export class Program {
   start(): void {
     const { process, peer, name } = this.#host;
     if (peer === null) return;
-    const { kernel } = this.#stage.world;
+    const { kernel } = this.#runState.world;
     const ending = new AbortController();
     this.#ending = ending;
     this.#starts += 1;
     const stream = `program/${name}/${this.#name}/${this.#starts}`;
-    const given = createSimProcess(this.#stage, this.#host, {
+    const given = createSimProcess(this.#runState, this.#host, {
       peer,
       signal: ending.signal,
       stream,
@@ -46,7 +46,7 @@ export class Program {
       kernel.noteMicrotasks();
       this.#body(given).catch((error: unknown) => {
         if (process.isAlive && !isFarewell(error, ending.signal)) {
-          this.#stage.fail(`node ${name}`, error);
+          this.#runState.fail(`node ${name}`, error);
         }
       });
     };

@@ -1,6 +1,6 @@
 /** Manual delivery of messages. The scenario decides the order, and delivery takes no time. */
 
-import type { Stage } from '../run/run-state.ts';
+import type { RunState } from '../run/run-state.ts';
 import { kindOfMessage, type Parcel, type ParcelWire } from '../world/link.ts';
 import type { Passing } from '../world/point.ts';
 import type { SimNodeName } from './sim-node.ts';
@@ -20,7 +20,7 @@ type Ends = readonly [to: string, from: string];
  * A delivery takes no virtual time. Its promise resolves after the node has handled it.
  */
 export class SimSteps {
-  readonly #stage: Stage;
+  readonly #runState: RunState;
   readonly #idOf: (which: SimNodeName) => string;
   /** By the two ends: how often the first has seen a new connection, less those told of. */
   readonly #unmet = new Map<string, number>();
@@ -30,16 +30,16 @@ export class SimSteps {
   readonly #strange = new Set<ParcelWire>();
 
   /** @internal */
-  constructor(stage: Stage, idOf: (which: SimNodeName) => string) {
-    this.#stage = stage;
+  constructor(runState: RunState, idOf: (which: SimNodeName) => string) {
+    this.#runState = runState;
     this.#idOf = idOf;
-    for (const { name: from } of stage.hosts) {
-      for (const { name: to } of stage.hosts) {
+    for (const { name: from } of runState.hosts) {
+      for (const { name: to } of runState.hosts) {
         if (from === to) continue;
-        stage.world.network.link(from, to).holdEach((parcel) => this.#passesByItself(parcel));
+        runState.world.network.link(from, to).holdEach((parcel) => this.#passesByItself(parcel));
       }
     }
-    stage.points.listen((passing) => this.#note(passing));
+    runState.points.listen((passing) => this.#note(passing));
   }
 
   /**
@@ -91,7 +91,7 @@ export class SimSteps {
   async meet(node: SimNodeName, from: SimNodeName): Promise<boolean> {
     const ends: Ends = [this.#idOf(node), this.#idOf(from)];
     const back: Ends = [ends[1], ends[0]];
-    const untilMs = this.#stage.nowMs + redialMsMax;
+    const untilMs = this.#runState.nowMs + redialMsMax;
     for (let moves = 0; moves < movesMax; moves += 1) {
       if ((this.#unmet.get(keyOf(ends)) ?? 0) > 0) {
         this.#unmet.set(keyOf(ends), 0);
@@ -101,7 +101,7 @@ export class SimSteps {
       if (await this.part(...back)) continue;
       if (await this.#shake(ends, back)) continue;
       const areApart = this.#apart.has(keyOf(ends)) || this.#apart.has(keyOf(back));
-      if (!areApart || this.#stage.nowMs > untilMs) return false;
+      if (!areApart || this.#runState.nowMs > untilMs) return false;
       await this.#settle(1);
     }
     return false;
@@ -112,12 +112,12 @@ export class SimSteps {
    * until it notices the break. Later messages are lost.
    */
   cut(one: SimNodeName, other: SimNodeName): void {
-    this.#stage.world.network.sever(this.#idOf(one), this.#idOf(other));
+    this.#runState.world.network.sever(this.#idOf(one), this.#idOf(other));
   }
 
   /** Returns to automatic delivery. */
   open(): void {
-    for (const link of this.#stage.world.network.links()) link.releaseAll();
+    for (const link of this.#runState.world.network.links()) link.releaseAll();
   }
 
   /** Lets one thing pass of a handshake of the two. */
@@ -145,8 +145,8 @@ export class SimSteps {
     return link.parcels;
   }
 
-  #link([to, from]: Ends): ReturnType<Stage['world']['network']['link']> {
-    return this.#stage.world.network.link(from, to);
+  #link([to, from]: Ends): ReturnType<RunState['world']['network']['link']> {
+    return this.#runState.world.network.link(from, to);
   }
 
   async #move(ends: Ends, parcel: Parcel): Promise<void> {
@@ -156,15 +156,15 @@ export class SimSteps {
 
   /** What was begun comes to its end, and what follows from that at once is begun and ended. */
   async #settle(ms: number): Promise<void> {
-    const wait = this.#stage.waits.begin(null, 'moves one thing');
+    const wait = this.#runState.waits.begin(null, 'moves one thing');
     await this.#later(ms);
     await this.#later(0);
-    this.#stage.waits.end(wait);
+    this.#runState.waits.end(wait);
   }
 
   #later(ms: number): Promise<void> {
     return new Promise((resolve) => {
-      this.#stage.later(ms, resolve);
+      this.#runState.later(ms, resolve);
     });
   }
 

@@ -1,7 +1,7 @@
 /** Waits for a condition or a point of the protocol, with a timeout. */
 
 import { functionOf, knownOptions, msOf, numberOf, wordOf } from '../refusals.ts';
-import type { Stage } from '../run/run-state.ts';
+import type { RunState } from '../run/run-state.ts';
 import { SimTimeoutError } from '../run/sim-errors.ts';
 import { formatMs } from '../run/waits.ts';
 import { type Passing, type Point, pointNames } from '../world/point.ts';
@@ -49,7 +49,7 @@ interface Pending<Result> {
 
 /** @throws `TypeError` for invalid options */
 export async function waitUntil(
-  stage: Stage,
+  runState: RunState,
   condition: () => unknown,
   options: SimUntilOptions,
 ): Promise<void> {
@@ -58,14 +58,14 @@ export async function waitUntil(
   knownOptions(act, options, ['timeout', 'what']);
   const timeout = timeoutOf(act, options.timeout);
   const what = `waits until ${options.what ?? written(condition)}`;
-  await bounded(stage, { what, timeout }, () => {
-    const { met, giveUp } = stage.conditions.until(condition);
+  await bounded(runState, { what, timeout }, () => {
+    const { met, giveUp } = runState.conditions.until(condition);
     return { result: met, giveUp };
   });
 }
 
 /** @throws `TypeError` for invalid options */
-export async function waitAt(stage: Stage, barrier: Barrier): Promise<SimPassing> {
+export async function waitAt(runState: RunState, barrier: Barrier): Promise<SimPassing> {
   const { point, node } = barrier;
   const act = 'wait at a point';
   wordOf(act, point, { what: 'the point', of: pointNames });
@@ -74,11 +74,17 @@ export async function waitAt(stage: Stage, barrier: Barrier): Promise<SimPassing
   const timeout = timeoutOf(act, barrier.timeout);
   const where = node === null ? '' : ` of ${node}`;
   const what = `waits at "${point}"${where}${nth === 1 ? '' : `, passing ${nth}`}`;
-  const passing = await bounded(stage, { what, timeout }, () => passingOf(stage, barrier, nth));
-  return { at: stage.nowMs, node: passing.host.name, other: passing.other };
+  const passing = await bounded(runState, { what, timeout }, () =>
+    passingOf(runState, barrier, nth),
+  );
+  return { at: runState.nowMs, node: passing.host.name, other: passing.other };
 }
 
-function passingOf(stage: Stage, { point, node, other }: Barrier, nth: number): Pending<Passing> {
+function passingOf(
+  runState: RunState,
+  { point, node, other }: Barrier,
+  nth: number,
+): Pending<Passing> {
   let giveUp = (_error: unknown): void => {};
   let left = nth;
   const result = new Promise<Passing>((resolve, reject) => {
@@ -88,13 +94,13 @@ function passingOf(stage: Stage, { point, node, other }: Barrier, nth: number): 
       if (passing.point !== point || !isNode || !isOther) return false;
       left -= 1;
       if (left > 0) return false;
-      stage.world.kernel.noteMicrotasks();
+      runState.world.kernel.noteMicrotasks();
       resolve(passing);
       return true;
     };
-    stage.points.listen(listener);
+    runState.points.listen(listener);
     giveUp = (error) => {
-      stage.points.forget(listener);
+      runState.points.forget(listener);
       reject(error);
     };
   });
@@ -103,21 +109,21 @@ function passingOf(stage: Stage, { point, node, other }: Barrier, nth: number): 
 
 /** Waits, is seen to, and gives up in time. */
 async function bounded<Result>(
-  stage: Stage,
+  runState: RunState,
   { what, timeout }: { readonly what: string; readonly timeout: number | null },
   begin: () => Pending<Result>,
 ): Promise<Result> {
-  const wait = stage.waits.begin(null, what, framesMax);
+  const wait = runState.waits.begin(null, what, framesMax);
   const { result, giveUp } = begin();
   const error = new SimTimeoutError(
     `Timed out after ${formatMs(timeout ?? 0)}: the scenario ${what}`,
   );
-  const timer = timeout === null ? null : stage.later(timeout, () => giveUp(error));
+  const timer = timeout === null ? null : runState.later(timeout, () => giveUp(error));
   try {
     return await result;
   } finally {
     timer?.cancel();
-    stage.waits.end(wait);
+    runState.waits.end(wait);
   }
 }
 

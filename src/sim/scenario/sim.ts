@@ -3,7 +3,7 @@
 import type { Shape } from '../faults/fault.ts';
 import { knownOptions, msOf, refuse } from '../refusals.ts';
 import { outside } from '../run/resolve-sim.ts';
-import type { Stage } from '../run/run-state.ts';
+import type { RunState } from '../run/run-state.ts';
 import type { Point } from '../world/point.ts';
 import { SimDeployment } from './sim-deployment.ts';
 import { SimLink } from './sim-link.ts';
@@ -47,8 +47,8 @@ export interface SimMesh {
   readonly voters: readonly string[];
 }
 
-/** The stage of each run, for lockmesh's own campaign. */
-export const stageOfSim: WeakMap<Sim, Stage> = new WeakMap();
+/** The state of each run, for lockmesh's own campaign. */
+export const stageOfSim: WeakMap<Sim, RunState> = new WeakMap();
 
 /** One run of a scenario. */
 export class Sim {
@@ -58,21 +58,21 @@ export class Sim {
   readonly random: SimRandom;
   /** The seed of this run. */
   readonly seed: number;
-  readonly #stage: Stage;
+  readonly #runState: RunState;
   readonly #deployment: SimDeployment | null;
   readonly #links = new Map<string, SimLink>();
 
   /** @internal */
-  constructor(stage: Stage) {
-    this.#stage = stage;
-    stageOfSim.set(this, stage);
-    this.seed = stage.seed;
-    const nodes = stage.hosts.map((host, index) => new SimNode(stage, host, index));
+  constructor(runState: RunState) {
+    this.#runState = runState;
+    stageOfSim.set(this, runState);
+    this.seed = runState.seed;
+    const nodes = runState.hosts.map((host, index) => new SimNode(runState, host, index));
     this.nodes = nodes;
-    this.random = new SimRandom(stage.seed);
-    const { discovery } = stage;
+    this.random = new SimRandom(runState.seed);
+    const { discovery } = runState;
     const find = (act: string, which: SimNodeName): SimNode => this.#find(act, which);
-    this.#deployment = discovery && new SimDeployment({ stage, discovery, nodes, find });
+    this.#deployment = discovery && new SimDeployment({ runState, discovery, nodes, find });
   }
 
   /**
@@ -87,22 +87,22 @@ export class Sim {
 
   /** True time: the virtual milliseconds since the run began. Each node has its own clocks. */
   get now(): number {
-    return this.#stage.nowMs;
+    return this.#runState.nowMs;
   }
 
   /** What faults have done so far, by kind of effect: `{ 'messages lost': 12, … }`. */
   get effects(): Readonly<Record<string, number>> {
-    return this.#stage.world.effects.all();
+    return this.#runState.world.effects.all();
   }
 
   /** The options with which this mesh began. For those in force, see `status()` of a peer. */
   get mesh(): SimMesh {
-    return this.#stage.mesh;
+    return this.#runState.mesh;
   }
 
   /** The goals that this run has reached so far; see `witnessed` of the report. */
   get witnessed(): readonly string[] {
-    return this.#stage.witnessed;
+    return this.#runState.witnessed;
   }
 
   /**
@@ -130,7 +130,8 @@ export class Sim {
     }
     const name = `${start}→${end}`;
     const link =
-      this.#links.get(name) ?? new SimLink(this.#stage, this.#stage.world.network.link(start, end));
+      this.#links.get(name) ??
+      new SimLink(this.#runState, this.#runState.world.network.link(start, end));
     this.#links.set(name, link);
     return link;
   }
@@ -153,7 +154,7 @@ export class Sim {
     }
     knownOptions('partition', options, ['breaks', 'every', 'for', 'order']);
     const order = this.#order(options.order ?? this.#present.map(({ id }) => id));
-    return beginPartition(this.#stage, { groups, shape, order }, options);
+    return beginPartition(this.#runState, { groups, shape, order }, options);
   }
 
   /**
@@ -162,7 +163,7 @@ export class Sim {
    * their settings.
    */
   heal(): void {
-    this.#stage.heal();
+    this.#runState.heal();
   }
 
   /**
@@ -174,7 +175,7 @@ export class Sim {
   healOnly(nodes: readonly SimNodeName[]): void {
     if (!Array.isArray(nodes)) refuse('heal', 'the nodes must be a list', nodes);
     const indices = nodes.map((which) => this.#find('heal', which).index);
-    this.#stage.healOnly(this.#stage.hosts.filter((_, index) => indices.includes(index)));
+    this.#runState.healOnly(this.#runState.hosts.filter((_, index) => indices.includes(index)));
   }
 
   /**
@@ -182,7 +183,7 @@ export class Sim {
    * it two leases after all faults, calls and channels have ended. It needs the option `checks`.
    */
   checkAtRest(): void {
-    this.#stage.judge?.checkAtRest();
+    this.#runState.judge?.checkAtRest();
   }
 
   /**
@@ -190,7 +191,7 @@ export class Sim {
    * Its `open()`, or `sim.heal()`, restores automatic delivery.
    */
   stepwise(): SimSteps {
-    return new SimSteps(this.#stage, (which) => this.#find('step', which).id);
+    return new SimSteps(this.#runState, (which) => this.#find('step', which).id);
   }
 
   /**
@@ -200,10 +201,10 @@ export class Sim {
    */
   sleep(ms: number): Promise<void> {
     msOf('sleep', ms);
-    const wait = this.#stage.waits.begin(null, `sleeps for ${ms} ms`);
+    const wait = this.#runState.waits.begin(null, `sleeps for ${ms} ms`);
     return new Promise((resolve) => {
-      this.#stage.later(ms, () => {
-        this.#stage.waits.end(wait);
+      this.#runState.later(ms, () => {
+        this.#runState.waits.end(wait);
         resolve();
       });
     });
@@ -218,7 +219,7 @@ export class Sim {
    * @throws `TypeError` for invalid options, or when the condition returns a promise
    */
   async until(condition: () => unknown, options: SimUntilOptions = {}): Promise<void> {
-    await waitUntil(this.#stage, condition, options);
+    await waitUntil(this.#runState, condition, options);
   }
 
   /**
@@ -235,7 +236,7 @@ export class Sim {
     const { nth, timeout } = options;
     const node = options.node === undefined ? null : this.#find(act, options.node).id;
     const other = options.with === undefined ? null : this.#find(act, options.with).id;
-    return await waitAt(this.#stage, { point, node, other, nth, timeout });
+    return await waitAt(this.#runState, { point, node, other, nth, timeout });
   }
 
   /**
@@ -247,12 +248,12 @@ export class Sim {
    */
   sometimes(goal: string, isReached = true): void {
     if (typeof goal !== 'string') refuse('declare a goal', 'its name must be a string', goal);
-    this.#stage.witness.note(goal, isReached);
+    this.#runState.witness.note(goal, isReached);
   }
 
   /** Adds a line to the events that a failure report shows. */
   log(line: string): void {
-    this.#stage.trail.note(line);
+    this.#runState.trail.note(line);
   }
 
   /**
@@ -282,7 +283,7 @@ export class Sim {
 
   /** The nodes without the spare ones, and without the removed instances. */
   get #present(): readonly SimNode[] {
-    const { hosts } = this.#stage;
+    const { hosts } = this.#runState;
     return this.#deployment?.instances ?? this.nodes.filter(({ index }) => !hosts[index]?.isGone);
   }
 

@@ -14,7 +14,7 @@ import { startCheckers } from '../checks/checkers.ts';
 import { Exclusion } from '../checks/exclusion.ts';
 import { Tokens } from '../checks/tokens.ts';
 import { groupBy } from '../history/maps.ts';
-import { Books } from '../model/mesh-model.ts';
+import { MeshModel } from '../model/mesh-model.ts';
 import type { Host } from '../world/host.ts';
 import { latencies } from '../world/latency.ts';
 import { wallAtZeroMs } from '../world/machine-clock.ts';
@@ -127,7 +127,7 @@ class Replay {
   readonly #late = new Set<string>();
   readonly #clock: ReplayClock;
   readonly #world = new World({ seed: 0, latency: latencies.loopback });
-  readonly #books = new Books(this.#world);
+  readonly #model = new MeshModel(this.#world);
   /** `null` for a process whose start is missing. */
   readonly #processes = new Map<string, Running | null>();
   readonly #incarnations = new Set<string>();
@@ -152,7 +152,7 @@ class Replay {
     if (!trace.some(({ type }) => type === 'step')) this.#unjudged.push('the trace has no steps');
     if (!isTimed(trace)) this.#unjudged.push(...findUnrecorded(this.#events));
     this.#clock = { at: 0, skewMs };
-    this.#books.granted.push(() => {
+    this.#model.granted.push(() => {
       this.#counts.grants += 1;
     });
     const waived = ['exclusion', 'tokens'].filter((check) => without.includes(check));
@@ -176,17 +176,17 @@ class Replay {
 
   /** The checks of rules compare several peers, so one core without a replay turns them off. */
   #startCheckers(waived: readonly string[]): void {
-    const books = this.#books;
+    const model = this.#model;
     const find: OnViolation = ({ check, message }) => this.#find(check, message);
     const [others, late] = [this.#notReplayed.join(', '), [...this.#late].sort().join(', ')];
     if (others === '' && late === '') {
-      startCheckers(books, find, [...liveChecks, ...waived]);
+      startCheckers(model, find, [...liveChecks, ...waived]);
       return;
     }
     // An answer to an unknown call would be a false finding.
     const skipped = late === '' ? waived : [...waived, 'answers'];
     for (const [name, Check] of Object.entries(outputChecks)) {
-      if (!skipped.includes(name)) new Check(name, books, find).watch(books);
+      if (!skipped.includes(name)) new Check(name, model, find).watch(model);
     }
     if (others !== '') {
       this.#unjudged.push(
@@ -225,7 +225,7 @@ class Replay {
     const Core = startsOtherCore(event) || this.#late.has(process) ? RecordedCore : ReplayedCore;
     const next = Math.max(sequence + 1, own[1]?.sequence ?? 0);
     const core = new Core(options, own, this.#clock);
-    this.#books.onStart(host, core, { options, time: { now: timeMs(now), wall: wallMs(wall) } });
+    this.#model.onStart(host, core, { options, time: { now: timeMs(now), wall: wallMs(wall) } });
     return { host, core, sequence: next - 1, state: 'same' };
   }
 
@@ -273,7 +273,7 @@ class Replay {
       this.#find('crash', ...what.split('\n', stackLinesMax));
     }
     running.host.process.die();
-    this.#books.onDeath(running.host);
+    this.#model.onDeath(running.host);
   }
 
   #find(check: string, ...lines: readonly string[]): void {

@@ -5,11 +5,11 @@ import { hideInInput, hideInOutput } from '../../peer/trace/hide-records.ts';
 import { traceVersion } from '../../peer/trace/tracer.ts';
 import { protocolVersions } from '../../protocol/wire/version.ts';
 import type { Host } from '../world/host.ts';
-import type { Observer, SeenFault, SeenStep, World } from '../world/world.ts';
+import type { SeenFault, SeenStep, World, WorldListener } from '../world/world.ts';
 import { mergeTraces } from './merge.ts';
 import type { RecordedEvent, Trace, TraceFault } from './trace-event.ts';
 
-export class TraceRecorder implements Observer {
+export class TraceRecorder implements WorldListener {
   readonly #events: RecordedEvent[] = [];
   /** How many events each running core has had. */
   readonly #sequences = new Map<WatchedCore, number>();

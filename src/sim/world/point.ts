@@ -6,7 +6,7 @@
 
 import type { Message } from '../../protocol/model/message.ts';
 import { type Host, nodeOfPeer } from './host.ts';
-import type { Observer, SeenStep } from './world.ts';
+import type { SeenStep, WorldListener } from './world.ts';
 
 /**
  * A moment in the protocol that a scenario can wait for.
@@ -85,7 +85,7 @@ export interface Passing {
 /** Told of the points that were passed; not asked again once it returns `true`. */
 type PointListener = (passing: Passing) => boolean;
 
-export class Points implements Observer {
+export class Points implements WorldListener {
   readonly #listeners = new Set<PointListener>();
   #passed: Passing[] = [];
 

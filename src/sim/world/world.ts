@@ -9,7 +9,7 @@ import type { Latency } from './latency.ts';
 import { Network } from './network.ts';
 
 /** Sees each step of each core, before its outputs are carried out. */
-export interface Observer {
+export interface WorldListener {
   onStep(seen: SeenStep): void;
   /** A turn is over. */
   onTurn?(): void;
@@ -57,7 +57,7 @@ export class World {
   readonly failures: { readonly host: Host; readonly error: unknown }[] = [];
   /** What the cores have received. A keep-alive is a frame without messages. */
   readonly delivered: { keepAlives: number; messages: number } = { keepAlives: 0, messages: 0 };
-  readonly #observers: Observer[] = [];
+  readonly #observers: WorldListener[] = [];
   readonly #atTurn: (() => void)[] = [];
 
   constructor({ seed, latency }: WorldSetup) {
@@ -73,7 +73,7 @@ export class World {
     return this.kernel.nowUs / 1_000;
   }
 
-  watch(observer: Observer): void {
+  watch(observer: WorldListener): void {
     this.#observers.push(observer);
     if (observer.onTurn !== undefined) this.#atTurn.push(() => observer.onTurn?.());
   }

@@ -18,7 +18,7 @@ import {
   isQuorumOf,
   type KnownState,
 } from '../../model/mesh-facts.ts';
-import type { Books } from '../../model/mesh-model.ts';
+import type { MeshModel } from '../../model/mesh-model.ts';
 import { sameStateAt, votesAt } from '../../model/recovery-facts.ts';
 import { Checker } from '../checker.ts';
 import { isOwnState, textOf } from '../epochs.ts';
@@ -30,10 +30,10 @@ import { allowedTargets } from './wish-counts.ts';
 export class Wishes extends Checker {
   readonly #cores = new WeakMap<CoreView, WishingCore>();
 
-  watch(books: Books): void {
+  watch(model: MeshModel): void {
     const of = (core: CoreView): WishingCore | undefined => this.#cores.get(core);
     const latest = new Map<CoreView['host'], WishingCore>();
-    books.begun.push((core) => {
+    model.begun.push((core) => {
       if (core.start.options.fixedIds === undefined) return;
       const watched = new WishingCore(core, (what) => {
         this.violate(`${describeCore(core)} ${what}`);
@@ -43,16 +43,16 @@ export class Wishes extends Checker {
       latest.set(core.host, watched);
       this.#cores.set(core, watched);
     });
-    books.considering.push((core) => of(core)?.consider());
-    books.adopting.push((core, state) => of(core)?.onAdopting(state));
-    books.saved.push((core, number) => of(core)?.saves.onSaved(number));
-    books.heard.push((core, { peer, incarnation }, message) => {
+    model.considering.push((core) => of(core)?.consider());
+    model.adopting.push((core, state) => of(core)?.onAdopting(state));
+    model.saved.push((core, number) => of(core)?.saves.onSaved(number));
+    model.received.push((core, { peer, incarnation }, message) => {
       if (message.type === 'state') of(core)?.onHeard(`${peer}:${incarnation}`, message);
     });
-    books.said.push((core, _link, message) => {
+    model.sent.push((core, _link, message) => {
       if (message.type === 'state') of(core)?.onSaid(message);
     });
-    books.told.push((core, output) => {
+    model.emitted.push((core, output) => {
       if (output.type === 'voter' && output.voter === core.core.peer && core.isVoting) {
         of(core)?.start.onVoting();
       }
