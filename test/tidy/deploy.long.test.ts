@@ -11,12 +11,14 @@ import { snippetsOf } from './snippets.ts';
 import { filesIn, textOf } from './sources.ts';
 
 const readme = snippetsOf('README.md', textOf('README.md'));
-const deploy = snippetsOf('docs/deploy.md', textOf('docs/deploy.md'));
+const deploy = ['docs/deploy.md', 'docs/fixed-voters.md'].flatMap((path) => {
+  return snippetsOf(path, textOf(path)).filter(({ language }) => language !== 'text');
+});
 const [serve = '', bundle = '', ...otherCommands] = deploy
   .filter(({ language }) => language === 'sh')
   .map(({ code }) => code);
 
-test('deploy.md quotes whole files, or lines of a manifest', () => {
+test('the pages quote whole files, or lines of a manifest', () => {
   const files = filesIn('examples/deploy', '').map(textOf);
   const quotes = deploy.filter(({ language }) => language !== 'ts' && language !== 'sh');
   expect(quotes[0]?.code).toBe(textOf('examples/deploy/server.mjs'));

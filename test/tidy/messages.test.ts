@@ -1,5 +1,5 @@
 /**
- * docs/troubleshooting.md quotes the log lines and errors that readers search for, word for word.
+ * The manual quotes the log lines and errors that readers search for, word for word.
  */
 
 import { expect, test } from 'vitest';
@@ -17,8 +17,7 @@ import { incarnation, peerId, roundNumber } from '../../src/protocol/model/ids.t
 import { snippetsOf } from './snippets.ts';
 import { textOf } from './sources.ts';
 
-const path = 'docs/troubleshooting.md';
-const page = textOf(path);
+const page = textOf('docs/troubleshooting.md');
 
 function noQuorum(voters: Parameters<typeof describeMissing>[0]['voters']): string {
   const why = describeMissing({ needed: 2, voters, hasMembers: false });
@@ -52,12 +51,6 @@ const messages = [
     { id: 'b', why: `unreachable for 12 s, ${refused} 10.0.0.2:7400`, votesInMs: null },
     { id: 'c', why: 'unreachable for 12 s, getaddrinfo ENOTFOUND c.locks', votesInMs: null },
   ]),
-  noQuorum([
-    { id: 'a', why: 'recovers from a restart', votesInMs: 7_500 },
-    { id: 'b', why: 'recovers from a restart', votesInMs: 7_500 },
-    { id: 'c', why: `unreachable for 2.5 s, ${refused} 10.0.0.3:7400`, votesInMs: null },
-  ]),
-  `${rollout.what} ${rollout.why} ${rollout.mend}`,
   errorOf({ reason: 'timeout', standing }, contextOf('invoice:42')).message,
   unreleasedWarning(['invoice:42'], null).message,
   errorOf(
@@ -76,10 +69,18 @@ const messages = [
   }).message,
   lonePeersWarning('worker').message,
   lonePeersWarning('this-thread').message,
+  noQuorum([
+    { id: 'a', why: 'recovers from a restart', votesInMs: 7_500 },
+    { id: 'b', why: 'recovers from a restart', votesInMs: 7_500 },
+    { id: 'c', why: `unreachable for 2.5 s, ${refused} 10.0.0.3:7400`, votesInMs: null },
+  ]),
+  `${rollout.what} ${rollout.why} ${rollout.mend}`,
 ];
 
 test('quotes messages as the peer writes them', () => {
-  const quoted = snippetsOf(path, page).filter(({ language }) => language === 'text');
+  const quoted = ['troubleshooting', 'fixed-voters', 'change-options']
+    .flatMap((name) => snippetsOf(name, textOf(`docs/${name}.md`)))
+    .filter(({ language }) => language === 'text');
   expect(quoted.map(({ code }) => code.trimEnd())).toEqual(messages);
 });
 

@@ -316,7 +316,7 @@ export interface PeerOptions {
    * A file in which a voter keeps its highest token and its last start, so that tokens never
    * decrease, whatever restarts and whatever clocks show. Costs a write every few thousand grants.
    * Each peer needs its own file. In a container, mount the folder of the file. See
-   * docs/deploy.md.
+   * docs/fixed-voters.md.
    *
    * @default none: after a restart, tokens are safe if wall clocks differ by less than a lease
    */
