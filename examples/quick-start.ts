@@ -1,21 +1,12 @@
 /**
- * The shortest use: one peer, one lock. The first example of README.md is this file.
+ * The program of README.md. Start it several times at once: the processes take turns.
  */
 
 import { createPeer } from 'lockmesh';
 
-const peer = await createPeer(); // a mesh of one: nothing else has to run
-{
-  await using lock = await peer.acquire('invoice:42', { timeout: 5_000 });
-  console.log(`${lock.name} is ours: ${lock.held}, fenced by token ${lock.token}`);
-} // released here
-
-// The same without `await using`: in plain JavaScript, Node 20 and 22 cannot parse it.
-const lock = await peer.acquire('invoice:42', { timeout: 5_000 });
-try {
-  lock.throwIfLost(); // before each step that must not come late
-  console.log(`and again, with a greater token: ${lock.token}`);
-} finally {
-  await lock.release();
-}
+const peer = await createPeer({ discover: '/tmp/first-lock' }); // one folder for all processes
+await peer.locks.request('invoice:42', async (lock) => {
+  console.log(new Date(), `process ${process.pid} has token ${lock.token}`);
+  await new Promise((resolve) => setTimeout(resolve, 1_000)); // your work
+});
 await peer.close();

@@ -5,8 +5,11 @@
 
 import { execFile } from 'node:child_process';
 import { createServer, type Server } from 'node:net';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, test } from 'vitest';
+import { firstLock, programIn, requireTurns } from './install/first-lock.ts';
+import { Recipes } from './surroundings/recipes.ts';
 import { filesIn, root, textOf } from './tidy/sources.ts';
 
 /** The programs baselines and service are longer. */
@@ -17,11 +20,13 @@ describe('the examples', () => {
     expect(textOf(path).trimEnd().split('\n').length).toBeLessThan(60);
   });
 
-  test('quick-start locks twice', async () => {
-    const [first = '', second = ''] = await run('quick-start');
-    expect(first).toMatch(/^invoice:42 is ours: true, fenced by token \d+$/);
-    expect(second).toMatch(/^and again, with a greater token: \d+$/);
-    expect(tokenIn(second)).toBeGreaterThan(tokenIn(first));
+  test('quick-start, started as README.md says, lets three processes take turns', async () => {
+    await Recipes.use([], async (recipes) => {
+      recipes.write(firstLock.file, programIn(join(recipes.folder, 'locks')));
+      const { stdout, stderr } = await recipes.run('sh', '-c', firstLock.start);
+      expect(stderr).toBe('');
+      requireTurns(stdout);
+    });
   });
 
   test('three-peers lets one in at a time, and goes on without one peer', async () => {
@@ -152,10 +157,6 @@ async function run(name: string, ...args: readonly string[]): Promise<readonly s
   });
   expect(stderr).toBe('');
   return stdout.trimEnd().split('\n');
-}
-
-function tokenIn(line: string): number {
-  return Number(/\d+$/.exec(line)?.[0]);
 }
 
 /** The first of three neighbouring ports that are free at this moment. */

@@ -5,6 +5,7 @@
 
 import { posix } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { firstLock, requireTurns } from './install/first-lock.ts';
 import {
   describeModule,
   programOf,
@@ -19,7 +20,6 @@ import {
   membersOfInterface,
   section,
   tableKeys,
-  typescriptBlock,
 } from './tidy/readme.ts';
 import {
   citedIn,
@@ -231,13 +231,15 @@ describe('documents', () => {
 });
 
 describe('README.md', () => {
-  const readme = textOf('README.md');
-
   test('begins with the code of examples/quick-start.ts', () => {
     const example = textOf('examples/quick-start.ts');
     const code = example.replace(/^\/\*\*[\s\S]*?\*\/\n+/, '');
     expect(code).not.toBe('');
-    expect(typescriptBlock(readme, 0)).toBe(code);
+    expect(firstLock.program).toBe(code);
+  });
+
+  test('shows an output in which three processes take turns', () => {
+    expect(() => requireTurns(firstLock.output)).not.toThrow();
   });
 });
 

@@ -8,7 +8,8 @@
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
+import { firstLock, programIn, requireTurns } from './first-lock.ts';
 
 /** What the check itself uses, in the versions that it was written for. */
 const tools = {
@@ -79,12 +80,13 @@ function createProject(folder: string, devDependencies: Readonly<Record<string, 
   writeFileSync(join(place, folder, 'package.json'), JSON.stringify(project));
 }
 
-/** Installs lockmesh alone, which must have no install script that npm asks users to approve. */
-function installAlone(folder: string, from: string): void {
-  createProject(folder, {});
-  const printed = run(folder, 'npm', 'install', from);
-  if (/install-scripts|deprecated/.test(printed))
-    fail(`npm warns those who install ${from}:\n${printed}`);
+/**
+ * lockmesh must have no install script that npm asks users to approve.
+ *
+ * @param printed what npm printed when it installed lockmesh alone
+ */
+function requireQuietInstall(folder: string, printed: string): void {
+  if (/install-scripts|deprecated/.test(printed)) fail(`npm warns in ${folder}:\n${printed}`);
   const { packages } = JSON.parse(readFileSync(join(place, folder, 'package-lock.json'), 'utf8'));
   const scripted = Object.keys(packages).filter((name) => packages[name].hasInstallScript);
   if (scripted.length > 0) fail(`These have an install script: ${scripted.join(', ')}`);
@@ -136,14 +138,20 @@ const [packed] = JSON.parse(run('clone', 'npm', 'pack', '--json', '--silent'));
 const tarball = join(place, 'clone', packed.filename);
 console.log(`       ${packed.entryCount} files, ${packed.unpackedSize} bytes unpacked`);
 
-installAlone('tarball', tarball);
-installAlone('git-url', `git+file://${join(place, 'clone')}`);
-runCommand('git-url', 'keygen', /^\w{64}\n/);
+createProject('tarball', {});
+requireQuietInstall('tarball', run('tarball', 'npm', 'install', tarball));
+// The lines of README.md create the project first-lock, and install from a Git URL.
+requireQuietInstall('first-lock', run('clone', 'sh', '-ec', firstLock.install));
+cpSync('test/install/user', join(place, 'first-lock'), { recursive: true });
+writeFileSync(join(place, 'first-lock', firstLock.file), programIn(join(place, 'locks')));
+runCommand('first-lock', 'keygen', /^\w{64}\n/);
 runCommand('tarball', 'demo --once', /Safe, in/);
 run('tarball', process.execPath, 'no-metrics.mjs');
 
 for (const node of [process.execPath, ...process.argv.slice(2)]) {
-  for (const folder of ['tarball', 'git-url']) {
+  const path = `PATH=${dirname(resolve(node))}`;
+  requireTurns(run('first-lock', 'env', path, '/bin/sh', '-c', firstLock.start));
+  for (const folder of ['tarball', 'first-lock']) {
     run(folder, node, 'take-a-lock.mjs');
     run(folder, node, 'take-a-lock.cjs');
   }

@@ -1,16 +1,15 @@
 /**
- * The programs of README.md and docs/deploy.md run as the pages say, and the quotes of
- * examples/deploy are true. test/surroundings gives those files to the real tools.
+ * The program of docs/deploy.md runs as the page says, and the quotes of examples/deploy are true.
+ * test/surroundings gives those files to the real tools.
  */
 
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { freePorts } from '../harness/free-ports.ts';
-import { answers, pay, Recipes, terminate, until } from '../surroundings/recipes.ts';
+import { answers, pay, Recipes, terminate } from '../surroundings/recipes.ts';
 import { snippetsOf } from './snippets.ts';
 import { filesIn, textOf } from './sources.ts';
 
-const readme = snippetsOf('README.md', textOf('README.md'));
 const deploy = ['docs/deploy.md', 'docs/fixed-voters.md'].flatMap((path) => {
   return snippetsOf(path, textOf(path)).filter(({ language }) => language !== 'text');
 });
@@ -34,11 +33,9 @@ test('deploy.md shows the banner with which test/install bundles', () => {
   expect(textOf('test/install/main.ts')).toContain(banner);
 });
 
-test('the pages name the file that `npm pack` writes', () => {
+test('deploy.md names the file that `npm pack` writes', () => {
   const { name, version } = JSON.parse(textOf('package.json'));
-  for (const page of ['README.md', 'docs/deploy.md']) {
-    expect(textOf(page)).toContain(`${name}-${version}.tgz`);
-  }
+  expect(textOf('docs/deploy.md')).toContain(`${name}-${version}.tgz`);
 });
 
 test('the server of deploy.md takes a lock, and ends on SIGTERM', async () => {
@@ -52,32 +49,5 @@ test('the server of deploy.md takes a lock, and ends on SIGTERM', async () => {
     await answers(`${origin}/readyz`);
     expect(await pay(origin)).toBeLessThan(await pay(origin));
     await terminate(child);
-  });
-});
-
-test('the three processes of README.md take turns, and end on SIGTERM', async () => {
-  const ports = [...(await freePorts(3))];
-  const program = readme.find(({ language }) => language === 'js')?.code ?? '';
-  const ids = textOf('README.md').match(/(?<=^node mesh\.mjs )\w+/gm) ?? [];
-  expect(ids).toHaveLength(3);
-  await Recipes.use([], async (recipes) => {
-    recipes.write(
-      'mesh.mjs',
-      program.replaceAll(/:740\d/g, () => `:${ports.pop()}`),
-    );
-    let output = '';
-    const peers = ids.map((id) => ({ id, child: recipes.start(['mesh.mjs', id]) }));
-    for (const { child } of peers)
-      child.stdout?.on('data', (text) => {
-        output += text;
-      });
-    const printed = (text: string) => until(text, () => output.includes(text));
-    for (const stopping of [1, 2]) {
-      output = '';
-      for (const { id } of peers) await printed(`${id} holds invoice:42`);
-      const stopped = peers.splice(0, stopping);
-      await Promise.all(stopped.map(({ child }) => terminate(child)));
-      for (const { id } of stopped) await printed(`${id} has stopped`);
-    }
   });
 });

@@ -30,11 +30,6 @@ export function tableKeys(markdown: string): readonly string[] {
   return markdown.split('\n').flatMap((line) => /^\|\s*`([^`]+)`/.exec(line)?.[1] ?? []);
 }
 
-/** A fenced block of TypeScript, by its place among them. */
-export function typescriptBlock(markdown: string, index: number): string {
-  return [...markdown.matchAll(/^```ts\n([\s\S]*?)^```/gm)].at(index)?.[1] ?? '';
-}
-
 /** The files that a text names in `` `code` `` or links to, from the root of the project. */
 export function filesNamed(markdown: string): readonly string[] {
   const inCode = /`((?:src|test|examples|bench|docs)\/[\w./-]+\.\w+)`/g;
