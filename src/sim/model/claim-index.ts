@@ -4,7 +4,7 @@ import type { Mode, Resource } from '../../protocol/model/message.ts';
 import { sharedOnly } from '../../protocol/model/resources.ts';
 import type { Claim } from './core-view.ts';
 
-/** In the order asked, or granted. */
+/** Each set is in the order in which its claims were made, or granted. */
 type ByState = { readonly [State in Claim['state']]: Set<Claim> };
 
 interface OnName {
@@ -15,7 +15,7 @@ interface OnName {
 }
 
 export class ClaimIndex {
-  /** Those with claims. */
+  /** Only the names that have claims. */
   readonly #names = new Map<string, OnName>();
 
   add(claim: Claim): void {
@@ -30,7 +30,7 @@ export class ClaimIndex {
     }
   }
 
-  /** How many claims have been asked for on some names, and have ended, since they were free. */
+  /** Counts the ended claims on these names, since each name last had no claim. */
   endedOn(resources: readonly Resource[]): number {
     let ended = 0;
     for (const { name } of resources) {
@@ -40,7 +40,7 @@ export class ClaimIndex {
     return ended;
   }
 
-  /** It waits no more. */
+  /** Moves a claim from the waiters to the holders. */
   grant(claim: Claim): void {
     for (const { name, mode } of claim.asked.resources) {
       const on = this.#names.get(name)?.[mode];
@@ -49,7 +49,7 @@ export class ClaimIndex {
     }
   }
 
-  /** What is held exclusively is shared from now on. @returns it, if it is held */
+  /** Downgrades a claim. Returns the claim, or `null` if it is not held. */
   share(claim: Claim | undefined): Claim | null {
     if (claim?.state !== 'held') return null;
     for (const { name, mode } of claim.asked.resources) {
@@ -72,14 +72,14 @@ export class ClaimIndex {
     }
   }
 
-  /** How many claims have been asked for on the names of an open one, since they were free. */
+  /** Counts the claims made on the names of an open claim, since each name last had no claim. */
   askedOnNamesOf({ asked }: Claim): number {
     let count = 0;
     for (const { name } of asked.resources) count += this.#names.get(name)?.asked ?? 0;
     return count;
   }
 
-  /** The others in a state that conflict with a claim, of processes that live; each once. */
+  /** Yields each claim in `state` that conflicts with `claim`, once. Skips ended processes. */
   *rivals(claim: Claim, state: Claim['state']): IterableIterator<Claim> {
     const { resources } = claim.asked;
     const known = resources.length > 1 ? new Set<Claim>() : null;
@@ -94,13 +94,13 @@ export class ClaimIndex {
     }
   }
 
-  /** Claims of the same core that were asked for before one, conflict with it, and wait. */
+  /** Yields the older waiting claims of the same core that conflict with `claim`. */
   *olderWaiting(claim: Claim): IterableIterator<Claim> {
     for (const { name, mode } of claim.asked.resources) {
       for (const { waiting } of this.#against(name, mode)) {
         for (const other of waiting) {
           if (other === claim || other.core !== claim.core) continue;
-          // Those of one core come in the order asked.
+          // The claims of one core are in order, so all further ones are younger.
           if (other.askedIn > claim.askedIn) break;
           yield other;
         }
@@ -108,7 +108,7 @@ export class ClaimIndex {
     }
   }
 
-  /** Whether another claim of a living process holds one of the names, and does not conflict. */
+  /** Whether another claim of a running process shares one of the names. */
   isShared(claim: Claim): boolean {
     for (const { name, mode } of claim.asked.resources) {
       if (mode !== 'shared') continue;
@@ -119,7 +119,7 @@ export class ClaimIndex {
     return false;
   }
 
-  /** The claims that conflict with one in this mode. */
+  /** The claims on `name` that conflict with `mode`. */
   #against(name: string, mode: Mode): readonly ByState[] {
     const on = this.#names.get(name);
     if (on === undefined) return none;
@@ -139,7 +139,7 @@ function openOn({ exclusive, shared }: OnName): number {
   return waiting.size + held.size + shared.waiting.size + shared.held.size;
 }
 
-/** The claims that wait, and are given up when it is granted: it is enough. */
+/** Yields the waiting alternatives of a claim. They end when the claim is granted. */
 export function* othersThan({ asked, core }: Claim): IterableIterator<Claim> {
   for (const id of asked.alternatives ?? []) {
     const other = core.claims.get(id);

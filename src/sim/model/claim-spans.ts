@@ -9,37 +9,37 @@ import { conflicts, isBefore, isExclusive, sharedOnly } from '../../protocol/mod
 import type { Claim } from './core-view.ts';
 import type { MeshModel } from './mesh-model.ts';
 
-/** One claim; Infinity for moments that have not come. */
+/** The times of one claim. A time is Infinity until the event happens. */
 export interface ClaimSpan {
   readonly claim: Claim;
   readonly peer: PeerId;
-  /** As asked for. */
+  /** The resources as requested, before any downgrade. */
   readonly resources: readonly Resource[];
-  /** `null` until it is sent to a peer. */
+  /** `null` until the first PREPARE is sent. */
   ticket: Stamp | null;
   readonly askedAt: number;
   grantedAt: number;
-  /** When it came to be shared, having been exclusive (rule 8.9). */
+  /** When the claim was downgraded (rule 8.9). */
   sharedAt: number;
   endedAt: number;
 }
 
-/** From one moment to another; empty where it ends before it begins. */
+/** An interval of steps. It is empty if `from` is greater than `to`. */
 export interface Span {
   readonly from: number;
   readonly to: number;
 }
 
-/** How many that are over are remembered. */
+/** The most ended claims that are remembered. */
 const endedMax = 100_000;
 
 export class ClaimSpans {
-  /** All that wait or are held, and some that are over. */
+  /** All waiting and held claims, and some ended claims. */
   readonly all: Set<ClaimSpan> = new Set();
-  /** Those that wait, and whose callers said that they hold something. */
+  /** The waiting claims whose callers hold other locks (`holding`). */
   readonly bound: Set<ClaimSpan> = new Set();
   readonly #byClaim = new WeakMap<Claim, ClaimSpan>();
-  /** Of `all`, those that are over. */
+  /** The ended claims in `all`, oldest first. */
   readonly #ended: ClaimSpan[] = [];
   #now = 0;
 
@@ -104,18 +104,18 @@ export class ClaimSpans {
     if (this.#ended.push(span) > endedMax) this.#forget(endedMax >> 1);
   }
 
-  /** The first so many of those that are over. */
+  /** Forgets the `count` claims that ended first. */
   #forget(count: number): void {
     for (const span of this.#ended.splice(0, count)) this.all.delete(span);
   }
 }
 
-/** While it waited. */
+/** The interval in which a claim waited. */
 export function waitOf({ askedAt, grantedAt, endedAt }: ClaimSpan): Span {
   return { from: askedAt, to: Math.min(grantedAt, endedAt) };
 }
 
-/** While `held` was so, and kept out what asks for these; empty where they do not conflict. */
+/** The interval in which `held` blocked `resources`. It is empty if they do not conflict. */
 export function keptOut(resources: readonly Resource[], held: ClaimSpan): Span {
   const { grantedAt: from, sharedAt, endedAt } = held;
   if (conflicts(resources, sharedOnly(held.resources))) return { from, to: endedAt };
@@ -127,16 +127,16 @@ export function both(one: Span, other: Span): Span {
   return { from: Math.max(one.from, other.from), to: Math.min(one.to, other.to) };
 }
 
-/** A moment is as long as a step. */
+/** Both ends are included, so a span with equal ends lasts one step. */
 export function isEmpty({ from, to }: Span): boolean {
   return from > to;
 }
 
-/** What ages are compared by: whether one of them steals counts nothing (rule 9.3). */
+/** The fields that give the age of a claim. Stealing does not change the age (rule 9.3). */
 export interface Aged {
   readonly peer: PeerId;
   readonly ticket: Stamp | null;
-  /** Of two of one peer with one ticket, the older has the smaller. */
+  /** If two claims have the same peer and ticket, the older claim has the smaller number. */
   readonly number: number;
 }
 
@@ -144,7 +144,7 @@ export function agedOf({ peer, ticket, claim: { number } }: ClaimSpan): Aged {
   return { peer, ticket, number };
 }
 
-/** Whether it goes before another; `null` where that is not known. */
+/** Whether `one` is older than `than`; `null` if a ticket is unknown. */
 export function isOlder(one: Aged, than: Aged): boolean | null {
   if (one.ticket === null || than.ticket === null) return null;
   if (one.ticket === than.ticket && one.peer === than.peer) return one.number < than.number;

@@ -22,41 +22,40 @@ import type { KeptSession } from './kept-entry.ts';
 import { compareKnown, decidesOn, type MeshFacts } from './mesh-facts.ts';
 import { ReceivedVotes, type Tenure } from './received-votes.ts';
 
-/** A claim, from when it is asked for to its end. */
+/** A claim, from its request to its end. */
 export interface Claim {
   readonly core: CoreView;
-  /** For shared resources only, once it is downgraded (rule 8.9). */
+  /** The request. After a downgrade, all its resources are shared (rule 8.9). */
   asked: Acquire;
-  /** Of its round: the next of its core (see `RoundNumber`), or that which it is granted on. */
+  /** The number of its round: a new number (see `RoundNumber`), or that of a reused round. */
   number: RoundNumber;
-  /** By the count of its core's steps. */
+  /** The step of its core in which the claim was made. */
   readonly askedIn: number;
   state: 'waiting' | 'held';
   grant: Grant | null;
-  /** How long it would still have been valid, when it was last looked at after a step. */
+  /** The remaining validity of the claim at its last check after a step. */
   validForMs: number;
-  /** For how long it had been invalid when its core began the present step; negative: was not. */
+  /** How long the claim had been invalid when the present step began; negative if it was valid. */
   overdueMs: number;
-  /** When a PREPARE of its own round was first said, by the count of steps; Infinity before. */
+  /** The step that sent the first PREPARE of its own round; Infinity until then. */
   toldIn: number;
-  /** Whose round it was granted on, at no message; `null` for one with a round of its own. */
+  /** The previous claim whose round this claim reused; `null` if it has its own round. */
   before: Claim | null;
-  /** The state in which its round was decided; until then, that in which it was asked for. */
+  /** The state of the mesh when the round was decided; until then, when the claim was made. */
   mesh: MeshFacts;
-  /** Other voters whose votes were seen to decide it. */
+  /** The other voters whose votes decided the claim. */
   supporters: readonly PeerId[];
-  /** What it has cost (messages.ts). */
   readonly account: Account;
 }
 
-/** The messages of a claim, and what they are weighed against. */
+/** The count of a claim's messages, and the inputs for its limit (checks/messages.ts). */
 interface Account {
   messages: number;
-  /** Looked at again when there are so many. */
+  /** The limit is computed again when `messages` exceeds this count. */
   allowed: number;
-  /** How many claims on its names had ended when it was asked for. */
+  /** How many claims on its names had ended when the claim was made. */
   readonly endedBefore: number;
-  /** How many links had come up by then. */
+  /** How many links had come up when the claim was made. */
   readonly linkUpsBefore: number;
 }
 
@@ -81,24 +80,24 @@ export interface LinkView {
   session: KeptSession | null;
   /** The session that the other end keeps for this one; `null` unless it has named one. */
   tenure: Tenure | null;
-  /** The number that it has named last; 0 at a member. A peer may not count it (rule 16.10). */
+  /** The last session number from the other end; 0 from a member. See also rule 16.10. */
   named: SessionNumber;
-  /** The newest own stamp that has come back. */
+  /** The newest stamp of this end that the other end has echoed. */
   echo: number;
-  /** Whether the other end is a voter in recovery, as it has said. */
+  /** Whether the other end has reported that it is a voter in recovery. */
   recovers: boolean;
   /** When a frame was last sent, or the link was made. */
   sentAt: number;
-  /** The stamp that was echoed in it, and the newest that was heard. */
+  /** The stamp that the last sent frame echoed, and the newest stamp received. */
   echoed: number;
   heard: number;
-  /** Of the latest frame that was taken in; 0 before the first. */
+  /** The sequence number of the last accepted frame; 0 before the first. */
   sequence: number;
-  /** When the other's HELLO was heard, by the count of steps; Infinity before. */
+  /** The step that received the HELLO of the other end; Infinity until then. */
   greetedIn: number;
-  /** The rounds that were asked about on it, and those of them that are to be answered. */
+  /** The rounds for which a PREPARE arrived on this link. */
   readonly asked: Set<RoundNumber>;
-  /** With the step in which they were asked about. */
+  /** The rounds in `asked` that still need a reply, each with the step of its PREPARE. */
   readonly unanswered: Map<RoundNumber, number>;
 }
 
@@ -118,7 +117,7 @@ export class CoreView {
   readonly core: WatchedCore;
   readonly process: Host['process'];
   readonly start: CoreStart;
-  /** Its present state. With fixed ids, the stamp of its own founding shows only in STATE. */
+  /** The present state. With fixed ids, only STATE shows the stamp of the core's own founding. */
   mesh: MeshFacts;
   /** Its earlier states, each with the step and the time at which it ended. */
   readonly past: {
@@ -127,55 +126,55 @@ export class CoreView {
     readonly endedAt: number;
   }[] = [];
   isVoter: boolean;
-  /** Whether a change has added or removed it as a voter. A new id needs no recovery (12.14). */
+  /** Whether a change added or removed this voter. A new id needs no recovery (rule 12.14). */
   hasChangedRole = false;
   /** The latest step after which no message waited in its outboxes. */
   sentAllIn = 0;
-  /** The latest such step in which it had a link. Its STATE has shown all earlier steps. */
+  /** Like `sentAllIn`, but the core also had a link. Its STATE has shown all earlier steps. */
   shownAllIn = 0;
   /** Whether there was another core on its host before. */
   readonly isRestarted: boolean;
-  /** Names its mesh among those that were founded; `null` with fixed voters, or without a mesh. */
+  /** The id of the founding of its mesh; `null` with fixed voters, or without a mesh. */
   readonly origin: number | null;
   readonly links: Map<PeerId, LinkView> = new Map();
   readonly claims: Map<ClaimId, Claim> = new Map();
   readonly byNumber: Map<RoundNumber, Claim> = new Map();
   readonly held: Set<Claim> = new Set();
-  /** Those of them that are looked at step by step. */
+  /** Chooses the held claims that are checked after each step. */
   readonly looks: HeldLooks<Claim>;
-  /** The claims that were released last on rounds that may linger, until RELEASE (rule 8.2). */
+  /** The last released claim of each round that may be cached, until RELEASE (rule 8.2). */
   readonly lingering: Map<RoundNumber, Claim> = new Map();
   readonly votes: ReceivedVotes;
   readonly entries: EntriesKept;
-  /** The other voters that have said SETTLED to this incarnation. */
+  /** The other voters that have sent SETTLED to this incarnation. */
   readonly settled: Set<PeerId> = new Set();
-  /** Whether it is a voter that votes, as it has told. */
+  /** Whether the core has reported that it votes. */
   isVoting = false;
-  /** The same, or it tells so in the present step. */
+  /** Whether the core votes, or reports in the present step that it votes. */
   mayVote = false;
-  /** Whether it has voted at any time, or tells so in the present step. */
+  /** Whether `mayVote` has ever been true. */
   hasRecovered = false;
   /** In recovery: the least ballot or promise that each peer has reported, by peer and epoch. */
   readonly firstPromises: Map<string, number> = new Map();
   /** Whether its machine was ever so slow that its turns took time. */
   wasSlow = false;
-  /** How many steps it has begun. */
+  /** How many steps the core has begun. */
   steps = 0;
   /** The most claims and cached locks that it has had at once. */
   claimsMost = 0;
-  /** The first in which it told that a quorum votes; Infinity before (rule 5.1). */
+  /** The first step in which the core reported a quorum; Infinity until then (rule 5.1). */
   readyIn: number = Number.POSITIVE_INFINITY;
-  /** The greatest stamp of hybrid clocks that it has seen, its own included. */
+  /** The greatest hybrid clock stamp that the core has sent or received. */
   clock = 0;
-  /** The same before the step in which it left recovery. */
+  /** The value of `clock` before the step in which recovery ended. */
   clockOfRecovery = 0;
-  /** When it last stepped, in true time. */
+  /** The true time of the last step. */
   steppedUs = 0;
-  /** When its machine, while it held something, was last seen not to run as it should. */
+  /** The last time at which the core held a lock while its machine was not prompt. */
   hamperedUs: number = Number.NEGATIVE_INFINITY;
-  /** Its lease clock shows this, or more (rule 6.7). */
+  /** A lower bound for the lease clock of the core (rule 6.7). */
   leaseMs: number;
-  /** Of its latest step. */
+  /** The clocks at the last step. */
   time: Time;
   #clockBefore = 0;
   #numbers = 0;
@@ -198,7 +197,7 @@ export class CoreView {
     this.looks = new HeldLooks<Claim>(this);
   }
 
-  /** Moves its clocks on. @returns by how much its lease clock has moved, at least */
+  /** Advances the clocks. Returns a lower bound for the advance of the lease clock. */
   pass(time: Time): number {
     const gainedMs = time.wall - this.time.wall - (time.now - this.time.now);
     const passedMs = time.now - this.time.now + Math.max(0, gainedMs - unnoticedMs);
@@ -210,13 +209,13 @@ export class CoreView {
     return passedMs;
   }
 
-  /** The states that it has had since that step began. */
+  /** The states that the core has had since `step` began. */
   meshesSince(step: number): readonly MeshFacts[] {
     const past = this.past.filter(({ endedIn }) => endedIn >= step);
     return [...past.map(({ mesh }) => mesh), this.mesh];
   }
 
-  /** The states in which the messages that leave now may have been made. */
+  /** The states in which the core may have created the messages that it sends now. */
   get recentMeshes(): readonly MeshFacts[] {
     return this.meshesSince(this.sentAllIn + 1);
   }
@@ -242,7 +241,7 @@ export class CoreView {
     if (this.links.delete(peer)) this.votes.unlink(peer);
   }
 
-  /** A claim has a round: a new one, or that of the one before (rule 8.2). */
+  /** Attaches a claim to its round: a new round, or a reused round (rule 8.2). */
   open(claim: Claim): void {
     const { number, before } = claim;
     this.byNumber.set(number, claim);
@@ -251,7 +250,7 @@ export class CoreView {
     else this.lingering.delete(number);
   }
 
-  /** A claim is granted on a round: its own, or that which it has followed (rule 8.5). */
+  /** Moves a granted follower to the round of the claim that it followed (rule 8.5). */
   giveRound(claim: Claim, round: RoundNumber): void {
     const before = round === claim.number ? undefined : this.lingering.get(round);
     if (before === undefined) return;
@@ -264,7 +263,7 @@ export class CoreView {
     this.open(claim);
   }
 
-  /** A claim is over. @param lingers whether its round may stay */
+  /** Detaches an ended claim from its round. The round stays if `lingers` is true. */
   close(claim: Claim, lingers: boolean): void {
     const { number } = claim;
     this.byNumber.delete(number);
@@ -272,7 +271,7 @@ export class CoreView {
     else this.votes.close(number);
   }
 
-  /** What it holds is shared from now on: its own claims need not wait to share it (rule 8.9). */
+  /** After a downgrade, the core's own shared claims no longer wait for the holder (rule 8.9). */
   share({ asked, grant, number }: Claim): void {
     const held = roundId(this.core.peer, this.core.incarnation, number);
     for (const other of this.claims.values()) {
@@ -281,7 +280,7 @@ export class CoreView {
     }
   }
 
-  /** What a coordinator says of its rounds. */
+  /** Updates the rounds with a message that the core sends as their coordinator. */
   noteSent(to: PeerId, message: Message): void {
     if (message.type === 'release') this.#letGo(message.round);
     if (message.type === 'live') this.#tellLive(to, message);
@@ -297,7 +296,7 @@ export class CoreView {
     if (this.lingering.delete(round)) this.votes.close(round);
   }
 
-  /** LIVE is said to a voter: what it decides on and is not named has ended, heard or not. */
+  /** A cached round ends if a LIVE to one of its voters omits it, even if the LIVE is lost. */
   #tellLive(voter: PeerId, { first, last, rounds }: Live): void {
     for (const [number, { asked }] of [...this.lingering]) {
       if (number < first || number > last || rounds.includes(number)) continue;
@@ -310,7 +309,7 @@ export class CoreView {
     if (clock > this.clock) this.clock = clock;
   }
 
-  /** What it has told of its own voter. */
+  /** Records the state that the core has reported for its own voter. */
   toldOfItself(state: VoterState): void {
     this.isVoting = state === 'voting';
     if (!this.isVoting) return;
@@ -318,7 +317,7 @@ export class CoreView {
     this.entries.recovered(this.time.now);
   }
 
-  /** Whether it had a round before it took its `step`-th step. */
+  /** Whether the core had a round before `step`. */
   hasAskedBefore(step: number): boolean {
     return step > this.#firstAskedIn;
   }
@@ -329,7 +328,7 @@ export class CoreView {
     return roundNumber(this.#numbers);
   }
 
-  /** An acquire that was refused at once has no round. */
+  /** Returns the last round number, because a claim that is refused at once has no round. */
   takeBackNumber(): void {
     this.#numbers -= 1;
     if (this.#numbers === 0) this.#firstAskedIn = Number.POSITIVE_INFINITY;

@@ -16,7 +16,7 @@ export type Decided = ReadonlyMap<Claim, Stamp>;
 
 const nothing: Decided = new Map();
 
-/** What the outputs of a step say about it before they are gone through in order. */
+/** Finds the grants and endings in the outputs of a step, before the model applies them. */
 export function foresee(core: CoreView, outputs: readonly Output[]): Decided {
   core.mayVote = core.isVoting;
   let decided: Map<Claim, Stamp> | undefined;
@@ -36,7 +36,7 @@ export function foresee(core: CoreView, outputs: readonly Output[]): Decided {
       claim.mesh = mesh;
       for (const other of othersThan(claim)) core.votes.end(roundOf(other), null);
     } else {
-      // It may have ended before the others of this step were decided.
+      // This claim may have ended before the other claims of this step were decided.
       core.votes.end(roundOf(claim), claim.grant?.token ?? null);
     }
   }
@@ -44,12 +44,12 @@ export function foresee(core: CoreView, outputs: readonly Output[]): Decided {
   return decided ?? nothing;
 }
 
-/** Notes who supports what is decided, if that is more than was seen before. */
+/** Records the supporters of each decided claim, if they are better than the last count. */
 export function noteSupport(decided: Decided): void {
   for (const [claim, token] of decided) noteSupportOf(claim, token);
 }
 
-/** The same before a message is taken in that may change the votes of one of them. */
+/** Records the supporters before a message that may change the votes of a decided claim. */
 export function noteSupportBefore(message: Message, core: CoreView, decided: Decided): void {
   if (message.type === 'state') return noteSupport(decided);
   if (message.type !== 'vote' && message.type !== 'inquire') return;
@@ -68,14 +68,12 @@ function noteSupportOf(claim: Claim, token: Stamp): void {
   if (hasQuorum(claim)) core.votes.hold(number);
 }
 
-/**
- * Whether enough voters support a claim. The core's own vote is not visible, so assume the best.
- */
+/** Whether a quorum supports a claim. The core's own vote is not visible, so assume the best. */
 export function hasQuorum(claim: Claim): boolean {
   return supportEach(claim, claim.supporters);
 }
 
-/** Whether these, and the core's own voter, are a quorum in each group (rules 10.2, 12.4). */
+/** Whether `supporters` and the core's own voter are a quorum in each group (rules 10.2, 12.4). */
 function supportEach(claim: Claim, supporters: readonly PeerId[]): boolean {
   const { asked, before, core, mesh } = claim;
   // The core may have been removed as a voter since it voted for a reused round.

@@ -35,26 +35,26 @@ import {
 const noFloor = stamp(0);
 const none: readonly never[] = Object.freeze([]);
 
-/** What stands in the way of a shared claim, and of an exclusive one. */
+/** The modes that block a shared claim, and those that block an exclusive claim. */
 const exclusiveOnly: readonly Mode[] = Object.freeze(['exclusive']);
 const anyMode: readonly Mode[] = Object.freeze(['exclusive', 'shared']);
 
 export class EntriesKept {
   readonly ended: EndedTokens = new EndedTokens();
-  /** How many entries were ended since LIVE did not name them. */
+  /** How many entries ended because a LIVE omitted them. */
   endedByLive = 0;
   /** The most entries that one name has had at once. */
   mostOnName = 0;
   #leaseMs: number;
   readonly #sessions = new Set<KeptSession>();
-  /** Those whose place is known, by the names that they are on, and how. */
+  /** The entries with a known place in the queue, by mode and name. */
   readonly #placed: { readonly [Of in Mode]: Map<string, Set<KeptEntry>> } = {
     exclusive: new Map(),
     shared: new Map(),
   };
-  /** All that are kept, by the names that they are on. */
+  /** All entries, by name. */
   readonly #byName = new Map<string, Set<KeptEntry>>();
-  /** No session expires before this moment: a renewal leaves it, the next look mends it. */
+  /** No session expires before this time. `expire` updates this value; a renewal does not. */
   #expiryAt = Number.POSITIVE_INFINITY;
 
   constructor(leaseMs: number) {
@@ -67,7 +67,7 @@ export class EntriesKept {
     for (const session of this.#sessions) this.renew(session, session.heardAt);
   }
 
-  /** The core is no voter any more (rule 12.14). */
+  /** Drops all entries, because the core is no longer a voter (rule 12.14). */
   retire(now: TimeMs): void {
     for (const { entries } of this.#sessions) {
       for (const entry of entries.values()) this.#remove(entry, 0, now);
@@ -75,7 +75,7 @@ export class EntriesKept {
     this.#sessions.clear();
   }
 
-  /** Opens a session, or restarts the one there is with the present lease. */
+  /** Opens a session, or restarts the existing session with the present lease. */
   link({ peer, incarnation, version = 2 }: Omit<LinkUp, 'type'>, now: TimeMs): KeptSession {
     const expiresAt = now + this.#leaseMs;
     if (expiresAt < this.#expiryAt) this.#expiryAt = expiresAt;
@@ -90,13 +90,13 @@ export class EntriesKept {
     return session;
   }
 
-  /** A frame has come. */
+  /** Extends a session, because a frame has arrived. */
   renew(session: KeptSession, now: number): void {
     session.heardAt = now;
     session.expiresAt = Math.max(session.expiresAt, now + this.#leaseMs);
   }
 
-  /** Ends what has expired by now. @returns the sessions that have, with their entries */
+  /** Ends the expired sessions. Returns them with their entries. */
   expire(now: TimeMs): readonly KeptSession[] {
     if (now < this.#expiryAt) return none;
     const expired: KeptSession[] = [];
@@ -146,7 +146,7 @@ export class EntriesKept {
     if (committed && isShared) this.#share(entry, resources, now);
   }
 
-  /** Those that come to share what it has must exceed its token (rule 8.9). */
+  /** Downgrades an entry. Claims that share its names must exceed its token (rule 8.9). */
   #share(entry: KeptEntry, resources: Prepare['resources'], now: TimeMs): void {
     const isPlaced = entry.generation !== unvoted || entry.isFirst;
     const own = entry.resources.filter(isExclusive);
@@ -156,7 +156,7 @@ export class EntriesKept {
     if (isPlaced) this.#place(entry);
   }
 
-  /** Recovery is over: what was committed at this very moment may be so since then. */
+  /** Ends recovery. An entry committed in this millisecond may be later than the recovery. */
   recovered(now: TimeMs): void {
     for (const { entries } of this.#sessions) {
       for (const entry of entries.values()) {
@@ -198,13 +198,13 @@ export class EntriesKept {
     entry.returned = given;
   }
 
-  /** The voter has recorded it. */
+  /** QUEUED proves that the voter has the entry. */
   queue(session: KeptSession, { round }: Queued): void {
     const entry = session.entries.get(round);
     if (entry !== undefined) entry.isSure = true;
   }
 
-  /** The voter has refused: it keeps no entry that it has not voted for. */
+  /** After REFUSE, the voter keeps the entry only if it has voted for it. */
   refuse(session: KeptSession, { round }: Refuse): void {
     const entry = session.entries.get(round);
     if (entry?.generation !== unvoted) return;
@@ -217,21 +217,19 @@ export class EntriesKept {
     this.#forget(entry);
   }
 
-  /** All that are kept, or those on a name. */
+  /** Yields the entries on `name`, or all entries if `name` is `null`. */
   *seenOn(name: string | null): IterableIterator<KeptEntry> {
     if (name !== null) yield* this.on(name);
     else for (const { entries } of this.#sessions) yield* entries.values();
   }
 
-  /** All that are kept on a name. */
   on(name: string): Iterable<KeptEntry> {
     return this.#byName.get(name) ?? none;
   }
 
   /**
-   * The voter has voted.
-   *
-   * @returns the vote before; `null` when this one was given back before it has left
+   * Records a vote. Returns the previous vote, or `null` if the coordinator yielded this vote
+   * before the voter sent it.
    */
   vote(entry: KeptEntry, { generation: given, after, floor }: Vote): VoteBefore | null {
     if (given <= entry.returned) return null;
@@ -245,8 +243,8 @@ export class EntriesKept {
   }
 
   /**
-   * The entries that certainly stand ahead of one that was voted for, and conflict with it: put
-   * there before it, not given back, and not ended by anything that was heard.
+   * The conflicting entries that are certainly ahead of a voted entry. They were placed earlier,
+   * and they have not yielded or ended.
    */
   aheadOf(entry: KeptEntry, now: TimeMs): readonly KeptEntry[] {
     const ahead: KeptEntry[] = [];
@@ -261,7 +259,7 @@ export class EntriesKept {
     return ahead;
   }
 
-  /** Whether entries are kept for an older incarnation of the owner of a session (rule 4.9). */
+  /** Whether an older incarnation of the session's coordinator still has entries (rule 4.9). */
   hasOlder({ peer, incarnation }: KeptSession): boolean {
     for (const other of this.#sessions) {
       if (other.peer !== peer || other.incarnation >= incarnation) continue;
@@ -274,7 +272,6 @@ export class EntriesKept {
     return this.#sessions;
   }
 
-  /** All that are kept. */
   *all(): IterableIterator<KeptEntry> {
     for (const { entries } of this.#sessions) yield* entries.values();
   }
@@ -292,7 +289,7 @@ export class EntriesKept {
     return count;
   }
 
-  /** An entry has gone: its token, or the one that it ended with, stays; `null`: none does. */
+  /** Removes an entry. Its greatest token raises the floor, unless `token` is `null`. */
   #remove(entry: KeptEntry, token: number | null, now: TimeMs): void {
     const isKept = entry.generation !== unvoted || (entry.isSure && entry.patience !== 'try');
     if (token !== null && isKept && !mayBeOver(entry, now)) {
@@ -329,7 +326,7 @@ function removeFrom(index: Map<string, Set<KeptEntry>>, name: string, entry: Kep
   if (on?.size === 0) index.delete(name);
 }
 
-/** Names are many, and most of one mode. */
+/** A mode is `null` until it is used, because most names use only one mode. */
 interface OnName {
   shared: LaterMax | null;
   exclusive: LaterMax | null;
@@ -351,7 +348,7 @@ export class EndedTokens {
     }
   }
 
-  /** What the floor of a claim to these is at least, by what had ended before this moment. */
+  /** A lower bound for the floor of a claim on `resources`, from rounds that ended before `now`. */
   floorOf(resources: readonly Resource[], now: TimeMs): number {
     let floor = 0;
     for (const { name, mode } of resources) {

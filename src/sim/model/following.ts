@@ -4,7 +4,7 @@ import type { SessionNumber } from '../../protocol/model/ids.ts';
 import type { CoreView, LinkView } from './core-view.ts';
 import { admits, factsOf, isAlike, isFirst, isOtherMesh, type KnownState } from './mesh-facts.ts';
 
-/** Rules 12.5, 12.8, 12.14 and 16.2. */
+/** Applies a newer state to the view of a core (rules 12.5, 12.8, 12.14, 16.2). */
 export function adopt(core: CoreView, state: KnownState): void {
   const { entries, votes } = core;
   const losesAll = isOtherMesh(core.mesh, state);
@@ -37,7 +37,7 @@ function changeRole(core: CoreView): void {
   }
 }
 
-/** HELLO and STATE name the session of the other end. A new one is like a new link (12.14). */
+/** Applies the session number of a HELLO or STATE. A new session is like a new link (12.14). */
 export function followSession(core: CoreView, link: LinkView, named: SessionNumber): void {
   const { incarnation, peer, tenure } = link;
   link.named = named;

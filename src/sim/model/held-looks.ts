@@ -7,14 +7,14 @@
 import type { WatchedCore } from '../../peer/runtime/runtime.ts';
 import type { ClaimId } from '../../protocol/model/ids.ts';
 
-/** A claim, as far as it is looked at here. */
+/** The fields of a claim that this file uses. */
 interface Looked {
   readonly asked: { readonly claim: ClaimId };
   validForMs: number;
   overdueMs: number;
 }
 
-/** A core, likewise. */
+/** The fields of a core that this file uses. */
 interface Holder<Claim> {
   readonly core: WatchedCore;
   readonly held: ReadonlySet<Claim>;
@@ -22,44 +22,44 @@ interface Holder<Claim> {
   readonly mesh: { readonly leaseMs: number };
 }
 
-/** So many are looked at after each step. */
+/** Up to this number of held claims, all are checked after each step. */
 const fewMax = 64;
 
 const nothing: readonly never[] = Object.freeze([]);
 
 export class HeldLooks<Claim extends Looked> {
   readonly #core: Holder<Claim>;
-  /** Those that were looked at after the step before, with how long they were overdue since. */
+  /** The claims that were checked after the previous step. Their `overdueMs` is current. */
   before: Iterable<Claim> = nothing;
-  /** Those that were looked at after the present step, with how long they are valid. */
+  /** The claims that were checked after the present step. Their `validForMs` is current. */
   after: Iterable<Claim> = nothing;
   #granted: Claim[] = [];
-  /** Goes round and round. */
+  /** The position of the rotating sample. */
   #turn: Iterator<Claim> | null = null;
-  /** By the lease clock, when all are next looked at. */
+  /** When all claims are checked next, on the lease clock. */
   #allDueMs = Number.NEGATIVE_INFINITY;
 
   constructor(core: Holder<Claim>) {
     this.#core = core;
   }
 
-  /** Time has passed on the lease clock, and a step begins. */
+  /** Begins a step, `ms` after the previous step on the lease clock. */
   pass(ms: number): void {
     this.before = this.after;
     for (const claim of this.before) claim.overdueMs = ms - claim.validForMs;
   }
 
-  /** A claim is granted in the present step. */
+  /** Adds a claim that the present step grants. */
   add(claim: Claim): void {
     if (this.#core.held.size > fewMax) this.#granted.push(claim);
   }
 
-  /** All are looked at after the present step. */
+  /** Makes the next `look` check all claims. */
   lookAtAll(): void {
     this.#allDueMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** The step is over. */
+  /** Reads the validity of the chosen claims at the end of a step. */
   look(): void {
     const { core, held } = this.#core;
     this.after = held.size === 0 ? nothing : this.#next();
@@ -70,7 +70,7 @@ export class HeldLooks<Claim extends Looked> {
     const { held, leaseMs, mesh } = this.#core;
     const granted = this.#granted;
     if (granted.length > 0) this.#granted = [];
-    // Of those that are added in the next step, nothing is known before it.
+    // This set is live. Claims that the next step adds to it have no earlier check.
     if (held.size <= fewMax) return held;
     if (leaseMs >= this.#allDueMs) {
       this.#allDueMs = leaseMs + mesh.leaseMs / 4;

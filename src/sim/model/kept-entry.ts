@@ -16,7 +16,7 @@ import type { Patience, Resource } from '../../protocol/model/message.ts';
 export interface KeptSession {
   readonly peer: PeerId;
   readonly incarnation: Incarnation;
-  /** The version of the wire on its links. */
+  /** The wire version of the session's links. */
   readonly version: number;
   /** By the voter's monotonic clock (rule 6.3). */
   expiresAt: number;
@@ -26,7 +26,7 @@ export interface KeptSession {
 
 export interface KeptEntry {
   readonly id: RoundId;
-  /** Shared ones only, once its claim is downgraded (rule 8.9). */
+  /** After a downgrade, all resources are shared (rule 8.9). */
   resources: readonly Resource[];
   readonly patience: Patience;
   readonly ticket: Stamp;
@@ -34,44 +34,44 @@ export interface KeptEntry {
   /** The version of its session, and when its first PREPARE arrived. */
   readonly version: number;
   readonly preparedAt: TimeMs;
-  /** As registered. */
+  /** The token that the coordinator has registered. */
   readonly token: LaterMax;
-  /** Whether the voter has shown that it keeps it. */
+  /** Whether a message of the voter has proved that it has this entry. */
   isSure: boolean;
   committedAt: TimeMs | null;
-  /** Of the latest vote; 0 before the first, and after it was given back. */
+  /** The generation of the latest vote; 0 before the first vote and after a YIELD. */
   generation: Generation;
-  /** Votes up to this generation have been given back. */
+  /** The coordinator has yielded the votes up to this generation. */
   returned: Generation;
-  /** What that vote was said to come after. */
+  /** The rounds that the latest vote waits for. */
   after: readonly RoundId[];
-  /** The floor of that vote. */
+  /** The floor of the latest vote. */
   floor: Stamp;
-  /** Whether it was committed in recovery, and so stands ahead of all but others like it. */
+  /** Whether the entry was committed in recovery. Such entries are ahead of all others. */
   isFirst: boolean;
 }
 
-/** What the vote before was. */
+/** The previous vote for an entry. */
 export interface VoteBefore {
   readonly generation: Generation;
   readonly after: readonly RoundId[];
 }
 
-/** Of an entry that has no vote. */
+/** The generation of an entry that has no vote. */
 export const unvoted: Generation = generation(0);
 
-/** Whether it may have been held for as long as it may (rule 6.6). */
+/** Whether an entry may have reached its `maxHoldMs` (rule 6.6). */
 export function mayBeOver({ committedAt, maxHoldMs }: KeptEntry, now: TimeMs): boolean {
   return committedAt !== null && now - committedAt >= maxHoldMs;
 }
 
-/** Of two whose places are known: `entry` has a vote. */
+/** Whether `other` is ahead of `entry`. Both must be placed, and `entry` must have a vote. */
 export function isAhead(other: KeptEntry, entry: KeptEntry): boolean {
   if (other.generation !== unvoted) return other.generation < entry.generation;
   return other.isFirst && !entry.isFirst;
 }
 
-/** What is committed is ranked, and what has no vote stands behind all that are. */
+/** Whether `other` is certainly behind `entry`. An uncommitted entry without a vote is last. */
 export function isSurelyBehind(other: KeptEntry, entry: KeptEntry): boolean {
   if (other === entry || other.committedAt !== null) return false;
   if (other.generation === unvoted) return true;

@@ -4,7 +4,7 @@ import type { Acquire } from '../../protocol/model/input.ts';
 import type { Output } from '../../protocol/model/output.ts';
 import type { Claim, CoreView } from './core-view.ts';
 
-/** Whether its round may stay when it is released now (rule 8.2). */
+/** Whether the round of a claim may be cached if the claim is released now (rule 8.2). */
 export function mayLinger({ state, asked }: Claim): boolean {
   return state === 'held' && asked.lingerMs > 0 && asked.maxHoldMs === Number.POSITIVE_INFINITY;
 }
@@ -16,8 +16,8 @@ export function isPassedOn({ number, state }: Claim, outputs: readonly Output[])
 }
 
 /**
- * Whether its voters need not be asked, and have not been: an older claim of its peer on the same,
- * which may linger, is there (rule 8.5).
+ * Whether a claim may be a follower (rule 8.5). It has sent no PREPARE, and its peer has an older
+ * claim with `linger` on the same resources.
  */
 export function mayFollow(claim: Claim): boolean {
   const { core, asked, toldIn, askedIn } = claim;
@@ -30,8 +30,8 @@ export function mayFollow(claim: Claim): boolean {
 }
 
 /**
- * Whether it steals, and its voters have not been asked: an older claim of its peer may be granted
- * first (rule 8.8).
+ * Whether a stealing claim may wait for an older waiting claim of its peer before it sends PREPARE
+ * (rule 8.8).
  */
 export function letsOthersFirst({ core, asked, askedIn, toldIn }: Claim): boolean {
   if (asked.patience !== 'steal' || toldIn < Number.POSITIVE_INFINITY) return false;
@@ -41,7 +41,7 @@ export function letsOthersFirst({ core, asked, askedIn, toldIn }: Claim): boolea
   return false;
 }
 
-/** Whether both are on the same names, in the same modes. */
+/** Whether two claims have the same names in the same modes. */
 export function isOnSame({ resources }: Acquire, { resources: others }: Acquire): boolean {
   if (resources.length !== others.length) return false;
   return resources.every(({ name, mode }) => {
@@ -49,7 +49,7 @@ export function isOnSame({ resources }: Acquire, { resources: others }: Acquire)
   });
 }
 
-/** Whose round a claim is granted on in the step in which it is asked for. */
+/** The claim whose cached round a new claim reuses at once; `null` if there is none. */
 export function roundAgainOf(
   core: CoreView,
   { claim }: Acquire,

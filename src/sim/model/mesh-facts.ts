@@ -13,7 +13,7 @@ interface OwnFacts {
   readonly limits: Limits;
 }
 
-/** Rules 12.1 to 12.3. */
+/** The version and the options of a mesh (rules 12.1 to 12.3). */
 export interface KnownState {
   readonly epoch: number;
   readonly ballot: number;
@@ -38,7 +38,7 @@ export interface MeshFacts extends OwnFacts, KnownState {
   readonly groupsOf: (name: string) => readonly Deciders[];
   /** The voters of those groups. */
   readonly votersOf: (name: string) => readonly PeerId[];
-  /** Whether some of the voters decide on each name, and others on others. */
+  /** Whether each name has only some of the voters (`replicas`). */
   readonly isDivided: boolean;
   readonly allowSteal: boolean;
   /** The lease of a coordinator and its links. */
@@ -47,14 +47,14 @@ export interface MeshFacts extends OwnFacts, KnownState {
   readonly countMs: number;
   /** How long after that stamp the vote may grant a round (rule 5.10). */
   readonly freshMs: number;
-  /** The lease of a voter, and how long it must take a vote for fresh (rule 4.11). */
+  /** The lease of a voter, and how long the voter must treat a vote as fresh (rule 4.11). */
   readonly ofVoter: { readonly leaseMs: number; readonly freshMs: number };
 }
 
-/** To complete the options of each core anew takes long. */
+/** A cache, because it is slow to resolve the options for each core. */
 const known = new WeakMap<PeerOptions, MeshFacts>();
 
-/** The facts of a peer that knows of no change. */
+/** The facts of a peer before any change of the mesh. */
 export function firstFactsOf(options: PeerOptions): MeshFacts {
   let facts = known.get(options);
   if (facts === undefined) {
@@ -94,7 +94,7 @@ export function compareKnown(one: KnownState, other: KnownState): number {
   return changedAt(one) - changedAt(other) || byFounding;
 }
 
-/** 0 for states of one founding. */
+/** Orders two states by their foundings. Returns 0 if the founding is the same or unknown. */
 export function compareFoundings(one: KnownState, other: KnownState): number {
   if (one.foundedAt === undefined || other.foundedAt === undefined) return 0;
   if (one.foundedAt !== other.foundedAt) return one.foundedAt - other.foundedAt;
@@ -161,10 +161,10 @@ function decidersOf({ voters, quorum, replicas }: MeshOptions): (name: string) =
   return (name) => ({ voters: votersOf(name), quorum });
 }
 
-/** How many names' voters are remembered. */
+/** The most names whose voters are cached. */
 const chosenMax = 1_000;
 
-/** Rule 10.1, word by word. */
+/** Chooses the voters of a name, exactly as rule 10.1 states it. */
 function chosenOf(voters: readonly PeerId[], replicas: number): MeshFacts['votersOf'] {
   const chosen = new Map<string, readonly PeerId[]>();
   return (name) => {
@@ -196,8 +196,8 @@ function fnv1a(text: string): number {
   return Number(hash) | 0;
 }
 
-/** A suspension that is too short to be seen (rule 6.4). */
+/** The longest suspension that a core may fail to detect (rule 6.4). */
 const suspensionMs = 20;
 
-/** How late a timer may tell a loss, of long leases (rule 6.4). */
+/** How late a timer may report a loss, if the lease is long (rule 6.4). */
 const timerMs = 50;

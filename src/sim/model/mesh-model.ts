@@ -26,11 +26,11 @@ import { isUnlinkOf, receive } from './receiving.ts';
 export class MeshModel extends ModelEvents implements WorldListener {
   readonly world: World;
   readonly claims: ClaimIndex = new ClaimIndex();
-  /** The cores that hold something. */
+  /** The cores that hold a lock. */
   readonly holders: Set<CoreView> = new Set();
   /** The latest core of each host. */
   readonly present: Map<Host, CoreView> = new Map();
-  /** Links that came up, and states that were adopted, at any core. */
+  /** Counts the new links and the adopted states of all cores. */
   linkUps = 0;
 
   readonly #cores = new Map<WatchedCore, CoreView>();
@@ -55,7 +55,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
     const { input, time, outputs } = seen.step;
     const passedMs = core.pass(time);
     core.looks.pass(passedMs);
-    // Rule 5.7: what a voter hears before that renews a lease, however late.
+    // Sessions expire only at a wake. A frame before it renews the lease, even late (rule 5.7).
     if (core.isVoter && input.type === 'wake') this.#expire(core, time.now);
     const decided = foresee(core, outputs);
     if (decided.size > 0) noteSupport(decided);
@@ -77,7 +77,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
     if (core.links.size > 0) core.shownAllIn = core.steps;
   }
 
-  /** Looks at holders whose machines do not run as they should. */
+  /** Marks the holders whose machines are not prompt. */
   onTurn(): void {
     for (const core of this.holders) {
       if (!core.host.machine.isPrompt) core.hamperedUs = this.world.kernel.nowUs;
@@ -134,7 +134,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
     if (this.#core === core) this.#core = null;
   }
 
-  /** @returns whether the state is newer than that of the core */
+  /** Adopts a state. Returns whether it is newer than the core's state, and differs from it. */
   #adopt(core: CoreView, state: KnownState): boolean {
     if (state.foundedAt === 0 || compareKnown(state, core.mesh) <= 0) return false;
     if (isAlike(state, core.mesh)) {
@@ -191,7 +191,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
     }
   }
 
-  /** @param before whose round it has been granted on at once, if any (rule 8.2) */
+  /** @param before the claim whose cached round this claim reuses at once, if any (rule 8.2) */
   #ask(core: CoreView, asked: Acquire, before: Claim | null): void {
     const endedBefore = this.claims.endedOn(asked.resources);
     const account = { messages: 0, allowed: 0, endedBefore, linkUpsBefore: this.linkUps };
@@ -260,7 +260,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
     { outputs, decided }: { outputs: readonly Output[]; decided: Decided },
   ): void {
     const link = core.links.get(peer);
-    // Of no use, or late: it was not taken in.
+    // The core has dropped this frame, because it was invalid or late.
     if (link === undefined || outputs.some((each) => isUnlinkOf(each, peer))) return;
     if (link.session !== null) core.entries.renew(link.session, core.time.now);
     core.seeClock(frame.clock);
@@ -351,7 +351,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
   #send(core: CoreView, { to, frame }: SendFrame): void {
     const link = core.links.get(to);
     core.seeClock(frame.clock);
-    // Its stamp is what its lease clock shows.
+    // The stamp of a frame is the sender's lease clock.
     if (frame.stamp > core.leaseMs) core.leaseMs = frame.stamp;
     if (link === undefined) return;
     if (frame.messages.length === 0) for (const notify of this.keptAlive) notify(core, link);
@@ -365,7 +365,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
     }
   }
 
-  /** What a voter says of an entry. */
+  /** Updates an entry with the reply that its voter sends. */
   #answerOther(core: CoreView, session: KeptSession, message: Message): void {
     if (message.type === 'queued') core.entries.queue(session, message);
     if (message.type === 'refuse') core.entries.refuse(session, message);
@@ -378,7 +378,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
   }
 }
 
-/** A founder has not shown its stamp yet. Only its outputs notify which state is newer (16.2). */
+/** Before a founder sends its stamp, only its outputs show which state is newer (rule 16.2). */
 function mayBeOlder(state: State, core: CoreView, outputs: readonly Output[]): boolean {
   if (core.mesh.foundedAt !== 0 || !core.hasRecovered || isAlike(state, core.mesh)) return false;
   return !outputs.some((it) => it.type === 'configuration' && compareKnown(it, state) === 0);

@@ -11,49 +11,47 @@ import type { KnownState } from './mesh-facts.ts';
 type Listeners<About extends readonly unknown[]> = ((...about: About) => void)[];
 
 export abstract class ModelEvents {
-  /** A core has begun. */
   readonly begun: Listeners<[core: CoreView]> = [];
-  /** A core is no more: its process has ended, or another core has taken its place. */
+  /** A core has ended: its process ended, or another core replaced it. */
   readonly gone: Listeners<[core: CoreView]> = [];
-  /** A claim is asked for; so many on its names had ended before. */
+  /** An application has made a claim. */
   readonly asked: Listeners<[claim: Claim]> = [];
   readonly granted: Listeners<[claim: Claim, output: Granted]> = [];
   readonly failed: Listeners<[claim: Claim, output: Failed]> = [];
   readonly lost: Listeners<[claim: Claim, output: Lost]> = [];
-  /** What an application holds exclusively is shared from now on. */
+  /** An application has downgraded a claim. */
   readonly shared: Listeners<[claim: Claim]> = [];
-  /** An application is done with a claim, whether it waited or was held. */
+  /** An application has released a held claim, or cancelled a waiting claim. */
   readonly released: Listeners<[claim: Claim]> = [];
   /** An application reads or writes a record. */
   readonly recording: Listeners<[core: CoreView, call: ReadRecord | WriteRecord]> = [];
-  /** An answer about a claim that waits for none. */
+  /** A core has answered a claim that is unknown or in the wrong state. */
   readonly unasked: Listeners<[core: CoreView, output: Granted | Failed | Lost]> = [];
   /** A core is about to adopt this newer state (rule 12.2). */
   readonly adopting: Listeners<[core: CoreView, state: KnownState]> = [];
-  /** A core that is in recovery or in joint may act on what it knows now. Several in each step. */
+  /** A core in recovery or in joint may now act on what it knows. Fires several times a step. */
   readonly considering: Listeners<[core: CoreView]> = [];
-  /** What a `save` asked for is durable (rule 16.9). */
+  /** The data of a `save` output is durable (rule 16.9). */
   readonly saved: Listeners<[core: CoreView, number: number]> = [];
   readonly linked: Listeners<[core: CoreView, link: LinkView]> = [];
-  /** A core has given up a link. */
+  /** A core has closed a link. */
   readonly unlinked: Listeners<[core: CoreView, output: Unlink]> = [];
-  /** A frame was taken in that is not the next of its link. */
+  /** A core has accepted a frame that is out of sequence. */
   readonly skipped: Listeners<[core: CoreView, link: LinkView, sequence: number]> = [];
-  /** A message was taken in. */
   readonly received: Listeners<[core: CoreView, link: LinkView, message: Message]> = [];
-  /** A message leaves. What a core says to itself is not seen. */
+  /** A core sends a message. Messages from a core to itself are not visible. */
   readonly sent: Listeners<[core: CoreView, link: LinkView, message: Message]> = [];
-  /** A vote leaves, and is in its entry; before it was another, or generation 0. */
+  /** A voter sends a vote. `entry` has the new vote; `before` has generation 0 for a first vote. */
   readonly voted: Listeners<[core: CoreView, entry: KeptEntry, before: VoteBefore]> = [];
   /** A session with entries has expired at this voter. */
   readonly expired: Listeners<[core: CoreView]> = [];
-  /** A frame without messages leaves. */
+  /** A core sends a frame without messages. */
   readonly keptAlive: Listeners<[core: CoreView, link: LinkView]> = [];
-  /** A core tells something else. */
+  /** A core emits an output that has no event of its own. */
   readonly emitted: Listeners<[core: CoreView, output: Output]> = [];
   readonly stepped: Listeners<[core: CoreView, seen: SeenStep]> = [];
-  /** A turn is over. */
+  /** A turn has ended. */
   readonly turned: Listeners<[]> = [];
-  /** The scenario says that all faults and claims have ended. */
+  /** The scenario declares that all faults and claims have ended. */
   readonly rested: Listeners<[]> = [];
 }

@@ -21,7 +21,7 @@ import type { MeshFacts } from './mesh-facts.ts';
 export interface Tenure {
   readonly incarnation: Incarnation;
   readonly session: SessionNumber;
-  /** Votes of this session count before this moment of the coordinator's lease clock. */
+  /** Votes of this session count until this time on the coordinator's lease clock. */
   limitMs: number;
 }
 
@@ -29,39 +29,39 @@ interface HeardVote {
   readonly tenure: Tenure;
   readonly generation: Generation;
   readonly token: Stamp;
-  /** Those in `after` that were not known to have ended when this was last looked at. */
+  /** The rounds that the vote waits for, without those that had ended at the last check. */
   after: readonly RoundId[];
   floor: Stamp;
 }
 
 interface HeardRound {
   readonly votes: Map<PeerId, HeardVote>;
-  /** Votes up to this generation have been given back. */
+  /** By voter: the coordinator has yielded the votes up to this generation. */
   readonly returned: Map<PeerId, Generation>;
   isHeld: boolean;
-  /** The deadline that it had before the latest state (rule 12.5). */
+  /** The deadline of the round before the core adopted its latest state (rule 12.5). */
   keptMs: number;
 }
 
 /** The most tokens that a round has (rule 8.1). */
 const spanMax = 4_096;
 
-/** Whether a vote is for a round with this first token: it names the last. */
+/** Whether a vote covers a round whose first token is `token`. A vote names the last token. */
 function isFor(voted: Stamp, token: Stamp): boolean {
   return voted >= token && voted - token < spanMax;
 }
 
-/** How many endings are remembered at least: more than any core does by default. */
+/** The model remembers at least this many endings. A core remembers fewer by default. */
 const endingsMin = 20_000;
 
 export class ReceivedVotes {
   #countMs: number;
   #freshMs: number;
   readonly #endingsMax: number;
-  /** The present session of each voter that has greeted. */
+  /** The present session of each voter that has sent HELLO. */
   readonly #tenures = new Map<PeerId, Tenure>();
   readonly #rounds = new Map<RoundNumber, HeardRound>();
-  /** The longest known first. */
+  /** The ended rounds with their tokens, oldest first. */
   readonly #endings = new Table<RoundId, Stamp | null>();
 
   constructor({ countMs, freshMs, limits }: MeshFacts) {
@@ -79,7 +79,7 @@ export class ReceivedVotes {
     });
   }
 
-  /** A held round stays valid until then (rule 12.5). */
+  /** Keeps a held round valid until `untilMs` (rule 12.5). */
   keep(number: RoundNumber, untilMs: number): void {
     const round = this.#rounds.get(number);
     if (round?.isHeld) round.keptMs = untilMs;
@@ -89,12 +89,12 @@ export class ReceivedVotes {
     return this.#rounds.get(number)?.keptMs ?? -Infinity;
   }
 
-  /** Rule 12.6. */
+  /** Drops the deadlines that were kept from an earlier state (rule 12.6). */
   dropKept(): void {
     for (const round of this.#rounds.values()) round.keptMs = -Infinity;
   }
 
-  /** The core has adopted a state (rule 12.5). */
+  /** Forgets all echoes, because the core has adopted a state (rule 12.5). */
   forgetEchoes({ countMs, freshMs }: MeshFacts): void {
     this.#countMs = countMs;
     this.#freshMs = freshMs;
@@ -119,7 +119,7 @@ export class ReceivedVotes {
     for (const { votes, isHeld } of this.#rounds.values()) if (!isHeld) votes.delete(voter);
   }
 
-  /** A voter's HELLO or STATE. In another session, generations begin anew (rule 6.5). */
+  /** Applies a voter's HELLO or STATE. Generations restart in a new session (rule 6.5). */
   greet(voter: PeerId, { incarnation, session }: Omit<Tenure, 'limitMs'>): Tenure {
     const before = this.#tenures.get(voter);
     if (before?.incarnation === incarnation && before.session === session) return before;
@@ -129,7 +129,7 @@ export class ReceivedVotes {
     return tenure;
   }
 
-  /** Rule 6.4. */
+  /** Extends the votes of a session from an echoed stamp (rule 6.4). */
   echo(tenure: Tenure, echo: number): void {
     const limitMs = echo + this.#countMs;
     if (echo > 0 && limitMs > tenure.limitMs) tenure.limitMs = limitMs;
@@ -143,14 +143,14 @@ export class ReceivedVotes {
     if (generation <= (round.returned.get(voter) ?? 0)) return;
     let after = message.after;
     const before = round.votes.get(voter);
-    // What an earlier vote of this generation no longer waited for, this one does not (rule 5.2).
+    // A repeated vote cannot wait for more rounds than the earlier vote did (rule 5.2).
     if (before?.generation === generation && before.tenure === tenure) {
       after = after.filter((id) => before.after.includes(id));
     }
     round.votes.set(voter, { tenure, generation, token, after, floor });
   }
 
-  /** Rule 5.4. */
+  /** An undecided round yields the vote that INQUIRE asks for (rule 5.4). */
   inquire(voter: PeerId, { round: number, generation }: Inquire): void {
     const round = this.#rounds.get(number);
     if (round === undefined || round.isHeld) return;
@@ -160,7 +160,7 @@ export class ReceivedVotes {
     round.returned.set(voter, generation);
   }
 
-  /** Rule 8.8: what is promised is given back. */
+  /** An undecided round yields all its votes at a REVOKE (rule 8.8). */
   revoke(number: RoundNumber): void {
     const round = this.#rounds.get(number);
     if (round === undefined || round.isHeld) return;
@@ -168,7 +168,7 @@ export class ReceivedVotes {
     round.votes.clear();
   }
 
-  /** One that is held, with this token, keeps another waiting no longer (rule 8.9). */
+  /** The round `number` no longer waits for the downgraded round `held` (rule 8.9). */
   pass(number: RoundNumber, held: RoundId, token: Stamp | null): void {
     for (const vote of this.#rounds.get(number)?.votes.values() ?? []) {
       if (!vote.after.includes(held)) continue;
@@ -177,7 +177,9 @@ export class ReceivedVotes {
     }
   }
 
-  /** By its owner's word; with the token if it was held. */
+  /**
+   * Records an ending that the coordinator reported. `token` is `null` if the round was not held.
+   */
   end(id: RoundId, token: Stamp | null): void {
     this.#endings.set(id, token);
     if (this.#endings.size <= this.#endingsMax) return;
@@ -185,7 +187,7 @@ export class ReceivedVotes {
     if (oldest !== undefined) this.#endings.delete(oldest);
   }
 
-  /** The voters whose votes decide a round with this token, at a moment of the lease clock. */
+  /** The voters whose votes can decide a round with `token`, at `leaseMs` on the lease clock. */
   supporters(number: RoundNumber, token: Stamp, leaseMs: number): readonly PeerId[] {
     const supporters: PeerId[] = [];
     for (const [voter, vote] of this.#rounds.get(number)?.votes ?? []) {
@@ -196,13 +198,13 @@ export class ReceivedVotes {
     return supporters;
   }
 
-  /** The voters that have voted for a round with this token, or for more. */
+  /** The voters that have voted for a round with `token` or a greater token. */
   registered(number: RoundNumber, token: Stamp): readonly PeerId[] {
     const votes = [...(this.#rounds.get(number)?.votes ?? [])];
     return votes.filter(([, vote]) => vote.token >= token).map(([voter]) => voter);
   }
 
-  /** Until when at least so many effective votes of these voters count, on the lease clock. */
+  /** Until when at least `count` effective votes of these voters count, on the lease clock. */
   countingUntil(number: RoundNumber, count: number, of: readonly PeerId[]): number {
     if (count <= 0) return Number.POSITIVE_INFINITY;
     const limits: number[] = [];
@@ -212,7 +214,7 @@ export class ReceivedVotes {
     return limits.sort((a, b) => b - a)[count - 1] ?? Number.NEGATIVE_INFINITY;
   }
 
-  /** What was heard of a round, for people. */
+  /** Describes the votes of a round, for the message of a violation. */
   describe(number: RoundNumber, leaseMs: number): string {
     const said = [...(this.#rounds.get(number)?.votes ?? [])].map(([voter, vote]) => {
       const { generation, token, after, floor, tenure } = vote;

@@ -62,7 +62,7 @@ function notePromise({ firstPromises }: CoreView, { peer }: LinkView, state: Sta
   firstPromises.set(key, Math.min(promised, firstPromises.get(key) ?? Infinity));
 }
 
-/** What changes in a voter's entries. */
+/** Updates a voter's entries with a message from a coordinator. */
 function keep(
   { entries, time: { now } }: CoreView,
   session: KeptSession,
@@ -80,7 +80,7 @@ function keep(
   }
 }
 
-/** Whether it says that the link to `peer` is given up. Two members first read the frame. */
+/** Whether `output` closes the link to `peer` unread. Two members read the frame first. */
 export function isUnlinkOf(output: Output, peer: string): boolean {
   return output.type === 'unlink' && output.peer === peer && output.reason !== 'members';
 }

@@ -18,7 +18,7 @@ export interface SafeRecord extends RecordVersion {
   readonly since: number;
 }
 
-/** A time in which voters only fail. It ends when one is complete, or the mesh changes. */
+/** A period in which voters only fail. It ends when a voter is complete, or the mesh changes. */
 interface Period {
   readonly origin: number | null;
   readonly mesh: MeshFacts;
@@ -73,7 +73,7 @@ export class RecordLosses {
     return this.#periods.length;
   }
 
-  /** The process of a core has this record from now on (rule 14.7). */
+  /** Notes that the process of a core has this record from now on (rule 14.7). */
   notice({ process }: CoreView, name: string, { token, serial }: RecordVersion): void {
     const had = this.#had.get(process) ?? new Map();
     this.#had.set(process, had);
@@ -108,7 +108,7 @@ export class RecordLosses {
     this.#meshes.set(core.origin, core.mesh);
   }
 
-  /** A voter that was unlinked from this one for a lease has failed in that time (rule 14.5). */
+  /** A voter counts as failed if it had no link to this core for a lease (rule 14.5). */
   #onComplete(core: CoreView, missing: readonly PeerId[]): void {
     const { leaseMs } = core.mesh;
     const isSilent = (peer: PeerId): boolean =>
@@ -135,7 +135,7 @@ export class RecordLosses {
   }
 }
 
-/** Rule 14.1. No record is before every record. */
+/** Whether `one` is older than `other`. A missing record is the oldest (rule 14.1). */
 export function isBefore(one: RecordVersion | null | undefined, other: RecordVersion): boolean {
   if (one === null || one === undefined) return true;
   return one.token === other.token ? one.serial < other.serial : one.token < other.token;

@@ -1,4 +1,7 @@
-/** The three ways in which a core outlasts its forgotten votes (rules 7.3, 16.11, 16.12). */
+/**
+ * The three ways in which a restarted core knows that its old votes no longer count (rules 7.3,
+ * 16.11, 16.12).
+ */
 
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { State } from '../../protocol/model/message.ts';
@@ -42,7 +45,7 @@ export function areVotesDropped(core: CoreView): boolean {
   return isQuorumOf(configuration, isBefore) && isQuorumOf(configuration, isDrained);
 }
 
-/** Whether another peer has told this core that it votes. */
+/** Whether another peer has reported to this core that it votes. */
 export function votesAt({ links }: CoreView, peer: PeerId): boolean {
   const link = links.get(peer);
   return link !== undefined && link.named !== 0 && !link.recovers;

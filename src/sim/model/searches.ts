@@ -7,28 +7,29 @@ import type { CoreView } from './core-view.ts';
 import type { KeptEntry } from './kept-entry.ts';
 import type { MeshModel } from './mesh-model.ts';
 
-/** One attempt of one claim (rule 9.1). */
+/** One deadlock search: one attempt of one claim (rule 9.1). */
 export interface Search {
   readonly origin: RoundId;
-  /** The messages of the first time around: the path so far, who received each, and when. */
+  /** The messages of the first pass, each with its receiver and the time of arrival. */
   readonly first: { readonly message: Probe | Chase; readonly by: PeerId; readonly at: number }[];
-  /** What waited, as each voter knew when it was asked once more (rule 9.4). */
+  /** By voter: its undecided entries when the second pass reached it (rule 9.4). */
   readonly kept: Map<PeerId, readonly KeptEntry[]>;
-  /** From which rounds it was passed on to which voters. */
+  /** The pairs of round and voter for which the probe was forwarded. */
   readonly passedOn: Set<string>;
 }
 
-/** How many are remembered. */
+/** The most searches that are remembered. */
 const searchesMax = 1_000;
 
 export class Searches {
   readonly #all = new Table<string, Search>();
-  /** Those that have come back to where they began in this step. */
+  /** The searches that have returned to their origin in this step. */
   readonly #back = new Set<Search>();
 
   /**
-   * @param now the moment, as claims are timed by
-   * @param onAgain told of what is passed on from a claim once more (rule 9.3)
+   * @param now returns the time, in the steps of `ClaimSpans`
+   *
+   * @param onAgain is called if a claim forwards the same probe to a voter twice (rule 9.3)
    */
   constructor(
     model: MeshModel,
@@ -52,7 +53,7 @@ export class Searches {
     });
   }
 
-  /** Those that a claim which fails now may fail by. */
+  /** The searches that may explain why the claim `origin` fails now. */
   of(origin: RoundId): readonly Search[] {
     const back = [...this.#back].filter((search) => search.origin === origin);
     if (back.length > 0) return back;
@@ -85,12 +86,12 @@ export class Searches {
   }
 }
 
-/** What waits, as far as a voter knows. */
+/** The uncommitted entries of a voter. */
 export function undecidedAt({ entries }: CoreView): readonly KeptEntry[] {
   return [...entries.all()].filter(({ committedAt }) => committedAt === null);
 }
 
-/** When a search was around for the first time, as far as is known, or later than that. */
+/** An upper bound for the end of a search's first pass, from the messages seen. */
 export function aroundAt({ first }: Search, cycle: readonly Hop[]): number {
   // A probe also branches to voters and claims outside of this cycle, where it may arrive later.
   const onWay = first.filter(({ by, message: { path, round, type } }) => {
