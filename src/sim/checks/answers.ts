@@ -10,7 +10,7 @@ import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';
 
-/** Of several groups of voters, one may have a quorum before another has (rule 10.3). */
+/** With several groups of voters, an older claim may get its quorum later (rule 10.3). */
 function beganLater(older: Claim, { core, askedIn }: Claim): boolean {
   return older.toldIn > askedIn && core.meshesSince(older.askedIn).some((mesh) => mesh.isDivided);
 }

@@ -11,7 +11,7 @@ import { Checker } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';
 
 export class AtRest extends Checker {
-  /** By core: when it last gave up its link to a peer for silence, in true time. */
+  /** By core and peer: when the core last closed their link as silent, in true time. */
   readonly #silent = new WeakMap<CoreView, Map<PeerId, number>>();
 
   watch(model: MeshModel): void {
@@ -58,7 +58,7 @@ export class AtRest extends Checker {
     this.violate(`at rest, the peer of ${host.name} reports ${held} held, ${pending} pending`);
   }
 
-  /** What one end takes for a link the other does, too; and nothing else is connected. */
+  /** Both ends of each link agree that it exists, and no other connection is open. */
   #checkLinks(cores: readonly CoreView[]): void {
     let links = 0;
     let isComplete = true;
@@ -73,14 +73,14 @@ export class AtRest extends Checker {
       }
     }
     const { openCount } = this.model.world.network;
-    // Where a pair is not linked, it may be trying to.
+    // A pair without a link may have a connection in its handshake.
     if (openCount === links / 2 || (openCount > links / 2 && !isComplete)) return;
     this.violate(`at rest, ${openCount} connections are open for ${links / 2} linked pairs`);
   }
 
   #isLinked(core: CoreView, other: CoreView): boolean {
     const link = core.links.get(other.core.peer);
-    // Nothing has been heard on it: it is only just being made.
+    // The link is still being set up, because no HELLO has arrived.
     if (link === undefined || link.greetedIn > core.steps) return false;
     if (!other.links.has(core.core.peer) && this.#hasJustLeft(other, core)) return false;
     const who = `at rest, ${describeCore(core)}`;
@@ -95,9 +95,8 @@ export class AtRest extends Checker {
   }
 
   /**
-   * Whether it has given up its link to another for silence so lately that the other end need not
-   * have seen it yet: where messages take as long as a tenth of a lease, a pair may be silent for
-   * half of one now and then, though nothing is wrong.
+   * Whether `core` closed its link to `other` as silent so recently that `other` may not know yet.
+   * If messages take a tenth of a lease, a healthy pair is sometimes silent for half a lease.
    */
   #hasJustLeft(core: CoreView, other: CoreView): boolean {
     const leftAtMs = this.#silent.get(core)?.get(other.core.peer);

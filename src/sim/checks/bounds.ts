@@ -9,10 +9,10 @@ import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeCore } from './wording.ts';
 
-/** At every so many steps the sizes of the core that steps are looked at. */
+/** The sizes of a core are checked once in this many steps. */
 const lookSteps = 64;
 
-/** Steps at one instant of true time: more than any burst, and so a circle. */
+/** No burst has this many steps at one instant of true time, so it is an endless loop. */
 const stepsAtOnceMax = 500_000;
 
 export class Bounds extends Checker {
@@ -55,7 +55,7 @@ export class Bounds extends Checker {
     const awaitingMost = rounds * voters.size * limits.lookAhead;
     this.#check(core, 'endings awaited', { size: awaiting, most: awaitingMost });
     if (entries <= limits.entriesMax) return;
-    // What is committed is kept whether or not there is room.
+    // A voter keeps committed entries even if it is full.
     const committed = core.entries.committedCount() + core.held.size;
     this.#check(core, 'entries', { size: entries, most: limits.entriesMax + committed });
   }
@@ -65,7 +65,7 @@ export class Bounds extends Checker {
     this.violate(`${describeCore(core)} keeps ${size} ${what}, at most ${most}`);
   }
 
-  /** Rule 6.2: one is sent when the link was idle for long enough, or an echo is due. */
+  /** An empty frame is allowed only after an idle time, or if an echo is due (rule 6.2). */
   #onKeptAlive(core: CoreView, { peer, sentAt, echoed, heard }: LinkView): void {
     const silentMs = core.time.now - sentAt;
     const dueMs = Math.min(Math.floor(core.mesh.leaseMs / 6), 3_000);

@@ -14,7 +14,7 @@ import type { SeenStep } from '../world/world.ts';
 import { Checker, hasSentAll } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';
 
-/** What is to be let go at the end of the turn, unless the link breaks on which that was said. */
+/** A contended round that must be released in this turn, unless the reporting link breaks. */
 interface Due {
   readonly link: LinkView;
   readonly round: RoundNumber;
@@ -59,7 +59,7 @@ export class CachedLocks extends Checker {
     }
   }
 
-  /** Its holder has asked, and is told once (rule 8.6). */
+  /** Only a held claim is reported as contended, and only once (rule 8.6). */
   #onWanted(core: CoreView, claim: ClaimId): void {
     const known = core.claims.get(claim);
     if (known?.state !== 'held') {

@@ -40,7 +40,7 @@ const bySizes: Readonly<Record<string, ChangeGoal>> = {
 };
 
 export function watchChangeGoals(model: MeshModel, reach: Reach): void {
-  /** What the death of each core would reach, by its latest STATE. */
+  /** The goal that a crash of each core would reach, according to its latest STATE. */
   const atDeath = new WeakMap<CoreView, ChangeGoal>();
   model.adopting.push((core, state) => onAdopting(core, state, reach));
   model.granted.push(({ mesh }) => {

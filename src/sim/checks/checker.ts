@@ -41,7 +41,7 @@ export abstract class Checker {
   }
 }
 
-/** Whether a step sends all that has gathered: for full links, it waits (rule 3.6). */
+/** Whether a step sends all queued messages. A flush with full links does not (rule 3.6). */
 export function hasSentAll(input: Input): boolean {
   return input.type === 'flush' && input.full === undefined;
 }

@@ -13,13 +13,12 @@ import type { SeenStep } from '../world/world.ts';
 import { Checker, hasSentAll } from './checker.ts';
 import { describeClaim } from './wording.ts';
 
-/** What is known of one core. */
 interface Holders {
-  /** Rounds that others are known to want, as voters have said. */
+  /** The rounds that a voter has reported as contended. */
   readonly contended: Set<RoundNumber>;
-  /** Claims that have asked, while a conflicting one of the same peer waits. */
+  /** The watching claims that block a waiting claim of the same peer. */
   readonly wanted: WeakSet<Claim>;
-  /** The claims that have asked to be told, and have not been: with the links on which to ask. */
+  /** The claims that watch `contended` and await the news, each with the links still to ask. */
   readonly asking: Map<Claim, Set<LinkView>>;
 }
 
@@ -46,7 +45,7 @@ export class ContendedSignal extends Checker {
     model.stepped.push((core, seen) => this.#onStepped(core, seen));
   }
 
-  /** Rule 8.4. */
+  /** A conflicting claim of the same peer is contention too (rule 8.4). */
   #onAsked({ core, asked }: Claim): void {
     const known = this.#holders.get(core);
     for (const claim of known?.asking.keys() ?? []) {
@@ -54,7 +53,7 @@ export class ContendedSignal extends Checker {
     }
   }
 
-  /** Who wanted it may want to share it: voters say so anew of those that do not (rule 8.9). */
+  /** After a downgrade, voters report contention again if a waiter still conflicts (rule 8.9). */
   #onShared(claim: Claim): void {
     this.#holders.get(claim.core)?.contended.delete(claim.number);
   }
@@ -102,7 +101,7 @@ export class ContendedSignal extends Checker {
   }
 }
 
-/** Whether a voter has not been asked before, as of what may linger. */
+/** Whether the peer must ask this voter. A claim that may be cached has already asked. */
 function mustHear(claim: Claim, { peer, tenure }: LinkView): boolean {
   const { core, asked } = claim;
   return !mayLinger(claim) && tenure !== null && decidesOn(core.mesh, asked.resources, peer);

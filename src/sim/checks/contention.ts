@@ -11,20 +11,19 @@ import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker, hasSentAll } from './checker.ts';
 import { describeCore, describeNames } from './wording.ts';
 
-/** A round that may linger, of which its owner has not been told that it is wanted. */
+/** A round that may be cached, and whose coordinator has not been sent CONTENDED. */
 interface Untold {
   readonly link: LinkView;
   readonly round: RoundNumber;
   readonly entry: KeptEntry;
 }
 
-/** What is known of one voter. */
 interface Voter {
-  /** By entry: those that have been asked about on the present links of their owners. */
+  /** The unreported entries whose PREPARE came on the current link of their coordinator. */
   readonly untold: Map<KeptEntry, Untold>;
-  /** Those about which something was said, on which link: a vote would be said on it, too. */
+  /** The link on which each entry got a reply. A vote for the entry would use that link too. */
   readonly answered: WeakMap<KeptEntry, LinkView>;
-  /** The names on which something has happened since the last flush. */
+  /** The names whose entries have changed since the last flush. */
   readonly changed: Set<string>;
 }
 
@@ -46,7 +45,7 @@ export class Contention extends Checker {
     if (entry === undefined) return;
     const { untold, changed } = this.#of(core);
     if (message.type === 'prepare') {
-      // Of one that steals it says something else (rule 8.8).
+      // For a stealing claim, `lingers` means that a quorum has recorded it (rule 8.8).
       const isStealing = message.patience === 'steal' && !message.committed;
       if (message.lingers && !isStealing) untold.set(entry, { link, round, entry });
       else untold.delete(entry);
@@ -107,7 +106,7 @@ export class Contention extends Checker {
   }
 }
 
-/** Whether it is still kept, and its owner still linked as it was. */
+/** Whether the voter still has the entry, and the same link to its coordinator. */
 function isKept(core: CoreView, { link, round, entry }: Untold): boolean {
   return core.links.get(link.peer) === link && link.session?.entries.get(round) === entry;
 }

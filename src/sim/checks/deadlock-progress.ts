@@ -51,7 +51,7 @@ export function watchDeadlockProgress(setup: ProgressSetup, model: MeshModel): v
     if (spans.bound.size > boundMax || spans.all.size > claimsMax) return;
     const links = [...world.network.links()];
     const isBlocked = links.some(({ isHeld, tap }) => isHeld || tap !== null);
-    // Guests do not count, but the instances of a deployment do.
+    // Extra processes do not count, but the instances of a deployment do.
     const staying = [...world.hosts.values()].filter((host) => {
       return !host.isGone && (host.instance !== null || first.includes(host));
     });
@@ -73,7 +73,7 @@ export function watchDeadlockProgress(setup: ProgressSetup, model: MeshModel): v
   });
 }
 
-/** Whether all peers are up, linked as they may be, and vote. */
+/** Whether all peers run promptly, have all their links, and are outside recovery and joint. */
 function areWell(hosts: readonly Host[], { present }: MeshModel): boolean {
   const cores = hosts.flatMap((host) => (host.isUp ? (present.get(host) ?? []) : []));
   if (cores.length < hosts.length) return false;
@@ -84,7 +84,7 @@ function areWell(hosts: readonly Host[], { present }: MeshModel): boolean {
   });
 }
 
-/** As this one knows; two that do not vote need not be. */
+/** Whether the first core has a working link to the second. Two members need none. */
 function areLinked({ isVoter, links, steps }: CoreView, { core, ...other }: CoreView): boolean {
   if (!isVoter && !other.isVoter) return true;
   const link = links.get(core.peer);
@@ -93,8 +93,8 @@ function areLinked({ isVoter, links, steps }: CoreView, { core, ...other }: Core
 }
 
 /**
- * The claims of a circle of which this is the youngest, from it on, with those that hold nothing
- * and wait between; `null` where there is none.
+ * The cycle in which `youngest` is the youngest claim, beginning with it; `null` if there is none.
+ * The cycle includes the waiters in between that hold nothing.
  */
 function circleOf(youngest: ClaimSpan, spans: ClaimSpans): readonly ClaimSpan[] | null {
   const passed = new Set([youngest]);
@@ -116,7 +116,7 @@ function circleOf(youngest: ClaimSpan, spans: ClaimSpans): readonly ClaimSpan[] 
 
 type Way = readonly ClaimSpan[];
 
-/** What is held that keeps a claim waiting, and the way there: itself, and who waits before it. */
+/** The held claims that block a waiter, each with the path of waiters that leads to it. */
 function awaited(waiter: ClaimSpan, { all }: ClaimSpans): ReadonlyMap<ClaimSpan, Way> {
   const held = new Map<ClaimSpan, Way>();
   const before = new Map<ClaimSpan, Way>([[waiter, [waiter]]]);
@@ -135,7 +135,7 @@ function awaited(waiter: ClaimSpan, { all }: ClaimSpans): ReadonlyMap<ClaimSpan,
   return held;
 }
 
-/** Whether the caller of one that waits has said that it holds that meanwhile. */
+/** Whether the caller of the second claim has declared that it holds the first claim. */
 function isHeldBy({ claim }: ClaimSpan, { claim: { asked, core } }: ClaimSpan): boolean {
   return (
     claim.core === core && !asked.isGuess && asked.holding?.includes(claim.asked.claim) === true

@@ -25,7 +25,7 @@ import { aroundAt, type Search, Searches, undecidedAt } from '../model/searches.
 import { Checker } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';
 
-/** What stands between a claim and what is held: it waits too, as far as a voter knows. */
+/** A waiter that may be between a claim and a holder, as far as a voter knows. */
 interface Between extends Aged {
   readonly resources: readonly Resource[];
   readonly steals: boolean;
@@ -38,7 +38,7 @@ export class Deadlocks extends Checker {
     const what = `attempt ${attempt} of ${origin} from its round ${round}`;
     this.violate(`${describeCore(core)} forwards ${what} twice`);
   });
-  /** What the caller of a claim that fails in this step holds. */
+  /** The locks of the caller whose claim fails in this step. */
   #holding: readonly Claim[] = [];
 
   watch(model: MeshModel): void {
@@ -68,7 +68,7 @@ export class Deadlocks extends Checker {
     this.#holding = held.filter(({ state }) => state === 'held');
   }
 
-  /** Why it was no deadlock; `null` where it was one. */
+  /** Why `cycle` was no deadlock; `null` if it was a deadlock. */
   #whyNone(claim: Claim, cycle: readonly Hop[]): string | null {
     const origin = this.#spans.of(claim);
     const last = cycle.at(-1);
@@ -97,7 +97,7 @@ export class Deadlocks extends Checker {
     return null;
   }
 
-  /** What waits as far as a voter knew when it was asked once more, or knows. */
+  /** The waiters that a voter knew in the second pass of the probe, or knows now. */
   #known(voter: PeerId, searches: readonly Search[], during: Span): readonly Between[] {
     const present = [...this.model.present.values()].filter((each) => each.core.peer === voter);
     const kept = present.flatMap(undecidedAt);
@@ -107,12 +107,12 @@ export class Deadlocks extends Checker {
       const { peer: of, number: round } = partsOf(id);
       return { peer: of, number: round, ticket, resources, steals: patience === 'steal' };
     });
-    // Of its own it knows at once.
+    // A voter knows the claims of its own peer without a message.
     const own = [...this.#spans.all].filter((span) => span.peer === voter && waits(span, during));
     return [...others, ...own.map(betweenOf)];
   }
 
-  /** A claim by its round; of those that another one's caller holds, where that is given. */
+  /** Finds a claim by its round. If `holder` is given, its caller must hold that claim. */
   #find({ peer, incarnation }: Hop, number: RoundNumber, holder?: Claim): ClaimSpan | undefined {
     for (const span of this.#spans.all) {
       const { core, asked, before, number: own } = span.claim;
@@ -126,7 +126,7 @@ export class Deadlocks extends Checker {
   }
 }
 
-/** While `target` blocked a waiter: directly, or by blocking the waiters ahead of it. */
+/** The interval in which `target` blocked a waiter: directly, or through the waiters ahead. */
 function keptOutBy(waiter: ClaimSpan, target: ClaimSpan, known: readonly Between[]): Span {
   let widest: Span = { from: 0, to: -1 };
   const before = new Set([betweenOf(waiter)]);

@@ -12,7 +12,7 @@ import { Checker, hasSentAll } from './checker.ts';
 import { describeCore } from './wording.ts';
 
 export class Epochs extends Checker {
-  /** What each epoch and each ballot stands for, in each mesh. */
+  /** The options that each epoch and each ballot stands for, in each mesh. */
   readonly #meanings = new Map<string, string>();
   readonly #told = new WeakMap<CoreView, KnownState>();
   readonly #said = new WeakMap<LinkView, KnownState>();
@@ -58,7 +58,7 @@ export class Epochs extends Checker {
     this.violate(`${describeCore(core)} decides on ${textOf(next.configuration)}, but only ${why}`);
   }
 
-  /** Only a state that has left its peer counts: a replaced core forgets others (rule 12.16). */
+  /** Only a state that was sent counts. A replaced core forgets unsent states (rule 12.16). */
   #requireSameMeaning(core: CoreView, state: KnownState): void {
     const meanings = new Map([[nameOf(state), textOf(state.target)]]);
     // A peer that joins late has the present configuration as its epoch 0.

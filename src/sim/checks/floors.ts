@@ -15,9 +15,9 @@ export class Floors extends Checker {
   }
 
   #check(core: CoreView, entry: KeptEntry): void {
-    // Votes leave it long after they were decided.
+    // A slow machine sends votes long after it has decided them.
     if (core.wasSlow) return;
-    // A holder has its token (rule 4.10).
+    // A holder already has its token, so the floor does not matter (rule 4.10).
     if (entry.committedAt !== null) return;
     const { entries, time } = core;
     const ended = entries.ended.floorOf(entry.resources, time.now);

@@ -94,7 +94,7 @@ const byFailure: Readonly<Partial<Record<Failure['reason'], Goal>>> = {
 export class Goals {
   readonly #model: MeshModel;
   readonly #reached = new Set<Goal>();
-  /** Waiting claims that found a holder. */
+  /** The claims that were blocked by a holder when they were made. */
   readonly #behind = new WeakSet<Claim>();
   /** Cores that have lost a quorum. */
   readonly #bereft = new WeakSet<CoreView>();
@@ -312,7 +312,7 @@ export class Goals {
   }
 }
 
-/** Whether there is one at all, or one of these: no more are looked at than need be. */
+/** Whether any claim passes the test. Stops at the first match. */
 function isAny(
   claims: Iterable<Claim>,
   isOfThese: (claim: Claim) => boolean = () => true,

@@ -41,7 +41,7 @@ export class Groups extends Checker {
       this.violate(`${describeClaim(claim)}: prepare of ${namesOf(message)} is sent to ${peer}`);
     }
     if (decidesOn(core.mesh, asked.resources, peer)) return;
-    // A round goes on asking a voter that no longer counts (rule 12.6).
+    // A round continues to ask a voter that no longer counts (rule 12.6).
     let first = claim;
     while (first.before !== null) first = first.before;
     const meshes = core.meshesSince(first.askedIn);
@@ -51,12 +51,14 @@ export class Groups extends Checker {
   }
 }
 
-/** In whatever order: a round goes to claims that name the same in another one. */
+/**
+ * Ignores the order, because a reused round may serve a claim that orders the names differently.
+ */
 function isSame({ committed, resources }: Prepare, own: Prepare['resources']): boolean {
   if (resources.length !== own.length) return false;
   return resources.every(({ name, mode }) => {
     const same = own.find((other) => other.name === name);
-    // It may leave after its claim was downgraded (rule 8.9), with the next PREPARE behind it.
+    // A PREPARE may leave after a downgrade of its claim. The next one follows it (rule 8.9).
     return same?.mode === mode || (same?.mode === 'shared' && committed);
   });
 }

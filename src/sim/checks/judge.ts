@@ -11,7 +11,7 @@ import { startCheckers } from './checkers.ts';
 import { watchDeadlockProgress } from './deadlock-progress.ts';
 import { Goals } from './goals.ts';
 
-/** Checks of promises that need clocks of which the rates agree (protocol.md, section 1). */
+/** The checks that assume bounded clock drift (protocol.md, section 1). */
 const timedChecks: ReadonlySet<string> = new Set([
   'circles',
   'exclusion',
@@ -21,16 +21,16 @@ const timedChecks: ReadonlySet<string> = new Set([
   'told-first',
 ]);
 
-/** Those that need memory, or wall clocks that agree. */
+/** The checks that assume state files, or wall clocks that agree. */
 const fencedChecks: ReadonlySet<string> = new Set(['tokens']);
 
-/** Those that need the assumption of `discover` (section 13). */
+/** The checks that need the assumption of `discover` (section 13). */
 const oneMeshChecks: readonly string[] = ['exclusion', 'one-mesh', 'tokens', 'told-first'];
 
 interface JudgeSetup {
   readonly world: World;
   readonly mesh: PlanMesh;
-  /** What goes wrong by itself. */
+  /** The scheduled faults. */
   readonly steps: readonly FaultStep[];
   readonly maxClockDrift: number;
   /** Whether a fault is active, or was a moment ago. */
@@ -68,12 +68,12 @@ export class Judge {
     return this.#goals.witnessed();
   }
 
-  /** The author makes something go wrong. */
+  /** Notes a fault that the scenario has caused. */
   note(act: Fault): void {
     this.#made.push(act);
   }
 
-  /** A host restarts with these options. */
+  /** Notes that a host restarts with these options. */
   noteOptions({ disk, id }: Host, { leaseMs, maxClockDrift, voters }: MeshOptions): void {
     const { mesh } = this.#weakest;
     const hasDisk = mesh.hasDisk && (disk !== null || voters.every((voter) => voter !== id));
@@ -83,7 +83,7 @@ export class Judge {
     };
   }
 
-  /** A clock is not one any more. */
+  /** Notes that a clock was frozen. The timed checks no longer apply. */
   noteFrozen(): void {
     this.#isTimeless = true;
   }
@@ -137,8 +137,8 @@ function wipes(fault: Fault): boolean {
 }
 
 /**
- * A suspended machine finds its leases gone by its wall clock (rule 6.7): not if that was set back
- * by as much.
+ * Whether each suspension can be detected. A machine detects it by its wall clock (rule 6.7), which
+ * fails if that clock is also set back.
  */
 function sleepIsSeen(faults: readonly Fault[]): boolean {
   const isSetBack = faults.some((fault) => {

@@ -12,7 +12,7 @@ import { describeClaim, describeClocks } from './wording.ts';
 export class Leases extends Checker {
   watch(model: MeshModel): void {
     model.stepped.push((core, { step }) => {
-      // Nothing else makes a claim valid for longer.
+      // Only a frame can extend the validity of a claim.
       if (core.held.size > 0 && step.input.type === 'frame') this.#check(core);
     });
   }
@@ -30,7 +30,7 @@ export class Leases extends Checker {
   }
 }
 
-/** What is left of the longest time that it may be held. */
+/** The rest of a claim's `maxHoldMs`. */
 function boundMs({ core, asked, grant }: Claim): number {
   if (grant === null) return Number.NEGATIVE_INFINITY;
   return asked.maxHoldMs - (core.time.now - grant.time.now);

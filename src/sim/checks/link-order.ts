@@ -16,18 +16,18 @@ import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';
 
-/** What one end has said on a link. */
+/** What one end has sent on a link. */
 interface Said {
   /** Whether this core was linked with that peer before. */
   readonly isAgain: boolean;
-  /** Whether that was another incarnation of it. */
+  /** Whether the previous link was to another incarnation of that peer. */
   readonly isRestarted: boolean;
-  /** The latest message but for HELLO. */
+  /** The type of the last message, except HELLO, STATE and messages about records. */
   last: Message['type'] | null;
   hasGreeted: boolean;
-  /** Rounds that were open when the other's HELLO came, and were told since. */
+  /** The rounds that were open when the other HELLO arrived, and were sent since. */
   readonly told: Set<RoundNumber>;
-  /** Whether one of them was told that is not committed. */
+  /** Whether one of those rounds was sent as undecided. */
   hasToldUndecided: boolean;
 }
 
@@ -90,7 +90,7 @@ export class LinkOrder extends Checker {
     }
     if (!said.isRestarted) return;
     if (type === 'prepare') this.#onPrepare({ core, link, said }, message);
-    // Until a quorum has voted there are rounds, and no peer is told of them.
+    // Before its first quorum, a core has rounds but does not send them.
     if (type !== 'settled' || core.readyIn >= link.greetedIn) return;
     // In joint, the output `quorum` does not show whether the target has had one, too.
     const mayBeStarting = core.meshesSince(core.readyIn).every(({ target }) => target !== null);

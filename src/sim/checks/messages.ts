@@ -10,7 +10,7 @@ import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClaim } from './wording.ts';
 
-/** What the owner of a round says about it. */
+/** The messages that the coordinator of a round sends. */
 const ofCoordinators: ReadonlySet<string> = new Set<Message['type']>([
   'abort',
   'commit',
@@ -19,7 +19,7 @@ const ofCoordinators: ReadonlySet<string> = new Set<Message['type']>([
   'yield',
 ]);
 
-/** What voters say to the owner of a round. */
+/** The messages that voters send to the coordinator of a round. */
 const ofVoters: ReadonlySet<string> = new Set<Message['type']>([
   'contended',
   'inquire',

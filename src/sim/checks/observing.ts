@@ -17,12 +17,12 @@ import { describeCore } from './wording.ts';
 interface Observed {
   /** The token of the leader that it shows; 0 if there is no leader. */
   shown: number;
-  /** The greatest that it has shown, and that it knows to have ended. */
+  /** The greatest token that the core has shown, and the greatest that it knows to have ended. */
   last: number;
   ended: number;
 }
 
-/** What is to be said on a link before the turn ends: names. */
+/** The names for which a link must carry OBSERVE or LEADER before the turn ends. */
 interface Due {
   readonly asks: Set<string>;
   readonly answers: Set<string>;
@@ -31,7 +31,7 @@ interface Due {
 export class Observing extends Checker {
   readonly #observed = new WeakMap<CoreView, Map<string, Observed>>();
   readonly #due = new Map<CoreView, Map<LinkView, Due>>();
-  /** What the other end of a link observes. */
+  /** The names that the other end of a link observes. */
   readonly #observers = new WeakMap<LinkView, Set<string>>();
   /** Entries of candidates and of elected leaders. */
   readonly #candidates = new WeakSet<KeptEntry>();
@@ -78,7 +78,7 @@ export class Observing extends Checker {
     }
   }
 
-  /** Rule 12.14. */
+  /** A removed voter forgets its observers (rule 12.14). */
   #forgetObservers(core: CoreView): void {
     for (const link of core.links.values()) {
       this.#observers.delete(link);
@@ -107,7 +107,7 @@ export class Observing extends Checker {
     if (!entry.isSure) return;
     for (const { name } of entry.resources) {
       const others = [...core.entries.on(name)].filter((other) => this.#leading.has(other));
-      // One that was granted later may lead already.
+      // A claim that was granted later may already lead.
       if (others.length === 1 && !leadsHere(core, name)) this.#mustTell(core, name);
     }
   }
@@ -204,7 +204,7 @@ export class Observing extends Checker {
   }
 }
 
-/** Whether a claim of its own leads. */
+/** Whether a claim of this core leads the election. */
 function leadsHere(core: CoreView, name: string): boolean {
   return [...core.held].some(({ asked: { resources, value } }) => {
     return value !== null && resources.some((each) => each.name === name);

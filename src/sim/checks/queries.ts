@@ -14,34 +14,34 @@ import type { SeenStep } from '../world/world.ts';
 import { Checker } from './checker.ts';
 import { describeCore } from './wording.ts';
 
-/** What one voter knows of a round: `null` while it waits. */
+/** How long a round has been held, as one voter knows it; `null` while the round waits. */
 type Known = number | null;
 
-/** A question that a voter is answering. */
+/** A query that a voter is answering. */
 interface Answer {
   readonly asked: Look;
-  /** What it keeps, by round; of its own peer's rounds this is not known. */
+  /** The voter's entries, by round. The model lacks the rounds of the voter's own peer. */
   readonly kept: ReadonlyMap<string, Known>;
-  /** Those of them of which it has shown that it keeps them. */
+  /** The entries in `kept` that the voter certainly has. */
   readonly sure: ReadonlySet<string>;
   readonly said: Map<string, Known>;
 }
 
-/** A question that has not been answered. */
+/** A query that has no result yet. */
 interface Open {
-  /** Voters have at least until then. */
+  /** The peer must wait for voters until this time. */
   readonly earliest: number;
-  /** Voters have at most until then: longer if the peer was woken late (rule 5.7). */
+  /** The peer may wait until this time. It moves if the peer is woken late (rule 5.7). */
   latest: number;
   readonly awaited: Map<PeerId, LinkView>;
-  /** Those that cannot be asked, or do not know all yet. */
+  /** The voters that have no link, or are in recovery. */
   readonly unanswered: Set<PeerId>;
   readonly heard: Map<string, Known>;
-  /** What its own voter keeps, besides what is its own peer's. */
+  /** The entries of the peer's own voter, except the peer's own rounds. */
   readonly own: ReadonlyMap<string, Known>;
 }
 
-/** A timer may be later than it was set for by less than this. */
+/** A timer that is delayed by less than this does not count as late. */
 const lateMs = 20;
 
 export class Queries extends Checker {
@@ -118,7 +118,7 @@ export class Queries extends Checker {
     for (const open of all.values()) dropUnlinked(core, open);
     for (const output of outputs) if (output.type === 'looked') this.#onLooked(core, output);
     for (const [look, { awaited, latest }] of all) {
-      // Rule 5.7: a wake alone says that voters are late.
+      // Only a wake can time out a query (rule 5.7).
       if (awaited.size > 0 && (input.type !== 'wake' || latest > core.time.now)) continue;
       this.violate(`${describeCore(core)} gets no result for query ${look}`);
     }
@@ -178,7 +178,7 @@ export class Queries extends Checker {
   }
 }
 
-/** What a voter keeps of other peers' rounds. */
+/** The entries that a voter has for the rounds of other peers. */
 function keptBy(core: CoreView, name: string | null): Pick<Answer, 'kept' | 'sure'> {
   const { now } = core.time;
   const kept = new Map<string, Known>();
@@ -207,7 +207,7 @@ function mayBeRefused({ claimsMost, entries, links, mesh }: CoreView, entry: Kep
   return true;
 }
 
-/** A link that is no more, or another by now, carries no answer. */
+/** Marks a voter as unanswered if its link has closed or was replaced. */
 function dropUnlinked(core: CoreView, { awaited, unanswered }: Open): void {
   for (const [voter, link] of awaited) {
     if (core.links.get(voter) === link && link.tenure !== null) continue;
@@ -216,7 +216,7 @@ function dropUnlinked(core: CoreView, { awaited, unanswered }: Open): void {
   }
 }
 
-/** Rule 5.7: a peer that is woken late listens on, for as long as voters have at most. */
+/** A peer that is woken late may wait for one more `prepareTimeoutMs` (rule 5.7). */
 function putOff(all: ReadonlyMap<LookNumber, Open>, { mesh, time }: CoreView): void {
   const dueAt = Math.min(...[...all.values()].map(({ latest }) => latest));
   if (time.now - dueAt < lateMs) return;

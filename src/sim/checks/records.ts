@@ -14,7 +14,7 @@ import { isBefore, RecordLosses, type SafeRecord } from '../model/record-losses.
 import { Checker } from './checker.ts';
 import { describeCore } from './wording.ts';
 
-/** A call of `write`, whatever became of it. */
+/** A call of `write`, with any outcome. */
 interface Written {
   readonly token: number;
   readonly value: string;
@@ -93,7 +93,7 @@ export class Records extends Checker {
       const got = record === null ? 'no record' : `an older record, with token ${record.token},`;
       this.#onMissed(core, before, `${describeCore(core)} gets ${got} for ${name}`);
     }
-    // A later holder has been faster.
+    // A later holder has already written a newer record.
     if (register.safe && register.safe !== before.safe && isBefore(record, register.safe)) return;
     register.safe = null;
     if (record === null || own === undefined) return;

@@ -1,6 +1,6 @@
 /**
- * The next frame on a link answers each PREPARE, even one from an earlier link (rule 3.5). Only
- * records may come first, because they may fill a frame, or other messages that do (rule 3.6).
+ * The next frame on a link answers each PREPARE, even one from an earlier link (rule 3.5). An
+ * answer may come later only if records or other messages fill the frame (rule 3.6).
  */
 
 import { bytesOf, frameBytesMax } from '../../protocol/links/link.ts';
@@ -11,7 +11,7 @@ import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeCore } from './wording.ts';
 
-/** Such a frame has no room for a vote that waits for a full look-ahead. */
+/** A frame of this size has no room for a vote with a full look-ahead. */
 const fullBytes = frameBytesMax - 1_024;
 
 export class Replies extends Checker {
@@ -35,7 +35,7 @@ export class Replies extends Checker {
   }
 
   #onAsked(core: CoreView, link: LinkView, round: RoundNumber): void {
-    // On one link an answer stands: what is asked again there may have none but that.
+    // An answer stays valid on its link, so a repeated PREPARE needs no new answer.
     if (link.asked.has(round) || link.session?.entries.has(round) !== true) return;
     link.asked.add(round);
     link.unanswered.set(round, core.steps);
@@ -51,14 +51,14 @@ export class Replies extends Checker {
     const { type } = message;
     const isAnswer = type === 'vote' || type === 'queued' || type === 'refuse';
     if (isAnswer || type === 'inquire') unanswered.delete(message.round);
-    // It is kept no more, and would be asked about as something new.
+    // The voter has dropped the entry, so another PREPARE needs a new answer.
     if (type === 'refuse') asked.delete(message.round);
   }
 
   #check(core: CoreView): void {
     for (const [link, bytes] of this.#speaking) {
       if (bytes > fullBytes || this.#full.get(core)?.includes(link.peer)) continue;
-      // What is asked for in this step is answered with the next that leaves.
+      // A PREPARE that arrived in this step is answered in the next frame.
       const [round] = [...link.unanswered].find(([, askedIn]) => askedIn < core.steps) ?? [];
       if (round === undefined) continue;
       const spare = this.#spare.get(link) ?? 0;

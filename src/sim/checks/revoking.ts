@@ -11,11 +11,11 @@ import { Checker, hasSentAll } from './checker.ts';
 import { describeCore, describeNames } from './wording.ts';
 
 export class Revoking extends Checker {
-  /** Those that steal, of voters that have been asked for such. */
+  /** The entries of stealing claims, by voter. */
   readonly #stealing = new Map<CoreView, Set<KeptEntry>>();
-  /** On which link each was asked for last. */
+  /** The link of each entry's last PREPARE. */
   readonly #asked = new WeakMap<KeptEntry, LinkView>();
-  /** Of which the owner has been told since. */
+  /** The entries for which REVOKE was sent since their last PREPARE. */
   readonly #told = new WeakSet<KeptEntry>();
 
   watch(model: MeshModel): void {
@@ -37,7 +37,7 @@ export class Revoking extends Checker {
     if (entry === undefined) return;
     this.#asked.set(entry, link);
     this.#told.delete(entry);
-    // Before a quorum has recorded it, it may not steal.
+    // A claim may steal only after a quorum has recorded it.
     if (message.patience !== 'steal' || message.committed || !message.lingers) return;
     const stealing = this.#stealing.get(core) ?? new Set();
     this.#stealing.set(core, stealing.add(entry));

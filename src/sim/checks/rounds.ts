@@ -22,7 +22,7 @@ interface Turn {
   readonly released: Set<RoundNumber>;
 }
 
-/** Of how many rounds of a core the fate is remembered. */
+/** The most rounds of a core whose fate is remembered. */
 const fatesMax = 10_000;
 
 export class Rounds extends Checker {

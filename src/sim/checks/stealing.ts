@@ -1,6 +1,7 @@
 /**
- * A lock is stolen only by a stealing claim that was not granted and ended before it. The holder
- * loses the lock in the step in which it receives REVOKE (rule 8.8).
+ * A lock is stolen only if there is a stealing claim. That claim must not have been granted and
+ * ended before the lock's grant. The holder loses the lock in the step in which it receives REVOKE
+ * (rule 8.8).
  */
 
 import type { Message } from '../../protocol/model/message.ts';
@@ -10,21 +11,21 @@ import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClaim } from './wording.ts';
 
-/** The claims on a name that steal. */
+/** The stealing claims on one name. */
 interface Thieves {
   readonly open: Set<Claim>;
-  /** Whether one has ended that was never granted: voters may hear of it late. */
+  /** Whether a stealing claim has ended without a grant. Voters may learn of its end late. */
   hasFailed: boolean;
-  /** When one that was granted ended last, in the order of grants. */
+  /** When a granted stealing claim last ended, counted in grants. */
   overAt: number;
 }
 
 export class Stealing extends Checker {
   readonly #thieves = new Map<string, Thieves>();
-  /** When each round was first granted, in the order of grants. */
+  /** When each round was first granted, counted in grants. */
   readonly #grantedAt = new WeakMap<Claim, number>();
   #grants = 0;
-  /** Held, and revoked in this step. */
+  /** The held claims that received REVOKE in this step. */
   readonly #revoked = new Set<Claim>();
 
   watch(model: MeshModel): void {
@@ -84,7 +85,7 @@ export class Stealing extends Checker {
     const claim = core.byNumber.get(message.round);
     const token = claim?.grant?.token;
     if (claim?.state !== 'held' || token === undefined) return;
-    // Of several tokens, the round may have greater ones (rules 5.9, 8.1).
+    // A round with several tokens may have greater ones than its grant (rules 5.9, 8.1).
     if (claim.asked.lingerMs > 0 || message.token <= token) return;
     if (core.votes.registered(message.round, message.token).length === 0) this.#revoked.add(claim);
   }

@@ -1,9 +1,9 @@
 /**
  * A lock survives the failure of a minority: no holder loses it while N − q + 1 of its voters are
  * healthy (protocol.md, section 1). A voter is healthy if it votes, writes its state file in time,
- * and answers the holder promptly on one link. A pause of the holder makes all answers late.
- * In a change, this holds for each configuration. A change of the lease promises nothing.
- * Neither does another founding (rule 16.2), or a mesh that excludes the holder (rule 16.10).
+ * and answers the holder promptly on one link. A pause of the holder makes all answers late. In a
+ * change, this holds for each configuration. There is no guarantee after a change of the lease,
+ * another founding (rule 16.2), or in a mesh that excludes the holder (rule 16.10).
  */
 
 import type { PeerId } from '../../protocol/model/ids.ts';
@@ -17,7 +17,7 @@ import { describeClaim } from './wording.ts';
 /** With a shorter lease, the margins of rule 6.4 leave too little time. */
 const leaseMsMin = 1_000;
 
-/** These are parts of a lease. The longest time between echoes includes the keep-alive (6.2). */
+/** These are fractions of a lease. `echoAgeMax` includes the keep-alive interval (rule 6.2). */
 const healthyFor = 1.25;
 const echoAgeMax = 1 / 4;
 const writeMax = 1 / 12;

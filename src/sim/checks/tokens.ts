@@ -9,7 +9,7 @@ import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClaim, describeCore, msOf } from './wording.ts';
 
-/** A grant: one or two are kept for every name that was ever locked, so no more of it than that. */
+/** A grant. It has few fields, because up to two are kept for every name that was ever locked. */
 interface Greatest {
   readonly token: Stamp;
   readonly core: CoreView;

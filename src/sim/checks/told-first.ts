@@ -17,8 +17,8 @@ import { describeClaim, describeClocks, msOf } from './wording.ts';
 export class ToldFirst extends Checker {
   readonly #listened = new WeakSet<Peer>();
   /**
-   * Lost as their cores have said, in this turn, of which the application is still to be told: by
-   * token, as that is what it sees.
+   * The losses of this turn that the application has not received yet. The key is the token,
+   * because the application sees no claim id.
    */
   readonly #untold = new Map<Host, Map<Stamp, Claim>>();
   /** Losses of this turn that a resigning peer has reported before its core (rule 13.11). */
@@ -40,7 +40,7 @@ export class ToldFirst extends Checker {
   #onStepped(seen: SeenStep): void {
     const { input } = seen.step;
     if (this.#untold.size === 0 || input.type !== 'release') return;
-    // Its holder let it go in the same turn, before it could be told.
+    // The holder released the lock in the same turn, before it could be notified.
     const untold = this.#untold.get(seen.host);
     for (const [token, claim] of untold ?? []) {
       const isSame = claim.core.core === seen.core && claim.asked.claim === input.claim;
@@ -63,7 +63,7 @@ export class ToldFirst extends Checker {
   #onGranted(claim: Claim): void {
     this.#listenAt(claim.core.host);
     for (const rival of this.model.claims.rivals(claim, 'held')) {
-      // That would be worse, and is looked for elsewhere.
+      // The check `exclusion` reports two holders.
       if (rival.core.core.holds(rival.asked.claim)) continue;
       const { host, hamperedUs, steppedUs } = rival.core;
       if (hamperedUs >= steppedUs || !host.machine.isPrompt) continue;

@@ -4,7 +4,7 @@ import type { Resource } from '../../protocol/model/message.ts';
 import type { Claim, CoreView } from '../model/core-view.ts';
 import type { Host } from '../world/host.ts';
 
-/** Who, to whom several machines may answer. */
+/** Names a peer, and also its host if the names differ. Two hosts may run the same id. */
 export function describeCore({ host, core }: CoreView): string {
   const { peer } = core;
   return peer === host.name ? peer : `${peer} on ${host.name}`;

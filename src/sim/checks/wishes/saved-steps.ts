@@ -67,7 +67,7 @@ export class SavedSteps {
     this.#lagsUntil = Math.min(this.#lagsUntil, steps);
   }
 
-  /** Whether the core has saved such a state, or need not. */
+  /** Whether the core has saved a state that passes `test`, or does not have to save one. */
   has(test: (kept: AgreementState) => boolean): boolean {
     const { shownAllIn, start } = this.#core;
     if (start.options.durableMark === null || this.#lagsUntil >= shownAllIn) return true;

@@ -1,6 +1,6 @@
 /**
- * The start of one core with fixed ids: whom it hears first (rule 16.5), when it founds a mesh
- * (16.6, 16.7), and how it makes up for forgotten promises (16.8).
+ * The start of one core with fixed ids: which peers must answer first (rule 16.5), when it founds a
+ * mesh (16.6, 16.7), and how it makes up for forgotten promises (16.8).
  */
 
 import {
@@ -23,7 +23,7 @@ import {
 import { textOf } from '../epochs.ts';
 import { hasWish, isStartQuorumOf, wishOf } from './wish-counts.ts';
 
-/** Rule 16.6. */
+/** The longest wait of a single voter for other peers to dial it (rule 16.6). */
 const aloneMsMax = 1_500;
 
 /** The first moment at which a core could end its recovery. */
@@ -31,7 +31,7 @@ interface Ending {
   readonly step: number;
   readonly clock: number;
   readonly mesh: MeshFacts;
-  /** A member leaves recovery unseen, so this moment stays its end. */
+  /** The end of a member's recovery is not visible, so this moment counts as that end. */
   readonly isUnseen: boolean;
 }
 
@@ -40,12 +40,12 @@ export class StartSteps {
   readonly #object: (what: string) => void;
   #ending: Ending | null = null;
   #hasVoted = false;
-  /** The joint state in which it has left recovery without a saved state. */
+  /** The joint state in which the core left recovery without a saved state. */
   #boundIn: MeshFacts | null = null;
-  /** The last step in which it could found its wish, and why it could not at a later moment. */
+  /** The last step in which the core could found its wish, and the latest reason against it. */
   #mayFoundIn = 0;
   #obstacle = '';
-  /** Rule 16.7: it is not stranded before this time of its monotonic clock. */
+  /** The core is not stranded before this time on its monotonic clock (rule 16.7). */
   #strandedAt: number;
   #consideredIn = 0;
 
@@ -131,7 +131,7 @@ export class StartSteps {
     );
   }
 
-  /** Rules 16.5, 16.6 and 16.9. */
+  /** Whether the core has waited for enough peers to know its mesh (rules 16.5, 16.6, 16.9). */
   get #isInformed(): boolean {
     const core = this.#core;
     const { options, time } = core.start;
@@ -147,7 +147,7 @@ export class StartSteps {
     });
   }
 
-  /** Rule 16.7. A step begins with what the last step has left, so this was true until now. */
+  /** Postpones `#strandedAt` if the known mesh may have run until this step (rule 16.7). */
   #noteRunningMesh(): void {
     const core = this.#core;
     const { configuration, foundedAt, ofVoter, target, voters } = core.mesh;

@@ -134,7 +134,7 @@ class WishingCore {
     steps.hasShownDrained ||= report.fixed?.isDrained === true;
   }
 
-  /** Rule 16.2. */
+  /** Checks a move to another founding (rule 16.2). */
   #onMove({ configuration, target }: KnownState): void {
     const { core, isVoting, links, mesh, start } = this.#core;
     const votes = (voter: PeerId): boolean => {
@@ -153,7 +153,7 @@ class WishingCore {
     this.#object(`moves to another service, ${textOf(configuration)} (rule 16.2)`);
   }
 
-  /** Rule 16.4. */
+  /** Whether the core may accept a target now (rule 16.4). */
   #mayAccept(target: MeshOptions): boolean {
     const core = this.#core;
     const { configuration, freshMs } = core.mesh;
@@ -167,7 +167,7 @@ class WishingCore {
     });
   }
 
-  /** Only for other voters. */
+  /** Whether another voter has reported a saved acceptance. */
   #hasAccepted(voter: PeerId): boolean {
     const report = sameStateAt(this.#core, voter);
     return report?.hasAccepted === true && report.fixed?.isSaved === true;
