@@ -55,7 +55,7 @@ export function lockCommands(options: LockCommandsOptions = {}): Arbitrary<LockS
   const name = fc.constantFrom(...names);
   const mode = fc.constantFrom<LockMode>('exclusive', 'exclusive', 'shared');
   const command: Arbitrary<LockCommand> = fc.oneof(
-    // What fails is told with the plainest commands that fail alike.
+    // Shrinking may replace a command with a simpler kind that fails too.
     { withCrossShrink: true },
     { weight: 12, arbitrary: fc.record({ do: fc.constant('acquire' as const), node, name, mode }) },
     {

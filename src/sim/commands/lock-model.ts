@@ -3,10 +3,10 @@
  * example before a lease has expired, the model allows both outcomes.
  */
 
-/** How an attempt may come out. */
+/** The outcome of an attempt. */
 export type AttemptOutcome = 'granted' | 'taken' | 'failed';
 
-/** Who asks for what; nodes are told by their indices. */
+/** An attempt to take a lock. `node` is the index of a node. */
 export interface Attempt {
   readonly node: number;
   readonly name: string;
@@ -15,9 +15,9 @@ export interface Attempt {
 
 interface Holder extends Attempt {
   isShared: boolean;
-  /** Until when it is unknown whether it still holds; `null`: it does. */
+  /** Until when it is unknown whether this holder has the lock; `null` if it surely has. */
   doubtUntilMs: number | null;
-  /** No caller holds it any more, but the voters may still keep it. */
+  /** Whether no caller holds the lock any more, but the voters may still keep it. */
   isOrphan: boolean;
 }
 
@@ -34,9 +34,9 @@ export class LockModel {
   readonly #down = new Set<number>();
   readonly #cutOff = new Set<number>();
   #holders: Holder[] = [];
-  /** Until when votes may be missing, since a voter has just gone or come. */
+  /** Until when votes may be missing, because a voter has just left or returned. */
   #unsettledUntilMs = 0;
-  /** Until when what is held of a name may be lost to one that stole it in vain. */
+  /** By name: until when a failed steal may still end a held lock. */
   readonly #wantedUntilMs = new Map<string, number>();
 
   constructor(setup: LockModelSetup) {
@@ -54,7 +54,7 @@ export class LockModel {
     return holder.doubtUntilMs === null ? 'yes' : 'maybe';
   }
 
-  /** How an attempt may come out that does not wait. */
+  /** The possible outcomes of a non-blocking attempt. */
   allowed(attempt: Attempt, nowMs: number): ReadonlySet<AttemptOutcome> {
     const rivals = this.#known(nowMs).filter((holder) => areRivals(holder, attempt));
     if (!this.#hasQuorum(attempt.node)) {
@@ -71,7 +71,7 @@ export class LockModel {
     return outcomes;
   }
 
-  /** How one of several may come out, of which one is granted; `free`: which that may be. */
+  /** The possible outcomes of `tryAcquireAny`. `free` lists the attempts that may be granted. */
   allowedOfAny(
     attempts: readonly Attempt[],
     nowMs: number,
@@ -82,7 +82,7 @@ export class LockModel {
     const outcomes = new Set<AttemptOutcome>();
     if (free.length > 0) outcomes.add('granted');
     if (isAll('taken')) outcomes.add('taken');
-    // Those that may be taken may be so, and the others not be answered.
+    // The call may fail if some names are taken and the others get no answer.
     const mayFail = each.some(({ allowed }) => allowed.has('failed'));
     if (mayFail && each.every(({ allowed }) => allowed.has('taken') || allowed.has('failed'))) {
       outcomes.add('failed');
@@ -90,7 +90,7 @@ export class LockModel {
     return { outcomes, free: free.map(({ attempt }) => attempt) };
   }
 
-  /** How one may come out that steals, and waits for longer than any lease lasts. */
+  /** The possible outcomes of a steal that waits for longer than a lease. */
   allowedToSteal(node: number, nowMs: number): ReadonlySet<AttemptOutcome> {
     if (this.#hasQuorum(node) && nowMs >= this.#unsettledUntilMs) return new Set(['granted']);
     const isPossible = this.#reached(node) >= this.#setup.quorum;
@@ -125,7 +125,7 @@ export class LockModel {
     holder.isShared = true;
   }
 
-  /** What a node has in hand outlived every doubt. */
+  /** A node still holds its lock. Ends the doubt if its time has passed. */
   confirm(node: number, name: string, nowMs: number): void {
     const holder = this.#find(node, name, nowMs);
     if (holder === undefined || (holder.doubtUntilMs ?? 0) > nowMs) return;
@@ -139,7 +139,7 @@ export class LockModel {
     this.#holders = this.#holders.filter((each) => each !== holder);
   }
 
-  /** The holder has it no more; others may learn that later. */
+  /** The holder has lost the lock. Other nodes may learn this later. */
   lose(node: number, name: string, nowMs: number): void {
     const holder = this.#find(node, name, nowMs);
     if (holder !== undefined) this.#orphan(holder, nowMs);
@@ -183,7 +183,7 @@ export class LockModel {
     return this.#holders;
   }
 
-  /** For as long as one that stole its name in vain may not be forgotten by all. */
+  /** Puts a holder in doubt while voters may still remember a failed steal of its name. */
   #doubt(holder: Holder, nowMs: number): void {
     const untilMs = this.#wantedUntilMs.get(holder.name) ?? 0;
     if (untilMs <= nowMs) return;
@@ -212,19 +212,19 @@ export class LockModel {
     }
   }
 
-  /** Whether it reaches a quorum of every name's voters; else perhaps of some. */
+  /** Whether a node reaches a quorum for every name. If not, it may still reach one for some. */
   #hasQuorum(node: number): boolean {
     const { nodeCount, quorum, replicas } = this.#setup;
     return this.#reached(node) >= nodeCount - replicas + quorum;
   }
 
-  /** Whether so many hear the holder that the others are no quorum: then it may stay one. */
+  /** Whether a holder reaches so many voters that the rest are no quorum. It may keep its lock. */
   #keepsOthersOut(node: number): boolean {
     const { quorum, replicas } = this.#setup;
     return this.#reached(node) > replicas - quorum;
   }
 
-  /** How many nodes one can talk to, itself included. */
+  /** How many nodes a node reaches, including itself. */
   #reached(node: number): number {
     if (this.#down.has(node)) return 0;
     if (this.#cutOff.has(node)) return 1;
@@ -232,7 +232,7 @@ export class LockModel {
   }
 }
 
-/** Whether both cannot hold at once. */
+/** Whether two attempts conflict. */
 function areRivals(one: Attempt, other: Attempt): boolean {
   return one.name === other.name && !(one.isShared && other.isShared);
 }

@@ -59,7 +59,7 @@ export interface LockSubject<Held> {
   steal?(node: SimNode, name: string, timeoutMs: number): Promise<Held | null>;
 }
 
-/** The peers themselves. */
+/** The default subject: the peers themselves. */
 export const peers: LockSubject<Lock> = {
   isHeld: ({ held }) => held,
   release: (lock) => lock.release(),
@@ -79,10 +79,10 @@ export const peers: LockSubject<Lock> = {
   },
 };
 
-/** How long one command lets the other nodes hear of it. */
+/** The pause after each command, in which the other nodes learn of it. */
 const restMs = 1_000;
 
-/** In which every lease has run out, and every voter has recovered. */
+/** After this many leases, every lease has expired and every voter has recovered. */
 const leasesToSteal = 4;
 
 /** A lock that some node has. */
@@ -90,7 +90,7 @@ interface InHand<Held> extends One<Held> {
   readonly node: number;
 }
 
-/** Does commands, and keeps the model in step. */
+/** Runs commands, and updates the model. */
 export class Player<Held> {
   readonly #sim: Sim;
   readonly #subject: LockSubject<Held>;
@@ -194,7 +194,7 @@ export class Player<Held> {
     else this.#model.stoleInVain(attempt, this.#sim.now);
   }
 
-  /** What is granted, if that is allowed. */
+  /** Makes a call, and returns its lock. Throws if the model does not allow the outcome. */
   async #try<Granted>(
     call: () => Promise<Granted | null>,
     allowed: ReadonlySet<AttemptOutcome>,
@@ -217,7 +217,7 @@ export class Player<Held> {
       await this.#subject.downgrade(inHand.held);
       this.#model.downgrade(inHand.node, inHand.name, this.#sim.now);
     } catch (error) {
-      // A later look at the lock also shows the loss.
+      // `#look` checks the loss later.
       if (!(error instanceof LockLostError)) throw error;
     }
   }
@@ -230,7 +230,7 @@ export class Player<Held> {
     this.#model.release(inHand.node, inHand.name, this.#sim.now);
   }
 
-  /** Each holder sees what the model says. */
+  /** Checks that each holder agrees with the model. */
   #look(line: string): void {
     const { now } = this.#sim;
     for (const inHand of this.#held) {

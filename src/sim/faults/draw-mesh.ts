@@ -11,7 +11,7 @@ import {
 import { Stream, weighted } from '../world/random.ts';
 import type { PlanLimits, PlanMesh } from './fault.ts';
 
-/** What is not left to chance. */
+/** The values that the caller fixes. The others are drawn. */
 export interface MeshWishes {
   readonly voters?: number | undefined;
   readonly members?: number | undefined;
@@ -53,7 +53,7 @@ function given({ voters, members, leaseMs, hasDisk }: MeshWishes): Partial<PlanM
   };
 }
 
-/** From 2 to 7; 3 and 5 are what people run. */
+/** From 2 to 7 voters, mostly 3 or 5 as in production. */
 function drawVoters(chance: Stream): number {
   return weighted(chance, [
     [1, 2],
@@ -65,7 +65,7 @@ function drawVoters(chance: Stream): number {
   ] as const);
 }
 
-/** With four voters or more, often fewer for each name. */
+/** With four voters or more, each name often has only some of them (`replicas`). */
 function drawDeciders(
   chance: Stream,
   groups: Stream,
@@ -86,7 +86,7 @@ function drawQuorum(chance: Stream, voters: number): number {
   ]);
 }
 
-/** A tenth to ten times a second; mostly about one, so that much happens in little time. */
+/** From 0.1 s to 10 s. Most leases are about 1 s, so that a short run has many events. */
 function drawLeaseMs(chance: Stream): number {
   return weighted(chance, [
     [1, 100],
@@ -99,7 +99,7 @@ function drawLeaseMs(chance: Stream): number {
   ] as const);
 }
 
-/** Any network on which a lease can be kept: several round trips fit into it. */
+/** Draws a network that is fast enough for several round trips in one lease. */
 function drawLatency(chance: Stream, leaseMs: number): Latency {
   const some: readonly Latency[] = [
     latencies.loopback,
@@ -125,8 +125,8 @@ function drawPrepareTimeoutMs(chance: Stream, leaseMs: number, latency: Latency)
 }
 
 /**
- * Without state files, wall clocks differ by less than a lease; with them by anything short of what
- * peers refuse (`maxClockAhead`): see wall-clocks.ts.
+ * Without state files, wall clocks differ by less than a lease. With state files, they differ by
+ * less than `maxClockAhead`. See wall-clocks.ts.
  */
 function drawClocks(
   chance: Stream,
@@ -144,12 +144,12 @@ function drawClocks(
   ];
   const spread = chance.pick(spreads);
   const most = hasDisk ? spread.offsetMs : Math.min(spread.offsetMs, withinMs);
-  // Clocks as far apart as they may be: what a margin is for.
+  // Extreme clocks test the safety margins.
   const isExtreme = chance.chance(0.3);
   return Array.from({ length: hosts }, () => {
     if (!isExtreme) return drawClock({ ...spread, offsetMs: most }, chance);
     const { driftPpm } = spread;
-    // Subtracted, for there is a −0 that JSON does not know.
+    // `0 - most` avoids −0, which JSON cannot store.
     const offsetMs = chance.pick([0 - most, 0, most]);
     return { offsetMs, driftPpm: chance.pick([0 - driftPpm, driftPpm]) };
   });
@@ -160,7 +160,7 @@ function drawLimits(chance: Stream, hosts: number): PlanLimits {
     endingsMax: chance.pick([1, 4, 1_000, 1_000]),
     idleResourcesMax: chance.pick([1, 2, 1_000, 1_000]),
     lookAhead: chance.pick([1, 2, 8, 8]),
-    // With room for one claim of each: who is refused for want of room is promised nothing.
+    // Each host has room for one claim, because a claim that is refused has no guarantee.
     waitersMax: chance.pick([hosts + 1, 1_000, 1_000, 1_000]),
   };
 }

@@ -10,7 +10,7 @@ export interface FaultsSetup {
   /** Faults name these hosts by index. */
   readonly hosts: readonly Host[];
   readonly mesh: PlanMesh;
-  /** Told when a host cannot be started. */
+  /** Called if a host cannot be started. */
   onStartFailed(host: Host, error: unknown): void;
   /** Called when a process has ended, for any reason. */
   onDeath(host: Host): void;
@@ -18,10 +18,10 @@ export interface FaultsSetup {
 
 type GuestFault = Fault & { do: 'duplicate' | 'join' | 'misfit' };
 
-/** How long a joined member holds a lock, and rests between two. */
+/** How long a joined member holds a lock, and how long it waits before the next. */
 const stayMs = 20;
 
-/** Starts the process. @returns what ends it, if it has not ended by itself */
+/** Starts the process. Returns a function that ends it, if it still runs. */
 export function addGuest(fault: GuestFault, setup: FaultsSetup): () => void {
   const { world } = setup;
   const host = world.add({

@@ -33,7 +33,7 @@ const hostFaults: readonly FaultVariant[] = [
     return { do: 'stop', host, drainMs: 1 + sampler.leases(0, 0.5), forMs: sampler.downTime() };
   }),
   variant('pause', (sampler, { host }) => ({ do: 'pause', host, forMs: sampler.spell() })),
-  // Where clocks are set back, too, nothing is promised: see assumptions.ts.
+  // A suspension voids the guarantees if clocks are also set back. See checks/judge.ts.
   variant('suspend', (sampler, { host }) => {
     if (sampler.wallClocks.mayGoBack) return null;
     const isLong = sampler.chance.chance(0.2);
@@ -200,7 +200,7 @@ export const faultCatalogue: readonly FaultVariant[] = Object.freeze([
   ...guestFaults,
 ]);
 
-/** Kinds that divide the mesh in no way: with these only, a second process is always noticed. */
+/** The kinds that never divide the mesh. With only these, a duplicate id is always detected. */
 export const quietKinds: ReadonlySet<FaultKind> = new Set([
   'disk',
   'drift',

@@ -11,7 +11,7 @@ interface FaultSamplerSetup {
   readonly chance: Stream;
 }
 
-/** Whom a fault is about: a host, and the far end of one of its links. */
+/** The target of a fault: a host, and the other end of one of its links. */
 export interface Target {
   readonly host: number;
   readonly other: number;
@@ -39,7 +39,7 @@ export class FaultSampler {
     return Array.from({ length: this.hostCount }, (_, host) => host);
   }
 
-  /** Any host; mostly a voter, since these are what others depend on. */
+  /** Draws a host, mostly a voter, because other peers depend on voters. */
   host(): number {
     return this.chance.chance(0.7) ? this.voter() : this.chance.below(this.hostCount);
   }
@@ -61,20 +61,20 @@ export class FaultSampler {
     return { host, other: this.peerOf(host) };
   }
 
-  /** A moment before the healing. */
+  /** Draws a time before the faults are healed. */
   moment(): number {
     return this.chance.below(Math.max(1, this.healAtMs));
   }
 
-  /** So many milliseconds: from `least` to `most` leases. */
+  /** Draws a duration from `least` to `most` leases, in milliseconds. */
   leases(least: number, most: number): number {
     const { leaseMs } = this.mesh;
     return this.chance.between(Math.floor(least * leaseMs), Math.floor(most * leaseMs));
   }
 
   /**
-   * How long a fault lasts: most are either short, or about as long as one of the times that the
-   * protocol knows: half a lease ends a handshake, a lease ends a silent link and a session.
+   * Draws the duration of a fault. Most are short, or near a timeout of the protocol. A handshake
+   * times out after half a lease. A silent link and a session end after one lease.
    */
   spell(): number {
     const { chance } = this;
@@ -84,7 +84,7 @@ export class FaultSampler {
     return this.leases(1.4, 3);
   }
 
-  /** How long a process is down: mostly it is started again at once. */
+  /** Draws how long a process is down. Most processes restart at once. */
   downTime(): number {
     return this.chance.chance(0.6) ? this.chance.between(0, 40) : this.spell();
   }

@@ -23,12 +23,12 @@ export class FaultSteps {
     this.#setup = setup;
   }
 
-  /** From now on they happen; their times count from now. */
+  /** Schedules the faults. Their times count from now. */
   arm(steps: readonly FaultStep[]): void {
     for (const [index, step] of steps.entries()) this.#armOne(step, index);
   }
 
-  /** No fault begins any more; those that have go on. */
+  /** No further fault begins. Active faults continue. */
   stop(): void {
     this.#isOver = true;
   }

@@ -6,7 +6,7 @@ import { addGuest, type FaultsSetup } from './extra-processes.ts';
 import type { Fault } from './fault.ts';
 import { NetworkFaults } from './network-faults.ts';
 
-/** How long after it a fault that is over at once counts as active. */
+/** How long each fault counts as active at least, even if it has no duration. */
 const aftermathMs = 500;
 
 /** How long the supervisor waits before it restarts a peer that has given up. */
@@ -16,7 +16,7 @@ export class Faults {
   readonly #setup: FaultsSetup;
   readonly #network: NetworkFaults;
   readonly #active = new Set<() => void>();
-  /** Those that are to be started once they have stopped. */
+  /** The hosts to start as soon as they have stopped. */
   readonly #wanted = new Set<Host>();
   #lastUntilUs = 0;
   #isFrozen = false;
@@ -31,7 +31,7 @@ export class Faults {
     });
   }
 
-  /** Whether something is wrong, or was a moment ago. */
+  /** Whether a fault is active, or began a moment ago. */
   get isActive(): boolean {
     return this.#active.size > 0 || this.#lastUntilUs > this.#setup.world.kernel.nowUs;
   }
@@ -42,11 +42,7 @@ export class Faults {
     if ('forMs' in fault) this.#later(fault.forMs, undo);
   }
 
-  /**
-   * Begins a fault.
-   *
-   * @returns what ends it; further calls do nothing
-   */
+  /** Begins a fault. Returns a function that ends it; further calls do nothing. */
   begin(fault: Fault): () => void {
     if (this.#isFrozen) throw new Error('Cannot begin a fault after healOnly(). Call heal() first');
     const { kernel } = this.#setup.world;
@@ -68,7 +64,7 @@ export class Faults {
     return undo;
   }
 
-  /** Ends all that is wrong. Processes that are down are started. */
+  /** Ends all faults, and starts the processes that are down. */
   healAll(): void {
     this.#isFrozen = false;
     for (const undo of [...this.#active]) undo();
@@ -76,12 +72,12 @@ export class Faults {
     for (const link of this.#setup.world.network.links()) link.heal();
   }
 
-  /** From now on, what is wrong stays wrong, and nothing else goes wrong. */
+  /** From now on, active faults do not end, and no new fault begins. */
   freeze(): void {
     this.#isFrozen = true;
   }
 
-  /** Nothing is wrong any more with these hosts, and with what lies between them. */
+  /** Ends the faults of these hosts, and of the links between them. */
   healWithin(hosts: readonly Host[]): void {
     const { network } = this.#setup.world;
     this.#setup.world.onHealed(hosts);
@@ -107,7 +103,7 @@ export class Faults {
     });
   }
 
-  /** @returns what tells that it is over */
+  /** Reports a fault to the listeners. Returns a function that reports its end. */
   #tell(fault: Fault): () => void {
     return this.#setup.world.onFault(() => {
       const what = describeFault(fault, (index) => this.#host(index).name);
@@ -116,7 +112,7 @@ export class Faults {
     });
   }
 
-  /** Starts it, at once or when it has stopped. */
+  /** Starts a host now, or as soon as it has stopped. */
   #want(host: Host): void {
     this.#wanted.add(host);
     if (!host.process.isAlive) this.start(host);

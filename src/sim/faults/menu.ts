@@ -8,7 +8,7 @@ import type { Fault, FaultKind } from './fault.ts';
 import { type FaultVariant, faultCatalogue, quietKinds } from './fault-catalogue.ts';
 import type { FaultSampler, Target } from './fault-sampler.ts';
 
-/** How often a kind that the mesh has no place for is drawn anew. */
+/** The most draws to find a fault that applies to the mesh. */
 const triesMax = 6;
 
 export class Menu {
@@ -19,12 +19,12 @@ export class Menu {
   }
 
   /**
-   * Draws which kinds there are, each left out every other time.
+   * Draws a menu. Each variant is left out of about half of all runs.
    *
-   * @param allowed those that may be among them
+   * @param allowed the kinds that the menu may have; `null` for all
    */
   static drawn(chance: Stream, allowed: ReadonlySet<FaultKind> | null): Menu {
-    // A second process with one id is only refused where nothing divides the mesh (section 1).
+    // A duplicate id is surely refused only if no fault divides the mesh (section 1).
     const isQuiet = chance.chance(0.06);
     const items = faultCatalogue.map((variant): Weighted<FaultVariant> => {
       const weight = chance.chance(isQuiet ? 0.8 : 0.5) ? chance.between(1, 100) : 0;
@@ -34,7 +34,7 @@ export class Menu {
     return new Menu(items.filter(([weight]) => weight > 0));
   }
 
-  /** All that are allowed, each as likely as the others. */
+  /** A menu of all allowed variants, with equal weights. */
   static of(allowed: ReadonlySet<FaultKind>): Menu {
     const items = faultCatalogue.filter(({ kind }) => allowed.has(kind));
     return new Menu(items.map((variant) => [1, variant]));
@@ -44,7 +44,7 @@ export class Menu {
     return new Menu(this.#items.filter(([, { kind }]) => kinds.has(kind)));
   }
 
-  /** A fault about `target`, or `null` when nothing fits. */
+  /** Draws a fault for `target`; `null` if none applies. */
   fault(sampler: FaultSampler, target: Target = sampler.target()): Fault | null {
     if (this.#items.length === 0) return null;
     for (let tries = 0; tries < triesMax; tries += 1) {

@@ -13,7 +13,7 @@ interface NetworkFaultsSetup {
   readonly world: World;
   host(index: number): Host;
   later(delayMs: number, run: () => void): void;
-  /** Whether all stays as it is: nothing else goes wrong, nor right. */
+  /** Whether faults are frozen: none begins, and none ends. */
   isFrozen(): boolean;
 }
 
@@ -24,7 +24,7 @@ export class NetworkFaults {
     this.#setup = setup;
   }
 
-  /** Begins a fault. @returns what ends it; `null` for one that is over at once */
+  /** Begins a fault. Returns a function that ends it, or `null` if it has no duration. */
   begin(fault: NetworkFault): (() => void) | null {
     switch (fault.do) {
       case 'hold':
@@ -118,17 +118,17 @@ export class NetworkFaults {
     };
   }
 
-  /** Cuts one after the other off, and lets them back in another order. */
+  /** Isolates the hosts one after the other, and then reconnects them in the same order. */
   #swizzle({ order, forMs, breaks }: Fault & { do: 'partition' }): () => void {
-    const runStates = stagesOf(order);
+    const stages = stagesOf(order);
     const releases: (() => void)[] = [];
-    const stepMs = Math.max(1, Math.floor(forMs / (2 * runStates.length)));
+    const stepMs = Math.max(1, Math.floor(forMs / (2 * stages.length)));
     let isOver = false;
-    runStates.forEach((cuts, at) => {
+    stages.forEach((cuts, at) => {
       this.#setup.later(at * stepMs, () => {
         if (!isOver && !this.#setup.isFrozen()) releases.push(this.#cut(cuts, breaks));
       });
-      this.#setup.later((runStates.length + at) * stepMs, () => {
+      this.#setup.later((stages.length + at) * stepMs, () => {
         if (!this.#setup.isFrozen()) releases.shift()?.();
       });
     });

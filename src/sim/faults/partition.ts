@@ -2,7 +2,7 @@
 
 import type { Shape } from './fault.ts';
 
-/** From whom to whom nothing passes. */
+/** A blocked direction, by the indices of its hosts. */
 export type Cut = readonly [from: number, to: number];
 
 /**
@@ -13,10 +13,10 @@ export type Cut = readonly [from: number, to: number];
  * - `isolate`: the first from all others.
  * - `bridge`: two halves that do not see each other, and the first, which sees both.
  * - `ring`: each sees a majority, and no two the same one.
- * - `one-way`: nothing passes from the first half to the second; what comes back does.
- * - `swizzle`: each from all others, one after the other: see `stages`.
+ * - `one-way`: nothing passes from the first half to the second; the other direction works.
+ * - `swizzle`: each from all others, one after the other: see `stagesOf`.
  *
- * @param order who stands where
+ * @param order the hosts, in the order that the shape uses
  */
 export function cutsOf(shape: Shape, order: readonly number[]): readonly Cut[] {
   const count = order.length;
@@ -41,7 +41,7 @@ export function cutsOf(shape: Shape, order: readonly number[]): readonly Cut[] {
   }
 }
 
-/** For `swizzle`: the cuts of each stage; a stage begins while those before it still stand. */
+/** The cuts of each stage of `swizzle`. A stage begins while the earlier stages still last. */
 export function stagesOf(order: readonly number[]): readonly (readonly Cut[])[] {
   return order.map((each) =>
     between(
@@ -59,7 +59,7 @@ function oneWay(left: readonly number[], right: readonly number[]): readonly Cut
   return left.flatMap((from) => right.map((to): Cut => [from, to]));
 }
 
-/** Each sees only so many neighbours on either side that they are a majority with itself. */
+/** Each host reaches just enough neighbours on both sides to form a majority with them. */
 function ring(order: readonly number[]): readonly Cut[] {
   const count = order.length;
   const reach = Math.ceil((count >> 1) / 2);

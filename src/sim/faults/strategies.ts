@@ -36,7 +36,7 @@ export const stalls: Strategy = (sampler) => {
   });
 };
 
-/** At any time, or just when it was granted something. */
+/** Draws any time, or the moment of one of the host's grants. */
 function momentOf(sampler: FaultSampler, host: number): When {
   const { chance } = sampler;
   if (chance.chance(0.6)) return { atMs: sampler.moment() };
@@ -54,7 +54,7 @@ function stallOf(sampler: FaultSampler, host: number): Fault {
   return { do: 'partition', shape: 'isolate', order, breaks, periodMs: 0, forMs };
 }
 
-/** The points at which something is at stake, the likelier ones first. */
+/** The points at which faults are aimed, with their weights. */
 const stakes: readonly Weighted<Point>[] = [
   [6, 'commit sent'],
   [4, 'commit delivered'],
@@ -87,7 +87,7 @@ const stakes: readonly Weighted<Point>[] = [
   [3, 'mark asked'],
 ];
 
-/** What is worth aiming. */
+/** The kinds of faults that are aimed at points. */
 const aimable: ReadonlySet<FaultKind> = new Set([
   'crash',
   'disk',
@@ -102,7 +102,7 @@ const aimable: ReadonlySet<FaultKind> = new Set([
   'suspend',
 ]);
 
-/** A moment of the protocol, at one host, or at any. */
+/** Draws a point of the protocol, at `host` or at any host. */
 function aim(sampler: FaultSampler, host: number): When {
   const { chance } = sampler;
   const point = weighted(chance, stakes);
@@ -119,7 +119,7 @@ export const aimed: Strategy = (sampler, menu) => {
   for (let at = 0; at < count; at += 1) {
     const target = sampler.target();
     const when = aim(sampler, target.host);
-    // Often it is the far end of the link that is hurt, not the one that has just spoken.
+    // The fault often hits the other end of the link, not the host that passed the point.
     const victim = chance.chance(0.6) ? target : { host: target.other, other: target.host };
     const act = choice.fault(sampler, victim);
     if (act !== null) steps.push({ when, act });
@@ -152,7 +152,7 @@ export const partitions: Strategy = (sampler, menu) => {
   return steps;
 };
 
-/** By how much a direction of each class is slower than the network. */
+/** The factor by which a direction of each class is slower than the network. */
 const classes = [1, 1, 3, 10, 30, 100, 300, 1_000];
 
 /**
@@ -163,7 +163,7 @@ export const priorities: Strategy = (sampler) => {
   const { chance } = sampler;
   const { latency, leaseMs } = sampler.mesh;
   const usualMs = delayUs(latency, 0x8000_0000) / 1_000;
-  // Slower than half a lease is not slow but dead.
+  // A link with a delay of half a lease is as bad as a broken link.
   const bearable = classes.filter((factor) => factor * usualMs < leaseMs / 2);
   const steps = directionsOf(sampler.mesh).flatMap(([from, to]): FaultStep[] => {
     const factor = chance.pick(bearable);
@@ -181,7 +181,7 @@ export const priorities: Strategy = (sampler) => {
   return steps;
 };
 
-/** From now on a direction comes after all others, or a host does. */
+/** Draws a fault that makes one direction or one host the slowest. */
 function demotion(sampler: FaultSampler, host: number): Fault {
   const { chance } = sampler;
   const [from = host, to = host] = chance.shuffled([host, sampler.peerOf(host)]);
@@ -220,7 +220,7 @@ export const slowLinks: Strategy = (sampler, menu) => {
     const network = chance.pick(['reset', 'reset, tail lost', 'silent'] as const);
     const act = { do: 'crash', host, network, disk: 'last write kept' } as const;
     steps.push({ when: { atMs }, act: { ...act, forMs: sampler.downTime() } });
-    // A second one at about the same time, now and then.
+    // Sometimes a second voter crashes at about the same time.
     if (chance.chance(0.3)) {
       const when = { atMs: atMs + chance.between(0, 20) };
       steps.push({ when, act: { ...act, host: sampler.voter(), forMs: sampler.downTime() } });

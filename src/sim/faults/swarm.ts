@@ -105,15 +105,15 @@ export function swarm(options: SwarmOptions = {}): Swarm {
   return made;
 }
 
-/** Whether `swarm` has made it. */
+/** Whether a value is a result of `swarm`. */
 export function isSwarm(value: unknown): value is Swarm {
   return typeof value === 'object' && value !== null && swarms.has(value);
 }
 
-/** They spoil what a voter has written, or the clock that only what it has written outlives. */
+/** The kinds that need state files: a failing disk, and a wall clock that goes back. */
 const ofDisks: readonly SimFaultKind[] = ['disk', 'strobe'];
 
-/** Whether nothing can come of it but at voters that have a disk. */
+/** Whether all kinds of a swarm need voters with a disk. */
 export function needsDisks({ kinds }: Swarm): boolean {
   return kinds.length > 0 && kinds.every((kind) => ofDisks.includes(kind));
 }
@@ -127,7 +127,7 @@ const strategies: readonly Weighted<Strategy>[] = [
   [10, slowLinks],
 ];
 
-/** How often it is drawn anew when nothing has come of it. */
+/** The most further draws if a strategy yields no fault. */
 const triesMax = 16;
 
 const guestKinds: readonly FaultKind[] = ['duplicate', 'join', 'misfit'];
@@ -158,7 +158,7 @@ export function drawFaultSteps(
   for (let tries = 0; faults.length === 0 && tries < triesMax; tries += 1) {
     faults = draw(uniform, `swarm/rest/${tries}`, Menu.of(allowed));
   }
-  // Peers refuse a second process with one id only while they hear the first (section 1).
+  // Peers refuse a duplicate id only while they are linked to the first process (section 1).
   const isQuiet = mesh.isWarm && faults.every(({ act }) => quietKinds.has(act.do));
   return isQuiet ? faults : faults.filter(({ act }) => act.do !== 'duplicate');
 }

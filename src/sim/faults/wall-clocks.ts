@@ -9,20 +9,20 @@
 import type { Stream } from '../world/random.ts';
 import type { PlanMesh } from './fault.ts';
 
-/** Short of `maxClockAhead` by what clocks are off otherwise. */
+/** `maxClockAhead`, less a margin for other clock errors. */
 const apartMaxMs = 3_570_000;
 
-/** An hour, less what clocks may be off otherwise. */
+/** An hour, less a margin for other clock errors. */
 const hourMs = 3_480_000;
 
 export class WallClocks {
   readonly #mesh: PlanMesh;
   readonly #mayGoBack: boolean;
-  /** The least and the most that each may show, relative to true time, with any of its jumps. */
+  /** By host: the least and the greatest offset from true time, with any subset of its jumps. */
   readonly #least: number[];
   readonly #most: number[];
 
-  /** @param mayGoBack whether clocks may be set back, where they may at all */
+  /** @param mayGoBack whether clocks may be set back; ignored without state files */
   constructor(mesh: PlanMesh, mayGoBack: boolean) {
     this.#mesh = mesh;
     this.#mayGoBack = mayGoBack && mesh.hasDisk;
@@ -34,7 +34,7 @@ export class WallClocks {
     return this.#mayGoBack;
   }
 
-  /** A jump of a host that keeps what is assumed, or `null` when there is no such any more. */
+  /** Draws a jump for a host that keeps the assumptions; `null` if there is none. */
   jump(host: number, chance: Stream, isSuch: (ms: number) => boolean = () => true): number | null {
     const { leaseMs, hasDisk } = this.#mesh;
     const sizes = hasDisk
@@ -44,7 +44,7 @@ export class WallClocks {
     return jumps.find((ms) => isSuch(ms) && this.set(host, ms)) ?? null;
   }
 
-  /** Sets the clock of a host by so much, if that keeps what is assumed. */
+  /** Records a jump of a host's clock if it keeps the assumptions. Returns whether it does. */
   set(host: number, ms: number): boolean {
     if (ms < 0 && !this.#mayGoBack) return false;
     const least = (this.#least[host] ?? 0) + Math.min(ms, 0);

@@ -22,14 +22,14 @@ import workerThreads from 'node:worker_threads';
 import zlib from 'node:zlib';
 import type { RefusedCall } from './real-world-error.ts';
 
-/** One function that is guarded where people find it. */
+/** A guarded function, and the property through which programs reach it. */
 export interface GuardedName extends RefusedCall {
-  /** The object that has it, itself or by inheritance. */
+  /** The object that has the function, as an own or inherited property. */
   readonly owner: object;
   readonly property: string;
 }
 
-/** The current time by `Date`, which is not guarded by its name alone: `new Date(0)` is allowed. */
+/** The uses of `Date` that read the current time. Others, such as `new Date(0)`, are allowed. */
 export const dateNames: Readonly<Record<'now' | 'new' | 'call', RefusedCall>> = {
   now: { label: 'Date.now', instead: 'use wall() of the program, or node.clock.wall' },
   new: { label: 'new Date()', instead: 'use wall() of the program, or node.clock.wall' },
@@ -37,8 +37,8 @@ export const dateNames: Readonly<Record<'now' | 'new' | 'call', RefusedCall>> = 
 };
 
 /**
- * All but `Date`, as they are found now: tests may have put fakes in place of some. A name that
- * this version of Node does not have may be among them.
+ * Lists all guarded functions except `Date`. The list is built at each call, because tests may have
+ * installed fakes. It may name functions that this version of Node lacks.
  */
 export function guardedNames(): readonly GuardedName[] {
   return [
@@ -79,7 +79,7 @@ function chance(): readonly GuardedName[] {
   const instead = 'use random() of the program, or sim.random';
   return [
     ...named(Math, { prefix: 'Math.', instead }, ['random']),
-    // Of node:crypto, `getRandomValues` is this very function, read anew at each call.
+    // `getRandomValues` of node:crypto forwards each call to this function.
     ...named(crypto.webcrypto, { prefix: 'crypto.', instead }, ['randomUUID', 'getRandomValues']),
     ...named(crypto, { prefix: 'crypto.', instead }, [
       ...['randomUUID', 'randomBytes', 'randomInt', 'randomFill', 'randomFillSync'],
@@ -96,7 +96,7 @@ function network(): readonly GuardedName[] {
     ...named(globalThis, { prefix: '', instead }, ['fetch']),
     ...named(globalThis, { prefix: 'new ', instead }, ['WebSocket', 'EventSource']),
     ...named(net, { prefix: 'net.', instead }, ['connect', 'createConnection', 'createServer']),
-    // Every connection and server of Node begins with these two, of whatever protocol it is.
+    // Every connection and server of Node begins with one of these two, for any protocol.
     ...named(net.Socket.prototype, { prefix: 'net.Socket#', instead }, ['connect']),
     ...named(net.Server.prototype, { prefix: 'net.Server#', instead }, ['listen']),
     ...named(http, { prefix: 'http.', instead }, ['request', 'get']),
@@ -132,7 +132,7 @@ function files(): readonly GuardedName[] {
   ];
 }
 
-/** What else Node computes in another thread. */
+/** The other functions that Node runs in its thread pool. */
 function pool(): readonly GuardedName[] {
   const instead = 'use its Sync form, or do it before the run';
   const { subtle } = crypto.webcrypto;
@@ -144,7 +144,7 @@ function pool(): readonly GuardedName[] {
   ];
 }
 
-/** `properties` of `owner`, all to be told and replaced in the same way. */
+/** Lists `properties` of `owner`, all with the same prefix and advice. */
 function named(
   owner: object,
   how: { readonly prefix: string; readonly instead: string },
@@ -159,7 +159,7 @@ function withSyncForm(module: object): readonly string[] {
   return functionsOf(module, /^/).filter((name) => Object.hasOwn(module, `${name}Sync`));
 }
 
-/** The names that match, of functions that an object has itself. */
+/** The names of the own functions of `owner` that match `pattern`. */
 function functionsOf(owner: object, pattern: RegExp): readonly string[] {
   return Object.entries(Object.getOwnPropertyDescriptors(owner))
     .filter(([name, { value }]) => pattern.test(name) && typeof value === 'function')

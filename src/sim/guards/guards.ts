@@ -28,22 +28,22 @@ interface Run {
   readonly onViolation: ViolationListener | undefined;
 }
 
-/** The run that the running code is part of; `undefined` outside, and where a run is left. */
+/** The run that the running code belongs to; `undefined` outside of a run. */
 const runs = new AsyncLocalStorage<Run>();
 
-/** The guard of each function: one that is found in two places stays one. */
+/** The guard of each function. A function that has two names gets one guard. */
 const guards = new WeakMap<Callable, Callable>();
 
-/** What each guard stands in for. */
+/** The original function of each guard. */
 const originals = new WeakMap<Callable, Callable>();
 
 const installations = new Set<symbol>();
 let patches: readonly Patch[] = [];
 
 /**
- * Puts the guards in place, unless they are already.
+ * Installs the guards, unless they are installed.
  *
- * @returns what undoes it: the last one to be called takes the guards away
+ * @returns a function that ends this installation; the last such call removes the guards
  */
 export function installGuards(): () => void {
   const installation = Symbol('installation');
@@ -55,10 +55,11 @@ export function installGuards(): () => void {
 }
 
 /**
- * Runs `body` with the guards on, for it and for all that it starts: promises, microtasks, timers.
+ * Runs `body` with the guards on, also for the promises, microtasks and timers that it starts.
  *
- * @param onViolation without one, that of the run around this one
- * @throws {Error} when the guards are not installed
+ * @param onViolation defaults to the listener of the enclosing run
+ *
+ * @throws {Error} if the guards are not installed
  */
 export function runGuarded<T>(body: () => T, onViolation?: ViolationListener): T {
   if (installations.size === 0) throw new Error('Cannot run guarded: no guards are installed');
@@ -72,14 +73,14 @@ function patchAll(): readonly Patch[] {
   });
   const date = guardDate(Date);
   made.push(patch(globalThis, 'Date', date), patch(Date.prototype, 'constructor', date));
-  // Named imports of Node's modules are copies, which this renews.
+  // Named imports of Node's modules are copies. This call updates them.
   syncBuiltinESMExports();
   return made;
 }
 
 function unpatchAll(): void {
   for (const { owner, property, before, guard } of patches.toReversed()) {
-    // What was put there since, a test's fake, is not ours to take away.
+    // Keep a function that has replaced the guard since, such as the fake of a test.
     const isOurs = Object.getOwnPropertyDescriptor(owner, property)?.value === guard;
     if (isOurs) Object.defineProperty(owner, property, before);
   }
@@ -87,7 +88,7 @@ function unpatchAll(): void {
   syncBuiltinESMExports();
 }
 
-/** Replaces what `object` has as `property`, itself or by inheritance. */
+/** Replaces an own or inherited property of `object` with a guard. */
 function patch(object: object, property: string, guard: Callable): Patch {
   const [owner, found] = ownPropertyOf(object, property);
   const original = originals.get(found.value);
@@ -113,7 +114,7 @@ function ownPropertyOf(object: object, property: string): readonly [object, Prop
   throw new Error(`Cannot guard ${property}: there is no such property`);
 }
 
-/** What stands in for `original`: in a run it throws, elsewhere it is the same. */
+/** Creates a guard that throws in a run, and calls `original` elsewhere. */
 function guardOf(original: Callable, call: RefusedCall): Callable {
   return guardWith(original, {
     apply: function apply(target, self, args): unknown {
@@ -128,8 +129,8 @@ function guardOf(original: Callable, call: RefusedCall): Callable {
 }
 
 /**
- * `Date` without the present. The original keeps its own `now`: who took hold of it before, as test
- * runners do to print the time, wants the real one.
+ * Creates a `Date` that refuses to read the current time in a run. The original `Date` keeps its
+ * real `now`, because test runners save it to print the time.
  */
 function guardDate(original: DateConstructor): Callable {
   return guardWith(original, {
@@ -155,17 +156,17 @@ function guardWith(original: Callable, handler: ProxyHandler<Callable>): Callabl
   const guard = new Proxy(original, handler);
   guards.set(original, guard);
   originals.set(guard, original);
-  // One that is found in place, where a fake has given it back too late, needs no other.
+  // A fake may restore a guard after its removal. That guard needs no second guard.
   guards.set(guard, guard);
   return guard;
 }
 
-/** `new` of a guard is `new` of what it stands in for; a class that extends it stays itself. */
+/** `new` on a guard constructs the original class. A subclass stays unchanged. */
 function unguarded<T>(newTarget: T, target: Callable): T | Callable {
   return newTarget === guards.get(target) ? target : newTarget;
 }
 
-/** @param below what the caller sees itself as having called */
+/** @param below the function that the caller has called; the stack begins at its caller */
 function refuseInRun(call: RefusedCall, below: Callable): void {
   const run = runs.getStore();
   if (run === undefined) return;

@@ -2,9 +2,9 @@
 
 import { firstPlace } from '../call-site.ts';
 
-/** What was called, and what there is in its place. */
+/** A refused call, and its replacement. */
 export interface RefusedCall {
-  /** As people write it: `Math.random`, `fs.promises.readFile`. */
+  /** The name as it is written in code: `Math.random`, `fs.promises.readFile`. */
   readonly label: string;
   /** What to do, beginning with a verb: `use sim.sleep`. */
   readonly instead: string;
@@ -43,7 +43,7 @@ export class RealWorldError extends Error {
 /** For a stack without user code: Node loads a module, or calls a callback directly. */
 const byNode = 'called by Node itself, perhaps for an import()';
 
-/** Enough to get out of Node and the libraries, where they are what calls. */
+/** Enough stack frames to get past Node and libraries to the user's code. */
 const framesMax = 40;
 
 function placeAbove(below: (...args: never[]) => unknown): string | null {

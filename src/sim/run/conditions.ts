@@ -17,9 +17,9 @@ export class Conditions {
   }
 
   /**
-   * Resolves once `isMet` says so; rejects with what it throws.
+   * Waits until `isMet` returns a truthy value.
    *
-   * @returns also what ends the waiting, with an error
+   * @returns `met`, which rejects if `isMet` throws, and `giveUp`, which rejects `met`
    */
   until(isMet: () => unknown): { readonly met: Promise<void>; giveUp(error: unknown): void } {
     const { promise: met, resolve, reject } = withResolvers();
@@ -43,7 +43,7 @@ export class Conditions {
     }
   }
 
-  /** Whether that is settled. */
+  /** Tests a condition. Returns whether its promise has settled. */
   #look({ isMet, resolve, reject }: Waiting): boolean {
     try {
       const answer = isMet();

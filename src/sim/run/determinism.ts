@@ -3,7 +3,7 @@
 import { checkpointTasks } from '../world/kernel.ts';
 import type { Task } from '../world/schedule.ts';
 
-/** Two runs of one seed that are not the same. */
+/** The difference between two runs of one seed. */
 interface Difference {
   /** The first event that differs, counted from 1. */
   readonly event: number;
@@ -11,17 +11,17 @@ interface Difference {
   readonly second: string;
 }
 
-/** What is compared of a run. */
+/** The fields by which runs are compared. */
 interface Recorded {
   readonly hash: string;
   readonly tasks: number;
   readonly checkpoints: readonly string[];
 }
 
-/** Runs it all once more, and shows each event to `onTask`. */
+/** Repeats the run, and calls `onTask` with each event. */
 type Rerun = (onTask?: (task: Task, count: number) => void) => Promise<Recorded>;
 
-/** Runs whatever it was again and compares. */
+/** Repeats a run. Returns the first difference, or `null` if the runs are equal. */
 export async function differenceOf(recorded: Recorded, rerun: Rerun): Promise<Difference | null> {
   const again = await rerun();
   if (again.hash === recorded.hash && again.tasks === recorded.tasks) return null;
@@ -48,7 +48,7 @@ async function firstDifference(block: number, rerun: Rerun): Promise<Difference>
   return { event: block * checkpointTasks, first: same, second: same };
 }
 
-/** What happened after the first `from` tasks, to the end of the next two blocks. */
+/** Describes the tasks of the two blocks that follow the first `from` tasks. */
 async function tasksFrom(from: number, rerun: Rerun): Promise<readonly string[]> {
   const lines: string[] = [];
   const until = from + 2 * checkpointTasks;
@@ -58,7 +58,7 @@ async function tasksFrom(from: number, rerun: Rerun): Promise<readonly string[]>
   return lines;
 }
 
-/** One line for people. */
+/** Describes a task in one line. */
 function describeTask({ atUs, kind, actor, detail }: Task): string {
   const what = typeof detail === 'string' ? detail : `${detail.length} bytes ${hexOf(detail)}`;
   return `${(atUs / 1_000).toFixed(3)} ms ${actor?.name ?? '-'} ${kind} ${what}`;

@@ -41,7 +41,7 @@ export class EventTrail {
   }
 }
 
-/** What happened; `null` for what happens all the time. */
+/** Describes a task; `null` for routine tasks. */
 function describeTask({ kind, actor, detail }: Task): string | null {
   const who = actor?.name ?? 'the network';
   if (typeof detail !== 'string') return describeBytes(who, detail);

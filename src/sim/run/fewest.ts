@@ -1,8 +1,9 @@
 /** Shrinks a list by leaving out ever smaller parts (Zeller and Hildebrandt, 2002). */
 
 /**
- * @param items with all of them it happens
- * @param happens asked at most `triesMax` times
+ * Returns a small subset of `items` for which `happens` is still true.
+ *
+ * @param happens must be true for all of `items`; is called at most `triesMax` times
  */
 export async function fewest<Item>(
   items: readonly Item[],
@@ -11,7 +12,7 @@ export async function fewest<Item>(
 ): Promise<readonly Item[]> {
   let left = items;
   let tries = 0;
-  // Often none of them matters at all.
+  // Often the result needs no item at all.
   if (left.length > 1) {
     tries += 1;
     if (await happens([])) return [];

@@ -17,7 +17,7 @@ import { RollingHash } from '../world/rolling-hash.ts';
 import { discoveryOf } from './resolve-discovery.ts';
 import type { SimNodeOptions, SimOptions, SimPeerOptions } from './sim-options.ts';
 
-/** Complete and consistent options, in the words of the inside. */
+/** The validated options with their defaults, under internal names. */
 export interface ResolvedSim {
   readonly checks: 'all' | 'promises' | 'none';
   readonly discovery: DiscoverySetting | null;
@@ -26,7 +26,7 @@ export interface ResolvedSim {
   readonly isCold: boolean;
   readonly isTls: boolean;
   readonly latency: Latency;
-  /** Runs of equal fingerprints and seeds are equal, if their scenarios are. */
+  /** Two runs of a scenario are equal if their fingerprints and seeds are equal. */
   readonly fingerprint: string;
   readonly nodes: readonly ResolvedNode[];
   /** The option `peer`, for the instances that are added later. */
@@ -38,7 +38,7 @@ export interface ResolvedSim {
   readonly onTrace: ((trace: Trace) => void) | null;
 }
 
-/** One node, before the seed has its say. */
+/** One node, without the values that the seed draws. */
 export interface ResolvedNode {
   readonly id: string;
   readonly votes: boolean;
@@ -46,13 +46,13 @@ export interface ResolvedNode {
   readonly isSpare?: true;
   readonly hasUniqueIds?: true;
   readonly clock: Partial<ClockSetting>;
-  /** What its peer is created with. */
+  /** The options of its peer. */
   readonly peer: PeerOptions;
-  /** The same, completed by the peer's own defaults. */
+  /** The options of its peer, with their defaults. */
   readonly resolved: ResolvedOptions;
 }
 
-/** What is outside of the mesh; no node may have its name. */
+/** The name of the services outside the mesh. No node may have this name. */
 export const outside = 'outside';
 
 /**
@@ -94,8 +94,11 @@ const nodeNames: Readonly<Record<keyof SimNodeOptions, true>> = Object.freeze({
 });
 
 /**
- * @throws `TypeError` naming the option, what it is and what it should be
- * @throws {ConfigError} for options of the peers, as `createPeer` does
+ * Validates the options, and adds the defaults.
+ *
+ * @throws `TypeError` for an invalid option of the simulation
+ *
+ * @throws {ConfigError} for an invalid peer option, as `createPeer` does
  */
 export function resolveSim(options: SimOptions): ResolvedSim {
   if (options === undefined) refuse(act, 'options must be an object', options);
@@ -122,7 +125,7 @@ export function resolveSim(options: SimOptions): ResolvedSim {
   };
 }
 
-/** The host of a node. The seed draws what the options do not say of its clocks. */
+/** The host of a node. The seed draws the clock settings that the options omit. */
 export function hostOf(node: ResolvedNode, seed: number): HostSetup {
   const { id, hasDisk, hasUniqueIds = false, clock, peer } = node;
   const drawn = drawClock(clockPresets['NTP ±50 ms'], Stream.of(seed, `clock/${id}`));
@@ -292,7 +295,7 @@ function clockOf(what: string, clock: unknown): Partial<ClockSetting> {
   };
 }
 
-/** In millionths: a clock neither stands still nor runs at twice the speed. */
+/** Validates a drift in millionths. A clock runs at 0.5 to 1.5 times the true rate. */
 export function driftOf(of: string, value: unknown, what: string): number {
   return numberOf(of, value, { what, least: -500_000, most: 500_000, whole: true });
 }
@@ -357,12 +360,12 @@ function flagOf(name: string, value: unknown, usual: boolean): boolean {
   return typeof value === 'boolean' ? value : refuse(act, `${name} must be true or false`, value);
 }
 
-/** Without what is no plain data. */
+/** A node without the fields that are not plain data. */
 function plainOf({ resolved: _, peer: { logger: __, ...peer }, ...node }: ResolvedNode): unknown {
   return { ...node, peer };
 }
 
-/** 8 digits. */
+/** A hash of 8 hexadecimal digits. */
 function fingerprintOf(parts: readonly unknown[]): string {
   const hash = new RollingHash();
   hash.text(JSON.stringify(parts));

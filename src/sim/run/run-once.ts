@@ -3,7 +3,7 @@
  *
  *     nodes start ──▶ all are ready ──▶ faults and scenario begin ──▶ it returns, or a failure
  *
- * Nothing of the real world is let in: see guards.ts.
+ * Real clocks, timers and sockets are refused: see guards.ts.
  */
 
 import { runGuarded } from '../guards/guards.ts';
@@ -19,18 +19,18 @@ import type { Witness } from './witness.ts';
 /** The body of a simulated test. It is called once for each run, and fails the run by throwing. */
 export type Scenario = (sim: Sim) => void | Promise<void>;
 
-/** Which run it is. */
+/** The inputs of one run. */
 export interface RunSetup extends RunStateSetup {
   readonly sim: ResolvedSim;
-  /** Sees each event. */
+  /** Called with each event. */
   readonly onTask?: (task: Task, count: number) => void;
 }
 
-/** What is known of a run. Of two runs that are the same all of it is equal. */
+/** The result of a run. Two equal runs have equal results. */
 export interface OneRun {
   readonly seed: number;
   readonly failure: RunStateFailure | null;
-  /** The last lines of what happened, where it failed. */
+  /** The last events before the failure; empty if the run has passed. */
   readonly events: readonly string[];
   readonly simulatedMs: number;
   readonly grants: number;
@@ -46,10 +46,10 @@ export interface OneRun {
   readonly checkpoints: readonly string[];
 }
 
-/** How many events a failure tells. */
+/** How many events a failure reports. */
 const eventsMax = 40;
 
-/** Never rejects for what the scenario does: that is a failure of the run. */
+/** Runs a scenario once. If the scenario throws, the result has a failure. */
 export async function runOnce(setup: RunSetup, scenario: Scenario): Promise<OneRun> {
   const { sim, onTask } = setup;
   const runState = new RunState(sim, setup);

@@ -44,10 +44,10 @@ export interface SimReport {
   readonly witnessed: readonly string[];
 }
 
-/** How a failure is repeated, in words for one line. */
+/** Describes in one line how to repeat a failure. */
 type DescribeRepeat = (token: string) => string;
 
-/** How often a failing seed is run again to see which of its faults it needs. */
+/** The most reruns of a failing seed, to find the faults that it needs. */
 const shrinkRunsMax = 120;
 
 /**
@@ -70,7 +70,7 @@ export async function runSim(options: SimOptions, scenario: Scenario): Promise<S
   return await runSeeds(options, scenario, (token) => `runSim({ …, replay: '${token}' }, …)`);
 }
 
-/** The same, with words of one's own for how to repeat a failure. */
+/** Like `runSim`, but the caller describes how to repeat a failure. */
 export async function runSeeds(
   options: SimOptions,
   scenario: Scenario,
@@ -128,7 +128,7 @@ class Seeds {
     const recorder = isLast ? this.#createRecorder() : undefined;
     const run = await this.#play(seed, pick(all, indices), recorder);
     if (run.failure !== null) {
-      // What a token names was made small before.
+      // The faults of a token are already shrunk.
       const needed = kept ?? (await this.#needed(run, all));
       const isSmaller = needed.length < indices.length;
       const isTraced = this.#sim.onTrace !== null;
@@ -156,7 +156,7 @@ class Seeds {
     };
   }
 
-  /** Hands over what was recorded last. */
+  /** Passes the last recorded trace to the option `trace`. */
   tellTrace(): void {
     if (this.#recorder !== undefined) this.#sim.onTrace?.(this.#recorder.trace());
   }
@@ -171,16 +171,16 @@ class Seeds {
     return runOnce({ sim: this.#sim, seed, steps, recorder }, this.#scenario);
   }
 
-  /** The same failure with what it needs, and with all that can be told of it. */
+  /** Repeats a failed run with only `steps`, and records its call sites and its trace. */
   async #retold(run: OneRun, steps: readonly FaultStep[]): Promise<OneRun> {
     const recorder = this.#createRecorder();
     const setup = { sim: this.#sim, seed: run.seed, steps, keepsSites: true, recorder };
     const last = await runOnce(setup, this.#scenario);
-    // A scenario that is not the same each time may well pass.
+    // A scenario that is not deterministic may pass this time.
     return last.failure?.source === run.failure?.source ? last : run;
   }
 
-  /** The indices of the faults without which it would not fail, or not like that. */
+  /** The indices of the faults that the run needs to fail with the same source. */
   async #needed({ seed, failure }: OneRun, all: readonly FaultStep[]): Promise<readonly number[]> {
     const indices = all.map((_, index) => index);
     if (!this.#sim.shrinks) return indices;
@@ -247,7 +247,7 @@ class Seeds {
   }
 }
 
-/** What goes wrong by itself with a seed. */
+/** The scheduled faults of a seed. */
 function stepsOf(sim: ResolvedSim, seed: number): readonly FaultStep[] {
   const { faults } = sim;
   if (faults === null) return [];

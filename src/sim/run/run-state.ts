@@ -26,14 +26,14 @@ export interface RunStateFailure {
   readonly atMs: number;
 }
 
-/** Which run it is. */
+/** The inputs of one run. */
 export interface RunStateSetup {
   readonly seed: number;
-  /** What goes wrong by itself. */
+  /** The scheduled faults. */
   readonly steps: readonly FaultStep[];
-  /** Whether to keep the places in the code that wait. */
+  /** Whether to record the call site of each wait. */
   readonly keepsSites?: boolean;
-  /** Records all that happens, for a trace. */
+  /** Records all events, for a trace. */
   readonly recorder?: TraceRecorder | undefined;
 }
 
@@ -54,7 +54,7 @@ export class RunState {
   /** Called when the process of a host has ended. */
   readonly onDeath: Set<(host: Host) => void> = new Set();
   readonly judge: Judge | null;
-  /** The faults that come by themselves. */
+  /** Begins the scheduled faults. */
   readonly chance: FaultSteps;
   readonly #steps: readonly FaultStep[];
   readonly #recorder: TraceRecorder | undefined;
@@ -76,7 +76,7 @@ export class RunState {
     }
     this.#steps = steps;
     this.#recorder = recorder;
-    // Before those that judge: what they find comes after the step in which it happened.
+    // Attach the recorder before the judge, so that a violation follows its step in the trace.
     recorder?.attach(world);
     this.faults = new Faults({
       world,
@@ -114,14 +114,14 @@ export class RunState {
     return host;
   }
 
-  /** The run is over; the first failure is the one that is told. */
+  /** Fails the run. Only the first failure is reported. */
   fail(source: string, error: unknown): void {
     if (this.#failure !== null) return;
     this.#failure = { source, error, atMs: this.nowMs };
     this.#recorder?.onViolation(source, error instanceof Error ? error.message : String(error));
   }
 
-  /** The faults that come by themselves begin to count their time. */
+  /** Starts the timing of the scheduled faults. */
   arm(): void {
     this.chance.arm(this.#steps);
   }
@@ -133,7 +133,7 @@ export class RunState {
     return { lease, quorum, replicas, voters };
   }
 
-  /** Lets `run` happen outside of all machines. */
+  /** Schedules `run` outside of all machines. */
   later(delayMs: number, run: () => void): { cancel(): void } {
     const { kernel } = this.world;
     const act = (): void => {
@@ -150,11 +150,7 @@ export class RunState {
     };
   }
 
-  /**
-   * The author makes something go wrong.
-   *
-   * @returns what ends it; further calls do nothing
-   */
+  /** Begins a fault of the scenario. Returns a function that ends it; further calls do nothing. */
   begin(fault: Fault): () => void {
     this.judge?.note(fault);
     return this.faults.begin(fault);
@@ -165,7 +161,7 @@ export class RunState {
     return [...this.witness.reached, ...(this.judge?.witnessed ?? [])].sort();
   }
 
-  /** Something was made wrong, which `end` makes right: once, at `heal` if not before. */
+  /** Registers a fault that `end` undoes. The returned function or `heal` calls `end`, once. */
   spoil(end: () => void): () => void {
     const undo = (): void => {
       if (this.#spoils.delete(undo)) end();
@@ -174,7 +170,7 @@ export class RunState {
     return undo;
   }
 
-  /** Nothing is wrong any more, and nothing goes wrong by itself. */
+  /** Ends all faults, and cancels the scheduled faults. */
   heal(): void {
     for (const undo of this.#spoils) undo();
     this.chance.stop();

@@ -14,7 +14,7 @@ const tokenVersion = protocolVersions.max;
 /** A token without a protocol is from version 2. */
 const tokenShape = /^sim1-(?:v(\d+)-)?([0-9a-f]{8})-([0-9a-z]{1,11})(?:-([0-9a-z]{1,200}))?$/;
 
-/** One run of a scenario. */
+/** The contents of a token: they identify one run of a scenario. */
 export interface SimRunName {
   readonly fingerprint: string;
   readonly seed: number;
@@ -29,7 +29,7 @@ export function formatToken({ fingerprint, seed, kept }: SimRunName): string {
   return `${name}-${bits.toString(36)}`;
 }
 
-/** @throws `TypeError` for what is no token, or one of another version */
+/** @throws `TypeError` for an invalid token, or a token of another version */
 export function parseToken(token: unknown): SimRunName {
   const act = 'replay';
   const text = typeof token === 'string' ? token.trim() : '';

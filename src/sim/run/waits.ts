@@ -8,16 +8,16 @@ import type { SeenStep, WorldListener } from '../world/world.ts';
 
 /** One call that has not returned. */
 export interface Wait {
-  /** The process that it waits with; `null`: the scenario. */
+  /** The process that waits; `null` for the scenario. */
   readonly actor: Actor | null;
-  /** `sleeps for 5 ms`. */
+  /** A description, such as `sleeps for 5 ms`. */
   readonly what: string;
   readonly sinceMs: number;
-  /** `null` where places are not looked at: that costs more than all else of a call. */
+  /** `null` unless call sites are recorded. Recording costs more than the rest of a call. */
   readonly site: CallSite | null;
 }
 
-/** What a report lists at most. */
+/** The most waits that a report lists. */
 const listedMax = 30;
 
 export class Waits {
@@ -31,9 +31,9 @@ export class Waits {
   }
 
   /**
-   * A call waits from now on, until `end`.
+   * Records that a call waits, until `end`.
    *
-   * @param framesMax how many calls away the caller is at most
+   * @param framesMax the most stack frames between this method and the caller's code
    */
   begin(actor: Actor | null, what: string, framesMax = 8): Wait {
     const site = this.#keepsSites ? callSite(framesMax) : null;
@@ -46,7 +46,7 @@ export class Waits {
     this.#all.delete(wait);
   }
 
-  /** One line for each; those of dead processes, which nothing will end, last. */
+  /** One line for each wait. The waits of ended processes come last. */
   describe(): readonly string[] {
     const all = [...this.#all];
     const living = all.filter(({ actor }) => actor?.isAlive !== false);
@@ -66,12 +66,12 @@ function describeWait({ actor, what, sinceMs, site }: Wait): string {
   return `${who} ${what}, since ${formatMs(sinceMs)}${where}`;
 }
 
-/** `1,234.567 ms`. */
+/** Formats a time, as in `1,234.567 ms`. */
 export function formatMs(ms: number): string {
   return `${ms.toLocaleString('en-US', { maximumFractionDigits: 3 })} ms`;
 }
 
-/** All of a peer lies between its caller and its core. */
+/** Enough stack frames to get from a core through its peer to the caller. */
 const framesMax = 28;
 
 /** Records each unanswered `acquire` as a wait. */

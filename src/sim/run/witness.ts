@@ -3,22 +3,22 @@
 export class Witness {
   readonly #reached = new Map<string, boolean>();
 
-  /** Declares a goal, and says whether it is reached now. Once reached, it stays so. */
+  /** Declares a goal, and whether it is reached now. A reached goal stays reached. */
   note(goal: string, isReached: boolean): void {
     this.#reached.set(goal, isReached || this.#reached.get(goal) === true);
   }
 
-  /** Takes in what another run has declared and reached. */
+  /** Adds the goals that another run has declared and reached. */
   merge(other: Witness): void {
     for (const [goal, isReached] of other.#reached) this.note(goal, isReached);
   }
 
-  /** Sorted. */
+  /** The reached goals, sorted. */
   get reached(): readonly string[] {
     return this.#goals(true);
   }
 
-  /** Sorted. */
+  /** The declared goals that were not reached, sorted. */
   get missed(): readonly string[] {
     return this.#goals(false);
   }

@@ -5,8 +5,8 @@ import type { RunState } from '../run/run-state.ts';
 import type { Process } from '../world/process.ts';
 
 /**
- * Lets `act` happen outside, one delay from now, and brings what comes of it back after another: to
- * a process that still lives, when its machine runs.
+ * Runs `act` outside of all machines, after one network delay. Its result returns after another
+ * delay. The process receives the result only if it still exists and its machine runs.
  */
 export function callOutside<Result>(
   runState: RunState,

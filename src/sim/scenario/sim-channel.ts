@@ -132,10 +132,10 @@ export class SimChannel implements AsyncIterable<unknown> {
   }
 }
 
-/** No message that was sent. */
+/** A marker that differs from every message. */
 const ended = Symbol('ended');
 
-/** What hostile links have left of a message may be none. */
+/** Returns `ended` for invalid JSON, because a hostile link may have damaged the message. */
 function parsed(bytes: Uint8Array): unknown {
   try {
     return JSON.parse(new TextDecoder().decode(bytes));
@@ -144,7 +144,7 @@ function parsed(bytes: Uint8Array): unknown {
   }
 }
 
-/** Opens a channel from a process to what listens on a node. */
+/** Opens a channel from a process to a service on a node. */
 export function connectTo(
   runState: RunState,
   process: Process,

@@ -124,7 +124,7 @@ export class SimLink {
       wordOf('drop', type, { what: 'the type', of: typesOf(messageTypes) });
     }
     const drop = new SimDrop(type ?? null);
-    // Healed meanwhile: what was to be lost then is forgotten.
+    // The link was healed meanwhile, so the earlier drops have ended.
     if (this.#link.tap !== this.#tap) this.#drops = [];
     this.#drops.push(drop);
     this.#link.tap = this.#tap;
@@ -138,7 +138,7 @@ export class SimLink {
 
   #pass(bytes: Uint8Array): Uint8Array | null {
     const parsed = parseFrame(bytes);
-    // What peers say before they know each other passes, and so does what programs say.
+    // Handshakes and the messages of programs always pass.
     if (!parsed.ok) return bytes;
     const types = parsed.frame.messages.map(({ type }) => type);
     return this.#drops.some((drop) => drop.takes(types)) ? null : bytes;

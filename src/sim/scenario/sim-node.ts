@@ -70,10 +70,10 @@ export class SimNode {
   readonly #runState: RunState;
   readonly #host: Host;
   readonly #programs: Program[] = [];
-  /** Called once at the next start, or end, of a process. */
+  /** These are called once, at the next start or end of a process. */
   readonly #onStart: ((peer: Peer) => void)[] = [];
   readonly #onDeath: (() => void)[] = [];
-  /** They end the crashes and stops that were begun here. The last one starts the process. */
+  /** The functions that end this node's crashes and stops. The last one starts the process. */
   readonly #revivals: (() => void)[] = [];
   readonly #pauses: (() => void)[] = [];
   /** The option `members`, unless the peer is outside its voters. */
@@ -165,7 +165,7 @@ export class SimNode {
     const drainMs = Math.round(msOf(act, options.drain ?? 0, 'drain'));
     if (!this.isUp) return;
     for (const program of this.#programs) program.stop();
-    // They hear of it before the peer closes.
+    // Let the programs react to the abort before the peer closes.
     await new Promise<void>((resolve) => {
       this.#runState.later(0, resolve);
     });
@@ -222,7 +222,7 @@ export class SimNode {
     }
     const started = this.#waits<Peer>('starts', this.#onStart);
     this.#revivals.splice(0).at(-1)?.();
-    // Whatever else has stopped it.
+    // A scheduled fault may have stopped the process.
     if (!this.#host.process.isAlive) this.#runState.faults.start(this.#host);
     return await started;
   }
@@ -295,7 +295,7 @@ export class SimNode {
     if (ms !== undefined) this.#runState.later(ms, end);
   }
 
-  /** Resolves at the next call of the list; meanwhile the scenario waits. */
+  /** Adds a callback to `list`, and resolves at its call. The scenario waits meanwhile. */
   #waits<Told = void>(what: string, list: ((told: Told) => void)[]): Promise<Told> {
     const { kernel } = this.#runState.world;
     const wait = this.#runState.waits.begin(null, `waits until ${this.id} ${what}`);

@@ -40,7 +40,7 @@ export interface SimPartition {
   heal(): void;
 }
 
-/** What is divided: by indices. */
+/** The groups or the shape of a partition. Nodes are given by index. */
 interface Division {
   readonly groups: readonly (readonly number[])[] | null;
   readonly shape: Shape | null;
@@ -94,7 +94,7 @@ function requireShape(shape: Shape, forMs: number): void {
   }
 }
 
-/** Nothing passes between two of the groups. */
+/** The faults that block all traffic between different groups. */
 function faultsBetween(groups: readonly (readonly number[])[], breaks: boolean): readonly Fault[] {
   return groups.flatMap((group, at) => {
     const others = groups.filter((_, other) => other !== at).flat();

@@ -55,7 +55,7 @@ export interface SimProcess {
 /** A program that runs on a node. It starts again after each restart of the node. */
 export type SimService<Result> = (process: SimProcess) => Result | Promise<Result>;
 
-/** What the program of one start is given. */
+/** Creates the argument of a program, for one start. */
 export function createSimProcess(
   runState: RunState,
   host: Host,

@@ -13,7 +13,7 @@ export class Program {
   #ending = new AbortController();
   #starts = 0;
 
-  /** @param body what runs; how the host's programs are told apart */
+  /** `name` distinguishes the programs of one host. */
   constructor(
     runState: RunState,
     host: Host,
@@ -28,7 +28,7 @@ export class Program {
     this.#name = name;
   }
 
-  /** Runs it from its beginning, on the process that lives now. */
+  /** Runs the program from its beginning, in the current process. */
   start(): void {
     const { process, peer, name } = this.#host;
     if (peer === null) return;
@@ -53,13 +53,13 @@ export class Program {
     kernel.after(0, { kind: 'operation', actor: process, detail: this.#name, run });
   }
 
-  /** Tells it that its process is about to end. */
+  /** Aborts the program's signal, because its process is about to end. */
   stop(): void {
     this.#ending.abort();
   }
 }
 
-/** What a program that is told to end may well end with. */
+/** Whether an error is the expected end of an aborted program. */
 function isFarewell(error: unknown, signal: AbortSignal): boolean {
   return signal.aborted && (error === signal.reason || error instanceof PeerClosedError);
 }

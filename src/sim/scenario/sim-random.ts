@@ -47,7 +47,7 @@ export class SimRandom {
    */
   pick<Item>(items: readonly Item[]): Item {
     const at = this.#stream.below(items.length);
-    // An item may well be `undefined`.
+    // The list may contain `undefined` as an item.
     for (const item of items.slice(at, at + 1)) return item;
     return refuse('draw', 'the list must have an item', items);
   }

@@ -5,10 +5,10 @@ import { kindOfMessage, type Parcel, type ParcelWire } from '../world/link.ts';
 import type { Passing } from '../world/point.ts';
 import type { SimNodeName } from './sim-node.ts';
 
-/** How long two nodes may take to dial each other anew, in milliseconds. */
+/** How long two nodes may take to dial each other again, in milliseconds. */
 const redialMsMax = 100;
 
-/** More than a handshake and its crossing one take. */
+/** More moves than two crossing handshakes need. */
 const movesMax = 200;
 
 type Ends = readonly [to: string, from: string];
@@ -22,11 +22,11 @@ type Ends = readonly [to: string, from: string];
 export class SimSteps {
   readonly #runState: RunState;
   readonly #idOf: (which: SimNodeName) => string;
-  /** By the two ends: how often the first has seen a new connection, less those told of. */
+  /** By the two ends: the new links of the first end since the last `meet`. */
   readonly #unmet = new Map<string, number>();
-  /** Of which the first has seen that there is no connection. */
+  /** The pairs of ends whose first end has seen the link go down. */
   readonly #apart = new Set<string>();
-  /** Connections whose ends do not know each other yet. */
+  /** The connections that are still in their handshake. */
   readonly #strange = new Set<ParcelWire>();
 
   /** @internal */
@@ -54,7 +54,7 @@ export class SimSteps {
       return kind === 'message' && bytes !== null && kindOfMessage(bytes) !== 'handshake';
     });
     if (frame === undefined) return false;
-    // What was said before it on the same connection, before the two knew each other.
+    // First deliver the rest of the handshake on the same connection.
     for (const parcel of this.#waiting(ends)) {
       if (parcel === frame) break;
       if (parcel.wire === frame.wire) await this.#move(ends, parcel);
@@ -120,13 +120,13 @@ export class SimSteps {
     for (const link of this.#runState.world.network.links()) link.releaseAll();
   }
 
-  /** Lets one thing pass of a handshake of the two. */
+  /** Delivers one parcel of a handshake between the two nodes. */
   async #shake(ends: Ends, back: Ends): Promise<boolean> {
     const found = [ends, back].flatMap((way) => {
       const parcels = this.#waiting(way).filter(isOfHandshake);
       return parcels.map((parcel) => ({ way, parcel }));
     });
-    // The end that is dialled is the first to see it.
+    // Prefer the connection that `from` has dialled, because the dialled end links first.
     const [, from] = ends;
     const next = found.find(({ parcel }) => parcel.wire.dialler === from) ?? found[0];
     if (next === undefined) return false;
@@ -154,7 +154,7 @@ export class SimSteps {
     await this.#settle(0);
   }
 
-  /** What was begun comes to its end, and what follows from that at once is begun and ended. */
+  /** Waits `ms`, and then for the tasks that follow at the same instant. */
   async #settle(ms: number): Promise<void> {
     const wait = this.#runState.waits.begin(null, 'moves one thing');
     await this.#later(ms);
@@ -178,7 +178,7 @@ export class SimSteps {
     return false;
   }
 
-  /** Signs of life, what programs say to each other, and the end of what never was a link. */
+  /** These pass at once: keep-alives, messages of programs, and the end of a failed handshake. */
   #passesByItself({ kind, wire, bytes }: Parcel): boolean {
     const said = bytes === null ? null : kindOfMessage(bytes);
     if (kind === 'dial') this.#strange.add(wire);

@@ -32,7 +32,7 @@ export interface SimPassing {
   readonly other: string | null;
 }
 
-/** Which passing of which point: nodes by their ids, `null` for any. */
+/** The passing to wait for. Nodes are given by id; `null` means any node. */
 export interface Barrier {
   readonly point: Point;
   readonly node: string | null;
@@ -41,7 +41,7 @@ export interface Barrier {
   readonly timeout: number | undefined;
 }
 
-/** A wait that may be given up. */
+/** A wait that can be cancelled with an error. */
 interface Pending<Result> {
   readonly result: Promise<Result>;
   giveUp(error: unknown): void;
@@ -107,7 +107,7 @@ function passingOf(
   return { result, giveUp };
 }
 
-/** Waits, is seen to, and gives up in time. */
+/** Runs a wait with a timeout, and records it for the report of a hang. */
 async function bounded<Result>(
   runState: RunState,
   { what, timeout }: { readonly what: string; readonly timeout: number | null },
@@ -127,7 +127,7 @@ async function bounded<Result>(
   }
 }
 
-/** From `bounded` to the caller of the method of `Sim`. */
+/** The most stack frames from `bounded` to the caller of the method of `Sim`. */
 const framesMax = 10;
 
 function timeoutOf(act: string, timeout: number | undefined): number | null {

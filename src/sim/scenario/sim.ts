@@ -270,7 +270,7 @@ export class Sim {
       return state === 'ready' && voters.every((voter) => voter.state === 'voting');
     };
     const what = 'every peer is ready and sees every voter vote';
-    // One that is not well is looked at until it is, rather than all who are.
+    // To save time, test only one unready node until it is ready.
     let [ill] = this.#present;
     const areAllWell = (): boolean => {
       const present = this.#present;
@@ -294,7 +294,7 @@ export class Sim {
     return refuse(act, `a node must be one of ${ids}, or 0 to ${this.nodes.length - 1}`, which);
   }
 
-  /** As indices, each once. */
+  /** Validates the order of nodes, and returns their indices. */
   #order(order: readonly SimNodeName[]): readonly number[] {
     if (!Array.isArray(order)) refuse('partition', 'the order must be a list of nodes', order);
     const known = new Set<number>();
@@ -306,7 +306,7 @@ export class Sim {
     return [...known];
   }
 
-  /** As indices; those named nowhere are the last group. */
+  /** Validates the groups, and returns their indices. Unlisted nodes form a last group. */
   #groups(groups: readonly (readonly SimNodeName[])[]): readonly (readonly number[])[] {
     const known = new Set<number>();
     const found = groups.map((group) => {

@@ -2,34 +2,35 @@
 
 import { type CallSite, callSite } from '../call-site.ts';
 
-/** More than this at one instant go round in a circle: no peer may have as many claims. */
+/** More calls at one instant mean an endless loop, because no peer may have so many claims. */
 export const asksAtOnceMax: number = 250_000;
 
-/** The same for what is refused at once, as by a peer that has closed: it is of no use again. */
+/** The limit for calls that are refused at once, as by a closed peer. A retry cannot help. */
 export const refusalsAtOnceMax: number = 20_000;
 
-/** How many calls away the program is at most. */
+/** The most stack frames between this file and the calling program. */
 const framesMax = 20;
 
-/** Who asks whom, and how. */
+/** A call: the name of its node, and whether it is refused at once. */
 export interface Ask {
   readonly name: string;
   readonly isRefused: boolean;
 }
 
 export class Asks {
-  /** Told of those that go on without end. */
+  /** Called when an endless loop is detected. */
   onCircle: (name: string, count: number, site: CallSite) => void = () => {};
-  /** How many tasks had happened when the first of these was asked. */
+  /** The kernel's task count at the first of the counted calls. */
   #taskCount = 0;
   #asked = 0;
   #refused = 0;
 
   /**
-   * A program asks for something.
+   * Counts a call of a program.
    *
-   * @param taskCount how many tasks have happened: no more of them do within a circle
-   * @returns what never settles, and so breaks the circle
+   * @param taskCount the kernel's task count, which does not change during an endless loop
+   *
+   * @returns a promise that never settles if a limit is exceeded; this stops the loop
    */
   note({ name, isRefused }: Ask, taskCount: number): Promise<never> | undefined {
     if (taskCount !== this.#taskCount) {

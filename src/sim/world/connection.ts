@@ -9,48 +9,48 @@ import type { Kernel } from './kernel.ts';
 import type { Link, Mishap, Parcel, ParcelWire } from './link.ts';
 import type { Actor } from './schedule.ts';
 
-/** What both ends share. */
+/** The state that both ends of a connection share. */
 export interface Wire extends ParcelWire {
   readonly kernel: Kernel;
   readonly effects: Effects;
   readonly isTls: boolean;
-  /** Told when both ends are done with it. */
+  /** Called when both ends are closed. */
   onGone(): void;
-  /** A message of an earlier connection of the same direction, if one is known. */
+  /** A message that an earlier connection carried in the same direction, if there is one. */
   earlier(link: Link, ordinal: number): Uint8Array | null;
   remember(link: Link, ordinal: number, bytes: Uint8Array): void;
 }
 
-/** The largest message that a receiver takes, as the WebSocket transport has it. */
+/** The largest message that a receiver accepts, as in the WebSocket transport. */
 const messageBytesMax = 1024 * 1024;
 
-/** Messages of which peers may tell their application something; of later ones, their core does. */
+/** The first messages may settle promises without a core step. Later ones go through the core. */
 const handshakeMessages = 4;
 
-/** How long an end that closes waits for the other to agree. */
+/** How long a closing end waits for the other end to confirm. */
 const closeUs = 1_000_000;
 
-/** One end. */
+/** One end of a connection. */
 export class End implements Connection {
   readonly remote: string;
   /** No simulated process reads the network. */
   readonly isExposed = false;
   readonly isTls: boolean;
   readonly actor: Actor;
-  /** The way that what is sent here takes. */
+  /** The link that carries the messages of this end. */
   readonly link: Link;
   readonly #wire: Wire;
   #other: End | undefined;
   #handlers: ConnectionHandlers = { onClose() {}, onMessage() {}, onOpen() {} };
   #state: 'connecting' | 'open' | 'closing' | 'closed' = 'connecting';
-  /** Nothing that is sent here arrives, and neither end notices. */
+  /** Whether the messages of this end are lost without notice. */
   #isDeaf = false;
   /** Bytes that were sent and have not arrived. */
   #backlog = 0;
-  /** When the latest message sent here arrives: none overtakes it. */
+  /** The arrival time of the last sent message. No later message arrives before it. */
   #lastArrivalUs = 0;
   #sentCount = 0;
-  /** What was sent when this was another number is lost. */
+  /** A message in transit is lost if this number has changed since the message was sent. */
   #lane = 0;
   #receivedCount = 0;
 
@@ -84,12 +84,12 @@ export class End implements Connection {
     this.#handlers = handlers;
   }
 
-  /** The connection stands; the end that dialled is told. */
-  open(tell: boolean): void {
+  /** Opens this end. Calls `onOpen` if `notifies` is true, as for the end that dialled. */
+  open(notifies: boolean): void {
     if (this.#state !== 'connecting') return;
     this.#state = 'open';
     this.#wire.kernel.noteMicrotasks();
-    if (tell) this.#handlers.onOpen();
+    if (notifies) this.#handlers.onOpen();
   }
 
   send(bytes: Uint8Array): void {
@@ -138,15 +138,13 @@ export class End implements Connection {
 
   destroy(reason: string): void {
     if (this.#state === 'closed') return;
-    // What is under way may arrive or not, as on a real network.
+    // Messages in transit may arrive or be lost, as on a real network.
     if (this.link.choice(this.link.next(), 2) === 0) this.#loseTail();
     this.#closeLater(0, reason);
     if (!this.#isDeaf) this.#reset();
   }
 
-  /**
-   * The network broke it; this end is told after `delayUs`, and what is under way to it is lost.
-   */
+  /** Breaks this end. Its messages in transit are lost, and it closes after `delayUs`. */
   break(reason: string, delayUs: number): void {
     if (this.#state === 'closed') return;
     this.#isDeaf = true;
@@ -154,23 +152,21 @@ export class End implements Connection {
     this.#closeLater(delayUs, reason);
   }
 
-  /** The network broke it: the other end is told so after what was sent from here till now. */
+  /** Breaks the connection. The other end closes after the messages that were already sent. */
   sever(): void {
     if (this.#state === 'closed' || this.#isDeaf) return;
     this.#isDeaf = true;
     this.#reset();
   }
 
-  /** Nothing that is sent from here arrives any more, and this end does not notice. */
+  /** Loses all further messages of this end, without notice. */
   deafen(): void {
     if (this.#state !== 'open') return;
     this.#isDeaf = true;
     this.#loseTail();
   }
 
-  /**
-   * The process died; its machine says so to the other end, after what was sent, or nothing does.
-   */
+  /** Closes this end because its process has ended. The other end gets a reset, unless silent. */
   die(how: 'reset' | 'reset, tail lost' | 'silent'): void {
     if (how !== 'reset') this.#loseTail();
     if (how === 'silent') this.#isDeaf = true;
@@ -184,7 +180,7 @@ export class End implements Connection {
     this.#wire.kernel.after(delayUs, { kind: 'close', actor: this.actor, detail, run });
   }
 
-  /** This end is done, and is told so. */
+  /** Closes this end, and calls `onClose`. */
   #ended(reason: string, misused = false): void {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
@@ -194,7 +190,7 @@ export class End implements Connection {
     if (this.#other?.isGone !== false) this.#wire.onGone();
   }
 
-  /** The other end learns that this one is gone, once word gets through. */
+  /** Closes the other end, as soon as the link lets the reset pass. */
   #reset(): void {
     const index = this.link.next();
     this.link.whenOpen(this.#parcel('end'), () => {
@@ -212,7 +208,7 @@ export class End implements Connection {
     this.#lane += 1;
   }
 
-  /** Runs at the other end, after all that was sent before. */
+  /** Calls `run` at the other end, after all earlier messages have arrived. */
   #inOrder(index: number, run: () => void): void {
     this.link.whenOpen(this.#parcel('end'), () => {
       const { kernel } = this.#wire;
@@ -237,7 +233,7 @@ export class End implements Connection {
     });
   }
 
-  /** On its way to the other end. */
+  /** Creates a parcel for the other end. */
   #parcel(kind: 'message' | 'end', bytes: Uint8Array | null = null): Parcel {
     const lane = this.#lane;
     const isLost = (): boolean => bytes !== null && lane !== this.#lane;
@@ -293,7 +289,7 @@ export class End implements Connection {
         this.#carry(bytes, index);
         return this.#carry(bytes, index);
       case 'reordered':
-        // Late, and what is sent after it does not wait for it.
+        // This message arrives late, and later messages overtake it.
         this.#backlog += bytes.length;
         return this.#arriveAt(kernel.nowUs + 3 * this.link.delayUs(index) + 1_000, bytes);
       case 'corrupted':

@@ -24,7 +24,7 @@ export interface DiscoverySetting {
 export interface Instance {
   readonly zone: string;
   readonly ip: string;
-  /** What a new process of this instance sees of the network and of discovery. */
+  /** Creates the transport and the discovery source for a new process of this instance. */
   equip(process: Actor): Equipment;
 }
 
@@ -99,7 +99,7 @@ export class Discovery {
     });
   }
 
-  /** @returns what ends the fault */
+  /** Begins a fault of the answers. Returns a function that ends it. */
   disturb(zone: string | null, how: 'fails' | 'is frozen'): () => void {
     const disturbance = { zone, answer: how === 'fails' ? null : this.#records() };
     this.#disturbances.add(disturbance);
@@ -142,7 +142,7 @@ export class Discovery {
     return { transport, discovery: { list, addressesOf: () => [address] } };
   }
 
-  /** `null` in an outage. */
+  /** The addresses that an instance receives; `null` in an outage. */
   #answer({ zone }: Instance): readonly string[] | null {
     const faults = [...this.#disturbances].filter((each) => (each.zone ?? zone) === zone);
     const fault = faults.find(({ answer }) => answer === null) ?? faults[0];

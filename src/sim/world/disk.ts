@@ -13,14 +13,14 @@ export class Disk {
   #writing: Uint8Array | undefined;
   /** By how much writes are slower than usual, in microseconds. */
   extraUs = 0;
-  /** Why nothing can be written; `null` when it can. */
+  /** The error message of each write; `null` if writes succeed. */
   fault: string | null = null;
 
   constructor(kernel: Kernel) {
     this.#kernel = kernel;
   }
 
-  /** The process died: a write under way has reached the disk, or has not. */
+  /** Ends a write in progress at a crash. The write is kept if `keepsLast` is true. */
   crash(keepsLast: boolean): void {
     if (this.#writing !== undefined && keepsLast) this.#bytes = this.#writing;
     this.#writing = undefined;

@@ -22,9 +22,9 @@ import type { Death, Network } from './network.ts';
 import { Process } from './process.ts';
 import { Stream } from './random.ts';
 
-/** What a host is made of. */
+/** The options of a host. */
 export interface HostSetup {
-  /** The machine's, unlike that of any other. */
+  /** The unique name of the machine. */
   readonly name: string;
   readonly peer: PeerOptions;
   readonly clock: ClockSetting;
@@ -32,7 +32,7 @@ export interface HostSetup {
   readonly hasDisk: boolean;
   /** Whether no process returns under its id. Its options are then no wish (section 16). */
   readonly hasUniqueIds?: boolean;
-  /** What the monotonic clock shows at true time 0, in microseconds; drawn if not said. */
+  /** The monotonic clock at true time 0, in microseconds. The default is random. */
   readonly startUs?: number;
   /** Set if the peer has the option `discover`. */
   readonly instance?: Instance | undefined;
@@ -75,11 +75,11 @@ export class Host {
   readonly machine: Machine;
   readonly disk: Disk | null;
   readonly instance: Instance | null;
-  /** Of the next start. */
+  /** The peer options for the next start. */
   options: PeerOptions;
   /** Whether its process never starts again. */
   isGone = false;
-  /** Told of each peer that has started here. */
+  /** Called with each peer that has started on this host. */
   onStarted: (peer: Peer) => void = () => {};
   /** Called when its instance is removed for good, so that its faults end. */
   onRemoved: () => void = () => {};
@@ -104,7 +104,7 @@ export class Host {
     this.#process = this.#createProcess();
   }
 
-  /** The peer's id; two machines may run a peer of the same. */
+  /** The peer's id. Two machines may run peers with the same id. */
   get id(): string {
     return this.options.id ?? 'local';
   }
@@ -130,7 +130,7 @@ export class Host {
   /**
    * Starts a process and its peer.
    *
-   * @throws what `createPeer` throws
+   * @throws the errors of `createPeer`
    */
   async start(): Promise<Peer> {
     const { network, effects, seed } = this.#world;
@@ -150,10 +150,10 @@ export class Host {
       return { id, zone: this.instance?.zone ?? this.name };
     });
     const peer = await MeshPeer.open(resolved, process);
-    // Killed while it was starting: what opened is garbage.
+    // The process was killed during the start, so the new peer must never be used.
     if (this.#process !== process || !process.isAlive) return await new Promise(() => {});
     this.#peer = peer;
-    // Its application may be told of what no core has said.
+    // A warning may reach the application without a step of the core.
     peer.on('warning', () => this.#world.kernel.noteMicrotasks());
     peer.on('close', (error) => {
       if (!process.isAlive) return;
@@ -164,7 +164,7 @@ export class Host {
     return peer;
   }
 
-  /** Ends the process without a word, as `kill -9` or a pulled plug do. */
+  /** Ends the process without notice, like `kill -9` or a power failure. */
   kill({ network, disk }: Kill): void {
     if (!this.#process.isAlive) return;
     this.#world.effects.count('processes killed');

@@ -12,16 +12,16 @@ import { microtasks } from './drain.ts';
 import { RollingHash } from './rolling-hash.ts';
 import { type Actor, type EventKind, Schedule, type Scheduled, type Task } from './schedule.ts';
 
-/** How many of the latest tasks are kept to be told. */
+/** How many of the latest tasks are kept for the report of a failure. */
 const recentMax = 1_024;
 
-/** How often the hash is noted, in tasks, so that two runs that differ can be compared. */
+/** The number of tasks between two saved hashes. They locate the difference of two runs. */
 export const checkpointTasks = 1_000;
 
-/** A run of more tasks than this does not come to an end. */
+/** A run with more tasks counts as endless. */
 export const tasksMax: number = 20_000_000;
 
-/** More than this at one instant go round in a circle: far more than any burst. */
+/** No burst has this many tasks at one instant, so it is an endless loop. */
 export const tasksAtOnceMax: number = 1_000_000;
 
 interface TurnEnd {
@@ -42,7 +42,7 @@ export class Kernel {
   readonly checkpoints: string[] = [];
   /** Called when a turn is over, before the next task. */
   afterTurn: () => void = () => {};
-  /** Sees each task that happens, when one wants to compare runs. */
+  /** Called with each task that runs, to compare runs. */
   onTask: ((task: Task, count: number) => void) | null = null;
   readonly #schedule = new Schedule();
   readonly #recent: Task[] = [];
@@ -51,12 +51,12 @@ export class Kernel {
   #turnEnds: TurnEnd[] = [];
   #hasMicrotasks = false;
 
-  /** Lets a task happen at its time; at once, but not within the present one, if that is past. */
+  /** Schedules a task. If its time has passed, it runs after the present task. */
   add(task: Task): Scheduled {
     return this.#schedule.add(task);
   }
 
-  /** Lets `run` happen `delayUs` from now. */
+  /** Schedules a task `delayUs` from now. */
   after(delayUs: number, what: Omit<Task, 'atUs'>): Scheduled {
     const { kind, actor, detail, run } = what;
     return this.#schedule.add({ atUs: this.nowUs + delayUs, kind, actor, detail, run });
@@ -73,9 +73,9 @@ export class Kernel {
   }
 
   /**
-   * Runs until `isOver` says so after some turn.
+   * Runs until `isOver` returns true after a turn.
    *
-   * @returns why it cannot go on, or `null` when it is over
+   * @returns why the run cannot continue, or `null` if it has ended normally
    */
   async run(isOver: () => boolean, limitUs: number): Promise<Halt | null> {
     for (;;) {
@@ -101,7 +101,7 @@ export class Kernel {
     }
   }
 
-  /** Lets a task happen now, unless its process is dead or its machine stands still. */
+  /** Runs a task now, unless its process has ended or its machine is paused or busy. */
   perform(task: Task): void {
     const { actor } = task;
     if (actor !== null && !(actor.isAlive && actor.admits(task))) return;

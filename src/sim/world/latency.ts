@@ -26,7 +26,7 @@ export const latencies: Readonly<
   region: { kind: 'log-normal', medianUs: 1_500 },
   /** Continents apart. */
   world: { kind: 'uniform', leastUs: 40_000, mostUs: 120_000 },
-  /** Good, and now and then very bad. */
+  /** A fast network with rare, very long delays. */
   jittery: { kind: 'bimodal', usualUs: 500, rareUs: 200_000 },
 });
 

@@ -15,19 +15,18 @@ export interface ParcelWire {
   readonly isProgram: boolean;
 }
 
-/** Something that waits on a link that holds it. */
+/** An item that waits on a held link. */
 export interface Parcel {
-  /** A message, the word that an end is gone, a dial, or the answer to one. */
+  /** A message, the notice that an end has closed, a dial, or the answer to a dial. */
   readonly kind: 'message' | 'end' | 'dial' | 'answer';
-  /** The connection that it belongs to. */
   readonly wire: ParcelWire;
-  /** Of a message. */
+  /** The bytes of a message; `null` for the other kinds. */
   readonly bytes: Uint8Array | null;
   /** Whether the receiver is gone, so that delivery would have no effect. */
   isMoot(): boolean;
 }
 
-/** What peers say before they know each other, or after; `empty` is said to be alive. */
+/** Classifies a message. An `empty` frame is a keep-alive. */
 export function kindOfMessage(bytes: Uint8Array): 'handshake' | 'frame' | 'empty' {
   const parsed = parseFrame(bytes);
   if (!parsed.ok) return 'handshake';
@@ -44,10 +43,10 @@ export type Mishap =
   | 'oversized'
   | 'replayed';
 
-/** How often mishaps befall messages, each in millionths. */
+/** The probability of each mishap for a message, in millionths. */
 export type Hostility = Readonly<Partial<Record<Mishap, number>>>;
 
-/** What a link does to the bytes that pass; `null` loses them. Only in scripted scenarios. */
+/** Changes the bytes of each message, or loses it with `null`. Only scripted scenarios use it. */
 export type Tap = (bytes: Uint8Array) => Uint8Array | null;
 
 interface Waiting {
@@ -59,7 +58,7 @@ export class Link {
   readonly from: string;
   readonly to: string;
   latency: Latency;
-  /** By which factor it is slower than its latency says. */
+  /** The factor by which each delay is multiplied. */
   slowness = 1;
   /** Added to each delay, in microseconds. */
   extraUs = 0;
@@ -67,7 +66,7 @@ export class Link {
   tap: Tap | null = null;
   readonly #key: number;
   #waiting: Waiting[] = [];
-  /** Where one thing passes at a time: what passes by itself all the same. */
+  /** With manual delivery: tests whether a parcel passes without a call of `take`. */
   #passesBy: ((parcel: Parcel) => boolean) | null = null;
   #index = 0;
   #holds = 0;
@@ -88,7 +87,7 @@ export class Link {
     return this.#refusals > 0;
   }
 
-  /** Lets nothing through until as many times released; what is sent meanwhile comes then. */
+  /** Holds all traffic until `release`. Each `hold` needs its own `release`. */
   hold(): void {
     this.#holds += 1;
   }
@@ -99,19 +98,19 @@ export class Link {
     for (const { pass } of this.#waiting.splice(0)) pass();
   }
 
-  /** Holds all but what `passesBy` lets pass, and what is let through: that arrives at once. */
+  /** Begins manual delivery: holds each parcel that fails `passesBy`. Delivery takes no time. */
   holdEach(passesBy: (parcel: Parcel) => boolean): void {
     this.#passesBy = passesBy;
     this.hold();
   }
 
-  /** Ends that. */
+  /** Ends manual delivery. */
   releaseAll(): void {
     this.#passesBy = null;
     this.release();
   }
 
-  /** What is held, oldest first; of some things nothing is known but that they are. */
+  /** The held parcels, oldest first. Calls to outside services have no parcel. */
   get parcels(): readonly Parcel[] {
     return this.#waiting.flatMap(({ parcel }) => parcel ?? []);
   }
@@ -129,7 +128,7 @@ export class Link {
     }
   }
 
-  /** Connections cannot be made until as many times accepted. */
+  /** Refuses dials until `accept`. Each `refuse` needs its own `accept`. */
   refuse(): void {
     this.#refusals += 1;
   }
@@ -138,7 +137,7 @@ export class Link {
     this.#refusals = Math.max(0, this.#refusals - 1);
   }
 
-  /** Calls `pass` once the link lets things through: now, or when it is released. */
+  /** Calls `pass` now if the link is open, or else when it is released. */
   whenOpen(parcel: Parcel | null, pass: () => void): void {
     const isFree = !this.isHeld || (parcel !== null && this.#isFree(parcel));
     if (isFree) pass();
@@ -157,7 +156,7 @@ export class Link {
     return Math.floor(usual * this.slowness) + this.extraUs;
   }
 
-  /** What befalls this message, if anything. */
+  /** The mishap of the message with this index; `null` if it has none. */
   mishap(index: number): Mishap | null {
     if (this.hostility === null) return null;
     let rest = draw(this.#key ^ 0x5bd1e995, index) % 1_000_000;
@@ -168,12 +167,12 @@ export class Link {
     return null;
   }
 
-  /** A whole number below `bound` for this message, unlike those that delay and mishap take. */
+  /** A whole number below `bound` for this message, independent of its delay and mishap. */
   choice(index: number, bound: number): number {
     return draw(this.#key ^ 0x27d4eb2f, index) % bound;
   }
 
-  /** Nothing is wrong with it any more, but for its latency. */
+  /** Ends all faults of this link. Its latency stays. */
   heal(): void {
     this.slowness = 1;
     this.extraUs = 0;
@@ -185,7 +184,7 @@ export class Link {
     for (const { pass } of this.#waiting.splice(0)) pass();
   }
 
-  /** Whether it passes by itself: nothing else of its connection waits before it. */
+  /** Whether a parcel passes `#passesBy`, and no parcel of its connection waits before it. */
   #isFree(parcel: Parcel): boolean {
     if (this.#passesBy?.(parcel) !== true) return false;
     const first = this.#waiting.find((each) => each.parcel?.wire === parcel.wire);

@@ -30,7 +30,7 @@ export class MachineClock {
     this.#offsetUs = offsetMs * 1_000;
   }
 
-  /** Microseconds, whole or not. */
+  /** The monotonic clock in microseconds. The value may have a fraction. */
   monotonicUs(trueUs: number): number {
     if (this.#isFrozen) return this.#shownUs;
     const elapsedUs = trueUs - this.#sinceUs;
@@ -47,7 +47,7 @@ export class MachineClock {
     return this.#offsetUs / 1_000;
   }
 
-  /** Whether the monotonic clock stands still. */
+  /** Whether the monotonic clock is stopped. */
   get isFrozen(): boolean {
     return this.#isFrozen;
   }
@@ -68,7 +68,7 @@ export class MachineClock {
     this.#driftPpm = driftPpm;
   }
 
-  /** The monotonic clock stands still from now on; the wall clock does not. */
+  /** Stops the monotonic clock. The wall clock continues to run. */
   freeze(trueUs: number): void {
     this.#rebase(trueUs);
     this.#isFrozen = true;
@@ -85,15 +85,15 @@ export class MachineClock {
   }
 }
 
-/** How far clocks of a preset are off, either way. */
+/** The greatest error of the clocks of a preset, in either direction. */
 export interface ClockSpread {
-  /** Of the wall clock, in milliseconds. */
+  /** The error of the wall clock, in milliseconds. */
   readonly offsetMs: number;
-  /** Of the monotonic clock's rate, in millionths. */
+  /** The error of the monotonic clock's rate, in millionths. */
   readonly driftPpm: number;
 }
 
-/** How clocks are at the start. */
+/** The presets for the clocks at the start of a run. */
 export const clockPresets: Readonly<
   Record<'exact' | 'NTP ±50 ms' | 'drift ±500 ppm', ClockSpread>
 > = Object.freeze({
@@ -102,10 +102,10 @@ export const clockPresets: Readonly<
   'drift ±500 ppm': { offsetMs: 0, driftPpm: 500 },
 });
 
-/** Rates that differ by twice as much differ by less than the 1 % that peers assume. */
+/** Two clocks with this drift in opposite directions stay within the 1 % that peers assume. */
 export const driftPpmMax = 4_900;
 
-/** A clock within a spread. */
+/** Draws a clock setting within a spread. */
 export function drawClock({ offsetMs, driftPpm }: ClockSpread, chance: Stream): ClockSetting {
   return {
     offsetMs: chance.between(-offsetMs, offsetMs),

@@ -5,14 +5,14 @@ import { type ClockSetting, MachineClock } from './machine-clock.ts';
 import type { Task } from './schedule.ts';
 
 export class Machine {
-  /** Unlike a peer's id, no two machines have the same. */
+  /** The name is unique, unlike the id of a peer. */
   readonly name: string;
   readonly clock: MachineClock;
   /** How long each turn keeps the processor busy, in microseconds. */
   turnCostUs = 0;
   readonly #kernel: Kernel;
   readonly #line: Task[] = [];
-  /** The timers in line that have let pass what stood behind them. */
+  /** The queued timers that have already moved to the end of the queue once. */
   readonly #passed = new Set<Task>();
   #pausedUntilUs = 0;
   #busyUntilUs = 0;
@@ -28,7 +28,7 @@ export class Machine {
     return this.#pausedUntilUs > this.#kernel.nowUs;
   }
 
-  /** Whether its processes run as they should: neither paused, nor slow, nor behind. */
+  /** Whether the machine runs tasks at once: it is not paused or slow, and has no queue. */
   get isPrompt(): boolean {
     return !this.isPaused && this.turnCostUs === 0 && this.#line.length === 0;
   }
@@ -41,7 +41,7 @@ export class Machine {
     return this.clock.wallMs(this.#kernel.nowUs);
   }
 
-  /** Nothing happens here before `resume`. */
+  /** No task runs on this machine until `resume`. */
   pause(): void {
     this.#pausedUntilUs = Number.POSITIVE_INFINITY;
   }
@@ -51,7 +51,7 @@ export class Machine {
     this.#resumeLater();
   }
 
-  /** Forgets what waited: the machine is switched off. */
+  /** Drops the queued tasks, because the machine is switched off. */
   reset(): void {
     this.#line.length = 0;
     this.#passed.clear();
@@ -84,7 +84,7 @@ export class Machine {
     this.#kernel.add({ atUs, kind: 'resume', actor: null, detail, run });
   }
 
-  /** A peer's timers ring after it has read what had arrived, as its Node runtime has it. */
+  /** Takes the next task. As in Node's runtime, a timer fires after the input that had arrived. */
   #takeNext(): Task | undefined {
     for (let next = this.#line.shift(); next !== undefined; next = this.#line.shift()) {
       const isDue = next.kind !== 'timer' || this.#line.length === 0;
@@ -99,7 +99,7 @@ export class Machine {
     this.#isResuming = false;
     if (!this.#isHeldUp) {
       const next = this.#takeNext();
-      // Out of line for as long as it is let in.
+      // `admits` accepts a task only if the queue is empty, so empty it for this call.
       const rest = this.#line.splice(0);
       if (next !== undefined) this.#kernel.perform(next);
       this.#line.unshift(...rest);

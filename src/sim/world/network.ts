@@ -45,7 +45,9 @@ interface NetworkSetup {
 export class Network {
   /** Called with each new link. */
   readonly onLink: Set<(link: Link) => void> = new Set();
-  /** As over TLS, no call sends its frame by itself. So a scenario can act between the two. */
+  /**
+   * As over TLS, no call sends its frame at once. So a scenario can act before the frame leaves.
+   */
   isTls = true;
   readonly #setup: NetworkSetup;
   readonly #links = new Map<string, Link>();
@@ -79,12 +81,12 @@ export class Network {
     this.#routes.set(hostname, machine);
   }
 
-  /** All directions that have been spoken of. */
+  /** All links that have been created so far. */
   links(): Iterable<Link> {
     return this.#links.values();
   }
 
-  /** What a process sees of the network: it listens at `url`, and dials from its machine. */
+  /** The transport of a process. It listens at `url`, and dials from the process's machine. */
   transport(actor: Actor, url: string, isProgram = false): Transport {
     return {
       dial: (to) => this.#dial(actor, to, isProgram),
@@ -100,21 +102,21 @@ export class Network {
     };
   }
 
-  /** How many connections stand. */
+  /** The number of open connections. */
   get openCount(): number {
     return [...this.#pairs].filter(({ dialler }) => dialler.isOpen).length;
   }
 
-  /** Breaks the connections between two machines; both ends are told, each in its time. */
-  reset(one: string, other: string, toldUs: readonly [number, number]): void {
+  /** Breaks the connections between two machines. Each end closes after its own delay. */
+  reset(one: string, other: string, delaysUs: readonly [number, number]): void {
     for (const { dialler, acceptor } of this.#between(one, other)) {
-      const [first, second] = dialler.actor.name === one ? toldUs : [toldUs[1], toldUs[0]];
+      const [first, second] = dialler.actor.name === one ? delaysUs : [delaysUs[1], delaysUs[0]];
       dialler.break('Connection reset', first);
       acceptor.break('Connection reset', second);
     }
   }
 
-  /** Breaks them so that each end reads what is under way, and then sees that it is gone. */
+  /** Breaks the connections between two machines. Messages in transit still arrive. */
   sever(one: string, other: string): void {
     for (const { dialler, acceptor } of this.#between(one, other)) {
       dialler.sever();
@@ -122,11 +124,11 @@ export class Network {
     }
   }
 
-  /** The connections between two machines carry nothing any more; only `told`, if any, notices. */
-  halfOpen(one: string, other: string, told: string | null): void {
+  /** Makes the connections between two machines silent. Only the machine `notified` notices. */
+  halfOpen(one: string, other: string, notified: string | null): void {
     for (const pair of this.#between(one, other)) {
       for (const end of [pair.dialler, pair.acceptor]) {
-        if (end.actor.name === told) end.break('Connection lost', 0);
+        if (end.actor.name === notified) end.break('Connection lost', 0);
         else if (end.isOpen) {
           end.deafen();
           this.#setup.effects.count('connections half-open');
@@ -135,7 +137,7 @@ export class Network {
     }
   }
 
-  /** A process has died. With `silent` its machine is off: it answers nothing until `relight`. */
+  /** Closes the sockets of an ended process. With `silent`, its machine is off until `relight`. */
   died(actor: Actor, how: Death): void {
     for (const [url, listening] of [...this.#listeners]) {
       if (listening.actor === actor) this.#listeners.delete(url);
@@ -153,7 +155,7 @@ export class Network {
 
   relight(machine: string): void {
     this.#dark.delete(machine);
-    // What was connected to the machine before it went off is answered with a reset.
+    // The machine answers its old connections with a reset.
     for (const { dialler, acceptor } of [...this.#pairs]) {
       const [mine, theirs] =
         dialler.actor.name === machine ? [dialler, acceptor] : [acceptor, dialler];

@@ -78,18 +78,18 @@ export const pointNames: readonly Point[] = [
 export interface Passing {
   readonly point: Point;
   readonly host: Host;
-  /** The node to or from which the message went, or whose link it is; `null` for other points. */
+  /** The node at the other end of the message or link; `null` for other points. */
   readonly other: string | null;
 }
 
-/** Told of the points that were passed; not asked again once it returns `true`. */
+/** Receives each passing. The listener is removed when it returns `true`. */
 type PointListener = (passing: Passing) => boolean;
 
 export class Points implements WorldListener {
   readonly #listeners = new Set<PointListener>();
   #passed: Passing[] = [];
 
-  /** Tells `listener` of each passing from now on, until it has had enough. */
+  /** Calls `listener` with each passing, until it returns `true`. */
   listen(listener: PointListener): void {
     this.#listeners.add(listener);
   }

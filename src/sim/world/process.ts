@@ -35,7 +35,7 @@ export class Process implements Runtime, Actor {
   readonly storage: Storage | null;
   readonly watcher: StepWatcher;
   readonly hasUniqueIds: boolean;
-  /** What is garbage-collected differs from run to run. */
+  /** No collector, because garbage collection differs from run to run. */
   readonly collector = null;
   readonly lonePeers = null;
   readonly #kernel: Kernel;
@@ -117,12 +117,12 @@ export class Process implements Runtime, Actor {
     return this.#set(ms, 'timer', () => {
       const before = this.#stepCount;
       callback();
-      // Not the core's own timer, then, but that of a call that waits.
+      // The core did not step, so this timer belongs to a waiting call and may settle it.
       if (this.#stepCount === before) this.#kernel.noteMicrotasks();
     });
   }
 
-  /** As a timer of the program itself: it may have microtasks in its wake. */
+  /** Sets a timer of a program. Its callback may settle promises. */
   sleep(ms: number, callback: () => void): Timer {
     return this.#set(ms, 'sleep', () => {
       this.#kernel.noteMicrotasks();
@@ -137,7 +137,7 @@ export class Process implements Runtime, Actor {
     });
   }
 
-  /** The machine's clock runs differently from now on: timers ring when it says so. */
+  /** Reschedules all timers, because the machine's clock has changed its rate. */
   onClockChange(): void {
     for (const timer of this.#timers) {
       if (timer.scheduled) timer.scheduled.isCancelled = true;
@@ -164,7 +164,7 @@ export class Process implements Runtime, Actor {
   }
 
   #schedule(timer: PendingTimer): void {
-    // Set anew when the clock runs again.
+    // `onClockChange` schedules the timer when the clock runs again.
     if (this.machine.clock.isFrozen) return;
     const atUs = this.machine.clock.trueUsOf(timer.dueUs, this.#kernel.nowUs);
     timer.scheduled = this.#kernel.add({
@@ -173,7 +173,7 @@ export class Process implements Runtime, Actor {
       actor: this,
       detail: '',
       run: () => {
-        // Set anew on a clock that has stood still meanwhile, or cancelled while it waited in line.
+        // The timer may have been cancelled, or its clock stopped, while this task was queued.
         if (!this.#timers.has(timer)) return;
         if (this.machine.clock.monotonicUs(this.#kernel.nowUs) < timer.dueUs) {
           this.#schedule(timer);

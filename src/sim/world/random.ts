@@ -65,7 +65,7 @@ export class Stream {
     return least + this.below(most - least + 1);
   }
 
-  /** Whether a thing of this chance, from 0 to 1, happens. */
+  /** Returns true with this probability, from 0 to 1. */
   chance(probability: number): boolean {
     return this.next() < probability * range;
   }
@@ -85,7 +85,7 @@ export class Stream {
     return mixed;
   }
 
-  /** Unpredictable to the peers, not to the seed. */
+  /** Random bytes. The seed determines them. */
   bytes(size: number): Uint8Array {
     const bytes = new Uint8Array(size);
     for (let at = 0; at < size; at += 1) bytes[at] = this.next() & 0xff;

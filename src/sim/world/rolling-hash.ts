@@ -4,7 +4,7 @@ export class RollingHash {
   #left = 0x811c9dc5;
   #right = 0x9747b28c;
 
-  /** Takes the lowest 32 bits in. */
+  /** Adds the lowest 32 bits of `value` to the hash. */
   word(value: number): void {
     this.#left = Math.imul(this.#left ^ value, 0x01000193);
     this.#right = Math.imul(this.#right ^ value ^ (this.#left >>> 15), 0x85ebca6b);

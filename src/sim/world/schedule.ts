@@ -1,6 +1,6 @@
 /** The future tasks in a binary heap, ordered by true time and then by insertion. */
 
-/** What an event is, for traces and for the hash. */
+/** The kind of an event, for traces and for the hash. */
 export type EventKind =
   | 'accept'
   | 'close'
@@ -14,14 +14,14 @@ export type EventKind =
   | 'timer'
   | 'turn';
 
-/** Where a task happens: a process on a machine that may stand still, and that may die. */
+/** The process in which a task runs. Its machine may be paused, and it may crash. */
 export interface Actor {
   readonly name: string;
-  /** Nothing happens any more where this is false. */
+  /** No task runs if this is false. */
   readonly isAlive: boolean;
-  /** Whether the task may happen now; if not, it is kept for later. */
+  /** Whether the task may run now. If not, the actor queues it. */
   admits(task: Task): boolean;
-  /** A task has happened. */
+  /** Called after a task has run. */
   ran(): void;
 }
 
@@ -31,12 +31,12 @@ export interface Task {
   readonly kind: EventKind;
   /** `null`: outside of all machines. */
   readonly actor: Actor | null;
-  /** The bytes that are delivered, or words for people. */
+  /** The delivered bytes, or a description. */
   readonly detail: Uint8Array | string;
   run(): void;
 }
 
-/** A task in its place. */
+/** A task in the schedule. */
 export interface Scheduled {
   readonly task: Task;
   readonly sequence: number;
@@ -56,7 +56,7 @@ export class Schedule {
     return scheduled;
   }
 
-  /** When the next task is; Infinity when there is none. */
+  /** The time of the next task; Infinity if there is none. */
   get nextAtUs(): number {
     for (let first = this.#heap[0]; first !== undefined; first = this.#heap[0]) {
       if (!first.isCancelled) return first.task.atUs;
@@ -65,7 +65,7 @@ export class Schedule {
     return Number.POSITIVE_INFINITY;
   }
 
-  /** The next task that was not cancelled, taken out; `undefined` when there is none. */
+  /** Removes and returns the next task that is not cancelled; `undefined` if there is none. */
   take(): Task | undefined {
     for (let first = this.#takeFirst(); first !== undefined; first = this.#takeFirst()) {
       if (!first.isCancelled) return first.task;

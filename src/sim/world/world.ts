@@ -8,28 +8,28 @@ import { Kernel } from './kernel.ts';
 import type { Latency } from './latency.ts';
 import { Network } from './network.ts';
 
-/** Sees each step of each core, before its outputs are carried out. */
+/** Receives each step of each core, before its outputs take effect. */
 export interface WorldListener {
   onStep(seen: SeenStep): void;
-  /** A turn is over. */
+  /** A turn has ended. */
   onTurn?(): void;
   onStart?(host: Host, core: WatchedCore, start: CoreStart): void;
   onEnd?(host: Host, core: WatchedCore, end: CoreEnd): void;
-  /** A process has ended without a word. */
+  /** A process was killed. */
   onKilled?(host: Host): void;
-  /** Something goes wrong. @returns what is called when it is over */
+  /** A fault begins. Returns a function that is called at its end. */
   onFault?(fault: SeenFault): () => void;
-  /** Nothing is wrong any more with these hosts, and with what lies between them. */
+  /** All faults of these hosts, and of the links between them, have ended. */
   onHealed?(hosts: readonly Host[]): void;
 }
 
-/** Something that goes wrong. */
+/** A fault, as listeners receive it. */
 export interface SeenFault {
-  /** In words. */
+  /** A description of the fault. */
   readonly what: string;
-  /** Those that it befalls. */
+  /** The affected hosts. */
   readonly hosts: readonly Host[];
-  /** Whether it is over some time later, rather than at once. */
+  /** Whether the fault has a duration. */
   readonly lasts: boolean;
 }
 
@@ -126,7 +126,7 @@ export class World {
       this.kernel.noteMicrotasks();
     }
     for (const output of outputs) {
-      // All others tell the application something, or begin to write.
+      // Any other output may settle a promise of the application, or begin a write.
       if (output.type !== 'frame') this.kernel.noteMicrotasks();
     }
     const seen = { host, core, step };
