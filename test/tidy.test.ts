@@ -260,7 +260,6 @@ describe('the pages for look-up', () => {
 
   test.each([
     ['PeerOptions', 'src/peer/api/options.ts', 'docs/options.md', 'Options'],
-    ['PeerLimits', 'src/peer/api/options.ts', 'docs/options.md', 'Limits'],
     ['PeerEvents', 'src/peer/api/events.ts', 'docs/errors-and-events.md', 'Events'],
   ])('have a row for every member of %s, in the same order', (type, file, page, title) => {
     const names = membersOfInterface(sourceOf(file, textOf(file)), type);

@@ -76,7 +76,8 @@ export interface QueryOptions {
    * takes a round trip, or `prepareTimeout` if a voter is silent. Each voter sends up to 10,000
    * names, so set `name` if you need one of them. The locks and claims of this peer are exact.
    * Those of other peers may have changed since the voters answered. Claims of other peers are
-   * missing if they have a `linger` and wait behind a claim of their own peer.
+   * missing if they have a `linger` and wait behind a claim of their own peer. A batch of another
+   * peer's callers is listed as one claim.
    *
    * @default the `queryScope` of the peer, `'local'` unless it is set
    */
