@@ -1,7 +1,7 @@
 /** Draws a trace as a Mermaid sequence diagram. */
 
 import { printable } from '../../peer/api/printable.ts';
-import { storyOf } from './story.ts';
+import { type StoryEvent, storyOf } from './story.ts';
 import type { Trace } from './trace-event.ts';
 
 /** How much of a trace is drawn. */
@@ -30,19 +30,35 @@ export function traceToMermaid(trace: Trace, options: MermaidOptions = {}): stri
   const lanes = story.lanes.map((lane) => lane.replace(/\W/g, '_'));
   const allLanes = lanes.length > 1 ? `${lanes[0]},${lanes.at(-1)}` : lanes.join();
   const lines: string[] = [];
-  for (const [index, { kind, title, lane }] of story.events.entries()) {
+  let drawnAt: number | undefined;
+  const draw = (at: number, line: string): void => {
+    const seconds = (at - (drawnAt ?? at)) / 1_000;
+    if (seconds >= 1) lines.push(`note over ${allLanes}: ${seconds.toFixed(1)} s later`);
+    drawnAt = at;
+    lines.push(line);
+  };
+  for (const [index, event] of story.events.entries()) {
+    const { at, kind, lane } = event;
     const message = messages.get(index);
     const from = message && lanes[story.events[message.from]?.lane ?? -1];
     if (from !== undefined && message?.isKeepAlive === false) {
       const label = [message.label, ...message.resources].join(' ');
-      lines.push(`${from}->>${lanes[lane]}: ${escaped(label)}`);
+      draw(at, `${from}->>${lanes[lane]}: ${escaped(label)}`);
     }
-    if (noted.has(kind)) lines.push(`note over ${lanes[lane] ?? allLanes}: ${escaped(title)}`);
+    if (noted.has(kind))
+      draw(at, `note over ${lanes[lane] ?? allLanes}: ${escaped(noteOf(event))}`);
   }
   const cut = lines.length - (options.last ?? 150);
   if (cut > 0) lines.splice(0, cut, `note over ${allLanes}: ${cut} earlier events are left out`);
   const participants = lanes.map((lane) => `participant ${lane}`);
   return `${['sequenceDiagram', ...participants, ...lines].join('\n  ')}\n`;
+}
+
+/** The note of a grant leaves out the frame that brought it, because an arrow shows that frame. */
+function noteOf({ event, kind, title }: StoryEvent): string {
+  if (kind !== 'granted' || event.type !== 'step' || event.input.type !== 'frame') return title;
+  const grants = event.outputs.filter((output) => output.type === 'granted');
+  return grants.map(({ claim, token }) => `claim ${claim} granted, token ${token}`).join('; ');
 }
 
 function escaped(text: string): string {

@@ -122,6 +122,20 @@ test('Mermaid gets arrows and notes, and no sign that ends a line of its', () =>
   expect(lines).toHaveLength(3 + 1 + 30);
 });
 
+test('Mermaid shows a wait of a second or more, and no shorter one', async () => {
+  let drawn = '';
+  const draw = (recorded: Trace): void => {
+    drawn = traceToMermaid(recorded);
+  };
+  await runSim({ network: 1, trace: draw }, async (sim) => {
+    for (const ms of [900, 2_500]) {
+      await sim.sleep(ms);
+      await sim.node('a').peer.acquire(`after ${ms}`);
+    }
+  });
+  expect(drawn.match(/[\d.]+ s later/g)).toEqual(['2.5 s later']);
+});
+
 test('the page needs nothing else, and cannot be broken out of', () => {
   const html = traceToHtml(trace, { title: '</title><script>' });
   expect(html).not.toMatch(/\b(src|href)=/);
