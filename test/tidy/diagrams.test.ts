@@ -1,0 +1,49 @@
+/**
+ * The diagrams of docs/how-it-works.md are drawn from a run of real peers in the simulator.
+ * `npx vitest run test/tidy/diagrams.test.ts --update` draws them into the page again.
+ */
+
+import { expect, test } from 'vitest';
+import { runSim } from '../../src/sim/run/run-sim.ts';
+import type { Sim } from '../../src/sim/scenario/sim.ts';
+import { traceToMermaid } from '../../src/sim/trace/to-mermaid.ts';
+import { isOfPeer, type Trace } from '../../src/sim/trace/trace-event.ts';
+import { textOf } from './sources.ts';
+
+/** Plays a grant, a hand-over and a crash. Returns the times before, between and after them. */
+async function play(sim: Sim): Promise<readonly number[]> {
+  const times: number[] = [];
+  const acquire = (id: string) => sim.node(id).peer.acquire('invoice');
+  const cut = async (): Promise<void> => {
+    await sim.sleep(100); // The last messages arrive.
+    times.push(sim.now);
+  };
+  await cut();
+  const first = await acquire('a');
+  await cut();
+  await Promise.all([acquire('b'), sim.sleep(10).then(() => first.release())]);
+  await cut();
+  await Promise.all([acquire('c'), sim.sleep(10).then(() => sim.node('b').crash())]);
+  await cut();
+  return times;
+}
+
+test('how-it-works.md shows a grant, a hand-over and a crash as they happen', async () => {
+  let trace: Trace = [];
+  let times: readonly number[] = [];
+  const keep = (recorded: Trace): void => {
+    trace = recorded.filter(isOfPeer);
+  };
+  await runSim({ nodes: 3, network: 1, trace: keep }, async (sim) => {
+    times = await play(sim);
+  });
+  const diagrams = times.slice(1).map((to, index) => {
+    const from = times[index] ?? to;
+    return traceToMermaid(trace.filter(({ at = 0 }) => at >= from && at < to));
+  });
+  const block = /(?<=^```mermaid\n)[\s\S]*?(?=^```$)/gm;
+  const page = textOf('docs/how-it-works.md');
+  expect(page.match(block)).toHaveLength(diagrams.length);
+  const drawn = page.replace(block, () => diagrams.shift() ?? '');
+  await expect(drawn).toMatchFileSnapshot('../../docs/how-it-works.md');
+});
