@@ -220,6 +220,14 @@ describe('documents', () => {
     expect(missing.map(([link]) => link)).toEqual(none);
   });
 
+  test('name commits only in the list of formats and in the upgrade notes', () => {
+    // Ids, replay tokens and colours have such digits too, after a `-` or a `#`.
+    const hash = /(?<![\w#-])(?=[a-f]*\d)(?=\d*[a-f])(?:[\da-f]{7,12}|[\da-f]{40})(?![\w-])/;
+    const pages = texts.map((path) => ({ path, text: textOf(path) }));
+    const naming = [...pages, ...src].filter(({ text }) => hash.test(text));
+    expect(naming.map(({ path }) => path)).toEqual(['CHANGELOG.md', 'docs/internals/formats.md']);
+  });
+
   test('protocol.md names traces that exist', () => {
     const protocol = textOf('docs/internals/protocol.md');
     const named = [...protocol.matchAll(/traces? ((?:`[a-z-]+`(?:, )?)+)/g)];
