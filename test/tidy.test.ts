@@ -41,6 +41,15 @@ const everything: readonly Source[] = [...src, ...outside, ...tests];
 
 const none: readonly string[] = [];
 
+/** The relative imports, also those on demand, whose target has a higher rank than their file. */
+function importsUpwards(sources: readonly Source[], rankOf: (path: string) => number): string[] {
+  return sources.flatMap(({ path, text }) =>
+    (text.match(/(?<=(from |import[ (])')\.[^']+/g) ?? [])
+      .filter((target) => rankOf(posix.join(path, '..', target)) > rankOf(path))
+      .map((target) => `${path} imports ${target}`),
+  );
+}
+
 describe('src', () => {
   test.each([
     ['fast-check', ['src/sim/commands/lock-commands.ts', 'src/sim/deprecated/plan-arbitrary.ts']],
@@ -57,6 +66,26 @@ describe('src', () => {
     expect(importsOf(others, name)).toEqual(none);
   });
 
+  test('shows four parts, each of which imports only the parts before it', () => {
+    const order = ['protocol', 'peer', 'sim', 'tools'];
+    const rankOf = (path: string): number => order.indexOf(path.split('/')[1] ?? '');
+    expect(src.filter(({ path }) => rankOf(path) < 0)).toEqual([]);
+    expect(importsUpwards(src, rankOf)).toEqual([
+      'src/peer/lazy-tools.ts imports ../tools/observer/service.ts',
+      'src/peer/lazy-tools.ts imports ../tools/page/peer-page.ts',
+    ]);
+  });
+
+  test('a folder of src/tools imports only the folders before it', () => {
+    const order = ['env', 'health', 'observer', 'report', 'metrics', 'page', 'cli'];
+    const rankOf = (path: string): number => {
+      return path.startsWith('src/tools/') ? order.indexOf(path.split('/')[2] ?? '') : -1;
+    };
+    const tools = sourcesIn('src/tools');
+    expect(tools.filter(({ path }) => rankOf(path) < 0)).toEqual([]);
+    expect(importsUpwards(tools, rankOf)).toEqual(none);
+  });
+
   test.each([
     [
       'src/protocol',
@@ -71,13 +100,9 @@ describe('src', () => {
     // The files at the top come last. Imports of types count, too.
     const order = [...folders.split(' ').map((folder) => `${root}/${folder}`), root];
     const rankOf = (path: string): number => order.indexOf(posix.dirname(path));
-    const wrong = sourcesIn(root).flatMap(({ path, text }) => {
-      if (rankOf(path) < 0) return [`${path} is in an unlisted folder`];
-      return (text.match(/(?<=(from|import) ')\.[^']+/g) ?? [])
-        .filter((target) => rankOf(posix.join(path, '..', target)) > rankOf(path))
-        .map((target) => `${path} imports ${target}`);
-    });
-    expect(wrong).toEqual(none);
+    const sources = sourcesIn(root);
+    expect(sources.map(({ path }) => path).filter((path) => rankOf(path) < 0)).toEqual(none);
+    expect(importsUpwards(sources, rankOf)).toEqual(none);
   });
 
   test('imports types by declarations, which the linter checks', () => {

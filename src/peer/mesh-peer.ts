@@ -28,7 +28,7 @@ import type {
 } from './api/singleton.ts';
 import type { PeerHealth, PeerStatus } from './api/status.ts';
 import type { Locks, LocksSnapshot, QueryOptions } from './api/web-locks.ts';
-import { ObserverGate, type ObserverService } from './connections/observer-gate.ts';
+import { ObserverGate } from './connections/observer-gate.ts';
 import { DiscoveryDriver } from './discovery/discovery-driver.ts';
 import type { MeshOutput } from './driver/driver-events.ts';
 import { crashError, DriverSupervisor, type SupervisorEvents } from './driver/driver-supervisor.ts';
@@ -62,7 +62,7 @@ import {
 } from './events/warnings.ts';
 import { recordsWarning } from './jobs/job-warnings.ts';
 import { createJobs, type PeerJobs } from './jobs/peer-jobs.ts';
-import { lazyPage } from './lazy-page.ts';
+import { lazyPage, loadService } from './lazy-tools.ts';
 import { LockManager } from './locks/lock-manager.ts';
 import { Queries } from './locks/queries.ts';
 import { MeshSemaphore } from './locks/semaphore.ts';
@@ -483,16 +483,5 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     this.#queries.close(errorFor('Cannot query'));
     this.#elections.close(errorFor('Cannot lead'));
     this.#jobs.singletons.close(errorFor('Cannot run'));
-  }
-}
-
-async function loadService(peer: Peer, log: Log): Promise<ObserverService | undefined> {
-  try {
-    const { serviceOf } = await import('../tools/observer/service.ts');
-    const parts = peerParts.get(peer);
-    return parts && serviceOf(parts);
-  } catch (err) {
-    log.write('error', 'Cannot load the code for observers. Check the installation', { err });
-    return undefined;
   }
 }

@@ -1,11 +1,27 @@
 /** What happened lately, for observers. Each kind has a list, so a burst hides no other kind. */
 
-import type { EventReport, StallReport } from '../../tools/observer/report.ts';
+import type { VoterState } from '../api/events.ts';
 import type { Refusal } from '../connections/refusal-reports.ts';
 import type { FaultCode } from '../runtime/cause.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { Emitter } from './emitter.ts';
 import { Pauses } from './pauses.ts';
+
+/** A pause of the event loop. */
+export interface StallReport {
+  /** When the pause ended. */
+  readonly at: number;
+  /** The pause took at least this long. */
+  readonly ms: number;
+}
+
+/** An event of a peer. `reason` is a `LostReason`, and `warning` is a `WarningType`. */
+export type EventReport = { readonly at: number } & (
+  | { readonly type: 'lost'; readonly name: string; readonly reason: string }
+  | { readonly type: 'warning'; readonly warning: string; readonly message: string }
+  | { readonly type: 'voter'; readonly voter: string; readonly state: VoterState }
+  | { readonly type: 'ready' | 'unready' }
+);
 
 const itemsMax = 32;
 

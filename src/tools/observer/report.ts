@@ -7,12 +7,12 @@
  * `runOnce`.
  */
 
-import type { VoterState } from '../../peer/api/events.ts';
 import type { LockMode } from '../../peer/api/lock.ts';
 import type { PeerStatus } from '../../peer/api/status.ts';
+import type { EventReport, StallReport } from '../../peer/events/journal.ts';
 import type { FaultCode, FaultFacts } from '../../peer/runtime/cause.ts';
 
-export type { FaultCode, FaultFacts };
+export type { EventReport, FaultCode, FaultFacts, StallReport };
 
 /** The mesh, as the asked peer sees it. */
 export interface MeshReport {
@@ -171,22 +171,6 @@ export interface RefusalReport {
   /** For `mesh`: the first option that differs. `here` is its value on the reporting peer. */
   readonly option: { readonly name: string; readonly here: string; readonly there: string } | null;
 }
-
-/** A pause of the event loop. */
-export interface StallReport {
-  /** When the pause ended. */
-  readonly at: number;
-  /** The pause took at least this long. */
-  readonly ms: number;
-}
-
-/** An event of a peer. `reason` is a `LostReason`, and `warning` is a `WarningType`. */
-export type EventReport = { readonly at: number } & (
-  | { readonly type: 'lost'; readonly name: string; readonly reason: string }
-  | { readonly type: 'warning'; readonly warning: string; readonly message: string }
-  | { readonly type: 'voter'; readonly voter: string; readonly state: VoterState }
-  | { readonly type: 'ready' | 'unready' }
-);
 
 /** The locks that match a question. */
 export interface LocksReport {

@@ -1,11 +1,27 @@
-/** The handler of `peer.page()`. It loads the code of the page at its first request. */
+/** The two tools that a peer loads at their first use. No other file here imports `src/tools`. */
 
 import type { RequestListener } from 'node:http';
 import type { PageHandler } from './api/page.ts';
 import type { Peer } from './api/peer.ts';
+import type { ObserverService } from './connections/observer-gate.ts';
+import type { Log } from './events/log.ts';
 import { optionsOf, refuse } from './options/call-checks.ts';
 import { isPlaceholder } from './options/placeholder.ts';
+import { peerParts } from './peer-parts.ts';
 
+/** The code that answers observers. */
+export async function loadService(peer: Peer, log: Log): Promise<ObserverService | undefined> {
+  try {
+    const { serviceOf } = await import('../tools/observer/service.ts');
+    const parts = peerParts.get(peer);
+    return parts && serviceOf(parts);
+  } catch (err) {
+    log.write('error', 'Cannot load the code for observers. Check the installation', { err });
+    return undefined;
+  }
+}
+
+/** The handler of `peer.page()`. */
 export function lazyPage(peer: Peer, secrets: readonly string[], options: unknown): PageHandler {
   const act = 'serve the page';
   const { password, trustLoopback } = optionsOf(options, act, ['password', 'trustLoopback']);
