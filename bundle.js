@@ -84,13 +84,16 @@ const adapterCore = {
   },
 };
 
-const licence = {
-  name: 'licence',
+/** An audit of a user's tree cannot see what is built in, so a notice names it. */
+const notice = {
+  name: 'notice',
   generateBundle() {
-    for (const name of ['msgpackr', 'preact']) {
-      const source = readFileSync(`node_modules/${name}/LICENSE`, 'utf8');
-      this.emitFile({ type: 'asset', fileName: `parts/${name}.LICENSE`, source });
-    }
+    const parts = ['msgpackr', 'preact'].map((name) => {
+      const { version } = JSON.parse(readFileSync(`node_modules/${name}/package.json`, 'utf8'));
+      return `${name} ${version}\n\n${readFileSync(`node_modules/${name}/LICENSE`, 'utf8')}`;
+    });
+    const source = ['lockmesh contains these packages.\n', ...parts].join('\n');
+    this.emitFile({ type: 'asset', fileName: 'NOTICE', source });
   },
 };
 
@@ -102,22 +105,30 @@ async function buildPage() {
     write: false,
     output: { minify: true },
   });
-  const notice = `/* Includes Preact. ${readFileSync('node_modules/preact/LICENSE', 'utf8')}*/`;
+  const licence = `/* Includes Preact. ${readFileSync('node_modules/preact/LICENSE', 'utf8')}*/`;
   const styles = ['base', 'layout', 'cards', 'pictures'].map((name) => {
     return readFileSync(`src/tools/page/browser/styles/${name}.css`, 'utf8');
   });
   // A browser drops carriage returns before it checks the hashes of the security policy.
   const literal = (text) => JSON.stringify(text.replaceAll('\r', ''));
-  return { PAGE_SCRIPT: literal(notice + output[0].code), PAGE_STYLE: literal(styles.join('')) };
+  return { PAGE_SCRIPT: literal(licence + output[0].code), PAGE_STYLE: literal(styles.join('')) };
 }
 
-const commonjs = { dir, entryFileNames: '[name].cjs', chunkFileNames: '[name].cjs' };
+/** Only the entries stand at the top. `lazy` has what loads on demand, `parts` what is shared. */
+function chunkFileName({ isDynamicEntry, moduleIds, name }) {
+  if (name.startsWith('parts/')) return '[name].cjs';
+  if (isDynamicEntry) return 'lazy/[name].cjs';
+  const [, tool] = /src.tools.(\w+)/.exec(moduleIds.at(-1) ?? '') ?? [];
+  return tool === undefined ? 'parts/[name].cjs' : `parts/${tool}/[name].cjs`;
+}
+
+const commonjs = { dir, entryFileNames: '[name].cjs', chunkFileNames: chunkFileName };
 
 await build([
   {
     ...common,
     input: { ...entries, cli: 'src/tools/cli/main.ts' },
-    plugins: [licence],
+    plugins: [notice],
     // Otherwise, code shared by the page and the commands moves into cli.cjs, which runs on load.
     experimental: { chunkOptimization: { mergeCommonChunks: false } },
     transform: { ...common.transform, define: await buildPage() },

@@ -6,6 +6,25 @@ import { posix } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { exists, filesIn, textOf } from './sources.ts';
 
+describe('dist/package', () => {
+  const files = filesIn('dist/package', '').filter((path) => path.includes('.'));
+
+  test('has no empty file, and none with a number in its name', () => {
+    expect(files).toContain('dist/package/parts/mesh.cjs');
+    expect(files.filter((path) => /\d/.test(path) || textOf(path).trim() === '')).toEqual([]);
+  });
+
+  test('names each package that is built in, with its version', () => {
+    const code = files.filter((path) => path.endsWith('js')).map(textOf);
+    const built = code.join('').matchAll(/^\/\/ .*node_modules\/([^/]+)|Includes (Preact)/gm);
+    const names = new Set([...built].map(([, name, other]) => name ?? other?.toLowerCase()));
+    const wanted = [...names].sort().map((name) => {
+      return `${name} ${JSON.parse(textOf(`node_modules/${name}/package.json`)).version}`;
+    });
+    expect(textOf('dist/package/NOTICE').match(/^\S+ [\d.]+$/gm)).toEqual(wanted);
+  });
+});
+
 describe('package.json', () => {
   const { files, scripts } = JSON.parse(textOf('package.json'));
 

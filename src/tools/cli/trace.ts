@@ -1,11 +1,20 @@
 /** `lockmesh trace`: draws and checks traces, and checks histories. */
 
 import { basename } from 'node:path';
+import { traceToShiviz } from '../../sim/deprecated/to-shiviz.ts';
+import { checkHistory } from '../../sim/history/check-history.ts';
+import type { HistoryModelName } from '../../sim/history/lock-rules.ts';
 import { readOperations } from '../../sim/history/ndjson.ts';
-import * as sim from '../../sim/index.ts';
+import type { HistoryOperation } from '../../sim/history/operation.ts';
 import { type JsonLine, parseLine } from '../../sim/json-lines.ts';
+import type { TraceReport } from '../../sim/trace/check-trace.ts';
+import { checkTrace } from '../../sim/trace/check-trace.ts';
+import { formatTrace } from '../../sim/trace/format-trace.ts';
 import { mergeTraces } from '../../sim/trace/merge.ts';
 import { readRecords } from '../../sim/trace/read-trace.ts';
+import { traceToHtml } from '../../sim/trace/to-html.ts';
+import { traceToMermaid } from '../../sim/trace/to-mermaid.ts';
+import type { Trace } from '../../sim/trace/trace-event.ts';
 import { isOfPeer } from '../../sim/trace/trace-event.ts';
 import { formatCount, formatList } from '../report/text.ts';
 import { Failure, messageOf } from './failure.ts';
@@ -20,7 +29,7 @@ export interface TraceFlags {
   readonly from?: number;
   readonly html?: string;
   readonly mermaid?: string;
-  readonly model?: sim.HistoryModelName;
+  readonly model?: HistoryModelName;
   readonly out?: string;
   readonly shiviz?: string;
   readonly skew?: number;
@@ -51,7 +60,7 @@ function filesOf(flags: TraceFlags) {
 }
 
 interface ReadTrace {
-  readonly events: sim.Trace;
+  readonly events: Trace;
   /** One sentence for each line that was left out. */
   readonly notes: readonly string[];
 }
@@ -60,7 +69,7 @@ interface ReadTrace {
 async function read(
   paths: readonly string[],
   flags: TraceFlags,
-): Promise<ReadTrace | { readonly operations: readonly sim.HistoryOperation[] }> {
+): Promise<ReadTrace | { readonly operations: readonly HistoryOperation[] }> {
   const period = 'from' in flags || 'to' in flags ? new TracePeriod(flags.from, flags.to) : null;
   const files = await readRecordings(paths, period);
   const isHistory = files.some(({ lines }) => isOperation(lines.find(({ text }) => text !== '')));
@@ -84,10 +93,10 @@ function isOperation(line: JsonLine | undefined): boolean {
 }
 
 function judgeHistory(
-  operations: readonly sim.HistoryOperation[],
+  operations: readonly HistoryOperation[],
   { model, strict, budget }: TraceFlags,
 ): Answer {
-  const json = sim.checkHistory(operations, {
+  const json = checkHistory(operations, {
     ...(model !== undefined && { model }),
     strict,
     budget,
@@ -106,15 +115,15 @@ function showTrace(input: ReadTrace, paths: readonly string[], flags: TraceFlags
   });
   const files = filesOf(flags);
   const isChecked = flags.check || files.length === 0;
-  const report = isChecked ? sim.checkTrace(events, { without, clockSkew: flags.skew }) : undefined;
+  const report = isChecked ? checkTrace(events, { without, clockSkew: flags.skew }) : undefined;
   const skipped = without.map((name) => `${name}, because of --without`);
   const shown = report && { ...report, unjudged: [...report.unjudged, ...skipped] };
   const title = paths.map((path) => basename(path)).join(', ');
   const draw = {
     out: () => inParts(events),
-    shiviz: () => [sim.traceToShiviz(events)],
-    mermaid: () => [sim.traceToMermaid(events)],
-    html: () => [sim.traceToHtml(events, { title, report: shown })],
+    shiviz: () => [traceToShiviz(events)],
+    mermaid: () => [traceToMermaid(events)],
+    html: () => [traceToHtml(events, { title, report: shown })],
   };
   for (const { flag, path } of files) writePrivately(path, draw[flag]());
   const written = files.map(({ path }) => path);
@@ -137,17 +146,13 @@ function showTrace(input: ReadTrace, paths: readonly string[], flags: TraceFlags
 }
 
 /** A whole trace can be longer than the longest string. */
-function* inParts(events: sim.Trace): Generator<string> {
+function* inParts(events: Trace): Generator<string> {
   for (let at = 0; at < events.length; at += 1_000) {
-    yield sim.formatTrace(events.slice(at, at + 1_000));
+    yield formatTrace(events.slice(at, at + 1_000));
   }
 }
 
-function judgeTrace(
-  events: sim.Trace,
-  report: sim.TraceReport,
-  skipped: readonly string[],
-): Answer {
+function judgeTrace(events: Trace, report: TraceReport, skipped: readonly string[]): Answer {
   const { compared, grants, notReplayed } = report;
   // A simulation records its failure, and makes checks that a replay cannot make.
   const recorded = events.flatMap((each) => {
