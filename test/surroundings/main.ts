@@ -9,9 +9,10 @@
 
 import assert from 'node:assert/strict';
 import { withCompose } from './compose.ts';
-import { inFastify, inNest } from './frameworks.ts';
+import { inExpress, inFastify } from './frameworks.ts';
 import { onKubernetes } from './kubernetes.ts';
 import { withNameServer } from './name-server.ts';
+import { inNest } from './nest.ts';
 import { behindNginx } from './nginx.ts';
 import { pageChecks } from './page.ts';
 import { pageBehindNginx } from './page-proxy.ts';
@@ -28,7 +29,8 @@ const checks = {
   'the manifests fit the schema of Kubernetes, and their pods start and update': onKubernetes,
   'Compose reads its files, and the voters survive a new secret and a lost disk': withCompose,
   'the recipe for Fastify takes locks, and finishes its requests at a stop': inFastify,
-  'the recipe for NestJS compiles, and does the same': inNest,
+  'the recipe for Express does the same': inExpress,
+  'the recipe for NestJS does the same, runs a job once under PM2, and ends its test': inNest,
   'the snippets for schedulers run each fire once, through an update and a crash': withSchedulers,
   'the recipe for S3 refuses a stale holder, and repeats a write after a conflict': withS3,
   'promtool accepts the alert rules, and each rule passes its test': withPromtool,

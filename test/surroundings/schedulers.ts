@@ -1,6 +1,6 @@
 /**
- * The snippets of docs/leaders-and-jobs.md run from the text of that page, with the real schedulers
- * and a faster schedule. Three processes with `discover` are all replaced. Then a winner is killed.
+ * The snippets for schedulers run from the text of the manual, with the real schedulers and a
+ * faster schedule. Three processes with `discover` are all replaced. Then a winner is killed.
  */
 
 import assert from 'node:assert/strict';
@@ -10,13 +10,13 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { projectRoot } from '../project-root.ts';
-import { compileFolder, nest } from './frameworks.ts';
+import { compileFolder } from './frameworks.ts';
+import { nest } from './nest.ts';
 import { Recipes, terminate, until } from './recipes.ts';
 import { judge, type Note, notesFile, ofType, periodMs, schedulers } from './scheduled-notes.ts';
 
 const packages = [
   ...nest,
-  '@nestjs/schedule@12.0.2',
   '@types/node-schedule@2.1.8',
   'cron@4.4.2',
   'croner@11.2.0',
@@ -45,10 +45,11 @@ import './croner.js';
 import './setInterval.js';
 import { Module } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
+import { ScheduleModule } from '@nestjs/schedule';
 import { LocksModule } from './locks.module.js';
-import { JobsModule } from './nestjsschedule.js';
+import { Digest } from './nestjsschedule.js';
 export { accessToken } from './Workthatisdoneonce.js';
-@Module({ imports: [LocksModule, JobsModule] })
+@Module({ imports: [LocksModule, ScheduleModule.forRoot()], providers: [Digest] })
 class AppModule {}
 export const app = await NestFactory.createApplicationContext(AppModule, { logger: ['error'] });`,
 };
@@ -83,7 +84,8 @@ function writeProgram(recipes: Recipes): void {
     const section = sections.find((text) => text.startsWith(`${title}\n`)) ?? '';
     const code = /^```\w+\n(.*?)^```/ms.exec(section)?.[1] ?? assert.fail(`No snippet: ${title}`);
     const faster = code
-      .replace("'0 3 * * *'", `'*/${periodMs / 1_000} * * * * *'`)
+      .replace("console.log('sends the digest')", 'work()')
+      .replace(/'(0 3|\*\/15)[ *]+'/, `'*/${periodMs / 1_000} * * * * *'`)
       .replace('interval = 60_000', `interval = ${periodMs}`);
     recipes.write(`${title.replaceAll(/[^\w-]/g, '')}.ts`, faster);
   }
