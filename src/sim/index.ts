@@ -5,16 +5,16 @@
  * @module
  */
 
-// run/       runSim: options, seeds, one run, shrinking. Start reading at run-sim.ts.
-// scenario/  what a scenario can call: Sim, its nodes, links and programs
-// world/     simulated time, machines, disks and network
-// guards/    refuse real clocks, timers and sockets during a run
-// faults/    how faults are drawn and applied
-// model/     a model of each peer, built from its inputs and outputs
-// checks/    one file for each check; they listen to the model
-// history/   records and judges the calls of an application
-// trace/     records, replays and shows the steps of peers
-// commands/  model-based tests with fast-check
+// run/        runSim: options, seeds, one run, shrinking. Start reading at run-sim.ts.
+// scenario/   what a scenario can call: Sim, its nodes, links and programs
+// world/      simulated time, machines, disks and network
+// guards/     refuse real clocks, timers and sockets during a run
+// faults/     how faults are drawn and applied
+// model/      a model of each peer, built from its inputs and outputs
+// checks/     one file for each check; they listen to the model
+// history/    records and judges the calls of an application
+// trace/      records, replays and shows the steps of peers
+// commands/   model-based tests with fast-check
 // deprecated/ runs as plain data (plans), and old export formats
 
 export type { NodeSizes } from '../protocol/node.ts';
