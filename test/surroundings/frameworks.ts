@@ -39,6 +39,11 @@ export interface Server {
   readonly env?: Environment;
   /** A path that answers 200 when the server runs. */
   readonly probe: string;
+}
+
+interface Expected {
+  /** A further check of each running instance. */
+  readonly visit?: (origin: string) => Promise<unknown>;
   /** The exit code or the signal with which the server ends after SIGTERM. */
   readonly end: number | string;
 }
@@ -102,9 +107,10 @@ export async function compileFolder(recipes: Recipes): Promise<void> {
  * Two instances meet in a folder, and their requests wait for one lock. Then each instance is
  * stopped while it reads a request, so that request asks for its lock only after the signal.
  */
-export async function serveAndStop(recipes: Recipes, server: Server): Promise<void> {
+export async function serveAndStop(recipes: Recipes, server: Server & Expected): Promise<void> {
   const ports = await freePorts(2);
   const instances = await Promise.all(ports.map((port) => start(recipes, server, port)));
+  for (const { origin } of instances) await server.visit?.(origin);
   const discover = join(recipes.folder, 'locks');
   await using own = await createPeer({ discover, logger: false, mesh: 'billing' });
   const lock = await own.acquire('invoice:42', { timeout: 30_000 });

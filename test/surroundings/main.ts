@@ -13,6 +13,7 @@ import { inExpress, inFastify } from './frameworks.ts';
 import { onKubernetes } from './kubernetes.ts';
 import { withNameServer } from './name-server.ts';
 import { inNest } from './nest.ts';
+import { inNext } from './next.ts';
 import { behindNginx } from './nginx.ts';
 import { pageChecks } from './page.ts';
 import { pageBehindNginx } from './page-proxy.ts';
@@ -31,6 +32,7 @@ const checks = {
   'the recipe for Fastify takes locks, and finishes its requests at a stop': inFastify,
   'the recipe for Express does the same': inExpress,
   'the recipe for NestJS does the same, runs a job once under PM2, and ends its test': inNest,
+  'the recipe for Next.js does the same, and keeps one peer through a reload': inNext,
   'the snippets for schedulers run each fire once, through an update and a crash': withSchedulers,
   'the recipe for S3 refuses a stale holder, and repeats a write after a conflict': withS3,
   'promtool accepts the alert rules, and each rule passes its test': withPromtool,
