@@ -34,7 +34,7 @@ export interface HistoryModel {
 
 export interface LockRules {
   readonly name: HistoryModelName;
-  /** How much may be held of a name at once. */
+  /** The total weight that the holders of one name may have. */
   readonly capacity: number;
   readonly shares: boolean;
   readonly isFenced: boolean;

@@ -13,11 +13,11 @@ import {
 } from './operation.ts';
 
 /**
- * - `grant`: the hold begins; what it takes must be free.
- * - `end`: it ends; it must be there.
- * - `share`: it is shared from then on; it must be there.
- * - `held`, `gone`: it must be there, or must not.
- * - `refuse`: what was asked for must not be free.
+ * - `grant`: the hold begins. Its names must have room.
+ * - `end`: the hold ends. It must exist.
+ * - `share`: the hold is downgraded. It must exist.
+ * - `held`, `gone`: the hold must exist, or must not exist.
+ * - `refuse`: one of the names must lack room.
  */
 export type MoveKind = 'grant' | 'end' | 'share' | 'held' | 'gone' | 'refuse';
 
@@ -108,7 +108,7 @@ function movesOf(history: readonly HistoryOperation[], rules: LockRules): readon
   return moves;
 }
 
-/** The name of an exclusive lock on one name. Most locks are such, and they reuse their wants. */
+/** The name, if the operation locks one name exclusively. Such operations reuse their wants. */
 function plainNameOf({ names, mode, permits }: HistoryOperation): string | null {
   const isPlain = names.length === 1 && mode !== 'shared' && permits === undefined;
   return isPlain && typeof names[0] === 'string' ? names[0] : null;

@@ -79,7 +79,9 @@ class RecordedPeer extends CheckedEmitter implements Peer {
     };
   }
 
-  /** Not before, because a test may record a stand-in that has no events. */
+  /**
+   * Forwards an event only once it has a listener, because a test's stand-in may have no events.
+   */
   protected override onListen(event: string | symbol): void {
     const name = peerEvents.find((known) => known === event);
     if (name === undefined || !this.#unforwarded.delete(name)) return;

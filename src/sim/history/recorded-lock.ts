@@ -17,7 +17,7 @@ export class RecordedLock implements Lock, RecordedHold {
   readonly #lock: Lock;
   readonly #of: HeldOf;
   readonly #recorder: HistoryRecorder;
-  /** The latest moment at which it was held for certain. */
+  /** The latest moment at which the lock was certainly held. */
   #heldAt: number;
   #isOver = false;
 
@@ -36,7 +36,7 @@ export class RecordedLock implements Lock, RecordedHold {
     }
   }
 
-  /** The lock itself. */
+  /** The wrapped lock. */
   get recorded(): Lock {
     return this.#lock;
   }

@@ -92,7 +92,7 @@ export function checkTrace(trace: Trace, options: CheckTraceOptions = {}): Trace
 interface Running {
   readonly host: Host;
   readonly core: ReplayedCore | RecordedCore;
-  /** After its outputs differ, only the checkers go on. After a gap or an error, nothing does. */
+  /** After different outputs, only the checkers continue. After a gap or an error, nothing does. */
   state: 'same' | 'different' | 'stopped';
   sequence: number;
 }

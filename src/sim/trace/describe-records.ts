@@ -9,7 +9,7 @@ import type { RecordSlot, StoredRecord } from '../../protocol/model/record.ts';
 
 type Show = (stamp: Stamp) => string;
 
-/** A line names so many slots. */
+/** The most slots that one line shows. */
 const slotsMax = 4;
 
 export function describeRecordCall(call: RecordCall, show: Show): string {

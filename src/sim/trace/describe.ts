@@ -219,7 +219,7 @@ export function describeFailure(failure: Failure): string {
   }
 }
 
-/** What a node keeps: as a voter its list in order, as a coordinator its rounds. */
+/** Describes a node: the entries of its voter in order, and the rounds of its coordinator. */
 export function describeNode(snapshot: NodeSnapshot): string[] {
   const { voter, coordinator, recovery, slots: voters } = snapshot;
   const rivals = recovery?.rivals.map((peer) => `, gives way to ${peer}`) ?? [];

@@ -56,8 +56,8 @@ export function readRecords(
 }
 
 /**
- * Such a line has no line end, or a restarted process has marked it with an empty line. After a
- * power cut, it may consist of zeros.
+ * Whether a line was cut off. Such a line has no line end, or a restarted process has marked it
+ * with an empty line. After a power cut, it may consist of zeros.
  */
 function isUnfinished(lines: readonly JsonLine[], index: number): boolean {
   const isMarked = lines[index + 1]?.text === '' && index + 2 < lines.length;

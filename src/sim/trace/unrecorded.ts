@@ -2,7 +2,7 @@
 
 import type { TimedEvent } from './replayed-core.ts';
 
-/** A killed process may lose the records of its last moments. That is no cut file. */
+/** A killed process may lose the records of its last moments. That does not count as missing. */
 const lastMomentsMs = 1_000;
 
 /** Returns one entry of `unjudged` for each such peer. Frames without a known sender show them. */

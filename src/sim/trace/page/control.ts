@@ -1,6 +1,6 @@
 /**
- * The last part of the script of the page, as text: what keys, pointer and controls do, and the
- * details of the event that is selected.
+ * The last part of the page's script, as text: keys, pointer, controls, and the details of the
+ * selected event.
  */
 
 export const control: string = String.raw`

@@ -1,6 +1,6 @@
 /**
- * The third part of the script of the page, as text: arrows, events, what is selected, the names of
- * the lanes, and the overview above them.
+ * The third part of the page's script, as text: arrows, events, the selection, the names of the
+ * lanes, and the overview.
  */
 
 export const drawEvents: string = `

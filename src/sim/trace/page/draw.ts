@@ -1,6 +1,6 @@
 /**
- * The second part of the script of the page, as text: puts the present window on the canvas. What
- * lies outside of it is not gone through.
+ * The second part of the page's script, as text. It draws the visible window on the canvas, and
+ * skips the events outside of it.
  */
 
 export const draw: string = `

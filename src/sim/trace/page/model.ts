@@ -1,9 +1,9 @@
 /**
- * The first part of the script of the page, as text: what is drawn, which of it is shown, and where
- * it stands. It runs in the browser, with nothing but the page's own data.
+ * The first part of the page's script, as text: the data, the filters and the layout. It runs in
+ * the browser, and needs only the page's own data.
  *
- * A place is a number on the axis: the rank of an event among those shown, or its time. The window
- * is from place `view.from` on, `view.scale` pixels for each.
+ * A place is a number on the axis: the rank of an event among the shown events, or its time. The
+ * window begins at place `view.from`, with `view.scale` pixels for each place.
  */
 
 export const model: string = `

@@ -1,6 +1,6 @@
 /**
- * How the page of a trace looks. Colours are named once, for light and for dark; what is drawn on
- * the canvas takes them from here.
+ * The styles of a trace's page. Each colour is defined once for the light theme and once for the
+ * dark theme. The canvas reads its colours from here.
  */
 
 export const style: string = `
