@@ -215,18 +215,13 @@ describe('tries for a full semaphore', () => {
     expect(rounds()).toBe(1);
   });
 
-  test('end when their peer closes', async () => {
+  test('fail with ERR_PEER_CLOSED if their peer closes before they end', async () => {
     const { world, peer } = await onePeer();
     ask(peer, 50, 50);
-    const tried = errorOf(
-      peer
-        .semaphore('pool', 100)
-        .tryAcquire()
-        .then(() => peer.close()),
-    );
-    const late = errorOf(peer.semaphore('pool', 49).tryAcquire());
-    await world.run(Promise.all([peer.close(), tried]));
-    expect(await late).toMatchObject({ code: 'ERR_PEER_CLOSED' });
+    await world.settle();
+    const tried = errorOf(peer.semaphore('pool', 50).tryAcquire());
+    await world.run(peer.close());
+    expect(await tried).toMatchObject({ code: 'ERR_PEER_CLOSED' });
   });
 });
 
