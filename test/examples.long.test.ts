@@ -94,7 +94,7 @@ describe('the examples', () => {
     ]);
   });
 
-  test('deadlock names the circle, and both get through', async () => {
+  test('deadlock prints the cycle, and one caller gets both locks', async () => {
     const lines = await run('deadlock', String(await threeFreePorts()));
     expect(lines.toSorted()).toEqual([
       'a caller holds account:1 and waits for account:2',

@@ -32,7 +32,7 @@ describe('their grants', () => {
     expect(maxOverMin).toBe(2);
   });
 
-  test('have gaps from a release to the next holder, whoever that is', () => {
+  test('have gaps from a release to the next grant on any instance', () => {
     const one = grants([100, 110, 112], [112, 130, 131]);
     const other = grants([100, 115, 116]);
     const { handoffP50Ms, handoffP99Ms, overlaps } = judge([one, other], span);

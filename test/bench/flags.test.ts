@@ -151,11 +151,11 @@ describe('a run', () => {
     expect(quick.life).toBe(false);
   });
 
-  test('measures what it is told to, also when it is quick', () => {
+  test('measures the systems in --systems, even with --quick', () => {
     expect(names('--quick', '--systems', 'etcd-3')).toEqual(['etcd-3']);
   });
 
-  test('takes only the measures that it is told to', () => {
+  test('takes only the measures in --measures', () => {
     const plan = planOf(speedFlags(['--measures', 'held,in64']));
     expect(plan.measures).toEqual(['in64', 'held']);
     expect(plan.life).toBe(false);

@@ -42,7 +42,7 @@ describe('a profile', () => {
     timeDeltas: [1_000, 1_000, 1_000, 1_000, 1_000, 1_000],
   } as Parameters<typeof selfTimes>[0];
 
-  test('is told by functions, without what is idle or out of the part', () => {
+  test('gives the share of each function, without idle time or samples outside the span', () => {
     expect(selfTimes(profile, { fromMs: 3, untilMs: 6 })).toEqual([
       { place: 'second peer/way.js:10', share: 2 / 3 },
       { place: 'first peer/way.js:10', share: 1 / 3 },

@@ -104,7 +104,7 @@ test('a run has its end if any voter has received that end', async () => {
   expect((await world.run(observer.jobs())).jobs).toMatchObject([{ outcome: 'succeeded' }]);
 });
 
-test('the start of a run is told by the clock of the asked peer', async () => {
+test('the start time of a run uses the clock of the asked peer', async () => {
   const { world, observer, a } = await observedMesh(['a']);
   await world.run(fire(a, 'tick'), 5_000);
   world.wallAtZero += 3_600_000;

@@ -26,7 +26,7 @@ describe('acquireAny()', () => {
     expect(a.status()).toMatchObject({ held: 1, pending: 0 });
   });
 
-  test('never says to anybody that it holds more than one', async () => {
+  test('sends COMMIT for only one of its alternatives', async () => {
     const { world, peers } = await meshOfThree();
     const frames = framesFrom(world, 'a');
     const lock = await world.run(peers[0].acquireAny(['x', 'y', 'z']));

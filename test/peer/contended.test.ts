@@ -19,7 +19,7 @@ test('lock.contended aborts when another peer waits, and the lock is held on', a
   expect((await world.run(waiting)).held).toBe(true);
 });
 
-test('lock.contended is aborted where somebody waits already when it is first read', async () => {
+test('lock.contended aborts if a waiter exists before it is first read', async () => {
   const { world, a, b, c } = await meshOfThree();
   const lock = await world.run(a.acquire('x'));
   void b.acquire('x');

@@ -44,7 +44,7 @@ describe('acquire() with holding', () => {
     expect((await world.run(older)).held).toBe(true);
   });
 
-  test('fails for the youngest of three, wherever in the circle it stands', async () => {
+  test('fails the youngest of three claims, at any place in the cycle', async () => {
     for (const first of [0, 1, 2]) {
       const { world, peers } = await meshOfThree();
       const names = ['x', 'y', 'z'];
@@ -68,7 +68,7 @@ describe('acquire() with holding', () => {
     }
   });
 
-  test('finds circles of one peer, and of members through voters', async () => {
+  test('finds cycles within one peer, and between members through voters', async () => {
     const { world, a, m, n } = await meshOf(['a', 'm', 'n']);
     for (const [one, other] of [
       [a, a],
@@ -88,7 +88,7 @@ describe('acquire() with holding', () => {
     }
   });
 
-  test('finds a circle through one who waits in another group', async () => {
+  test('finds a cycle through a waiter in another group of voters', async () => {
     const { world, a, b, c, d } = await meshOf(['a', 'b', 'c', 'd', 'e'], { replicas: 1 });
     const ways: string[] = [];
     for (const far of ['l', 'm', 'n', 'o', 'p', 'q', 'r']) {
@@ -143,7 +143,7 @@ describe('acquire() with holding', () => {
     expect((await world.run(writer)).held).toBe(true);
   });
 
-  test('takes no circle for one of which a lock was released, or lost', async () => {
+  test('reports no deadlock if a lock of the cycle was released or lost', async () => {
     const { world, a, b, x, y } = await twoHolders();
     const z = await world.run(b.acquire('z', { maxHold: 50 }));
     const forZ = a.acquire('z', { holding: [x], timeout: 5_000 });
@@ -230,7 +230,7 @@ describe('locks.request()', () => {
 });
 
 describe('a cycle with other kinds of lock', () => {
-  test('counts what is downgraded as held, for whoever wants it exclusively', async () => {
+  test('includes a downgraded lock that blocks an exclusive claim', async () => {
     const { world, a, b, c, x, y } = await twoHolders();
     await x.downgrade();
     expect((await world.run(c.acquire('x', { mode: 'shared' }))).held).toBe(true);
@@ -247,7 +247,7 @@ describe('a cycle with other kinds of lock', () => {
     expect(await isSettled(world, older)).toBe(false);
   });
 
-  test('ends with what is downgraded for whoever wants to share it', async () => {
+  test('ends when a downgrade lets a shared claim be granted', async () => {
     const { world, a, b, x, y } = await twoHolders();
     const older = a.acquire('y', { holding: [x] });
     await world.advance(5);
@@ -259,7 +259,7 @@ describe('a cycle with other kinds of lock', () => {
     expect((await world.run(older)).held).toBe(true);
   });
 
-  test('is no matter for one that steals: the other loses what closes the circle', async () => {
+  test('is no deadlock if one claim steals: the previous holder loses its lock', async () => {
     const { world, a, b, x, y } = await twoHolders({ allowSteal: true });
     const older = a.acquire('y', { holding: [x] });
     await world.advance(5);
@@ -272,7 +272,7 @@ describe('a cycle with other kinds of lock', () => {
   });
 });
 
-test('finds the one circle among many claims of a caller, some of them at a time', async () => {
+test('finds the one cycle among many claims of a caller, a few claims at a time', async () => {
   const { world, a, b, c } = await meshOfThree();
   const [x, z] = [await world.run(a.acquire('x')), await world.run(b.acquire('z'))];
   for (let at = 0; at < 40; at++) {
@@ -290,7 +290,7 @@ test('finds the one circle among many claims of a caller, some of them at a time
   });
 });
 
-test('a circle is found where each knows another voter besides one that knows all', async () => {
+test('finds a cycle between members that reach only one voter in common', async () => {
   const { world, m, n } = await meshOf(['a', 'b', 'c', 'm', 'n']);
   world.network.cut('m', 'c');
   world.network.cut('n', 'a');

@@ -65,7 +65,7 @@ describe('downgrade()', () => {
     expect(held.map(({ mode }) => mode)).toEqual(['shared', 'shared', 'shared']);
   });
 
-  test('of a lock that would linger lets it go when it is released', async () => {
+  test('of a lock with linger keeps the next claim of its peer waiting', async () => {
     const { world, a, b } = await meshOfThree();
     const lock = await world.run(a.acquire('x', { linger: 60_000 }));
     const next = a.acquire('x', { linger: 60_000 });
@@ -76,7 +76,7 @@ describe('downgrade()', () => {
     expect((await world.run(next)).token).toBeGreaterThan(lock.token);
   });
 
-  test('is told again on a link that has broken', async () => {
+  test('is sent again after a broken link returns', async () => {
     const { world, a, b } = await meshOfThree({ lease: 1_000 });
     const lock = await world.run(a.acquire('x'));
     const waiting = b.acquire(reader);
@@ -90,7 +90,7 @@ describe('downgrade()', () => {
     expect(lock.held).toBe(true);
   });
 
-  test('has the holder told only of those that cannot share it', async () => {
+  test('makes contended abort only for an exclusive claim', async () => {
     const { world, a, b, c } = await meshOfThree();
     const lock = await world.run(a.acquire('x'));
     await lock.downgrade();

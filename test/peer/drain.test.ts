@@ -93,7 +93,7 @@ test('a claim that gives up is not waited for', async () => {
   expect((await results).map(({ status }) => status)).toEqual(['rejected', 'rejected']);
 });
 
-test('a leader is told to end at once and waited for, and no campaign begins to lead', async () => {
+test('close() aborts a leader and waits for its work, and no campaign wins', async () => {
   const { world, a, b } = await meshOfThree();
   const log: string[] = [];
   const { opened, open } = gate();

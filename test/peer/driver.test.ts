@@ -151,7 +151,7 @@ describe('more than a link takes at once', () => {
 });
 
 describe('a frame that is none', () => {
-  test('costs its sender the link, is told once, and disturbs nobody', async () => {
+  test('closes the link of its sender, causes one warning, and ends no lock', async () => {
     const { world, a, b } = await meshOfThree();
     const warnings = warningsOf(b);
     const lock = await world.run(a.acquire('x'));
@@ -215,7 +215,7 @@ describe('a fault in the core', () => {
 });
 
 describe('listeners', () => {
-  test('that throw, at once or later, are logged and disturb nobody', async () => {
+  test('that throw, at once or later, are logged, and the other listeners still run', async () => {
     const world = new World();
     const error = vi.fn();
     const logger = { debug() {}, info() {}, warn() {}, error };
@@ -303,7 +303,7 @@ describe('with a state file', () => {
 });
 
 describe('a peer whose clock was set back across a restart', () => {
-  test('starts anew above what the others know', async () => {
+  test('restarts with an incarnation above the one that the others know', async () => {
     const { world, a: old } = await meshOfThree();
     await world.run(old.close());
     const place = { wallOffsetMs: -60_000 };
@@ -319,7 +319,7 @@ describe('a peer whose clock was set back across a restart', () => {
 });
 
 describe('a second process with the id of a living one', () => {
-  test('is told so, and closes; the first goes on', async () => {
+  test('closes with a ConfigError, and the first process stays ready', async () => {
     const { world, a } = await meshOfThree();
     const second = await openPeer(world, voterOptions('a', ids));
     const ready = errorOf(second.ready());

@@ -200,7 +200,7 @@ describe('close()', () => {
 });
 
 describe('release() of the lock of a leader', () => {
-  test('resigns: the work is told, and all see the next one lead', async () => {
+  test('resigns: the signal of the work aborts, and all peers see the next leader', async () => {
     const { world, elections } = await three();
     const [a, b, c] = elections;
     const { opened, open } = gate();
@@ -226,7 +226,7 @@ describe('release() of the lock of a leader', () => {
     expect(await world.run(ran)).toBe('the second time');
   });
 
-  test('after resign() lets go before the work has settled', async () => {
+  test('after resign() hands over the leadership before the work has settled', async () => {
     const { world, elections } = await three();
     const [a, b] = elections;
     const { opened, open } = gate();

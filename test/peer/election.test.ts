@@ -37,7 +37,7 @@ describe('an election', () => {
     expect([elections[0].current, elections[0].isLeader]).toEqual([null, false]);
   });
 
-  test('goes to the next a lease after its leader died', async () => {
+  test('goes to the next candidate after its leader is cut off for a lease', async () => {
     const { world, elections, told } = await three();
     void lead(elections[0]);
     await world.settle();
@@ -83,7 +83,7 @@ describe('an election', () => {
     expect(valuesOf([other, elections[2]])).toEqual([undefined, urlOf('b')]);
   });
 
-  test('is looked at again by a peer that has to start anew', async () => {
+  test('is observed again by a peer that restarts with a newer incarnation', async () => {
     const { world, a: old, b } = await meshOfThree();
     await world.run(old.close());
     void lead(b.elect('chief', { value: 'here' }));
@@ -97,7 +97,7 @@ describe('an election', () => {
     expect(election.current).toMatchObject({ peer: 'b', value: 'here' });
   });
 
-  test('is no business of whoever locks its name without one', async () => {
+  test('does not show the holder of a plain lock on its name as leader', async () => {
     const { world, peers, elections } = await three();
     const taken = peers[0]?.acquire('chief', { linger: 1_000 });
     await world.settle();

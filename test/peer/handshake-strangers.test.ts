@@ -60,7 +60,7 @@ describe('a replayed handshake', () => {
   });
 });
 
-describe('a stranger', () => {
+describe('an unauthenticated client', () => {
   const refuse = (code: string, newest: number | null) =>
     encode(['lockmesh', 'refuse', encode([code, 'Trust me', newest]), []]);
 
@@ -126,7 +126,7 @@ describe('a stranger', () => {
     expect(step).toMatchObject({ state: 'refused', byUs: true, objection: { code: 'version' } });
   });
 
-  test('learns nothing of the mesh from what it is told', () => {
+  test('learns no name of the mesh or its voters from the answers', () => {
     const near = new DiallerHandshake(options('a', { secrets: ['wrong secret'] }), b);
     const far = new ListenerHandshake(
       options('b', { mesh: { ...mesh, name: 'hidden', voters: [a, b, peerId('hidden-c')] } }),

@@ -38,7 +38,7 @@ describe('a lock that lingers', () => {
     expect(frames).toEqual([]);
   });
 
-  test('is said to be held by whoever waited in vain for it', async () => {
+  test('is reported as held when a waiter of the same peer times out', async () => {
     const { world, a } = await meshOfThree();
     await world.run(a.acquire('x', { linger: 1_000 }));
     const waiting = [50, 40].map((timeout) => a.acquire('x', { linger: 1_000, timeout }));
@@ -62,7 +62,7 @@ describe('a lock that lingers', () => {
     expect(await world.run(c.tryAcquire('x'))).toBe(null);
   });
 
-  test('is let go when its peer closes', async () => {
+  test('is released when its peer closes', async () => {
     const { world, a, b } = await meshOfThree();
     const first = await world.run(a.acquire('x', { linger: Number.POSITIVE_INFINITY }));
     await first.release();

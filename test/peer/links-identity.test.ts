@@ -15,7 +15,7 @@ import { Recorder } from '../harness/transport-suite.ts';
 const leaseMs = 10_000;
 
 describe('two live processes with one id', () => {
-  test('the second is refused, with both addresses named, and told that it is one', async () => {
+  test('the second is refused with both addresses, and reports it once', async () => {
     const world = new LinksWorld(['a', 'b', 'c']);
     const peers = ['a', 'b', 'c'].map((id) => world.join(id, { incarnation: 5 }));
     await world.talk(peers, 4_000);
@@ -37,7 +37,7 @@ describe('two live processes with one id', () => {
     expect(new Set(undisturbed)).toEqual(new Set(['up b 5', 'up c 5']));
   });
 
-  test('the second is not told so before half a lease has passed', async () => {
+  test('the second reports no duplicate before half a lease has passed', async () => {
     const world = new LinksWorld(['a', 'b']);
     const peers = ['a', 'b'].map((id) => world.join(id));
     await world.talk(peers, 4_000);
@@ -77,7 +77,7 @@ describe('a peer that starts again', () => {
     }
   });
 
-  test('under an older incarnation is refused, and told the newest', async () => {
+  test('under an older incarnation is refused, and receives the newest incarnation', async () => {
     const world = new LinksWorld(['a', 'b']);
     const [first, other] = [world.join('a', { incarnation: 9 }), world.join('b')];
     await world.advance(2_000);
@@ -153,7 +153,7 @@ describe('peers that differ', () => {
   });
 });
 
-describe('a stranger', () => {
+describe('an unauthenticated client', () => {
   /** A linked pair, and a stranger's way to knock at b. */
   async function besieged() {
     const world = new LinksWorld(['a', 'b']);
@@ -169,7 +169,7 @@ describe('a stranger', () => {
     return { world, peers, victim: peers[1], dial };
   }
 
-  test('that sends garbage is refused and reported once, and nobody else notices', async () => {
+  test('that sends garbage is refused and reported once, and the other links stay up', async () => {
     const { world, victim, dial } = await besieged();
     for (let count = 0; count < 50; count++) {
       const { connection, events } = await dial();
@@ -293,7 +293,7 @@ describe('peers that are no voters', () => {
     return { world, peers };
   }
 
-  test('are linked to all voters and to nobody else', async () => {
+  test('are linked to all voters and to no other member', async () => {
     const { peers } = await withMembers();
     expect(peers.map((peer) => [...linkedTo(peer)].sort())).toEqual([
       ['b', 'm', 'n'],

@@ -16,7 +16,7 @@ function at(...urls: readonly [string, string, string]): ReadonlyMap<PeerId, str
 
 const [orders, mails] = [at('o1', 'o2', 'shared'), at('m1', 'm2', 'shared')];
 
-test.each([1, 2, 3, 4, 5])('go on, and are told of each other (seed %i)', async (seed) => {
+test.each([1, 2, 3, 4, 5])('stay linked, and report each other (seed %i)', async (seed) => {
   const world = new LinksWorld(['a', 'b', 'c'], seed);
   const [olderA, olderB] = [
     world.join('a', { machine: 'o1', addresses: orders }),

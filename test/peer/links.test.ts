@@ -111,7 +111,7 @@ describe('Links', () => {
     expect(linkedTo(one)).toEqual(['b']);
   });
 
-  test('gives up a dial that nobody answers, and tries again', async () => {
+  test('gives up a dial that gets no answer, and tries again', async () => {
     const { world, one, other } = await linkedPair();
     world.network.silence(one.machine, other.machine);
     one.links.drop(b, 'Silent');

@@ -123,7 +123,7 @@ describe('release()', () => {
 });
 
 describe('a lock whose lease runs out', () => {
-  test('is told so before another is granted', async () => {
+  test('aborts its signal before the next claim is granted', async () => {
     const { world, lock, waiting } = await cutOffHolder();
     const order: string[] = [];
     lock.signal.addEventListener('abort', () => order.push('lost'));

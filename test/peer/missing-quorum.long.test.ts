@@ -121,7 +121,7 @@ test('with replicas, the log says that some locks can still be granted', async (
   expect(log.lines[1]).toMatch(/^Some locks cannot be granted: 3 of 5 voters are available, 4/);
 });
 
-test('a member with other mesh options is told that they are not in force', async () => {
+test('a member with other mesh options reports that they are not in force', async () => {
   const world = new World();
   const log = new LogLines();
   await Promise.all(ids.map((id) => openPeer(world, { ...voterOptions(id, ids), members: true })));

@@ -235,7 +235,7 @@ describe('refused', () => {
   });
 });
 
-describe('a listener that strangers can reach', () => {
+describe('a listener that other machines can reach', () => {
   const open = { ...base, listen: { port: 7400 } };
   const wss = Object.fromEntries(Object.keys(voters).map((id) => [id, `wss://${id}:1`]));
 

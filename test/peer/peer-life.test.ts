@@ -20,7 +20,7 @@ import {
 const ids = ['a', 'b', 'c'];
 
 describe('ready()', () => {
-  test('waits for a quorum, which is told as an event too', async () => {
+  test('waits for a quorum, and the peer emits the event ready once', async () => {
     const { world, peer: a } = await onePeer(voterOptions('a', ['a', 'b']));
     const onReady = vi.fn();
     a.on('ready', onReady);

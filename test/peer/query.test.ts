@@ -84,7 +84,7 @@ describe('names the voters that do not answer', () => {
 });
 
 describe('asks about a name once at a time, for all who ask meanwhile', () => {
-  test('who ask later are told what is then', async () => {
+  test('later callers share one new query, and get the newer state', async () => {
     const { world, a, b } = await meshOfThree();
     const frames = framesFrom(world, 'b');
     const first = b.query({ scope: 'mesh', name: 'x' });
@@ -117,7 +117,7 @@ test('works alone, and from a peer that does not vote', async () => {
   }
 });
 
-test('with replicas asks of a name those that decide on it, and of all everybody', async () => {
+test('with replicas, asks the voters of one name, or all voters for all names', async () => {
   const { world, b, c } = await meshOf(['a', 'b', 'c', 'd', 'e'], { replicas: 3 });
   const names = ['u', 'v', 'w', 'x', 'y', 'z'];
   const { token } = await world.run(b.acquire(names));

@@ -81,7 +81,7 @@ test('jobs that overlap are within those alone that are not over', async () => {
   expect(Math.max(...around)).toBeLessThan(6);
 });
 
-test('the locks of jobs that are over are let go, though each has begun the next', async () => {
+test('the locks of ended jobs are collected, though each job began the next', async () => {
   setFlagsFromString('--expose-gc');
   const collect: () => void = runInNewContext('gc');
   const { peer } = await onePeer();

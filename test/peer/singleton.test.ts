@@ -137,7 +137,7 @@ describe('a singleton', () => {
     expect(done).toEqual(['a', 'a', 'a', 'b']);
   });
 
-  test('that fails says so to whoever began it, and is not run again', async () => {
+  test('that fails rejects only on the instance that ran it, and is not run again', async () => {
     const { world, peers } = await meshOfThree();
     const runs: string[] = [];
     const jobs = peers.map((peer) =>

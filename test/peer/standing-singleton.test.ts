@@ -41,7 +41,7 @@ describe('a singleton that runs always', () => {
     expect(peers[0]?.status().pending).toBe(0);
   });
 
-  test('is run again, by whoever is first, after a pause that grows', async () => {
+  test('runs again after each end, with a pause that grows', async () => {
     const starts: number[] = [];
     const { world, peer } = await onePeer(voterOptions('a', ['a']));
     const warnings = warningsOf(peer);

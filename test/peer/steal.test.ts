@@ -36,7 +36,7 @@ describe('acquire() with steal', () => {
     expect(() => held.throwIfLost()).toThrow(LockStolenError);
   });
 
-  test('takes what nobody holds as any claim does', async () => {
+  test('takes a free lock like any other claim', async () => {
     const { world, a } = await meshOfThree(options);
     expect(await world.run(a.acquire('x', { steal: true }))).toMatchObject({ held: true });
   });
@@ -111,7 +111,7 @@ describe('acquire() with steal', () => {
     expect(new Set(tokens).size).toBe(4);
   });
 
-  test('waits for a holder that cannot be told until its lease has run out', async () => {
+  test('waits until the lease of an unreachable holder has expired', async () => {
     const { world, a, b } = await meshOfThree(options);
     const held = await world.run(a.acquire('x'));
     world.network.cut('a', 'b', 'c');
@@ -124,7 +124,7 @@ describe('acquire() with steal', () => {
     expect(held.signal.reason).toMatchObject({ reason: 'lease', code: 'ERR_LOCK_LOST' });
   });
 
-  test('gives up after its timeout, when the holder may be told and have lost it', async () => {
+  test('fails at its timeout if the holder is unreachable', async () => {
     const { world, a, b } = await meshOfThree(options);
     await world.run(a.acquire('x'));
     world.network.cut('a', 'b', 'c');

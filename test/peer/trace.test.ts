@@ -51,7 +51,7 @@ function mutableListsIn(value: unknown): unknown[] {
 }
 
 describe('a function', () => {
-  test('is told each step, numbered, from the start of the core to its end', async () => {
+  test('receives each step, numbered, from the start of the core to its end', async () => {
     const records: TraceRecord[] = [];
     await lockOnce({ trace: (record) => records.push(record) });
     expect(records[0]).toMatchObject({ type: 'start', peer: 'local', sequence: 1, version: 3 });
@@ -131,7 +131,7 @@ describe('a file', () => {
 });
 
 describe('a stream', () => {
-  test('that does not drain loses records, and keeps nobody waiting', async () => {
+  test('that does not drain loses records, and blocks no caller', async () => {
     const stuck = new Writable({ write: () => {} });
     const limits = { traceBacklogBytesMax: 65_536 };
     const peer = await createPeer({ trace: stuck, logger: false, limits });

@@ -40,7 +40,7 @@ async function open() {
   return { world, peer, collector, warnings: warningsOf(peer) };
 }
 
-test('a collected lock is told by name, and stays held: its work may still run', async () => {
+test('a collected lock causes a warning with its name, and stays held', async () => {
   const { world, peer, collector, warnings } = await open();
   const lock = await peer.acquire('x');
   collector.pass();

@@ -80,7 +80,7 @@ describe('request()', () => {
     expect(error).toBe(seen);
   });
 
-  test('lets a callback that fails after the loss disturb nobody', async () => {
+  test('rejects with the loss, even if the callback throws later', async () => {
     const { world, peer } = await onePeer();
     const { opened, open } = gate();
     const failing = errorOf(

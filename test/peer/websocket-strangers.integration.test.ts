@@ -157,7 +157,7 @@ describe('WebSocketTransport with TLS', () => {
     connection.destroy('Test over');
   });
 
-  test('refuses who shows none, and who is shown a stranger', async () => {
+  test('refuses a client without a certificate, and a listener with an untrusted one', async () => {
     const { listener, accepted } = await listen({ tls });
     const bare = new Recorder();
     new WebSocketTransport({}).dial(listener.url).attach(bare);

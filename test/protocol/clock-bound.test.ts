@@ -60,7 +60,7 @@ describe('a clock of another peer', () => {
     expect(judged(120, heard)).toEqual([undefined, 'c 181']);
   });
 
-  test('of a peer that does not vote carries nobody along', () => {
+  test('of a peer that does not vote never makes another fast clock acceptable', () => {
     const heard = [
       ['m', 120],
       ['n', 120],

@@ -132,7 +132,7 @@ describe('Node', () => {
     ]);
   });
 
-  test('closes a link for which more waits than a new one is told', () => {
+  test('closes a full link if its backlog exceeds what a new link would carry', () => {
     const { node } = meshOfThree({ ...defaultLimits, claimsMax: 10, entriesMax: 10 });
     const full = [peerId('b')];
     const outputs: Output[] = [];
@@ -310,7 +310,7 @@ describe('Node', () => {
     });
   });
 
-  test('judges nobody silent before all that had arrived was handed over', () => {
+  test('does not time out a claim before it has read the frames that have arrived', () => {
     const { node, hear } = meshOfThree();
     node.step({ ...acquire(1, 'x'), timeoutMs: 100 }, at(10));
     node.step({ type: 'flush' }, at(10));

@@ -51,7 +51,7 @@ describe('conflicts()', () => {
 });
 
 describe('isBefore()', () => {
-  test('orders any two that differ, one way only, and any three without a circle', () => {
+  test('orders any two different priorities one way only, and is transitive', () => {
     fc.assert(
       fc.property(anyPriority, anyPriority, anyPriority, (a, b, c) => {
         const isSteal = (it: Priority): boolean => it.patience === 'steal';

@@ -105,7 +105,7 @@ describe('a holder that may linger, behind an undecided round (rule 8.3)', () =>
     return rig;
   }
 
-  test.each(['exclusive', 'shared'] as const)('is told once that writers wait: %s', (mode) => {
+  test.each(['exclusive', 'shared'] as const)('gets one CONTENDED if writers wait: %s', (mode) => {
     const rig = heldBehindUndecided(mode);
     for (const round of [3, 4, 5]) {
       rig.ask(round, {}, 'c');
@@ -113,7 +113,7 @@ describe('a holder that may linger, behind an undecided round (rule 8.3)', () =>
     }
   });
 
-  test('is told when that round gives its vote back', () => {
+  test('receives CONTENDED when that round yields its vote', () => {
     const rig = heldBehindUndecided('exclusive');
     rig.yield(1);
     expect(rig.told('contended')).toEqual([2]);

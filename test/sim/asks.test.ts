@@ -20,7 +20,7 @@ describe('Asks.note()', () => {
     expect(told[0]).toMatch(new RegExp(`^a ${most} test/sim/asks\\.test\\.ts:\\d+:\\d+$`));
   });
 
-  test('counts anew once anything else has happened', () => {
+  test('restarts its count after each task', () => {
     const asks = new Asks();
     let told = 0;
     for (let count = 0; count < 3 * refusalsAtOnceMax; count += 1) {

@@ -50,7 +50,7 @@ describe('the error', () => {
     expect(error.callSite).toContain('guards.test.ts');
   });
 
-  test('says so when nobody but Node called', async () => {
+  test('names Node as the caller if the stack has no user code', async () => {
     const error: unknown = await runGuarded(() => {
       return new Promise((resolve) => Promise.resolve().then(Math.random).catch(resolve));
     });

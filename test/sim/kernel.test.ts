@@ -48,7 +48,7 @@ describe('Kernel.run()', () => {
     expect(await kernel.run(() => false, 15)).toBe('time-limit');
   });
 
-  test('ends where time stands still, and not where it only passes slowly', async () => {
+  test('halts if time does not advance, but not if it advances slowly', async () => {
     const circle = async (stepUs: number): Promise<{ halt: unknown; tasks: number }> => {
       const kernel = new Kernel();
       const again = (): void => later(kernel, kernel.nowUs + stepUs, again);
@@ -157,7 +157,7 @@ describe('a process', () => {
     expect(seen).toEqual([110]);
   });
 
-  test('that has died does nothing any more', async () => {
+  test('that has ended runs no timer and no end of turn', async () => {
     const kernel = new Kernel();
     const process = processOn(kernel);
     const seen: string[] = [];

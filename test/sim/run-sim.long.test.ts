@@ -200,7 +200,7 @@ describe('goals', () => {
     await expect(run).rejects.toThrow('Goals not reached in 3 seeds: "nine"');
   });
 
-  test('are told when they are reached', async () => {
+  test('are listed in the report when they are reached', async () => {
     const { witnessed } = await runSim({ goals: ['a claim was granted'] }, async (sim) => {
       sim.sometimes('begun');
       await sim.node(0).peer.acquire('x');

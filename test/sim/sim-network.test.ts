@@ -137,7 +137,7 @@ describe('channels between programs', () => {
     });
   });
 
-  test('close when the other end crashes, or nobody listens', async () => {
+  test('close if the other end crashes, or if no program listens', async () => {
     await runSim({}, async (sim) => {
       void sim.node('b').run(({ listen }) => listen('echo', () => {}));
       const ends = sim.node('a').run(async ({ connect, sleep }) => {

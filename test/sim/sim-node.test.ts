@@ -120,7 +120,7 @@ describe('pause()', () => {
 });
 
 describe('the clocks of a node', () => {
-  test('stand still while it is suspended, but for the wall clock', async () => {
+  test('stop while it is suspended, except for the wall clock', async () => {
     await runSim({}, async (sim) => {
       const { clock } = sim.node('a');
       const [monotonic, wall] = [clock.monotonic, clock.wall];

@@ -41,7 +41,7 @@ describe('schedule 3: cross order', () => {
     expect(one.lock?.token).not.toBe(other.lock?.token);
   });
 
-  simTest('five at once, in a circle of names', { ...options, nodes: 5 }, async (sim) => {
+  simTest('five at once, in a cycle of names', { ...options, nodes: 5 }, async (sim) => {
     const names = ['v', 'w', 'x', 'y', 'z'];
     const all = sim.nodes.map(({ id, index }): Asked => {
       return ask(sim, id, [names[index] ?? '', names[(index + 1) % 5] ?? '']);

@@ -12,7 +12,7 @@ import { ask, failed, granted, lossOf } from './asked.ts';
 // Here what they said is good for a lease: the session of the dead incarnation expires, and takes
 // its entries with it (rules 4.6, 4.9); those that may have been held raise the floor (4.6). With a
 // unanimous quorum the mesh does wait for the dead voter, and says so.
-describe('schedule 14: the coordinator dies between prepare and commit', () => {
+describe('schedule 14: the coordinator crashes between prepare and commit', () => {
   simTest('while its question is under way', { network: 1 }, async (sim) => {
     ask(sim, 'a', 'x');
     await sim.at('prepare sent', { node: 'a', with: 'c' });
@@ -160,7 +160,7 @@ describe('schedule 15: SIGTERM', () => {
     await granted(sim, second, 10);
   });
 
-  simTest('nobody hears it, and it does not hang', { network: 1 }, async (sim) => {
+  simTest('an isolated peer stops without hanging', { network: 1 }, async (sim) => {
     const first = await sim.node('a').peer.acquire('x');
     const loss = lossOf(sim, first);
     const waiting = ask(sim, 'b', 'x');

@@ -13,7 +13,7 @@ import { ask, cut, granted, lossOf } from './asked.ts';
 // Here a voter that has restarted casts no vote (rule 7.1) before every other voter has told it
 // what it holds (7.2, 7.3) or nobody can count any more what it forgot: one lease.
 describe('schedule 1: volatile votes, eight voters', () => {
-  simTest('the five that restart are told what is held', { nodes: 8, network: 1 }, async (sim) => {
+  simTest('the five that restart learn of the held lock', { nodes: 8, network: 1 }, async (sim) => {
     for (const id of ['f', 'g', 'h']) sim.node(id).crash();
     const first = await sim.node('a').peer.acquire('x');
     for (const id of ['d', 'e']) sim.node(id).crash();
@@ -98,7 +98,7 @@ describe('schedule 12: a restarted voter that forgot', () => {
     expect(sim).toHaveWitnessed('a voter left recovery after a lease');
   });
 
-  simTest('two restart at once, and are told', { network: 1 }, async (sim) => {
+  simTest('two restart at once, and keep the lock', { network: 1 }, async (sim) => {
     const first = await sim.node('a').peer.acquire('x');
     await sim.sleep(5);
     for (const id of ['b', 'c']) sim.node(id).crash();

@@ -55,7 +55,7 @@ describe('schedule 7: a repeated release and a newer hold of the same peer', () 
     expect(await sim.node('c').peer.tryAcquire('x')).toBe(null);
   });
 
-  simTest('it is lost, and the newer hold makes the link anew', { network: 1 }, async (sim) => {
+  simTest('it is lost, and the newer hold renews the link', { network: 1 }, async (sim) => {
     const { peer } = sim.node('a');
     const first = await peer.acquire('x');
     await sim.sleep(5);
