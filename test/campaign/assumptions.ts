@@ -9,7 +9,7 @@ import { peerParts } from '../../src/peer/peer-parts.ts';
 import type { MeshState } from '../../src/protocol/model/configuration.ts';
 import type { Fault, SimNode } from '../../src/sim/index.ts';
 import type { RunState } from '../../src/sim/run/run-state.ts';
-import { stageOfSim } from '../../src/sim/scenario/sim.ts';
+import { runStateOfSim } from '../../src/sim/scenario/sim.ts';
 import { type Release, startQuorumOf } from './release.ts';
 import type { Run } from './run.ts';
 
@@ -29,7 +29,7 @@ export class Assumptions {
 
   constructor(run: Run) {
     const { mesh, random, sim } = run;
-    const runState = stageOfSim.get(sim);
+    const runState = runStateOfSim.get(sim);
     if (runState === undefined) throw new Error('The simulation has no runState');
     this.#run = run;
     this.#runState = runState;

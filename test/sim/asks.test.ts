@@ -12,7 +12,7 @@ describe('Asks.note()', () => {
   ])('lets %i go on at one instant, and no more', (most, isRefused) => {
     const asks = new Asks();
     const told: string[] = [];
-    asks.onCircle = (name, count, site) => told.push(`${name} ${count} ${site}`);
+    asks.onEndlessLoop = (name, count, site) => told.push(`${name} ${count} ${site}`);
     for (let count = 0; count < most; count += 1) asks.note({ name: 'a', isRefused }, 7);
     expect(told).toEqual([]);
     expect(asks.note({ name: 'a', isRefused }, 7)).toBeInstanceOf(Promise);

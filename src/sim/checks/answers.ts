@@ -12,7 +12,9 @@ import { describeClaim, describeCore } from './wording.ts';
 
 /** With several groups of voters, an older claim may get its quorum later (rule 10.3). */
 function beganLater(older: Claim, { core, askedIn }: Claim): boolean {
-  return older.toldIn > askedIn && core.meshesSince(older.askedIn).some((mesh) => mesh.isDivided);
+  return (
+    older.preparedIn > askedIn && core.meshesSince(older.askedIn).some((mesh) => mesh.isDivided)
+  );
 }
 
 export class Answers extends Checker {

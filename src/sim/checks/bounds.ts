@@ -66,10 +66,10 @@ export class Bounds extends Checker {
   }
 
   /** An empty frame is allowed only after an idle time, or if an echo is due (rule 6.2). */
-  #onKeptAlive(core: CoreView, { peer, sentAt, echoed, heard }: LinkView): void {
+  #onKeptAlive(core: CoreView, { peer, sentAt, echoed, receivedStamp }: LinkView): void {
     const silentMs = core.time.now - sentAt;
     const dueMs = Math.min(Math.floor(core.mesh.leaseMs / 6), 3_000);
-    if (silentMs >= dueMs || heard - echoed >= core.mesh.leaseMs / 12) return;
+    if (silentMs >= dueMs || receivedStamp - echoed >= core.mesh.leaseMs / 12) return;
     const who = `${describeCore(core)} sends an empty frame to ${peer}`;
     this.violate(`${who} ${silentMs} ms after the last, due after ${dueMs}`);
   }

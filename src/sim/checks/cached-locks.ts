@@ -21,7 +21,7 @@ interface Due {
 }
 
 export class CachedLocks extends Checker {
-  readonly #told = new WeakSet<Claim>();
+  readonly #notified = new WeakSet<Claim>();
   readonly #wanted = new WeakMap<CoreView, Set<RoundNumber>>();
   readonly #due = new Map<CoreView, Due[]>();
 
@@ -64,9 +64,9 @@ export class CachedLocks extends Checker {
     const known = core.claims.get(claim);
     if (known?.state !== 'held') {
       this.violate(`${describeCore(core)} reports claim ${claim} as contended, but not held`);
-    } else if (this.#told.has(known)) {
+    } else if (this.#notified.has(known)) {
       this.violate(`${describeClaim(known)}, is reported as contended twice`);
-    } else this.#told.add(known);
+    } else this.#notified.add(known);
   }
 
   #onReceived(core: CoreView, link: LinkView, message: Message): void {

@@ -59,8 +59,8 @@ export class ContendedSignal extends Checker {
   }
 
   #onStepped(core: CoreView, { step: { input, outputs } }: SeenStep): void {
-    const isTold = outputs.some(({ type }) => type === 'wanted');
-    if (input.type === 'heed' && !isTold) this.#onHeed(core, input.claim);
+    const isNotified = outputs.some(({ type }) => type === 'wanted');
+    if (input.type === 'heed' && !isNotified) this.#onHeed(core, input.claim);
     const known = this.#holders.get(core);
     if (known === undefined || known.asking.size === 0) return;
     const { asking, contended, wanted } = known;
@@ -80,13 +80,13 @@ export class ContendedSignal extends Checker {
     for (const other of this.model.claims.rivals(claim, 'waiting')) {
       if (other.core === core) wanted.add(claim);
     }
-    const links = [...core.links.values()].filter((link) => mustHear(claim, link));
+    const links = [...core.links.values()].filter((link) => mustAsk(claim, link));
     asking.set(claim, new Set(links));
   }
 
   #checkAsked(claim: Claim, links: Set<LinkView>): void {
     for (const link of links) {
-      if (claim.core.links.get(link.peer) !== link || !mustHear(claim, link)) continue;
+      if (claim.core.links.get(link.peer) !== link || !mustAsk(claim, link)) continue;
       this.violate(`${describeClaim(claim)}: ${link.peer} is not asked to report contention`);
     }
     links.clear();
@@ -102,7 +102,7 @@ export class ContendedSignal extends Checker {
 }
 
 /** Whether the peer must ask this voter. A claim that may be cached has already asked. */
-function mustHear(claim: Claim, { peer, tenure }: LinkView): boolean {
+function mustAsk(claim: Claim, { peer, tenure }: LinkView): boolean {
   const { core, asked } = claim;
   return !mayLinger(claim) && tenure !== null && decidesOn(core.mesh, asked.resources, peer);
 }

@@ -12,7 +12,7 @@ import { Checker, hasSentAll } from './checker.ts';
 import { describeCore, describeNames } from './wording.ts';
 
 /** A round that may be cached, and whose coordinator has not been sent CONTENDED. */
-interface Untold {
+interface Unreported {
   readonly link: LinkView;
   readonly round: RoundNumber;
   readonly entry: KeptEntry;
@@ -20,7 +20,7 @@ interface Untold {
 
 interface Voter {
   /** The unreported entries whose PREPARE came on the current link of their coordinator. */
-  readonly untold: Map<KeptEntry, Untold>;
+  readonly unreported: Map<KeptEntry, Unreported>;
   /** The link on which each entry got a reply. A vote for the entry would use that link too. */
   readonly answered: WeakMap<KeptEntry, LinkView>;
   /** The names whose entries have changed since the last flush. */
@@ -43,14 +43,14 @@ export class Contention extends Checker {
     const { round } = message;
     const entry = link.session?.entries.get(round);
     if (entry === undefined) return;
-    const { untold, changed } = this.#of(core);
+    const { unreported, changed } = this.#of(core);
     if (message.type === 'prepare') {
       // For a stealing claim, `lingers` means that a quorum has recorded it (rule 8.8).
       const isStealing = message.patience === 'steal' && !message.committed;
-      if (message.lingers && !isStealing) untold.set(entry, { link, round, entry });
-      else untold.delete(entry);
+      if (message.lingers && !isStealing) unreported.set(entry, { link, round, entry });
+      else unreported.delete(entry);
     }
-    if (untold.has(entry)) for (const { name } of entry.resources) changed.add(name);
+    if (unreported.has(entry)) for (const { name } of entry.resources) changed.add(name);
   }
 
   #onSent(core: CoreView, link: LinkView, message: Message): void {
@@ -58,8 +58,8 @@ export class Contention extends Checker {
     if (type !== 'contended' && type !== 'vote' && type !== 'queued') return;
     const entry = link.session?.entries.get(message.round);
     if (entry === undefined) return;
-    const { untold, answered, changed } = this.#of(core);
-    if (type === 'contended') untold.delete(entry);
+    const { unreported, answered, changed } = this.#of(core);
+    if (type === 'contended') unreported.delete(entry);
     else {
       answered.set(entry, link);
       for (const { name } of entry.resources) changed.add(name);
@@ -69,8 +69,8 @@ export class Contention extends Checker {
   #check(core: CoreView): void {
     const voter = this.#voters.get(core);
     if (voter === undefined || voter.changed.size === 0) return;
-    for (const [entry, each] of voter.untold) {
-      if (!isKept(core, each)) voter.untold.delete(entry);
+    for (const [entry, each] of voter.unreported) {
+      if (!isKept(core, each)) voter.unreported.delete(entry);
       else if (entry.committedAt !== null && !mayBeOver(entry, core.time.now)) {
         this.#checkRound(core, voter, each);
       }
@@ -78,15 +78,15 @@ export class Contention extends Checker {
     voter.changed.clear();
   }
 
-  #checkRound(core: CoreView, voter: Voter, { link, round, entry }: Untold): void {
+  #checkRound(core: CoreView, voter: Voter, { link, round, entry }: Unreported): void {
     const { answered, changed } = voter;
     for (const { name, mode } of entry.resources) {
       if (!changed.has(name)) continue;
       for (const other of core.entries.on(name)) {
         const isShared = mode === 'shared' && isSharedOn(other, name);
-        const said = answered.get(other);
-        const isHeard = said !== undefined && core.links.get(said.peer) === said;
-        if (isShared || !isHeard || !isSurelyBehind(other, entry)) continue;
+        const replyLink = answered.get(other);
+        const hasReply = replyLink !== undefined && core.links.get(replyLink.peer) === replyLink;
+        if (isShared || !hasReply || !isSurelyBehind(other, entry)) continue;
         const { resources } = entry;
         const what = `its round ${round} on ${describeNames(resources)}, which may be cached,`;
         this.violate(
@@ -100,14 +100,14 @@ export class Contention extends Checker {
   #of(core: CoreView): Voter {
     const known = this.#voters.get(core);
     if (known !== undefined) return known;
-    const made: Voter = { untold: new Map(), answered: new WeakMap(), changed: new Set() };
+    const made: Voter = { unreported: new Map(), answered: new WeakMap(), changed: new Set() };
     this.#voters.set(core, made);
     return made;
   }
 }
 
 /** Whether the voter still has the entry, and the same link to its coordinator. */
-function isKept(core: CoreView, { link, round, entry }: Untold): boolean {
+function isKept(core: CoreView, { link, round, entry }: Unreported): boolean {
   return core.links.get(link.peer) === link && link.session?.entries.get(round) === entry;
 }
 

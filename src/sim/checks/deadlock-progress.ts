@@ -58,7 +58,7 @@ export function watchDeadlockProgress(setup: ProgressSetup, model: MeshModel): v
     if (isBlocked || isFaulty() || !areWell(staying, model)) return;
     const delayMs = links.reduce((most, link) => Math.max(most, slowestMs(link.latency)), 0);
     for (const youngest of spans.bound) {
-      const claims = circleOf(youngest, spans);
+      const claims = cycleOf(youngest, spans);
       if (claims === null) continue;
       const known = before.get(youngest);
       const isSame = known?.claims.every((claim) => claims.includes(claim)) === true;
@@ -96,7 +96,7 @@ function areLinked({ isVoter, links, steps }: CoreView, { core, ...other }: Core
  * The cycle in which `youngest` is the youngest claim, beginning with it; `null` if there is none.
  * The cycle includes the waiters in between that hold nothing.
  */
-function circleOf(youngest: ClaimSpan, spans: ClaimSpans): readonly ClaimSpan[] | null {
+function cycleOf(youngest: ClaimSpan, spans: ClaimSpans): readonly ClaimSpan[] | null {
   const passed = new Set([youngest]);
   const goOn = (waiter: ClaimSpan): readonly ClaimSpan[] | null => {
     for (const [held, way] of awaited(waiter, spans)) {

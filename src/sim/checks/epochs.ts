@@ -14,31 +14,31 @@ import { describeCore } from './wording.ts';
 export class Epochs extends Checker {
   /** The options that each epoch and each ballot stands for, in each mesh. */
   readonly #meanings = new Map<string, string>();
-  readonly #told = new WeakMap<CoreView, KnownState>();
-  readonly #said = new WeakMap<LinkView, KnownState>();
+  readonly #emitted = new WeakMap<CoreView, KnownState>();
+  readonly #sent = new WeakMap<LinkView, KnownState>();
 
   watch(model: MeshModel): void {
-    model.begun.push((core) => this.#told.set(core, core.mesh));
+    model.begun.push((core) => this.#emitted.set(core, core.mesh));
     model.emitted.push((core, output) => {
-      if (output.type === 'configuration') this.#onTold(core, output);
+      if (output.type === 'configuration') this.#onEmitted(core, output);
     });
     model.sent.push((core, link, message) => {
       if (message.type !== 'state') return;
-      this.#said.set(link, message);
+      this.#sent.set(link, message);
       this.#requireSameMeaning(core, message);
     });
     model.stepped.push((core, { step }) => {
       if (core.past.length === 0 && core.mesh.foundedAt === undefined) return;
-      if (!isAlike(this.#told.get(core) ?? core.mesh, core.mesh)) {
+      if (!isAlike(this.#emitted.get(core) ?? core.mesh, core.mesh)) {
         this.violate(`${describeCore(core)} does not adopt ${nameOf(core.mesh)}`);
       }
-      if (hasSentAll(step.input)) this.#requireSaid(core);
+      if (hasSentAll(step.input)) this.#requireSent(core);
     });
   }
 
-  #onTold(core: CoreView, state: KnownState): void {
-    const before = this.#told.get(core) ?? core.mesh;
-    this.#told.set(core, state);
+  #onEmitted(core: CoreView, state: KnownState): void {
+    const before = this.#emitted.get(core) ?? core.mesh;
+    this.#emitted.set(core, state);
     if (compareKnown(state, before) <= 0) {
       this.violate(`${describeCore(core)} adopts ${nameOf(state)} after ${nameOf(before)}`);
     }
@@ -74,10 +74,10 @@ export class Epochs extends Checker {
     }
   }
 
-  #requireSaid(core: CoreView): void {
+  #requireSent(core: CoreView): void {
     for (const link of core.links.values()) {
-      const said = this.#said.get(link);
-      if (link.version < 3 || (said && isAlike(said, core.mesh))) continue;
+      const sent = this.#sent.get(link);
+      if (link.version < 3 || (sent && isAlike(sent, core.mesh))) continue;
       this.violate(`${describeCore(core)} does not report ${nameOf(core.mesh)} to ${link.peer}`);
     }
   }

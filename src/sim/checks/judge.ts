@@ -93,7 +93,7 @@ export class Judge {
   }
 
   checkAtRest(): void {
-    for (const tell of this.#model.rested) tell();
+    for (const notify of this.#model.rested) notify();
   }
 
   onDeath(host: Host): void {

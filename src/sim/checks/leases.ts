@@ -21,10 +21,10 @@ export class Leases extends Checker {
     for (const claim of core.looks.after) {
       const mostMs = Math.min(core.validUntil(claim) - core.leaseMs, boundMs(claim));
       if (claim.validForMs <= mostMs) continue;
-      const heard = core.votes.describe(claim.number, core.leaseMs);
+      const received = core.votes.describe(claim.number, core.leaseMs);
       this.violate(
         `${describeClaim(claim)}, is valid for ${claim.validForMs} ms more, but should be for ` +
-          `${mostMs} at most (${describeClocks(core.host)}); votes received: ${heard}`,
+          `${mostMs} at most (${describeClocks(core.host)}); votes received: ${received}`,
       );
     }
   }

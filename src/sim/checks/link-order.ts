@@ -17,7 +17,7 @@ import { Checker } from './checker.ts';
 import { describeClaim, describeCore } from './wording.ts';
 
 /** What one end has sent on a link. */
-interface Said {
+interface Sent {
   /** Whether this core was linked with that peer before. */
   readonly isAgain: boolean;
   /** Whether the previous link was to another incarnation of that peer. */
@@ -26,13 +26,13 @@ interface Said {
   last: Message['type'] | null;
   hasGreeted: boolean;
   /** The rounds that were open when the other HELLO arrived, and were sent since. */
-  readonly told: Set<RoundNumber>;
+  readonly resent: Set<RoundNumber>;
   /** Whether one of those rounds was sent as undecided. */
-  hasToldUndecided: boolean;
+  hasResentUndecided: boolean;
 }
 
 export class LinkOrder extends Checker {
-  readonly #said = new WeakMap<LinkView, Said>();
+  readonly #sent = new WeakMap<LinkView, Sent>();
   /** By core: the incarnation of each peer that it was linked with last. */
   readonly #met = new WeakMap<CoreView, Map<string, number>>();
 
@@ -54,49 +54,49 @@ export class LinkOrder extends Checker {
     const nothing = {
       last: null,
       hasGreeted: false,
-      hasToldUndecided: false,
-      told: new Set<RoundNumber>(),
+      hasResentUndecided: false,
+      resent: new Set<RoundNumber>(),
     };
-    this.#said.set(link, { isAgain, isRestarted, ...nothing });
+    this.#sent.set(link, { isAgain, isRestarted, ...nothing });
   }
 
   #onSent(core: CoreView, link: LinkView, message: Message): void {
-    const said = this.#said.get(link);
-    if (said === undefined) return;
+    const sent = this.#sent.get(link);
+    if (sent === undefined) return;
     if (message.type === 'hello') {
-      if (said.hasGreeted) this.#object(core, link, 'sends HELLO twice');
-      said.hasGreeted = true;
+      if (sent.hasGreeted) this.#object(core, link, 'sends HELLO twice');
+      sent.hasGreeted = true;
       return;
     }
     const { type } = message;
-    if (!said.hasGreeted) this.#object(core, link, `sends ${type} before HELLO`);
+    if (!sent.hasGreeted) this.#object(core, link, `sends ${type} before HELLO`);
     if (type === 'state') return;
-    if (said.isRestarted && link.greetedIn > core.steps) {
+    if (sent.isRestarted && link.greetedIn > core.steps) {
       this.#object(core, link, `sends ${type} before the other's HELLO`);
     }
     if (isRecordMessage(message)) return;
     const isToVoter = core.countsOn(link) && !link.hasChanged;
-    if (isToVoter && said.isAgain) this.#onSentToVoter({ core, link, said }, message);
-    said.last = type;
+    if (isToVoter && sent.isAgain) this.#onSentToVoter({ core, link, sent }, message);
+    sent.last = type;
   }
 
   #onSentToVoter(
-    { core, link, said }: { core: CoreView; link: LinkView; said: Said },
+    { core, link, sent }: { core: CoreView; link: LinkView; sent: Sent },
     message: Message,
   ): void {
     const { type } = message;
-    if (said.last === null && type !== 'live' && core.hasAskedBefore(link.greetedIn)) {
+    if (sent.last === null && type !== 'live' && core.hasAskedBefore(link.greetedIn)) {
       this.#object(core, link, `sends ${type} before LIVE`);
     }
-    if (!said.isRestarted) return;
-    if (type === 'prepare') this.#onPrepare({ core, link, said }, message);
+    if (!sent.isRestarted) return;
+    if (type === 'prepare') this.#onPrepare({ core, link, sent }, message);
     // Before its first quorum, a core has rounds but does not send them.
     if (type !== 'settled' || core.readyIn >= link.greetedIn) return;
     // In joint, the output `quorum` does not show whether the target has had one, too.
     const mayBeStarting = core.meshesSince(core.readyIn).every(({ target }) => target !== null);
     for (const claim of core.claims.values()) {
-      if (mayBeStarting && claim.toldIn === Infinity) continue;
-      if (claim.askedIn >= link.greetedIn || said.told.has(claim.number)) continue;
+      if (mayBeStarting && claim.preparedIn === Infinity) continue;
+      if (claim.askedIn >= link.greetedIn || sent.resent.has(claim.number)) continue;
       if (!decidesOn(core.mesh, claim.asked.resources, link.peer)) continue;
       if (mayFollow(claim) || letsOthersFirst(claim)) continue;
       this.#object(core, link, `sends SETTLED before ${describeClaim(claim)}`);
@@ -104,14 +104,14 @@ export class LinkOrder extends Checker {
   }
 
   #onPrepare(
-    { core, link, said }: { core: CoreView; link: LinkView; said: Said },
+    { core, link, sent }: { core: CoreView; link: LinkView; sent: Sent },
     { round, committed }: Prepare,
   ): void {
     const claim = core.byNumber.get(round);
-    if (claim === undefined || claim.askedIn >= link.greetedIn || said.told.has(round)) return;
-    said.told.add(round);
-    if (!committed) said.hasToldUndecided = true;
-    else if (said.hasToldUndecided) {
+    if (claim === undefined || claim.askedIn >= link.greetedIn || sent.resent.has(round)) return;
+    sent.resent.add(round);
+    if (!committed) sent.hasResentUndecided = true;
+    else if (sent.hasResentUndecided) {
       this.#object(core, link, `sends ${describeClaim(claim)}, after undecided rounds`);
     }
   }

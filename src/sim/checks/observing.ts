@@ -108,7 +108,7 @@ export class Observing extends Checker {
     for (const { name } of entry.resources) {
       const others = [...core.entries.on(name)].filter((other) => this.#leading.has(other));
       // A claim that was granted later may already lead.
-      if (others.length === 1 && !leadsHere(core, name)) this.#mustTell(core, name);
+      if (others.length === 1 && !leadsHere(core, name)) this.#mustAnswer(core, name);
     }
   }
 
@@ -116,11 +116,11 @@ export class Observing extends Checker {
     if (asked.value === null) return;
     for (const { name } of asked.resources) {
       this.#elected.add(`${name} ${core.core.peer} ${grant?.token} ${asked.value}`);
-      if (core.mesh.votersOf(name).includes(core.core.peer)) this.#mustTell(core, name);
+      if (core.mesh.votersOf(name).includes(core.core.peer)) this.#mustAnswer(core, name);
     }
   }
 
-  #mustTell(core: CoreView, name: string): void {
+  #mustAnswer(core: CoreView, name: string): void {
     for (const link of core.links.values()) {
       if (this.#observers.get(link)?.has(name)) this.#dueOn(core, link).answers.add(name);
     }
@@ -141,7 +141,7 @@ export class Observing extends Checker {
     for (const output of outputs) if (output.type === 'leader') this.#onLeader(core, output);
     if (input.type === 'unobserve') this.#observed.get(core)?.delete(input.name);
     this.#requireNoneEnded(core);
-    if (hasSentAll(input)) this.#requireAllSaid(core);
+    if (hasSentAll(input)) this.#requireAllSent(core);
   }
 
   #observe(core: CoreView, name: string, floor: number): void {
@@ -183,7 +183,7 @@ export class Observing extends Checker {
     }
   }
 
-  #requireAllSaid(core: CoreView): void {
+  #requireAllSent(core: CoreView): void {
     for (const [link, { asks, answers }] of this.#due.get(core) ?? []) {
       if (core.links.get(link.peer) !== link) continue;
       for (const name of asks) {

@@ -24,7 +24,7 @@ interface Answer {
   readonly kept: ReadonlyMap<string, Known>;
   /** The entries in `kept` that the voter certainly has. */
   readonly sure: ReadonlySet<string>;
-  readonly said: Map<string, Known>;
+  readonly sent: Map<string, Known>;
 }
 
 /** A query that has no result yet. */
@@ -36,7 +36,7 @@ interface Open {
   readonly awaited: Map<PeerId, LinkView>;
   /** The voters that have no link, or are in recovery. */
   readonly unanswered: Set<PeerId>;
-  readonly heard: Map<string, Known>;
+  readonly received: Map<string, Known>;
   /** The entries of the peer's own voter, except the peer's own rounds. */
   readonly own: ReadonlyMap<string, Known>;
 }
@@ -54,7 +54,7 @@ export class Queries extends Checker {
   watch(model: MeshModel): void {
     model.received.push((core, link, message) => this.#onReceived(core, link, message));
     model.sent.push((core, link, message) => {
-      if (message.type === 'view') this.#onViewSaid(core, link, message);
+      if (message.type === 'view') this.#onViewSent(core, link, message);
       if (message.type === 'refuse')
         this.#refused.add(roundId(link.peer, link.incarnation, message.round));
     });
@@ -62,43 +62,43 @@ export class Queries extends Checker {
   }
 
   #onReceived(core: CoreView, link: LinkView, message: Message): void {
-    if (message.type === 'look' && core.isVoter) this.#onLookHeard(core, link, message);
+    if (message.type === 'look' && core.isVoter) this.#onLookReceived(core, link, message);
     if (message.type !== 'view') return;
     const all = this.#open.get(core);
     const open = all?.get(message.look);
     if (all === undefined || open?.awaited.get(link.peer) !== link) return;
-    for (const sight of message.sights) note(open.heard, sight);
+    for (const sight of message.sights) note(open.received, sight);
     if (message.isLast) open.awaited.delete(link.peer);
   }
 
-  #onLookHeard(core: CoreView, link: LinkView, asked: Look): void {
+  #onLookReceived(core: CoreView, link: LinkView, asked: Look): void {
     const { kept, sure } = keptBy(core, asked.name);
     const answers = this.#answers.get(link) ?? new Map<LookNumber, Answer>();
-    this.#answers.set(link, answers.set(asked.look, { asked, kept, sure, said: new Map() }));
+    this.#answers.set(link, answers.set(asked.look, { asked, kept, sure, sent: new Map() }));
   }
 
-  #onViewSaid(core: CoreView, link: LinkView, { look, sights, isLast, isCut }: View): void {
+  #onViewSent(core: CoreView, link: LinkView, { look, sights, isLast, isCut }: View): void {
     const answer = this.#answers.get(link)?.get(look);
     if (answer === undefined) {
       this.violate(`${describeCore(core)} answers a query that ${link.peer} did not send`);
       return;
     }
-    const { asked, kept, sure, said } = answer;
+    const { asked, kept, sure, sent } = answer;
     const who = `${describeCore(core)}, queried by ${link.peer},`;
     for (const sight of sights) {
       const id = idOf(sight);
       const isKept = kept.has(id) && (kept.get(id) ?? null) === sight.heldForMs;
       const names = sight.resources.map(({ name }) => name);
       if (!isKept && sight.peer !== core.core.peer) this.violate(`${who} invents ${id}`);
-      if (said.has(id)) this.violate(`${who} names ${id} twice`);
+      if (sent.has(id)) this.violate(`${who} names ${id} twice`);
       if (asked.name !== null && (names.length !== 1 || names[0] !== asked.name)) {
         this.violate(`${who} reports ${names.join(', ')} for a query of ${asked.name}`);
       }
-      note(said, sight);
+      note(sent, sight);
     }
     if (!isLast) return;
     this.#answers.get(link)?.delete(look);
-    for (const id of isCut ? [] : sure) if (!said.has(id)) this.#omitted.add(id);
+    for (const id of isCut ? [] : sure) if (!sent.has(id)) this.#omitted.add(id);
   }
 
   #checkOmitted(core: CoreView): void {
@@ -140,8 +140,8 @@ export class Queries extends Checker {
     const own = asksSelf ? keptBy(core, name).kept : new Map<string, Known>();
     const earliest = time.now + mesh.prepareTimeoutMs;
     const all = this.#open.get(core) ?? new Map<LookNumber, Open>();
-    const heard = new Map<string, Known>();
-    const open = { earliest, latest: earliest, awaited, unanswered, heard, own };
+    const received = new Map<string, Known>();
+    const open = { earliest, latest: earliest, awaited, unanswered, received, own };
     this.#open.set(core, all.set(look, open));
   }
 
@@ -153,19 +153,19 @@ export class Queries extends Checker {
       return;
     }
     this.#open.get(core)?.delete(look);
-    const told = new Map<string, Known>();
+    const listed = new Map<string, Known>();
     for (const sight of sights) {
       const id = idOf(sight);
-      if (told.has(id)) this.violate(`${who} lists ${id} twice`);
-      const isKnown = open.heard.has(id) || open.own.has(id);
+      if (listed.has(id)) this.violate(`${who} lists ${id} twice`);
+      const isKnown = open.received.has(id) || open.own.has(id);
       if (!isKnown && sight.peer !== core.core.peer) {
         this.violate(`${who} lists ${id}, which no voter reported`);
       }
-      told.set(id, sight.heldForMs);
+      listed.set(id, sight.heldForMs);
     }
-    for (const [id, heldForMs] of open.heard) {
-      const isTold = told.has(id) && isLonger(told.get(id) ?? null, heldForMs);
-      if (!isTold) this.violate(`${who} omits ${id}, held for ${heldForMs}`);
+    for (const [id, heldForMs] of open.received) {
+      const isListed = listed.has(id) && isLonger(listed.get(id) ?? null, heldForMs);
+      if (!isListed) this.violate(`${who} omits ${id}, held for ${heldForMs}`);
     }
     const isInTime = open.earliest > core.time.now;
     if (isInTime && open.awaited.size > 0) this.violate(`${who} does not wait for all voters`);

@@ -16,14 +16,14 @@ export class Revoking extends Checker {
   /** The link of each entry's last PREPARE. */
   readonly #asked = new WeakMap<KeptEntry, LinkView>();
   /** The entries for which REVOKE was sent since their last PREPARE. */
-  readonly #told = new WeakSet<KeptEntry>();
+  readonly #revoked = new WeakSet<KeptEntry>();
 
   watch(model: MeshModel): void {
     model.received.push((core, link, message) => this.#onReceived(core, link, message));
     model.sent.push((_core, link, message) => {
       if (message.type !== 'revoke') return;
       const entry = link.session?.entries.get(message.round);
-      if (entry !== undefined) this.#told.add(entry);
+      if (entry !== undefined) this.#revoked.add(entry);
     });
     model.stepped.push((core, { step }) => {
       if (this.#stealing.size > 0 && hasSentAll(step.input)) this.#check(core);
@@ -36,7 +36,7 @@ export class Revoking extends Checker {
     const entry = link.session?.entries.get(message.round);
     if (entry === undefined) return;
     this.#asked.set(entry, link);
-    this.#told.delete(entry);
+    this.#revoked.delete(entry);
     // A claim may steal only after a quorum has recorded it.
     if (message.patience !== 'steal' || message.committed || !message.lingers) return;
     const stealing = this.#stealing.get(core) ?? new Set();
@@ -45,22 +45,22 @@ export class Revoking extends Checker {
 
   #check(core: CoreView): void {
     const stealing = this.#stealing.get(core) ?? none;
-    for (const thief of stealing) {
-      const names = thief.resources.map(({ name }) => name);
-      const isKept = names.every((name) => [...core.entries.on(name)].includes(thief));
-      if (thief.committedAt !== null || !isKept) stealing.delete(thief);
-      else if (thief.isSure) for (const name of names) this.#checkName(core, name, thief);
+    for (const stealer of stealing) {
+      const names = stealer.resources.map(({ name }) => name);
+      const isKept = names.every((name) => [...core.entries.on(name)].includes(stealer));
+      if (stealer.committedAt !== null || !isKept) stealing.delete(stealer);
+      else if (stealer.isSure) for (const name of names) this.#checkName(core, name, stealer);
     }
   }
 
-  #checkName(core: CoreView, name: string, thief: KeptEntry): void {
+  #checkName(core: CoreView, name: string, stealer: KeptEntry): void {
     for (const held of core.entries.on(name)) {
       const link = this.#asked.get(held);
       if (held.committedAt === null || mayBeOver(held, core.time.now)) continue;
       if (link === undefined || core.links.get(link.peer) !== link) continue;
-      if (this.#told.has(held) || !isSurelyBehind(thief, held)) continue;
-      if (thief.token.greatest <= held.token.greatest) continue;
-      const what = `${held.id} on ${describeNames(held.resources)} is stolen by ${thief.id}`;
+      if (this.#revoked.has(held) || !isSurelyBehind(stealer, held)) continue;
+      if (stealer.token.greatest <= held.token.greatest) continue;
+      const what = `${held.id} on ${describeNames(held.resources)} is stolen by ${stealer.id}`;
       this.violate(`${describeCore(core)} does not tell ${link.peer} that ${what}`);
     }
   }

@@ -56,12 +56,12 @@ export class Rounds extends Checker {
     this.#decide(core, number, 'granted');
     if (hasQuorum(claim)) return;
     const own = core.mayVote ? 'at most its own' : 'none of its own';
-    const heard = core.votes.describe(number, core.leaseMs);
+    const received = core.votes.describe(number, core.leaseMs);
     const groups = claim.asked.resources.flatMap(({ name }) => claim.mesh.groupsOf(name));
     const needed = new Set(groups.map(({ quorum, voters }) => `${quorum} of ${voters.join(' ')}`));
     this.violate(
       `${describeClaim(claim)}, has ${supporters.length} votes of others and ${own}, but ` +
-        `${[...needed].join(' and ')} are needed; received for token ${grant?.token}: ${heard}`,
+        `${[...needed].join(' and ')} are needed; received for token ${grant?.token}: ${received}`,
     );
   }
 

@@ -12,7 +12,7 @@ import { Checker } from './checker.ts';
 import { describeClaim } from './wording.ts';
 
 /** The stealing claims on one name. */
-interface Thieves {
+interface StealingClaims {
   readonly open: Set<Claim>;
   /** Whether a stealing claim has ended without a grant. Voters may learn of its end late. */
   hasFailed: boolean;
@@ -21,7 +21,7 @@ interface Thieves {
 }
 
 export class Stealing extends Checker {
-  readonly #thieves = new Map<string, Thieves>();
+  readonly #stealing = new Map<string, StealingClaims>();
   /** When each round was first granted, counted in grants. */
   readonly #grantedAt = new WeakMap<Claim, number>();
   #grants = 0;
@@ -46,9 +46,9 @@ export class Stealing extends Checker {
   #onAsked(claim: Claim): void {
     if (claim.asked.patience !== 'steal') return;
     for (const { name } of claim.asked.resources) {
-      const thieves = this.#thieves.get(name) ?? { open: new Set(), hasFailed: false, overAt: 0 };
-      this.#thieves.set(name, thieves);
-      thieves.open.add(claim);
+      const stealing = this.#stealing.get(name) ?? { open: new Set(), hasFailed: false, overAt: 0 };
+      this.#stealing.set(name, stealing);
+      stealing.open.add(claim);
     }
   }
 
@@ -61,10 +61,10 @@ export class Stealing extends Checker {
   #onOver(claim: Claim): void {
     if (claim.asked.patience !== 'steal') return;
     for (const { name } of claim.asked.resources) {
-      const thieves = this.#thieves.get(name);
-      if (thieves?.open.delete(claim) !== true) continue;
-      if (claim.state === 'waiting') thieves.hasFailed = true;
-      else thieves.overAt = this.#grants;
+      const stealing = this.#stealing.get(name);
+      if (stealing?.open.delete(claim) !== true) continue;
+      if (claim.state === 'waiting') stealing.hasFailed = true;
+      else stealing.overAt = this.#grants;
     }
   }
 
@@ -73,9 +73,9 @@ export class Stealing extends Checker {
     if (reason !== 'stolen') return;
     const grantedAt = this.#grantedAt.get(claim) ?? 0;
     const isStolen = claim.asked.resources.some(({ name }) => {
-      const thieves = this.#thieves.get(name);
-      if (thieves === undefined) return false;
-      return thieves.open.size > 0 || thieves.hasFailed || thieves.overAt >= grantedAt;
+      const stealing = this.#stealing.get(name);
+      if (stealing === undefined) return false;
+      return stealing.open.size > 0 || stealing.hasFailed || stealing.overAt >= grantedAt;
     });
     if (!isStolen) this.violate(`${describeClaim(claim)}, is lost as stolen, but no claim steals`);
   }

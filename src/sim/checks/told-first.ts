@@ -20,9 +20,9 @@ export class ToldFirst extends Checker {
    * The losses of this turn that the application has not received yet. The key is the token,
    * because the application sees no claim id.
    */
-  readonly #untold = new Map<Host, Map<Stamp, Claim>>();
+  readonly #pending = new Map<Host, Map<Stamp, Claim>>();
   /** Losses of this turn that a resigning peer has reported before its core (rule 13.11). */
-  readonly #toldEarly = new Set<Stamp>();
+  readonly #notifiedEarly = new Set<Stamp>();
 
   watch(model: MeshModel): void {
     model.granted.push((claim) => this.#onGranted(claim));
@@ -39,25 +39,25 @@ export class ToldFirst extends Checker {
 
   #onStepped(seen: SeenStep): void {
     const { input } = seen.step;
-    if (this.#untold.size === 0 || input.type !== 'release') return;
+    if (this.#pending.size === 0 || input.type !== 'release') return;
     // The holder released the lock in the same turn, before it could be notified.
-    const untold = this.#untold.get(seen.host);
-    for (const [token, claim] of untold ?? []) {
+    const pending = this.#pending.get(seen.host);
+    for (const [token, claim] of pending ?? []) {
       const isSame = claim.core.core === seen.core && claim.asked.claim === input.claim;
-      if (isSame) untold?.delete(token);
+      if (isSame) pending?.delete(token);
     }
   }
 
   #onTurn(): void {
-    if (this.#toldEarly.size > 0) this.#toldEarly.clear();
-    if (this.#untold.size === 0) return;
-    for (const untold of this.#untold.values()) {
-      for (const claim of untold.values()) {
+    if (this.#notifiedEarly.size > 0) this.#notifiedEarly.clear();
+    if (this.#pending.size === 0) return;
+    for (const pending of this.#pending.values()) {
+      for (const claim of pending.values()) {
         if (!claim.core.process.isAlive) continue;
         this.violate(`${describeClaim(claim)}, was lost, but its application was not notified`);
       }
     }
-    this.#untold.clear();
+    this.#pending.clear();
   }
 
   #onGranted(claim: Claim): void {
@@ -79,15 +79,15 @@ export class ToldFirst extends Checker {
     const { peer } = host;
     if (peer === null || this.#listened.has(peer)) return;
     this.#listened.add(peer);
-    peer.on('lost', (lock) => this.#onTold(host, lock));
+    peer.on('lost', (lock) => this.#onNotified(host, lock));
   }
 
-  #onTold(host: Host, lock: Lock): void {
-    const untold = this.#untold.get(host);
+  #onNotified(host: Host, lock: Lock): void {
+    const pending = this.#pending.get(host);
     const token = stamp(lock.token);
-    const claim = untold?.get(token);
-    if (claim === undefined) return void this.#toldEarly.add(token);
-    untold?.delete(token);
+    const claim = pending?.get(token);
+    if (claim === undefined) return void this.#notifiedEarly.add(token);
+    pending?.delete(token);
     if (!lock.held && lock.signal.aborted) return;
     const odd = lock.held ? 'its lock still says that it is held' : 'its signal has not aborted';
     this.violate(`${describeClaim(claim)}, was reported as lost, but ${odd}`);
@@ -95,8 +95,8 @@ export class ToldFirst extends Checker {
 
   #expect(claim: Claim): void {
     const { core, grant } = claim;
-    if (grant === null || this.#toldEarly.has(grant.token)) return;
-    const untold = this.#untold.get(core.host) ?? new Map();
-    this.#untold.set(core.host, untold.set(grant.token, claim));
+    if (grant === null || this.#notifiedEarly.has(grant.token)) return;
+    const pending = this.#pending.get(core.host) ?? new Map();
+    this.#pending.set(core.host, pending.set(grant.token, claim));
   }
 }

@@ -187,8 +187,8 @@ export class LockModel {
   #doubt(holder: Holder, nowMs: number): void {
     const untilMs = this.#wantedUntilMs.get(holder.name) ?? 0;
     if (untilMs <= nowMs) return;
-    const isHeard = this.#hasQuorum(holder.node);
-    const doubtUntilMs = isHeard ? untilMs : Number.POSITIVE_INFINITY;
+    const hasQuorum = this.#hasQuorum(holder.node);
+    const doubtUntilMs = hasQuorum ? untilMs : Number.POSITIVE_INFINITY;
     holder.doubtUntilMs = Math.max(holder.doubtUntilMs ?? 0, doubtUntilMs);
   }
 

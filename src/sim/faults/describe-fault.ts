@@ -77,12 +77,12 @@ function describeCut(fault: Cut, name: Name): string {
     case 'hold':
       return `nothing passes from ${name(fault.from)} to ${name(fault.to)}`;
     case 'reset': {
-      const told = fault.toldMs.join(' and ');
-      return `${name(fault.a)} and ${name(fault.b)} lose their connection, told after ${told} ms`;
+      const delays = fault.toldMs.join(' and ');
+      return `${name(fault.a)} and ${name(fault.b)} lose their connection, told after ${delays} ms`;
     }
     case 'half-open': {
-      const told = { a: name(fault.a), b: name(fault.b), none: 'neither end' }[fault.told];
-      return `${name(fault.a)} and ${name(fault.b)} lose their connection, and ${told} notices`;
+      const notified = { a: name(fault.a), b: name(fault.b), none: 'neither end' }[fault.told];
+      return `${name(fault.a)} and ${name(fault.b)} lose their connection, and ${notified} notices`;
     }
     case 'refuse':
       return `dials between ${name(fault.a)} and ${name(fault.b)} are refused`;

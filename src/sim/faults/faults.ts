@@ -47,7 +47,7 @@ export class Faults {
     if (this.#isFrozen) throw new Error('Cannot begin a fault after healOnly(). Call heal() first');
     const { kernel } = this.#setup.world;
     kernel.noteMicrotasks();
-    const isOver = this.#tell(fault);
+    const isOver = this.#report(fault);
     const end = this.#begin(fault);
     this.#lastUntilUs = Math.max(this.#lastUntilUs, kernel.nowUs + aftermathMs * 1_000);
     if (end === null) {
@@ -104,7 +104,7 @@ export class Faults {
   }
 
   /** Reports a fault to the listeners. Returns a function that reports its end. */
-  #tell(fault: Fault): () => void {
+  #report(fault: Fault): () => void {
     return this.#setup.world.onFault(() => {
       const what = describeFault(fault, (index) => this.#host(index).name);
       const hosts = hostsHurtBy(fault).map((index) => this.#host(index));

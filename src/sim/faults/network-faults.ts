@@ -75,8 +75,8 @@ export class NetworkFaults {
     if (fault.do === 'reset') {
       network.reset(a, b, [fault.toldMs[0] * 1_000, fault.toldMs[1] * 1_000]);
     } else {
-      const told = { a, b, none: null }[fault.told];
-      network.halfOpen(a, b, told);
+      const notified = { a, b, none: null }[fault.told];
+      network.halfOpen(a, b, notified);
     }
     return null;
   }

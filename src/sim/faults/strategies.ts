@@ -120,8 +120,8 @@ export const aimed: Strategy = (sampler, menu) => {
     const target = sampler.target();
     const when = aim(sampler, target.host);
     // The fault often hits the other end of the link, not the host that passed the point.
-    const victim = chance.chance(0.6) ? target : { host: target.other, other: target.host };
-    const act = choice.fault(sampler, victim);
+    const affected = chance.chance(0.6) ? target : { host: target.other, other: target.host };
+    const act = choice.fault(sampler, affected);
     if (act !== null) steps.push({ when, act });
   }
   return steps;
@@ -229,10 +229,10 @@ export const slowLinks: Strategy = (sampler, menu) => {
       if (other === host) continue;
       const forMs = sampler.spell();
       const when = { atMs: Math.max(0, atMs - chance.between(0, 20)) };
-      const isHeard = chance.chance(0.5);
-      const isHearing = chance.chance(0.5);
-      if (!isHeard) steps.push({ when, act: { do: 'hold', from: host, to: other, forMs } });
-      if (!isHearing) steps.push({ when, act: { do: 'hold', from: other, to: host, forMs } });
+      const canSend = chance.chance(0.5);
+      const canReceive = chance.chance(0.5);
+      if (!canSend) steps.push({ when, act: { do: 'hold', from: host, to: other, forMs } });
+      if (!canReceive) steps.push({ when, act: { do: 'hold', from: other, to: host, forMs } });
     }
   }
   const act = menu.fault(sampler);

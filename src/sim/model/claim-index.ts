@@ -112,7 +112,7 @@ export class ClaimIndex {
   isShared(claim: Claim): boolean {
     for (const { name, mode } of claim.asked.resources) {
       if (mode !== 'shared') continue;
-      for (const other of this.#names.get(name)?.shared.held ?? nobody) {
+      for (const other of this.#names.get(name)?.shared.held ?? noHolders) {
         if (other !== claim && other.core.process.isAlive) return true;
       }
     }
@@ -127,7 +127,7 @@ export class ClaimIndex {
   }
 }
 
-const nobody: ReadonlySet<Claim> = new Set();
+const noHolders: ReadonlySet<Claim> = new Set();
 const none: readonly ByState[] = Object.freeze([]);
 
 function noClaims(): ByState {

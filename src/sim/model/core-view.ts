@@ -38,7 +38,7 @@ export interface Claim {
   /** How long the claim had been invalid when the present step began; negative if it was valid. */
   overdueMs: number;
   /** The step that sent the first PREPARE of its own round; Infinity until then. */
-  toldIn: number;
+  preparedIn: number;
   /** The previous claim whose round this claim reused; `null` if it has its own round. */
   before: Claim | null;
   /** The state of the mesh when the round was decided; until then, when the claim was made. */
@@ -90,7 +90,7 @@ export interface LinkView {
   sentAt: number;
   /** The stamp that the last sent frame echoed, and the newest stamp received. */
   echoed: number;
-  heard: number;
+  receivedStamp: number;
   /** The sequence number of the last accepted frame; 0 before the first. */
   sequence: number;
   /** The step that received the HELLO of the other end; Infinity until then. */
@@ -282,26 +282,26 @@ export class CoreView {
 
   /** Updates the rounds with a message that the core sends as their coordinator. */
   noteSent(to: PeerId, message: Message): void {
-    if (message.type === 'release') this.#letGo(message.round);
-    if (message.type === 'live') this.#tellLive(to, message);
+    if (message.type === 'release') this.#endCached(message.round);
+    if (message.type === 'live') this.#onLiveSent(to, message);
     if (message.type === 'state' && message.hasAcknowledged) {
       if (compareKnown(message, this.mesh) === 0) this.votes.dropKept();
     }
     if (message.type !== 'prepare') return;
     const claim = this.byNumber.get(message.round);
-    if (claim !== undefined) claim.toldIn = Math.min(claim.toldIn, this.steps);
+    if (claim !== undefined) claim.preparedIn = Math.min(claim.preparedIn, this.steps);
   }
 
-  #letGo(round: RoundNumber): void {
+  #endCached(round: RoundNumber): void {
     if (this.lingering.delete(round)) this.votes.close(round);
   }
 
   /** A cached round ends if a LIVE to one of its voters omits it, even if the LIVE is lost. */
-  #tellLive(voter: PeerId, { first, last, rounds }: Live): void {
+  #onLiveSent(voter: PeerId, { first, last, rounds }: Live): void {
     for (const [number, { asked }] of [...this.lingering]) {
       if (number < first || number > last || rounds.includes(number)) continue;
       const decides = this.recentMeshes.every((mesh) => decidesOn(mesh, asked.resources, voter));
-      if (decides) this.#letGo(number);
+      if (decides) this.#endCached(number);
     }
   }
 
@@ -310,7 +310,7 @@ export class CoreView {
   }
 
   /** Records the state that the core has reported for its own voter. */
-  toldOfItself(state: VoterState): void {
+  noteOwnState(state: VoterState): void {
     this.isVoting = state === 'voting';
     if (!this.isVoting) return;
     this.clockOfRecovery = this.#clockBefore;

@@ -64,7 +64,7 @@ export class EntriesKept {
   /** A longer lease extends each session at once, and no lease shortens one (rule 12.8). */
   setLease(leaseMs: number): void {
     this.#leaseMs = leaseMs;
-    for (const session of this.#sessions) this.renew(session, session.heardAt);
+    for (const session of this.#sessions) this.renew(session, session.receivedAt);
   }
 
   /** Drops all entries, because the core is no longer a voter (rule 12.14). */
@@ -81,18 +81,18 @@ export class EntriesKept {
     if (expiresAt < this.#expiryAt) this.#expiryAt = expiresAt;
     for (const session of this.#sessions) {
       if (session.peer !== peer || session.incarnation !== incarnation) continue;
-      session.heardAt = now;
+      session.receivedAt = now;
       session.expiresAt = expiresAt;
       return session;
     }
-    const session = { peer, incarnation, version, expiresAt, heardAt: now, entries: new Map() };
+    const session = { peer, incarnation, version, expiresAt, receivedAt: now, entries: new Map() };
     this.#sessions.add(session);
     return session;
   }
 
   /** Extends a session, because a frame has arrived. */
   renew(session: KeptSession, now: number): void {
-    session.heardAt = now;
+    session.receivedAt = now;
     session.expiresAt = Math.max(session.expiresAt, now + this.#leaseMs);
   }
 

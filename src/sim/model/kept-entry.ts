@@ -20,7 +20,7 @@ export interface KeptSession {
   readonly version: number;
   /** By the voter's monotonic clock (rule 6.3). */
   expiresAt: number;
-  heardAt: number;
+  receivedAt: number;
   readonly entries: Map<RoundNumber, KeptEntry>;
 }
 

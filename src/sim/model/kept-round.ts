@@ -20,8 +20,8 @@ export function isPassedOn({ number, state }: Claim, outputs: readonly Output[])
  * claim with `linger` on the same resources.
  */
 export function mayFollow(claim: Claim): boolean {
-  const { core, asked, toldIn, askedIn } = claim;
-  if (toldIn < Number.POSITIVE_INFINITY || asked.lingerMs === 0) return false;
+  const { core, asked, preparedIn, askedIn } = claim;
+  if (preparedIn < Number.POSITIVE_INFINITY || asked.lingerMs === 0) return false;
   for (const other of core.claims.values()) {
     if (other.askedIn >= askedIn) return false;
     if (other.asked.lingerMs > 0 && isOnSame(other.asked, asked)) return true;
@@ -33,8 +33,8 @@ export function mayFollow(claim: Claim): boolean {
  * Whether a stealing claim may wait for an older waiting claim of its peer before it sends PREPARE
  * (rule 8.8).
  */
-export function letsOthersFirst({ core, asked, askedIn, toldIn }: Claim): boolean {
-  if (asked.patience !== 'steal' || toldIn < Number.POSITIVE_INFINITY) return false;
+export function letsOthersFirst({ core, asked, askedIn, preparedIn }: Claim): boolean {
+  if (asked.patience !== 'steal' || preparedIn < Number.POSITIVE_INFINITY) return false;
   for (const other of core.claims.values()) {
     if (other.askedIn < askedIn && other.state === 'waiting') return true;
   }

@@ -204,7 +204,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
       grant: null,
       validForMs: 0,
       overdueMs: Number.NEGATIVE_INFINITY,
-      toldIn: Number.POSITIVE_INFINITY,
+      preparedIn: Number.POSITIVE_INFINITY,
       before,
       mesh: before?.mesh ?? core.mesh,
       supporters: before?.supporters ?? none,
@@ -244,7 +244,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
       ...{
         sentAt: core.time.now,
         echoed: 0,
-        heard: 0,
+        receivedStamp: 0,
         sequence: 0,
         greetedIn: Number.POSITIVE_INFINITY,
       },
@@ -268,7 +268,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
       for (const notify of this.skipped) notify(core, link, frame.sequence);
     }
     link.sequence = frame.sequence;
-    link.heard = Math.max(link.heard, frame.stamp);
+    link.receivedStamp = Math.max(link.receivedStamp, frame.stamp);
     link.echo = Math.max(link.echo, frame.echo);
     const [first] = frame.messages;
     if (first?.type === 'hello') {
@@ -309,7 +309,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
         if (output.present) core.readyIn = Math.min(core.readyIn, core.steps);
         break;
       case 'voter':
-        if (output.voter === core.core.peer) core.toldOfItself(output.state);
+        if (output.voter === core.core.peer) core.noteOwnState(output.state);
         break;
       default:
     }

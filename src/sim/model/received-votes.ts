@@ -25,7 +25,7 @@ export interface Tenure {
   limitMs: number;
 }
 
-interface HeardVote {
+interface ReceivedVote {
   readonly tenure: Tenure;
   readonly generation: Generation;
   readonly token: Stamp;
@@ -34,8 +34,8 @@ interface HeardVote {
   floor: Stamp;
 }
 
-interface HeardRound {
-  readonly votes: Map<PeerId, HeardVote>;
+interface RoundVotes {
+  readonly votes: Map<PeerId, ReceivedVote>;
   /** By voter: the coordinator has yielded the votes up to this generation. */
   readonly returned: Map<PeerId, Generation>;
   isHeld: boolean;
@@ -60,7 +60,7 @@ export class ReceivedVotes {
   readonly #endingsMax: number;
   /** The present session of each voter that has sent HELLO. */
   readonly #tenures = new Map<PeerId, Tenure>();
-  readonly #rounds = new Map<RoundNumber, HeardRound>();
+  readonly #rounds = new Map<RoundNumber, RoundVotes>();
   /** The ended rounds with their tokens, oldest first. */
   readonly #endings = new Table<RoundId, Stamp | null>();
 
@@ -216,7 +216,7 @@ export class ReceivedVotes {
 
   /** Describes the votes of a round, for the message of a violation. */
   describe(number: RoundNumber, leaseMs: number): string {
-    const said = [...(this.#rounds.get(number)?.votes ?? [])].map(([voter, vote]) => {
+    const texts = [...(this.#rounds.get(number)?.votes ?? [])].map(([voter, vote]) => {
       const { generation, token, after, floor, tenure } = vote;
       const countsMs = tenure.limitMs - leaseMs;
       const waits = after.length === 0 ? 'no round' : after.join(' ');
@@ -225,10 +225,10 @@ export class ReceivedVotes {
         `counting for ${countsMs} ms`
       );
     });
-    return said.join('; ') || 'none';
+    return texts.join('; ') || 'none';
   }
 
-  #isEffective(vote: HeardVote): boolean {
+  #isEffective(vote: ReceivedVote): boolean {
     if (vote.after.length === 0) return true;
     for (const id of vote.after) {
       const token = this.#endings.get(id);

@@ -55,7 +55,7 @@ export async function runOnce(setup: RunSetup, scenario: Scenario): Promise<OneR
   const runState = new RunState(sim, setup);
   const { kernel } = runState.world;
   kernel.onTask = onTask ?? null;
-  runState.world.asks.onCircle = (name, count, site) => {
+  runState.world.asks.onEndlessLoop = (name, count, site) => {
     const why =
       `Node ${name} received more than ${count} calls while no time passed, last at ${site}. ` +
       'Sleep before each retry.';

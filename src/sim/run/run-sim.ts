@@ -83,7 +83,7 @@ export async function runSeeds(
     const seeds = new Seeds(sim, functionOf('simulate', scenario, 'the scenario'), describeRepeat);
     if (name !== null) await seeds.run(name.seed, name.kept);
     else for (const seed of sim.seeds) await seeds.run(seed, null);
-    seeds.tellTrace();
+    seeds.emitTrace();
     return seeds.report(name === null);
   } finally {
     uninstall();
@@ -132,9 +132,9 @@ class Seeds {
       const needed = kept ?? (await this.#needed(run, all));
       const isSmaller = needed.length < indices.length;
       const isTraced = this.#sim.onTrace !== null;
-      const isToldAll = !isSmaller && run.failure.source !== 'hang' && !isTraced;
-      const last = isToldAll ? run : await this.#retold(run, pick(all, needed));
-      this.tellTrace();
+      const isComplete = !isSmaller && run.failure.source !== 'hang' && !isTraced;
+      const last = isComplete ? run : await this.#rerunForReport(run, pick(all, needed));
+      this.emitTrace();
       throw this.#failureOf(last, all, needed);
     }
     if (this.#sim.twice) await this.#compare(run, pick(all, indices));
@@ -157,7 +157,7 @@ class Seeds {
   }
 
   /** Passes the last recorded trace to the option `trace`. */
-  tellTrace(): void {
+  emitTrace(): void {
     if (this.#recorder !== undefined) this.#sim.onTrace?.(this.#recorder.trace());
   }
 
@@ -172,7 +172,7 @@ class Seeds {
   }
 
   /** Repeats a failed run with only `steps`, and records its call sites and its trace. */
-  async #retold(run: OneRun, steps: readonly FaultStep[]): Promise<OneRun> {
+  async #rerunForReport(run: OneRun, steps: readonly FaultStep[]): Promise<OneRun> {
     const recorder = this.#createRecorder();
     const setup = { sim: this.#sim, seed: run.seed, steps, keepsSites: true, recorder };
     const last = await runOnce(setup, this.#scenario);

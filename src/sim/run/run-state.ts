@@ -205,7 +205,7 @@ export class RunState {
 
   #died(host: Host): void {
     this.judge?.onDeath(host);
-    for (const tell of this.onDeath) tell(host);
+    for (const notify of this.onDeath) notify(host);
   }
 
   #createJudge(mesh: PlanMesh): Judge {

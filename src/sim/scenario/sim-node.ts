@@ -94,7 +94,7 @@ export class SimNode {
       for (const end of this.#revivals.splice(0)) end();
     };
     runState.onDeath.add((dead) => {
-      if (dead === host) for (const tell of this.#onDeath.splice(0)) tell();
+      if (dead === host) for (const notify of this.#onDeath.splice(0)) notify();
     });
   }
 
@@ -282,7 +282,7 @@ export class SimNode {
   }
 
   #started(peer: Peer): void {
-    for (const tell of this.#onStart.splice(0)) tell(peer);
+    for (const notify of this.#onStart.splice(0)) notify(peer);
     for (const program of this.#programs) program.start();
   }
 
@@ -296,14 +296,14 @@ export class SimNode {
   }
 
   /** Adds a callback to `list`, and resolves at its call. The scenario waits meanwhile. */
-  #waits<Told = void>(what: string, list: ((told: Told) => void)[]): Promise<Told> {
+  #waits<Value = void>(what: string, list: ((value: Value) => void)[]): Promise<Value> {
     const { kernel } = this.#runState.world;
     const wait = this.#runState.waits.begin(null, `waits until ${this.id} ${what}`);
     return new Promise((resolve) => {
-      list.push((told) => {
+      list.push((value) => {
         this.#runState.waits.end(wait);
         kernel.noteMicrotasks();
-        resolve(told);
+        resolve(value);
       });
     });
   }

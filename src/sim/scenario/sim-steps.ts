@@ -180,10 +180,10 @@ export class SimSteps {
 
   /** These pass at once: keep-alives, messages of programs, and the end of a failed handshake. */
   #passesByItself({ kind, wire, bytes }: Parcel): boolean {
-    const said = bytes === null ? null : kindOfMessage(bytes);
+    const messageKind = bytes === null ? null : kindOfMessage(bytes);
     if (kind === 'dial') this.#strange.add(wire);
-    if (said === 'frame' || said === 'empty') this.#strange.delete(wire);
-    return wire.isProgram || said === 'empty' || (kind === 'end' && this.#strange.has(wire));
+    if (messageKind === 'frame' || messageKind === 'empty') this.#strange.delete(wire);
+    return wire.isProgram || messageKind === 'empty' || (kind === 'end' && this.#strange.has(wire));
   }
 }
 

@@ -48,7 +48,7 @@ export interface SimMesh {
 }
 
 /** The state of each run, for lockmesh's own campaign. */
-export const stageOfSim: WeakMap<Sim, RunState> = new WeakMap();
+export const runStateOfSim: WeakMap<Sim, RunState> = new WeakMap();
 
 /** One run of a scenario. */
 export class Sim {
@@ -65,7 +65,7 @@ export class Sim {
   /** @internal */
   constructor(runState: RunState) {
     this.#runState = runState;
-    stageOfSim.set(this, runState);
+    runStateOfSim.set(this, runState);
     this.seed = runState.seed;
     const nodes = runState.hosts.map((host, index) => new SimNode(runState, host, index));
     this.nodes = nodes;

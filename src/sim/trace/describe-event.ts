@@ -113,9 +113,9 @@ export function linesOfEvent(event: TraceEvent): readonly string[] {
   }
   const { input, outputs } = event;
   const messages = input.type === 'frame' ? input.frame.messages : [];
-  const heard = messages.map((each) => `  ${describeMessage(each, String)}`);
+  const received = messages.map((each) => `  ${describeMessage(each, String)}`);
   const asked = linesOf(outputs).map((line) => `⇒ ${line}`);
-  return [describeInput(input, String), ...heard, ...asked];
+  return [describeInput(input, String), ...received, ...asked];
 }
 
 /** The message types of a frame, with their counts. */

@@ -171,8 +171,8 @@ export function describeOutput(output: Output, show: ShowStamp = describeStamp):
       return `wanted claim=${output.claim}`;
     case 'looked': {
       const { look, sights, unanswered, isCut } = output;
-      const told = `${describeSights(sights, show)} unanswered=${list(unanswered)}`;
-      return `looked number=${look} ${told}${isCut ? ' cut' : ''}`;
+      const result = `${describeSights(sights, show)} unanswered=${list(unanswered)}`;
+      return `looked number=${look} ${result}${isCut ? ' cut' : ''}`;
     }
     case 'leader': {
       const token = output.leader === null ? '' : ` token=${show(output.leader.token)}`;

@@ -19,7 +19,7 @@ export interface Ask {
 
 export class Asks {
   /** Called when an endless loop is detected. */
-  onCircle: (name: string, count: number, site: CallSite) => void = () => {};
+  onEndlessLoop: (name: string, count: number, site: CallSite) => void = () => {};
   /** The kernel's task count at the first of the counted calls. */
   #taskCount = 0;
   #asked = 0;
@@ -41,7 +41,7 @@ export class Asks {
     const count = isRefused ? ++this.#refused : ++this.#asked;
     const most = isRefused ? refusalsAtOnceMax : asksAtOnceMax;
     if (count <= most) return undefined;
-    this.onCircle(name, most, callSite(framesMax));
+    this.onEndlessLoop(name, most, callSite(framesMax));
     return new Promise(() => {});
   }
 }

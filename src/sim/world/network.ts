@@ -72,7 +72,7 @@ export class Network {
     const { seed, latency } = this.#setup;
     const link = new Link({ from, to }, keyOf(seed, `net/${name}`), latency);
     this.#links.set(name, link);
-    for (const tell of this.onLink) tell(link);
+    for (const notify of this.onLink) notify(link);
     return link;
   }
 

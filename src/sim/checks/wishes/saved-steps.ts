@@ -61,7 +61,7 @@ export class SavedSteps {
     this.#lagsUntil = Number.POSITIVE_INFINITY;
   }
 
-  onHeard(report: State): void {
+  onReceived(report: State): void {
     const { mesh, steps } = this.#core;
     if (report.epoch !== mesh.epoch || compareFoundings(report, mesh) !== 0) return;
     this.#lagsUntil = Math.min(this.#lagsUntil, steps);
@@ -74,7 +74,7 @@ export class SavedSteps {
     return this.#saved.findLast(test) !== undefined;
   }
 
-  onSaid(report: State): void {
+  onSent(report: State): void {
     const { fixed, isBound, promised, session, target } = report;
     if (!fixed?.isSaved || fixed.isRecovering || session === 0) return;
     if (promised === 0 && target === null) return;

@@ -101,7 +101,7 @@ export class StartSteps {
     this.#object('saves a state before it hears a start quorum (rule 16.9)');
   }
 
-  onSaid(report: State): void {
+  onSent(report: State): void {
     const { core, hasRecovered, start } = this.#core;
     const { ballot, configuration, fixed, hasAccepted, promised } = report;
     const { kept } = start.options;
@@ -165,14 +165,14 @@ export class StartSteps {
     const core = this.#core;
     const { core: own, links, mesh, start } = core;
     const wish = start.options;
-    const isAnew = mesh.foundedAt !== 0;
+    const isRefounding = mesh.foundedAt !== 0;
     if (!wish.voters.includes(own.peer)) return 'it is no voter (rule 16.6)';
     const agrees = (voter: PeerId): boolean =>
-      hasWish(core, voter, wish) || (!isAnew && links.get(voter)?.version === 2);
+      hasWish(core, voter, wish) || (!isRefounding && links.get(voter)?.version === 2);
     if (!isStartQuorumOf(wish, agrees)) return 'no start quorum has that wish (rule 16.6)';
     const rival = [...links.values()].find((link) => this.#isRival(link));
     if (rival !== undefined) return `${rival.peer} starts with another wish (rule 16.6)`;
-    if (!isAnew) return null;
+    if (!isRefounding) return null;
     if (core.time.now < this.#strandedAt) return 'the known mesh may still run (rule 16.7)';
     const isStranded = (voter: PeerId): boolean =>
       voter === own.peer || (agrees(voter) && !!links.get(voter)?.report?.fixed?.isStranded);

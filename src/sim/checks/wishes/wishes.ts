@@ -47,10 +47,10 @@ export class Wishes extends Checker {
     model.adopting.push((core, state) => of(core)?.onAdopting(state));
     model.saved.push((core, number) => of(core)?.saves.onSaved(number));
     model.received.push((core, { peer, incarnation }, message) => {
-      if (message.type === 'state') of(core)?.onHeard(`${peer}:${incarnation}`, message);
+      if (message.type === 'state') of(core)?.onReceived(`${peer}:${incarnation}`, message);
     });
     model.sent.push((core, _link, message) => {
-      if (message.type === 'state') of(core)?.onSaid(message);
+      if (message.type === 'state') of(core)?.onSent(message);
     });
     model.emitted.push((core, output) => {
       if (output.type === 'voter' && output.voter === core.core.peer && core.isVoting) {
@@ -113,17 +113,17 @@ class WishingCore {
     this.#steps = new StateSteps();
   }
 
-  onHeard(sender: string, report: State): void {
-    this.saves.onHeard(report);
+  onReceived(sender: string, report: State): void {
+    this.saves.onReceived(report);
     if (report.hasAcknowledged && compareKnown(report, this.#core.mesh) === 0) {
       this.#steps.acknowledged.add(sender);
     }
   }
 
-  onSaid(report: State): void {
+  onSent(report: State): void {
     const steps = this.#steps;
-    this.start.onSaid(report);
-    this.saves.onSaid(report);
+    this.start.onSent(report);
+    this.saves.onSent(report);
     if (compareKnown(report, this.#core.mesh) !== 0) return;
     if (report.fixed?.isDrained && !steps.hasShownDrained) this.#requireDrained();
     if (report.hasAccepted && !steps.hasShownAcceptance) {
