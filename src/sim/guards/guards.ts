@@ -58,7 +58,6 @@ export function installGuards(): () => void {
  * Runs `body` with the guards on, also for the promises, microtasks and timers that it starts.
  *
  * @param onViolation defaults to the listener of the enclosing run
- *
  * @throws {Error} if the guards are not installed
  */
 export function runGuarded<T>(body: () => T, onViolation?: ViolationListener): T {

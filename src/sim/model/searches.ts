@@ -28,7 +28,6 @@ export class Searches {
 
   /**
    * @param now returns the time, in the steps of `ClaimSpans`
-   *
    * @param onAgain is called if a claim forwards the same probe to a voter twice (rule 9.3)
    */
   constructor(

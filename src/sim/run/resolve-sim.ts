@@ -97,7 +97,6 @@ const nodeNames: Readonly<Record<keyof SimNodeOptions, true>> = Object.freeze({
  * Validates the options, and adds the defaults.
  *
  * @throws `TypeError` for an invalid option of the simulation
- *
  * @throws {ConfigError} for an invalid peer option, as `createPeer` does
  */
 export function resolveSim(options: SimOptions): ResolvedSim {

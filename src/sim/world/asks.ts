@@ -29,7 +29,6 @@ export class Asks {
    * Counts a call of a program.
    *
    * @param taskCount the kernel's task count, which does not change during an endless loop
-   *
    * @returns a promise that never settles if a limit is exceeded; this stops the loop
    */
   note({ name, isRefused }: Ask, taskCount: number): Promise<never> | undefined {
