@@ -127,7 +127,7 @@ const commonjs = { dir, entryFileNames: '[name].cjs', chunkFileNames: chunkFileN
 await build([
   {
     ...common,
-    input: { ...entries, cli: 'src/tools/cli/main.ts' },
+    input: { ...entries, cli: 'src/tools/cli/main.ts', 'run-guard': 'src/tools/cli/run/guard.ts' },
     plugins: [notice],
     // Otherwise, code shared by the page and the commands moves into cli.cjs, which runs on load.
     experimental: { chunkOptimization: { mergeCommonChunks: false } },

@@ -21,9 +21,15 @@ const exitCodes = `
 Exit codes: 0 yes, 1 no, 2 invalid call, 3 no answer.
 For the flags of a command: npx lockmesh COMMAND --help`;
 
-export function createProgram(): Command {
+const runExitCodes = `
+The command gets the fencing token in LOCK_TOKEN. No shell reads its arguments.
+Exit codes: that of the command, 128 + a signal, 2 invalid call, 69 no mesh,
+75 the lock is held, 76 the lock was lost, 126 cannot start, 127 not found.`;
+
+/** @param args what the program will parse */
+export function createProgram(args: readonly string[]): Command {
   const program = new Command('lockmesh')
-    .description('Shows the locks, jobs and voters of a running mesh.')
+    .description('Shows the locks, jobs and voters of a mesh, or runs a command under a lock.')
     .version(packageVersion, '-V, --version', 'print the version of lockmesh')
     .enablePositionalOptions() // `--search -V` is a search
     .addHelpText('after', exitCodes)
@@ -31,6 +37,7 @@ export function createProgram(): Command {
     .exitOverride();
   addDemo(program);
   addMeshCommands(program);
+  addRun(program, args);
   addCommand(program, 'keygen', 'print a new secret for a mesh').action(keygen);
   addTrace(program);
   return program;
@@ -93,9 +100,21 @@ function refuseListFlags({ all, search }: LocksFlags): void {
 }
 
 function addMeshCommand(program: Command, usage: string, description: string): Command {
-  return addCommand(program, usage, description)
+  const command = addCommand(program, usage, description)
     .optionsGroup('To reach the mesh:')
-    .option('--url <urls>', 'a voter, or several with commas (LOCKMESH_URL)')
+    .option('--url <urls>', 'a voter, or several with commas (LOCKMESH_URL)');
+  return addAccess(command)
+    .option(
+      '--timeout <time>',
+      'the longest wait for an answer: 500ms, 10s',
+      time(1, 600_000),
+      5_000,
+    )
+    .optionsGroup('Options:');
+}
+
+function addAccess(command: Command): Command {
+  return command
     .option(
       '--discover <source>',
       'NAME:PORT or a folder, as the peers have it (LOCKMESH_DISCOVER)',
@@ -104,14 +123,40 @@ function addMeshCommand(program: Command, usage: string, description: string): C
     .option('--secret-file <file>', 'a file with the secret (LOCKMESH_SECRET_FILE)')
     .option('--tls-ca-file <file>', 'the authority to trust (LOCKMESH_TLS_CA_FILE)')
     .option('--tls-cert-file <file>', 'a client certificate (LOCKMESH_TLS_CERT_FILE)')
-    .option('--tls-key-file <file>', 'its key (LOCKMESH_TLS_KEY_FILE)')
-    .option(
-      '--timeout <time>',
-      'the longest wait for an answer: 500ms, 10s',
-      time(1, 600_000),
-      5_000,
-    )
-    .optionsGroup('Options:');
+    .option('--tls-key-file <file>', 'its key (LOCKMESH_TLS_KEY_FILE)');
+}
+
+function addRun(program: Command, args: readonly string[]): void {
+  const command = program
+    .command('run')
+    .description('hold a lock while a command runs')
+    .usage('[options] <name> -- <command> [args...]')
+    .argument('[words...]')
+    .addHelpText('after', runExitCodes)
+    .option('--shared', 'share the lock with other shared holders')
+    .option('--timeout <time>', 'the longest wait for the lock: 500ms, 10s (no limit)', time(1))
+    .addOption(new Option('--if-available', 'do not wait for a held lock').conflicts('timeout'))
+    .optionsGroup('To join the mesh, with the values of its peers:')
+    .addOption(new Option('--voters <list>', 'ID=URL,… (LOCKMESH_VOTERS)').conflicts('discover'));
+  const refuse = (what: string): never => {
+    throw new Failure('usage', what, 'Write: npx lockmesh run NAME -- COMMAND ARGUMENTS');
+  };
+  const words = args.slice(args.indexOf('--') + 1);
+  // This check comes before the parser, which would take the flags of the command for its own.
+  program.hook('preSubcommand', (_, chosen) => {
+    if (chosen !== command || args.includes('--')) return;
+    if (args.length > 2 || !/^(-h|--help)$/.test(args[1] ?? '')) refuse('The -- is missing');
+  });
+  addAccess(command)
+    .option('--mesh <name>', 'the name of the mesh (LOCKMESH_MESH)')
+    .option('--lease <time>', 'its lease (LOCKMESH_LEASE)')
+    .action(async (all: string[], flags) => {
+      const [name, ...others] = all.slice(0, Math.max(0, all.length - words.length));
+      if (name === undefined) return refuse('The name of the lock is missing before --');
+      if (others.length > 0) refuse('Only one name may stand before --');
+      if (!words[0]) refuse('The command is missing after --');
+      await (await import('./run/run.ts')).run(name, words, flags);
+    });
 }
 
 async function ask(

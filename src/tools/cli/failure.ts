@@ -2,7 +2,19 @@
 
 import { type OutputFlags, print, printJson } from './output.ts';
 
-const exitCodes = { 'not-taken': 1, usage: 2, refused: 3, unreachable: 3, failed: 3 } as const;
+const exitCodes = {
+  'not-taken': 1,
+  usage: 2,
+  refused: 3,
+  unreachable: 3,
+  failed: 3,
+  // For `run`, whose command may exit with the small codes. These follow sysexits.h and shells.
+  'no-mesh': 69,
+  held: 75,
+  lost: 76,
+  'not-executable': 126,
+  'not-found': 127,
+} as const;
 
 export class Failure extends Error {
   readonly code: keyof typeof exitCodes;

@@ -9,7 +9,7 @@ import { exitWhenOutputFails } from './output.ts';
 const args = process.argv.slice(2);
 
 exitWhenOutputFails();
-const program = createProgram();
+const program = createProgram(args);
 program.parseAsync(commandFirst(program, args), { from: 'user' }).catch(fail);
 
 function fail(error: unknown): void {

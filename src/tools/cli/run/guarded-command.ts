@@ -1,0 +1,96 @@
+/** Runs a command through its guard, and ends it before the lock is lost. */
+
+import { type ChildProcess, fork } from 'node:child_process';
+import { realpathSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Lock } from '../../../peer/api/lock.ts';
+import type { Peer } from '../../../peer/api/peer.ts';
+import { print } from '../output.ts';
+import type { End, Limits, News, Order, Program } from './messages.ts';
+import { signalAll } from './processes.ts';
+
+/** Parts of the lease. A healthy holder has three quarters left (rule 6.2). */
+const termBefore = 1 / 4;
+const killBefore = 1 / 20;
+const renewEvery = 1 / 20;
+/** A single voter's lock has no deadline, but it gets one as soon as other peers vote. */
+const trustedMax = 4 / 5;
+
+export type Outcome = End | { readonly type: 'unguarded' };
+
+export class GuardedCommand {
+  readonly #guard: ChildProcess;
+  readonly #outcome: Promise<Outcome>;
+  #pid: number | null = null;
+  #killAt = 0;
+  #isKilled = false;
+
+  /** The guard starts at once, so that the command can start right after the grant. */
+  constructor() {
+    const file = join(dirname(realpathSync(process.argv[1] ?? '')), 'run-guard.cjs');
+    const env = { ...process.env, NODE_OPTIONS: undefined }; // these are for the command
+    this.#guard = fork(file, { env, execArgv: [], detached: true, stdio: 'inherit' });
+    this.#outcome = new Promise((resolve) => {
+      this.#guard.on('message', (news: News) => {
+        if (news.type === 'started') this.#pid = news.pid;
+        else if (news.type === 'outlived') print([outlived], process.stderr);
+        else resolve(news);
+      });
+      // `disconnect` comes after the last message, and `exit` may come before it.
+      for (const event of ['disconnect', 'error']) {
+        this.#guard.on(event, () => resolve({ type: 'unguarded' }));
+      }
+    });
+  }
+
+  /** Resolves once no process of the command runs. */
+  async run(program: Program, lock: Lock, peer: Peer): Promise<Outcome> {
+    let timer: NodeJS.Timeout | undefined;
+    const nextLimits = (): Limits => {
+      const { lease } = peer.status();
+      clearTimeout(timer);
+      timer = setTimeout(renew, lease * renewEvery);
+      const deadline = Math.min(Date.now() + lease * trustedMax, lock.deadline);
+      this.#killAt = deadline - lease * killBefore;
+      return { termAt: deadline - lease * termBefore, killAt: this.#killAt };
+    };
+    const renew = (): void => this.#send({ type: 'renew', limits: nextLimits() });
+    const kill = (): void => this.#kill();
+    this.#send({ type: 'start', program, limits: nextLimits() });
+    lock.signal.addEventListener('abort', kill);
+    peer.on('configuration', renew); // the lease may have become shorter
+    const outcome = await this.#outcome;
+    peer.off('configuration', renew);
+    lock.signal.removeEventListener('abort', kill);
+    clearTimeout(timer);
+    if (outcome.type !== 'unguarded') return this.#isKilled ? { type: 'cut-short' } : outcome;
+    while (this.#pid !== null && signalAll(this.#pid, 'SIGKILL')) await sleep(50);
+    return outcome;
+  }
+
+  pass(signal: NodeJS.Signals): void {
+    this.#send({ type: 'signal', signal });
+  }
+
+  /** Ends a guard that has started no command. */
+  close(): void {
+    if (this.#guard.connected) this.#guard.disconnect();
+  }
+
+  /** A stolen lock is released right after this call, which leaves the guard no time to act. */
+  #kill(): void {
+    // After `killAt`, the guard has acted, and another process may have the id of the command.
+    if (this.#pid !== null && Date.now() < this.#killAt) {
+      this.#isKilled = signalAll(this.#pid, 'SIGKILL');
+    }
+    this.#send({ type: 'kill' });
+  }
+
+  /** If the guard has ended, `#outcome` says so. */
+  #send(order: Order): void {
+    if (this.#guard.connected) this.#guard.send(order, () => {});
+  }
+}
+
+const outlived = 'The command has exited. The lock stays held until its child processes end.';

@@ -1,0 +1,38 @@
+/** Starts the peer of `lockmesh run`, which may run on a machine that discovery does not list. */
+
+import type { PeerOptions } from '../../../peer/api/options.ts';
+import type { Peer } from '../../../peer/api/peer.ts';
+import { createPeer } from '../../../peer/create-peer.ts';
+import { MeshPeer } from '../../../peer/mesh-peer.ts';
+import { resolveOptions } from '../../../peer/options/resolve-options.ts';
+import type { DiscoverySource } from '../../../peer/runtime/discovery-source.ts';
+import { newIdentity } from '../../../peer/runtime/identity.ts';
+import { NodeRuntime } from '../../../peer/runtime/node-runtime.ts';
+import { checkName } from '../../../peer/sources/dns-name.ts';
+import { openSource } from '../../../peer/sources/open-source.ts';
+
+/**
+ * An instance offers its address before it is listed (rule 13.2). A cron job is never listed, so
+ * its vote would break the assumption of discovery. This peer offers only a listed address, and a
+ * peer without an address gets no vote. A folder lists every peer.
+ */
+export async function joinMesh(options: PeerOptions): Promise<Peer> {
+  const resolved = resolveOptions(options, newIdentity);
+  const { listen, tls } = resolved;
+  const source = resolved.discovery?.source;
+  if (source === undefined || listen === null) return createPeer(options);
+  if (source.kind === 'name') await checkName(source);
+  const access = { listen, ...(tls !== null && { tls }), limits: { portTimeoutMs: 0 } };
+  const { discovery: all, transport } = openSource(source, access);
+  const listed = new Set<string>();
+  const discovery: DiscoverySource = {
+    async list() {
+      const list = await all.list();
+      for (const address of list) listed.add(address);
+      return list;
+    },
+    addressesOf: (url) => all.addressesOf(url).filter((address) => listed.has(address)),
+  };
+  const rest = { stateFile: null, watcher: null, isAlone: false };
+  return MeshPeer.open(resolved, new NodeRuntime({ discovery, transport, ...rest }));
+}

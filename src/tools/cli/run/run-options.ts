@@ -1,0 +1,82 @@
+/** Makes the options of the peer of `lockmesh run` from flags and the variables of a service. */
+
+import type { PeerOptions } from '../../../peer/api/options.ts';
+import { newIdentity } from '../../../peer/runtime/identity.ts';
+import { optionsFromEnv } from '../../env/options-from-env.ts';
+import type { Environment } from '../../env/values.ts';
+import { requireIntactNames, variableOf } from '../../env/variables.ts';
+import type { MeshFlags } from '../access.ts';
+import { Failure, messageOf } from '../failure.ts';
+
+export interface RunFlags extends Omit<MeshFlags, 'json' | 'timeout' | 'url'> {
+  readonly voters?: string;
+  readonly mesh?: string;
+  readonly lease?: string;
+  readonly timeout?: number;
+  readonly shared?: true;
+  readonly ifAvailable?: true;
+}
+
+export const seeHelp = 'See: npx lockmesh run --help';
+
+const flagsWithVariables = [
+  ...(['discover', 'voters', 'mesh', 'lease', 'secretFile'] as const),
+  ...(['tlsCaFile', 'tlsCertFile', 'tlsKeyFile'] as const),
+];
+
+/** These belong to one process of the service. A second user would take its vote or its files. */
+const ofService = /^LOCKMESH_(ID|STATE_FILE|TRACE|LINGER|MEMBERS)$/;
+const ofFixedVoters = /^LOCKMESH_(VOTERS|STATEFULSET_\w+|QUORUM|REPLICAS)$/;
+const ofDiscovery = /^LOCKMESH_(DISCOVER|DISCOVERY_DELAY|ZONE)$/;
+const ofListener = /^LOCKMESH_LISTEN_/;
+
+export function readOptions(flags: RunFlags): PeerOptions {
+  const ofFlags: Environment = Object.fromEntries(
+    flagsWithVariables.flatMap((flag) => (flag in flags ? [[variableOf(flag), flags[flag]]] : [])),
+  );
+  try {
+    requireIntactNames(process.env);
+    const env = { ...without(process.env, [ofService, ...outrankedBy(flags)]), ...ofFlags };
+    // `--secret` is taken as it is, as in the other commands.
+    const own = { secret: flags.secret, logger: false } as const;
+    if (env.LOCKMESH_DISCOVER !== undefined) return optionsFromEnv(own, env);
+    return memberOptions(own, env);
+  } catch (error) {
+    if (error instanceof Failure) throw error;
+    const what = messageOf(error).replace(/LOCKMESH_(\w+)/g, (variable, words: string) => {
+      const isFlag = variable in ofFlags || (words === 'SECRET' && flags.secret !== undefined);
+      return isFlag ? `--${words.toLowerCase().replaceAll('_', '-')}` : variable;
+    });
+    throw new Failure('usage', what, seeHelp);
+  }
+}
+
+function outrankedBy({ discover, secret, secretFile, voters }: RunFlags): readonly RegExp[] {
+  return [
+    ...(discover === undefined ? [] : [ofFixedVoters, ofListener]),
+    ...(discover?.startsWith('/') ? [/^LOCKMESH_TLS_/] : []),
+    ...(voters === undefined ? [] : [ofDiscovery, /^LOCKMESH_STATEFULSET_/]),
+    ...((secret ?? secretFile) === undefined ? [] : [/^LOCKMESH_SECRET(_FILE)?$/]),
+  ];
+}
+
+/** Beside fixed voters, the peer is a member with a new id, and does not listen. */
+function memberOptions(own: PeerOptions, env: Environment): PeerOptions {
+  const isOfSet = env.LOCKMESH_STATEFULSET_NAME !== undefined;
+  // A mesh of one process would exclude no other process.
+  if (!isOfSet && /^alone$/i.test(env.LOCKMESH_VOTERS?.trim() ?? 'alone')) {
+    const mend =
+      'Set --discover or --voters as the peers have it. ' +
+      'On one machine, any folder of yours will do: --discover "$HOME/.locks"';
+    throw new Failure('usage', 'The mesh is missing', mend);
+  }
+  const port = isOfSet ? (env.LOCKMESH_STATEFULSET_PORT ?? env.LOCKMESH_LISTEN_PORT) : undefined;
+  const member = { ...own, id: `run-${newIdentity().id}`, members: true };
+  const ofVoters = without(env, [ofListener]);
+  return optionsFromEnv(member, { ...ofVoters, ...(port && { LOCKMESH_STATEFULSET_PORT: port }) });
+}
+
+function without(env: Environment, patterns: readonly RegExp[]): Environment {
+  const isKept = (name: string): boolean => !patterns.some((pattern) => pattern.test(name));
+  return Object.fromEntries(Object.entries(env).filter(([name]) => isKept(name)));
+}

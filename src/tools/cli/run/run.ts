@@ -1,0 +1,121 @@
+/** `lockmesh run`: holds a lock while a command runs. docs/run.md says what it guarantees. */
+
+import { createHash } from 'node:crypto';
+import { constants } from 'node:os';
+import { resolve } from 'node:path';
+import { ConfigError } from '../../../peer/api/errors.ts';
+import type { Lock } from '../../../peer/api/lock.ts';
+import type { PeerOptions } from '../../../peer/api/options.ts';
+import type { Peer } from '../../../peer/api/peer.ts';
+import { printableName } from '../../../peer/api/printable.ts';
+import { nameOf } from '../../../peer/options/call-checks.ts';
+import { unreachable } from '../../../protocol/model/assert.ts';
+import { Failure, messageOf } from '../failure.ts';
+import { print } from '../output.ts';
+import { GuardedCommand, type Outcome } from './guarded-command.ts';
+import { joinMesh } from './join-mesh.ts';
+import { type RunFlags, readOptions, seeHelp } from './run-options.ts';
+import { takeLock } from './take-lock.ts';
+
+/** Each of these would end this process. */
+const passed = ['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGTERM', 'SIGUSR1', 'SIGUSR2'] as const;
+
+export async function run(name: string, words: readonly string[], flags: RunFlags): Promise<void> {
+  const [file = '', ...args] = words;
+  requireUsable(name);
+  const options = readOptions(flags);
+  const held = heldWith(name, options);
+  const command = new GuardedCommand();
+  const wait = new AbortController();
+  let lock: Lock | undefined;
+  let peer: Peer | undefined;
+  const received = listenToSignals((signal) => {
+    if (lock !== undefined) command.pass(signal);
+    else if (signal !== 'SIGWINCH') wait.abort(signal);
+  });
+  try {
+    peer = await joinMesh(options);
+    lock = await takeLock(peer, { ...flags, name, signal: wait.signal });
+    wait.signal.throwIfAborted();
+    // optionsFromEnv() in the command would refuse an unknown variable with LOCKMESH_ in front.
+    const env = { ...process.env, LOCK_TOKEN: String(lock.token), LOCK_HELD: held };
+    process.exitCode = exitCodeOf(await command.run({ file, args, env }, lock, peer), file, lock);
+  } catch (error) {
+    const signal = passed.find((each) => each === error);
+    if (error instanceof ConfigError) throw new Failure('usage', error.message, seeHelp);
+    if (signal === undefined) throw error;
+    process.exitCode = 128 + constants.signals[signal];
+  } finally {
+    command.close();
+    await lock?.release();
+    await peer?.close();
+  }
+  // A shell stops its script after Ctrl-C only if the program has died of that signal.
+  if (received.has('SIGINT') && process.exitCode === 128 + constants.signals.SIGINT) {
+    process.removeAllListeners('SIGINT').kill(process.pid, 'SIGINT');
+  }
+}
+
+function requireUsable(name: string): void {
+  if (process.platform === 'win32') {
+    throw new Failure('usage', 'run needs the signals of Linux or macOS', 'Run it in WSL.');
+  }
+  try {
+    nameOf(name);
+  } catch (error) {
+    throw new Failure('usage', messageOf(error), seeHelp);
+  }
+}
+
+/** Adds this lock to those of the calls around this one. A nested call would wait for itself. */
+function heldWith(name: string, { discover, mesh = 'lockmesh', voters }: PeerOptions): string {
+  const text = typeof discover === 'string' ? discover : JSON.stringify(voters);
+  const key = JSON.stringify([text.startsWith('/') ? resolve(text) : text, mesh, name]);
+  const mark = createHash('sha256').update(key).digest('hex').slice(0, 16);
+  const outer = process.env.LOCK_HELD?.split(',') ?? [];
+  if (!outer.includes(mark)) return [...outer, mark].join(',');
+  const what = `A lockmesh run around this one holds ${printableName(name)} already`;
+  const mend = 'Run the command directly. If that call has ended, unset LOCK_HELD.';
+  throw new Failure('usage', what, mend);
+}
+
+/** @returns the signals that have come so far */
+function listenToSignals(onSignal: (signal: NodeJS.Signals) => void): ReadonlySet<string> {
+  const received = new Set<string>();
+  for (const signal of [...passed, 'SIGWINCH'] as const) {
+    process.on(signal, () => {
+      received.add(signal);
+      onSignal(signal);
+    });
+  }
+  // A paused peer loses its lock, and delays the other peers.
+  process.on('SIGTSTP', () => {
+    print(['lockmesh run cannot pause. To end it, press Ctrl-C.'], process.stderr);
+  });
+  return received;
+}
+
+function exitCodeOf(outcome: Outcome, file: string, lock: Lock): number {
+  const check = 'Check how far the command came before you run it again.';
+  switch (outcome.type) {
+    case 'exited':
+      return outcome.exitCode;
+    case 'unstarted': {
+      const what = `Cannot start ${printableName(file)}: ${outcome.code}`;
+      if (outcome.code !== 'ENOENT') throw new Failure('not-executable', what, 'Check the file.');
+      const mend = "Check the name and PATH. For a line of a shell, write: -- sh -c 'LINE'";
+      throw new Failure('not-found', what, mend);
+    }
+    case 'cut-short': {
+      const { aborted, reason } = lock.signal;
+      const why = aborted
+        ? messageOf(reason).replace(/\. Stop the .*/, '')
+        : `The lease of ${printableName(lock.name)} was not renewed in time`;
+      throw new Failure('lost', `Ended the command. ${why}`, check);
+    }
+    case 'unguarded':
+      throw new Failure('lost', 'Ended the command, because its guard process has ended', check);
+    default:
+      return unreachable(outcome);
+  }
+}

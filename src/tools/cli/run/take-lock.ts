@@ -1,0 +1,98 @@
+/** Waits for the mesh and the lock of `lockmesh run`, or says why there is none. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { NoQuorumError } from '../../../peer/api/errors.ts';
+import type { PeerWarning } from '../../../peer/api/events.ts';
+import type { Lock } from '../../../peer/api/lock.ts';
+import type { Peer } from '../../../peer/api/peer.ts';
+import { printableName } from '../../../peer/api/printable.ts';
+import { commandFor } from '../../report/text.ts';
+import { Failure } from '../failure.ts';
+import { print } from '../output.ts';
+import type { RunFlags } from './run-options.ts';
+
+export interface Wanted extends RunFlags {
+  readonly name: string;
+  readonly signal: AbortSignal;
+}
+
+/** A shorter wait for a mesh is normal on a busy machine, and cron would mail the message. */
+const quietMs = 10_000;
+/** How long `--if-available` waits for an answer. */
+const answerMsMax = 15_000;
+/** How long a mesh may be missing, without `--timeout`. A founding by DNS can take a minute. */
+const meshMsMax = 120_000;
+const retryMs = 100;
+
+/** @throws the reason of `wanted.signal`, if it aborts */
+export async function takeLock(peer: Peer, wanted: Wanted): Promise<Lock> {
+  const { ifAvailable, name, signal } = wanted;
+  const stop = new AbortController();
+  const abort = (): void => stop.abort();
+  const explain = watchMesh(peer, abort);
+  const hasMesh = (): boolean => peer.status().state === 'ready';
+  const afterMissing = (ms: number, act: () => void): NodeJS.Timeout => {
+    const timer = setTimeout(() => hasMesh() || act(), ms);
+    peer.on('unready', () => timer.refresh());
+    return timer;
+  };
+  signal.throwIfAborted();
+  signal.addEventListener('abort', abort);
+  const timeout = ifAvailable ? answerMsMax : wanted.timeout;
+  const timers = [
+    afterMissing(quietMs, () => print([`Waiting for the mesh. ${explain()}`], process.stderr)),
+    timeout === undefined ? afterMissing(meshMsMax, abort) : setTimeout(abort, timeout),
+  ];
+  try {
+    const lock = await claim(peer, { ...wanted, signal: stop.signal });
+    if (lock !== null) return lock;
+  } catch (error) {
+    signal.throwIfAborted();
+    if (!stop.signal.aborted) throw error;
+    if (ifAvailable || !hasMesh()) {
+      const mend = 'See: npx lockmesh doctor';
+      throw new Failure('no-mesh', `The command did not run. ${explain()}`, mend);
+    }
+  } finally {
+    for (const timer of timers) clearTimeout(timer);
+  }
+  const what = `The command did not run, because ${printableName(name)} is held`;
+  throw new Failure('held', what, `See: ${commandFor('locks', name)}`);
+}
+
+/** A quorum may be missing for only a moment, for example while another `lockmesh run` ends. */
+async function claim(peer: Peer, wanted: Wanted): Promise<Lock | null> {
+  const { ifAvailable, name, shared, signal } = wanted;
+  const options = { mode: shared ? 'shared' : 'exclusive', signal } as const;
+  for (;;) {
+    try {
+      await peer.ready({ signal });
+      return await (ifAvailable ? peer.tryAcquire(name, options) : peer.acquire(name, options));
+    } catch (error) {
+      if (!(error instanceof NoQuorumError)) throw error;
+      await sleep(retryMs, undefined, { signal });
+    }
+  }
+}
+
+/**
+ * @param giveUp is called if a refusal leaves no quorum, because time does not mend that
+ * @returns says why the peer has no mesh
+ */
+function watchMesh(peer: Peer, giveUp: () => void): () => string {
+  let refusal: string | undefined;
+  let noQuorum: string | undefined;
+  peer.on('ready', () => {
+    refusal = undefined;
+    noQuorum = undefined;
+  });
+  peer.on('warning', ({ type, message }: PeerWarning) => {
+    if (type === 'refused') refusal = message;
+    if (type === 'no-quorum') noQuorum = message;
+    if (refusal !== undefined && noQuorum !== undefined) giveUp();
+  });
+  return () => {
+    const waiting = peer.status().discovery?.waiting?.message;
+    return refusal ?? waiting ?? noQuorum ?? 'Too few voters have answered';
+  };
+}

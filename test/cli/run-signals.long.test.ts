@@ -1,0 +1,144 @@
+/** `lockmesh run` passes signals on, and its command ends before the next holder starts. */
+
+import { expect, test } from 'vitest';
+import { newFolder, startPeer } from '../observer/instances.ts';
+import { eventually, startOnTerminal } from './command.ts';
+import { startMesh } from './mesh.ts';
+import { isRunning, pidsOf, startJob, stubborn, untilEnded } from './run-jobs.ts';
+
+/** A service that is the only voter. */
+async function startService(lease = 10_000) {
+  const discover = newFolder();
+  const peer = await startPeer({ discover, lease, allowSteal: true });
+  await peer.ready();
+  return { peer, env: { LOCKMESH_DISCOVER: discover } };
+}
+
+test('the lock stays held while the command cleans up after SIGTERM', async () => {
+  const { peer, env } = await startService();
+  const job = startJob(`trap 'echo term; read line; exit 9' TERM; echo runs; read line`, env);
+  await job.until('runs');
+  job.child.kill('SIGTERM');
+  await job.until('term');
+  expect(await peer.tryAcquire('job')).toBeNull();
+  job.type('\n');
+  expect(await job.ended).toEqual({ code: 9, stdout: 'runs\nterm\n', stderr: '' });
+  expect(await peer.tryAcquire('job')).not.toBeNull();
+});
+
+test('the lock stays held while a child outlives the command, and signals reach it', async () => {
+  const { peer, env } = await startService();
+  const job = startJob('sleep 60 & exit 4', env);
+  await job.until('until its child processes end');
+  expect(await peer.tryAcquire('job')).toBeNull();
+  job.child.kill('SIGTERM');
+  expect((await job.ended).code).toBe(4);
+});
+
+test('a signal ends the wait, and the command does not run', async () => {
+  const { peer, env } = await startService();
+  await peer.acquire('job');
+  const job = startJob('echo ran', env);
+  const waiters = async () => (await peer.query({ scope: 'mesh' })).pending;
+  await eventually(async () => expect(await waiters()).toHaveLength(1));
+  job.child.kill('SIGTERM');
+  expect(await job.ended).toEqual({ code: 143, stdout: '', stderr: '' });
+  expect(await waiters()).toEqual([]);
+});
+
+test('on a terminal, the command reads keys, gets Ctrl-C once, and outlasts Ctrl-Z', async () => {
+  const { env } = await startService();
+  const program = `process.on('SIGINT', () => console.log('interrupt'));
+    process.stdin.on('data', (text) => console.log('got', String(text)));
+    console.log('terminal', process.stdin.isTTY, process.stdout.isTTY)`;
+  const job = startOnTerminal('run job -- "$NODE" -e "$CODE"', { ...env, CODE: program });
+  await job.until('terminal');
+  for (const [keys, answer] of [
+    ['\x03', 'interrupt'],
+    ['\x1a', 'cannot pause'],
+    ['keys\r', 'got keys'],
+  ] as const) {
+    job.type(keys);
+    await job.until(answer);
+  }
+  job.type('\x04');
+  const { code, stdout } = await job.ended;
+  expect(stdout).toMatch(/terminal \S*true\S* \S*true/);
+  expect([code, stdout.match(/interrupt/g)]).toEqual([0, ['interrupt']]);
+});
+
+test('if SIGINT ends the command, it also ends lockmesh run, so a script stops', async () => {
+  const { peer, env } = await startService();
+  const job = startJob('echo runs; exec sleep 60', env);
+  await job.until('runs');
+  job.child.kill('SIGINT');
+  await job.ended;
+  expect(job.child.signalCode).toBe('SIGINT');
+  expect(await peer.tryAcquire('job')).not.toBeNull();
+});
+
+test('a stolen lock ends the command and its children before the next grant', async () => {
+  const { peer, env } = await startService();
+  const job = startJob(stubborn, env);
+  const pids = await pidsOf(job);
+  expect(pids.filter(isRunning)).toHaveLength(3);
+  await peer.acquire('job', { steal: true });
+  expect(pids.filter(isRunning)).toEqual([]);
+  expect(await job.ended).toMatchObject({
+    code: 76,
+    stderr: expect.stringMatching(/^Ended.*stol/),
+  });
+});
+
+test('the command does not outlive a killed lockmesh run that was the only voter', async () => {
+  const discover = newFolder();
+  const job = startJob(stubborn, { LOCKMESH_DISCOVER: discover });
+  const pids = await pidsOf(job);
+  job.child.kill('SIGKILL');
+  await untilEnded(pids);
+  expect((await job.ended).stdout).not.toContain('term');
+});
+
+test('the command does not outlive a killed guard', async () => {
+  const { env } = await startService();
+  const job = startJob(
+    `trap 'echo usr' USR1; sleep 60 & echo "pids $PPID $$ $!."; wait; wait`,
+    env,
+  );
+  const pids = await pidsOf(job);
+  // The guard has reported the start once it passes a signal on.
+  job.child.kill('SIGUSR1');
+  await job.until('usr');
+  expect(pids.filter(isRunning)).toHaveLength(3);
+  process.kill(pids[0] ?? Number.NaN, 'SIGKILL');
+  expect(await job.ended).toMatchObject({ code: 76, stderr: expect.stringContaining('guard') });
+  expect(pids.filter(isRunning)).toEqual([]);
+});
+
+test('if run is paused, the command gets SIGTERM, and ends before the next grant', async () => {
+  const { peer, env } = await startService(5_000);
+  const job = startJob(stubborn, env);
+  const pids = await pidsOf(job);
+  job.child.kill('SIGSTOP');
+  await peer.acquire('job');
+  expect(pids.filter(isRunning)).toEqual([]);
+  await job.until('term');
+  job.child.kill('SIGCONT');
+  expect((await job.ended).code).toBe(76);
+});
+
+test('the command outlasts a lease and one voter, and is ended without a quorum', async () => {
+  const { a, b, c, urls, env } = await startMesh({ members: true, lease: 3_000 });
+  const voters = ['--voters', `a=${urls.a},b=${urls.b},c=${urls.c}`];
+  const line = `trap 'echo term; exit 0' TERM; echo runs; sleep 3.5; echo lasts; sleep 60 & wait`;
+  const job = startJob(line, env, voters);
+  await job.until('runs');
+  await a.close();
+  await job.until('lasts');
+  await Promise.all([b.close(), c.close()]);
+  expect(await job.ended).toEqual({
+    code: 76,
+    stdout: 'runs\nlasts\nterm\n',
+    stderr: expect.stringContaining('The lease of job was not renewed in time'),
+  });
+});

@@ -1,0 +1,171 @@
+/** `lockmesh run` takes its call, joins a mesh, and runs a command under a lock. */
+
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { joinMesh } from '../../src/tools/cli/run/join-mesh.ts';
+import { takeLock } from '../../src/tools/cli/run/take-lock.ts';
+import { freePorts } from '../harness/free-ports.ts';
+import { newFolder, Service, secret, startPeer, until } from '../observer/instances.ts';
+import { snippetsOf } from '../tidy/snippets.ts';
+import { Running, run } from './command.ts';
+import { startMesh } from './mesh.ts';
+import { startJob } from './run-jobs.ts';
+
+const inFolder = () => ({ LOCKMESH_DISCOVER: newFolder() });
+
+test('the lines of the manual run', async () => {
+  const [snippet] = snippetsOf('run.md', readFileSync('docs/run.md', 'utf8'));
+  const npx = `npx() { shift; "$NODE" dist/package/cli.cjs "$@"; }`;
+  const env = { HOME: newFolder(), NODE: process.execPath };
+  expect(await new Running('sh', ['-ec', `${npx}\n${snippet?.code}`], env).ended).toEqual({
+    code: 0,
+    stdout: expect.stringMatching(/^token \d+\nno other backup runs\n$/),
+    stderr: '',
+  });
+});
+
+test('calls that start at once in an empty folder take turns, with rising tokens', async () => {
+  const env = { ...inFolder(), OUT: join(newFolder(), 'out') };
+  const line = 'echo $LOCK_TOKEN >> $OUT; sleep 0.1; echo $LOCK_TOKEN >> $OUT';
+  const results = await Promise.all([1, 2, 3, 4, 5].map(() => startJob(line, env).ended));
+  expect(results).toEqual(Array(5).fill({ code: 0, stdout: '', stderr: '' }));
+  const tokens = readFileSync(env.OUT, 'utf8').trim().split('\n').map(Number);
+  const rising = [...new Set(tokens)].sort((one, other) => one - other);
+  expect(rising).toHaveLength(5);
+  expect(tokens).toEqual(rising.flatMap((token) => [token, token]));
+});
+
+test('of calls with --if-available that start at once, one runs', async () => {
+  const env = inFolder();
+  const jobs = [1, 2, 3].map(() => startJob('read line', env, ['--if-available']));
+  const codes = () => jobs.map(({ child }) => child.exitCode).sort();
+  await until(() => expect(codes()).toEqual([75, 75, null]));
+  jobs.find(({ child }) => child.exitCode === null)?.type('\n');
+  await until(() => expect(codes()).toEqual([0, 75, 75]));
+});
+
+test('the command gets its words and its streams unchanged, and gives its exit code', async () => {
+  const words = ['--help', '--json', '--', '$HOME; *', ''];
+  const line = 'printf "[%s]" "$@" >&2; cat; head -c 3000000 /dev/zero; exit 7';
+  const args = ['dist/package/cli.cjs', 'run', 'job', '--', 'sh', '-c', line, 'sh', ...words];
+  const job = new Running(process.execPath, args, inFolder());
+  job.child.stdin.end('input');
+  const { code, stdout, stderr } = await job.ended;
+  expect([code, stderr]).toEqual([7, '[--help][--json][--][$HOME; *][]']);
+  expect([stdout.slice(0, 5), stdout.length]).toEqual(['input', 3_000_005]);
+});
+
+test('a command that cannot start has the exit code of a shell, and frees the lock', async () => {
+  const env = inFolder();
+  const peer = await startPeer({ discover: env.LOCKMESH_DISCOVER, lease: 10_000 });
+  const text = join(newFolder(), 'text');
+  writeFileSync(text, '');
+  const files = ['echo hello', text, join(text, 'below')];
+  const results = await Promise.all(files.map((file) => run(['run', 'job', '--', file], env)));
+  expect(results.map(({ code }) => code)).toEqual([127, 126, 126]);
+  expect(results[0]?.stderr).toMatch(/^Cannot start echo hello: ENOENT.*sh -c/);
+  expect(await peer.tryAcquire('job')).not.toBeNull();
+});
+
+test('beside a reader, only a call with --shared runs', async () => {
+  const env = inFolder();
+  const peer = await startPeer({ discover: env.LOCKMESH_DISCOVER, lease: 10_000 });
+  await peer.acquire('job', { mode: 'shared' });
+  expect(await startJob('echo ran', env, ['--shared']).ended).toMatchObject({ stdout: 'ran\n' });
+  expect(await startJob('echo ran', env, ['--timeout', '5s']).ended).toEqual({
+    code: 75,
+    stdout: '',
+    stderr: 'The command did not run, because job is held. See: npx lockmesh locks job\n',
+  });
+});
+
+test('a nested call takes another lock, and is refused the same one', async () => {
+  const env = { ...inFolder(), NODE: process.execPath, CLI: resolve('dist/package/cli.cjs') };
+  const line = '"$NODE" "$CLI" run other -- "$NODE" "$CLI" run job -- echo ran';
+  expect(await startJob(line, env).ended).toEqual({
+    code: 2,
+    stdout: '',
+    stderr: expect.stringContaining('around this one holds job already'),
+  });
+});
+
+test('with the variables of a fixed voter, it is a member without its id and files', async () => {
+  const { a, urls, env } = await startMesh({ members: true, lease: 2_000, mesh: 'billing' });
+  const file = join(newFolder(), 'of-a');
+  const job = startJob('echo "ran as $LOCKMESH_ID"; read line', {
+    ...env,
+    LOCKMESH_VOTERS: `a=${urls.a},b=${urls.b},c=${urls.c}`,
+    LOCKMESH_MESH: 'billing',
+    LOCKMESH_ID: 'a',
+    LOCKMESH_LISTEN_PORT: new URL(urls.a).port,
+    LOCKMESH_STATE_FILE: file,
+    LOCKMESH_TRACE: file,
+  });
+  await job.until('ran as a');
+  expect(a.status()).toMatchObject({ members: [expect.stringMatching(/^run-/)], epoch: 0 });
+  expect(await a.tryAcquire('job')).toBeNull();
+  job.type('\n');
+  expect(await job.ended).toMatchObject({ code: 0, stderr: '' });
+  expect(existsSync(file)).toBe(false);
+});
+
+test('voters without members end the wait, and the message says what to set', async () => {
+  const { urls, env } = await startMesh();
+  const job = startJob('echo ran', env, ['--voters', `a=${urls.a},b=${urls.b},c=${urls.c}`]);
+  const stderr = expect.stringMatching(/^The command did not run.*members: true.*\n$/);
+  expect(await job.ended).toEqual({ code: 69, stdout: '', stderr });
+});
+
+test('without --timeout, it waits two minutes for a mesh, and longer for a holder', async () => {
+  const discover = newFolder();
+  const member = await startPeer({ discover, lease: 10_000 });
+  const lock = await member.acquire('job');
+  const stranger = await startPeer({ discover, mesh: 'billing' });
+  await until(() => expect(stranger.status().discovery?.waiting?.code).toBe('silent-address'));
+  const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  vi.useFakeTimers(); // peers keep the real timers
+  onTestFinished(() => void vi.useRealTimers().restoreAllMocks());
+  const wanted = { name: 'job', signal: new AbortController().signal };
+  const [waiting, lonely] = [takeLock(member, wanted), takeLock(stranger, wanted)];
+  vi.advanceTimersByTime(120_000);
+  const why = /belongs to mesh lockmesh/;
+  await expect(lonely).rejects.toThrow(why);
+  expect(stderr.mock.calls).toEqual([[expect.stringMatching(why)]]);
+  await lock.release();
+  expect((await waiting).held).toBe(true);
+});
+
+test('its peer gets a vote only at a listed address', async () => {
+  const service = new Service();
+  const [first] = await service.startSettled(1);
+  async function joinAt(port: number) {
+    const own = { listen: { host: '127.0.0.1', port }, lease: 1_000, logger: false } as const;
+    const peer = await joinMesh({ discover: service.discover, secret, ...own });
+    onTestFinished(() => peer.close());
+    await peer.ready();
+    return peer;
+  }
+  // The oldest member would get the first vote.
+  const unlisted = await joinAt((await freePorts(1))[0] ?? 0);
+  const listed = [await joinAt(await service.addPort()), await joinAt(await service.addPort())];
+  const voters = () => unlisted.status().voters.map(({ id }) => id);
+  await until(() => expect(voters()).toEqual([first, ...listed].map((it) => it?.id).sort()));
+  expect((await unlisted.acquire('job')).held).toBe(true);
+});
+
+test.each([
+  ['job echo --help', 'The -- is missing'],
+  ['-- echo', 'The name of the lock is missing'],
+  ['job echo -- ran', 'Only one name'],
+  ['job --', 'The command is missing'],
+  ['job --timeout soon -- echo', 'Give a time'],
+  ['job --timeout 1s --if-available -- echo', 'cannot be used with'],
+  ['job --voters a=ws://127.0.0.1:1 --discover /locks -- echo', 'cannot be used with'],
+  ['job -- echo', 'The mesh is missing'],
+  ['job --voters alone -- echo', 'The mesh is missing'],
+  ['job --discover locks -- echo', 'Check --discover'],
+])('run %s is invalid', async (line, why) => {
+  const result = await run(['run', ...line.split(' ')]);
+  expect(result).toEqual({ code: 2, stdout: '', stderr: expect.stringContaining(why) });
+});
