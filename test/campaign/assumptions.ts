@@ -30,7 +30,7 @@ export class Assumptions {
   constructor(run: Run) {
     const { mesh, random, sim } = run;
     const runState = runStateOfSim.get(sim);
-    if (runState === undefined) throw new Error('The simulation has no runState');
+    if (runState === undefined) throw new Error('The simulation has no run state');
     this.#run = run;
     this.#runState = runState;
     const clocksAgree = mesh.clocks.every(({ offsetMs }) => Math.abs(offsetMs) < mesh.leaseMs / 2);

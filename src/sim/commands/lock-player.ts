@@ -21,7 +21,7 @@ export type LockCommand =
       readonly mode: LockMode;
     }
   | { readonly do: 'steal'; readonly node: number; readonly name: string }
-  /** Of what is held, in the order granted, counted round. */
+  /** An index into the held locks, in the order of their grants. It wraps around. */
   | { readonly do: 'release' | 'downgrade'; readonly which: number }
   | { readonly do: 'crash' | 'restart' | 'isolate'; readonly node: number }
   | { readonly do: 'heal' }

@@ -52,7 +52,7 @@ export function traceToHtml(trace: Trace, options: HtmlOptions = {}): string {
 ${headerOf(story, title, options.report)}
 <div id="notes"><div id="why"></div>${unjudgedOf(options.report)}</div>
 <main>
-<div id="runState"><canvas id="overview" aria-hidden="true"></canvas>
+<div id="stage"><canvas id="overview" aria-hidden="true"></canvas>
 <div id="scroll"><canvas id="chart" tabindex="0" aria-label="Events of each peer"></canvas></div>
 </div>
 <aside id="details" aria-live="polite"></aside>

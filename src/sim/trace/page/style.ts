@@ -60,7 +60,7 @@ button[aria-pressed='true'] {
   font-weight: 500; overflow-wrap: anywhere;
 }
 main { display: grid; grid-template-columns: 1fr 360px; min-height: 0; flex: 1; }
-#runState { display: grid; grid-template-rows: 46px 1fr; min-width: 0; min-height: 0; }
+#stage { display: grid; grid-template-rows: 46px 1fr; min-width: 0; min-height: 0; }
 #overview {
   width: 100%; height: 46px; display: block; border-bottom: 1px solid var(--line); cursor: pointer;
 }
