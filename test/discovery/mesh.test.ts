@@ -37,6 +37,17 @@ describe('a cold start', () => {
     expect(await service.world.run(Promise.all(calls))).toHaveLength(3);
   });
 
+  test('reports no wait from the moment at which a peer is ready', async () => {
+    const service = new Service();
+    const waits: unknown[] = [];
+    for (const name of ['a', 'b', 'c']) {
+      const peer = await service.start(name);
+      peer.once('ready', () => waits.push(peer.status().discovery?.waiting));
+    }
+    await service.world.advance(foundingMs + lease);
+    expect(waits).toEqual([null, null, null]);
+  });
+
   test('in a folder waits for no lease', async () => {
     const service = new Service(folder);
     const peers = await Promise.all(['a', 'b', 'c', 'd'].map((name) => service.start(name)));

@@ -20,7 +20,9 @@ export interface DiscoveryView extends Omit<Setting, 'list'> {
 const oldMs = 10_000;
 
 export function describeDiscovery(discovery: Discovery, view: DiscoveryView): DiscoveryStatus {
-  const { address, contacts, wait } = discovery;
+  const { address, contacts } = discovery;
+  // Discovery learns of a quorum only at the end of the turn.
+  const wait = view.hasQuorum && discovery.wait?.code !== 'no-list' ? null : discovery.wait;
   const list = [...contacts.list];
   const addresses = contacts.all.map((contact) => describeAddress(contact, view));
   return {
