@@ -450,7 +450,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     this.#readiness.fail(this.#life.closedError('Cannot wait until ready'));
     if (drainMs === 0) this.#manager.rejectWaiting(this.#life.closedError('Cannot acquire'));
     this.#endServices((act) => this.#life.closedError(act));
-    this.#core.driver.tell({ type: 'retire' });
+    this.#core.driver.tell({ type: 'retire' }); // releases the cached locks
     if (drainMs > 0) await this.#manager.drain(drainMs);
     this.#life.state = 'closing';
     await this.#manager.close();

@@ -177,14 +177,14 @@ export class DriverSupervisor implements Core {
     );
     // This process may be the only one that still has a record (rule 14.7).
     const slots = recordsOf(old, this.driver.time.now);
-    this.#starting = this.#handOver(old, this.driver);
+    this.#starting = this.#replaceDriver(old, this.driver);
     this.#events.onRestarted();
     // The first step of a core emits events, so it must follow the repeated claims.
     if (slots.length > 0) this.driver.tell({ type: 'inherit', slots });
   }
 
   /** The old driver has the port that the new one will listen on, unless discovery has it. */
-  async #handOver(old: Driver, next: Driver): Promise<void> {
+  async #replaceDriver(old: Driver, next: Driver): Promise<void> {
     const closed = old.close();
     if (this.#context.discovery === null) await closed;
     else this.#ending = Promise.all([this.#ending, closed]).then(() => {});

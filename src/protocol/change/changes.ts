@@ -301,7 +301,10 @@ export class Changes {
     });
   }
 
-  /** Rule 12.6. Only a change waits for this, and a voter that skips its lease (rule 16.12). */
+  /**
+   * Whether no lock of this peer still rests on the votes of an earlier state (rule 12.6). Only a
+   * change waits for this, and a voter that skips its lease (rule 16.12).
+   */
   get #isAcknowledged(): boolean {
     const isAwaited = this.fixedIds ? this.state.ballot > 0 : this.state.target !== null;
     return isAwaited && !this.#parts.coordinator.rounds.leases.isKeeping;

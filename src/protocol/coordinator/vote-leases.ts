@@ -138,7 +138,7 @@ export class VoteLeases {
     return this.isKeeping ? Math.max(until, this.#kept.get(round.number) ?? until) : until;
   }
 
-  /** The (N − q + 1)-th latest limit in the weakest group. */
+  /** The (N − q + 1)-th latest limit in the weakest group. So many votes meet every quorum. */
   #byVotes({ replies, voters }: Round): number {
     let until = Infinity;
     for (const { indexes, quorum } of voters.groups) {

@@ -72,10 +72,10 @@ export class Discovery {
     this.#outputs = [];
     this.#meshLeaseMs = this.#meshLeaseOf(own);
     if (hasSlept) this.#move(this.#membership.resign(own, 'pause'));
-    if (before.hasQuorum || own.hasQuorum || own.now - before.now > freshMs) this.#restart();
+    if (before.hasQuorum || own.hasQuorum || own.now - before.now > freshMs) this.#restartWait();
     if (this.#isPolling && !wasPolling) this.#forgetAll();
     // A peer without a list cannot see a silent address, so its wait begins with an answer.
-    if (own.now - this.#answeredAt > blindMs) this.#restart();
+    if (own.now - this.#answeredAt > blindMs) this.#restartWait();
     this.wakeAt = own.now + Math.min(pollMs, this.#pauseMsMax / 4);
     this.#take(input);
     this.#review();
@@ -149,7 +149,7 @@ export class Discovery {
     contact.result = { ...result, serial: question.serial, since };
     if (result.kind === 'answers') this.#hear(result.report, contact.address);
     // The address may have left the list since. Its peer may have passed a vote on (rule 13.7).
-    if (result.kind === 'silent' && question.wasListed) this.#restart();
+    if (result.kind === 'silent' && question.wasListed) this.#restartWait();
   }
 
   #hear(report: Report, address: string | null): void {
@@ -159,7 +159,7 @@ export class Discovery {
       Object.assign(this.contacts.get(address), { report, heardAt: now });
     }
     if (!hasQuorum) this.contacts.addList(report.list, now);
-    if (report.hasQuorum) this.#restart();
+    if (report.hasQuorum) this.#restartWait();
     this.#founding.hear(report);
     this.#move(this.#membership.hear(report, this.#own));
   }
@@ -169,7 +169,7 @@ export class Discovery {
     this.wait = null;
     if (!this.#isPolling) return;
     const { addresses, hasQuorum, now } = this.#own;
-    if (this.contacts.forgetOld(now, addresses)) this.#restart();
+    if (this.contacts.forgetOld(now, addresses)) this.#restartWait();
     const others = this.contacts.all.filter(({ address }) => !addresses.includes(address));
     if (hasQuorum) this.wait = this.#listFault;
     // A voter asks each address outside its mesh (rule 13.4).
@@ -196,7 +196,7 @@ export class Discovery {
     const only = guide ?? (this.#leads ? undefined : this.#firstInLine(heard));
     if (only === undefined) return contacts;
     // This peer does not watch all addresses now, so its wait does not count.
-    this.#restart();
+    this.#restartWait();
     // The oldest peer asks this peer anyway, and its question tells as much as its answer.
     return this.#isDue(only.heardAt + 1.5 * this.#pollMs) ? [only] : [];
   }
@@ -220,7 +220,7 @@ export class Discovery {
   #tryToFound(contacts: readonly Contact[]): Wait | null {
     const { holdsLocks, now } = this.#own;
     const silence = silenceAmong(contacts, now);
-    if (silence !== null) this.#restart();
+    if (silence !== null) this.#restartWait();
     const address = this.#listedAddress;
     // One failed look-up must not end a founding, or a source that fails often would allow none.
     const isStale = this.#listFault !== null && now - this.#answeredAt > freshMs;
@@ -317,7 +317,7 @@ export class Discovery {
     this.#answeredAt = longAgo;
   }
 
-  #restart(): void {
+  #restartWait(): void {
     this.#founding.restart(this.#own.now, this.#serial);
   }
 

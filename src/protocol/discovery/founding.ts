@@ -131,7 +131,7 @@ export class Founding {
     return 2 * refusing < listed ? null : { code: 'refusing-addresses', refusing, listed };
   }
 
-  /** Rule 13.9. */
+  /** Each founder announces before it asks, so one of two founders sees the other (rule 13.9). */
   readonly #isRival = ({ result }: Contact): boolean =>
     result?.kind === 'answers' && result.report.isFounding && result.report.id !== this.#options.id;
 }

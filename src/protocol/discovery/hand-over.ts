@@ -37,6 +37,7 @@ export function leavesAt(departure: Departure): number {
   if (![...linked.values()].some(needsVoters)) {
     // The members dial a voter only when they hear of it, so a new voter cannot know them yet.
     if (state.target !== null) return until(graceMs);
+    // A founder that has never shared its vote knows all members.
     return state.epoch === 1 ? closedAt : Math.min(epochAt + graceMs, until(graceMs));
   }
   const stays = (voter: PeerId): boolean => linked.get(voter)?.phase === 'open';

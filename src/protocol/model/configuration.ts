@@ -31,9 +31,9 @@ export interface Configuration extends MeshOptions {
 
 /** What all peers come to agree on (rules 12.1 to 12.3). */
 export interface MeshState {
-  /** The hash of the mesh's first configuration. */
+  /** Names the mesh: the hash of its first configuration, or with `discover` a random number. */
   readonly origin: number;
-  /** How many changes have been decided. */
+  /** Rises by one with each decided change. It begins at 0, or with `discover` at 1. */
   readonly epoch: number;
   /** The configuration in force. */
   readonly configuration: Configuration;
