@@ -17,6 +17,13 @@ test.each([
   expect(resolveOptions(options)).toMatchObject({ discovery: { source, delayMs }, listen });
 });
 
+test('a founder in a folder waits at least until a deleted socket file is back', () => {
+  const delayOf = (discoveryDelay: number) => {
+    return resolveOptions({ ...folder, discoveryDelay }).discovery?.delayMs;
+  };
+  expect([0, 1_000].map(delayOf)).toEqual([250, 1_000]);
+});
+
 test('discoveryDelay and zone replace the defaults', () => {
   const { discovery } = resolveOptions({ ...name, discoveryDelay: 0, zone: 'eu-1a' });
   expect(discovery).toMatchObject({ delayMs: 0, zone: 'eu-1a' });

@@ -47,9 +47,11 @@ export function discoveryOf(raw: RawOptions, zone: string): ResolvedDiscovery {
   }
   if (raw.members === false) refuse('members', 'true or left out if discover is set', 'false');
   const delay = raw.discoveryDelay ?? (source.kind === 'folder' ? folderDelayMs : defaultDelayMs);
+  const delayMs = Math.ceil(numberOf('discoveryDelay', delay, { min: 0, max: 3_600_000 }));
   return {
     source,
-    delayMs: Math.ceil(numberOf('discoveryDelay', delay, { min: 0, max: 3_600_000 })),
+    // A voter needs that time to replace a deleted socket file, or a second mesh could open.
+    delayMs: source.kind === 'folder' ? Math.max(delayMs, folderDelayMs) : delayMs,
     zone: zoneOf(raw.zone ?? zone),
   };
 }
