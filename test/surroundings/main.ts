@@ -11,6 +11,7 @@ import assert from 'node:assert/strict';
 import { withCompose } from './compose.ts';
 import { inExpress, inFastify } from './frameworks.ts';
 import { onKubernetes } from './kubernetes.ts';
+import { withLibraries } from './libraries/libraries.ts';
 import { withNameServer } from './name-server.ts';
 import { inNest } from './nest.ts';
 import { inNext } from './next.ts';
@@ -34,6 +35,7 @@ const checks = {
   'the recipe for NestJS does the same, runs a job once under PM2, and ends its test': inNest,
   'the recipe for Next.js does the same, and keeps one peer through a reload': inNext,
   'the snippets for schedulers run each fire once, through an update and a crash': withSchedulers,
+  'the recipes for umzug, tokens, tus and verrou work, and so does migrating.md': withLibraries,
   'the recipe for S3 refuses a stale holder, and repeats a write after a conflict': withS3,
   'promtool accepts the alert rules, and each rule passes its test': withPromtool,
   'Prometheus scrapes three peers, and alerts while they have no quorum': underPrometheus,

@@ -1,0 +1,114 @@
+/** The recipe for umzug is the start of three processes, which migrate one SQLite database. */
+
+import assert from 'node:assert/strict';
+import type { ChildProcess } from 'node:child_process';
+import { type Recipes, until } from '../recipes.ts';
+import { type Files, leaseMs, snippet } from './service.ts';
+
+/** The second migration waits for two waiters. In its first run, it then meets the fault. */
+const app = `
+import { appendFileSync, readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import Database from 'libsql';
+import { createPeer } from 'lockmesh';
+import { Umzug } from 'umzug';
+import { voters, waiters } from './peer.js';
+
+const fault = process.argv[2];
+const note = (what: string) => appendFileSync(fault + '.log', what + ' ' + process.pid + '\\n');
+const options = { discover: process.cwd() + '/' + fault, lease: ${leaseMs} };
+Object.assign(globalThis, { peer: await createPeer({ ...options, logger: false }) });
+process.on('uncaughtException', (error: Error & { code?: string }) => {
+  note(error.code ?? error.name);
+  process.exit(1);
+});
+
+const db = new Database(fault + '.db');
+db.exec('PRAGMA busy_timeout = 10000; CREATE TABLE IF NOT EXISTS log (name TEXT PRIMARY KEY)');
+const run = (sql: string, name: string) => void db.prepare(sql).run([name]);
+
+async function meetFault() {
+  if (readFileSync(fault + '.log', 'utf8').split('second').length > 2) return;
+  while (voters() < 3 || (await waiters('migrations')) < 2) await sleep(50);
+  if (fault === 'error') throw new Error('The disk is full');
+  if (fault !== 'none') process.kill(process.pid, fault);
+}
+
+const steps = {
+  first: 'CREATE TABLE invoices (id INTEGER)',
+  second: 'CREATE INDEX IF NOT EXISTS by_id ON invoices (id)',
+  third: 'ALTER TABLE invoices ADD COLUMN amount INTEGER',
+};
+export const umzug = new Umzug({
+  logger: undefined,
+  migrations: Object.entries(steps).map(([name, sql]) => ({
+    name,
+    async up() {
+      note(name);
+      if (name === 'second') await meetFault();
+      db.exec(sql);
+    },
+  })),
+  storage: {
+    executed: async () => db.prepare('SELECT name FROM log').all().map((row: any) => row.name),
+    logMigration: async ({ name }) => run('INSERT OR IGNORE INTO log VALUES (?)', name),
+    unlogMigration: async ({ name }) => run('DELETE FROM log WHERE name = ?', name),
+  },
+});
+
+export function serve() {
+  db.prepare('SELECT amount FROM invoices').all();
+  note('serve');
+}`;
+
+export function migrationFiles(): Files {
+  return { 'app.ts': app, 'migrate.ts': snippet('recipes.md', '## Migrations at start') };
+}
+
+type Fault = 'none' | 'error' | 'SIGKILL' | 'SIGSTOP';
+
+/** What the instances note, in order. */
+const expected: Readonly<Record<Fault, string>> = {
+  none: 'first second third serve serve serve',
+  error: 'first second second third serve serve',
+  SIGKILL: 'first second second third serve serve',
+  SIGSTOP: 'first second second third serve serve',
+};
+
+/** The error with which the first migrating instance ends. */
+const ends: Readonly<Partial<Record<Fault, string>>> = {
+  error: 'MigrationError',
+  SIGSTOP: 'ERR_LOCK_LOST',
+};
+
+export async function migrate(recipes: Recipes, fault: Fault): Promise<void> {
+  recipes.write(`${fault}.log`, '');
+  const lines = () => recipes.read(`${fault}.log`).split('\n').slice(0, -1);
+  const notes = () => lines().map((line) => line.split(' ')[0]);
+  const children = [1, 2, 3].map(() => recipes.start(['migrate.js', fault]));
+  try {
+    const servers = fault === 'none' ? 3 : 2;
+    await until('the instances serve', () => {
+      return notes().filter((note) => note === 'serve').length >= servers;
+    });
+    const first = children.find(({ pid }) => lines()[0] === `first ${pid}`) ?? assert.fail();
+    const end = ends[fault];
+    if (end !== undefined) {
+      await endsWithError(first);
+      assert.equal(
+        lines().findLast((line) => line.endsWith(` ${first.pid}`)),
+        `${end} ${first.pid}`,
+      );
+    }
+    const steps = notes().filter((note) => note !== end);
+    assert.equal(steps.join(' '), expected[fault]);
+  } finally {
+    for (const child of children) child.kill('SIGKILL');
+  }
+}
+
+async function endsWithError(child: ChildProcess): Promise<void> {
+  child.kill('SIGCONT');
+  await until('the first instance ends', () => child.exitCode !== null);
+  assert.equal(child.exitCode, 1);
+}

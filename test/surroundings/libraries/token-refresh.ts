@@ -1,0 +1,67 @@
+/** The snippet for `runOnce` refreshes a token, at a server whose refresh tokens work only once. */
+
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { type Recipes, until } from '../recipes.ts';
+import { type Files, type Service, snippet } from './service.ts';
+
+/** As docs/recipes.md advises. A file stands for the database. */
+const refresh = `
+import { readFile, writeFile } from 'node:fs/promises';
+export async function refreshToken(signal: AbortSignal): Promise<string> {
+  const { url, refresh } = JSON.parse(await readFile('grant.json', 'utf8'));
+  const response = await fetch(url, { method: 'POST', body: refresh, signal });
+  if (!response.ok) throw new Error(await response.text());
+  const tokens = (await response.json()) as { access: string; refresh: string };
+  await writeFile('grant.json', JSON.stringify({ url, refresh: tokens.refresh }));
+  return tokens.access;
+}`;
+
+export function tokenFiles(): Files {
+  const code = snippet('leaders-and-jobs.md', '## Work that is done once');
+  const token = `import { refreshToken } from './refresh.js';\n${code}`;
+  // For a caller with a short `keep`, the token has expired.
+  const expired = token.replace(/keep: [^}]+/, 'keep: 1');
+  return { 'refresh.ts': refresh, 'token.ts': token, 'expired.ts': expired };
+}
+
+export async function refreshTokens(recipes: Recipes, service: Service): Promise<void> {
+  const [a, b] = service;
+  let refreshes = 0;
+  let beforeAnswer: () => Promise<unknown> = async () => {};
+  const server = createServer(async (request, response) => {
+    if ((await text(request)) !== `refresh ${refreshes}`) {
+      return void response.writeHead(400).end('invalid_grant');
+    }
+    refreshes += 1;
+    await beforeAnswer();
+    response.end(
+      JSON.stringify({ access: `access ${refreshes}`, refresh: `refresh ${refreshes}` }),
+    );
+  });
+  await once(server.listen(0, '127.0.0.1').unref(), 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+  recipes.write('grant.json', JSON.stringify({ url, refresh: 'refresh 0' }));
+  const allGet = async (token: string): Promise<void> => {
+    const calls = [...service, ...service, ...service].map((it) => it.call('token/accessToken'));
+    assert.deepEqual(new Set(await Promise.all(calls)), new Set([token]));
+  };
+
+  beforeAnswer = () =>
+    until('two instances wait', async () => (await a.call('peer/waiters')) === 2);
+  await allGet('access 1');
+  await allGet('access 1');
+  beforeAnswer = async () => {};
+  for (const [index, instance] of service.entries()) {
+    assert.equal(await instance.call('expired/accessToken'), `access ${index + 2}`);
+  }
+
+  // The page admits this: a crash before the save loses the next refresh token.
+  beforeAnswer = () => Promise.all([once(a.child, 'exit'), a.child.kill('SIGKILL')]);
+  await assert.rejects(a.call('expired/accessToken'), { message: 'fetch failed' });
+  await assert.rejects(b.call('expired/accessToken'), { message: 'invalid_grant' });
+  server.close();
+}
