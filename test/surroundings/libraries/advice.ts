@@ -83,7 +83,7 @@ async function limitSteps([a, b, c]: Service): Promise<void> {
     await c.call('work/finish');
   }
   await steps;
-  await assert.rejects(c.call('advice/shortSteps'), { message: /due to timeout/ });
+  await assert.rejects(c.call('advice/shortSteps'), { message: /aborted/ });
   await b.call('advice/take', 'export');
 }
 
