@@ -88,9 +88,10 @@ async function limitSteps([a, b, c]: Service): Promise<void> {
 }
 
 async function releaseOnRequest([a, b]: Service): Promise<void> {
-  const holder = assert.rejects(a.call('advice/yieldLock'), { message: /aborted/ });
+  const holder = a.call('advice/yieldLock');
   await works(a);
-  await Promise.all([b.call('advice/take', 'import'), holder]);
+  await b.call('advice/take', 'import');
+  await assert.rejects(holder, { message: /aborted/ });
 }
 
 async function passBackgroundWork([a, b, c]: Service): Promise<void> {

@@ -40,7 +40,14 @@ export class Instance {
   }
 
   /** Calls an export, such as `peer/close`. Rejects with the code and the message of its error. */
-  async call<T>(path: string, ...args: readonly unknown[]): Promise<T> {
+  call<T>(path: string, ...args: readonly unknown[]): Promise<T> {
+    const result = this.#post<T>(path, args);
+    // A failed check leaves calls behind. They must not end this process before its children.
+    result.catch(() => {});
+    return result;
+  }
+
+  async #post<T>(path: string, args: readonly unknown[]): Promise<T> {
     const init = { method: 'POST', body: JSON.stringify(args), headers: { connection: 'close' } };
     const signal = AbortSignal.timeout(60_000);
     const response = await fetch(`${this.#origin}/${path}`, { ...init, signal });

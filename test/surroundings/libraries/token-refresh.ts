@@ -37,7 +37,7 @@ export async function refreshTokens(recipes: Recipes, service: Service): Promise
       return void response.writeHead(400).end('invalid_grant');
     }
     refreshes += 1;
-    await beforeAnswer();
+    await beforeAnswer().catch(() => response.writeHead(500));
     response.end(
       JSON.stringify({ access: `access ${refreshes}`, refresh: `refresh ${refreshes}` }),
     );
