@@ -1,4 +1,4 @@
-/** The store for verrou passes verrou's own driver tests, and has the limits that its page names. */
+/** The store for verrou passes verrou's own driver tests, and has the limits of its page. */
 
 import assert from 'node:assert/strict';
 import { until } from '../recipes.ts';
