@@ -1,6 +1,7 @@
 /**
  * All other peers: each voter from the start, and each member from its first link. An unlinked
- * member is kept for its newest incarnation, until a new member needs the room.
+ * member is kept for its newest incarnation, until a new member needs the room. With `discover`, no
+ * id starts again, so a member that has been unlinked for a lease is forgotten at the next link.
  */
 
 import type { PeerId } from '../../protocol/model/ids.ts';
@@ -18,12 +19,12 @@ export interface RemotesOptions {
 
 export class Remotes {
   readonly #options: RemotesOptions;
-  readonly #runtime: Runtime;
+  readonly #runtime: Pick<Runtime, 'monotonic' | 'random'>;
   #voters = new Map<PeerId, Remote>();
   /** In the order of their latest links, oldest first. */
   readonly #members = new Map<PeerId, Remote>();
 
-  constructor(options: RemotesOptions, runtime: Runtime) {
+  constructor(options: RemotesOptions, runtime: Pick<Runtime, 'monotonic' | 'random'>) {
     this.#options = options;
     this.#runtime = runtime;
     this.followMesh();
@@ -79,6 +80,7 @@ export class Remotes {
     if (voter !== undefined) return voter;
     const known = this.#members.get(peer);
     const remote = known ?? this.#make(peer);
+    if (this.#options.mesh.founded !== undefined) this.#forgetDeparted();
     const forgotten = this.#forgettable();
     if (known === undefined && forgotten !== undefined && this.#isFull) {
       this.#members.delete(forgotten);
@@ -90,6 +92,13 @@ export class Remotes {
 
   get #isFull(): boolean {
     return this.#members.size >= this.#options.limits.membersMax;
+  }
+
+  #forgetDeparted(): void {
+    const departedAt = this.#runtime.monotonic() - this.#options.mesh.options.leaseMs;
+    for (const [peer, { downSinceMs, state }] of this.#members) {
+      if (state.state !== 'up' && downSinceMs <= departedAt) this.#members.delete(peer);
+    }
   }
 
   #forgettable(): PeerId | undefined {
