@@ -15,6 +15,7 @@ import { randomFaults } from './random-faults.ts';
 import { realScale } from './scale-real.ts';
 import { type Run, simulatedScale, sizes } from './scale-simulated.ts';
 import { crowd, scenarios } from './scenarios.ts';
+import { soak } from './soak/soak.ts';
 
 const usage = `\
 Usage: npm run faults -- [FLAG…] [NODE…]
@@ -28,7 +29,8 @@ Usage: npm run faults -- [FLAG…] [NODE…]
                   discovery: instances that come and go, behind a real DNS server
                   kubernetes: the Deployment of examples/deploy, with a real control plane
                   crowd: 200 instances with discover, which start at once
-  --seconds N     how long the callers work (random: 60, kinds: 4)
+                  soak: instances come and go, and memory must stay flat
+  --seconds N     how long the callers work (random: 60, kinds: 4, soak: 1800)
   --seed N        draws the faults and the calls (by chance)
   --only TEXT     runs the rows whose name contains the text
   --little        runs changes, scale and crowd in sizes that take seconds
@@ -74,8 +76,8 @@ function readFlags(): { runs: Run[]; seed: number; suite: string } {
     process.exit();
   }
   const seed = wholeNumber('--seed', values.seed, [0, 2 ** 32 - 1]);
-  const secondsText = values.seconds ?? (suite === 'kinds' ? '4' : '60');
-  const seconds = wholeNumber('--seconds', secondsText, [1, 600]);
+  const secondsText = values.seconds ?? { kinds: '4', soak: '1800' }[suite] ?? '60';
+  const seconds = wholeNumber('--seconds', secondsText, [1, suite === 'soak' ? 7_200 : 600]);
   assert(nodes.length <= 5, `Give at most five Node programs, received ${nodes.length}`);
   for (const node of nodes) {
     const { stdout } = spawnSync(node, ['--version'], { encoding: 'utf8' });
@@ -96,6 +98,7 @@ function readFlags(): { runs: Run[]; seed: number; suite: string } {
     ['discovery', stories(plan)],
     ['kubernetes', [deployment]],
     ['crowd', crowds({ ...plan, times: little ? times.short : times.defaults }, little ? 20 : 200)],
+    ['soak', [soak(seconds, seed)]],
   ]);
   const runs = suites.get(suite)?.filter(({ name }) => name.includes(only));
   assert(runs, `--suite must be one of ${[...suites.keys()].join(', ')}, received "${suite}"`);
