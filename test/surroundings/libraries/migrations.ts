@@ -92,6 +92,7 @@ export async function migrate(recipes: Recipes, fault: Fault): Promise<void> {
       return notes().filter((note) => note === 'serve').length >= servers;
     });
     const first = children.find(({ pid }) => lines()[0] === `first ${pid}`) ?? assert.fail();
+    if (fault === 'SIGKILL') assert.equal(first.signalCode, 'SIGKILL');
     const end = ends[fault];
     if (end !== undefined) {
       await endsWithError(first);
