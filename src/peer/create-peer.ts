@@ -18,13 +18,24 @@ import { openSink } from './trace/trace-sinks.ts';
 import { Tracer } from './trace/tracer.ts';
 
 /**
- * Starts a peer. Without options, it is a mesh of one: it grants locks at once, and no other
- * process has to run. If its port is in use, it waits up to 40 s for the old process to end.
- * With `discover`, it starts at once, and does not vote until it has the port.
+ * Starts a peer. Create one for each process. To share locks, give all instances the same
+ * `discover`. Without options, the peer is a mesh of one, and excludes only its own callers.
+ *
+ * If its port is in use, a peer with `discover` starts at once, and does not vote until it has the
+ * port. Any other peer waits up to 40 s for the old process to end.
  *
  * @returns the peer, once it listens. It links with the other peers by itself (see `ready()`)
  * @throws {ConfigError} if an option is invalid, the peer cannot listen on the address, or it
  * cannot use the state file, the trace or the folder of `discover`
+ * @example
+ * ```ts
+ * import { createPeer } from 'lockmesh';
+ *
+ * // A folder, for one machine. For several: { discover: 'billing-peers:7400', secret }
+ * const peer = await createPeer({ discover: '/run/billing/locks' });
+ * await peer.locks.request('invoice:42', (lock) => work({ signal: lock.signal }));
+ * await peer.close();
+ * ```
  */
 export async function createPeer(options?: PeerOptions): Promise<Peer> {
   const resolved = resolveOptions(options, newIdentity);

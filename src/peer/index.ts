@@ -2,7 +2,7 @@
  * Distributed locks without a server: peers embedded in each instance of an application agree by
  * two-phase commit.
  *
- * @module
+ * @module lockmesh
  */
 
 export type * from './api/election.ts';

@@ -1,7 +1,11 @@
 /**
- * The pure protocol core: locks by two-phase commit with conditional votes.
+ * The pure protocol core: locks by two-phase commit with conditional votes. Use it only to write
+ * another driver than `createPeer`.
  *
- * @module
+ * The reference lists only `Node` and its main types. The type declarations have the single inputs,
+ * outputs and messages. The contents of a snapshot are opaque, and change with the core.
+ *
+ * @module lockmesh/protocol
  */
 
 export type { AgreementSnapshot } from './change/agreement.ts';

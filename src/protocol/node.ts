@@ -3,9 +3,6 @@
  *
  *     Input ─▶ deadlines ─▶ links ─▶ voter ◀──▶ coordinator ─▶ Output[]
  *                                  (messages to itself stay inside)
- *
- * After each input, the driver sends `flush` at the end of the turn if `unsent` is true, and `wake`
- * soon after `nextWake()`. More of either is harmless.
  */
 
 import { Changes } from './change/changes.ts';
@@ -56,6 +53,11 @@ const nothing: readonly Output[] = Object.freeze([]);
 /** A timer can be this late without a pause of the process. */
 const lateMsMin = 20;
 
+/**
+ * One peer's state, without clocks, sockets or timers. Give each input to `step`, and carry out the
+ * outputs in order. After each input, the driver sends `flush` at the end of the turn if `unsent`
+ * is true, and `wake` soon after `nextWake()`. More of either is harmless.
+ */
 export class Node {
   readonly #voters: VoterSet;
   readonly #self: Sender;

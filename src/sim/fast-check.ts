@@ -1,7 +1,7 @@
 /**
  * Arbitraries for testing simulations with fast-check.
  *
- * @module
+ * @module lockmesh/sim/fast-check
  */
 
 export { type LockCommandsOptions, LockScript, lockCommands } from './commands/lock-commands.ts';

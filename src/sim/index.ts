@@ -2,7 +2,7 @@
  * The simulator, for testing code that uses locks. It runs real peers on simulated clocks, disks
  * and connections. The same seed gives the same run.
  *
- * @module
+ * @module lockmesh/sim
  */
 
 // run/        runSim: options, seeds, one run, shrinking. Start reading at run-sim.ts.

@@ -1,7 +1,7 @@
 /**
  * Runs simulations as vitest tests.
  *
- * @module
+ * @module lockmesh/sim/vitest
  */
 
 import { env } from 'node:process';
@@ -59,6 +59,19 @@ type Declare = (
  * Declares a vitest test that runs a scenario once for each seed; see `runSim` in `lockmesh/sim`. A
  * failure prints a command that repeats only the failed run. The command sets
  * `LOCKMESH_SIM_REPLAY`, which skips simulations that have different options.
+ *
+ * @example
+ * ```ts
+ * import { simTest } from 'lockmesh/sim/vitest';
+ * import { expect } from 'vitest';
+ *
+ * simTest('a lock outlives the crash of a voter', { nodes: 3, seeds: 5 }, async (sim) => {
+ *   const lock = await sim.node('a').peer.acquire('import');
+ *   sim.node('b').crash();
+ *   await sim.sleep(30_000);
+ *   expect(lock.held).toBe(true);
+ * });
+ * ```
  */
 export const simTest: SimTest = Object.freeze(
   Object.assign(declaring(test), { only: declaring(test.only), skip: declaring(test.skip) }),

@@ -52,6 +52,7 @@ export type LeaderListener = (leader: Leader | null) => void;
  * `EventEmitter`, so `once` and `on` of node:events accept it.
  */
 export interface Election extends AsyncDisposable, EventEmitter {
+  /** The name of the election, and of the lock that its leader holds. */
   readonly name: string;
   /**
    * The leader, as far as this peer knows; `null` if none is known. It changes one message after
@@ -83,14 +84,32 @@ export interface Election extends AsyncDisposable, EventEmitter {
    * `work` has settled; {@link ReentrantError} within a callback that holds a lock of this name; an
    * `InvalidStateError` if this election is closed, or already has a `run`; a `TypeError` for
    * invalid arguments
+   * @example
+   * ```ts
+   * const election = peer.elect('compaction');
+   * await election.run(async (signal, lock) => {
+   *   console.log(election.isLeader); // => true
+   *   await work({ signal, fence: lock.token });
+   * }); // the work has returned, so another peer may lead
+   * ```
    */
   run<T>(work: LeaderWork<T>, options?: CampaignOptions): Promise<Awaited<T>>;
 
   /**
-   * Gives up the lead, if this peer has it, and campaigns again behind the waiting peers.
+   * Gives up the lead, if this peer has it, and campaigns again behind the waiting peers. If no
+   * other peer waits, this peer leads again at once.
    *
    * @returns a promise that resolves once the work has settled and the lock is released; at once if
    * the work itself calls it
+   * @example
+   * ```ts
+   * import { once } from 'node:events';
+   *
+   * const election = peer.elect('scheduler');
+   * void election.run((signal) => once(signal, 'abort'));
+   * await once(election, 'change');
+   * if (election.isLeader) await election.resign(); // for example, if it is overloaded
+   * ```
    */
   resign(): Promise<void>;
 
@@ -98,28 +117,60 @@ export interface Election extends AsyncDisposable, EventEmitter {
    * Ends a `run`, which rejects with an `AbortError`. `current` is `null` from then on.
    *
    * @returns a promise that resolves once the work has settled; at once if the work itself calls it
+   * @example
+   * ```ts
+   * const election = peer.elect('scheduler');
+   * await election.close();
+   * console.log(election.current); // => null
+   * ```
    */
   close(): Promise<void>;
 
   /**
    * Calls `listener` each time `current` changes. A listener that is added right after `elect()`
    * also receives a leader that exists already. If a listener throws, the error is logged.
+   *
+   * @example
+   * ```ts
+   * const election = peer.elect('scheduler');
+   * election.on('change', (leader) => console.log(`the leader is ${leader?.peer ?? 'unknown'}`));
+   * ```
    */
   on(event: 'change', listener: LeaderListener): this;
-  /** An election never emits `error`. It accepts the listener, because node:events adds one. */
+  /** An election never emits `error`, but node:events adds this listener. @hidden */
   on(event: 'error', listener: (error: Error) => void): this;
-  /** As `on`, but calls `listener` only once. */
+  /**
+   * As `on`, but calls `listener` only once.
+   *
+   * @example
+   * ```ts
+   * peer.elect('scheduler').once('change', (leader) => console.log('the first leader:', leader));
+   * ```
+   */
   once(event: 'change', listener: LeaderListener): this;
+  /** @hidden */
   once(event: 'error', listener: (error: Error) => void): this;
-  /** Removes a listener. */
+  /**
+   * Removes a listener.
+   *
+   * @example
+   * ```ts
+   * const election = peer.elect('scheduler');
+   * election.on('change', console.log);
+   * election.off('change', console.log);
+   * ```
+   */
   off(event: 'change', listener: LeaderListener): this;
+  /** @hidden */
   off(event: 'error', listener: (error: Error) => void): this;
-  /** The same as `on`. */
+  /** The same as `on`. @hidden */
   addListener(event: 'change', listener: LeaderListener): this;
+  /** @hidden */
   addListener(event: 'error', listener: (error: Error) => void): this;
-  /** The same as `off`. */
+  /** The same as `off`. @hidden */
   removeListener(event: 'change', listener: LeaderListener): this;
+  /** @hidden */
   removeListener(event: 'error', listener: (error: Error) => void): this;
-  /** 0 by default: an election allows any number of listeners. */
+  /** 0 by default: an election allows any number of listeners. @hidden */
   getMaxListeners(): number;
 }

@@ -117,8 +117,8 @@ export interface NoQuorumDetails {
 }
 
 /**
- * Fewer voters than the quorum answered for `prepareTimeout`, or have voted since this peer
- * started. `voters` says which, and why. The peer continues to dial the missing voters.
+ * Too few voters answered within `prepareTimeout`, or this peer has had no quorum since its start.
+ * `voters` says which voters are missing, and why. The peer continues to dial them.
  */
 export class NoQuorumError extends LockmeshError implements NoQuorumDetails {
   override readonly name = 'NoQuorumError';

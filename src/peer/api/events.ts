@@ -6,17 +6,15 @@
 import type { LockLostError, LockmeshError } from './errors.ts';
 import type { Lock } from './lock.ts';
 
-/** Whether a voter votes, as seen from this peer. */
-export type VoterState =
-  /** Linked, and voting. */
-  | 'voting'
-  /**
-   * Linked. After a restart, it casts no vote until that is safe. This peer itself is also
-   * `recovering` while its state file cannot be written.
-   */
-  | 'recovering'
-  /** Not linked. */
-  | 'unreachable';
+/**
+ * Whether a voter votes, as seen from this peer.
+ *
+ * - `voting`: it is linked, and votes.
+ * - `recovering`: it is linked. After a restart, it casts no vote until that is safe. This peer
+ *   itself is also `recovering` while its state file cannot be written.
+ * - `unreachable`: it is not linked.
+ */
+export type VoterState = 'voting' | 'recovering' | 'unreachable';
 
 /**
  * What a {@link PeerWarning} is about.
@@ -93,6 +91,7 @@ export type WarningType =
 
 /** What an operator should know. The peer continues to run. */
 export interface PeerWarning {
+  /** What the warning is about. */
   readonly type: WarningType;
   /** What happened, and what to do. For people: a program should use `type`. */
   readonly message: string;
@@ -114,7 +113,7 @@ export interface ChangeStatus {
 
 /** The argument of the event `configuration`. */
 export interface ConfigurationEvent {
-  /** How many changes of the configuration were decided. */
+  /** The number of the configuration in force, as in `status()`. */
   readonly epoch: number;
   /** The ids of the voters in force, sorted. */
   readonly voters: readonly string[];

@@ -140,15 +140,28 @@ export interface Lock extends AsyncDisposable {
    * @throws {LockLostError} if the lock is lost
    * @throws {PeerClosedError} if `peer.close()` ended it
    * @throws an `InvalidStateError` for the lock of a leader, or of a singleton with `per: 'always'`
+   * @example
+   * ```ts
+   * await using lock = await peer.acquire('index');
+   * await work({ fence: lock.token }); // writes the index
+   * await lock.downgrade(); // waiting readers are granted
+   * console.log(lock.mode); // => 'shared'
+   * ```
    */
   downgrade(): Promise<void>;
   /**
    * Releases the lock. Takes effect at once: `held` is false when the call returns. Does nothing if
-   * the lock was released before, or is lost. It works without its lock, as in
+   * the lock was released before, or is lost. You may pass it as a callback, as in
    * `.finally(lock.release)`.
    *
    * @returns a promise that resolves once the release has been sent to the other peers. Then the
    * process may exit. It never rejects
+   * @example
+   * ```ts
+   * const lock = await peer.acquire('invoice:42');
+   * await work({ signal: lock.signal }).finally(() => lock.release());
+   * console.log(lock.held); // => false
+   * ```
    */
   release(): Promise<void>;
   /**
@@ -156,6 +169,13 @@ export interface Lock extends AsyncDisposable {
    *
    * @throws {LockLostError} when the lock is lost
    * @throws {PeerClosedError} when `peer.close()` ended it
+   * @example
+   * ```ts
+   * await using lock = await peer.acquire('invoice:42');
+   * await work(); // a slow step
+   * lock.throwIfLost();
+   * await work({ fence: lock.token }); // a step that must not come late
+   * ```
    */
   throwIfLost(): void;
 }

@@ -2,7 +2,10 @@
  * The type of the option `logger`.
  */
 
-/** What a peer needs of a logger. Those of pino, fastify and bunyan are of this shape. */
+/**
+ * What a peer needs of a logger. Those of pino, fastify and bunyan are of this shape. The option
+ * `logger` also accepts one of winston.
+ */
 export interface Logger {
   /** Links that open and close, and other details that help to find a fault. */
   debug(fields: object, message: string): void;

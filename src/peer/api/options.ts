@@ -156,9 +156,11 @@ export interface PeerLimits {
 }
 
 /**
- * The options of {@link createPeer}. Those marked *mesh* have one value in force for the whole
- * mesh. A new peer takes the values in force, and the mesh changes once most of its voters have the
- * new values. So a rolling update changes them, except for `mesh`. See docs/change-options.md.
+ * The options of {@link createPeer}. Usually, you set only `discover`, `secret` and `mesh`.
+ *
+ * Those marked *mesh* have one value in force for the whole mesh. A new peer takes the values in
+ * force, and the mesh changes once most of its voters have the new values. So a rolling update
+ * changes them. See docs/change-options.md.
  */
 export interface PeerOptions {
   /**
@@ -188,7 +190,7 @@ export interface PeerOptions {
    * It excludes `id`, `voters`, `quorum`, `replicas`, `stateFile` and `listen.server`. A waiting
    * call then outlasts a missing quorum, until its own `timeout`. See docs/discovery.md.
    *
-   * @default none: the mesh has fixed `voters`
+   * @default none: the mesh has fixed `voters`, or only this peer
    */
   readonly discover?: string | ListAddresses | undefined;
   /**
@@ -203,7 +205,7 @@ export interface PeerOptions {
    * This peer's name: 1 to 64 of `A-Z a-z 0-9 _ . -`. Only one process at a time may use it. It is
    * one of the `voters`, or the name of a member that does not vote (see `members`).
    *
-   * @default 'local', allowed only without `voters`
+   * @default 'local', allowed only without `voters`. With `discover`, each process makes its own id
    */
   readonly id?: string | undefined;
   /**
@@ -232,8 +234,10 @@ export interface PeerOptions {
   /** Limits for everything that grows. */
   readonly limits?: PeerLimits | undefined;
   /**
-   * Where this peer accepts others: its own port, or a server of the application. A voter needs it,
-   * unless it is the only peer.
+   * Where this peer accepts others: its own port, or a server of the application. A fixed voter
+   * needs it, unless it is the only peer. So does a function in `discover`. A folder excludes it.
+   *
+   * @default with a DNS name in `discover`, its port on every address; otherwise none
    */
   readonly listen?: ListenAddress | ListenServer | undefined;
   /**
@@ -262,12 +266,12 @@ export interface PeerOptions {
    * number may change. In exchange, a voter waits for one lease after its start, unless a quorum of
    * other voters votes and all peers with locks answer. Its own crashed process does not answer.
    *
-   * @default false
+   * @default false; always true with `discover`
    */
   readonly members?: boolean | undefined;
   /**
-   * *Mesh.* The name of the mesh, 1 to 64 characters. It separates two meshes that share a secret,
-   * so give each service its own name.
+   * The name of the mesh, 1 to 64 characters. Peers with different names do not link, so give each
+   * service its own name. A rolling update cannot change it.
    *
    * @default 'lockmesh'
    */
@@ -310,6 +314,8 @@ export interface PeerOptions {
    * A text that only the peers of the mesh know, at least 8 characters. They prove to each other
    * that they know it, without sending it. In a list of up to 4, one common secret is enough. To
    * change the secret, add the new one on all peers, then remove the old one.
+   *
+   * @default none. A peer that other machines can reach needs it, `tls` with a `ca`, or `insecure`
    */
   readonly secret?: string | readonly string[] | undefined;
   /**
@@ -334,9 +340,9 @@ export interface PeerOptions {
    */
   readonly trace?: string | Writable | TraceListener | undefined;
   /**
-   * *Mesh* (the ids, not the addresses). The peers that vote, by id, each with the URL at which
-   * others reach it. Use 1, 3, 5 or 7 of them; up to 32 are allowed. With two, no lock is granted
-   * while one is down.
+   * *Mesh* (the ids, not the addresses). Fixed voters, instead of `discover`: each id with the URL
+   * at which other peers reach it. Use 1, 3, 5 or 7 of them; up to 32 are allowed. With two, no
+   * lock is granted while one is down.
    *
    * @default this peer alone
    */

@@ -52,11 +52,14 @@ export interface ReadyOptions {
 
 /** A peer of a mesh. {@link createPeer} makes it. */
 export interface Peer extends AsyncDisposable, EventEmitter {
-  /** The id of this peer. */
+  /** The id of this peer. With `discover`: its host name and a random part. */
   readonly id: string;
   /** Locks in the callback form of the W3C Web Locks API. */
   readonly locks: Locks;
-  /** Where this peer listens, e.g. `ws://127.0.0.1:7400`; `null` if it does not listen. */
+  /**
+   * Where this peer listens, e.g. `ws://127.0.0.1:7400`; `null` if it does not listen. In a folder,
+   * the url names a socket file.
+   */
   readonly url: string | null;
 
   /**
@@ -65,7 +68,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    *
    * @returns the lock, held; release it, or declare it with `await using`
    * @throws {LockTimeoutError} if it is not granted within `options.timeout`
-   * @throws {NoQuorumError} if fewer voters than the quorum answer, once the peer was ready
+   * @throws {NoQuorumError} if too few fixed voters answer, once the peer was ready. With
+   * `discover`, the call waits for a quorum instead, unless its `timeout` is 0
    * @throws {OverloadedError} if a limit is reached
    * @throws {PeerClosedError} if the peer is closed, before or during the call
    * @throws {DeadlockError} if callers hold locks and wait for each other
@@ -74,14 +78,31 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * @throws {InternalError} if lockmesh finds a bug of its own
    * @throws the reason of `options.signal`, if it aborts
    * @throws `TypeError` for invalid names or options
+   * @example
+   * ```ts
+   * const lock = await peer.acquire(['account:1', 'account:2'], { timeout: 5_000 });
+   * try {
+   *   await work({ signal: lock.signal, fence: lock.token });
+   * } finally {
+   *   await lock.release();
+   * }
+   * ```
    */
   acquire(request: LockRequest, options?: AcquireOptions): Promise<Lock>;
 
   /**
-   * Takes a lock if it is free.
+   * Takes a lock if it is free. The call asks the voters, but does not wait for a holder.
    *
-   * @returns the lock, held; `null` if another claim holds any of the names
+   * @returns the lock, held; `null` if another claim holds any of the names in a conflicting mode
+   * @throws {NoQuorumError} if too few voters answer within `prepareTimeout`, also with `discover`
+   * and before the peer is ready. After a start, await `ready()` first
    * @throws what `acquire` throws, except `LockTimeoutError`
+   * @example
+   * ```ts
+   * const lock = await peer.tryAcquire('report');
+   * if (lock === null) console.log('another caller writes the report');
+   * else await work({ signal: lock.signal }).finally(lock.release);
+   * ```
    */
   tryAcquire(request: LockRequest, options?: TryAcquireOptions): Promise<Lock | null>;
 
@@ -93,6 +114,11 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * @throws what `acquire` throws. {@link LockTimeoutError} describes the lock with the fewest
    * claims ahead. {@link ReentrantError} comes after one lease within a callback of `locks.request`
    * that holds all of them
+   * @example
+   * ```ts
+   * await using printer = await peer.acquireAny(['printer:1', 'printer:2']);
+   * console.log(`prints on ${printer.name}`);
+   * ```
    */
   acquireAny(requests: Alternatives, options?: AcquireAnyOptions): Promise<Lock>;
 
@@ -101,20 +127,29 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    *
    * @param requests as for `acquireAny`
    * @returns the lock, held; `null` if other claims hold all of them
-   * @throws what `acquireAny` throws, except `LockTimeoutError`
+   * @throws what `tryAcquire` throws
+   * @example
+   * ```ts
+   * await using printer = await peer.tryAcquireAny(['printer:1', 'printer:2']);
+   * console.log(printer === null ? 'all printers are busy' : `prints on ${printer.name}`);
+   * ```
    */
   tryAcquireAny(requests: Alternatives, options?: TryAcquireOptions): Promise<Lock | null>;
 
   /**
-   * A lock with several permits, for all peers together. It costs nothing until it is acquired.
-   * Hold a permit by {@link Semaphore.acquire}, or while a callback runs by
-   * {@link Semaphore.request}.
+   * Returns a lock with several permits, for all peers together. This call sends no message. Take a
+   * permit by {@link Semaphore.acquire}, or for a callback by {@link Semaphore.request}.
    *
-   * @param name of the semaphore, of up to 1,019 bytes, or 1,021 for at most 100 permits. Its
-   * permits are locks with the names `name#0` and so on
+   * @param name up to 1,019 bytes, or 1,021 for at most 100 permits. The permits are locks with the
+   * names `name#0` and so on
    * @param permits 1 to 1,024. A call uses only the slots below its own number. So if calls differ,
    * the largest number applies
    * @throws `TypeError` for an invalid name or number
+   * @example
+   * ```ts
+   * const uploads = peer.semaphore('uploads', 5);
+   * await uploads.request(({ signal }) => work({ signal })); // at most five at once in the mesh
+   * ```
    */
   semaphore(name: string, permits: number): Semaphore;
 
@@ -126,6 +161,15 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * @throws {OverloadedError} if this peer takes part in too many elections
    * @throws {PeerClosedError} if the peer is closed
    * @throws `TypeError` for an invalid name or option
+   * @example
+   * ```ts
+   * import { once } from 'node:events';
+   *
+   * const election = peer.elect('scheduler', { value: 'http://10.0.0.1:3000' });
+   * void election.run((signal) => once(signal, 'abort')); // the winner leads until it closes
+   * const [leader] = await once(election, 'change');
+   * console.log(leader.value); // => 'http://10.0.0.1:3000'
+   * ```
    */
   elect(name: string, options?: ElectOptions): Election;
 
@@ -133,22 +177,36 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * Returns a function that runs `work` at most once for each fire, on one of the instances that
    * call it. Pass it to the scheduler of every instance. The voters remember the runs, in memory.
    *
-   * @param name of the job, of up to 992 bytes. An application's lock may have the same name
+   * @param name up to 992 bytes. An application's lock may have the same name
    * @param work receives the lock, which is held while it runs. It does not run again for the same
    * fire, even if it fails
    * @throws `TypeError` for an invalid name, function or option
+   * @example
+   * ```ts
+   * const report = peer.singleton('report', ({ signal }) => work({ signal }), { per: 'fire' });
+   * const due = new Date('2026-03-01T03:00:00Z'); // from your scheduler
+   * await report(due); // one instance does the work
+   * await report(due); // no instance does it again
+   * ```
    */
   singleton<T>(name: string, work: (lock: Lock) => T, options: SingletonOptions): SingletonFire<T>;
 
   /**
-   * Keeps work running on exactly one of the instances that call this, while their peers are open.
+   * Keeps work running on one instance at a time, among the open peers that make this call.
    * When the work returns or throws, the lock is released. After a pause, which grows up to 10 s,
-   * the first free instance runs the work again. If the work throws, a `warning` says what. If the
+   * the first free instance runs the work again. If the work throws, a `warning` reports it. If the
    * lock is lost, another instance runs the work, and this one waits until its own work has
    * settled.
    *
-   * @param name of the work, and of the lock that is held while it runs
+   * @param name also the name of the lock that is held while the work runs
    * @throws `TypeError` for an invalid name, function or option
+   * @example
+   * ```ts
+   * async function consume(signal: AbortSignal) {
+   *   while (!signal.aborted) await work({ signal });
+   * }
+   * peer.singleton('queue', consume, { per: 'always' }); // runs until stop() or peer.close()
+   * ```
    */
   singleton(
     name: string,
@@ -160,6 +218,17 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * Makes a `runCoordinator` for node-cron, so that one instance runs each fire.
    *
    * @throws `TypeError` for an invalid option
+   * @example
+   * ```ts
+   * import { schedule } from 'node-cron';
+   *
+   * const task = schedule('0 3 * * *', () => work(), {
+   *   name: 'nightly', // the same on all instances
+   *   distributed: true,
+   *   runCoordinator: peer.runCoordinator(),
+   * });
+   * peer.once('close', () => task.destroy());
+   * ```
    */
   runCoordinator(options?: RunCoordinatorOptions): RunCoordinator;
 
@@ -167,27 +236,38 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * Runs `work` for one caller in the mesh. All callers get its result, until `options.keep` has
    * passed. If the work throws or its instance crashes, the next caller that waits runs its work.
    *
-   * @param name of the result. An application's lock may have the same name
+   * @param name identifies the result. An application's lock may have the same name
    * @param work receives a lock that is held while it runs. Its result must be plain data of at
    * most 64 KiB, which may have dates, maps, sets and bytes. Any other result reaches only the
    * callers on this instance, with the `warning` `run-once`
    * @throws what this caller's work throws; {@link LockLostError} if the lock is lost while it runs
    * @throws {OverloadedError} if the voters have no room for the name
    * @throws what `acquire` throws, except `LockTimeoutError`
+   * @example
+   * ```ts
+   * const first = await peer.runOnce('session-key', () => crypto.randomUUID(), { keep: 60_000 });
+   * const again = await peer.runOnce('session-key', () => crypto.randomUUID(), { keep: 60_000 });
+   * console.log(again === first); // => true
+   * ```
    */
   runOnce<T>(name: string, work: (lock: Lock) => T, options?: RunOnceOptions): Promise<Awaited<T>>;
 
   /**
    * Waits until a quorum of voters votes, for every name. If this peer is a voter, it must vote,
    * too, and have its records. In a rolling restart, wait for this before the next instance
-   * restarts: then held locks and the runs of jobs are kept. Calls for locks need not wait for it,
-   * because the other voters may grant a lock earlier.
+   * restarts: then held locks and the runs of jobs are kept. Calls that wait for a lock do not need
+   * it. With `discover` and a DNS name, a cold start takes `discoveryDelay` and one lease.
    *
    * @throws {PeerClosedError} if the peer is closed, before or during the call
    * @throws {ConfigError} if another running process has this peer's id
    * @throws the reason of `options.signal`, if it aborts. If the platform has made the reason, as
    * for `AbortSignal.timeout()`, its `cause` says which voters are missing, and why
    * @throws `TypeError` for invalid options
+   * @example
+   * ```ts
+   * await peer.ready({ signal: AbortSignal.timeout(60_000) });
+   * console.log(peer.status().state); // => 'ready'
+   * ```
    */
   ready(options?: ReadyOptions): Promise<void>;
 
@@ -199,13 +279,36 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * @throws {PeerClosedError} for `scope: 'mesh'` if the peer is closed, before or during the call
    * @throws {InternalError} if lockmesh finds a bug of its own
    * @throws `TypeError` for an invalid name, scope or option
+   * @example
+   * ```ts
+   * await using lock = await peer.acquire('invoice:42');
+   * const { held } = await peer.query({ scope: 'mesh', name: lock.name });
+   * console.log(held[0]?.clientId); // => peer.id
+   * ```
    */
   query(options?: QueryOptions): Promise<LocksSnapshot>;
 
-  /** Describes the state of the peer, and of its mesh as seen from here. */
+  /**
+   * Describes the state of the peer, and of its mesh as seen from here.
+   *
+   * @example
+   * ```ts
+   * const { state, voters, quorum } = peer.status();
+   * const voting = voters.filter((voter) => voter.state === 'voting');
+   * console.log(`${state}: ${voting.length} voters vote, ${quorum} are needed`);
+   * ```
+   */
   status(): PeerStatus;
 
-  /** Says whether the peer is live and ready. `lockmesh/health` answers HTTP probes with it. */
+  /**
+   * Says whether the peer is live and ready. `lockmesh/health` answers HTTP probes with it.
+   *
+   * @example
+   * ```ts
+   * await peer.ready();
+   * console.log(peer.health()); // => { live: true, ready: true, message: 'ready' }
+   * ```
+   */
   health(): PeerHealth;
 
   /**
@@ -213,6 +316,15 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * The browser must give `options.password`, or else the secret. Without both, it must be local.
    *
    * @throws `TypeError` for invalid options
+   * @example
+   * ```ts
+   * import { createServer } from 'node:http';
+   *
+   * const server = createServer(peer.page()).listen(8080, '127.0.0.1');
+   * peer.once('close', () => server.close());
+   * const response = await fetch('http://127.0.0.1:8080');
+   * console.log(response.status); // => 200
+   * ```
    */
   page(options?: PageOptions): PageHandler;
 
@@ -221,6 +333,15 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    *
    * @throws {ConfigError} if the certificates cannot be used, or the peer was created without
    * `tls`. The former ones stay in use
+   * @example
+   * ```ts
+   * import { readFile } from 'node:fs/promises';
+   *
+   * const cert = await readFile('/etc/billing/cert.pem');
+   * const key = await readFile('/etc/billing/key.pem');
+   * const ca = await readFile('/etc/billing/ca.pem');
+   * peer.setSecureContext({ ca, cert, key });
+   * ```
    */
   setSecureContext(tls: TlsOptions): void;
 
@@ -231,6 +352,9 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * callback has ended. If that takes more than a second, the peer closes without that release, and
    * the lock expires after about one lease.
    *
+   * Call it at `SIGTERM`. A voter with `discover` first moves its vote to another instance. That
+   * takes milliseconds, but up to a lease if another instance has just ended with a lock.
+   *
    * A callback may await `close()`. The call then takes its `drain` and that second, and the lock
    * of the callback expires. A `drain` of `Infinity` does not wait for the calling callback.
    *
@@ -238,22 +362,51 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    *
    * @returns a promise that resolves once all links are closed
    * @throws `TypeError` for invalid options, and then does nothing
+   * @example
+   * ```ts
+   * await peer.close({ drain: 10_000 }); // work with locks has 10 s to finish
+   * console.log(await peer.acquire('import').catch(({ code }) => code)); // => 'ERR_PEER_CLOSED'
+   * ```
    */
   close(options?: CloseOptions): Promise<void>;
 
   /**
    * Calls `listener` at each event of that name. If a listener throws, the error is logged, and the
    * other listeners are called. `once` and `on` of `node:events` work with a peer, too.
+   *
+   * @example
+   * ```ts
+   * peer.on('lost', (lock, error) => console.error(`Lost ${lock.name}: ${error.reason}`));
+   * peer.on('warning', ({ type, message }) => console.warn(type, message));
+   * ```
    */
   on<Name extends keyof PeerEvents>(name: Name, listener: PeerListener<Name>): this;
-  /** Calls `listener` at the next event of that name only. */
+  /**
+   * Calls `listener` at the next event of that name only.
+   *
+   * @example
+   * ```ts
+   * peer.once('close', (error) => {
+   *   if (error !== undefined) process.exit(1); // a fault has closed the peer
+   * });
+   * ```
+   */
   once<Name extends keyof PeerEvents>(name: Name, listener: PeerListener<Name>): this;
-  /** Removes a listener. */
+  /**
+   * Removes a listener.
+   *
+   * @example
+   * ```ts
+   * const onUnready = () => console.warn(peer.health().message);
+   * peer.on('unready', onUnready);
+   * peer.off('unready', onUnready);
+   * ```
+   */
   off<Name extends keyof PeerEvents>(name: Name, listener: PeerListener<Name>): this;
-  /** The same as {@link Peer.on}. */
+  /** The same as {@link Peer.on}. @hidden */
   addListener<Name extends keyof PeerEvents>(name: Name, listener: PeerListener<Name>): this;
-  /** The same as {@link Peer.off}. */
+  /** The same as {@link Peer.off}. @hidden */
   removeListener<Name extends keyof PeerEvents>(name: Name, listener: PeerListener<Name>): this;
-  /** 0 by default: a peer allows any number of listeners. */
+  /** 0 by default: a peer allows any number of listeners. @hidden */
   getMaxListeners(): number;
 }

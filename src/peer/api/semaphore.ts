@@ -18,6 +18,7 @@ export type TryPermitOptions = Omit<TryAcquireOptions, 'mode'>;
 
 /** A lock with several permits; see `peer.semaphore`. */
 export interface Semaphore {
+  /** The name of the semaphore. */
   readonly name: string;
   /** The number of permits. */
   readonly permits: number;
@@ -28,6 +29,11 @@ export interface Semaphore {
    * @returns the permit, held. Its `token` is greater than that of earlier holders of the same
    * `slot`
    * @throws what `peer.acquire` throws
+   * @example
+   * ```ts
+   * await using permit = await peer.semaphore('gpus', 2).acquire({ timeout: 5_000 });
+   * console.log(`computes on GPU ${permit.slot}`); // 0 or 1
+   * ```
    */
   acquire(options?: PermitOptions): Promise<Permit>;
 
@@ -38,8 +44,13 @@ export interface Semaphore {
    *
    * @returns what the callback returns
    * @throws what the callback throws; {@link LockLostError}; what {@link Semaphore.acquire} throws
+   * @example
+   * ```ts
+   * await peer.semaphore('uploads', 5).request(({ signal }) => work({ signal }));
+   * ```
    */
   request<T>(callback: (permit: Permit) => T): Promise<Awaited<T>>;
+  /** The same, with options such as `timeout`. */
   request<T>(options: PermitOptions, callback: (permit: Permit) => T): Promise<Awaited<T>>;
 
   /**
@@ -47,6 +58,12 @@ export interface Semaphore {
    *
    * @returns the permit, held; `null` when all are held by others
    * @throws what `peer.tryAcquire` throws
+   * @example
+   * ```ts
+   * const permit = await peer.semaphore('uploads', 2).tryAcquire();
+   * if (permit === null) console.log('too many uploads, try later');
+   * else await work({ signal: permit.signal }).finally(permit.release);
+   * ```
    */
   tryAcquire(options?: TryPermitOptions): Promise<Permit | null>;
 }

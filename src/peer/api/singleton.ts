@@ -71,12 +71,11 @@ export interface DateLike {
   getTime(): number;
 }
 
-/** An argument of a scheduler that does not say when the job was due. */
-export type UntimedFire =
-  /** The job object of croner. */
-  | { currentRun(): DateLike | null }
-  /** The `onComplete` function of cron. */
-  | ((...args: never[]) => unknown);
+/**
+ * An argument of a scheduler that does not say when the job was due: the job object of croner, or
+ * the `onComplete` function of cron.
+ */
+export type UntimedFire = { currentRun(): DateLike | null } | ((...args: never[]) => unknown);
 
 /**
  * When the work was due: a date, milliseconds since 1970, a text, or an object with a `date`. It
@@ -107,25 +106,49 @@ export interface RunCoordinator {
    * time, as node-cron's keys do, is remembered for a day. Any other is remembered for `ttlMs`.
    *
    * @throws as a {@link SingletonFire} does before its work. node-cron then skips the fire
+   * @example
+   * ```ts
+   * const coordinator = peer.runCoordinator();
+   * const key = 'nightly:2026-03-01T03:00:00.000Z'; // node-cron makes these calls for you
+   * if (await coordinator.shouldRun(key, 30_000)) coordinator.onComplete(key);
+   * console.log(await coordinator.shouldRun(key, 30_000)); // => false
+   * ```
    */
   shouldRun(key: string, ttlMs: number): Promise<boolean>;
   /**
-   * The run has ended. A closing peer waits for this call, as for the end of a callback. Unless
+   * Reports the end of a run. A closing peer waits for this, as for the end of a callback. Unless
    * `overlap` is false, two kinds of run count as ended without it: a run whose key has no due
    * time, after `ttlMs`; and the oldest run of a task, if more than 10 have outlasted `ttlMs`.
+   *
+   * @example
+   * ```ts
+   * const coordinator = peer.runCoordinator({ overlap: false });
+   * const key = 'nightly:2026-03-01T03:00:00.000Z';
+   * if (await coordinator.shouldRun(key, 30_000)) {
+   *   await work().finally(() => coordinator.onComplete(key));
+   * }
+   * ```
    */
   onComplete(key: string): void;
 }
 
 /** Work that `peer.singleton` keeps running on one instance. */
 export interface RunningSingleton extends AsyncDisposable {
+  /** The name of the work, and of its lock. */
   readonly name: string;
   /**
-   * Runs it no more on this instance, and lets another one run it: its `signal` aborts with an
-   * `AbortError`.
+   * Ends the work on this instance for good, so that another instance runs it. The `signal` of the
+   * work aborts with an `AbortError`.
    *
-   * @returns once it has settled, and the lock is released; at once within the work itself.
+   * @returns once the work has settled, and the lock is released; at once within the work itself.
    * Work that still runs after a second causes the warning `ignored-signal`
+   * @example
+   * ```ts
+   * import { once } from 'node:events';
+   *
+   * const standby = peer.singleton('queue', (signal) => once(signal, 'abort'), { per: 'always' });
+   * await standby.stop(); // only the other instances run it from now on
+   * ```
    */
   stop(): Promise<void>;
 }

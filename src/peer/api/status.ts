@@ -77,7 +77,12 @@ export interface DiscoveryStatus {
   /** When this peer's mesh was founded, in milliseconds since 1970; `null` without a mesh. */
   readonly foundedAt: number | null;
   /** Why this peer has no quorum, or why a voter finds no new instances; otherwise `null`. */
-  readonly waiting: { readonly code: WaitCode; readonly message: string } | null;
+  readonly waiting: {
+    /** For programs: what the peer waits for. */
+    readonly code: WaitCode;
+    /** For people: the same, with what to check. */
+    readonly message: string;
+  } | null;
 }
 
 /** A mesh option that has two values. A list of voters is its ids, with spaces between them. */
@@ -142,7 +147,8 @@ export interface PeerStatus {
   /** A number that increases at each start of this peer. */
   readonly incarnation: number;
   /**
-   * - `starting`: the peer has not been ready yet. A restarted voter may take one lease.
+   * - `starting`: the peer has not been ready yet. A restarted voter may take one lease. With
+   *   `discover`, `discovery.waiting` says what the peer waits for.
    * - `ready`: a quorum of voters votes, for every name, and this peer too if it is a voter.
    * - `unready`: the peer was ready before, and is not now. `voters` says which voters are missing,
    *   and `groups` which names can still be locked.
@@ -157,17 +163,23 @@ export interface PeerStatus {
   readonly lease: number;
   /** The groups of voters that decide on names, and which of them have a quorum. */
   readonly groups: GroupsStatus;
-  /** The voters in force, this peer included if it is one, sorted by id. */
+  /** The voters in force, sorted by id. Empty while a peer with `discover` has no mesh. */
   readonly voters: readonly VoterStatus[];
   /** The ids of the non-voting members that are linked to this peer. */
   readonly members: readonly string[];
-  /** How many changes of the configuration were decided since the mesh was founded. */
+  /**
+   * The number of the configuration in force. Each decided change adds 1. Fixed voters begin at 0.
+   * With `discover`, it is 0 without a mesh, and each new mesh begins at 1.
+   */
   readonly epoch: number;
-  /** `null` unless a change is under way, and the peer is open. */
+  /** The change of the configuration that is under way; `null` without one, or once closed. */
   readonly change: ChangeStatus | null;
-  /** `null` if the mesh has this peer's options or is changing, and with `discover`. */
+  /**
+   * Why the mesh does not have this peer's mesh options. `null` if it has them or is changing, and
+   * always with `discover`.
+   */
   readonly rollout: RolloutStatus | null;
-  /** `null` without the option `discover`. */
+  /** What discovery has found, and what it waits for; `null` without the option `discover`. */
   readonly discovery: DiscoveryStatus | null;
   /** How many locks the peer holds. */
   readonly held: number;

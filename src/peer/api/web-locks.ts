@@ -32,7 +32,9 @@ export interface LockInfo {
   since: number;
   /** The id of the peer. */
   clientId: string;
+  /** The mode in which the lock is held or requested. */
   mode: LockMode;
+  /** The name of the lock. */
   name: string;
   /**
    * The fencing token; absent for a waiting claim. If another peer holds the lock with `linger`, or
@@ -103,13 +105,33 @@ export interface Locks {
    * {@link NoQuorumError}, {@link LockLostError}, {@link OverloadedError}, {@link PeerClosedError},
    * {@link InternalError}; a `TypeError` for an invalid name, mode or option; a `NotSupportedError`
    * for a name that begins with `-`
+   * @example
+   * ```ts
+   * const result = await peer.locks.request('invoice:42', async (lock) => {
+   *   await work({ signal: lock.signal, fence: lock.token });
+   *   return 'paid';
+   * });
+   * console.log(result); // => 'paid'
+   * ```
    */
   request<T>(name: string, callback: (lock: Lock) => T): Promise<Awaited<T>>;
+  /** The same, with options such as `mode`, `timeout` and `signal`. */
   request<T>(
     name: string,
     options: LockRequestOptions & { readonly ifAvailable?: false | undefined },
     callback: (lock: Lock) => T,
   ): Promise<Awaited<T>>;
+  /**
+   * With `ifAvailable: true`, the call does not wait. The callback gets `null` if the lock is not
+   * free.
+   *
+   * @example
+   * ```ts
+   * await peer.locks.request('report', { ifAvailable: true }, async (lock) => {
+   *   if (lock !== null) await work({ signal: lock.signal });
+   * });
+   * ```
+   */
   request<T>(
     name: string,
     options: LockRequestOptions,
@@ -119,6 +141,14 @@ export interface Locks {
    * Lists what this peer, or the whole mesh, holds and waits for: see `peer.query`. The standard
    * answers for all clients. For code that relies on that, create the peer with
    * `queryScope: 'mesh'`.
+   *
+   * @example
+   * ```ts
+   * await peer.locks.request('invoice:42', async () => {
+   *   const { held } = await peer.locks.query();
+   *   console.log(held.map(({ name }) => name)); // => ['invoice:42']
+   * });
+   * ```
    */
   query(options?: QueryOptions): Promise<LocksSnapshot>;
 }

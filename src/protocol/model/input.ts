@@ -6,10 +6,11 @@ import type { Frame, Patience, Resource } from './message.ts';
 import type { Precedence } from './precedence.ts';
 import type { RecordContent, RecordSlot } from './record.ts';
 
+/** What the two clocks of the peer show, in milliseconds. */
 export interface Time {
   /** The monotonic clock. */
   readonly now: TimeMs;
-  /** May jump. */
+  /** The wall clock. It may jump. */
   readonly wall: WallMs;
 }
 
@@ -185,6 +186,7 @@ export type Call =
   | LookAround
   | Retire;
 
+/** What a driver gives to a node. */
 export type Input =
   | Call
   | RecordCall

@@ -5,6 +5,7 @@ import type { Incarnation, PeerId, Stamp } from './ids.ts';
 
 export type { MeshOptions };
 
+/** The options of one node, with those that all peers of its mesh share. */
 export interface NodeOptions extends MeshOptions {
   readonly id: PeerId;
   /** Greater than that of every earlier start of this peer. */

@@ -185,6 +185,7 @@ export interface Save {
   readonly number: number;
 }
 
+/** What a node asks its driver to do, or to report. */
 export type Output =
   | Granted
   | Failed

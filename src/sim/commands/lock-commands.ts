@@ -41,6 +41,17 @@ const act = 'draw commands';
  * fast-check shrinks a sequence that fails.
  *
  * @throws `TypeError` for invalid options
+ * @example
+ * ```ts
+ * import * as fc from 'fast-check';
+ * import { runSim } from 'lockmesh/sim';
+ * import { lockCommands } from 'lockmesh/sim/fast-check';
+ *
+ * const property = fc.asyncProperty(lockCommands({ length: 10 }), async (script) => {
+ *   await runSim({ nodes: 3 }, (sim) => script.run(sim));
+ * });
+ * await fc.assert(property, { numRuns: 5 });
+ * ```
  */
 export function lockCommands(options: LockCommandsOptions = {}): Arbitrary<LockScript> {
   knownOptions(act, options, ['length', 'names', 'nodes', 'steals']);

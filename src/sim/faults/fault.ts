@@ -7,7 +7,17 @@ import type { ClockSetting } from '../world/machine-clock.ts';
 import type { Death } from '../world/network.ts';
 import type { Point } from '../world/point.ts';
 
-/** How a partition is laid out. See partition.ts. */
+/**
+ * Which nodes a partition separates, by their order.
+ *
+ * - `halves`: the first half from the second.
+ * - `minority`: the first few, fewer than half, from the others.
+ * - `isolate`: the first from all others.
+ * - `bridge`: two halves from each other. The first node reaches both.
+ * - `ring`: each node reaches a majority, and no two nodes the same one.
+ * - `one-way`: nothing passes from the first half to the second. The other direction works.
+ * - `swizzle`: each node from all others, one after the other.
+ */
 export type Shape = 'halves' | 'isolate' | 'minority' | 'bridge' | 'ring' | 'one-way' | 'swizzle';
 
 /** Something that goes wrong; times are in milliseconds, `forMs` is how long it lasts. */

@@ -8,14 +8,6 @@ export type Cut = readonly [from: number, to: number];
 /**
  * The directions that a partition cuts.
  *
- * - `halves`: the first half from the second.
- * - `minority`: the first few, fewer than half, from the others.
- * - `isolate`: the first from all others.
- * - `bridge`: two halves that do not see each other, and the first, which sees both.
- * - `ring`: each sees a majority, and no two the same one.
- * - `one-way`: nothing passes from the first half to the second; the other direction works.
- * - `swizzle`: each from all others, one after the other: see `stagesOf`.
- *
  * @param order the hosts, in the order that the shape uses
  */
 export function cutsOf(shape: Shape, order: readonly number[]): readonly Cut[] {

@@ -83,6 +83,16 @@ const swarms = new WeakSet<object>();
  * points of the protocol. The scenario does not need to end them.
  *
  * @throws `TypeError` for invalid options
+ * @example
+ * ```ts
+ * import { runSim, swarm } from 'lockmesh/sim';
+ *
+ * const faults = swarm({ for: 10_000, kinds: ['crash', 'pause', 'partition'] });
+ * await runSim({ seeds: 3, faults }, async (sim) => {
+ *   await sim.sleep(10_000); // your programs run meanwhile
+ *   await sim.converge(60_000);
+ * });
+ * ```
  */
 export function swarm(options: SwarmOptions = {}): Swarm {
   const act = 'draw faults';

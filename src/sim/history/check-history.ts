@@ -31,6 +31,16 @@ export interface CheckHistoryOptions extends Partial<HistoryModel> {
  *
  * @param options by default, the model is chosen from the contents of the history
  * @throws {HistoryError} if an operation is malformed, or the model does not support it
+ * @example
+ * ```ts
+ * import { checkHistory } from 'lockmesh/sim';
+ *
+ * const { verdict } = checkHistory([
+ *   { client: 'a', op: 'acquire', names: ['x'], call: 1, return: 2, result: 'ok' },
+ *   { client: 'b', op: 'acquire', names: ['x'], call: 3, return: 4, result: 'ok' },
+ * ]); // a has not released x
+ * console.log(verdict); // => 'illegal'
+ * ```
  */
 export function checkHistory(
   history: readonly HistoryOperation[],

@@ -23,6 +23,13 @@ const acts: readonly string[] = Object.keys(resultsOf);
  * lines, a byte order mark and unknown fields are ignored.
  *
  * @throws {HistoryError} for the first malformed line, with its number (from 1) and the reason
+ * @example
+ * ```ts
+ * import { parseHistory } from 'lockmesh/sim';
+ *
+ * const line = '{"client":"a","op":"try","names":["x"],"call":1,"return":2,"result":"busy"}';
+ * console.log(parseHistory(line)[0]?.result); // => 'busy'
+ * ```
  */
 export function parseHistory(text: string): HistoryOperation[] {
   return readOperations(linesOf(text));
@@ -40,7 +47,18 @@ export function readOperations(lines: readonly JsonLine[]): HistoryOperation[] {
   });
 }
 
-/** Writes a history, as {@link parseHistory} reads it. */
+/**
+ * Writes a history, as {@link parseHistory} reads it.
+ *
+ * @example
+ * ```ts
+ * import { formatHistory, HistoryRecorder, recordPeer } from 'lockmesh/sim';
+ *
+ * const recorder = new HistoryRecorder({ now: () => performance.now() });
+ * await recordPeer(peer, recorder).locks.request('invoice:42', () => work());
+ * console.log(formatHistory(recorder.operations)); // one line of JSON for each operation
+ * ```
+ */
 export function formatHistory(history: readonly HistoryOperation[]): string {
   return history.map((operation) => `${printableJson(operation)}\n`).join('');
 }

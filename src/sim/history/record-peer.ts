@@ -45,6 +45,15 @@ export interface RecordPeerOptions {
  * Wraps `peer`, and records each call, grant, read of `held` and end of a lock in `recorder`.
  * At each grant, it also checks whether the other recorded locks on those names are still held.
  * Elections, singletons, run coordinators and `runOnce` are not recorded.
+ *
+ * @example
+ * ```ts
+ * import { HistoryRecorder, recordPeer } from 'lockmesh/sim';
+ *
+ * const recorder = new HistoryRecorder({ now: () => performance.now() });
+ * await recordPeer(peer, recorder).locks.request('invoice:42', () => work());
+ * console.log(recorder.operations[0]?.op); // => 'acquire'
+ * ```
  */
 export function recordPeer(
   peer: Peer,

@@ -49,7 +49,7 @@ export interface HistoryUnknown {
   readonly reason: string;
 }
 
-/** What comes of judging a history. */
+/** The result of `checkHistory`. */
 export type HistoryVerdict = HistoryOk | HistoryIllegal | HistoryUnknown;
 
 /** How many operations a message lists. */

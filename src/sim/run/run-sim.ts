@@ -65,6 +65,17 @@ const shrinkRunsMax = 120;
  * @throws `TypeError` for invalid options, or a `replay` token from another version or other
  * options
  * @throws {ConfigError} for invalid peer options
+ * @example
+ * ```ts
+ * import { runSim } from 'lockmesh/sim';
+ *
+ * const report = await runSim({ nodes: 3, seeds: 5 }, async (sim) => {
+ *   await sim.node('a').peer.acquire('import');
+ *   sim.node('a').crash();
+ *   await sim.node('b').peer.acquire('import'); // about one simulated lease later
+ * });
+ * console.log(report.grants); // => 10
+ * ```
  */
 export async function runSim(options: SimOptions, scenario: Scenario): Promise<SimReport> {
   return await runSeeds(options, scenario, (token) => `runSim({ …, replay: '${token}' }, …)`);

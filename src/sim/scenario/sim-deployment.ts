@@ -110,6 +110,12 @@ export class SimDeployment {
    * Runs a program on each instance, also on those that are added later. See {@link SimNode.run}.
    *
    * @throws `TypeError` if `service` is not a function
+   * @example
+   * ```ts
+   * const done = new Set<string>();
+   * sim.deployment.run(({ id, peer }) => peer.locks.request('migration', () => done.add(id)));
+   * await sim.until(() => done.size === 3);
+   * ```
    */
   run(service: SimService<unknown>): void {
     this.#services.push(functionOf('run on all instances', service, 'the program'));
@@ -121,6 +127,12 @@ export class SimDeployment {
    *
    * @throws `TypeError` for invalid options, or more than 256 instances
    * @throws {ConfigError} for invalid peer options
+   * @example
+   * ```ts
+   * const node = sim.deployment.add({ boot: 1_000 });
+   * await sim.until(() => node.isUp && node.peer.health().ready);
+   * console.log(node.id); // => 'd'
+   * ```
    */
   add(options: SimAddOptions = {}): SimNode {
     const [act, runState, { nodes }] = ['add an instance', this.#runState, this.#setup];
@@ -151,6 +163,11 @@ export class SimDeployment {
    *
    * @returns once the process has ended
    * @throws `TypeError` for an unknown node, or invalid options
+   * @example
+   * ```ts
+   * await sim.deployment.remove('a', { drain: 5_000 });
+   * console.log(sim.deployment.instances.map(({ id }) => id)); // => ['b', 'c']
+   * ```
    */
   async remove(which: SimNodeName, options: SimStopOptions = {}): Promise<void> {
     const act = 'remove an instance';
@@ -176,6 +193,11 @@ export class SimDeployment {
    * {@link SimNode.crash}, in contrast, the instance stays listed and its address refuses.
    *
    * @throws `TypeError` for an unknown node, or invalid options
+   * @example
+   * ```ts
+   * for (const { id } of sim.deployment.voters.slice(0, 1)) sim.deployment.kill(id);
+   * await sim.converge(120_000);
+   * ```
    */
   kill(which: SimNodeName, options: SimKillOptions = {}): void {
     const act = 'kill an instance';
@@ -196,6 +218,11 @@ export class SimDeployment {
    *
    * @returns once the removed processes have ended. The new ones may still start
    * @throws `TypeError` for an invalid count, or invalid options
+   * @example
+   * ```ts
+   * await sim.deployment.scale(5);
+   * console.log(sim.deployment.instances.length); // => 5
+   * ```
    */
   async scale(count: number, options: SimStopOptions = {}): Promise<void> {
     requireCount('scale', count);
@@ -213,6 +240,11 @@ export class SimDeployment {
    * @returns once the last old process has ended
    * @throws `TypeError` for invalid options
    * @throws {ConfigError} for invalid peer options
+   * @example
+   * ```ts
+   * await sim.deployment.roll({ drain: 5_000 });
+   * console.log(sim.deployment.instances.map(({ id }) => id)); // => ['d', 'e', 'f']
+   * ```
    */
   async roll(options: SimRollOptions = {}): Promise<void> {
     knownOptions('roll', options, ['drain', 'peer']);
@@ -239,6 +271,12 @@ export class SimDeployment {
    * also holds for instances that are added later.
    *
    * @throws `TypeError` for an unknown zone or node, or invalid options
+   * @example
+   * ```ts
+   * await sim.until(() => sim.deployment.voters.length === 3);
+   * sim.deployment.isolate(sim.node('c').zone, { for: 60_000 });
+   * await sim.until(() => !sim.node('c').peer.health().ready, { timeout: 60_000 });
+   * ```
    */
   isolate(group: SimGroup, options: SimIsolateOptions = {}): void {
     const act = 'isolate';
@@ -270,6 +308,11 @@ export class SimDeployment {
    * Lets discovery fail.
    *
    * @throws `TypeError` for an unknown zone, or invalid options
+   * @example
+   * ```ts
+   * sim.deployment.failAnswers({ for: 60_000 });
+   * await sim.node('a').peer.acquire('import', { timeout: 1_000 }); // a running mesh needs no DNS
+   * ```
    */
   failAnswers(options: SimAnswerOptions = {}): void {
     this.#disturb('fails', options);

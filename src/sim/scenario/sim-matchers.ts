@@ -10,9 +10,30 @@ export interface SimMatchers {
   /**
    * Ends all faults of a `Sim`. Expects that within `ms` of virtual time every node is up, is
    * ready, and sees every voter vote. Await the result.
+   *
+   * @example
+   * ```ts
+   * import 'lockmesh/sim/vitest';
+   * import { expect } from 'vitest';
+   *
+   * sim.node('a').crash();
+   * await expect(sim).toConvergeWithin(30_000);
+   * ```
    */
   toConvergeWithin(ms: number): Promise<void>;
-  /** Expects that a `Sim` or a `SimReport` has reached the goal. */
+  /**
+   * Expects that a `Sim` or a `SimReport` has reached the goal.
+   *
+   * @example
+   * ```ts
+   * import 'lockmesh/sim/vitest';
+   * import { expect } from 'vitest';
+   *
+   * sim.node('a').crash();
+   * sim.sometimes('a is down', !sim.node('a').isUp);
+   * expect(sim).toHaveWitnessed('a is down');
+   * ```
+   */
   toHaveWitnessed(goal: string): void;
 }
 

@@ -141,6 +141,11 @@ export class SimNode {
    * is already down.
    *
    * @throws `TypeError` for invalid options
+   * @example
+   * ```ts
+   * sim.node('a').crash({ network: 'silent' }); // a power failure
+   * console.log(sim.node('a').isUp); // => false
+   * ```
    */
   crash(options: SimCrashOptions = {}): void {
     const act = `crash ${this.id}`;
@@ -158,6 +163,12 @@ export class SimNode {
    *
    * @returns once the process has ended
    * @throws `TypeError` for invalid options
+   * @example
+   * ```ts
+   * await sim.node('a').peer.acquire('import');
+   * await sim.node('a').stop({ drain: 1_000 }); // releases the lock after the drain
+   * await sim.node('b').peer.acquire('import', { timeout: 1_000 });
+   * ```
    */
   async stop(options: SimStopOptions = {}): Promise<void> {
     const act = `stop ${this.id}`;
@@ -180,6 +191,13 @@ export class SimNode {
    * again, and its disk stays as it is.
    *
    * @throws `TypeError` for invalid options, or with the option `discovery`
+   * @example
+   * ```ts
+   * await sim.node('c').remove();
+   * sim.heal();
+   * await sim.sleep(5_000);
+   * console.log(sim.node('c').isUp); // => false
+   * ```
    */
   async remove(options: SimStopOptions = {}): Promise<void> {
     const [act, host] = [`remove ${this.id}`, this.#host];
@@ -201,6 +219,11 @@ export class SimNode {
    * @throws `TypeError` for invalid options
    * @throws {ConfigError} for invalid peer options
    * @throws {Error} for an instance that was removed
+   * @example
+   * ```ts
+   * for (const node of sim.nodes) await (await node.restart({ peer: { lease: 5_000 } })).ready();
+   * await sim.until(() => sim.node('a').peer.status().lease === 5_000);
+   * ```
    */
   async restart(options: SimRestartOptions = {}): Promise<Peer> {
     const act = `restart ${this.id}`;
@@ -233,13 +256,29 @@ export class SimNode {
    *
    * @param ms for how many milliseconds; without it, until `resume()` or `sim.heal()`
    * @throws `TypeError` for an invalid time
+   * @example
+   * ```ts
+   * const lock = await sim.node('a').peer.acquire('import');
+   * sim.node('a').pause(15_000); // longer than the lease
+   * await sim.sleep(16_000);
+   * console.log(lock.held); // => false
+   * ```
    */
   pause(ms?: number): void {
     if (ms !== undefined) msOf(`pause ${this.id}`, ms);
     this.#stand(ms, this.#begin({ do: 'pause', host: this.index, forMs: 0 }));
   }
 
-  /** Resumes a node after `pause` or `suspend`. */
+  /**
+   * Resumes a node after `pause` or `suspend`.
+   *
+   * @example
+   * ```ts
+   * sim.node('a').pause();
+   * await sim.node('b').peer.acquire('import');
+   * sim.node('a').resume();
+   * ```
+   */
   resume(): void {
     for (const end of this.#pauses.splice(0)) end();
   }
@@ -250,6 +289,11 @@ export class SimNode {
    *
    * @param ms for how many milliseconds; without it, until `resume()` or `sim.heal()`
    * @throws `TypeError` for an invalid time
+   * @example
+   * ```ts
+   * sim.node('a').suspend(60_000);
+   * console.log(sim.node('a').isPaused); // => true
+   * ```
    */
   suspend(ms?: number): void {
     if (ms !== undefined) msOf(`suspend ${this.id}`, ms);
@@ -267,6 +311,15 @@ export class SimNode {
    *
    * @returns the first result that the program returns
    * @throws `TypeError` if `service` is not a function
+   * @example
+   * ```ts
+   * const result = await sim.node('a').run(async ({ peer, sleep }) => {
+   *   await using lock = await peer.acquire('import');
+   *   await sleep(1_000); // the work
+   *   return lock.held;
+   * });
+   * console.log(result); // => true
+   * ```
    */
   run<Result>(service: SimService<Result>): Promise<Result> {
     functionOf(`run on ${this.id}`, service, 'the program');

@@ -109,6 +109,10 @@ export class Sim {
    * Returns a node by its id, or by its index in `nodes`.
    *
    * @throws `TypeError` for an unknown node
+   * @example
+   * ```ts
+   * console.log(sim.node(0).id); // => 'a'
+   * ```
    */
   node(which: SimNodeName): SimNode {
     return this.#find('find the node', which);
@@ -119,6 +123,12 @@ export class Sim {
    * for the systems that programs call with `request`.
    *
    * @throws `TypeError` when there is no such node, or both are the same
+   * @example
+   * ```ts
+   * sim.link('a', 'b').slow(10);
+   * sim.link('b', 'c').drop('commit').once();
+   * sim.link('c', 'a').hold(); // a partition in one direction
+   * ```
    */
   link(from: SimNodeName, to: SimNodeName): SimLink {
     const act = 'find the link';
@@ -142,6 +152,13 @@ export class Sim {
    * @param how a shape, or groups of nodes that cannot reach each other; unlisted nodes form one
    * more group
    * @throws `TypeError` for an unknown shape, an unknown node, or a node in two groups
+   * @example
+   * ```ts
+   * const lock = await sim.node('a').peer.acquire('import');
+   * sim.partition([['a'], ['b', 'c']], { for: 30_000 });
+   * await sim.node('b').peer.acquire('import');
+   * console.log(lock.held); // => false
+   * ```
    */
   partition(
     how: Shape | readonly (readonly SimNodeName[])[],
@@ -161,6 +178,13 @@ export class Sim {
    * Ends all faults: partitions, held and slow links, and pauses. Cancels the current and future
    * faults of the option `faults`. Starts the nodes that are down, except spare ones. Clocks keep
    * their settings.
+   *
+   * @example
+   * ```ts
+   * sim.node('a').pause();
+   * sim.heal();
+   * console.log(sim.node('a').isPaused); // => false
+   * ```
    */
   heal(): void {
     this.#runState.heal();
@@ -171,6 +195,12 @@ export class Sim {
    * `heal()`, and no new fault can begin before it. Use it to test that a quorum is enough.
    *
    * @throws `TypeError` for an unknown node
+   * @example
+   * ```ts
+   * for (const node of sim.nodes) node.pause();
+   * sim.healOnly(['a', 'b']);
+   * await sim.node('a').peer.acquire('import'); // two of three voters are enough
+   * ```
    */
   healOnly(nodes: readonly SimNodeName[]): void {
     if (!Array.isArray(nodes)) refuse('heal', 'the nodes must be a list', nodes);
@@ -181,6 +211,13 @@ export class Sim {
   /**
    * Fails the run if a peer still keeps a lock, a claim, a spare timer or a spare connection. Call
    * it two leases after all faults, calls and channels have ended. It needs the option `checks`.
+   *
+   * @example
+   * ```ts
+   * await sim.node('a').peer.locks.request('import', () => {});
+   * await sim.sleep(2 * sim.mesh.lease);
+   * sim.checkAtRest();
+   * ```
    */
   checkAtRest(): void {
     this.#runState.judge?.checkAtRest();
@@ -189,6 +226,17 @@ export class Sim {
   /**
    * Stops automatic delivery between nodes. Use the returned object to deliver messages one by one.
    * Its `open()`, or `sim.heal()`, restores automatic delivery.
+   *
+   * @example
+   * ```ts
+   * await sim.sleep(5_000); // the messages of the start arrive
+   * const steps = sim.stepwise();
+   * const request = sim.node('a').peer.acquire('import');
+   * await sim.sleep(10);
+   * await steps.hear('b', 'a'); // b receives the claim
+   * await steps.hear('a', 'b'); // a receives the vote
+   * console.log((await request).held); // => true
+   * ```
    */
   stepwise(): SimSteps {
     return new SimSteps(this.#runState, (which) => this.#find('step', which).id);
@@ -198,6 +246,12 @@ export class Sim {
    * Waits for `ms` of virtual time, independent of the clocks of the nodes.
    *
    * @throws `TypeError` for an invalid time
+   * @example
+   * ```ts
+   * const before = sim.now;
+   * await sim.sleep(60_000);
+   * console.log(Math.round(sim.now - before)); // => 60_000
+   * ```
    */
   sleep(ms: number): Promise<void> {
     msOf('sleep', ms);
@@ -217,6 +271,12 @@ export class Sim {
    * @throws {SimTimeoutError} when it does not hold within `options.timeout`
    * @throws what the condition throws
    * @throws `TypeError` for invalid options, or when the condition returns a promise
+   * @example
+   * ```ts
+   * const lock = await sim.node('a').peer.acquire('import');
+   * sim.partition([['a'], ['b', 'c']]);
+   * await sim.until(() => lock.signal.aborted, { timeout: 15_000 });
+   * ```
    */
   async until(condition: () => unknown, options: SimUntilOptions = {}): Promise<void> {
     await waitUntil(this.#runState, condition, options);
@@ -229,6 +289,12 @@ export class Sim {
    *
    * @throws {SimTimeoutError} when it is not passed within `options.timeout`
    * @throws `TypeError` for an unknown point, or invalid options
+   * @example
+   * ```ts
+   * void sim.node('a').run(({ peer }) => peer.acquire('import'));
+   * await sim.at('commit sent', { node: 'a' });
+   * sim.node('a').crash();
+   * ```
    */
   async at(point: Point, options: SimAtOptions = {}): Promise<SimPassing> {
     const act = 'wait at a point';
@@ -245,13 +311,27 @@ export class Sim {
    * was never tested.
    *
    * @throws `TypeError` unless the goal is a string
+   * @example
+   * ```ts
+   * const lock = await sim.node('a').peer.acquire('import');
+   * sim.node('a').pause(15_000);
+   * await sim.sleep(20_000);
+   * sim.sometimes('a paused holder loses its lock', !lock.held);
+   * ```
    */
   sometimes(goal: string, isReached = true): void {
     if (typeof goal !== 'string') refuse('declare a goal', 'its name must be a string', goal);
     this.#runState.witness.note(goal, isReached);
   }
 
-  /** Adds a line to the events that a failure report shows. */
+  /**
+   * Adds a line to the events that a failure report shows.
+   *
+   * @example
+   * ```ts
+   * sim.log(`the first import begins at ${sim.now} ms`);
+   * ```
+   */
   log(line: string): void {
     this.#runState.trail.note(line);
   }
@@ -261,6 +341,12 @@ export class Sim {
    *
    * @param ms how long that may take, in milliseconds of virtual time
    * @throws {SimTimeoutError} when it takes longer
+   * @example
+   * ```ts
+   * sim.node('a').crash();
+   * await sim.converge(30_000);
+   * console.log(sim.node('a').peer.status().state); // => 'ready'
+   * ```
    */
   async converge(ms: number): Promise<void> {
     this.heal();

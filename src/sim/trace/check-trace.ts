@@ -78,6 +78,17 @@ export interface CheckTraceOptions {
  * protocol is not replayed: see {@link TraceReport.notReplayed}.
  *
  * @throws `TypeError` for invalid options
+ * @example
+ * ```ts
+ * import { checkTrace, runSim, type Trace } from 'lockmesh/sim';
+ *
+ * let trace: Trace = []; // or from readTrace
+ * await runSim({ trace: (recorded) => (trace = recorded) }, async (sim) => {
+ *   await sim.node('a').peer.acquire('import');
+ * });
+ * const { findings, grants } = checkTrace(trace);
+ * console.log({ findings, grants }); // => { findings: [], grants: 1 }
+ * ```
  */
 export function checkTrace(trace: Trace, options: CheckTraceOptions = {}): TraceReport {
   const skewMs = options.clockSkew ?? (isTimed(trace) ? 0 : 100);

@@ -28,6 +28,16 @@ export class TraceSyntaxError extends Error {
  *
  * @param texts the contents of the files: lines of JSON
  * @throws {TraceSyntaxError} for a malformed line
+ * @example
+ * ```ts
+ * import { createPeer } from 'lockmesh';
+ * import { readTrace } from 'lockmesh/sim';
+ *
+ * const lines: string[] = []; // or the text of the file in the option `trace`
+ * const traced = await createPeer({ trace: (record) => lines.push(JSON.stringify(record)) });
+ * await traced.close();
+ * console.log(readTrace(lines.join('\n')).at(-1)?.type); // => 'end'
+ * ```
  */
 export function readTrace(...texts: readonly string[]): Trace {
   return mergeTraces(texts.map((text) => readRecords(linesOf(text))));

@@ -32,6 +32,16 @@ export interface HtmlOptions {
  * Draws a trace as a self-contained HTML page.
  *
  * @returns the page, to be written to a file and opened in a browser
+ * @example
+ * ```ts
+ * import { runSim, traceToHtml } from 'lockmesh/sim';
+ *
+ * let html = ''; // write it to a file
+ * await runSim({ trace: (trace) => (html = traceToHtml(trace, { title: 'One grant' })) }, (sim) =>
+ *   sim.node('a').peer.locks.request('import', () => {}),
+ * );
+ * console.log(html.includes('One grant')); // => true
+ * ```
  */
 export function traceToHtml(trace: Trace, options: HtmlOptions = {}): string {
   const story = storyOf(withFindings(trace, options.report));

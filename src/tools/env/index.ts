@@ -1,7 +1,7 @@
 /**
  * The options of a peer, from environment variables. docs/options.md lists the variables.
  *
- * @module
+ * @module lockmesh/env
  */
 
 export { optionsFromEnv } from './options-from-env.ts';

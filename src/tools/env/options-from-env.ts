@@ -30,6 +30,15 @@ import { votersFromEnv } from './voters-from-env.ts';
  * @throws {ConfigError} if a variable is unknown, empty, invalid or missing. The `field` of the
  * error is the name of the variable. The error never contains a secret
  * @throws `TypeError` for invalid arguments
+ * @example
+ * ```ts
+ * import { optionsFromEnv } from 'lockmesh/env';
+ *
+ * // In a service: await createPeer(optionsFromEnv({ mesh: 'billing' }))
+ * const env = { LOCKMESH_DISCOVER: '/run/billing/locks', LOCKMESH_LEASE: '5000' };
+ * const options = optionsFromEnv({ mesh: 'billing', lease: 20_000 }, env);
+ * console.log(options); // => { mesh: 'billing', lease: 5_000, discover: '/run/billing/locks' }
+ * ```
  */
 export function optionsFromEnv(
   defaults: PeerOptions = {},

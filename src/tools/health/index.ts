@@ -1,7 +1,7 @@
 /**
  * Answers the probes `/livez` and `/readyz`, in node:http, Express and Fastify.
  *
- * @module
+ * @module lockmesh/health
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -23,6 +23,16 @@ export type HealthHandler = (
  * answer names no lock, peer or address, so the probes need no authentication.
  *
  * @throws `TypeError` if `peer` is not a peer
+ * @example
+ * ```ts
+ * import { createServer } from 'node:http';
+ * import { healthHandler } from 'lockmesh/health';
+ *
+ * const server = createServer(healthHandler(peer)).listen(8080, '127.0.0.1');
+ * peer.once('close', () => server.close());
+ * const response = await fetch('http://127.0.0.1:8080/livez');
+ * console.log(response.status); // => 200
+ * ```
  */
 export function healthHandler(peer: Peer): HealthHandler {
   if (typeof peer?.health !== 'function') {

@@ -1,7 +1,7 @@
 /**
  * Metrics for Prometheus, by prom-client or @prometheus-io/client. docs/monitoring.md lists them.
  *
- * @module
+ * @module lockmesh/metrics
  */
 
 import type { Registry } from 'prom-client';
@@ -41,6 +41,16 @@ const sampleEveryMs = 100;
  * @throws `TypeError` for invalid arguments, if the peer is closed or has metrics already, or if
  * the registry has an open peer with the same `mesh` and `id`
  * @throws `AggregateError` if neither package is installed
+ * @example
+ * ```ts
+ * import { registerMetrics } from 'lockmesh/metrics';
+ * import { Registry } from 'prom-client';
+ *
+ * const registry = new Registry();
+ * registerMetrics(peer, registry);
+ * const text = await registry.metrics(); // serve this at /metrics
+ * console.log(text.includes('lockmesh_grants_total')); // => true
+ * ```
  */
 export function registerMetrics(peer: Peer, registry: MetricsRegistry): void {
   const context = peerParts.get(peer);

@@ -23,6 +23,14 @@ import { type ObserverSetup, RemoteObserver } from './remote-observer.ts';
  *
  * @throws `ConfigError` for an invalid option
  * @throws {@link ObserverError} if no address leads to a peer that accepts the observer
+ * @example
+ * ```ts
+ * import { createObserver } from 'lockmesh/observer';
+ *
+ * await using observer = await createObserver({ discover: '/run/billing/locks' });
+ * const { peers } = await observer.report();
+ * console.log(peers.length); // => 3
+ * ```
  */
 export async function createObserver(
   options: ObserverOptions | DiscoverObserverOptions,

@@ -1,7 +1,7 @@
 /**
  * Looks into a running mesh without taking part in it.
  *
- * @module
+ * @module lockmesh/observer
  */
 
 export { createObserver } from './create-observer.ts';

@@ -24,6 +24,13 @@ import { serviceOf } from './service.ts';
  * Reads the mesh through a peer of this process, over the links that the peer has.
  *
  * @throws `TypeError` if `peer` does not come from this copy of lockmesh
+ * @example
+ * ```ts
+ * import { observePeer } from 'lockmesh/observer';
+ *
+ * const { peers } = await observePeer(peer).report();
+ * console.log(peers.some(({ id }) => id === peer.id)); // => true
+ * ```
  */
 export function observePeer(peer: Peer): PeerView {
   const parts =

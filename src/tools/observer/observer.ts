@@ -14,7 +14,7 @@ import type {
   StealReport,
 } from './report.ts';
 
-/** Options of `createObserver`. */
+/** Options of `createObserver` for fixed voters. */
 export interface ObserverOptions {
   /** The url of a voter. With several urls, the observer tries one after the other. */
   readonly url: string | readonly string[];
@@ -71,19 +71,68 @@ export type JobsOptions = Omit<LocksOptions, 'semaphores'>;
  * arguments reject with a `TypeError`.
  */
 export interface MeshView {
-  /** Asks all peers how they are. */
+  /**
+   * Asks all peers for their state, their links and their latest events.
+   *
+   * @example
+   * ```ts
+   * const { peers } = await observer.report();
+   * for (const { id, role, report, missing } of peers) {
+   *   console.log(id, role, report?.status.state ?? missing);
+   * }
+   * ```
+   */
   report(options?: ReportOptions): Promise<MeshReport>;
-  /** Lists holders and waiters. */
+  /**
+   * Lists holders and waiters. A grant of the last moment may be missing.
+   *
+   * @example
+   * ```ts
+   * await using lock = await peer.acquire('invoice:42');
+   * const { locks } = await observer.locks({ name: lock.name });
+   * for (const { holders, waiterCount } of locks) console.log(holders[0]?.peer, waiterCount);
+   * ```
+   */
   locks(options?: LocksOptions): Promise<LocksReport>;
-  /** Lists the last run of each job. */
+  /**
+   * Lists the last run of each job.
+   *
+   * @example
+   * ```ts
+   * await peer.singleton('report', () => work(), { per: 'fire' })('2026-03');
+   * const { jobs } = await observer.jobs();
+   * console.log(jobs.map(({ name, fire }) => [name, fire])); // => [['report', '2026-03']]
+   * ```
+   */
   jobs(options?: JobsOptions): Promise<JobsReport>;
 }
 
 /** What `observePeer(peer)` returns: the view from a peer of this process. */
 export interface PeerView extends MeshView {
-  /** The report of this peer alone. No message is sent. */
+  /**
+   * The report of this peer alone. No message is sent.
+   *
+   * @example
+   * ```ts
+   * import { observePeer } from 'lockmesh/observer';
+   *
+   * const { counts, stalls } = observePeer(peer).own();
+   * console.log(`${counts.grants} grants, ${stalls.length} long pauses of the event loop`);
+   * ```
+   */
   own(): PeerReport;
-  /** Measures the way to each linked voter, with one small message. Silent voters are left out. */
+  /**
+   * Measures the round trip and the clock offset of each linked voter. Silent voters are left out.
+   *
+   * @example
+   * ```ts
+   * import { observePeer } from 'lockmesh/observer';
+   *
+   * for (const voter of await observePeer(peer).clocks()) {
+   *   console.log(`${voter.peer} answers in ${voter.roundTripMs} ms`);
+   * }
+   * ```
+   */
   clocks(): Promise<readonly ClockReport[]>;
 }
 
@@ -94,9 +143,27 @@ export interface PeerView extends MeshView {
 export interface Observer extends MeshView, AsyncDisposable {
   /** The url of the latest connection. */
   readonly url: string;
-  /** Makes the voter take the lock from its holders and release it, so that the queue moves on. */
+  /**
+   * Makes a voter take the lock from its holders and release it, so that the queue moves on. The
+   * mesh needs `allowSteal`.
+   *
+   * @example
+   * ```ts
+   * await using _hung = await peer.tryAcquire('import'); // a holder that hangs
+   * const { outcome, from } = await observer.steal('import');
+   * if (outcome === 'taken') console.log(`took the lock from ${from.join(', ')}`);
+   * ```
+   */
   steal(name: string): Promise<StealReport>;
-  /** Ends the connection. Open calls reject. */
+  /**
+   * Ends the connection. Open calls reject.
+   *
+   * @example
+   * ```ts
+   * await observer.close();
+   * console.log(await observer.report().catch((error) => error.code)); // => 'closed'
+   * ```
+   */
   close(): Promise<void>;
 }
 

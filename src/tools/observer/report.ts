@@ -1,10 +1,6 @@
 /**
- * What a mesh reports about itself, as plain JSON. Later versions may add fields.
- *
- * Times (`at`, `since`, `startedAt`) are milliseconds since 1970, by the wall clock of the
- * asked peer. So an age is `report.at - since`. Names and messages can hold any character: escape
- * them before you show them. No report holds a secret, the value of an election, or the result of
- * `runOnce`.
+ * What a mesh reports about itself. Later versions may add fields. No report holds a secret, the
+ * value of an election, or the result of `runOnce`.
  */
 
 import type { LockMode } from '../../peer/api/lock.ts';
@@ -14,7 +10,13 @@ import type { FaultCode, FaultFacts } from '../../peer/runtime/cause.ts';
 
 export type { EventReport, FaultCode, FaultFacts, StallReport };
 
-/** The mesh, as the asked peer sees it. */
+/**
+ * The mesh, as the asked peer sees it. If you ask a ready member, a voter answers as that peer.
+ *
+ * All reports are plain JSON. Their times (`at`, `since`, `startedAt`) are milliseconds since 1970,
+ * by the wall clock of the asked peer. So an age is `report.at - since`. Names and messages can
+ * hold any character: escape them before you show them.
+ */
 export interface MeshReport {
   readonly at: number;
   /** The id of the asked peer. Its entry in `peers` always has a report. */
