@@ -6,6 +6,7 @@
 import { posix } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { firstLock, requireTurns } from './install/first-lock.ts';
+import { callsOf, needsNoExample } from './tidy/api-examples.ts';
 import {
   describeModule,
   programOf,
@@ -223,6 +224,18 @@ describe('the public face', () => {
     test('takes undefined for every option that may be absent', () => {
       expect(refusingUndefined(module)).toEqual(none);
     });
+  });
+
+  // api-examples.long.test.ts runs the examples.
+  test('has an example that makes each call', () => {
+    const calls = faces.flatMap(([path]) => callsOf(readModule(program, path)));
+    const needing = calls.filter(({ name }) => !needsNoExample.test(name));
+    const lacking = needing.filter(({ name, examples }) => {
+      const call = new RegExp(`\\b${name.replace(/.*\./, '')}\\(`);
+      return !examples.some(({ code }) => call.test(code));
+    });
+    expect(needing.map(({ name }) => name)).toContain('Peer.acquire');
+    expect(lacking.map(({ name }) => name)).toEqual(none);
   });
 });
 

@@ -49,11 +49,11 @@ export function describeModule({ checker, exports }: PublicModule): string {
     .join('');
 }
 
-/** The exports, and the members of what users fill in, that have no doc comment. */
+/** The exports, and the members of options and of `status()`, that have no doc comment. */
 export function undocumented({ checker, exports }: PublicModule): readonly string[] {
   return exports.flatMap(({ name, symbol }) => [
     ...(hasWords(checker, symbol) ? [] : [name]),
-    ...(filledIn.test(name) ? membersOf(symbol) : [])
+    ...(filledIn.test(name) || ofStatus.test(name) ? membersOf(symbol) : [])
       .filter((member) => !hasWords(checker, member))
       .map((member) => `${name}.${member.name}`),
   ]);
@@ -75,6 +75,8 @@ export function refusingUndefined({ exports }: PublicModule): readonly string[] 
 
 /** The names of the interfaces that users fill in. */
 const filledIn = /(Options|Limits|Address|Server|NamedLock|HistoryModel)$/;
+
+const ofStatus = /(Status|OptionDifference)$/;
 
 function takesUndefined(member: ts.Symbol): boolean {
   const declaration = member.declarations?.[0];

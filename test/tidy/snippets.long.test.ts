@@ -1,6 +1,6 @@
 /**
  * The code blocks of the manual are right: README.md and the pages in docs/, without the pages for
- * maintainers.
+ * maintainers. api-examples.long.test.ts checks those of the API reference, in their doc comments.
  */
 
 import { execFile } from 'node:child_process';
@@ -14,7 +14,7 @@ import { isProgram, snippetsOf, typeErrors } from './snippets.ts';
 import { exists, filesIn, root, textOf } from './sources.ts';
 
 const pages = ['README.md', ...filesIn('docs', '.md')].filter((path) => {
-  return !path.startsWith('docs/internals/');
+  return !/^docs\/(api|internals)\//.test(path);
 });
 const snippets = pages.flatMap((path) => snippetsOf(path, textOf(path)));
 

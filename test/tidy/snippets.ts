@@ -50,11 +50,11 @@ export function typeErrors(snippets: readonly Snippet[], names: string): readonl
   const { fileExists, getSourceFile, readFile } = host;
   host.fileExists = (file) => texts.has(file) || fileExists(file);
   host.readFile = (file) => texts.get(file) ?? readFile(file);
-  host.getSourceFile = (file, ...rest) => {
+  host.getSourceFile = (file, format, ...rest) => {
     const text = texts.get(file);
     return text === undefined
-      ? getSourceFile(file, ...rest)
-      : ts.createSourceFile(file, text, ts.ScriptTarget.ES2023);
+      ? getSourceFile(file, format, ...rest)
+      : ts.createSourceFile(file, text, format);
   };
   const program = ts.createProgram([...texts.keys()], relaxed, host);
   return [...texts.keys()].flatMap((file) => {

@@ -1,0 +1,63 @@
+/**
+ * The calls of the package, with the `@example` blocks of their doc comments.
+ */
+
+import { relative } from 'node:path';
+import ts from 'typescript';
+import type { PublicModule } from './public-api.ts';
+import { type Snippet, snippetsOf } from './snippets.ts';
+import { root } from './sources.ts';
+
+/** A function or a method that users call. */
+export interface Call {
+  /** As `createPeer` or `Peer.acquire`. */
+  readonly name: string;
+  readonly examples: readonly Snippet[];
+}
+
+const implementedByUsers = 'DateLike|LockSubject|Logger|MetricsRegistry|\\w+Options';
+const detailsOfSimulator =
+  'History\\w+|LockScript|Sim(Channel|Clock|Drop|Link|Partition|Process|Random|Steps|Test|Verdict)';
+const brokenAssumptions = 'SimDeployment\\.(allowTwoMeshes|freezeAnswers|unlist)';
+
+/** The names of the calls that may lack an example. */
+export const needsNoExample: RegExp = new RegExp(
+  `^((${implementedByUsers}|${detailsOfSimulator})\\.\\w+|${brokenAssumptions})$`,
+);
+
+/** The functions of a module and the methods of its types, unless deprecated or not shown. */
+export function callsOf({ checker, exports }: PublicModule): readonly Call[] {
+  const isCallable = (symbol: ts.Symbol): boolean =>
+    (symbol.flags & (ts.SymbolFlags.Function | ts.SymbolFlags.Method)) !== 0 ||
+    ((symbol.flags & (ts.SymbolFlags.Variable | ts.SymbolFlags.Property)) !== 0 &&
+      checker.getTypeOfSymbol(symbol).getCallSignatures().length > 0);
+  return exports
+    .filter(({ symbol }) => shownDeclarations(symbol).length > 0)
+    .flatMap(({ name, symbol }) => {
+      const members = [...(symbol.members?.values() ?? [])]
+        .filter((member) => /^[a-z]/.test(member.name))
+        .map((member) => ({ name: `${name}.${member.name}`, symbol: member }));
+      return [{ name, symbol }, ...members];
+    })
+    .filter(({ symbol }) => isCallable(symbol) && shownDeclarations(symbol).length > 0)
+    .map(({ name, symbol }) => ({ name, examples: shownDeclarations(symbol).flatMap(examplesOf) }));
+}
+
+function shownDeclarations(symbol: ts.Symbol): readonly ts.Declaration[] {
+  return (symbol.declarations ?? []).filter((declaration) => {
+    const tags = ts.getJSDocTags(declaration).map(({ tagName }) => tagName.text);
+    return !tags.some((tag) => ['deprecated', 'hidden', 'internal'].includes(tag));
+  });
+}
+
+function examplesOf(declaration: ts.Declaration): readonly Snippet[] {
+  const source = declaration.getSourceFile();
+  return ts
+    .getJSDocTags(declaration)
+    .filter(({ tagName }) => tagName.text === 'example')
+    .flatMap((tag) => {
+      const { line } = source.getLineAndCharacterOfPosition(tag.getStart());
+      const text = '\n'.repeat(line + 1) + (ts.getTextOfJSDocComment(tag.comment) ?? '');
+      return snippetsOf(relative(root, source.fileName), text);
+    });
+}

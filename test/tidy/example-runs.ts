@@ -1,0 +1,143 @@
+/**
+ * Runs the code of an `@example`, on three real peers or in a scenario.
+ */
+
+import { copyFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Peer, PeerOptions } from 'lockmesh';
+import ts from 'typescript';
+import * as vitest from 'vitest';
+import * as simFastCheck from '../../src/sim/fast-check.ts';
+import * as sim from '../../src/sim/index.ts';
+import * as simVitest from '../../src/sim/vitest.ts';
+import { freePorts } from '../harness/free-ports.ts';
+import { root } from './sources.ts';
+
+/** What the examples use and do not declare. docs/api/README.md explains these names. */
+export const exampleNames = `
+declare const peer: import('lockmesh').Peer;
+declare const observer: import('lockmesh/observer').Observer;
+declare const sim: import('lockmesh/sim').Sim;
+declare function work(options?: { signal?: AbortSignal; fence?: number }): Promise<void>;
+`;
+
+/** Other names come from the last build. Its matchers would replace those of other test files. */
+const modules: Readonly<Record<string, unknown>> = {
+  'lockmesh/sim': sim,
+  'lockmesh/sim/fast-check': simFastCheck,
+  'lockmesh/sim/vitest': simVitest,
+  vitest,
+};
+const requirePackage = createRequire(import.meta.url);
+const { createPeer }: typeof import('lockmesh') = requirePackage('lockmesh');
+const { createObserver }: typeof import('lockmesh/observer') = requirePackage('lockmesh/observer');
+const AsyncFunction = (async () => {}).constructor as FunctionConstructor;
+
+/**
+ * Runs code once. A line `console.log(x); // => value` must be reached, and `x` must equal `value`.
+ *
+ * @param names the variables that the code may use
+ */
+export async function runCode(code: string, names: object = {}): Promise<void> {
+  const unseen = new Set(code.match(/\/\/ =>.*/g));
+  const comparing = code.replaceAll(
+    /console\.log\((.+)\); (\/\/ => (.+))/g,
+    (_line, actual, comment, value) => `compare(${JSON.stringify(comment)}, ${actual}, ${value});`,
+  );
+  const variables = {
+    ...names,
+    exports: {},
+    require: (name: string) => modules[name] ?? requirePackage(name),
+    console: { log() {}, warn() {}, error() {} },
+    compare(comment: string, actual: unknown, shown: unknown): void {
+      unseen.delete(comment);
+      vitest.expect(actual, comment).toEqual(shown);
+    },
+  };
+  const compilerOptions = { module: ts.ModuleKind.CommonJS, target: ts.ScriptTarget.ES2022 };
+  const { outputText } = ts.transpileModule(`${comparing}\nexport {};`, { compilerOptions });
+  // In a block, the code may declare its own `peer`.
+  const run = new AsyncFunction(...Object.keys(variables), `'use strict'; {\n${outputText}\n}`);
+  await run(...Object.values(variables));
+  vitest.expect([...unseen], 'results that were not compared').toEqual([]);
+}
+
+/** Runs code as a scenario with three nodes. */
+export async function runInScenario(code: string): Promise<void> {
+  const discovery = code.includes('sim.deployment') ? {} : undefined;
+  await sim.runSim({ nodes: 3, discovery }, (scenario) => runCode(code, { sim: scenario }));
+}
+
+/** The options of three peers, and how an observer reaches them. */
+type Mesh = (
+  folder: string,
+  ports: readonly number[],
+) => { peers: readonly PeerOptions[]; access: Parameters<typeof createObserver>[0] };
+
+/** One peer votes, because the others get their votes only after a lease. */
+export const inFolder: Mesh = (folder) => {
+  const access = { discover: join(folder, 'locks') };
+  return { peers: [access, access, access], access };
+};
+
+/** All three peers vote. */
+export const ofFixedVoters: Mesh = (_folder, ports) => onLoopback(ports);
+
+/** Also puts the certificates into the folder. */
+export const withTls: Mesh = (folder, ports) => {
+  const copy = (from: string, to = from): Buffer => {
+    copyFileSync(join(root, `test/peer/certificates/${from}.pem`), join(folder, `${to}.pem`));
+    return readFileSync(join(folder, `${to}.pem`));
+  };
+  return onLoopback(ports, { ca: copy('cert', 'ca'), cert: copy('cert'), key: copy('key') });
+};
+
+function onLoopback(ports: readonly number[], tls?: PeerOptions['tls']): ReturnType<Mesh> {
+  const [scheme, host] = [tls ? 'wss' : 'ws', '127.0.0.1'];
+  const voters = Object.fromEntries(ports.map((port) => [port, `${scheme}://${host}:${port}`]));
+  const peers = ports.map((port) => ({ id: `${port}`, voters, tls, listen: { host, port } }));
+  return { peers, access: { url: Object.values(voters), tls } };
+}
+
+/**
+ * Runs code on all three peers of a new mesh at once, as on three instances. No peer may warn.
+ * The paths `/run/billing` and `/etc/billing` become a temporary folder, and 8080 a free port.
+ */
+export async function runInMesh(code: string, mesh: Mesh): Promise<void> {
+  const folder = mkdtempSync('/tmp/lockmesh-');
+  const peers: Peer[] = [];
+  try {
+    const ports = await unusedPorts(6);
+    const { peers: options, access } = mesh(folder, ports.slice(3));
+    for (const own of options) {
+      peers.push(await createPeer({ ...own, allowSteal: true, logger: false }));
+    }
+    await Promise.all(peers.map((peer) => peer.ready()));
+    const warnings: string[] = [];
+    const runs = peers.map(async (peer, index) => {
+      peer.on('warning', ({ message }) => warnings.push(message));
+      await using observer = /\bobserver\./.test(code) ? await createObserver(access) : null;
+      const local = code
+        .replaceAll(/\/(run|etc)\/billing/g, folder)
+        .replaceAll('8080', String(ports[index]));
+      await runCode(local, { peer, observer, work: () => sleep(10) });
+    });
+    await Promise.all(runs);
+    vitest.expect(warnings).toEqual([]);
+  } finally {
+    await Promise.all(peers.map((peer) => peer.close()));
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+const givenPorts = new Set<number>();
+
+/** Meshes start at the same time, so a free port may already be meant for another one. */
+async function unusedPorts(count: number): Promise<readonly number[]> {
+  const ports = await freePorts(count);
+  if (ports.some((port) => givenPorts.has(port))) return unusedPorts(count);
+  for (const port of ports) givenPorts.add(port);
+  return ports;
+}
