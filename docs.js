@@ -1,0 +1,254 @@
+/**
+ * Writes the API reference into `docs/api`, from the doc comments, by typedoc and its plugin for
+ * Markdown. With `--check`, it writes nothing there, and fails if the pages are stale.
+ */
+
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Application, Converter, ReflectionKind as Kind, makeRecursiveVisitor } from 'typedoc';
+import { MarkdownTheme, MarkdownThemeContext } from 'typedoc-plugin-markdown';
+
+const folder = 'docs/api';
+const methodKinds = Kind.Method | Kind.Constructor;
+
+/** What a caller of `Node` needs first. The other names of `lockmesh/protocol` are left out. */
+const ofProtocol = ['Node', 'NodeOptions', 'NodeSizes', 'Time', 'Input', 'Call', 'Output'];
+
+const introduction = `# API reference
+
+One page for each entry of the package. \`npm run docs\` writes these pages from the doc comments.
+A test runs each example, and compares each result after \`// =>\`. The examples use these names:
+
+- \`peer\` is the peer of one instance. The test runs the example on three instances at once.
+- \`observer\` is the result of \`createObserver\`.
+- \`sim\` is the argument of a scenario of \`runSim\`, with the nodes \`a\`, \`b\` and \`c\`.
+  \`sim.deployment\` needs the option \`discovery\`.
+- \`work\` stands for your own code.
+
+In plain JavaScript, Node 20 and 22 cannot parse \`await using\`. There, use \`try\` and \`finally\`.`;
+
+/** The syntax of each declaration. Typedoc's own text of a type may lose an `undefined`. */
+const syntax = new Map();
+
+/** The plugin's own layout has a heading for each tag, and is twice as long. */
+class CompactContext extends MarkdownThemeContext {
+  /** A link to a property leads to its type. */
+  urlTo(target) {
+    const hasTitle = target.kindOf(Kind.Module | methodKinds) || target.parent.kindOf(Kind.Module);
+    if (!hasTitle) return this.urlTo(target.parent);
+    let module = target;
+    while (!module.kindOf(Kind.Module)) module = module.parent;
+    const file = module === this.page.model ? '' : this.router.getFullUrl(module);
+    if (target === module) return file;
+    const slug = titleOf(target).toLowerCase().replaceAll(' ', '-');
+    return `${file}#${slug.replaceAll(/[^\w-]/g, '')}`;
+  }
+
+  index(project) {
+    const rows = project.children.map((module) => {
+      const [summary] = this.text(module.comment.summary).split('\n\n');
+      return `| ${this.link(module)} | ${summary.replaceAll('\n', ' ')} |`;
+    });
+    return [introduction, ['| entry | what it is for |', '| --- | --- |', ...rows].join('\n')];
+  }
+
+  entry(module) {
+    const rank = (each) =>
+      each.kindOf(Kind.Function | Kind.Variable) ? 1_000 : methodsOf(each).length;
+    const sorted = module.children.toSorted((one, other) => {
+      return rank(other) - rank(one) || one.name.localeCompare(other.name, 'en');
+    });
+    const calls = sorted.filter((each) => rank(each) > 0 && !each.isDeprecated());
+    const links = calls.map((each) => {
+      const methods = methodsOf(each).map(this.link).join(', ');
+      return `- ${this.link(each)}${methods && `: ${methods}`}`;
+    });
+    return [
+      `# ${module.name}`,
+      `${this.text(module.comment.summary)} The [overview](README.md) explains the examples.`,
+      links.join('\n'),
+      ...[...new Set([...calls, ...sorted])].flatMap((each) => this.declaration(each)),
+    ];
+  }
+
+  declaration(model) {
+    const title = `${model.parent.kindOf(Kind.Module) ? '##' : '###'} ${titleOf(model)}`;
+    if (model.isReference()) return [title, `See ${this.link(model.getTargetReflectionDeep())}.`];
+    const { comment, extendedTypes = [], signatures = [] } = model;
+    const deprecated = (comment ?? signatures[0]?.comment)?.getTag('@deprecated');
+    if (deprecated) return [title, `**Deprecated.** ${this.text(deprecated.content)}`];
+    const bases = extendedTypes.map((type) => this.type(type)).join(' and ');
+    return [
+      title,
+      model.type && `\`\`\`ts\n${definitionOf(model)}\n\`\`\``,
+      ...this.comment(comment, model.type?.declaration?.signatures?.[0], [model.type]),
+      bases && `Extends ${bases}.`,
+      ...signatures.flatMap((signature) => this.signature(signature)),
+      this.fields(model),
+      ...methodsOf(model).flatMap((method) => this.declaration(method)),
+    ];
+  }
+
+  signature(model) {
+    const types = [...(model.parameters ?? []), model].map(({ type }) => type);
+    const title = this.partials.signatureTitle(model).replaceAll(/ +$/gm, '');
+    return [title, ...this.comment(model.comment, model, types)];
+  }
+
+  /** @param types of the block of code above, which cannot have links */
+  comment(comment, signature, types) {
+    const links = this.linksIn(types);
+    const items = [
+      ...(signature?.parameters ?? [])
+        .filter((parameter) => parameter.comment)
+        .map(({ comment, name }) => `\`${name}\`: ${this.text(comment.summary)}`),
+      ...this.tags(signature?.comment, '@returns', 'Returns '),
+      ...this.tags(comment, '@throws', 'Throws '),
+      ...(links ? [`Types: ${links}`] : []),
+    ];
+    const examples = this.tags(comment, '@example', '');
+    return [this.text(comment?.summary), items.map(listItem).join('\n'), ...examples];
+  }
+
+  /** A list, because the cell of a table cannot hold the lists of a comment. */
+  fields(model) {
+    const fields = ownMembers(model).filter((each) => each.kindOf(Kind.Property | Kind.Accessor));
+    const items = fields.map((field) => {
+      const { comment, type } = field.getSignature ?? field;
+      const name = `\`${field.name}${field.flags.isOptional ? '?' : ''}\``;
+      const inner = (type.types ?? [type]).find((each) => each.declaration)?.declaration;
+      const said = comment ?? inner?.signatures?.[0].comment;
+      const lines = [
+        `**${name}**: ${this.type(type, typeTextOf(field))}.`,
+        this.text(said?.summary),
+        ...this.tags(said, '@throws', 'Throws '),
+        ...this.tags(said, '@default', 'Default: '),
+        inner?.children?.some((each) => each.comment) && this.fields(inner),
+      ];
+      // A line right after a list would belong to its last item.
+      const spaced = lines.filter(Boolean).map((text) => (/^- /m.test(text) ? `${text}\n` : text));
+      return listItem(spaced.join('\n').trim());
+    });
+    return items.join('\n');
+  }
+
+  type(type, text = String(type)) {
+    const links = this.linksIn([type]);
+    if (links.startsWith(`[${text}](`)) return links;
+    return `\`${text}\`${links && ` (${links})`}`;
+  }
+
+  linksIn(types) {
+    const named = new Set();
+    const reflection = ({ declaration }) => {
+      const { children = [], signatures = [] } = declaration;
+      const parameters = signatures.flatMap((signature) => signature.parameters ?? []);
+      for (const { type } of [...children, ...parameters, ...signatures]) type?.visit(visitor);
+    };
+    const reference = (type) => named.add(type.reflection);
+    const visitor = makeRecursiveVisitor({ reference, reflection });
+    for (const type of types) type?.visit(visitor);
+    const shown = [...named].filter((each) => each?.parent?.kindOf(Kind.Module));
+    return shown.map(this.link).join(', ');
+  }
+
+  tags(comment, name, label) {
+    return (comment?.getTags(name) ?? []).map(({ content, typeAnnotation = '' }) => {
+      const error = typeAnnotation.slice(1, -1);
+      const known = this.page.project.children.map((module) => module.getChildByName([error]));
+      const target = known.find(Boolean);
+      const start = error && `${target ? this.link(target) : `\`${error}\``} `;
+      const text = this.text(content);
+      // Typedoc takes each default for code.
+      return label + start + (name === '@default' ? text.replaceAll(/^```ts\n|\n```$/g, '') : text);
+    });
+  }
+
+  text(parts = []) {
+    const text = this.helpers.getCommentParts(parts).trim();
+    return text.replaceAll(/(?<=\s)docs\/([\w/-]+\.md)/g, '[$1](../$1)');
+  }
+
+  link = (target) => `[${target.name}](${this.urlTo(target)})`;
+}
+
+class CompactTheme extends MarkdownTheme {
+  render(page) {
+    const context = new CompactContext(this, page, this.application.options);
+    const blocks = page.model.isProject() ? context.index(page.model) : context.entry(page.model);
+    return `${blocks.filter(Boolean).join('\n\n')}\n`;
+  }
+}
+
+/** With its kind, because `swarm` and `Swarm` would have the same anchor. */
+function titleOf(model) {
+  if (model.kindOf(Kind.Constructor)) return `new ${model.parent.name}()`;
+  if (model.kindOf(Kind.Method)) return `${model.parent.name}.${model.name}()`;
+  if (model.kindOf(Kind.Function)) return `${model.name}()`;
+  if (model.kindOf(Kind.Variable)) return `const ${model.name}`;
+  return `${model.kindOf(Kind.Class) ? 'class' : 'type'} ${model.name}`;
+}
+
+function definitionOf(model) {
+  if (model.kindOf(Kind.Variable)) return `const ${model.name}: ${model.type};`;
+  const text = syntax.get(model).getText();
+  return text.replace(/^export /, '');
+}
+
+/** On one line, without comments, and without the `undefined` that a `?` implies. */
+function typeTextOf(field) {
+  const text = syntax.get(field)?.type?.getText() ?? `${(field.getSignature ?? field).type}`;
+  const line = text.replaceAll(/(\/\*\*[\s\S]*?\*\/|\s)+/g, ' ').replace(/^\| /, '');
+  return field.flags.isOptional ? line.replace(/ \| undefined$/, '') : line;
+}
+
+function ownMembers(model) {
+  return (model.children ?? []).filter((member) => !member.inheritedFrom);
+}
+
+/** Without the constructors of errors, which only lockmesh calls. */
+function methodsOf(model) {
+  const kinds = model.extendedTypes ? Kind.Method : methodKinds;
+  return ownMembers(model).filter((member) => member.kindOf(kinds) && /^\w/.test(member.name));
+}
+
+function listItem(text) {
+  return `- ${text.replaceAll(/\n(?=.)/g, '\n  ')}`;
+}
+
+function staleFiles(fresh) {
+  const read = (path) => existsSync(path) && readFileSync(path, 'utf8').replaceAll('\r', '');
+  const names = new Set([fresh, folder].flatMap((at) => (existsSync(at) ? readdirSync(at) : [])));
+  return [...names].filter((name) => read(join(fresh, name)) !== read(join(folder, name)));
+}
+
+/** @returns why it failed, or nothing */
+async function write(fresh) {
+  const app = await Application.bootstrapWithPlugins({ out: fresh, theme: 'compact' });
+  app.renderer.defineTheme('compact', CompactTheme);
+  app.converter.on(Converter.EVENT_CREATE_DECLARATION, (context, model) => {
+    syntax.set(model, context.getSymbolFromReflection(model)?.declarations?.[0]);
+  });
+  const project = await app.convert();
+  if (project === undefined) return 'typedoc cannot read the sources';
+  app.validate(project);
+  for (const each of [...project.getChildByName(['lockmesh/protocol']).children]) {
+    if (!ofProtocol.includes(each.name)) project.removeReflection(each);
+  }
+  await app.generateOutputs(project);
+  if (app.logger.hasErrors() || app.logger.hasWarnings()) return 'Mend the doc comments above';
+  if (process.argv.includes('--check')) {
+    const stale = staleFiles(fresh).join(', ');
+    return stale && `${folder} is stale: ${stale}. Run \`npm run docs\`, and commit the result`;
+  }
+  rmSync(folder, { recursive: true, force: true });
+  cpSync(fresh, folder, { recursive: true });
+}
+
+const fresh = mkdtempSync(join(tmpdir(), 'lockmesh-api-'));
+const failure = await write(fresh).finally(() => rmSync(fresh, { recursive: true, force: true }));
+if (failure) {
+  console.error(failure);
+  process.exitCode = 1;
+}
