@@ -3,7 +3,7 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { callsOf } from './api-examples.ts';
+import { examplesIn } from './api-examples.ts';
 import {
   exampleNames,
   inFolder,
@@ -13,17 +13,10 @@ import {
   runInScenario,
   withTls,
 } from './example-runs.ts';
-import { programOf, readModule } from './public-api.ts';
 import { typeErrors } from './snippets.ts';
-import { textOf } from './sources.ts';
+import { filesIn, textOf } from './sources.ts';
 
-const entries: readonly string[] = JSON.parse(textOf('typedoc.json')).entryPoints;
-const program = programOf(entries);
-const calls = entries.flatMap((path) => callsOf(readModule(program, path)));
-// Two entries may export the same call.
-const examples = [...new Map(calls.map((call) => [call.name, call])).values()].flatMap((call) => {
-  return call.examples.map((example) => ({ ...example, name: call.name }));
-});
+const examples = filesIn('src', '.ts').flatMap((path) => examplesIn(path, textOf(path)));
 
 function placeOf({ code }: { code: string }): 'mesh' | 'scenario' | 'suite' | 'alone' {
   if (code.includes("'lockmesh/sim/vitest'") && code.includes('simTest')) return 'suite';
@@ -37,8 +30,10 @@ function examplesFor(place: ReturnType<typeof placeOf>) {
   return examples.filter((example) => placeOf(example) === place);
 }
 
-test('each example compiles', () => {
-  expect(examples).not.toEqual([]);
+test('each example is a block of TypeScript that compiles', () => {
+  const tags = filesIn('src', '.ts').flatMap((path) => textOf(path).match(/@example\b/g) ?? []);
+  expect(tags).not.toEqual([]);
+  expect(examples).toHaveLength(tags.length);
   expect(typeErrors(examples, exampleNames)).toEqual([]);
 });
 
@@ -50,15 +45,17 @@ describe.each([
   const fitting = examplesFor('mesh').filter(({ code }) => {
     return paths.includes(/\/(etc|run)\/billing/.exec(code)?.[0] ?? '');
   });
-  test.concurrent.each(fitting)('$name works', ({ code }) => runInMesh(code, mesh));
+  test.concurrent.each(fitting)('$path:$line works', ({ code }) => runInMesh(code, mesh));
 });
 
-test.each(examplesFor('scenario'))('$name works in a scenario', ({ code }) => runInScenario(code));
+test.each(examplesFor('scenario'))('$path:$line works in a scenario', ({ code }) =>
+  runInScenario(code),
+);
 
-test.each(examplesFor('alone'))('$name works', ({ code }) => runCode(code));
+test.each(examplesFor('alone'))('$path:$line works', ({ code }) => runCode(code));
 
 // These examples declare tests, which vitest then runs.
-describe.each(examplesFor('suite'))('$name declares a test', ({ code }) => runCode(code));
+describe.each(examplesFor('suite'))('$path:$line declares a test', ({ code }) => runCode(code));
 
 describe('an example fails', () => {
   test('if it shows a wrong result', async () => {

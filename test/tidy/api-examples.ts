@@ -2,11 +2,9 @@
  * The calls of the package, with the `@example` blocks of their doc comments.
  */
 
-import { relative } from 'node:path';
 import ts from 'typescript';
 import type { PublicModule } from './public-api.ts';
 import { type Snippet, snippetsOf } from './snippets.ts';
-import { root } from './sources.ts';
 
 /** A function or a method that users call. */
 export interface Call {
@@ -51,13 +49,15 @@ function shownDeclarations(symbol: ts.Symbol): readonly ts.Declaration[] {
 }
 
 function examplesOf(declaration: ts.Declaration): readonly Snippet[] {
-  const source = declaration.getSourceFile();
-  return ts
-    .getJSDocTags(declaration)
-    .filter(({ tagName }) => tagName.text === 'example')
-    .flatMap((tag) => {
-      const { line } = source.getLineAndCharacterOfPosition(tag.getStart());
-      const text = '\n'.repeat(line + 1) + (ts.getTextOfJSDocComment(tag.comment) ?? '');
-      return snippetsOf(relative(root, source.fileName), text);
-    });
+  const { fileName } = declaration.getSourceFile();
+  const comments = ts.getJSDocCommentsAndTags(declaration).map((comment) => comment.getText());
+  return examplesIn(fileName, comments.join('\n'));
+}
+
+/** The blocks of TypeScript that follow an `@example` in the doc comments of a text. */
+export function examplesIn(path: string, text: string): readonly Snippet[] {
+  const lines = text.split('\n').map((line) => line.replace(/^ *\* ?/, ''));
+  return snippetsOf(path, lines.join('\n')).filter(({ language, line }) => {
+    return language === 'ts' && lines[line - 3] === '@example';
+  });
 }

@@ -7,6 +7,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Peer, PeerOptions } from 'lockmesh';
+import type { DiscoverObserverOptions, ObserverOptions } from 'lockmesh/observer';
 import ts from 'typescript';
 import * as vitest from 'vitest';
 import * as simFastCheck from '../../src/sim/fast-check.ts';
@@ -31,8 +32,8 @@ const modules: Readonly<Record<string, unknown>> = {
   vitest,
 };
 const requirePackage = createRequire(import.meta.url);
-const { createPeer }: typeof import('lockmesh') = requirePackage('lockmesh');
-const { createObserver }: typeof import('lockmesh/observer') = requirePackage('lockmesh/observer');
+const lockmesh: typeof import('lockmesh') = requirePackage('lockmesh');
+const observers: typeof import('lockmesh/observer') = requirePackage('lockmesh/observer');
 const AsyncFunction = (async () => {}).constructor as FunctionConstructor;
 
 /**
@@ -74,7 +75,7 @@ export async function runInScenario(code: string): Promise<void> {
 type Mesh = (
   folder: string,
   ports: readonly number[],
-) => { peers: readonly PeerOptions[]; access: Parameters<typeof createObserver>[0] };
+) => { peers: readonly PeerOptions[]; access: ObserverOptions | DiscoverObserverOptions };
 
 /** One peer votes, because the others get their votes only after a lease. */
 export const inFolder: Mesh = (folder) => {
@@ -112,13 +113,14 @@ export async function runInMesh(code: string, mesh: Mesh): Promise<void> {
     const ports = await unusedPorts(6);
     const { peers: options, access } = mesh(folder, ports.slice(3));
     for (const own of options) {
-      peers.push(await createPeer({ ...own, allowSteal: true, logger: false }));
+      peers.push(await lockmesh.createPeer({ ...own, allowSteal: true, logger: false }));
     }
     await Promise.all(peers.map((peer) => peer.ready()));
     const warnings: string[] = [];
     const runs = peers.map(async (peer, index) => {
       peer.on('warning', ({ message }) => warnings.push(message));
-      await using observer = /\bobserver\./.test(code) ? await createObserver(access) : null;
+      const needsObserver = /\bobserver\./.test(code);
+      await using observer = needsObserver ? await observers.createObserver(access) : null;
       const local = code
         .replaceAll(/\/(run|etc)\/billing/g, folder)
         .replaceAll('8080', String(ports[index]));
