@@ -21,7 +21,6 @@ const noted = new Set(['call', 'failed', 'fault', 'granted', 'life', 'lost', 'vi
 /**
  * Draws the end of a trace.
  *
- * @deprecated Use `traceToHtml`.
  * @returns the text of a `sequenceDiagram`
  */
 export function traceToMermaid(trace: Trace, options: MermaidOptions = {}): string {

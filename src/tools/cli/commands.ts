@@ -202,7 +202,7 @@ function addTrace(program: Command): void {
       fileName,
     )
     .option('--shiviz <file>', 'deprecated: write a log for ShiViz', fileName)
-    .option('--mermaid <file>', 'deprecated: write a Mermaid diagram', fileName)
+    .option('--mermaid <file>', 'write a Mermaid sequence diagram', fileName)
     .option('--check', 'check the guarantees, even if a file is written')
     .option('--from <time>', 'leave out earlier records, as in 2026-01-31T14:05:00Z', moment)
     .option('--to <time>', 'leave out later records', moment)
