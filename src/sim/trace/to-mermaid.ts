@@ -22,6 +22,16 @@ const noted = new Set(['call', 'failed', 'fault', 'granted', 'life', 'lost', 'vi
  * Draws the end of a trace.
  *
  * @returns the text of a `sequenceDiagram`
+ * @example
+ * ```ts
+ * import { runSim, traceToMermaid } from 'lockmesh/sim';
+ *
+ * let diagram = ''; // paste it into a Markdown page
+ * await runSim({ trace: (trace) => (diagram = traceToMermaid(trace)) }, (sim) =>
+ *   sim.node('a').peer.locks.request('import', () => {}),
+ * );
+ * console.log(diagram.includes('prepare import')); // => true
+ * ```
  */
 export function traceToMermaid(trace: Trace, options: MermaidOptions = {}): string {
   const story = storyOf(trace);
