@@ -36,8 +36,9 @@ export interface CampaignOptions {
 /**
  * The work of a leader.
  *
- * @param signal aborts when this peer no longer leads, before another peer may lead: with the
- * {@link LockLostError}, or with an `AbortError` after `resign()`
+ * @param signal aborts before another peer may lead. Its reason is a {@link LockLostError}, a
+ * {@link PeerClosedError}, the reason of the signal of `run`, or an `AbortError` after `resign()`,
+ * `close()` or `stop()`
  * @param lock is held while the work runs; its `token` fences what the leader writes. It is
  * released after the work. If the work calls `release()` earlier, this peer resigns: `signal`
  * aborts, and the result of the work is dropped. `downgrade()` rejects with an `InvalidStateError`

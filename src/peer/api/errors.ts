@@ -19,7 +19,7 @@ export type ErrorCode =
   | 'ERR_PEER_CLOSED'
   | 'ERR_REENTRANT';
 
-/** The base class of all errors of this library. */
+/** The base class of the errors that have an {@link ErrorCode}. */
 export abstract class LockmeshError extends Error {
   /** Stable: use it in your program, not the message. */
   abstract readonly code: ErrorCode;

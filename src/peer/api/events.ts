@@ -131,7 +131,10 @@ export interface PeerEvents {
   error: [error: LockmeshError];
   /** A lock of this peer was lost. Its `signal` has already aborted. */
   lost: [lock: Lock, error: LockLostError];
-  /** A quorum of voters votes, for every name. If this peer is a voter, it votes, too. */
+  /**
+   * A quorum of voters votes, for every name. If this peer is a voter, it votes, too, and has
+   * copied the records of jobs.
+   */
   ready: [];
   /** The peer is no longer ready. `status()` says why. */
   unready: [];

@@ -11,7 +11,7 @@ export interface Logger {
   debug(fields: object, message: string): void;
   /** Changes in the state of the peer, such as `Ready`. */
   info(fields: object, message: string): void;
-  /** What an operator should know. Each `warning` event is logged here. */
+  /** What an operator should know. Each `warning` event except `two-meshes` is logged here. */
   warn(fields: object, message: string): void;
   /** Unexpected errors, such as a listener that throws, or a bug. */
   error(fields: object, message: string): void;

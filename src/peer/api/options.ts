@@ -198,7 +198,7 @@ export interface PeerOptions {
    * milliseconds. A peer waits this long before it forms a new mesh. A smaller value shortens a
    * cold start. If the value is too small, two meshes can form during a partition.
    *
-   * @default 30_000; 250 for a folder
+   * @default 30_000; in a folder 250, and never less
    */
   readonly discoveryDelay?: number | undefined;
   /**
@@ -270,8 +270,8 @@ export interface PeerOptions {
    */
   readonly members?: boolean | undefined;
   /**
-   * The name of the mesh, 1 to 64 characters. Peers with different names do not link, so give each
-   * service its own name. A rolling update cannot change it.
+   * The name of the mesh: 1 to 64 of `A-Z a-z 0-9 _ . -`. Peers with different names do not link,
+   * so give each service its own name. A rolling update cannot change it.
    *
    * @default 'lockmesh'
    */
@@ -351,7 +351,7 @@ export interface PeerOptions {
    * With `discover`: a name for the peers that may fail together, such as an availability zone.
    * The mesh takes its voters from different zones if it can.
    *
-   * @default the boot id of the kernel, which all containers on one host share
+   * @default the boot id of Linux, which all containers on one host share; else the host name
    */
   readonly zone?: string | undefined;
 }

@@ -15,7 +15,7 @@ export interface PageOptions {
    * Whether a browser on this machine sees the page without signing in. A proxy on this machine
    * can look like such a browser, and then opens the page to all its visitors.
    *
-   * @default false with a password or a secret, and true without both
+   * @default false with a password or a secret, and true with neither
    */
   readonly trustLoopback?: boolean | undefined;
 }

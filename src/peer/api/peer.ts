@@ -58,7 +58,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   readonly locks: Locks;
   /**
    * Where this peer listens, e.g. `ws://127.0.0.1:7400`; `null` if it does not listen. In a folder,
-   * the url names a socket file.
+   * the url names a socket file. It is `''` until the server in `listen.server` listens.
    */
   readonly url: string | null;
 
@@ -93,7 +93,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   /**
    * Takes a lock if it is free. The call asks the voters, but does not wait for a holder.
    *
-   * @returns the lock, held; `null` if another claim holds any of the names in a conflicting mode
+   * @returns the lock, held; `null` if another claim holds or waits for any of the names in a
+   * conflicting mode
    * @throws {NoQuorumError} if too few voters answer within `prepareTimeout`, also with `discover`
    * and before the peer is ready. After a start, await `ready()` first
    * @throws what `acquire` throws, except `LockTimeoutError`
@@ -155,8 +156,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
 
   /**
    * Takes part in an election. This peer sees who leads, and leads only after {@link Election.run}.
-   * A leader holds the lock of that name. Several calls for one name on one peer return the same
-   * election.
+   * A leader holds the lock of that name. Each call returns a new object, with its own `run` and
+   * `close`.
    *
    * @throws {OverloadedError} if this peer takes part in too many elections
    * @throws {PeerClosedError} if the peer is closed
@@ -193,10 +194,10 @@ export interface Peer extends AsyncDisposable, EventEmitter {
 
   /**
    * Keeps work running on one instance at a time, among the open peers that make this call.
-   * When the work returns or throws, the lock is released. After a pause, which grows up to 10 s,
-   * the first free instance runs the work again. If the work throws, a `warning` reports it. If the
-   * lock is lost, another instance runs the work, and this one waits until its own work has
-   * settled.
+   * When the work returns or throws, the lock is released. A waiting instance then runs the work at
+   * once. This instance tries again after a pause, which grows up to 10 s. If the work throws, a
+   * `warning` reports it. If the lock is lost, another instance runs the work, and this one waits
+   * until its own work has settled.
    *
    * @param name also the name of the lock that is held while the work runs
    * @throws `TypeError` for an invalid name, function or option
@@ -313,7 +314,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
 
   /**
    * Makes an HTTP handler for a web page that shows the mesh and its locks. The page only reads.
-   * The browser must give `options.password`, or else the secret. Without both, it must be local.
+   * The browser must give `options.password`, or else the secret. With neither, it must be local.
    *
    * @throws `TypeError` for invalid options
    * @example

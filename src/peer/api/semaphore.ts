@@ -24,7 +24,8 @@ export interface Semaphore {
   readonly permits: number;
 
   /**
-   * Waits for a permit. The calls of one peer are granted in order. Peers take turns.
+   * Waits for a permit. The calls of one peer are granted in order, unless they differ in `maxHold`
+   * or `linger`. Peers take turns.
    *
    * @returns the permit, held. Its `token` is greater than that of earlier holders of the same
    * `slot`

@@ -149,7 +149,8 @@ export interface PeerStatus {
   /**
    * - `starting`: the peer has not been ready yet. A restarted voter may take one lease. With
    *   `discover`, `discovery.waiting` says what the peer waits for.
-   * - `ready`: a quorum of voters votes, for every name, and this peer too if it is a voter.
+   * - `ready`: a quorum of voters votes, for every name, and this peer too if it is a voter. A
+   *   voter must also have copied the records of jobs.
    * - `unready`: the peer was ready before, and is not now. `voters` says which voters are missing,
    *   and `groups` which names can still be locked.
    * - `closing`, `closed`: no more locks are granted.
@@ -191,7 +192,7 @@ export interface PeerStatus {
 export interface PeerHealth {
   /** `false` only if a fault has closed the peer: restart the process. A quorum does not count. */
   readonly live: boolean;
-  /** Whether the peer is open, a quorum votes, and this peer votes, too, if it is a voter. */
+  /** Whether the `state` of `status()` is `ready`: the peer is open, and a quorum votes. */
   readonly ready: boolean;
   /** For people: `ready`, or a reason such as `1 of 3 voters vote, 2 must`. */
   readonly message: string;

@@ -98,13 +98,14 @@ export interface Locks {
    *
    * A request for the same name within the callback waits until the callback has ended, and causes
    * a `reentrant` warning. After one lease, it fails with a {@link ReentrantError}. With
-   * `holding: []`, it waits for as long as the callback takes.
+   * `holding: []`, it waits for as long as the callback takes. A shared request within the callback
+   * of a shared lock does not wait.
    *
    * @returns what the callback returns
    * @throws what the callback throws; the reason of `options.signal`; {@link LockTimeoutError},
    * {@link NoQuorumError}, {@link LockLostError}, {@link OverloadedError}, {@link PeerClosedError},
-   * {@link InternalError}; a `TypeError` for an invalid name, mode or option; a `NotSupportedError`
-   * for a name that begins with `-`
+   * {@link DeadlockError}, {@link ReentrantError}, {@link InternalError}; a `TypeError` for an
+   * invalid name, mode or option; a `NotSupportedError` for a name that begins with `-`
    * @example
    * ```ts
    * const result = await peer.locks.request('invoice:42', async (lock) => {

@@ -6,7 +6,7 @@ import type { Swarm } from '../faults/swarm.ts';
 import type { Trace } from '../trace/trace-event.ts';
 import type { Latency } from '../world/latency.ts';
 
-/** A network by name; see {@link SimOptions.network}. */
+/** A network by name; see `network` of {@link SimOptions}. */
 export type SimNetwork = 'loopback' | 'local' | 'region' | 'world' | 'jittery';
 
 /** How the clocks of a node differ from true time when the run begins. */

@@ -294,7 +294,7 @@ export class SimDeployment {
   /**
    * Takes a running instance off the list for good. This breaks the assumption of `discover`.
    *
-   * @throws `TypeError` for an unknown node, and in a folder
+   * @throws `TypeError` for an unknown node, or if the `source` of `discovery` is not `dns`
    */
   unlist(which: SimNodeName): void {
     const act = 'unlist an instance';

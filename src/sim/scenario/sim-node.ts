@@ -303,7 +303,8 @@ export class SimNode {
   /**
    * Runs a program on this node: the part of your service that uses locks. The program starts from
    * its beginning each time the process starts. Its waits through {@link SimProcess} return late
-   * after a pause, and never after a crash. If the program throws, the run fails.
+   * after a pause, and never after a crash. If the program throws, the run fails. After `stop()`,
+   * it may throw the reason of its `signal`, or a `PeerClosedError`.
    *
    * Virtual time advances only while the program waits. A program that retries a failed call
    * without a pause therefore fails the run, for example after its peer has closed. Sleep before

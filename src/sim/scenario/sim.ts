@@ -35,7 +35,7 @@ export interface SimAtOptions {
   readonly with?: SimNodeName | undefined;
 }
 
-/** What the peers of a mesh agree on. */
+/** What the peers of a mesh agree on. With `discovery`, only `lease` has a meaning. */
 export interface SimMesh {
   /** How long a silent peer keeps its locks, in milliseconds. */
   readonly lease: number;
@@ -210,7 +210,8 @@ export class Sim {
 
   /**
    * Fails the run if a peer still keeps a lock, a claim, a spare timer or a spare connection. Call
-   * it two leases after all faults, calls and channels have ended. It needs the option `checks`.
+   * it two leases after all faults, calls and channels have ended. With `checks: false`, it does
+   * nothing.
    *
    * @example
    * ```ts

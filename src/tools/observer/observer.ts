@@ -24,7 +24,7 @@ export interface ObserverOptions {
   readonly tls?: TlsOptions | undefined;
   /**
    * The longest wait for each connection and each answer, in milliseconds. A steal may take one
-   * lease longer.
+   * lease and twice `prepareTimeout` longer.
    *
    * @default 5000
    */
@@ -144,8 +144,8 @@ export interface Observer extends MeshView, AsyncDisposable {
   /** The url of the latest connection. */
   readonly url: string;
   /**
-   * Makes a voter take the lock from its holders and release it, so that the queue moves on. The
-   * mesh needs `allowSteal`.
+   * Makes the asked peer take the lock from its holders and release it, so that the queue moves on.
+   * The mesh needs `allowSteal`.
    *
    * @example
    * ```ts
@@ -170,7 +170,7 @@ export interface Observer extends MeshView, AsyncDisposable {
 /**
  * Why an observer has no answer.
  *
- * - `unreachable`: no connection was made, or the connection broke. `fault` says why.
+ * - `unreachable`: no connection was made (`fault` says why), or the connection broke.
  * - `secret`: the peer has another secret, or only one side has a secret.
  * - `other-service`: the other side is not a lockmesh peer.
  * - `too-old`: the peer has a version of lockmesh without observers, or without a list of jobs.
@@ -189,7 +189,7 @@ export interface ObserverErrorDetails {
   readonly url: string;
   /** The id that the other side gave; `null` if it gave none. */
   readonly peer: string | null;
-  /** Why the connection failed; `null` if the connection is not the cause. */
+  /** Why no connection was made; otherwise `null`. */
   readonly fault: FaultCode | null;
   /** What else is known about `fault`. */
   readonly facts?: FaultFacts | undefined;

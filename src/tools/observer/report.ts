@@ -291,7 +291,7 @@ export interface JobReport {
 export interface StealReport {
   readonly name: string;
   /**
-   * - `taken`: the voter took the lock, and released it.
+   * - `taken`: the asked peer took the lock, and released it.
    * - `free`: no voter that answered knows a holder, or the lock is only cached. Nothing was done.
    * - `not-allowed`: the mesh does not have `allowSteal`. Nothing was done.
    * - `failed`: see `reason`. The holder may have lost the lock all the same.
