@@ -135,7 +135,9 @@ export async function serveAndStop(recipes: Recipes, server: Server & Expected):
     assert((await endPayment()) > Math.max(...tokens));
     await until('the process ends', () => (child.exitCode ?? child.signalCode) !== null);
     assert.equal(child.exitCode ?? child.signalCode, server.end);
-    assert(recipes.read(trace).includes('"retire"'), 'The recipe did not close its peer');
+    // Only after `close()` is this the last line. A peer that joins a mesh also writes one.
+    const { type, error } = JSON.parse(recipes.read(trace).trimEnd().split('\n').at(-1) ?? '');
+    assert.deepEqual([type, error], ['end', null], 'The recipe did not close its peer');
   }
 }
 
