@@ -52,6 +52,7 @@ declare module 'node-schedule' {
 
 declare module 'ioredis' {
   export default class Redis {
+    constructor(port?: number);
     set(key: string, value: string, ...options: unknown[]): Promise<'OK' | null>;
     del(key: string): Promise<number>;
   }

@@ -208,7 +208,7 @@ class RecordedPeer extends CheckedEmitter implements Peer {
 
   async #request<T>(name: string, first: unknown, second?: unknown): Promise<Awaited<T>> {
     const { locks } = this.#peer;
-    const options = (second === undefined ? {} : first) as LockRequestOptions;
+    const options = (second === undefined ? {} : (first ?? {})) as LockRequestOptions;
     const callback = (second === undefined ? first : second) as (lock: Lock | null) => T;
     // The peer rejects this call.
     if (typeof callback !== 'function') return await locks.request(name, options, callback);
@@ -219,7 +219,7 @@ class RecordedPeer extends CheckedEmitter implements Peer {
       return await callback(recorded);
     };
     // An error of the callback is not recorded, because the call has its answer by then.
-    return await locks.request(name, options, run).catch(failed);
+    return await locks.request(name, withOwnLocks(options), run).catch(failed);
   }
 
   /**
@@ -262,7 +262,7 @@ class RecordedPeer extends CheckedEmitter implements Peer {
 }
 
 /** Unwraps the locks in `holding`, because the peer knows only its own locks. */
-function withOwnLocks(options: AcquireOptions | undefined): AcquireOptions | undefined {
+function withOwnLocks<Options extends AcquireOptions | undefined>(options: Options): Options {
   if (!Array.isArray(options?.holding)) return options;
   const holding = options.holding.map((lock: unknown) => {
     return (lock instanceof RecordedLock ? lock.recorded : lock) as Lock;

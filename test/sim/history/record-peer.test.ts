@@ -39,6 +39,15 @@ test('records grants, refusals, looks and one release', async () => {
   expect(history).toBe('a acquire ok, b try busy, b acquire timeout, a look held, a release ok');
 });
 
+test('locks.request takes the same options as that of the peer', async () => {
+  await record('ok', async ({ a }) => {
+    await using held = await a.acquire('first');
+    for (const options of [undefined, null, { holding: [held] }]) {
+      expect(await a.locks.request('x', options as object, (lock) => lock?.name)).toBe('x');
+    }
+  });
+});
+
 test('records callbacks, and leaves out invalid calls', async () => {
   const history = await record('ok', async ({ a }) => {
     expect(await a.locks.request('x', (lock) => lock.name)).toBe('x');
