@@ -102,7 +102,7 @@ export class Callers {
   }
 
   /** Records moments at which the lock was certainly held, as test/faults/holder.ts does. */
-  async #hold(lock: Lock, name: string): Promise<void> {
+  async #hold(lock: Omit<Lock, 'downgrade'>, name: string): Promise<void> {
     const which = { client: this.#peer.id, hold: `${this.#peer.id}.${++this.#lastHold}` };
     const record = (rest: Pick<HistoryOperation, 'op' | 'token'>): void => {
       const at = now();
