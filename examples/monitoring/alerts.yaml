@@ -89,7 +89,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The clocks of {{ $labels.peer }} and {{ $labels.voter }} differ.'
-          description: Set the clocks by NTP, and give each voter a state file.
+          description: Set the clocks by NTP. Give each fixed voter a state file.
 
       - alert: LockmeshEventLoopPaused
         expr: >-

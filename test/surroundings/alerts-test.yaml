@@ -210,7 +210,7 @@ tests:
           - exp_labels: { peer: a, voter: c, severity: warning }
             exp_annotations:
               summary: The clocks of a and c differ.
-              description: Set the clocks by NTP, and give each voter a state file.
+              description: Set the clocks by NTP. Give each fixed voter a state file.
 
   - interval: 1m
     input_series:
