@@ -28,7 +28,7 @@ const itemsMax = 32;
 export class Journal {
   readonly startedAt: number;
   readonly losses: EventReport[] = [];
-  readonly warnings: EventReport[] = [];
+  readonly warnings: Extract<EventReport, { type: 'warning' }>[] = [];
   readonly changes: EventReport[] = [];
   readonly stalls: StallReport[] = [];
   readonly refusals: (Refusal & { readonly at: number })[] = [];
@@ -44,12 +44,14 @@ export class Journal {
       keep(this.losses, { at: now(), type: 'lost', name, reason });
     });
     emitter.add('warning', ({ type: warning, message }) => {
-      keep(this.warnings, {
-        at: now(),
-        type: 'warning',
-        warning,
-        message: message.slice(0, 1_000),
-      });
+      const { warnings } = this;
+      warnings.push({ at: now(), type: 'warning', warning, message: message.slice(0, 1_000) });
+      if (warnings.length <= itemsMax) return;
+      // The latest of each type stays: doctor must still find two-meshes after a flood.
+      const repeated = warnings.findIndex((one) =>
+        warnings.some((other) => other !== one && other.warning === one.warning),
+      );
+      warnings.splice(Math.max(0, repeated), 1);
     });
     emitter.add('voter', (voter, state) => {
       keep(this.changes, { at: now(), type: 'voter', voter, state });
