@@ -186,14 +186,29 @@ function titleOf(model) {
   if (model.kindOf(Kind.Constructor)) return `new ${model.parent.name}()`;
   if (model.kindOf(Kind.Method)) return `${model.parent.name}.${model.name}()`;
   if (model.kindOf(Kind.Function)) return `${model.name}()`;
-  if (model.kindOf(Kind.Variable)) return `const ${model.name}`;
+  if (isConstant(model)) return `const ${model.name}`;
   return `${model.kindOf(Kind.Class) ? 'class' : 'type'} ${model.name}`;
 }
 
+/** Typedoc takes a constant for a type if `export type` exports it. */
+function isConstant(model) {
+  return model.kindOf(Kind.Variable) || syntax.get(model)?.initializer !== undefined;
+}
+
 function definitionOf(model) {
-  if (model.kindOf(Kind.Variable)) return `const ${model.name}: ${model.type};`;
+  if (model.kindOf(Kind.Variable)) return `const ${model.name}: ${constantTypeOf(model)};`;
   const text = syntax.get(model).getText();
-  return text.replace(/^export /, '');
+  return isConstant(model) ? `const ${text};` : text.replace(/^export /, '');
+}
+
+/** Typedoc's own text of an object has `any` for each method. */
+function constantTypeOf({ type }) {
+  const lines = type.declaration?.children?.map(({ name, signatures, type }) => {
+    if (signatures === undefined) return `  ${name}: ${type};`;
+    const parameters = signatures[0].parameters.map((each) => `${each.name}: ${each.type}`);
+    return `  ${name}(${parameters.join(', ')}): ${signatures[0].type};`;
+  });
+  return lines ? ['{', ...lines, '}'].join('\n') : type;
 }
 
 /** On one line, without comments, and without the `undefined` that a `?` implies. */
@@ -233,6 +248,9 @@ async function write(fresh) {
   const project = await app.convert();
   if (project === undefined) return 'typedoc cannot read the sources';
   app.validate(project);
+  for (const each of project.getReflectionsByKind(Kind.Parameter)) {
+    if (each.name === '__namedParameters') each.name = 'options';
+  }
   for (const each of [...project.getChildByName(['lockmesh/protocol']).children]) {
     if (!ofProtocol.includes(each.name)) project.removeReflection(each);
   }
