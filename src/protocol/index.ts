@@ -2,8 +2,8 @@
  * The pure protocol core: locks by two-phase commit with conditional votes. Use it only to write
  * another driver than `createPeer`.
  *
- * The reference lists only `Node` and its main types. The type declarations have the single inputs,
- * outputs and messages. The contents of a snapshot are opaque, and change with the core.
+ * The reference lists only `Node` and its main types. The type declarations list each input,
+ * output and message. The contents of a snapshot are opaque, and change with the core.
  *
  * @module lockmesh/protocol
  */

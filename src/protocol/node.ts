@@ -77,7 +77,7 @@ export class Node {
   #persistAsked: Stamp;
 
   /**
-   * Starts a node. A voter starts in recovery.
+   * Starts a node. A voter starts in recovery, which ends at once for the founder of a mesh.
    *
    * @param slots only for `restore`
    */
@@ -215,7 +215,7 @@ export class Node {
     return round ? Math.max(0, rounds.leases.validUntil(round) - lease) : 0;
   }
 
-  /** This peer's claims, in the order asked. */
+  /** This peer's claims, in the order asked. Cached locks are left out. */
   claims(): readonly ClaimView[] {
     return this.#coordinator.views();
   }
@@ -240,7 +240,7 @@ export class Node {
     return this.#clock.last;
   }
 
-  /** The peers for which that change waits, as far as this peer knows. */
+  /** The peers for which the change in `mesh` waits, as far as this peer knows. */
   get awaited(): readonly PeerId[] {
     return this.#changes.awaited;
   }

@@ -327,7 +327,10 @@ export interface PeerOptions {
    * @default none: after a restart, tokens are safe if wall clocks differ by less than a lease
    */
   readonly stateFile?: string | undefined;
-  /** Certificates. Connections are then `wss`, so the URLs of `voters` must be, too. */
+  /**
+   * Certificates. Connections are then `wss`, so the URLs of `voters` must be, too. A folder in
+   * `discover` excludes it.
+   */
   readonly tls?: TlsOptions | undefined;
   /**
    * Where this peer records each of its steps, to look at or to check later: the path of a file to

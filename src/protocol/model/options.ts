@@ -10,7 +10,7 @@ export interface NodeOptions extends MeshOptions {
   readonly id: PeerId;
   /** Greater than that of every earlier start of this peer. */
   readonly incarnation: Incarnation;
-  /** A claim fails if fewer than a quorum of voters answer for this long (rule 5.6). */
+  /** A claim fails if no quorum answers for this long (rule 5.6), but see `discovery`. */
   readonly prepareTimeoutMs: number;
   /** How long a claim with `holding` waits before it probes for a cycle (rule 9.1). */
   readonly deadlockProbeMs: number;

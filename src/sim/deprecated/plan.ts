@@ -2,7 +2,7 @@
 
 import type { Fault, PlanMesh, When } from '../faults/fault.ts';
 
-/** Plans of another version mean something else. */
+/** The `version` of a valid plan. The package exports only its type: `typeof planVersion`. */
 export const planVersion = 2;
 
 /**

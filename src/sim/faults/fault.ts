@@ -14,7 +14,7 @@ import type { Point } from '../world/point.ts';
  * - `minority`: the first few, fewer than half, from the others.
  * - `isolate`: the first from all others.
  * - `bridge`: two halves from each other. The first node reaches both.
- * - `ring`: each node reaches a majority, and no two nodes the same one.
+ * - `ring`: each node reaches a majority, and no two nodes the same one. Three nodes stay linked.
  * - `one-way`: nothing passes from the first half to the second. The other direction works.
  * - `swizzle`: each node from all others, one after the other.
  */

@@ -31,13 +31,15 @@ export interface SwarmOptions {
   /**
    * Whether other processes appear, too: a second process with the id of a node, a peer with other
    * mesh options, and, if the mesh has members, a member that takes the lock `x` and leaves.
+   * Invalid with `discovery`.
    *
    * @default false
    */
   readonly guests?: boolean | undefined;
   /**
    * The allowed kinds of faults. Each seed uses a subset, and has at least one fault if any kind
-   * applies to the nodes. `disk` and `strobe` need a disk on every voter.
+   * applies to the nodes. `disk` and `strobe` need a disk on every voter. With `discovery`,
+   * `refuse` is left out.
    *
    * @default all of them
    */

@@ -12,7 +12,7 @@ export interface RefusedCall {
 
 /**
  * Simulated code used a real clock, timer, random generator, socket, process or file. The call is
- * refused, because two runs of the same seed could differ.
+ * refused, because two runs of the same seed could differ. `Sync` calls for files are allowed.
  */
 export class RealWorldError extends Error {
   override readonly name = 'RealWorldError';

@@ -112,7 +112,7 @@ export class HistoryRecorder {
     this.#options.onOperation?.(operation);
   }
 
-  /** Records the end of a client's process. Its locks may end at any later time. */
+  /** Records the end of a client's process. Its locks from `recordPeer` may end from now on. */
   died(client: string): void {
     for (const hold of [...this.#holds]) if (hold.client === client) hold.die();
   }

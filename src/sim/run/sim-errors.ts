@@ -63,13 +63,13 @@ export interface SimFailureDetails {
   readonly cause: unknown;
   /** The last events before the failure, in order. */
   readonly events: readonly string[];
-  /** Descriptions of the faults that the failure needs. Empty if it needs no fault. */
+  /** The faults of the option `faults` that the failure needs; all with `shrink: false`. */
   readonly faults: readonly string[];
   /** One line that says how to repeat the run. */
   readonly repeat: string;
   /** The seed that failed. */
   readonly seed: number;
-  /** The source of the failure: `scenario`, `node a`, `hang`, `real world`, or a check's name. */
+  /** What failed: `scenario`, `node a`, `hang`, `real world`, `twice`, or a check's name. */
   readonly source: string;
   /** Identifies this run. Pass it as the option `replay` to repeat the run. */
   readonly token: string;
@@ -87,13 +87,13 @@ export class SimFailure extends Error implements Omit<SimFailureDetails, 'cause'
   readonly at: number;
   /** The last events before the failure, in order. */
   readonly events: readonly string[];
-  /** Descriptions of the faults that the failure needs. Empty if it needs no fault. */
+  /** The faults of the option `faults` that the failure needs; all with `shrink: false`. */
   readonly faults: readonly string[];
   /** One line that says how to repeat the run. */
   readonly repeat: string;
   /** The seed that failed. */
   readonly seed: number;
-  /** The source of the failure: `scenario`, `node a`, `hang`, `real world`, or a check's name. */
+  /** What failed: `scenario`, `node a`, `hang`, `real world`, `twice`, or a check's name. */
   readonly source: string;
   /** Identifies this run. Pass it as the option `replay` to repeat the run. */
   readonly token: string;

@@ -16,7 +16,7 @@ export interface SimClockOptions {
    * slow. Peers assume that the rates of any two clocks differ by at most `maxClockDrift`, which
    * equals 10,000 ppm by default.
    *
-   * @default drawn from the seed, -100 to 100
+   * @default drawn from the seed, -20 to 20
    */
   readonly drift?: number | undefined;
   /**
@@ -210,8 +210,8 @@ export interface SimOptions {
    */
   readonly shrink?: boolean | undefined;
   /**
-   * How long the scenario may take, in milliseconds of virtual time. Then the run fails, and lists
-   * the pending waits.
+   * How long a run may take, in milliseconds of virtual time, the start of the mesh included. Then
+   * the run fails, and lists the pending waits.
    *
    * @default 600_000
    */

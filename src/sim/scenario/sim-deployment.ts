@@ -157,7 +157,7 @@ export class SimDeployment {
   }
 
   /**
-   * Stops an instance in order, as {@link SimNode.stop} does, and removes it. Its address is then
+   * Stops an instance, as {@link SimNode.stop} does, and removes it. Its address is then
    * silent. The stop begins within 2 s, or after a pause. If the process has not ended 30 s after
    * its `drain`, it is killed.
    *
@@ -214,7 +214,7 @@ export class SimDeployment {
   }
 
   /**
-   * Adds instances, or removes random ones in order, until there are `count`.
+   * Adds instances, or stops and removes random ones, until there are `count`.
    *
    * @returns once the removed processes have ended. The new ones may still start
    * @throws `TypeError` for an invalid count, or invalid options

@@ -116,7 +116,7 @@ export class SimLink {
    * peers reconnect. Messages that share a frame are lost together.
    *
    * @param type drops only frames that contain a message of this type; by default, all frames
-   * @returns the rule, which applies until you limit it with `once()`, `times(n)` or `stop()`
+   * @returns the rule. It lasts until `sim.heal()`. Limit it by `once()`, `times(n)` or `stop()`
    * @throws `TypeError` for an unknown type
    */
   drop(type?: SimMessageType): SimDrop {

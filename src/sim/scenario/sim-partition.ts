@@ -14,8 +14,8 @@ export interface SimPartitionOptions {
    */
   readonly breaks?: boolean | undefined;
   /**
-   * Turns the partition on and off. Each phase lasts this many milliseconds. Works with a shape,
-   * but not with groups.
+   * Turns the partition on and off. Each phase lasts this many milliseconds. Works with all
+   * shapes except `swizzle`, but not with groups.
    *
    * @default the partition stays on
    */

@@ -175,9 +175,9 @@ export class Sim {
   }
 
   /**
-   * Ends all faults: partitions, held and slow links, and pauses. Cancels the current and future
-   * faults of the option `faults`. Starts the nodes that are down, except spare ones. Clocks keep
-   * their settings.
+   * Ends all faults: partitions, faults of links, and pauses. Cancels the current and future
+   * faults of the option `faults`. Starts the nodes that are down, except spare and removed ones.
+   * Frozen clocks run again. Jumps and drifts stay.
    *
    * @example
    * ```ts
@@ -191,8 +191,9 @@ export class Sim {
   }
 
   /**
-   * Ends the faults of these nodes, and of the links between them. All other faults last until
-   * `heal()`, and no new fault can begin before it. Use it to test that a quorum is enough.
+   * Ends the faults of these nodes, and of the links between them. Other partitions, crashes and
+   * pauses last until `heal()`, and new ones throw before it. Use it to test that a quorum is
+   * enough.
    *
    * @throws `TypeError` for an unknown node
    * @example
@@ -339,6 +340,7 @@ export class Sim {
 
   /**
    * Ends all faults, and waits until every node is up, its peer is ready and sees every voter vote.
+   * Spare and removed nodes do not count.
    *
    * @param ms how long that may take, in milliseconds of virtual time
    * @throws {SimTimeoutError} when it takes longer

@@ -38,7 +38,7 @@ export interface TraceFinding {
 
 /** The result of `checkTrace`. */
 export interface TraceReport {
-  /** The problems, in order. The trace is sound only if `unjudged` is empty, too. */
+  /** The first 100 problems, in order. The trace is sound only if `unjudged` is empty, too. */
   readonly findings: readonly TraceFinding[];
   /** How many steps were replayed and compared. */
   readonly compared: number;
