@@ -158,8 +158,8 @@ export class SimDeployment {
 
   /**
    * Stops an instance, as {@link SimNode.stop} does, and removes it. Its address is then
-   * silent. The stop begins within 2 s, or after a pause. If the process has not ended 30 s after
-   * its `drain`, it is killed.
+   * as after `kill`. The stop begins within 2 s, or after a pause. If the process has not ended
+   * 30 s after its `drain`, it is killed.
    *
    * @returns once the process has ended
    * @throws `TypeError` for an unknown node, or invalid options
@@ -189,8 +189,8 @@ export class SimDeployment {
   }
 
   /**
-   * Kills the process of an instance, and removes the instance. Its address is then silent. After
-   * {@link SimNode.crash}, in contrast, the instance stays listed and its address refuses.
+   * Kills the process of an instance, and removes the instance. Its address is then silent, except
+   * in a folder. After {@link SimNode.crash}, the instance stays listed and its address refuses.
    *
    * @throws `TypeError` for an unknown node, or invalid options
    * @example
