@@ -92,10 +92,7 @@ test('old-version ends with the upgrade of that peer', async () => {
   const mesh = await Operator.of('abc', { members: true });
   const options = { ...voterOptions('o', [...'abc']), lease: leaseMs };
   mesh.peers.set('o', await openOld(mesh.world, 'o', options));
-  await mesh.roll('a', 'abc', { members: true, lease: 1_000 });
-  // A voter that has adopted other options refuses version 2 for the time of two handshakes.
-  await mesh.world.advance(10_000);
-  await mesh.roll('b', 'abc', { members: true, lease: 1_000 });
+  await mesh.roll('ab', 'abc', { members: true, lease: 1_000 });
   const cure = 'Upgrade lockmesh on o first, with the options in force.';
   expectWait(mesh, 'a', ['old-version', 'o', cure]);
   await mesh.roll('o', 'abc');

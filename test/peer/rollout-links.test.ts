@@ -6,6 +6,7 @@ import { CurrentMesh } from '../../src/peer/options/current-mesh.ts';
 import { resolveOptions } from '../../src/peer/options/resolve-options.ts';
 import { urlOf } from '../harness/manual-network.ts';
 import { voterOptions } from '../harness/world.ts';
+import { openOld } from './old-peer.ts';
 import { leaseMs, Operator } from './operator.ts';
 
 test('a peer whose own url of a voter is wrong dials the configured url', async () => {
@@ -36,6 +37,16 @@ test('an old voter with a list of new voters only does not join the two meshes',
   expect(lock.held).toBe(true);
 });
 
+test('a member of version 2 keeps its lock through a rollout of another lease', async () => {
+  const mesh = await Operator.of('abc', { members: true });
+  const old = await openOld(mesh.world, 'o', { ...voterOptions('o', [...'abc']), lease: leaseMs });
+  const lock = await mesh.world.run(old.acquire('x'), leaseMs);
+  await mesh.roll('abc', 'abc', { members: true, lease: 1_000 });
+  await mesh.world.advance(3 * leaseMs);
+  expect(lock.held).toBe(true);
+  expect(mesh.peer('a').status().rollout).toMatchObject({ code: 'old-version' });
+});
+
 test.each([
   [true, 32, leaseMs],
   [true, 0, 0],
@@ -43,8 +54,18 @@ test.each([
 ])('with members %s and ballot %i, version 2 is refused for %i ms', (members, ballot, ms) => {
   const options = resolveOptions({ ...voterOptions('a', [...'abc']), members, lease: leaseMs });
   const mesh = new CurrentMesh(options, true);
-  const gate = new VersionGate(mesh, 100);
+  const gate = new VersionGate(mesh);
   mesh.adopt({ ...mesh.state, ballot });
   gate.onMeshChanged(5_000);
-  expect([gate.isOpen(5_000 + ms - 1), gate.isOpen(5_000 + ms)]).toEqual([false, true]);
+  const delays = [0, leaseMs - 1, leaseMs];
+  expect(delays.find((delay) => gate.admits(mesh.options, 5_000 + delay))).toBe(ms);
+});
+
+test('version 2 is refused if the options have changed during its handshake', () => {
+  const mesh = new CurrentMesh(resolveOptions(voterOptions('a', [...'abc'])), true);
+  const gate = new VersionGate(mesh);
+  const compared = mesh.options;
+  mesh.adopt({ ...mesh.state, configuration: { ...mesh.state.configuration, leaseMs: 1_234 } });
+  gate.onMeshChanged(0);
+  expect([gate.admits(compared, 60_000), gate.admits(mesh.options, 0)]).toEqual([false, true]);
 });

@@ -119,7 +119,7 @@ export class Connections {
     this.#runtime = runtime;
     this.#events = events;
     this.#transport = new TrackedTransport(options.transport ?? runtime.transport);
-    this.#versionGate = new VersionGate(options.mesh, options.limits.handshakeTimeoutMs);
+    this.#versionGate = new VersionGate(options.mesh);
     this.#remotes = new Remotes(options, runtime);
     this.#inbound = new Inbound(options.limits.strangersMax, {
       onLinked: (connection, linked) => {
@@ -323,9 +323,9 @@ export class Connections {
     this.#events.onScheduled();
   }
 
-  #onLinked(plain: Connection, { peer, seal }: Linked): void {
+  #onLinked(plain: Connection, { mesh, peer, seal }: Linked): void {
     if (this.#isClosed) return;
-    const mayLink = peer.version >= 3 || this.#versionGate.isOpen(this.#runtime.monotonic());
+    const mayLink = peer.version >= 3 || this.#versionGate.admits(mesh, this.#runtime.monotonic());
     if (!mayLink) return this.#turnAway(plain, peer.id);
     const connection = withSeal(plain, seal);
     if (this.#options.succession?.onAdmitted() === false) return connection.close('Restarting');

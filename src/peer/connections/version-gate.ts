@@ -5,28 +5,23 @@ import type { CurrentMesh } from '../options/current-mesh.ts';
 
 export class VersionGate {
   readonly #mesh: CurrentMesh;
-  readonly #handshakeTimeoutMs: number;
-  #options: MeshOptions;
   #closedUntilMs = Number.NEGATIVE_INFINITY;
 
-  constructor(mesh: CurrentMesh, handshakeTimeoutMs: number) {
+  constructor(mesh: CurrentMesh) {
     this.#mesh = mesh;
-    this.#handshakeTimeoutMs = handshakeTimeoutMs;
-    this.#options = mesh.options;
   }
 
-  isOpen(nowMs: number): boolean {
-    return this.#mesh.state.target === null && nowMs >= this.#closedUntilMs;
+  /** @param compared the options that the handshake compared. The mesh may have changed since */
+  admits(compared: MeshOptions, nowMs: number): boolean {
+    const { options, state } = this.#mesh;
+    if (state.target !== null || nowMs < this.#closedUntilMs) return false;
+    return isSameOptions(compared, options);
   }
 
+  /** The old peer may count the forgotten votes of a voter that skips its lease (rule 16.12). */
   onMeshChanged(nowMs: number): void {
     const { hasFixedIds, options, state } = this.#mesh;
-    // A handshake that is under way may have compared the earlier options.
-    const isSame = hasFixedIds && isSameOptions(options, this.#options);
-    const handshakeMs = isSame ? 0 : 2 * this.#handshakeTimeoutMs;
-    // The old peer may count the forgotten votes of a voter that skips its lease (rule 16.12).
-    const leaseMs = hasFixedIds && options.members && state.ballot > 0 ? options.leaseMs : 0;
-    this.#options = options;
-    this.#closedUntilMs = Math.max(this.#closedUntilMs, nowMs + Math.max(handshakeMs, leaseMs));
+    if (!hasFixedIds || !options.members || state.ballot === 0) return;
+    this.#closedUntilMs = Math.max(this.#closedUntilMs, nowMs + options.leaseMs);
   }
 }

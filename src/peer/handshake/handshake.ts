@@ -99,6 +99,8 @@ export interface Linked {
   readonly state: 'linked';
   readonly send: Uint8Array | null;
   readonly peer: PeerIdentity;
+  /** The options of this side when the handshake began. */
+  readonly mesh: MeshFingerprint;
   /** For all later messages; `null` if they travel as they are. */
   readonly seal: Seal | null;
 }
@@ -147,13 +149,11 @@ export class DiallerHandshake implements Handshake {
     const opened = seal === null ? bytes : seal.open(bytes);
     if (opened === undefined) return this.#onUnexpected(parseEnvelope(bytes), badSeal);
     const envelope = parseEnvelope(opened);
-    if (envelope?.kind === 'welcome') return { state: 'linked', send: null, peer, seal };
+    const { mesh } = this.#options;
+    if (envelope?.kind === 'welcome') return { state: 'linked', send: null, peer, mesh, seal };
     if (envelope?.kind !== 'refuse') return this.#refuse('malformed', notOurs);
     const refused = refusedBy(envelope, this.peer, true);
-    return withOptionsMismatch(
-      refused,
-      findOptionsMismatch(this.#options.mesh, peer, refused.objection),
-    );
+    return withOptionsMismatch(refused, findOptionsMismatch(mesh, peer, refused.objection));
   }
 
   #onUnexpected(envelope: Envelope | undefined, detail: string): Refused {
@@ -267,7 +267,9 @@ export class ListenerHandshake implements Handshake {
   /** Admits or refuses an authenticated peer. */
   #judge(peer: PeerIdentity, body: Uint8Array): Linked | Refused {
     const { addresses, admit, id, mesh, precedence } = this.#options;
-    if (peer.role === 'observer' || peer.role === 'seeker') return conclude(peer, admit(peer));
+    if (peer.role === 'observer' || peer.role === 'seeker') {
+      return conclude(peer, mesh, admit(peer));
+    }
     const proveBody = parseProveBody(body);
     if (proveBody === undefined) {
       return refuseUnauthenticated('malformed', 'The proof has invalid fields', peer.id);
@@ -294,7 +296,7 @@ export class ListenerHandshake implements Handshake {
     const objection = admit(applicant);
     // Ignore the objection of a peer that belongs to another service.
     if (theirs !== null && objection?.code !== 'wrong-peer') return refusedByPeer(theirs, peer.id);
-    return conclude(applicant, objection);
+    return conclude(applicant, mesh, objection);
   }
 
   /** Whether a peer with other options belongs to this mesh (rules 12.2, 16.13). */
@@ -320,10 +322,14 @@ function isSameMesh(...sides: readonly Pick<ProveBody, 'mesh' | 'origin'>[]): bo
   return ours.some((hash) => hash !== undefined && theirs.includes(hash));
 }
 
-function conclude(peer: PeerIdentity, objection: Objection | null): Linked | Refused {
+function conclude(
+  peer: PeerIdentity,
+  mesh: MeshFingerprint,
+  objection: Objection | null,
+): Linked | Refused {
   if (objection !== null) return refusePeer(objection, peer.id);
   const send = encodeEnvelope({ kind: 'welcome', body: nothing, proofs: [] });
-  return { state: 'linked', send, peer, seal: null };
+  return { state: 'linked', send, peer, mesh, seal: null };
 }
 
 function withOptionsMismatch(refused: Refused, mismatch: OptionsMismatch | null): Refused {
