@@ -68,7 +68,7 @@ function readTls(env: Environment): TlsOptions | undefined {
   const { ca, cert, key } = tlsFromEnv(env);
   if (cert !== undefined && key !== undefined) return { ca, cert, key };
   if ((ca ?? cert ?? key) === undefined) return undefined;
-  const mend = 'To trust an authority without a client certificate, set NODE_EXTRA_CA_CERTS.';
+  const mend = 'Without a client certificate, set NODE_EXTRA_CA_CERTS, and give a wss:// URL.';
   throw new Failure('usage', 'TLS needs both --tls-cert-file and --tls-key-file', mend);
 }
 
