@@ -36,7 +36,7 @@ Usage: npm run faults -- [FLAG…] [NODE…]
   --little        runs changes, scale and crowd in sizes that take seconds
   --defaults      runs discovery with the default lease and discoveryDelay
   --verbose       prints the log of each peer of discovery and crowd
-  --trace FOLDER  where each real peer records its steps, for npm run trace
+  --trace FOLDER  where real peers without discover record their steps, for npm run trace
   NODE            up to five Node programs, which the processes take in turn`;
 
 const options = {
@@ -83,6 +83,8 @@ function readFlags(): { runs: Run[]; seed: number; suite: string } {
     const { stdout } = spawnSync(node, ['--version'], { encoding: 'utf8' });
     assert(/^v\d/.test(stdout), `"${node}" is not a Node program`);
   }
+  const discovers = ['discovery', 'kubernetes', 'crowd', 'soak'].includes(suite);
+  assert(trace === undefined || !discovers, `The suite ${suite} records no trace. Remove --trace`);
   const real = (row: Row): Run => {
     return { name: row.name, run: () => Mesh.run({ ...row, nodes, seed, trace }, row.run) };
   };
