@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { newFolder, startPeer } from '../observer/instances.ts';
-import { eventually, startOnTerminal } from './command.ts';
+import { eventually, Running, startOnTerminal } from './command.ts';
 import { startMesh } from './mesh.ts';
 import { isRunning, pidsOf, startJob, stubborn, untilEnded } from './run-jobs.ts';
 
@@ -33,6 +33,22 @@ test('the lock stays held while a child outlives the command, and signals reach 
   expect(await peer.tryAcquire('job')).toBeNull();
   job.child.kill('SIGTERM');
   expect((await job.ended).code).toBe(4);
+});
+
+test('a message to a full stderr does not cost the lock', async () => {
+  const { env } = await startService(3_000);
+  const child = `trap 'echo ends early' TERM; sleep 5 && echo ends`;
+  const line = `head -c 3000000 /dev/zero >&2 & (${child}) 2>&- &`;
+  // Node gives its children sockets, which keep room for a short message. A shell makes a pipe.
+  const script = '{ "$@" 2>&1 >&3 | cat >&2; } 3>&1';
+  const call = [process.execPath, 'dist/package/cli.cjs', 'run', 'job', '--', 'sh', '-c', line];
+  const job = new Running('sh', ['-c', script, 'sh', ...call], env);
+  job.child.stderr.pause();
+  await job.until('ends');
+  job.child.stderr.resume();
+  const { stdout, stderr } = await job.ended;
+  expect(stdout).toBe('ends\n');
+  expect(stderr.replaceAll('\0', '')).toMatch(/until its child processes end\.\n$/);
 });
 
 test('a signal ends the wait, and the command does not run', async () => {

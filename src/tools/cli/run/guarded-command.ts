@@ -6,8 +6,8 @@ import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Lock } from '../../../peer/api/lock.ts';
 import type { Peer } from '../../../peer/api/peer.ts';
-import { print } from '../output.ts';
 import type { End, Limits, News, Order, Program } from './messages.ts';
+import { printNotice } from './notice.ts';
 import { signalAll } from './processes.ts';
 
 /** Parts of the lease. A healthy holder has three quarters left (rule 6.2). */
@@ -34,7 +34,7 @@ export class GuardedCommand {
     this.#outcome = new Promise((resolve) => {
       this.#guard.on('message', (news: News) => {
         if (news.type === 'started') this.#pid = news.pid;
-        else if (news.type === 'outlived') print([outlived], process.stderr);
+        else if (news.type === 'outlived') printNotice(outlived);
         else resolve(news);
       });
       // `disconnect` comes after the last message, and `exit` may come before it.

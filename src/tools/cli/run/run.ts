@@ -11,9 +11,9 @@ import { printableName } from '../../../peer/api/printable.ts';
 import { nameOf } from '../../../peer/options/call-checks.ts';
 import { unreachable } from '../../../protocol/model/assert.ts';
 import { Failure, messageOf } from '../failure.ts';
-import { print } from '../output.ts';
 import { GuardedCommand, type Outcome } from './guarded-command.ts';
 import { joinMesh } from './join-mesh.ts';
+import { printNotice } from './notice.ts';
 import { type RunFlags, readOptions, seeHelp } from './run-options.ts';
 import { takeLock } from './take-lock.ts';
 
@@ -89,9 +89,7 @@ function listenToSignals(onSignal: (signal: NodeJS.Signals) => void): ReadonlySe
     });
   }
   // A paused peer loses its lock, and delays the other peers.
-  process.on('SIGTSTP', () => {
-    print(['lockmesh run cannot pause. To end it, press Ctrl-C.'], process.stderr);
-  });
+  process.on('SIGTSTP', () => printNotice('lockmesh run cannot pause. To end it, press Ctrl-C.'));
   return received;
 }
 
