@@ -1,6 +1,6 @@
 /** `lockmesh run` takes its call, joins a mesh, and runs a command under a lock. */
 
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { joinMesh } from '../../src/tools/cli/run/join-mesh.ts';
@@ -84,6 +84,18 @@ test('a nested call takes another lock, and is refused the same one', async () =
   const env = { ...inFolder(), NODE: process.execPath, CLI: resolve('dist/package/cli.cjs') };
   const line = '"$NODE" "$CLI" run other -- "$NODE" "$CLI" run job -- echo ran';
   expect(await startJob(line, env).ended).toEqual({
+    code: 2,
+    stdout: '',
+    stderr: expect.stringContaining('around this one holds job already'),
+  });
+});
+
+test('a nested call is refused the same lock through a link to a new folder', async () => {
+  const [parent, link] = [newFolder(), join(newFolder(), 'link')];
+  symlinkSync(parent, link);
+  const call = (path: string) => ['run', 'job', '--discover', `${path}/new`, '--timeout=20s', '--'];
+  const inner = [process.execPath, 'dist/package/cli.cjs', ...call(parent), 'echo', 'ran'];
+  expect(await run([...call(link), ...inner])).toEqual({
     code: 2,
     stdout: '',
     stderr: expect.stringContaining('around this one holds job already'),

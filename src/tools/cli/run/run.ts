@@ -1,8 +1,9 @@
 /** `lockmesh run`: holds a lock while a command runs. docs/run.md says what it guarantees. */
 
 import { createHash } from 'node:crypto';
+import { realpathSync } from 'node:fs';
 import { constants } from 'node:os';
-import { resolve } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { ConfigError } from '../../../peer/api/errors.ts';
 import type { Lock } from '../../../peer/api/lock.ts';
 import type { PeerOptions } from '../../../peer/api/options.ts';
@@ -70,13 +71,22 @@ function requireUsable(name: string): void {
 /** Adds this lock to those of the calls around this one. A nested call would wait for itself. */
 function heldWith(name: string, { discover, mesh = 'lockmesh', voters }: PeerOptions): string {
   const text = typeof discover === 'string' ? discover : JSON.stringify(voters);
-  const key = JSON.stringify([text.startsWith('/') ? resolve(text) : text, mesh, name]);
+  const key = JSON.stringify([text.startsWith('/') ? resolveLinks(text) : text, mesh, name]);
   const mark = createHash('sha256').update(key).digest('hex').slice(0, 16);
   const outer = process.env.LOCK_HELD?.split(',') ?? [];
   if (!outer.includes(mark)) return [...outer, mark].join(',');
   const what = `A lockmesh run around this one holds ${printableName(name)} already`;
   const mend = 'Run the command directly. If that call has ended, unset LOCK_HELD.';
   throw new Failure('usage', what, mend);
+}
+
+/** The outer call may come before its folder exists. */
+function resolveLinks(path: string): string {
+  try {
+    return realpathSync(path);
+  } catch {
+    return join(resolveLinks(dirname(path)), basename(path));
+  }
 }
 
 /** @returns the signals that have come so far */
