@@ -257,8 +257,9 @@ export class Coordinator {
       const number = this.rounds.unanswered.firstOverdue(this.#context.at.listened);
       const round = number === undefined ? undefined : this.rounds.get(number);
       if (round === undefined) break;
-      // Discovery brings a quorum back, and the next core asks again (rule 13.21).
-      if (this.#context.options.discovery && this.claims.of(round).request.patience !== 'try') {
+      // Discovery brings a quorum back. Only stale votes must not stay (rules 5.10, 13.21).
+      const mayWait = this.#context.options.discovery && round.patience !== 'try';
+      if (mayWait && tally(round, this.#isFresh) !== 'stale') {
         this.rounds.unanswered.delete(round.number);
         continue;
       }
