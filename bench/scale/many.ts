@@ -19,6 +19,8 @@ const patientLeaseMs = 60_000;
 /** Until what is under way has arrived everywhere, and the engine has tidied up. */
 const settleMs = 1_000;
 const idleMs = 10_000;
+/** A holder visits each lock in its next two scans for forgotten locks, and never again. */
+const scansMs = 21_000;
 /** How often, and for how long at a time, one mesh and the other are asked by turns. */
 const turns = 6;
 const turnMs = 150;
@@ -89,6 +91,7 @@ export function measureMany(
       await clientAt(mesh, 0).call('hold', { prefix: freshPrefix(), count: held });
     }
     await clientAt(none, 0).call('letGo', null);
+    if (measures.includes('idle')) await sleep(scansMs);
     const found: Raw[] = [];
     for (let round = 1; round <= rounds; round += 1) {
       await assertHolds(full);
