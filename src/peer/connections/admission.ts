@@ -39,7 +39,7 @@ export interface Admission {
 
 /**
  * How long a link can be silent while the peer lives. An idle link carries a frame at least every
- * fifth of a lease, so twice that, and some slack.
+ * sixth of a lease. This is twice that, and some slack.
  */
 const silencePerLease = 2 / 5 + 1 / 20;
 

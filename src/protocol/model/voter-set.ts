@@ -1,6 +1,6 @@
 /**
  * The voters of a mesh: those in force, and during a change those of the target too (rule 12.4).
- * No other part of the core reads the options `voters`, `quorum` and `replicas`.
+ * The voter and the coordinator read `voters`, `quorum` and `replicas` only here.
  *
  * Each voter has a slot: its index in the lists of a coordinator. A change moves no voter.
  */
