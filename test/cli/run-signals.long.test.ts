@@ -1,5 +1,6 @@
 /** `lockmesh run` passes signals on, and its command ends before the next holder starts. */
 
+import { constants } from 'node:fs';
 import { expect, test } from 'vitest';
 import { newFolder, startPeer } from '../observer/instances.ts';
 import { eventually, Running, startOnTerminal } from './command.ts';
@@ -49,6 +50,15 @@ test('a message to a full stderr does not cost the lock', async () => {
   const { stdout, stderr } = await job.ended;
   expect(stdout).toBe('ends\n');
   expect(stderr.replaceAll('\0', '')).toMatch(/until its child processes end\.\n$/);
+});
+
+test('a run that has started no guard yet keeps its shared pipes blocking', async () => {
+  const probe = `import { readFileSync as read, writeSync } from 'node:fs';
+    process.on('exit', () => [1, 2].map((fd) => writeSync(1, read('/proc/self/fdinfo/' + fd))));`;
+  const call = ['--import', `data:text/javascript,${probe}`, 'dist/package/cli.cjs', 'run', '-h'];
+  const { stdout } = await new Running(process.execPath, call, {}).ended;
+  const flags = [...stdout.matchAll(/^flags:\s+(\d+)/gm)].map(([, octal]) => Number(`0o${octal}`));
+  expect(flags.map((each) => each & constants.O_NONBLOCK)).toEqual([0, 0]);
 });
 
 test('a signal ends the wait, and the command does not run', async () => {

@@ -4,13 +4,15 @@
 import { CommanderError } from 'commander';
 import { commandFirst, createProgram } from './commands.ts';
 import { Failure, printFailure } from './failure.ts';
-import { exitWhenOutputFails } from './output.ts';
+import { exitWhenOutputFails, keepOutputBlocking } from './output.ts';
 
 const args = process.argv.slice(2);
 
-exitWhenOutputFails();
 const program = createProgram(args);
-program.parseAsync(commandFirst(program, args), { from: 'user' }).catch(fail);
+const words = commandFirst(program, args);
+if (words[0] === 'run') keepOutputBlocking();
+exitWhenOutputFails();
+program.parseAsync(words, { from: 'user' }).catch(fail);
 
 function fail(error: unknown): void {
   // The parser may have stopped before it came to `--json`.

@@ -59,6 +59,16 @@ export function hasColour(stream: NodeJS.WriteStream = process.stdout): boolean 
   return isScreen(stream) && !process.env.NO_COLOR;
 }
 
+/**
+ * Node makes a pipe non-blocking when it opens it, for all processes that share the pipe. The
+ * command of another `lockmesh run` then fails with EAGAIN. Node has no public call to undo that.
+ */
+export function keepOutputBlocking(): void {
+  for (const name of ['stdout', 'stderr'] as const) {
+    Reflect.get(process[name], '_handle')?.setBlocking?.(true);
+  }
+}
+
 /** Ends quietly when a reader such as `head` has read enough. */
 export function exitWhenOutputFails(): void {
   process.stderr.on('error', () => {}); // there is no other place to report this
