@@ -96,7 +96,13 @@ export class WaitingClaims implements Asker {
 
   /** A call fails once all its claims have failed. */
   onFailed(id: ClaimId, failure: Failure): void {
-    if (failure.reason === 'no-quorum' && this.#outlastsQuorum(id)) return this.#requeue();
+    const { core, options } = this.#setup;
+    const claim = this.all.get(id);
+    const goesOn = options.discovery !== null && claim?.call.request.patience === 'wait';
+    // The new round waits behind the claims of other peers (rule 13.21).
+    if (goesOn && failure.reason === 'no-quorum') {
+      return this.#ask(id, claim, core.driver.time.now - claim.askedAt);
+    }
     if (failure.reason === 'busy') this.#watched.delete(id)?.onBlocked?.();
     const call = this.take(id)?.call;
     if (call === undefined) return;
@@ -104,33 +110,6 @@ export class WaitingClaims implements Asker {
     if (call.failures.push(failure) < call.claims.length) return;
     call.resolve(call.failures);
     this.#onChange();
-  }
-
-  #outlastsQuorum(id: ClaimId): boolean {
-    const patience = this.all.get(id)?.call.request.patience;
-    return this.#setup.options.discovery !== null && (patience === 'wait' || patience === 'steal');
-  }
-
-  /** Makes the waiting claims again, in their order, so that other peers pass (rule 13.21). */
-  #requeue(): void {
-    const { core } = this.#setup;
-    const { driver } = core;
-    // With the old id, an output that is still on its way would count for the new claim.
-    const moves = [...this.all]
-      .filter(([id]) => this.#outlastsQuorum(id))
-      .map(([from, claim]) => ({ from, to: this.takeId(), claim }));
-    for (const { from, to, claim } of moves) {
-      const { call } = claim;
-      call.claims = call.claims.map((id) => (id === from ? to : id));
-      if (this.#watched.has(from)) this.#watched.set(to, call);
-      this.take(from);
-      this.all.set(to, claim);
-    }
-    this.#release(moves.map(({ from }) => from).reverse());
-    for (const { to, claim } of moves) {
-      // After a pause, a new core gets all claims by `askAgain`.
-      if (core.driver === driver) this.#ask(to, claim, driver.time.now - claim.askedAt);
-    }
   }
 
   /** Calls back once, at the end of this turn, before its last frame leaves. */

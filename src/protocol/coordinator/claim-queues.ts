@@ -161,6 +161,17 @@ export function allBehind(claim: Claim): readonly Claim[] {
   return [...found].sort(inQueueOrder).reverse();
 }
 
+/** These claims, the claims behind them on any name, and so on. The first comes first. */
+export function withAllBehind(claims: readonly Claim[]): readonly Claim[] {
+  const found = new Set(claims);
+  for (const claim of found) {
+    for (let place = claim.place; place !== null; place = place.sibling) {
+      if (place.next !== null) found.add(place.next.item);
+    }
+  }
+  return [...found].sort(inQueueOrder);
+}
+
 function areEqual(some: readonly Resource[], others: readonly Resource[]): boolean {
   if (some.length !== others.length) return false;
   return some.every(({ name, mode }, index) => {

@@ -13,8 +13,8 @@ import { type ClaimId, type PeerId, type RoundNumber, roundId, type Stamp } from
 import type { Call, LinkUp } from '../model/input.ts';
 import type { Abort, Chase, Release, Resource, VoterMessage } from '../model/message.ts';
 import type { Now } from '../model/now.ts';
-import { type Claim, roundOf } from './claim.ts';
-import { allBehind, hasWaiterAhead } from './claim-queues.ts';
+import { type Claim, isWaiting, roundOf } from './claim.ts';
+import { allBehind, hasWaiterAhead, withAllBehind } from './claim-queues.ts';
 import { Claims, type ClaimsSnapshot } from './claims.ts';
 import { Leaders, type LeadersSnapshot } from './leaders.ts';
 import type { NodeContext } from './node-context.ts';
@@ -253,25 +253,30 @@ export class Coordinator {
 
   /** Ends waits. The node calls this only after it has read all that had arrived (rule 5.7). */
   expireWaits(): void {
+    const stale: Claim[] = [];
     for (;;) {
       const number = this.rounds.unanswered.firstOverdue(this.#context.at.listened);
       const round = number === undefined ? undefined : this.rounds.get(number);
       if (round === undefined) break;
       // Discovery brings a quorum back. Only stale votes must not stay (rules 5.10, 13.21).
-      const mayWait = this.#context.options.discovery && round.patience !== 'try';
-      if (mayWait && tally(round, this.#isFresh) !== 'stale') {
+      if (this.#context.options.discovery && round.patience !== 'try') {
         this.rounds.unanswered.delete(round.number);
-        continue;
-      }
-      for (const [index, reply] of round.replies.entries()) {
-        // The error names a voter with a stale vote as silent.
-        if (reply?.vote && !this.#isFresh(index, reply.vote)) reply.current = false;
-      }
-      this.claims.fail(this.claims.of(round), 'no-quorum');
+        if (tally(round, this.#isFresh) === 'stale') stale.push(this.claims.of(round));
+      } else this.#failUnanswered(this.claims.of(round));
     }
+    // The peer makes these claims again. Without the claims behind, their order would change.
+    for (const claim of withAllBehind(stale)) if (isWaiting(claim)) this.#failUnanswered(claim);
     this.claims.expireWaits();
     this.decideChanged();
     this.#queries.expire();
+  }
+
+  #failUnanswered(claim: Claim): void {
+    for (const [index, reply] of claim.round?.replies.entries() ?? []) {
+      // The error names a voter with a stale vote as silent.
+      if (reply?.vote && !this.#isFresh(index, reply.vote)) reply.current = false;
+    }
+    this.claims.fail(claim, 'no-quorum');
   }
 
   views(): ClaimView[] {

@@ -12,7 +12,7 @@ interface Parts {
 /** A round trip of `slow` takes 5 s, which is half of the lease. So its links stay up. */
 function withSlowMember(play: (parts: Parts) => Promise<void>) {
   const options = { discovery: { source: 'folder' }, network: 1, nodes: 4, seeds: 3 } as const;
-  return runSim(options, async (sim) => {
+  return runSim({ ...options, peer: { allowSteal: true } }, async (sim) => {
     await sim.sleep(60_000);
     const { instances, voters } = sim.deployment;
     const slow = sim.random.pick(instances.filter((node) => !voters.includes(node)));
@@ -73,4 +73,38 @@ test('its drain waits for its calls', () =>
     await sim.sleep(20_000);
     sim.heal();
     expect(await calls).toContain('done');
+  }));
+
+test('its steal fails, and does not end one holder after the other', () =>
+  withSlowMember(async ({ slow }) => {
+    const options = { steal: true, timeout: 60_000 };
+    const call = slow.run(({ peer }) => peer.acquire('x', options).catch((it) => it));
+    expect(await call).toMatchObject({ code: 'ERR_NO_QUORUM' });
+  }));
+
+test('its call for another name keeps its place', () =>
+  withSlowMember(async ({ sim, slow, voter }) => {
+    const granted: string[] = [];
+    const ask = (node: SimNode) =>
+      node.run(({ peer }) => peer.locks.request('y', () => granted.push(node.id)));
+    void voter.run(({ peer, sleep }) => peer.locks.request('y', () => sleep(40_000)));
+    await sim.sleep(100);
+    const calls = [ask(slow), slow.run(({ peer }) => peer.locks.request('x', () => 0))];
+    await sim.sleep(100);
+    calls.push(ask(voter));
+    await sim.sleep(20_000);
+    sim.heal();
+    await Promise.all(calls);
+    expect(granted).toEqual([slow.id, voter.id]);
+  }));
+
+test('its waiting call outlasts the failed tryAcquire whose round it shares', () =>
+  withSlowMember(async ({ sim, slow }) => {
+    const calls = slow.run(({ peer }) => {
+      const first = peer.tryAcquire('x', { linger: 100 }).catch(({ code }) => code);
+      return Promise.all([first, peer.locks.request('x', { linger: 100 }, () => 'done')]);
+    });
+    await sim.sleep(4_000);
+    sim.heal();
+    expect(await calls).toEqual(['ERR_NO_QUORUM', 'done']);
   }));
