@@ -37,6 +37,9 @@ export class Rounds extends Checker {
     });
     model.sent.push((core, _link, message) => this.#onSent(core, message));
     model.stepped.push((core, { step: { input, outputs } }) => {
+      for (const output of outputs) {
+        if (output.type === 'frame') this.#checkCommits(core, output.frame.messages);
+      }
       if (input.type === 'release') return;
       const turn = this.#turns.get(core) ?? { granted: new Set(), released: new Set() };
       this.#turns.set(core, turn);
@@ -69,13 +72,26 @@ export class Rounds extends Checker {
     if (message.type === 'abort') this.#decide(core, message.round, 'aborted');
     if (message.type !== 'commit') return;
     this.#decide(core, message.round, 'granted');
-    if (this.#turns.get(core)?.released.has(message.round)) {
-      const round = `round ${message.round} of ${describeCore(core)}`;
-      this.violate(`${round} was released as soon as granted, but COMMIT is sent for it`);
-    }
     const claim = core.byNumber.get(message.round);
     if (claim?.state !== 'waiting') return;
     this.violate(`${describeClaim(claim)}, has not been granted, but COMMIT is sent for it`);
+  }
+
+  #checkCommits(core: CoreView, messages: readonly Message[]): void {
+    const released = this.#turns.get(core)?.released;
+    if (!released?.size) return;
+    for (const [at, message] of messages.entries()) {
+      if (message.type !== 'commit' || !released.has(message.round)) continue;
+      // A RELEASE passes no YIELD, and no PREPARE of its round (rules 8.6, 8.8).
+      const mustStay = messages.slice(at).some((later) => {
+        return (
+          later.type === 'yield' || (later.type === 'prepare' && later.round === message.round)
+        );
+      });
+      if (mustStay) continue;
+      const round = `round ${message.round} of ${describeCore(core)}`;
+      this.violate(`${round} was released as soon as granted, but COMMIT is sent for it`);
+    }
   }
 
   #decide(core: CoreView, number: RoundNumber, fate: Fate): void {

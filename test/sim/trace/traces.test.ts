@@ -191,12 +191,16 @@ describe('a trace that was changed', () => {
     expect(findings[0]?.message).toMatch(/in the replay with granted claim=\d+ token=/);
   });
 
-  test('must not commit a round that was released in the turn of its grant', () => {
+  test.each([
+    ['must not commit a round that was released in the turn of its grant', '', true],
+    ['may commit it before a YIELD', ',{"type":"yield","round":999,"generation":1},$&', false],
+  ])('%s', (_title, behind, isFound) => {
     const at = trace.findIndex((event) => event.type === 'step' && event.input.type === 'release');
     const [before, after] = [formatTrace(trace.slice(0, at)), formatTrace(trace.slice(at))];
-    const changed = before + after.replace('{"type":"release","round"', '{"type":"commit","round"');
+    const release = /\{"type":"release",("round"[^}]*)\}/;
+    const changed = before + after.replace(release, `{"type":"commit",$1}${behind}`);
     const messages = checkTrace(readTrace(changed)).findings.map(({ message }) => message);
-    expect(messages).toContainEqual(expect.stringContaining('released as soon as granted'));
+    expect(messages.join().includes('released as soon as granted')).toBe(isFound);
   });
 
   test('has no incarnation twice', () => {
