@@ -44,6 +44,7 @@ test.each([
   { seed: 430, claim: 'a full link may send an empty frame before its answers' },
   { seed: 1602, claim: 'a query may omit a claim that the voter refuses in the same turn' },
   { seed: 3163, claim: 'a late branch of a probe does not make a deadlock a false one' },
+  { seed: 4947, claim: 'a vote that has waited on a full link may have an older floor' },
 ])('$claim', async ({ seed }) => {
   expect(await failureOf(seed)).toBe(null);
 });
