@@ -4,7 +4,7 @@ import { expect, test, vi } from 'vitest';
 import type { TraceRecord } from '../../src/peer/api/trace-record.ts';
 import { Tracer } from '../../src/peer/trace/tracer.ts';
 import { errorOf } from '../harness/waiting.ts';
-import { framesFrom, meshOfThree, onePeer } from '../harness/world.ts';
+import { framesFrom, meshOf, meshOfThree, onePeer } from '../harness/world.ts';
 import { partsOf } from '../peer/change-world.ts';
 import { lease, threeWithJob } from './job-world.ts';
 
@@ -87,6 +87,21 @@ test('if its instance crashes, the next caller runs the work', async () => {
   const next = b.runOnce('x', (lock) => lock.name);
   world.network.crash('a');
   expect(await world.run(next, lease + 100)).toBe('x');
+});
+
+test.each([
+  [50, 'old'],
+  [110, 'new'],
+])('a wait of one lease adds only its clock drift to keep: %i ms late is %s', async (ms, value) => {
+  const { world, a, c, m } = await meshOf(['a', 'b', 'c', 'm'], { maxClockDrift: 0.01 });
+  const keep = 1_000;
+  await world.run(c.runOnce('x', () => 'old', { keep }));
+  await world.advance(keep + ms);
+  void a.runOnce('x', never).catch(() => {});
+  await world.settle();
+  world.network.crash('a');
+  const next = m.runOnce('x', () => 'new', { keep });
+  expect(await world.run(next, lease + 100)).toBe(value);
 });
 
 test('a waiter whose machine is suspended still gets the result', async () => {

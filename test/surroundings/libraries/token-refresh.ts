@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type Recipes, until } from '../recipes.ts';
 import { type Files, type Service, snippet } from './service.ts';
 
@@ -19,6 +20,9 @@ export async function refreshToken(signal: AbortSignal): Promise<string> {
   await writeFile('grant.json', JSON.stringify({ url, refresh: tokens.refresh }));
   return tokens.access;
 }`;
+
+/** A result outlives its `keep` by its time in transit, and by the drift of a wait (rule 15.9). */
+const expiryMs = 1_000;
 
 export function tokenFiles(): Files {
   const code = snippet('leaders-and-jobs.md', '## Work that is done once');
@@ -56,11 +60,13 @@ export async function refreshTokens(recipes: Recipes, service: Service): Promise
   await allGet('access 1');
   beforeAnswer = async () => {};
   for (const [index, instance] of service.entries()) {
+    await sleep(expiryMs);
     assert.equal(await instance.call('expired/accessToken'), `access ${index + 2}`);
   }
 
   // The page admits this: a crash before the save loses the next refresh token.
   beforeAnswer = () => Promise.all([once(a.child, 'exit'), a.child.kill('SIGKILL')]);
+  await sleep(expiryMs);
   await assert.rejects(a.call('expired/accessToken'), { message: 'fetch failed' });
   await assert.rejects(b.call('expired/accessToken'), { message: 'invalid_grant' });
   server.close();
