@@ -3,6 +3,7 @@
  * of both, so it needs only its own clock.
  */
 
+import { Table } from '../../protocol/collections/table.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { Input } from '../../protocol/model/input.ts';
 import type { Message, Resource } from '../../protocol/model/message.ts';
@@ -18,12 +19,13 @@ interface Turn {
   releasedAt: number | null;
 }
 
-/** A full map is emptied, which only loses some samples. */
+/** Beyond this many names, or rounds of one peer, some samples are lost. */
 const entriesMax = 10_000;
 
 export class HandOvers {
   readonly #observe: (ms: number) => void;
-  readonly #turns = new Map<string, Turn>();
+  /** In the order of the grants. */
+  readonly #turns = new Table<string, Turn>();
   readonly #rounds = new Map<PeerId, Map<number, TimedClaim>>();
 
   constructor(observe: (ms: number) => void) {
@@ -44,15 +46,16 @@ export class HandOvers {
   }
 
   onGrant({ askedAt, resources }: TimedClaim, token: number, now: number): void {
-    if (this.#turns.size >= entriesMax) this.#turns.clear();
     let freeAt = -Infinity;
     for (const { name } of resources) {
       const previous = this.#turns.get(name);
       // The messages of different peers can overtake each other.
       if (previous !== undefined && previous.token >= token) continue;
       freeAt = Math.max(freeAt, previous?.releasedAt ?? -Infinity);
+      this.#turns.delete(name);
       this.#turns.set(name, { token, releasedAt: null });
     }
+    this.#turns.keepNewest(entriesMax);
     if (askedAt < freeAt) this.#observe(now - freeAt);
   }
 
