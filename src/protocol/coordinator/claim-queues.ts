@@ -153,7 +153,7 @@ export function nextInLine(claim: Claim): readonly Claim[] {
 }
 
 /** All claims behind a claim on any of its names, the last first. */
-export function allBehind(claim: Claim): readonly Claim[] {
+export function behindFromLast(claim: Claim): readonly Claim[] {
   const found = new Set<Claim>();
   for (let place = claim.place; place !== null; place = place.sibling) {
     for (let other = place.next; other !== null; other = other.next) found.add(other.item);

@@ -14,7 +14,7 @@ import type { Call, LinkUp } from '../model/input.ts';
 import type { Abort, Chase, Release, Resource, VoterMessage } from '../model/message.ts';
 import type { Now } from '../model/now.ts';
 import { type Claim, isWaiting, roundOf } from './claim.ts';
-import { allBehind, hasWaiterAhead, withAllBehind } from './claim-queues.ts';
+import { behindFromLast, hasWaiterAhead, withAllBehind } from './claim-queues.ts';
 import { Claims, type ClaimsSnapshot } from './claims.ts';
 import { Leaders, type LeadersSnapshot } from './leaders.ts';
 import type { NodeContext } from './node-context.ts';
@@ -172,7 +172,7 @@ export class Coordinator {
     // It began before the mesh forbade stealing (rule 12.4).
     if (!this.#context.options.allowSteal) return;
     // Otherwise a waiting claim of this peer is granted for a moment, and stolen from in turn.
-    for (const other of allBehind(claim)) {
+    for (const other of behindFromLast(claim)) {
       if (other.state !== 'asking' || other.request.patience === 'steal') continue;
       this.rounds.yieldAll(roundOf(other));
     }
