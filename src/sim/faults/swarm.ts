@@ -22,8 +22,9 @@ export type SimFaultKind = Exclude<FaultKind, 'duplicate' | 'join' | 'misfit'>;
 /** Options of {@link swarm}. */
 export interface SwarmOptions {
   /**
-   * The period in which faults begin, in milliseconds of virtual time from the start of the
-   * scenario. Each fault lasts up to a few leases. Some clock changes are permanent.
+   * The period in which timed faults begin, in virtual milliseconds from the scenario's start.
+   * Faults at a point of the protocol can begin later, until `sim.heal()`. A fault lasts up to a
+   * few leases, or this period for a slow link. Some clock changes are permanent.
    *
    * @default 60_000
    */
@@ -37,7 +38,7 @@ export interface SwarmOptions {
    */
   readonly guests?: boolean | undefined;
   /**
-   * The allowed kinds of faults. Each seed uses a subset, and has at least one fault if any kind
+   * The allowed kinds of faults. Each seed uses a subset, and plans at least one fault if any kind
    * applies to the nodes. `disk` and `strobe` need a disk on every voter. With `discovery`,
    * `refuse` is left out.
    *
@@ -50,7 +51,7 @@ export interface SwarmOptions {
 export interface Swarm {
   /** The allowed kinds of faults. */
   readonly kinds: readonly SimFaultKind[];
-  /** The period in which faults begin, in milliseconds. */
+  /** The period in which timed faults begin, in milliseconds. */
   readonly forMs: number;
   /** Present if other processes appear, too. */
   readonly guests?: true;

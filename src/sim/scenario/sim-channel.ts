@@ -94,7 +94,7 @@ export class SimChannel implements AsyncIterable<unknown> {
     }
   }
 
-  /** Closes the channel after the messages that were already sent. */
+  /** Closes the channel after the sent messages. If it is still connecting, they are lost. */
   close(reason = 'done'): void {
     if (this.isClosed) return;
     this.#connection.close(reason);

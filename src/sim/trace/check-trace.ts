@@ -74,10 +74,10 @@ export interface CheckTraceOptions {
 
 /**
  * Checks a trace. Replays the recorded inputs of each peer, compares the outputs with the recorded
- * outputs, and runs the simulator's checks on each step. A peer that ran another version of the
- * protocol is not replayed: see {@link TraceReport.notReplayed}.
+ * outputs, and runs some of the simulator's checks on each step. A peer that ran another protocol
+ * version is not replayed: see {@link TraceReport.notReplayed}.
  *
- * @throws `TypeError` for invalid options
+ * @throws `TypeError` for an invalid `clockSkew`
  * @example
  * ```ts
  * import { checkTrace, runSim, type Trace } from 'lockmesh/sim';
