@@ -58,8 +58,8 @@ export type VoterState = 'voting' | 'recovering' | 'unreachable';
  * - `two-meshes`: two meshes ran at once, so a lock may have had two holders.
  * - `two-voters`: with two voters, no lock is granted while one of them is down.
  * - `unreleased`: a lock object was garbage-collected before its release. The lock stays held until
- *   the peer closes, or for its `maxHold`. From the second such warning on, the message says where
- *   the lock was acquired.
+ *   the peer closes, or for its `maxHold`. If the lock was requested after the first such warning,
+ *   the message says where.
  */
 export type WarningType =
   | 'certificate'

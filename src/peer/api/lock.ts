@@ -89,8 +89,8 @@ export interface AcquireOptions extends TryAcquireOptions {
 export type AcquireAnyOptions = Omit<AcquireOptions, 'holding' | 'steal'>;
 
 /**
- * A granted lock. It is held until it is released or lost. If it is lost, `signal` aborts before
- * the next grant.
+ * A granted lock. It is held until it is released or lost. If it is lost, `held` is false before
+ * the next grant. `signal` has aborted by then, unless the process is paused.
  */
 export interface Lock extends AsyncDisposable {
   /** When it was granted, in milliseconds since 1970 by this machine's clock. */
@@ -133,8 +133,8 @@ export interface Lock extends AsyncDisposable {
   /**
    * Changes an exclusive lock to a shared lock, for all its names. Shared claims at the head of the
    * queue are granted, with greater tokens. Exclusive claims continue to wait. The token stays.
-   * Takes effect at once. Does nothing if the lock is already shared, or was released. A lock that
-   * was shared does not `linger`.
+   * Takes effect at once. Does nothing if the lock is already shared, or was released. A
+   * downgraded lock does not `linger`.
    *
    * @returns a promise that is already resolved
    * @throws {LockLostError} if the lock is lost

@@ -279,7 +279,7 @@ export interface PeerOptions {
   /**
    * A waiting claim fails with `ERR_NO_QUORUM` if fewer voters than the quorum answer for this
    * long, in milliseconds. A smaller value fails faster in a partition. A larger one survives
-   * longer partitions. With `discover`, only non-blocking claims fail this way.
+   * longer partitions. With `discover`, only non-blocking and stealing claims fail this way.
    *
    * @default 2_000, or a fifth of `lease` if that is less
    */
@@ -320,7 +320,7 @@ export interface PeerOptions {
   readonly secret?: string | readonly string[] | undefined;
   /**
    * A file in which a voter keeps its highest token and its last start, so that tokens never
-   * decrease, whatever restarts and whatever clocks show. Costs a write every few thousand grants.
+   * decrease, whatever restarts and whatever clocks show. In use, costs about two writes a second.
    * Each peer needs its own file. In a container, mount the folder of the file. See
    * docs/fixed-voters.md.
    *

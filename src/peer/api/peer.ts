@@ -74,7 +74,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * @throws {OverloadedError} if a limit is reached
    * @throws {PeerClosedError} if the peer is closed, before or during the call
    * @throws {DeadlockError} if callers hold locks and wait for each other
-   * @throws {ReentrantError} if a lock in `options.holding` has one of the names, or after one
+   * @throws {ReentrantError} if `options.holding` has a conflicting lock, or after one
    * lease within a callback of `locks.request` that holds one: see {@link AcquireOptions.holding}
    * @throws {InternalError} if lockmesh finds a bug of its own
    * @throws the reason of `options.signal`, if it aborts
@@ -331,7 +331,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   page(options?: PageOptions): PageHandler;
 
   /**
-   * Uses other certificates, e.g. renewed ones, for all new connections. Open links continue.
+   * Uses other certificates for new connections. Open links and `listen.server` keep theirs.
    *
    * @throws {ConfigError} if the certificates cannot be used, or the peer was created without
    * `tls`. The former ones stay in use

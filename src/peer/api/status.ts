@@ -101,7 +101,7 @@ export interface OptionDifference {
  * - `old-voters`, `new-voters`: at most half of the voters in force, or of the new voters, have
  *   these options.
  * - `absent`, `recovering`: a new voter is not linked, or has just started.
- * - `old-version`: a linked peer has a version of lockmesh that cannot follow a change.
+ * - `old-version`: a linked peer is too old for a change. This blocks a peer that is not admitted.
  * - `two-steps`: the lists of voters share no id, or have more than 32 ids together.
  * - `pending`: the change is about to begin. After an abandoned change, it waits up to 8 leases.
  * - `outdated`: the mesh has changed since this peer started.

@@ -28,7 +28,7 @@ export interface TraceStart extends TraceHead {
   readonly version: number;
   /** The highest protocol version of the core. Only such a core can replay it. 2 if absent. */
   readonly protocol?: number;
-  /** The options of the core. They contain no secrets and no addresses. */
+  /** The options of the core. They may contain the urls of voters, but no secrets. */
   readonly options: NodeOptions;
 }
 

@@ -52,7 +52,7 @@ export interface LocksSnapshot {
   held: LockInfo[];
   /** The waiting claims, one entry for each name, in the order in which they will be granted. */
   pending: LockInfo[];
-  /** Whether a voter knows more than the 10,000 names that it sends. */
+  /** Whether a voter knows more than it sends: 10,000 names, or fewer if they are long. */
   truncated: boolean;
   /**
    * The ids of the voters that did not answer: they are unreachable, or were silent for
