@@ -174,7 +174,7 @@ export interface Observer extends MeshView, AsyncDisposable {
  * - `secret`: the peer has another secret, or only one side has a secret.
  * - `other-service`: the other side is not a lockmesh peer.
  * - `too-old`: the peer has a version of lockmesh without observers, or without a list of jobs.
- * - `version`: the peer and the observer have no protocol version in common.
+ * - `version`: the two sides have no protocol version in common, or the answer is unreadable.
  * - `busy`: the peer has too many observers or questions, or the answer is too large.
  * - `timeout`: the peer is connected, but did not answer in time.
  * - `closed`: the observer, or the peer in this process, was closed.

@@ -84,7 +84,7 @@ export interface PeerReport {
    * until it is linked, or a dial has failed.
    */
   readonly links: readonly LinkReport[];
-  /** One for each other voter with a url; `null` unless the option `probe` was set. */
+  /** One for each other voter with a url; `null` without `probe`, or if the time ran out. */
   readonly probes: readonly ProbeReport[] | null;
   /** The latest refusals, oldest first. A lasting refusal is recorded again each minute. */
   readonly refusals: readonly RefusalReport[];
@@ -238,7 +238,7 @@ export interface WaiterReport {
   readonly peer: string;
   readonly mode: LockMode;
   readonly since: number;
-  /** The names that the caller holds meanwhile, as far as its peer knows (`holding`). */
+  /** Up to 32 names that the caller holds meanwhile, as far as its peer knows (`holding`). */
   readonly holding: readonly string[];
 }
 
