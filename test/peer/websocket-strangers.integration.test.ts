@@ -191,6 +191,25 @@ describe('WebSocketTransport with TLS', () => {
     expect(await outcome()).toBeUndefined();
   });
 
+  test.each([
+    ['drops ca', tls, { ...tls, ca: undefined }, /has no ca, but .* started with one/],
+    ['adds ca', { ...tls, ca: undefined }, tls, /has a ca, but .* started without one/],
+    ['has no certificate', tls, { ca: tls.ca }, /cert and key are needed, received no cert/],
+    ['has an empty key', tls, { ...tls, key: '' }, /cert and key are needed, received no key/],
+    ['is missing', tls, undefined, /received no cert/],
+  ])('refuses a renewal that %s, and still links', async (_, first, renewal, message) => {
+    const listening = new WebSocketTransport({ listen: loopback, tls: first });
+    const { listener } = await cleanups.listen(listening);
+    const renew = () => listening.setSecureContext(renewal as never);
+    expect(renew).toThrow(ConfigError);
+    expect(renew).toThrow(message);
+    const events = new Recorder();
+    const connection = new WebSocketTransport({ tls }).dial(listener.url);
+    connection.attach(events);
+    await events.until('open');
+    connection.destroy('Test over');
+  });
+
   test('knows a certificate that other listeners refuse', () => {
     const { cert, key } = forServers;
     expect([forServers, { cert, key }, tls].map(isForServersOnly)).toEqual([true, false, false]);

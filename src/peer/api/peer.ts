@@ -114,8 +114,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * @param requests 1 to 32 names, with or without a mode; their order does not matter
    * @returns the lock, held; its `name` says which it is
    * @throws what `acquire` throws. {@link LockTimeoutError} describes the lock with the fewest
-   * claims ahead. {@link ReentrantError} comes after one lease within a callback of `locks.request`
-   * that holds all of them
+   * claims ahead. {@link ReentrantError} comes only if the caller holds all of them
    * @example
    * ```ts
    * await using printer = await peer.acquireAny(['printer:1', 'printer:2']);
@@ -333,8 +332,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   /**
    * Uses other certificates for new connections. Open links and `listen.server` keep theirs.
    *
-   * @throws {ConfigError} if the certificates cannot be used, or the peer was created without
-   * `tls`. The former ones stay in use
+   * @throws {ConfigError} if the certificates cannot be used, if the peer was created without
+   * `tls`, or if `ca` is added or dropped on a peer with its own port. The former ones stay in use
    * @example
    * ```ts
    * import { readFile } from 'node:fs/promises';

@@ -26,6 +26,27 @@ export function checkTls(tls: TlsOptions): void {
   }
 }
 
+/**
+ * @param ofPort the certificates of the peer's own port, if it has one. A port decides at its start
+ * whether clients need a certificate. Without its `ca`, it would accept those of public authorities
+ * @throws {ConfigError} if `tls` cannot replace the present certificates
+ */
+export function checkRenewal(tls: TlsOptions, ofPort: TlsOptions | undefined): void {
+  const missing = (['cert', 'key'] as const).find((field) => !tls?.[field]);
+  if (missing) refuseRenewal(`cert and key are needed, received no ${missing}`);
+  checkTls(tls);
+  if (ofPort === undefined || Boolean(tls.ca) === Boolean(ofPort.ca)) return;
+  refuseRenewal(
+    tls.ca
+      ? 'the call has a ca, but this peer started without one. Restart it with tls.ca'
+      : 'the call has no ca, but this peer started with one. Pass ca again',
+  );
+}
+
+function refuseRenewal(why: string): never {
+  throw new ConfigError(`Cannot set certificates: ${why}`, { field: 'tls' });
+}
+
 /** The extended key usage of certificates for clients (RFC 5280, section 4.2.1.12). */
 const clientAuth = '1.3.6.1.5.5.7.3.2';
 

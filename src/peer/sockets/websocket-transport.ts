@@ -22,7 +22,7 @@ import type {
 import { CertificateWatch } from './client-certificates.ts';
 import { HostLookups } from './host-lookups.ts';
 import { listenOnFile, listenOnPort, type OnUpgrade, remoteOf } from './own-port.ts';
-import { checkTls, secureOptions } from './secure-options.ts';
+import { checkRenewal, secureOptions } from './secure-options.ts';
 import { listenOnServer } from './shared-server.ts';
 
 export interface WebSocketTransportOptions {
@@ -162,7 +162,7 @@ export class WebSocketTransport implements Transport {
   }
 
   setSecureContext(tls: TlsOptions): void {
-    checkTls(tls);
+    checkRenewal(tls, this.#listener && this.#tls);
     this.#tls = tls;
     this.#listener?.setSecureContext?.(tls);
   }
