@@ -59,11 +59,13 @@ describe('a call within a callback that holds the name', () => {
     expect(warnings).toMatchObject([{ type: 'reentrant' }]);
   });
 
-  test('waits for as long as the callback takes if it says holding: []', async () => {
+  test.each<[string, (peer: MeshPeer) => Promise<Lock>]>([
+    ['acquire', (peer) => peer.acquire('x', { holding: [] })],
+    ['acquireAny', (peer) => peer.acquireAny(['x'], { holding: [] })],
+  ])('waits for as long as the callback takes if %s says holding: []', async (_, call) => {
     const { world, peer } = await onePeer();
     const warnings = warningsOf(peer);
-    const call = (): Promise<Lock> => peer.acquire('x', { holding: [] });
-    const { outcome, end } = await within(world, { peer, name: 'x' }, call);
+    const { outcome, end } = await within(world, { peer, name: 'x' }, () => call(peer));
     await world.advance(5 * leaseMs);
     expect(await isSettled(world, outcome)).toBe(false);
     end();

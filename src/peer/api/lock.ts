@@ -83,10 +83,10 @@ export interface AcquireOptions extends TryAcquireOptions {
 }
 
 /**
- * Options of a call for one of several locks. One free lock ends the wait, so `holding` is not
- * needed.
+ * Options of a call for one of several locks. One free lock ends the wait, so `holding` counts
+ * only if the caller holds all of them.
  */
-export type AcquireAnyOptions = Omit<AcquireOptions, 'holding' | 'steal'>;
+export type AcquireAnyOptions = Omit<AcquireOptions, 'steal'>;
 
 /**
  * A granted lock. It is held until it is released or lost. If it is lost, `held` is false before

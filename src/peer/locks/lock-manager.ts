@@ -10,7 +10,7 @@ import { Table } from '../../protocol/collections/table.ts';
 import { unreachable } from '../../protocol/model/assert.ts';
 import type { ClaimId } from '../../protocol/model/ids.ts';
 import type { LockLostError, LockmeshError, LostReason } from '../api/errors.ts';
-import type { AcquireOptions } from '../api/lock.ts';
+import type { AcquireAnyOptions, AcquireOptions } from '../api/lock.ts';
 import type { ClaimOutput } from '../driver/driver-events.ts';
 import type { Core } from '../driver/driver-supervisor.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
@@ -115,9 +115,9 @@ export class LockManager implements LockKeeper {
     }
   }
 
-  acquireAny(names: unknown, options?: unknown): Promise<HeldLock> {
+  acquireAny(names: unknown, options?: AcquireAnyOptions): Promise<HeldLock> {
     try {
-      return this.obtain(this.scope.withHolding(anyRequestOf(names, options)));
+      return this.obtain(this.scope.withHolding(anyRequestOf(names, options), options?.holding));
     } catch (error) {
       return Promise.reject(error);
     }

@@ -68,7 +68,7 @@ export interface WebLocksRequest {
 const act = 'acquire';
 
 const tryOptions: readonly string[] = ['linger', 'maxHold', 'mode', 'signal'];
-const anyOptions: readonly string[] = [...tryOptions, 'timeout'];
+const anyOptions: readonly string[] = ['holding', ...tryOptions, 'timeout'];
 const permitOptions: readonly string[] = ['holding', 'linger', 'maxHold', 'signal', 'timeout'];
 const tryPermitOptions: readonly string[] = ['linger', 'maxHold', 'signal'];
 const acquireOptions: readonly string[] = ['holding', ...tryOptions, 'steal', 'timeout'];
