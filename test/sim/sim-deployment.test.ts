@@ -18,6 +18,10 @@ function resultsOf(sim: Sim, id: string): readonly string[] | undefined {
 }
 
 describe('a deployment', () => {
+  test('has its lease before it has an instance', async () => {
+    await runSim({ ...quick, nodes: 0 }, ({ mesh }) => expect(mesh.lease).toBe(2_000));
+  });
+
   test('runs one program on all instances, while it scales and rolls', async () => {
     const holders = new Set<string>();
     await runSim({ ...quick, nodes: 1, twice: true }, async ({ deployment, nodes }) => {

@@ -14,7 +14,7 @@ import { Points } from '../world/point.ts';
 import { type SeenStep, World } from '../world/world.ts';
 import { Conditions } from './conditions.ts';
 import { EventTrail } from './event-trail.ts';
-import { hostOf, meshOf, type ResolvedSim } from './resolve-sim.ts';
+import { hostOf, instanceOf, meshOf, nameAt, type ResolvedSim } from './resolve-sim.ts';
 import { AcquireWaits, Waits } from './waits.ts';
 import { Witness } from './witness.ts';
 
@@ -128,8 +128,8 @@ export class RunState {
 
   /** The mesh options with which the first node began. */
   get mesh(): { lease: number; quorum: number; replicas: number; voters: readonly string[] } {
-    const mesh = this.options.nodes[0]?.resolved.mesh;
-    const { leaseMs: lease = 0, quorum = 0, replicas = 0, voters = [] } = mesh ?? {};
+    const first = this.options.nodes[0] ?? instanceOf(this.options, { id: nameAt(0), index: 0 });
+    const { leaseMs: lease, quorum, replicas, voters } = first.resolved.mesh;
     return { lease, quorum, replicas, voters };
   }
 

@@ -54,7 +54,10 @@ export class SimClock {
     this.#runState.begin({ do: 'drift', host: this.#index, ppm });
   }
 
-  /** Stops the monotonic clock. The process continues to run, but its timers do not fire. */
+  /**
+   * Stops the monotonic clock. The process continues to run, but its timers do not fire. From then
+   * on, the run skips the checks that need working clocks, such as `exclusion`.
+   */
   freeze(): void {
     this.#runState.judge?.noteFrozen();
     this.#host.machine.clock.freeze(this.#runState.world.kernel.nowUs);
