@@ -7,6 +7,7 @@ import type { Peer } from './api/peer.ts';
 import { Log } from './events/log.ts';
 import { MeshPeer } from './mesh-peer.ts';
 import { isClusterWorker, withWorkerAdvice } from './options/cluster-worker.ts';
+import { isServerUnprotected } from './options/resolve-access.ts';
 import { type ResolvedOptions, resolveOptions } from './options/resolve-options.ts';
 import { newIdentity } from './runtime/identity.ts';
 import { NodeRuntime, type NodeRuntimeOptions } from './runtime/node-runtime.ts';
@@ -40,7 +41,7 @@ import { Tracer } from './trace/tracer.ts';
 export async function createPeer(options?: PeerOptions): Promise<Peer> {
   const resolved = resolveOptions(options, newIdentity);
   const { stateFile, trace, traceLimits } = resolved;
-  const { port, ...network } = await openNetwork(resolved);
+  const { port, ...network } = await openNetwork(resolved, options?.insecure === true);
   try {
     const watcher = trace === null ? null : new Tracer(await openSink(trace, traceLimits));
     const isAlone = options?.voters === undefined && resolved.discovery === null;
@@ -57,7 +58,7 @@ interface Network extends Pick<NodeRuntimeOptions, 'discovery' | 'transport'> {
   readonly port?: Listener | undefined;
 }
 
-async function openNetwork(options: ResolvedOptions): Promise<Network> {
+async function openNetwork(options: ResolvedOptions, isInsecure: boolean): Promise<Network> {
   const { discovery, id, linkLimits, listen, logger, mesh, tls } = options;
   const access = { ...(listen !== null && { listen }), ...(tls !== null && { tls }) };
   if (discovery !== null) {
@@ -72,6 +73,14 @@ async function openNetwork(options: ResolvedOptions): Promise<Network> {
   if (listen !== null && 'server' in listen && isClusterWorker()) {
     const fault = 'If other workers share the port of listen.server, dials reach a random worker.';
     log.write('warn', withWorkerAdvice(fault));
+  }
+  // The peer still starts, because a proxy in front of the server may check the certificates.
+  if (!isInsecure && isServerUnprotected(options)) {
+    const message =
+      'Any client of listen.server can take locks: tls.ca does not make that server check ' +
+      'certificates. Set secret, or create the server with ca and requestCert: true. If a proxy ' +
+      'checks them, set insecure: true.';
+    log.write('error', message);
   }
   // The port comes first. While the old process has it, that process votes and writes its files.
   // So the state file is read, and recovery begins (rule 7.3), only after that process has stopped.

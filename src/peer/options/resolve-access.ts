@@ -126,6 +126,12 @@ export function requireProtection(options: Protected, insecure: boolean): void {
   throw new ConfigError(message, { field: 'secret' });
 }
 
+/** Whether only `tls.ca` protects a shared server, although that server checks no certificate. */
+export function isServerUnprotected({ listen, secrets }: Protected): boolean {
+  if (listen === null || 'port' in listen || secrets.length > 0) return false;
+  return !['requestCert', 'rejectUnauthorized'].every((flag) => Reflect.get(listen.server, flag));
+}
+
 interface Protected {
   readonly listen: ResolvedListen | null;
   readonly secrets: readonly string[];
