@@ -105,8 +105,11 @@ test('if SIGINT ends the command, it also ends lockmesh run, so a script stops',
 
 test('a stolen lock ends the command and its children before the next grant', async () => {
   const { peer, env } = await startService();
-  const job = startJob(stubborn, env);
+  const job = startJob(`trap 'echo usr' USR1; ${stubborn}`, env);
   const pids = await pidsOf(job);
+  // `run` can end the command itself only after the guard has reported the start.
+  job.child.kill('SIGUSR1');
+  await job.until('usr');
   expect(pids.filter(isRunning)).toHaveLength(3);
   await peer.acquire('job', { steal: true });
   expect(pids.filter(isRunning)).toEqual([]);

@@ -115,6 +115,8 @@ test('with the variables of a fixed voter, it is a member without its id and fil
     LOCKMESH_TRACE: file,
   });
   await job.until('ran as a');
+  // The votes of b and c can grant the lock before a is linked.
+  await until(() => expect(a.status().members).not.toEqual([]));
   expect(a.status()).toMatchObject({ members: [expect.stringMatching(/^run-/)], epoch: 0 });
   expect(await a.tryAcquire('job')).toBeNull();
   job.type('\n');
