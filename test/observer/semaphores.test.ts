@@ -110,3 +110,14 @@ test('many new permits are one change', async () => {
   expect(lockChanges(after, after)).toEqual([]);
   expect(lockChanges(after, before)).toMatchObject([{ type: 'released', name: 'smtp' }]);
 });
+
+test('1,000 semaphores with long names are all described', async () => {
+  const { world, observer, b } = await observedMesh(['a', 'b', 'c']);
+  for (let at = 0; at < 1_000; at++) ask(b.semaphore(`${at}`.padEnd(100, 'x'), 2), 1);
+  await world.settle();
+  const report = await answered(world, observer.locks({ limit: 1_000, semaphores }));
+  expect(report).toMatchObject({ total: 1_000, unanswered: [] });
+  expect(new Set(cellsOf(report).map((cells) => cells[1]))).toEqual(
+    new Set(['b (1 of 2 permits)']),
+  );
+});

@@ -52,7 +52,7 @@ export const valuesMax = 500_000;
 
 /** For a message that is no answer. Only a question that lists names is long. */
 const shortLimits: JsonLimits = { bytesMax: 16 * 1024, valuesMax: 1_000 };
-const namesHead = /^\{"id":\d+,"question":\{"type":"(claims|named-runs|locked)",/;
+const namesHead = /^\{"id":\d+,"question":\{"type":"(claims|locked|named-runs|permits|queues)",/;
 const answerHead = /^\{"id":(\d+),"value":/;
 const headBytes = 64;
 
