@@ -21,7 +21,8 @@ import type { JobGoal } from './job-terms.ts';
 import { Service, tryMs } from './service.ts';
 
 /** Times are in seconds. */
-export interface DeployedStory extends Pick<SimOptions, 'discovery' | 'faults' | 'nodes' | 'peer'> {
+export interface DeployedStory
+  extends Pick<SimOptions, 'discovery' | 'faults' | 'network' | 'nodes' | 'peer'> {
   /** The longest time without a grant, while any instance runs. By default, it has no bound. */
   readonly gap?: number;
   /** No lock is lost, no call fails, and no job runs twice. */
@@ -54,7 +55,7 @@ export async function runDeployed(
   const options: SimOptions = {
     discovery,
     faults,
-    network,
+    network: story.network ?? network,
     nodes,
     peer,
     seeds: [seed],

@@ -113,6 +113,30 @@ function clockAhead(isFounderCut: boolean): DeployedStory {
   return { warm: 2, play };
 }
 
+/** A member keeps its links, but its votes are never fresh (rules 5.10, 13.21). */
+async function slowMember(run: DeployedRun): Promise<void> {
+  const { deployment, sim } = run;
+  const slow = run.pick('member');
+  const granted: number[] = [];
+  const ask = (node: SimNode, place: number): void => {
+    void node.run(({ peer }) => peer.locks.request('y', () => granted.push(place)));
+  };
+  // A message takes 1 ms in this story, so the factor is the delay.
+  for (const { id } of deployment.voters) sim.link(id, slow.id).slow(run.ms(4.2, 5));
+  await run.pass(10);
+  for (const place of [1, 2, 3, 4, 5]) {
+    ask(slow, place);
+    await run.pass(0, 0.5);
+  }
+  ask(run.pick('voter'), 0);
+  await run.until(() => granted.includes(0), 15);
+  await run.pass(0, 20);
+  sim.heal();
+  await run.until(() => granted.length === 6, 15);
+  const isInOrder = granted.every((place, at) => place === at);
+  run.check('calls', isInOrder, `The calls for y are granted in the order ${granted}`);
+}
+
 export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
   'cold-1': { gap: 45, play: scale(1) },
   'cold-3': { gap: 50, play: scale(3) },
@@ -145,7 +169,15 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
   },
   'roll-1': { ...orderly, warm: 1, play: roll },
   'roll-2': { ...orderly, warm: 2, play: roll },
-  'roll-3': { ...orderly, warm: 3, play: roll },
+  'roll-3-then-dns-down': {
+    ...orderly,
+    warm: 3,
+    async play(run) {
+      await roll(run);
+      await run.pass(90);
+      run.deployment.failAnswers({ for: 120_000 });
+    },
+  },
   'roll-30': { ...orderly, warm: 30, play: roll },
   'roll-folder': { ...orderly, ...folder, warm: 4, play: roll },
   'roll-1-killed': {
@@ -212,7 +244,7 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
       return run.pass(60);
     },
   },
-  'dns-down': { ...orderly, warm: 3, play: (run) => run.deployment.failAnswers({ for: 120_000 }) },
+  'slow-member': { gap: 0, network: 1, warm: 4, play: slowMember },
   'dns-frozen': {
     async play(run) {
       run.deployment.freezeAnswers({ zone: 'zone-2' });
