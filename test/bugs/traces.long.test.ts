@@ -27,6 +27,14 @@ A voter moves to a later founding although another voter has just skipped the le
 - this.#staysUntil = context.at.now + voter.leaseMs;
 + this.#staysUntil = context.at.now;`),
   },
+  {
+    wrong: /^d does not hold[\s\S]*^d does not hold/m,
+    ...parseBug(`assumes-a-quorum-for-each-steal: check steal-waits-long-for-a-quorum, rules 8.8
+A voter revokes a lock after half a lease, although the stealing peer would report its quorum.
+@ src/protocol/voter/voter.ts
+- versionOf(entry) < 3
++ versionOf(entry) < 4`),
+  },
 ];
 
 test.each(planted)('the trace $check finds $name', async ({ wrong, ...bug }) => {

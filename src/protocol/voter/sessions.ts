@@ -124,6 +124,10 @@ export class Sessions {
     return version < 3 ? never : later(expiresAt, this.#staleMs - leaseMs);
   }
 
+  versionOf(sender: Sender): number {
+    return this.#sessionOf(sender).version;
+  }
+
   has({ peer, incarnation }: Sender): boolean {
     return this.#find(peer, incarnation) !== undefined;
   }

@@ -337,9 +337,10 @@ export class Voter {
     return { ...message, lingers, patience: this.#options.allowSteal ? 'steal' : 'wait' };
   }
 
-  /** Older peers do not report that a quorum has recorded the claim, so half a lease must do. */
+  /** A peer of version 2 may not report that a quorum has the claim, so half a lease must do. */
   #delaySteal(entry: Entry, now: TimeMs): void {
-    entry.recordedBy ??= later(now, Math.ceil(this.#options.leaseMs / 2));
+    const isOld = entry.peer !== this.#options.id && this.sessions.versionOf(entry) < 3;
+    entry.recordedBy ??= isOld ? later(now, Math.ceil(this.#options.leaseMs / 2)) : never;
     this.#unrecorded.add(entry);
     this.#expireBy(entry.recordedBy);
   }
