@@ -55,6 +55,8 @@ export interface Setting {
   readonly isDurable: boolean;
   /** Whether the options of each peer are its wish (section 16). */
   readonly hasFixedIds: boolean;
+  /** Whether waiting claims outlast a missing quorum (rule 13.21). */
+  readonly hasDiscovery: boolean;
   /** The number given to a name, or the other one. */
   readonly count: (name: string, otherwise: number) => number;
 }
@@ -112,6 +114,7 @@ export class TraceMesh {
         replicas,
         voters: voters.map((name) => peerId(name)),
         ...(setting.hasFixedIds && { fixedIds: { addresses: voters, listens: true } }),
+        ...(setting.hasDiscovery && { discovery: { clock: stamp(0), isFounder: false } }),
       };
       const time = { now: timeMs(this.#trueMs), wall: wallMs(epochMs + this.#trueMs) };
       const node = new Node(options, time);

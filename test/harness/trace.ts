@@ -5,6 +5,7 @@
  *
  *     mesh a b c [quorum=2 lease=10000 members=d,e durable lookAhead=8 c.version=2 …]
  *         [apart] [fixed]           unlinked at first; each peer's options are its wish
+ *         [discover]                waiting claims outlast a missing quorum
  *     a acquire x y:shared [try|steal] [timeout=500]
  *         [maxHold=500] [linger=500] [value=here] [holding=1,2 [guess]] [anyOf=1,2]
  *         answers with the claim's number
@@ -251,10 +252,11 @@ class Player {
   #start(words: readonly string[]): void {
     const { plain, named } = readWords(words);
     this.#mesh.start({
-      voters: plain.filter((word) => !['apart', 'durable', 'fixed'].includes(word)),
+      voters: plain.filter((word) => !['apart', 'discover', 'durable', 'fixed'].includes(word)),
       members: (named.get('members') ?? '').split(',').filter((id) => id !== ''),
       isDurable: plain.includes('durable'),
       hasFixedIds: plain.includes('fixed'),
+      hasDiscovery: plain.includes('discover'),
       count: (name, otherwise) => Number(named.get(name) ?? otherwise),
     });
     if (plain.includes('apart')) return;
