@@ -12,6 +12,9 @@ export interface Listener {
 /** How long an order, or the end of a process, may take. */
 export const patienceMs = 120_000;
 
+/** V8's optimisers keep adding data that its statistics of code leave out, as a leak would. */
+const execArgv = ['--expose-gc', '--no-opt', '--no-maglev'];
+
 export class Child {
   /** The id of its peer, once it works. */
   id = '';
@@ -25,7 +28,7 @@ export class Child {
   constructor(setup: Setup, listener: Listener) {
     const program = new URL('./instance.js', import.meta.url);
     this.#listener = listener;
-    this.#process = fork(program, [JSON.stringify(setup)], { execArgv: ['--expose-gc'] });
+    this.#process = fork(program, [JSON.stringify(setup)], { execArgv });
     this.#process.on('error', listener.fail);
     this.#process.on('message', (messages: ToParent[]) => {
       for (const message of messages) {
