@@ -1,6 +1,6 @@
 /** Shell jobs under `lockmesh run`, and their processes. Needs Linux. */
 
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { expect, onTestFinished } from 'vitest';
 import { eventually, type Running, start, type Variables } from './command.ts';
 
@@ -19,6 +19,18 @@ export function startJob(line: string, env: Variables, flags: readonly string[] 
 export async function pidsOf(job: Running): Promise<readonly number[]> {
   await job.until(/pids [\d ]+\./);
   return (/pids ([\d ]+)\./.exec(job.stdout)?.[1] ?? '').split(' ').map(Number);
+}
+
+/** The only child of `lockmesh run`. */
+export function guardOf({ child }: Running): number {
+  const isChild = (pid: string): boolean => {
+    try {
+      return readFileSync(`/proc/${pid}/status`, 'utf8').includes(`\nPPid:\t${child.pid}\n`);
+    } catch {
+      return false;
+    }
+  };
+  return Number(readdirSync('/proc').find(isChild));
 }
 
 /** A process with a pending SIGKILL runs no more code, even if it has had no time to end. */

@@ -1,11 +1,12 @@
 /** `lockmesh run` passes signals on, and its command ends before the next holder starts. */
 
 import { constants } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { newFolder, startPeer } from '../observer/instances.ts';
 import { eventually, Running, startOnTerminal } from './command.ts';
 import { startMesh } from './mesh.ts';
-import { isRunning, pidsOf, startJob, stubborn, untilEnded } from './run-jobs.ts';
+import { guardOf, isRunning, pidsOf, startJob, stubborn, untilEnded } from './run-jobs.ts';
 
 /** A service that is the only voter. */
 async function startService(lease = 10_000) {
@@ -105,11 +106,8 @@ test('if SIGINT ends the command, it also ends lockmesh run, so a script stops',
 
 test('a stolen lock ends the command and its children before the next grant', async () => {
   const { peer, env } = await startService();
-  const job = startJob(`trap 'echo usr' USR1; ${stubborn}`, env);
+  const job = startJob(stubborn, env);
   const pids = await pidsOf(job);
-  // `run` can end the command itself only after the guard has reported the start.
-  job.child.kill('SIGUSR1');
-  await job.until('usr');
   expect(pids.filter(isRunning)).toHaveLength(3);
   await peer.acquire('job', { steal: true });
   expect(pids.filter(isRunning)).toEqual([]);
@@ -117,6 +115,23 @@ test('a stolen lock ends the command and its children before the next grant', as
     code: 76,
     stderr: expect.stringMatching(/^Ended.*stol/),
   });
+});
+
+test('a lock that is stolen before the start is reported waits for the guard', async () => {
+  const { peer, env } = await startService();
+  const lock = await peer.acquire('job');
+  const job = startJob(stubborn, env);
+  const mesh = () => peer.query({ name: 'job', scope: 'mesh' });
+  await eventually(async () => expect((await mesh()).pending).toHaveLength(1));
+  const guard = guardOf(job);
+  process.kill(guard, 'SIGSTOP');
+  await lock.release();
+  await eventually(async () => expect((await mesh()).held).toHaveLength(1));
+  const isGuardRunning = peer.acquire('job', { steal: true }).then(() => isRunning(guard));
+  await sleep(500);
+  process.kill(guard, 'SIGCONT');
+  expect(await isGuardRunning).toBe(false);
+  expect((await job.ended).code).toBe(76);
 });
 
 test('the command does not outlive a killed lockmesh run that was the only voter', async () => {

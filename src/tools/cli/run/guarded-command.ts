@@ -8,7 +8,7 @@ import type { Lock } from '../../../peer/api/lock.ts';
 import type { Peer } from '../../../peer/api/peer.ts';
 import type { End, Limits, News, Order, Program } from './messages.ts';
 import { printNotice } from './notice.ts';
-import { signalAll } from './processes.ts';
+import { blockUntilEnded, signalAll } from './processes.ts';
 
 /** Parts of the lease. A healthy holder has three quarters left (rule 6.2). */
 const termBefore = 1 / 4;
@@ -85,6 +85,8 @@ export class GuardedCommand {
       this.#isKilled = signalAll(this.#pid, 'SIGKILL');
     }
     this.#send({ type: 'kill' });
+    // Only the guard knows whether the command has started. It exits once the command has ended.
+    if (this.#pid === null && this.#guard.pid) blockUntilEnded(this.#guard.pid, this.#killAt);
   }
 
   /** If the guard has ended, `#outcome` says so. */

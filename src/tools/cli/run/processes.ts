@@ -24,6 +24,12 @@ export function signalAll(command: number, signal: NodeJS.Signals): boolean {
   return groups.length > 0;
 }
 
+/** Blocks this process until the session of `leader` has ended, or the wall clock is at `limit`. */
+export function blockUntilEnded(leader: number, limit: number): void {
+  const unchanged = new Int32Array(new SharedArrayBuffer(4));
+  while (Date.now() < limit && groupsOf(leader).length > 0) Atomics.wait(unchanged, 0, 0, 10);
+}
+
 /** @returns whether the target exists */
 export function send(target: number, signal: NodeJS.Signals | 0): boolean {
   try {
