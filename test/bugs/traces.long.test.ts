@@ -35,6 +35,14 @@ A voter revokes a lock after half a lease, although the stealing peer would repo
 - versionOf(entry) < 3
 + versionOf(entry) < 4`),
   },
+  {
+    wrong: /^run 1100\n----\n\(nothing\)/m,
+    ...parseBug(`minority-of-votes-is-kept: check minority-of-votes-is-given-back, rules 13.21
+A round that reaches too few voters keeps their votes, so two such rounds block a free lock.
+@ src/protocol/coordinator/coordinator.ts
+- return !isAnswered(round) &&
++ return isAnswered(round) &&`),
+  },
 ];
 
 test.each(planted)('the trace $check finds $name', async ({ wrong, ...bug }) => {

@@ -19,7 +19,14 @@ import { Claims, type ClaimsSnapshot } from './claims.ts';
 import { Leaders, type LeadersSnapshot } from './leaders.ts';
 import type { NodeContext } from './node-context.ts';
 import { Queries, type QuerySnapshot } from './queries.ts';
-import { type CastVote, grantedToken, isCommitted, type Round, tally } from './round.ts';
+import {
+  type CastVote,
+  grantedToken,
+  isAnswered,
+  isCommitted,
+  type Round,
+  tally,
+} from './round.ts';
 import { Rounds, type RoundsSnapshot } from './rounds.ts';
 import type { SessionId } from './vote-leases.ts';
 import { VoterStates, type VoterStatesSnapshot } from './voter-states.ts';
@@ -253,22 +260,28 @@ export class Coordinator {
 
   /** Ends waits. The node calls this only after it has read all that had arrived (rule 5.7). */
   expireWaits(): void {
-    const stale: Claim[] = [];
+    const stuck: Claim[] = [];
     for (;;) {
       const number = this.rounds.unanswered.firstOverdue(this.#context.at.listened);
       const round = number === undefined ? undefined : this.rounds.get(number);
       if (round === undefined) break;
-      // Discovery brings a quorum back. Only stale votes must not stay (rules 5.10, 13.21).
+      // Discovery brings a quorum back. Until then, no vote may block others (rule 13.21).
       if (this.#context.options.discovery && round.patience !== 'try') {
         this.rounds.unanswered.delete(round.number);
-        if (tally(round, this.#isFresh) === 'stale') stale.push(this.claims.of(round));
+        if (this.#wastesVotes(round)) stuck.push(this.claims.of(round));
       } else this.#failUnanswered(this.claims.of(round));
     }
     // The peer makes these claims again. Without the claims behind, their order would change.
-    for (const claim of withAllBehind(stale)) if (isWaiting(claim)) this.#failUnanswered(claim);
+    for (const claim of withAllBehind(stuck)) if (isWaiting(claim)) this.#failUnanswered(claim);
     this.claims.expireWaits();
     this.decideChanged();
     this.#queries.expire();
+  }
+
+  /** Whether the votes of a round are stale (rule 5.10), or come from too few voters. */
+  #wastesVotes(round: Round): boolean {
+    if (tally(round, this.#isFresh) === 'stale') return true;
+    return !isAnswered(round) && round.replies.some((reply) => reply?.current && reply.vote);
   }
 
   #failUnanswered(claim: Claim): void {
