@@ -307,9 +307,8 @@ export class SimNode {
    * after a pause, and never after a crash. If the program throws, the run fails. After `stop()`,
    * it may throw the reason of its `signal`, or a `PeerClosedError`.
    *
-   * Virtual time advances only while the program waits. A program that retries a failed call
-   * without a pause therefore fails the run, for example after its peer has closed. Sleep before
-   * each retry. Return when `signal` aborts.
+   * Virtual time advances only while the program waits. A loop that never waits fails the run, or
+   * blocks the test forever. Sleep before each retry. Return when `signal` aborts.
    *
    * @returns the first result that the program returns
    * @throws `TypeError` if `service` is not a function
