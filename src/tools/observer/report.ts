@@ -218,7 +218,7 @@ export interface HolderReport {
    * - `held`: the application uses the lock.
    * - `cached`: the lock is released, and its peer keeps it for the next call (`linger`).
    * - `remembered`: the run of a job is done. The lock keeps peers of wire version 2 from repeating
-   *   the run, so it occurs only while the mesh has such peers.
+   *   the run, so it occurs only if the mesh has had such peers.
    * - `leader`: the peer leads an election, or runs a standing singleton.
    * - `permit`: the lock is a permit of a semaphore, named `semaphore#slot`.
    * - `unknown`: the holder's peer did not confirm the lock. See its entry in the mesh report.
