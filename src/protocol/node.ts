@@ -139,7 +139,7 @@ export class Node {
   /**
    * Takes one input, and returns what the driver must do, in order.
    *
-   * @throws {InvariantError} only for a bug in lockmesh. The node must not be used after that.
+   * @throws {InvariantError} for a bug in lockmesh or in the driver. Then discard the node.
    */
   step(input: Input, time: Time): readonly Output[] {
     this.#setTime(time);

@@ -29,8 +29,8 @@ export interface TryAcquireOptions {
    * How long this peer may cache the lock after its release, in milliseconds. Until then, its own
    * next claims for the same names are granted at once, with greater tokens, and usually without a
    * network message. If another peer requests one of the names, this peer releases the lock at
-   * once. With `Infinity`, it caches the lock until then. `linger` has no effect together with
-   * `maxHold`.
+   * once. With `Infinity`, it caches the lock until then. `linger` has no effect with `maxHold`
+   * or `steal`.
    *
    * @default the `linger` of the peer
    */

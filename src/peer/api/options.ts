@@ -46,8 +46,8 @@ export interface TlsOptions {
    * The authorities that must have signed the certificates of both sides. With `ca`, peers that
    * dial must show a certificate, too, so `cert` must allow client and server authentication.
    * A server in `listen.server` must demand client certificates itself, by `ca` and `requestCert`.
-   * Without `ca`, only the certificates of listeners are checked, by the authorities that Node comes
-   * with, and a `secret` is needed. `NODE_EXTRA_CA_CERTS` adds authorities, and the flag
+   * Without `ca`, only the certificates of listeners are checked, by the authorities that Node
+   * comes with, and a `secret` is needed. `NODE_EXTRA_CA_CERTS` adds authorities, and the flag
    * `--use-openssl-ca` takes those of the system.
    */
   readonly ca?: string | Buffer | readonly (string | Buffer)[] | undefined;
@@ -174,8 +174,8 @@ export interface PeerOptions {
   /**
    * How long a claim waits before this peer looks for a deadlock, and how often it looks again, in
    * milliseconds (1 or more). It looks only for claims whose callers hold other locks: see
-   * {@link AcquireOptions.holding}. If the call does not say what its caller holds, the peer first
-   * looks after one lease. A smaller value finds deadlocks sooner. A larger one sends fewer
+   * {@link AcquireOptions.holding}. If the call does not say what its caller holds, the peer waits
+   * at least one lease. A smaller value finds deadlocks sooner. A larger one sends fewer
    * messages if such claims wait for long. `Infinity` never looks.
    *
    * @default 1_000
@@ -325,7 +325,7 @@ export interface PeerOptions {
    * Each peer needs its own file. In a container, mount the folder of the file. See
    * docs/fixed-voters.md.
    *
-   * @default none: after a restart, tokens are safe if wall clocks differ by less than a lease
+   * @default none: after a restart, tokens depend on the wall clocks. See docs/guarantees.md
    */
   readonly stateFile?: string | undefined;
   /**

@@ -69,8 +69,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * @returns the lock, held; release it, or declare it with `await using`
    * @throws {LockTimeoutError} if it is not granted within `options.timeout`
    * @throws {NoQuorumError} if too few fixed voters answer, once the peer was ready. With
-   * `discover`, the call waits for a quorum instead, unless its `timeout` is 0, or it steals over
-   * very slow links
+   * `discover`, the call waits for a quorum instead, unless its `timeout` is 0. A `steal` may
+   * still fail
    * @throws {OverloadedError} if a limit is reached
    * @throws {PeerClosedError} if the peer is closed, before or during the call
    * @throws {DeadlockError} if callers hold locks and wait for each other
@@ -127,7 +127,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * Takes one of several locks if one is free.
    *
    * @param requests as for `acquireAny`
-   * @returns the lock, held; `null` if other claims hold all of them
+   * @returns the lock, held; `null` if none of them is free
    * @throws what `tryAcquire` throws
    * @example
    * ```ts

@@ -10,7 +10,7 @@ export interface SingletonOptions {
   readonly per: 'fire';
   /**
    * How long the mesh remembers a run, in milliseconds. A due time is remembered for at least a
-   * day, so this matters only for other fires. It must be longer than the difference between the
+   * day. For other fires, this value must be longer than the difference between the
    * clocks of the instances. For `setInterval`, it must also be longer than the interval, because
    * the instances start their intervals at different times. If fires without a time come more
    * often than this, a deploy may cost one.

@@ -97,8 +97,8 @@ export interface Locks {
    * call rejects at once, even if the callback still runs.
    *
    * A request for the same name within the callback waits until the callback has ended, and causes
-   * a `reentrant` warning. After one lease, it fails with a {@link ReentrantError}. With
-   * `holding: []`, it waits for as long as the callback takes. A shared request within the callback
+   * a `reentrant` warning. After one lease or more, it fails with a {@link ReentrantError}, except
+   * with `holding: []` or `deadlockProbeAfter: Infinity`. A shared request within the callback
    * of a shared lock does not wait.
    *
    * @returns what the callback returns

@@ -24,7 +24,7 @@ export interface NodeOptions extends MeshOptions {
   readonly fixedIds?: FixedIdsOptions;
   /** What the last core of this process knew, or what its state file has (rules 12.16, 16.9). */
   readonly kept?: AgreementState;
-  /** Set for a peer with `discover`. Its waiting claims outlast a missing quorum (rule 13.21). */
+  /** Set with `discover`. Repeat a `wait` claim if it fails with `no-quorum` (rule 13.21). */
   readonly discovery?: DiscoveryStart;
   readonly limits: Limits;
 }
