@@ -34,8 +34,8 @@ const tries: Absent<TryAcquireOptions> = {
   mode: undefined,
   signal: undefined,
 };
-const waits: Absent<AcquireAnyOptions> = { ...tries, timeout: undefined };
-const acquires: Absent<AcquireOptions> = { ...waits, holding: undefined, steal: undefined };
+const waits: Absent<AcquireAnyOptions> = { ...tries, holding: undefined, timeout: undefined };
+const acquires: Absent<AcquireOptions> = { ...waits, steal: undefined };
 const requests: Absent<LockRequestOptions> = { ...acquires, ifAvailable: undefined };
 
 const limits: Absent<PeerLimits> = {
