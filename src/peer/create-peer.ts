@@ -39,7 +39,11 @@ import { Tracer } from './trace/tracer.ts';
  * ```
  */
 export async function createPeer(options?: PeerOptions): Promise<Peer> {
-  const resolved = resolveOptions(options, newIdentity);
+  return await startPeer(resolveOptions(options, newIdentity), options);
+}
+
+/** @param options those from which `resolved` was made */
+export async function startPeer(resolved: ResolvedOptions, options?: PeerOptions): Promise<Peer> {
   const { stateFile, trace, traceLimits } = resolved;
   const { port, ...network } = await openNetwork(resolved, options?.insecure === true);
   try {

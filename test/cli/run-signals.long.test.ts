@@ -186,3 +186,14 @@ test('the command outlasts a lease and one voter, and is ended without a quorum'
     stderr: expect.stringContaining('The lease of job was not renewed in time'),
   });
 });
+
+test('calls of run that are most of the voters keep the options of the service', async () => {
+  const { peer, env } = await startService(7_000);
+  const jobs = [1, 2].map(() => startJob('echo runs; read line', env, ['--shared']));
+  await Promise.all(jobs.map((job) => job.until('runs')));
+  await eventually(() => {
+    expect(peer.status()).toMatchObject({ change: null, voters: [{}, {}, {}] });
+  });
+  expect(peer.status().lease).toBe(7_000);
+  expect(await peer.acquire('other', { steal: true })).toMatchObject({ held: true });
+});

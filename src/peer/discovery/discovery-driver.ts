@@ -345,7 +345,9 @@ export class DiscoveryDriver implements DiscoveryHooks {
   }
 
   get #wish(): Wish {
-    const { allowSteal, leaseMs, maxClockDrift } = this.#setup.options.mesh;
+    const { mesh, options, settings } = this.#setup;
+    const wanted = settings.keepsOptions ? mesh.options : options.mesh;
+    const { allowSteal, leaseMs, maxClockDrift } = wanted;
     return { allowSteal, leaseMs, maxClockDrift };
   }
 }

@@ -133,11 +133,12 @@ export class Roster {
 
   #sendNotes(own: Note & Sender): void {
     const { voters } = this.#context.mesh;
+    const wish = Object.values(own.wish).join();
     for (const [peer, linked] of this.#linked) {
       const isClosing = linked.note !== null && linked.note.phase !== 'open';
       const dismisses =
         isClosing && !voters.includes(peer) && !this.#proposal?.voters.includes(peer);
-      const fields = `${own.address} ${own.port} ${own.phase} ${dismisses}`;
+      const fields = `${own.address} ${own.port} ${own.phase} ${wish} ${dismisses}`;
       if (fields === linked.sent) continue;
       linked.sent = fields;
       this.#host.core().driver.parts.links.send(peer, encodeMessage({ ...own, dismisses }));

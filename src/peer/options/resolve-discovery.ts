@@ -16,6 +16,8 @@ export interface ResolvedDiscovery {
   readonly source: Source;
   readonly delayMs: number;
   readonly zone: string;
+  /** Whether the peer always asks for the mesh options in force (rule 13.20). */
+  readonly keepsOptions?: true;
 }
 
 /** What a process with `discover` takes from its machine. The simulator has its own values. */

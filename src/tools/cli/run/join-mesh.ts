@@ -2,7 +2,7 @@
 
 import type { PeerOptions } from '../../../peer/api/options.ts';
 import type { Peer } from '../../../peer/api/peer.ts';
-import { createPeer } from '../../../peer/create-peer.ts';
+import { createPeer, startPeer } from '../../../peer/create-peer.ts';
 import { MeshPeer } from '../../../peer/mesh-peer.ts';
 import { resolveOptions } from '../../../peer/options/resolve-options.ts';
 import type { DiscoverySource } from '../../../peer/runtime/discovery-source.ts';
@@ -17,10 +17,13 @@ import { openSource } from '../../../peer/sources/open-source.ts';
  * peer without an address gets no vote. A folder lists every peer.
  */
 export async function joinMesh(options: PeerOptions): Promise<Peer> {
-  const resolved = resolveOptions(options, newIdentity);
+  const given = resolveOptions(options, newIdentity);
+  if (given.discovery === null) return createPeer(options);
+  // Two calls can be most of the voters. Their defaults must not replace the service's options.
+  const resolved = { ...given, discovery: { ...given.discovery, keepsOptions: true } } as const;
   const { listen, tls } = resolved;
-  const source = resolved.discovery?.source;
-  if (source === undefined || listen === null) return createPeer(options);
+  const { source } = resolved.discovery;
+  if (listen === null) return startPeer(resolved, options);
   if (source.kind === 'name') await checkName(source);
   const access = { listen, ...(tls !== null && { tls }), limits: { portTimeoutMs: 0 } };
   const { discovery: all, transport } = openSource(source, access);
