@@ -210,3 +210,12 @@ describe('fewest()', () => {
     expect(tries).toBeLessThanOrEqual(triesMax);
   });
 });
+
+test('trace gets the run of a replay that passes now', async () => {
+  const { token } = await runSim({ seeds: 3 }, ({ seed }) => {
+    expect(seed).not.toBe(2);
+  }).catch((failure) => failure);
+  const traces: unknown[] = [];
+  await runSim({ seeds: 3, replay: token, trace: (trace) => traces.push(trace) }, nothing);
+  expect(traces).toHaveLength(1);
+});

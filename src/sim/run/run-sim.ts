@@ -92,8 +92,8 @@ export async function runSeeds(
   const uninstall = installGuards();
   try {
     const seeds = new Seeds(sim, functionOf('simulate', scenario, 'the scenario'), describeRepeat);
-    if (name !== null) await seeds.run(name.seed, name.kept);
-    else for (const seed of sim.seeds) await seeds.run(seed, null);
+    if (name !== null) await seeds.run(name.seed, name.kept, true);
+    else for (const seed of sim.seeds) await seeds.run(seed, null, seed === sim.seeds.at(-1));
     seeds.emitTrace();
     return seeds.report(name === null);
   } finally {
@@ -132,10 +132,9 @@ class Seeds {
   }
 
   /** @throws {SimFailure} */
-  async run(seed: number, kept: readonly number[] | null): Promise<void> {
+  async run(seed: number, kept: readonly number[] | null, isLast: boolean): Promise<void> {
     const all = stepsOf(this.#sim, seed);
     const indices = kept ?? all.map((_, index) => index);
-    const isLast = kept !== null || seed === this.#sim.seeds.at(-1);
     const recorder = isLast ? this.#createRecorder() : undefined;
     const run = await this.#play(seed, pick(all, indices), recorder);
     if (run.failure !== null) {
