@@ -147,7 +147,7 @@ export interface PeerEvents {
 /** A listener for an event. */
 export type PeerListener<Name extends keyof PeerEvents> = (...args: PeerEvents[Name]) => void;
 
-/** The message of `tracing:lockmesh:acquire`; the same object at each step of a call. */
+/** The message of `tracingChannel('lockmesh:acquire')`; the same object at each step of a call. */
 export interface AcquireTrace {
   /** The id of the peer that makes the claim. */
   readonly peer: string;

@@ -216,7 +216,7 @@ export interface RoundInfo {
   readonly peer: PeerId;
   readonly incarnation: Incarnation;
   readonly round: RoundNumber;
-  /** The resources that the voter decides on. A query for one name reports only that name. */
+  /** The resources of the round. A query for one name reports only that name. */
   readonly resources: readonly Resource[];
   /** The time since the voter learned of the grant; `null` for a waiting round. */
   readonly heldForMs: number | null;

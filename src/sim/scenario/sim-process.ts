@@ -23,7 +23,10 @@ export interface SimProcess {
   readonly id: string;
   /** The peer of this process. */
   readonly peer: Peer;
-  /** Aborts when the node is stopped gracefully. It does not abort in a crash. */
+  /**
+   * Aborts when the scenario stops the node gracefully. It does not abort in a crash. The fault
+   * `stop` of a swarm only closes the peer, so the program's calls reject with `PeerClosedError`.
+   */
   readonly signal: AbortSignal;
   /**
    * Opens a channel to a service that listens on another node.
