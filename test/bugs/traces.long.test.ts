@@ -40,8 +40,8 @@ A voter revokes a lock after half a lease, although the stealing peer would repo
     ...parseBug(`minority-of-votes-is-kept: check minority-of-votes-is-given-back, rules 13.21
 A round that reaches too few voters keeps their votes, so two such rounds block a free lock.
 @ src/protocol/coordinator/coordinator.ts
-- return !isAnswered(round) &&
-+ return isAnswered(round) &&`),
+- aheadAt(reply) === 0
++ aheadAt(reply) < 0`),
   },
 ];
 

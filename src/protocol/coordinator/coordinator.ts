@@ -20,6 +20,7 @@ import { Leaders, type LeadersSnapshot } from './leaders.ts';
 import type { NodeContext } from './node-context.ts';
 import { Queries, type QuerySnapshot } from './queries.ts';
 import {
+  aheadAt,
   type CastVote,
   grantedToken,
   isAnswered,
@@ -269,19 +270,23 @@ export class Coordinator {
       if (this.#context.options.discovery && round.patience !== 'try') {
         this.rounds.unanswered.delete(round.number);
         if (this.#wastesVotes(round)) stuck.push(this.claims.of(round));
+        // Links, or the rounds ahead, may end later.
+        else if (!isAnswered(round)) this.rounds.unanswered.add(round.number);
       } else this.#failUnanswered(this.claims.of(round));
     }
+    this.claims.expireWaits();
     // The peer makes these claims again. Without the claims behind, their order would change.
     for (const claim of withAllBehind(stuck)) if (isWaiting(claim)) this.#failUnanswered(claim);
-    this.claims.expireWaits();
     this.decideChanged();
     this.#queries.expire();
   }
 
-  /** Whether the votes of a round are stale (rule 5.10), or come from too few voters. */
+  /** Whether a round blocks a free lock with stale votes (rule 5.10), or with too few. */
   #wastesVotes(round: Round): boolean {
     if (tally(round, this.#isFresh) === 'stale') return true;
-    return !isAnswered(round) && round.replies.some((reply) => reply?.current && reply.vote);
+    // Linked voters may only be slow, and a new round would wait as long for them.
+    if (this.voterStates.hasQuorum) return false;
+    return round.replies.some((reply) => reply?.vote && aheadAt(reply) === 0);
   }
 
   #failUnanswered(claim: Claim): void {

@@ -16,10 +16,11 @@ export interface VoterStatesSnapshot {
 export class VoterStates {
   /** Whether all voters vote. Only then may a message wait to save work (rule 5.9). */
   isComplete = true;
+  /** Whether a quorum of the voters in force votes. */
+  hasQuorum = false;
   readonly #context: NodeContext;
   #states = new Map<PeerId, VoterState>();
   #seen: VoterStatesSnapshot['seen'] = [];
-  #hasQuorum = false;
 
   constructor(context: NodeContext) {
     this.#context = context;
@@ -53,8 +54,8 @@ export class VoterStates {
     this.#set(states);
     const votes = (voter: PeerId): boolean => this.stateOf(voter) === 'voting';
     const present = voters.inForce.hasQuorum(votes);
-    if (present !== this.#hasQuorum) emit({ type: 'quorum', present });
-    this.#hasQuorum = present;
+    if (present !== this.hasQuorum) emit({ type: 'quorum', present });
+    this.hasQuorum = present;
     if (this.#seen === null) return false;
     const seen = voters.all.filter((voter) => votes(voter) || this.#seen?.includes(voter));
     const isEnough = (groups: Groups | null) =>
@@ -70,12 +71,12 @@ export class VoterStates {
   }
 
   snapshot(): VoterStatesSnapshot {
-    return { states: [...this.#states], seen: this.#seen, hasQuorum: this.#hasQuorum };
+    return { states: [...this.#states], seen: this.#seen, hasQuorum: this.hasQuorum };
   }
 
   restore({ states, seen, hasQuorum }: VoterStatesSnapshot): void {
     this.#set(states);
     this.#seen = seen;
-    this.#hasQuorum = hasQuorum;
+    this.hasQuorum = hasQuorum;
   }
 }
