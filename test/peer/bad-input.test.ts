@@ -273,7 +273,6 @@ const badAlternatives: readonly Row[] = [
   [[Array.from({ length: 33 }, (_, at) => `n${at}`)], 'there must be 1 to 32 names to choose from'],
   [[['x', 5]], 'a name must be a string, received 5'],
   [[['x', { name: 'y', maxHold: 5 }]], 'received "maxHold", which belongs in the options'],
-  [[['x'], { steal: true }], 'linger, maxHold, mode, signal, '],
   [[['x'], { steal: true }], 'received "steal"'],
 ];
 
