@@ -36,9 +36,9 @@ export interface CampaignOptions {
 /**
  * The work of a leader.
  *
- * @param signal aborts before another peer may lead. Its reason is a {@link LockLostError}, a
- * {@link PeerClosedError}, the reason of the signal of `run`, or an `AbortError` after `resign()`,
- * `close()` or `stop()`
+ * @param signal aborts before another peer may lead, unless the process is paused. Its reason is a
+ * {@link LockLostError}, a {@link PeerClosedError}, the reason of the signal of `run`, or an
+ * `AbortError` after `resign()`, `close()` or `stop()`
  * @param lock is held while the work runs; its `token` fences what the leader writes. It is
  * released after the work. If the work calls `release()` earlier, this peer resigns: `signal`
  * aborts, and the result of the work is dropped. `downgrade()` rejects with an `InvalidStateError`

@@ -33,7 +33,7 @@ export type VoterState = 'voting' | 'recovering' | 'unreachable';
  *   it from working for 30 s. The message says what to do. It comes again each hour. Or this voter
  *   does not vote, because a voter that cannot link has other options.
  * - `no-list`: the source in `discover` fails. No mesh can form, and new instances may not join.
- * - `no-quorum`: no lock can be granted, because too few voters vote. The message says which are
+ * - `no-quorum`: too few voters vote, for some or all names. The message says which voters are
  *   missing, and why. It comes after about 3 s, again after a minute, and then more rarely.
  * - `no-voters`: this peer has neither `discover` nor `voters`, and runs in a worker of a cluster
  *   or beside another such peer. Each is a mesh of its own, so both can hold the same lock at once.

@@ -166,7 +166,7 @@ export interface PeerLimits {
 export interface PeerOptions {
   /**
    * *Mesh.* Whether a claim may take a lock from its holder (`steal`). The holder's `signal` aborts
-   * first, as with any loss. The protected work must be safe to stop at any time.
+   * first, unless its process is paused. The protected work must be safe to stop at any time.
    *
    * @default false
    */

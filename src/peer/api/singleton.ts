@@ -80,7 +80,7 @@ export type UntimedFire = { currentRun(): DateLike | null } | ((...args: never[]
 /**
  * When the work was due: a date, milliseconds since 1970, a text, or an object with a `date`. It
  * must be the same on all instances. The arguments that croner and cron pass to a job are valid,
- * and count as no time. So does `new Date()`. A number below 10^11 counts as a text.
+ * and count as no time. Do not pass `new Date()`. A number below 10^11 counts as a text.
  */
 export type Fire = DateLike | number | string | { readonly date: DateLike } | UntimedFire;
 

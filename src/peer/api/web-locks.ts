@@ -50,7 +50,7 @@ export interface LocksSnapshot {
    * release (`linger`).
    */
   held: LockInfo[];
-  /** The waiting claims, one entry for each name, in the order in which they will be granted. */
+  /** The waiting claims, one entry for each name, oldest first, or for `mesh` in queue order. */
   pending: LockInfo[];
   /** Whether a voter knows more than it sends: 10,000 names, or fewer if they are long. */
   truncated: boolean;
