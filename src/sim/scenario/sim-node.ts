@@ -28,7 +28,7 @@ export interface SimCrashOptions {
   /**
    * What the other nodes see.
    *
-   * - `reset`: the connections break after the data in transit has arrived.
+   * - `reset`: the connections break. The data in transit arrives, unless the reset is faster.
    * - `reset, tail lost`: the connections break, and the data in transit is lost.
    * - `silent`: the node stops answering, as in a power failure.
    *

@@ -192,8 +192,8 @@ export class Sim {
 
   /**
    * Ends the faults of these nodes, and of the links between them. Other partitions, crashes and
-   * pauses last until `heal()`, and new ones throw before it. Use it to test that a quorum is
-   * enough.
+   * pauses last until `heal()`, and new ones throw before it. `link.hold()` and
+   * `deployment.isolate()` are exceptions. Use `healOnly` to test that a quorum is enough.
    *
    * @throws `TypeError` for an unknown node
    * @example

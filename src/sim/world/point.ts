@@ -13,7 +13,7 @@ import type { SeenStep, WorldListener } from './world.ts';
  *
  * - `commit sent`, `vote delivered` …: a message of that type left a host, or arrived at one. Sent:
  *   handed to the network, not delivered yet.
- * - `all votes in`: a claim has just been granted; its COMMIT is not sent yet, but will be.
+ * - `all votes in`: a claim has just been granted. Its COMMIT may already be in transit.
  * - `claim failed`, `claim lost`: the core has reported this outcome.
  * - `link up`, `link down`: as the host sees it.
  * - `mark asked`: a voter has asked for a high-water mark to be made durable.
