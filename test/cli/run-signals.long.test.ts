@@ -187,13 +187,19 @@ test('the command outlasts a lease and one voter, and is ended without a quorum'
   });
 });
 
-test('calls of run that are most of the voters keep the options of the service', async () => {
-  const { peer, env } = await startService(7_000);
-  const jobs = [1, 2].map(() => startJob('echo runs; read line', env, ['--shared']));
-  await Promise.all(jobs.map((job) => job.until('runs')));
-  await eventually(() => {
-    expect(peer.status()).toMatchObject({ change: null, voters: [{}, {}, {}] });
-  });
-  expect(peer.status().lease).toBe(7_000);
-  expect(await peer.acquire('other', { steal: true })).toMatchObject({ held: true });
-});
+test.each([
+  [[], 7_000],
+  [['--lease', '9s'], 9_000],
+])(
+  'calls of run with %j that are most of the voters change no other option',
+  async (flags, lease) => {
+    const { peer, env } = await startService(7_000);
+    const jobs = [1, 2].map(() => startJob('echo runs; read line', env, ['--shared', ...flags]));
+    await Promise.all(jobs.map((job) => job.until('runs')));
+    await eventually(() => {
+      expect(peer.status()).toMatchObject({ change: null, voters: [{}, {}, {}] });
+    });
+    expect(peer.status().lease).toBe(lease);
+    expect(await peer.acquire('other', { steal: true })).toMatchObject({ held: true });
+  },
+);

@@ -346,8 +346,10 @@ export class DiscoveryDriver implements DiscoveryHooks {
 
   get #wish(): Wish {
     const { mesh, options, settings } = this.#setup;
-    const wanted = settings.keepsOptions ? mesh.options : options.mesh;
-    const { allowSteal, leaseMs, maxClockDrift } = wanted;
+    const { keeps } = settings;
+    const { allowSteal } = keeps?.allowSteal ? mesh.options : options.mesh;
+    const { leaseMs } = keeps?.lease ? mesh.options : options.mesh;
+    const { maxClockDrift } = keeps?.maxClockDrift ? mesh.options : options.mesh;
     return { allowSteal, leaseMs, maxClockDrift };
   }
 }

@@ -16,8 +16,8 @@ export interface ResolvedDiscovery {
   readonly source: Source;
   readonly delayMs: number;
   readonly zone: string;
-  /** Whether the peer always asks for the mesh options in force (rule 13.20). */
-  readonly keepsOptions?: true;
+  /** The mesh options for which the peer asks for the value in force (rule 13.20). */
+  readonly keeps?: Readonly<Record<'allowSteal' | 'lease' | 'maxClockDrift', boolean>>;
 }
 
 /** What a process with `discover` takes from its machine. The simulator has its own values. */

@@ -20,7 +20,12 @@ export async function joinMesh(options: PeerOptions): Promise<Peer> {
   const given = resolveOptions(options, newIdentity);
   if (given.discovery === null) return createPeer(options);
   // Two calls can be most of the voters. Their defaults must not replace the service's options.
-  const resolved = { ...given, discovery: { ...given.discovery, keepsOptions: true } } as const;
+  const keeps = {
+    allowSteal: options.allowSteal === undefined,
+    lease: options.lease === undefined,
+    maxClockDrift: options.maxClockDrift === undefined,
+  };
+  const resolved = { ...given, discovery: { ...given.discovery, keeps } };
   const { listen, tls } = resolved;
   const { source } = resolved.discovery;
   if (listen === null) return startPeer(resolved, options);
