@@ -74,10 +74,8 @@ export function namesOf({ names, mode = 'exclusive' }: HistoryOperation): Requir
 /** A key that all operations on one held lock share. */
 export function holdOf({ client, hold, names }: HistoryOperation): string {
   if (hold !== undefined) return `hold ${hold}`;
-  const [first] = names;
-  if (names.length === 1 && typeof first === 'string') return `of ${client} ${first}`;
   const plain = names.map((each) => (typeof each === 'string' ? each : each.name));
-  return `of ${client} ${JSON.stringify(plain)}`;
+  return `of ${client} ${plain.length === 1 ? plain[0] : JSON.stringify(plain.sort())}`;
 }
 
 export function isGranted({ op, result }: HistoryOperation): boolean {

@@ -142,3 +142,17 @@ test('a grant with a stale token is not named as its own obstacle', () => {
   const history = [...released, grant('b', 6, { ...both, token: 4 })];
   expect(checkHistory(history)).toMatchObject({ reason });
 });
+
+test.each([
+  [[{ name: 'x', mode: 'shared' as const }], ['x']],
+  [
+    ['x', 'y'],
+    ['y', 'x'],
+  ],
+])('without hold, the lock on %j ends with a release of %j', (names, released) => {
+  const { verdict } = checkHistory([
+    { client: 'a', op: 'acquire', names, call: 0, return: 1, result: 'ok' },
+    { client: 'a', op: 'release', names: released, call: 2, return: 3, result: 'ok' },
+  ]);
+  expect(verdict).toBe('ok');
+});
