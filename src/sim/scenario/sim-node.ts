@@ -244,7 +244,8 @@ export class SimNode {
       this.#runState.judge?.noteOptions(this.#host, mesh);
     }
     const started = this.#waits<Peer>('starts', this.#onStart);
-    this.#revivals.splice(0).at(-1)?.();
+    this.resume();
+    for (const end of this.#revivals.splice(0)) end();
     // A scheduled fault may have stopped the process.
     if (!this.#host.process.isAlive) this.#runState.faults.start(this.#host);
     return await started;
