@@ -70,7 +70,7 @@ export interface LockTimeoutDetails {
   readonly timeout: number;
   /** The holders of the requested names. */
   readonly holders: readonly LockHolder[];
-  /** How many claims were ahead, including those of the holders. */
+  /** About how many claims were ahead, including those of the holders. */
   readonly ahead: number;
   /** What each voter had answered. */
   readonly voters: readonly VoterAnswer[];
@@ -89,7 +89,7 @@ export class LockTimeoutError extends LockmeshError implements LockTimeoutDetail
   readonly timeout: number;
   /** The holders of the requested names. */
   readonly holders: readonly LockHolder[];
-  /** How many claims were ahead, including those of the holders. */
+  /** About how many claims were ahead, including those of the holders. */
   readonly ahead: number;
   /** What each voter had answered. */
   readonly voters: readonly VoterAnswer[];

@@ -140,7 +140,7 @@ export interface Refuse {
 export interface Queued {
   readonly type: 'queued';
   readonly round: RoundNumber;
-  /** How many conflicting rounds stand ahead. */
+  /** How many other rounds the longest queue of the round's names has. */
   readonly ahead: number;
   readonly holders: readonly Holder[];
   /** For a stealing round, no held round ahead has a greater token (rule 8.8). Otherwise 0. */
