@@ -22,8 +22,8 @@ async function cutMembers(sim: Sim, waitMs = 30_000): Promise<SimNode[]> {
 
 test.each([0, 10_000])(
   'their calls let others pass after a hold of %i ms, and stay in order',
-  (ms) =>
-    runSim(options, async (sim) => {
+  async (ms) => {
+    await runSim(options, async (sim) => {
       const members = await cutMembers(sim);
       const { voters } = sim.deployment;
       void voters[2]?.run(({ peer, sleep }) => peer.locks.request('x', () => sleep(ms)));
@@ -43,7 +43,8 @@ test.each([0, 10_000])(
       }
       sim.heal();
       expect(await Promise.all(orders)).toEqual([numbers, numbers]);
-    }),
+    });
+  },
 );
 
 test('calls that began before the links ended let others pass too', () =>
