@@ -299,7 +299,10 @@ export interface StealReport {
   readonly outcome: 'taken' | 'free' | 'not-allowed' | 'failed';
   /** The peers that held the lock before. */
   readonly from: readonly string[];
-  /** The peer that has the lock now, or is first in the queue; `null` if there is none. */
+  /**
+   * The peer that has the lock now, or is first in the queue; `null` if there is none, or if the
+   * outcome is not `taken`.
+   */
   readonly next: string | null;
   /** The token of `next`; `null` if that peer does not have the lock yet. */
   readonly token: number | null;
