@@ -19,7 +19,8 @@ export interface CheckHistoryOptions extends Partial<HistoryModel> {
    */
   readonly budget?: number | undefined;
   /**
-   * Whether to use the full search even if a faster method applies. The verdict is the same.
+   * Whether to use the full search even if a faster method applies. The verdict is the same,
+   * unless the search uses up its `budget`.
    *
    * @default false
    */

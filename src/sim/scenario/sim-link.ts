@@ -113,7 +113,8 @@ export class SimLink {
 
   /**
    * Drops frames, which a real WebSocket never does. The receiver detects the gap, and the two
-   * peers reconnect. Messages that share a frame are lost together.
+   * peers reconnect. Messages that share a frame are lost together. Channel messages and calls of
+   * `request` are not dropped.
    *
    * @param type drops only frames that contain a message of this type; by default, all frames
    * @returns the rule. It lasts until `sim.heal()`. Limit it by `once()`, `times(n)` or `stop()`
