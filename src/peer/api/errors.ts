@@ -68,7 +68,7 @@ export interface LockTimeoutDetails {
   readonly names: readonly string[];
   /** How long the call waited at most, in milliseconds. */
   readonly timeout: number;
-  /** The holders of the requested names. */
+  /** The holders of the requested names. Each voter reports at most 8. */
   readonly holders: readonly LockHolder[];
   /** About how many claims were ahead, including those of the holders. */
   readonly ahead: number;
@@ -87,7 +87,7 @@ export class LockTimeoutError extends LockmeshError implements LockTimeoutDetail
   readonly names: readonly string[];
   /** How long the call waited at most, in milliseconds. */
   readonly timeout: number;
-  /** The holders of the requested names. */
+  /** The holders of the requested names. Each voter reports at most 8. */
   readonly holders: readonly LockHolder[];
   /** About how many claims were ahead, including those of the holders. */
   readonly ahead: number;

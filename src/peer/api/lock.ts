@@ -71,7 +71,7 @@ export interface AcquireOptions extends TryAcquireOptions {
    * The locks of this peer that the caller keeps while it waits for this lock. In a deadlock, the
    * youngest claim of the cycle fails with a {@link DeadlockError} after about
    * `deadlockProbeAfter`. Locks that are released or lost in the meantime do not count. Set `[]` if
-   * the caller holds nothing.
+   * the caller holds nothing. The peer finds no cycle of more than 32 claims.
    *
    * By default, the peer guesses the locks from the async context of the call. The guess is wrong
    * for code that a callback starts and does not wait for, such as a server or a job of a queue. So
@@ -96,9 +96,9 @@ export interface Lock extends AsyncDisposable {
   /** When it was granted, in milliseconds since 1970 by this machine's clock. */
   readonly acquiredAt: number;
   /**
-   * Aborts once, when another claim requests this lock: a waiting claim, or a non-blocking one that
-   * found it held. Use this signal to release the lock early. The peer checks for other claims only
-   * after your code reads this property. The signal does not abort when the lock ends.
+   * Aborts once, when a conflicting claim requests this lock: a waiting claim, or a non-blocking
+   * one that found it held. Use this signal to release the lock early. The peer checks for other
+   * claims only after your code reads this property. The signal does not abort when the lock ends.
    */
   readonly contended: AbortSignal;
   /**
