@@ -75,7 +75,7 @@ export function namesOf({ names, mode = 'exclusive' }: HistoryOperation): Requir
 export function holdOf({ client, hold, names }: HistoryOperation): string {
   if (hold !== undefined) return `hold ${hold}`;
   const plain = names.map((each) => (typeof each === 'string' ? each : each.name));
-  return `of ${client} ${plain.length === 1 ? plain[0] : JSON.stringify(plain.sort())}`;
+  return JSON.stringify([client, ...plain.sort()]);
 }
 
 export function isGranted({ op, result }: HistoryOperation): boolean {

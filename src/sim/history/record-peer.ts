@@ -118,7 +118,7 @@ class RecordedPeer extends CheckedEmitter implements Peer {
   acquireAny(requests: Alternatives, options?: AcquireAnyOptions): Promise<Lock> {
     const alternatives = namesIn(requests, options).map((name) => [name]);
     const { granted, failed } = this.#begin(options?.timeout === 0, alternatives);
-    return this.#peer.acquireAny(requests, options).then(granted, failed);
+    return this.#peer.acquireAny(requests, withOwnLocks(options)).then(granted, failed);
   }
 
   tryAcquireAny(requests: Alternatives, options?: TryAcquireOptions): Promise<Lock | null> {

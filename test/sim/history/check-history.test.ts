@@ -156,3 +156,13 @@ test.each([
   ]);
   expect(verdict).toBe('ok');
 });
+
+test('without hold, spaces do not join the locks of two clients', () => {
+  const { verdict } = checkHistory([
+    { client: 'a', op: 'acquire', names: ['b c'], call: 0, return: 1, result: 'ok' },
+    { client: 'a b', op: 'acquire', names: ['c'], call: 2, return: 3, result: 'ok' },
+    { client: 'a', op: 'release', names: ['b c'], call: 4, return: 5, result: 'ok' },
+    { client: 'd', op: 'acquire', names: ['b c'], call: 6, return: 7, result: 'ok' },
+  ]);
+  expect(verdict).toBe('ok');
+});

@@ -48,6 +48,14 @@ test('locks.request takes the same options as that of the peer', async () => {
   });
 });
 
+test('acquireAny takes recorded locks as holding', async () => {
+  await record('ok', async ({ a }) => {
+    await using held = await a.acquire('first');
+    await using lock = await a.acquireAny(['first', 'x'], { holding: [held] });
+    expect(lock.name).toBe('x');
+  });
+});
+
 test('records callbacks, and leaves out invalid calls', async () => {
   const history = await record('ok', async ({ a }) => {
     expect(await a.locks.request('x', (lock) => lock.name)).toBe('x');
