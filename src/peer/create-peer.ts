@@ -82,8 +82,8 @@ async function openNetwork(options: ResolvedOptions, isInsecure: boolean): Promi
   if (!isInsecure && isServerUnprotected(options)) {
     const message =
       'Any client of listen.server can take locks: tls.ca does not make that server check ' +
-      'certificates. Set secret, or create the server with ca and requestCert: true. If a proxy ' +
-      'checks them, set insecure: true.';
+      'certificates. Set secret, or create the server with ca, requestCert: true and ' +
+      'rejectUnauthorized: true. If a proxy checks them, set insecure: true.';
     log.write('error', message);
   }
   // The port comes first. While the old process has it, that process votes and writes its files.
