@@ -84,6 +84,15 @@ describe('with the disks of all voters full', () => {
       message: expect.stringContaining('2 are needed. Check a (the disk is full), b ('),
     });
   });
+
+  test('so do two readers, which do not wait for each other', async () => {
+    const world = new World();
+    const { a, b, fill } = await openWithDisks(world);
+    fill(3);
+    const calls = [a, b].map((peer) => errorOf(peer.tryAcquire('x', { mode: 'shared' })));
+    const code = 'ERR_NO_QUORUM';
+    expect(await world.run(Promise.all(calls), 10_000)).toMatchObject([{ code }, { code }]);
+  });
 });
 
 test('with one disk full, locks are granted, and its peer alone is not ready', async () => {

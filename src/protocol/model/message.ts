@@ -140,7 +140,7 @@ export interface Refuse {
 export interface Queued {
   readonly type: 'queued';
   readonly round: RoundNumber;
-  /** How many other rounds the longest queue of the round's names has. */
+  /** How many other rounds its longest queue has; 0 if no conflicting round is ahead. */
   readonly ahead: number;
   readonly holders: readonly Holder[];
   /** For a stealing round, no held round ahead has a greater token (rule 8.8). Otherwise 0. */
