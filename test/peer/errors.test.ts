@@ -68,7 +68,7 @@ test('every class has a code of its own, and its own name', () => {
 });
 
 describe('errorOf()', () => {
-  test('says who holds, for how long, and how many wait ahead', () => {
+  test('says who holds, for how long, and how many other claims hold or wait', () => {
     const held = {
       ...standing('behind', 'behind', 'behind'),
       holders: [{ peer: c, heldForMs: 12_345 }],
@@ -76,7 +76,7 @@ describe('errorOf()', () => {
     };
     const error = errorOf({ reason: 'timeout', standing: held }, context);
     expect(error.message).toBe(
-      'Cannot acquire "x": not granted within 500 ms, held by c for 12 s, 2 waiting ahead',
+      'Cannot acquire "x": not granted within 500 ms, held by c for 12 s, 2 more claims ahead',
     );
     expect(error).toMatchObject({ holders: [{ peer: 'c', since: 1_699_999_987_655 }], ahead: 3 });
   });

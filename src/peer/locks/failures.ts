@@ -303,7 +303,9 @@ function describeHolders(holders: readonly KnownHolder[]): string {
   return `held by ${shown.join(', ')}${more}`;
 }
 
+/** These claims may hold or wait, because voters name only a few holders. */
 function describeAhead({ ahead, holders }: WaitReport): string {
-  const waiting = ahead - holders.length;
-  return waiting > 0 ? `${waiting} waiting ahead` : '';
+  const count = ahead - holders.length;
+  if (count <= 0) return '';
+  return `${count} ${holders.length > 0 ? 'more ' : ''}${count === 1 ? 'claim' : 'claims'} ahead`;
 }
