@@ -302,8 +302,9 @@ export class MeshPeer extends CheckedEmitter implements Peer {
   }
 
   health(): PeerHealth {
-    if (this.#life.failure === undefined) return describeHealth(this.#state, this.#viewSources());
-    return { live: false, ready: false, message: 'a fault closed the peer' };
+    return this.#life.failure === undefined
+      ? describeHealth(this.#state, this.#viewSources(), this.#readiness.isCopying)
+      : { live: false, ready: false, message: 'a fault closed the peer' };
   }
 
   get #state(): PeerStatus['state'] {

@@ -31,6 +31,17 @@ test('a restarted voter is not ready before it votes', async () => {
   expect(again.health()).toEqual(unready('this voter does not vote'));
 });
 
+test('a restarted voter says that it copies records, once it votes', async () => {
+  const { world, a, b } = await meshOf(['a', 'b', 'c']);
+  await world.run(b.runOnce('x', () => 1, { keep: 60_000 }));
+  await world.run(a.close(), 10);
+  const again = await openPeer(world, voterOptions('a', ['a', 'b', 'c']));
+  const seen: unknown[] = [];
+  again.on('voter', (id, state) => id === 'a' && state === 'voting' && seen.push(again.health()));
+  await world.run(again.ready(), 3_000);
+  expect(seen).toEqual([unready('this voter copies the records of jobs')]);
+});
+
 test('a peer that drains is live, and not ready', async () => {
   const { world, peer } = await onePeer();
   await peer.acquire('x');

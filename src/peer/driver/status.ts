@@ -81,19 +81,28 @@ export function describeChange({ driver, mesh, options }: ViewSources): ChangeSt
   };
 }
 
-export function describeHealth(state: PeerStatus['state'], sources: ViewSources): PeerHealth {
-  const message = state === 'starting' || state === 'unready' ? whyUnready(sources) : state;
+export function describeHealth(
+  state: PeerStatus['state'],
+  sources: ViewSources,
+  isCopying: boolean,
+): PeerHealth {
+  const message =
+    state === 'starting' || state === 'unready' ? whyUnready(sources, isCopying) : state;
   return { live: true, ready: state === 'ready', message };
 }
 
-function whyUnready(sources: ViewSources): string {
+function whyUnready(sources: ViewSources, isCopying: boolean): string {
   const mesh = sources.mesh.options;
   if (mesh.voters.length === 0) return 'this peer has no mesh yet';
   const voting = mesh.voters.filter((id) => stateOf(id, sources) === 'voting').length;
   const needed = votersForAll(mesh);
   const cause = sources.rollout?.blocking ? `: ${ofOptions}` : '';
-  if (voting >= needed) return `this voter does not vote${cause}`;
-  return `${voting} of ${mesh.voters.length} voters vote, ${needed} must${cause}`;
+  if (voting < needed)
+    return `${voting} of ${mesh.voters.length} voters vote, ${needed} must${cause}`;
+  const votes = stateOf(sources.options.id, sources) === 'voting';
+  return votes && isCopying
+    ? 'this voter copies the records of jobs'
+    : `this voter does not vote${cause}`;
 }
 
 const ofOptions = 'the peers have different mesh options';
