@@ -12,6 +12,7 @@ const tls = { ca: cert, cert, key };
 test.each([
   [{}, {}, 1],
   [{ requestCert: true, rejectUnauthorized: false }, {}, 1],
+  [{ requestCert: true, ca: undefined }, {}, 1],
   [{ requestCert: true }, {}, 0],
   [{}, { secret: 'only-for-a-test' }, 0],
   [{}, { insecure: true }, 0],

@@ -129,7 +129,9 @@ export function requireProtection(options: Protected, insecure: boolean): void {
 /** Whether only `tls.ca` protects a shared server, although that server checks no certificate. */
 export function isServerUnprotected({ listen, secrets }: Protected): boolean {
   if (listen === null || 'port' in listen || secrets.length > 0) return false;
-  return !['requestCert', 'rejectUnauthorized'].every((flag) => Reflect.get(listen.server, flag));
+  // Without its own `ca`, a server accepts the certificates of all public authorities.
+  const needed = ['ca', 'requestCert', 'rejectUnauthorized'];
+  return !needed.every((option) => Reflect.get(listen.server, option));
 }
 
 interface Protected {
