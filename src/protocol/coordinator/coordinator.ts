@@ -270,7 +270,7 @@ export class Coordinator {
       if (this.#context.options.discovery && round.patience !== 'try') {
         this.rounds.unanswered.delete(round.number);
         if (this.#wastesVotes(round)) stuck.push(this.claims.of(round));
-        // Links, or the rounds ahead, may end later.
+        // Check the round again later: it may become first, or lose its quorum.
         else if (!isAnswered(round)) this.rounds.unanswered.add(round.number);
       } else this.#failUnanswered(this.claims.of(round));
     }
