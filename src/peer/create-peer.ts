@@ -8,13 +8,18 @@ import { Log } from './events/log.ts';
 import { MeshPeer } from './mesh-peer.ts';
 import { isClusterWorker, withWorkerAdvice } from './options/cluster-worker.ts';
 import { isServerUnprotected } from './options/resolve-access.ts';
+import type { Source } from './options/resolve-discovery.ts';
 import { type ResolvedOptions, resolveOptions } from './options/resolve-options.ts';
 import { newIdentity } from './runtime/identity.ts';
 import { NodeRuntime, type NodeRuntimeOptions } from './runtime/node-runtime.ts';
 import type { Listener } from './runtime/transport.ts';
-import { defaultWebSocketLimits, WebSocketTransport } from './sockets/websocket-transport.ts';
+import {
+  defaultWebSocketLimits,
+  WebSocketTransport,
+  type WebSocketTransportOptions,
+} from './sockets/websocket-transport.ts';
 import { checkName } from './sources/dns-name.ts';
-import { openSource } from './sources/open-source.ts';
+import { type OpenSource, openSource } from './sources/open-source.ts';
 import { openSink } from './trace/trace-sinks.ts';
 import { Tracer } from './trace/tracer.ts';
 
@@ -39,11 +44,7 @@ import { Tracer } from './trace/tracer.ts';
  * ```
  */
 export async function createPeer(options?: PeerOptions): Promise<Peer> {
-  return await startPeer(resolveOptions(options, newIdentity), options);
-}
-
-/** @param options those from which `resolved` was made */
-export async function startPeer(resolved: ResolvedOptions, options?: PeerOptions): Promise<Peer> {
+  const resolved = resolveOptions(options, newIdentity);
   const { stateFile, trace, traceLimits } = resolved;
   const { port, ...network } = await openNetwork(resolved, options?.insecure === true);
   try {
@@ -63,16 +64,9 @@ interface Network extends Pick<NodeRuntimeOptions, 'discovery' | 'transport'> {
 }
 
 async function openNetwork(options: ResolvedOptions, isInsecure: boolean): Promise<Network> {
-  const { discovery, id, linkLimits, listen, logger, mesh, tls } = options;
-  const access = { ...(listen !== null && { listen }), ...(tls !== null && { tls }) };
-  if (discovery !== null) {
-    const { source } = discovery;
-    if (source.kind === 'name') await checkName(source);
-    // A peer whose port is in use starts without it (rule 13.2).
-    const strangersMax = Math.max(linkLimits.strangersMax, defaultWebSocketLimits.strangersMax);
-    return openSource(source, { ...access, limits: { portTimeoutMs: 0, strangersMax } });
-  }
-  const transport = new WebSocketTransport(access);
+  const { discovery, id, listen, logger, mesh } = options;
+  if (discovery !== null) return openDiscovery(discovery.source, options);
+  const transport = new WebSocketTransport(transportOptionsOf(options));
   const log = new Log(logger, { peer: id, mesh: mesh.name });
   if (listen !== null && 'server' in listen && isClusterWorker()) {
     const fault = 'If other workers share the port of listen.server, dials reach a random worker.';
@@ -89,4 +83,24 @@ async function openNetwork(options: ResolvedOptions, isInsecure: boolean): Promi
   // The port comes first. While the old process has it, that process votes and writes its files.
   // So the state file is read, and recovery begins (rule 7.3), only after that process has stopped.
   return { transport, port: await transport.takePort((message) => log.write('warn', message)) };
+}
+
+export async function openDiscovery(source: Source, options: ResolvedOptions): Promise<OpenSource> {
+  if (source.kind === 'name') await checkName(source);
+  const { limits, ...access } = transportOptionsOf(options);
+  // A peer whose port is in use starts without it (rule 13.2).
+  return openSource(source, { ...access, limits: { ...limits, portTimeoutMs: 0 } });
+}
+
+function transportOptionsOf({
+  linkLimits,
+  listen,
+  tls,
+}: ResolvedOptions): WebSocketTransportOptions {
+  const strangersMax = Math.max(linkLimits.strangersMax, defaultWebSocketLimits.strangersMax);
+  return {
+    ...(listen !== null && { listen }),
+    ...(tls !== null && { tls }),
+    limits: { strangersMax },
+  };
 }

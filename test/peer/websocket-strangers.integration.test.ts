@@ -6,9 +6,10 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { setImmediate } from 'node:timers/promises';
-import { afterEach, describe, expect, test } from 'vitest';
+import { afterEach, describe, expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { ConfigError } from '../../src/peer/api/errors.ts';
+import { createPeer } from '../../src/peer/create-peer.ts';
 import { isForServersOnly } from '../../src/peer/sockets/secure-options.ts';
 import { WebSocketTransport } from '../../src/peer/sockets/websocket-transport.ts';
 import { Cleanups, failureOf, loopback, until, upgraded } from '../harness/sockets.ts';
@@ -119,6 +120,18 @@ describe('WebSocketTransport', () => {
     connection.attach(events);
     await events.until('open');
     connection.destroy('Test over');
+    for (const socket of sockets) socket.destroy();
+  });
+
+  test('of a fixed voter keeps as many silent sockets as strangersMax allows', async () => {
+    const peer = await createPeer({ listen: loopback, limits: { strangersMax: 400 } });
+    onTestFinished(() => peer.close());
+    const url = peer.url ?? expect.unreachable();
+    const sockets = Array.from({ length: 300 }, () => socketTo({ url }).resume());
+    await Promise.all(sockets.map((socket) => once(socket, 'connect')));
+    // This answer comes after the peer has accepted all sockets.
+    await fetch(url.replace('ws:', 'http:'));
+    expect(sockets.filter((socket) => !socket.readable).length).toBe(0);
     for (const socket of sockets) socket.destroy();
   });
 

@@ -130,7 +130,8 @@ export interface PeerLimits {
   readonly recordsMax?: number | undefined;
   /**
    * Accepted connections whose clients have not yet proved their identity. Beyond this number, the
-   * oldest is closed.
+   * oldest is closed. The peer's own port keeps as many further sockets that have sent no request
+   * yet, and at least 256.
    *
    * @default 64; 1_024 with `discover`
    */

@@ -2,20 +2,13 @@
 
 import type { PeerOptions } from '../../../peer/api/options.ts';
 import type { Peer } from '../../../peer/api/peer.ts';
-import { createPeer, startPeer } from '../../../peer/create-peer.ts';
+import { createPeer, openDiscovery } from '../../../peer/create-peer.ts';
 import { MeshPeer } from '../../../peer/mesh-peer.ts';
 import { resolveOptions } from '../../../peer/options/resolve-options.ts';
 import type { DiscoverySource } from '../../../peer/runtime/discovery-source.ts';
 import { newIdentity } from '../../../peer/runtime/identity.ts';
 import { NodeRuntime } from '../../../peer/runtime/node-runtime.ts';
-import { checkName } from '../../../peer/sources/dns-name.ts';
-import { openSource } from '../../../peer/sources/open-source.ts';
 
-/**
- * An instance offers its address before it is listed (rule 13.2). A cron job is never listed, so
- * its vote would break the assumption of discovery. This peer offers only a listed address, and a
- * peer without an address gets no vote. A folder lists every peer.
- */
 export async function joinMesh(options: PeerOptions): Promise<Peer> {
   const given = resolveOptions(options, newIdentity);
   if (given.discovery === null) return createPeer(options);
@@ -26,21 +19,26 @@ export async function joinMesh(options: PeerOptions): Promise<Peer> {
     maxClockDrift: options.maxClockDrift === undefined,
   };
   const resolved = { ...given, discovery: { ...given.discovery, keeps } };
-  const { listen, tls } = resolved;
-  const { source } = resolved.discovery;
-  if (listen === null) return startPeer(resolved, options);
-  if (source.kind === 'name') await checkName(source);
-  const access = { listen, ...(tls !== null && { tls }), limits: { portTimeoutMs: 0 } };
-  const { discovery: all, transport } = openSource(source, access);
+  const { source } = given.discovery;
+  const { discovery: all, transport } = await openDiscovery(source, resolved);
+  const discovery = source.kind === 'folder' ? all : offerOnlyListed(all);
+  const rest = { stateFile: null, watcher: null, isAlone: false };
+  return MeshPeer.open(resolved, new NodeRuntime({ discovery, transport, ...rest }));
+}
+
+/**
+ * An instance offers its address before it is listed (rule 13.2). A cron job is never listed, so
+ * its vote would break the assumption of discovery. This peer offers only a listed address, and a
+ * peer without an address gets no vote. A folder lists every peer.
+ */
+function offerOnlyListed(source: DiscoverySource): DiscoverySource {
   const listed = new Set<string>();
-  const discovery: DiscoverySource = {
+  return {
     async list() {
-      const list = await all.list();
+      const list = await source.list();
       for (const address of list) listed.add(address);
       return list;
     },
-    addressesOf: (url) => all.addressesOf(url).filter((address) => listed.has(address)),
+    addressesOf: (url) => source.addressesOf(url).filter((address) => listed.has(address)),
   };
-  const rest = { stateFile: null, watcher: null, isAlone: false };
-  return MeshPeer.open(resolved, new NodeRuntime({ discovery, transport, ...rest }));
 }
