@@ -312,3 +312,63 @@ describe('downgrade() of the lock of a leader', () => {
     expect(await world.run(ran)).toBe('again');
   });
 });
+
+describe('work that outlasts a steal', () => {
+  /** A second election object of the peer has campaigned since before the steal. */
+  async function stolen(kind: 'election' | 'singleton' = 'election') {
+    const { world, peer } = await onePeer({ allowSteal: true });
+    const { opened, open } = gate();
+    const log: string[] = [];
+    const first =
+      kind === 'election'
+        ? peer.elect('chief')
+        : peer.singleton('chief', () => opened, { per: 'always' });
+    if ('run' in first) void first.run(() => opened);
+    await world.settle();
+    const second = peer.elect('chief');
+    const ran = second.run(() => log.push('second'));
+    await world.run(peer.locks.request('chief', { steal: true }, () => {}));
+    void first[Symbol.asyncDispose]();
+    await world.settle();
+    return { world, peer, open, log, second, ran };
+  }
+
+  test.each(['election', 'singleton'] as const)('of one %s delays all others', async (kind) => {
+    const { world, peer, open, log, ran } = await stolen(kind);
+    const third = peer.elect('chief').run(() => log.push('third'));
+    await world.advance(5_000);
+    expect(log).toEqual([]);
+    // Another peer can lead meanwhile.
+    expect(peer.status()).toMatchObject({ held: 0, pending: 0 });
+    expect(await world.run(peer.elect('other').run(() => 'done'))).toBe('done');
+    open();
+    await world.run(Promise.all([ran, third]));
+    expect(log).toEqual(['second', 'third']);
+  });
+
+  test('does not delay resign() and close() of another object', async () => {
+    const { world, second, ran } = await stolen();
+    await world.run(second.resign());
+    await world.run(second.close());
+    expect(await errorOf(ran)).toMatchObject({ name: 'AbortError' });
+  });
+
+  test('does not delay the end of another run when the peer closes', async () => {
+    const { world, peer, ran } = await stolen();
+    await world.run(peer.close());
+    expect(await world.run(ran)).toBeUndefined();
+  });
+
+  test('may await a run of its own', async () => {
+    const { world, peer } = await onePeer({ allowSteal: true });
+    let inner: string | undefined;
+    const ran = peer.elect('chief').run(async (signal) => {
+      if (inner === undefined) await untilAborted(signal);
+      inner ??= await peer.elect('chief').run(() => 'done');
+      return inner;
+    });
+    await world.settle();
+    await world.run(peer.locks.request('chief', { steal: true }, () => {}));
+    expect(await world.run(ran)).toBe('done');
+  });
+});

@@ -69,8 +69,9 @@ export interface Election extends AsyncDisposable, EventEmitter {
 
   /**
    * Campaigns until this peer leads, and then runs `work`. If the peer loses the lead, `run` waits
-   * until `work` has settled, ignores its result, and campaigns again. So this object never runs
-   * two works at the same time. `run` continues while the mesh has no quorum, or is
+   * until `work` has settled, ignores its result, and campaigns again. One peer never runs two
+   * works of an election at the same time, even with several election objects. A `run` that the
+   * work itself calls is part of that work. `run` continues while the mesh has no quorum, or is
    * overloaded. Work that still runs a second after its signal aborted causes the warning
    * `ignored-signal`.
    *

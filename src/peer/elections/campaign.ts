@@ -17,6 +17,7 @@ import type { HeldLock } from '../locks/held-lock.ts';
 import type { LockManager } from '../locks/lock-manager.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
 import { isWithin, runHoldingNothing } from '../runtime/reentrancy.ts';
+import { RunningWorks } from './running-works.ts';
 import { type CampaignKind, Term } from './term.ts';
 
 export interface CampaignHost extends PeerContext {
@@ -36,6 +37,7 @@ export class Campaign {
   readonly #host: CampaignHost;
   readonly #claim: ClaimRequest;
   readonly #kind: CampaignKind;
+  readonly #works: RunningWorks;
   readonly #stop = new AbortController();
   readonly #callSite = captureCallSite();
   #term: Term | null = null;
@@ -43,6 +45,7 @@ export class Campaign {
   constructor(host: CampaignHost, claim: ClaimRequest, kind: CampaignKind) {
     this.#host = host;
     this.#kind = kind;
+    this.#works = RunningWorks.of(host.manager);
     this.#claim = { ...claim, isCampaign: true, signal: this.#stop.signal };
   }
 
@@ -103,13 +106,22 @@ export class Campaign {
   }
 
   async #obtain(): Promise<HeldLock> {
+    const name = this.#claim.resources[0]?.name ?? '';
+    const { signal } = this.#stop;
     for (let attempts = 1; ; attempts++) {
+      while (this.#works.hasOverdue(name)) {
+        await this.#works.nextEnd(name, signal);
+        signal.throwIfAborted();
+      }
       try {
-        return await this.#host.manager.obtain(this.#claim);
+        const lock = await this.#host.manager.obtain(this.#claim);
+        if (!this.#works.hasOverdue(name)) return lock;
+        // The other work may never settle, so let another peer lead.
+        await lock.release();
       } catch (error) {
         if (!(error instanceof NoQuorumError || error instanceof OverloadedError)) throw error;
+        await this.pause(waits, attempts);
       }
-      await this.pause(waits, attempts);
     }
   }
 
@@ -117,6 +129,7 @@ export class Campaign {
   async #work<T>(term: Term, work: LeaderWork<T>): Promise<Outcome<Awaited<T>>> {
     const { lock, signal } = term;
     const { scope } = this.#host.manager;
+    const onSettled = this.#works.add(lock);
     try {
       if (signal.aborted) return over;
       const value = await scope.work(lock, () => work(signal, lock));
@@ -127,6 +140,7 @@ export class Campaign {
       return overBy(lock);
     } finally {
       term.onSettled();
+      onSettled();
       await lock.release();
     }
   }

@@ -1,6 +1,6 @@
 /**
  * The time from a leader's grant to the end of its work. The peer waits for work that ignores its
- * signal, because one process must never run two works at once. So the term reports such work.
+ * signal, because one peer must never run two works at once. So the term reports such work.
  */
 
 import { LockLostError } from '../api/errors.ts';
