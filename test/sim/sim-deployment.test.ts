@@ -1,6 +1,7 @@
 /** `runSim` with the option `discovery`, and the calls of its deployment. */
 
 import { describe, expect, test } from 'vitest';
+import { peerParts } from '../../src/peer/peer-parts.ts';
 import { runSim, type Sim, type SimOptions, swarm } from '../../src/sim/index.ts';
 
 /** Founds within three seconds. */
@@ -140,5 +141,30 @@ describe('invalid input', () => {
   test('includes a deployment without discovery', async () => {
     const run = runSim({ nodes: 1 }, (sim) => sim.deployment.scale(2));
     await expect(run).rejects.toThrow('must have the option discovery');
+  });
+});
+
+describe('checkAtRest() two leases after a roll', () => {
+  const options = { discovery: {}, nodes: 4, peer: { lease: 2_000 }, seeds: 2 };
+  async function roll(sim: Sim): Promise<void> {
+    await sim.sleep(60_000);
+    await sim.deployment.roll();
+    await sim.sleep(2 * sim.mesh.lease);
+  }
+
+  test('allows the dials to the departed instances', async () => {
+    await runSim(options, async (sim) => {
+      await roll(sim);
+      sim.checkAtRest();
+    });
+  });
+
+  test('finds one spare timer', async () => {
+    const run = runSim(options, async (sim) => {
+      await roll(sim);
+      peerParts.get(sim.node('e').peer)?.runtime.setTimer(1_000, () => {});
+      sim.checkAtRest();
+    });
+    await expect(run).rejects.toThrow(/e has \d+ timers set/);
   });
 });

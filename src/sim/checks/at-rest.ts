@@ -49,8 +49,9 @@ export class AtRest extends Checker {
 
   #checkProcess(host: Host): void {
     const { timerCount } = host.process;
-    // Discovery has its own timer.
-    if (timerCount > (host.instance === null ? 1 : 2))
+    // Discovery has its own timer, and one for each dial: it asks departed instances for a while.
+    const dialCount = this.model.world.network.dialCountOf(host.process);
+    if (timerCount > (host.instance === null ? 1 : 2 + dialCount))
       this.violate(`at rest, ${host.name} has ${timerCount} timers set`);
     const status = host.peer?.status();
     if (status === undefined || status.held + status.pending === 0) return;

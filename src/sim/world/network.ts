@@ -53,6 +53,8 @@ export class Network {
   readonly #links = new Map<string, Link>();
   readonly #listeners = new Map<string, Listening>();
   readonly #pairs = new Set<Pair>();
+  /** The dials that have neither reached a listener nor ended. */
+  readonly #dialling = new Set<End>();
   readonly #remembered = new Map<Link, Map<number, Uint8Array>>();
   /** Machines that do not answer, not even to refuse a connection. */
   readonly #dark = new Set<string>();
@@ -107,6 +109,11 @@ export class Network {
     return [...this.#pairs].filter(({ dialler }) => dialler.isOpen).length;
   }
 
+  /** How many dials of a process have neither reached a listener nor ended. */
+  dialCountOf(process: Actor): number {
+    return [...this.#dialling].filter(({ actor }) => actor === process).length;
+  }
+
   /** Breaks the connections between two machines. Each end closes after its own delay. */
   reset(one: string, other: string, delaysUs: readonly [number, number]): void {
     for (const { dialler, acceptor } of this.#between(one, other)) {
@@ -142,6 +149,7 @@ export class Network {
     for (const [url, listening] of [...this.#listeners]) {
       if (listening.actor === actor) this.#listeners.delete(url);
     }
+    for (const end of this.#dialling) if (end.actor === actor) this.#dialling.delete(end);
     if (how === 'silent') this.darken(actor.name);
     for (const pair of [...this.#pairs]) {
       for (const end of [pair.dialler, pair.acceptor]) if (end.actor === actor) end.die(how);
@@ -177,6 +185,7 @@ export class Network {
     const dial = { from, url, there: this.link(from.name, to), back: this.link(to, from.name) };
     const wire = this.#wire(from.name, isProgram, () => this.#forget(end));
     const end = new End(wire, from, { link: dial.there, remote: `${to}:7400` });
+    this.#dialling.add(end);
     dial.there.whenOpen(dialParcel('dial', wire, end), () => {
       const delayUs = dial.there.delayUs(dial.there.next());
       const run = (): void => this.#arrive(dial, end, wire);
@@ -205,6 +214,7 @@ export class Network {
     this.#ports += 1;
     const remote = `${from.name}:${this.#ports}`;
     const acceptor = new End(wire, listening.actor, { link: back, remote });
+    this.#dialling.delete(end);
     end.meet(acceptor);
     this.#pairs.add({ dialler: end, acceptor });
     const { actor } = listening;
@@ -239,6 +249,7 @@ export class Network {
   }
 
   #forget(end: End): void {
+    this.#dialling.delete(end);
     for (const pair of [...this.#pairs]) {
       if (pair.dialler === end || pair.acceptor === end) this.#forgetIfGone(pair);
     }
