@@ -151,16 +151,20 @@ function withoutIdleGuesses(moves: readonly Move[], { isStrict }: LockRules): re
 /**
  * Renumbers the holds and returns their count. A client may reuse a hold: a grant begins a new hold
  * if one grant and one end have returned before it. The end may return at the moment of the new
- * call, except if a refusal could need both holds as its reason.
+ * call, except if a refusal could need both holds as its reason, or if a look or a downgrade at
+ * that moment could belong to either hold.
  */
 function splitHolds(moves: readonly Move[], { isStrict }: LockRules): number {
   let count = 0;
   for (const own of groupBy(moves, ({ hold }) => hold)) {
     own.sort((one, other) => one.call - other.call);
+    const uses = own.filter(({ kind }) => kind === 'held' || kind === 'share');
+    const usedAt = new Set(uses.map(({ call }) => call));
     let [grants, ends] = [0, 0];
     let [until, endUntil] = [-Infinity, -Infinity];
     for (const move of own) {
-      const isPast = until < move.call && endUntil <= move.call;
+      const hasEnded = usedAt.has(move.call) ? endUntil < move.call : endUntil <= move.call;
+      const isPast = until < move.call && hasEnded;
       if (move.kind === 'grant' && grants === 1 && ends === 1 && isPast) {
         count += 1;
         [grants, ends] = [0, 0];

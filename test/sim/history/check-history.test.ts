@@ -166,3 +166,16 @@ test('without hold, spaces do not join the locks of two clients', () => {
   ]);
   expect(verdict).toBe('ok');
 });
+
+test.each([look, downgrade])('a call at the time of a new grant may use the old hold', (use) => {
+  const history = [
+    grant('a', 0),
+    release('a', 4),
+    grant('a', 5, { return: 20 }),
+    use('a', 5),
+    grant('b', 5, { return: 5 }),
+    release('b', 10),
+  ];
+  expect(checkHistory(history).verdict).toBe('ok');
+  expect(checkHistory(history.toReversed()).verdict).toBe('ok');
+});
