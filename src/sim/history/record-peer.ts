@@ -237,6 +237,7 @@ class RecordedPeer extends CheckedEmitter implements Peer {
         call: this.#recorder.call({ ...asked, op: isTry ? 'try' : 'acquire' }),
       };
     });
+    const calledAt = this.#recorder.now();
     const granted = <Result extends Lock | null>(lock: Result): Result | Lock => {
       let recorded: Result | Lock = lock;
       for (const { asked, name, call } of calls) {
@@ -244,7 +245,7 @@ class RecordedPeer extends CheckedEmitter implements Peer {
         else if (calls.length > 1 && name !== lock.name) call.cancel();
         else {
           call.answer('ok', lock.token);
-          recorded = new RecordedLock(lock, asked, this.#recorder);
+          recorded = new RecordedLock(lock, { ...asked, calledAt }, this.#recorder);
         }
       }
       return recorded;

@@ -12,23 +12,29 @@ export interface HeldOf {
   readonly hold: string;
 }
 
+interface Asked extends HeldOf {
+  /** When the lock was requested. */
+  readonly calledAt: number;
+}
+
 export class RecordedLock implements Lock, RecordedHold {
   readonly client: string;
   readonly #lock: Lock;
   readonly #of: HeldOf;
   readonly #recorder: HistoryRecorder;
-  /** The latest moment at which the lock was certainly held. */
+  /** The latest moment at which the lock was certainly held, or else the time of its call. */
   #heldAt: number;
   #isOver = false;
 
-  constructor(lock: Lock, of: HeldOf, recorder: HistoryRecorder) {
+  constructor(lock: Lock, { calledAt, ...of }: Asked, recorder: HistoryRecorder) {
     this.client = of.client;
     this.#lock = lock;
     this.#of = of;
     this.#recorder = recorder;
-    this.#heldAt = recorder.now();
-    bindMethods<Lock>(this, ['release']);
+    const before = recorder.now();
     // The lock may be lost before its holder receives it.
+    this.#heldAt = lock.held ? before : calledAt;
+    bindMethods<Lock>(this, ['release']);
     if (lock.signal.aborted) this.#end();
     else {
       recorder.begin(this);
@@ -99,11 +105,16 @@ export class RecordedLock implements Lock, RecordedHold {
   }
 
   async release(): Promise<void> {
-    // The lease may have expired before the signal aborts.
-    if (!this.#isOver && !this.#lock.held) this.#end();
     if (this.#isOver) return await this.#lock.release();
-    this.#over();
+    // Record the call first: the lock must be held at that time, even if the process pauses here.
     const called = this.#recorder.call({ ...this.#of, op: 'release' });
+    // The lease may have expired before the signal aborts.
+    if (!this.#lock.held) {
+      called.cancel();
+      this.#end();
+      return await this.#lock.release();
+    }
+    this.#over();
     const released = this.#lock.release();
     called.answer('ok');
     await released;

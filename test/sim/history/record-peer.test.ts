@@ -123,3 +123,29 @@ test.each([undefined, null, {}, { now: 5 }])('a recorder with %j asks for a cloc
   expect(create).toThrow(HistoryError);
   expect(create).toThrow('now must be a function');
 });
+
+test.each(['grant', 'release'])('a pause just before a %s is recorded is legal', async (step) => {
+  let moment = 0;
+  let isHeld = true;
+  let pausesAfterLook = false;
+  const recorder = new HistoryRecorder({ now: () => ++moment });
+  const pause = (): void => {
+    isHeld = false;
+    recorder.call({ client: 'b', op: 'acquire', names: ['x'] }).answer('ok', 2);
+  };
+  const own = {
+    ...{ names: ['x'], token: 1, signal: new AbortController().signal, release: () => {} },
+    get held(): boolean {
+      const wasHeld = isHeld;
+      if (pausesAfterLook) pause();
+      return wasHeld;
+    },
+  };
+  const peer = { id: 'a', acquire: async () => own } as unknown as Peer;
+  const acquired = recordPeer(peer, recorder).acquire('x');
+  if (step === 'grant') pause();
+  const lock = await acquired;
+  pausesAfterLook = step === 'release';
+  await lock.release();
+  expect(checkHistory(recorder.operations).verdict).toBe('ok');
+});
