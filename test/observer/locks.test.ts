@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { observePeer } from '../../src/tools/observer/index.ts';
+import { describeLongestWait } from '../../src/tools/report/summary.ts';
 import { errorOf, untilAborted } from '../harness/waiting.ts';
 import { observedMesh } from './observed-mesh.ts';
 
@@ -50,6 +51,19 @@ test.each([0, 5_000])('a long queue is counted, and cut, with linger %i', async 
   await world.settle();
   const [lock] = (await world.run(observer.locks({ name: 'x' }))).locks;
   expect([lock?.holderCount, lock?.waiterCount, lock?.waiters.length]).toEqual([1, 150, 100]);
+});
+
+test('the longest wait counts, also if its call is not first in the queue', async () => {
+  const { world, observer, a, b } = await observedMesh(['a', 'b', 'c']);
+  await world.run(Promise.all([a.acquire('x', { linger: 1_000 }), a.acquire('y')]));
+  void errorOf(a.acquire('x', { linger: 1_000 }));
+  for (const name of ['y', 'x']) {
+    await world.advance(1_000);
+    void errorOf(b.acquire(name));
+  }
+  await world.advance(1_000);
+  const report = await world.run(observer.locks());
+  expect(describeLongestWait(report)).toContain('The longest wait is 3.0 s, for x.');
 });
 
 test('the count and the search go beyond 10,000 names', async () => {

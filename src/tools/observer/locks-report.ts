@@ -111,7 +111,7 @@ function withBoundedHolding(locks: readonly LockReport[]): LockReport[] {
 }
 
 function rankOf({ holders, waiters }: ListedQueue | LockReport): number {
-  return waiters[0]?.since ?? uncontended + (holders[0]?.since ?? 0);
+  return Math.min(uncontended + (holders[0]?.since ?? 0), ...waiters.map(({ since }) => since));
 }
 
 /** The voters of a group know the same names, so each group counts once. */

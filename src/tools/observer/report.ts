@@ -179,7 +179,10 @@ export interface LocksReport {
   readonly at: number;
   /** The id of the asked peer. */
   readonly from: string;
-  /** The longest wait first, then the oldest holder. A free name is not listed. */
+  /**
+   * The longest wait first, then the oldest holder. A free name is not listed. The voters cut the
+   * list, and they do not see how long a call with `linger` has waited behind its own peer.
+   */
   readonly locks: readonly LockReport[];
   /** How many names match, listed or not. Cached locks and remembered runs count, too. */
   readonly total: number;
@@ -281,7 +284,7 @@ export interface JobReport {
   readonly tookMs: number | null;
   /** The name of the lock that the run holds while it works. */
   readonly lock: string;
-  /** The longest of the last 8 times between two fires; `null` after one fire, and for texts. */
+  /** The longest of the last 8 gaps between starts of runs; `null` after one run, or for texts. */
   readonly intervalMs: number | null;
   /** Whether the run started more than 1.1 times `intervalMs`, plus one minute, ago. */
   readonly overdue: boolean;

@@ -3,9 +3,9 @@
 import { printable, printableName } from '../../peer/api/printable.ts';
 import type { LocksReport, MeshReport } from '../observer/report.ts';
 import { explainLock } from '../report/explain-lock.ts';
-import { isInUse, type LockRow, lockCells } from '../report/lock-rows.ts';
+import { formatLongestWait, isInUse, type LockRow, lockCells } from '../report/lock-rows.ts';
 import { describeUnanswered } from '../report/summary.ts';
-import { commandFor, formatCount, formatDuration } from '../report/text.ts';
+import { commandFor, formatCount } from '../report/text.ts';
 import type { ChosenLock, Claim, Row } from './snapshot.ts';
 
 export const rowsMax = 13;
@@ -25,9 +25,9 @@ export function describeRow(row: LockRow, { mesh }: MeshReport, { at }: LocksRep
   return { key, name, holder, kind, age, waiting, isStuck };
 }
 
-export function describeQueue({ waiters, waiterCount }: LockRow, { at }: LocksReport): string {
-  const wait = formatDuration(at - (waiters[0]?.since ?? at));
-  return `has ${formatCount(waiterCount, 'waiter')}. The longest wait is ${wait}.`;
+export function describeQueue(row: LockRow, { at }: LocksReport): string {
+  const wait = formatLongestWait(row, at);
+  return `has ${formatCount(row.waiterCount, 'waiter')}. The longest wait is ${wait}.`;
 }
 
 /** @param count how many rows the report has, shown or not */

@@ -41,12 +41,17 @@ export function isActive({ holders, waiterCount }: LockReport): boolean {
   return waiterCount > 0 || holders.some(isInUse);
 }
 
+/** The first waiter need not be the oldest: it may steal, or have passed a follower (rule 8.5). */
+export function formatLongestWait({ waiters }: LockReport, at: number): string {
+  return formatDuration(at - Math.min(at, ...waiters.map(({ since }) => since)));
+}
+
 /** The columns LOCK, HELD BY, FOR and WAITING. */
 export function lockCells(lock: LockReport, at: number): [string, string, string, string] {
   const [holder] = lock.holders;
   const [waiter] = lock.waiters;
   const wait = isBlocking(lock)
-    ? `${lock.waiterCount}, up to ${formatDuration(at - (waiter?.since ?? at))}`
+    ? `${lock.waiterCount}, up to ${formatLongestWait(lock, at)}`
     : formatCount(lock.waiterCount, 'candidate');
   return [
     printableName(lock.name),

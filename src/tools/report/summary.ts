@@ -5,7 +5,7 @@ import { printable, printableName } from '../../peer/api/printable.ts';
 import type { LocksReport, MeshReport, PeerEntry } from '../observer/report.ts';
 import { askedStatus, isDiscovered } from './faults-model.ts';
 import type { Line } from './line.ts';
-import { isBlocking, lockRows } from './lock-rows.ts';
+import { formatLongestWait, isBlocking, lockRows } from './lock-rows.ts';
 import { commandFor, formatCount, formatDuration, formatList } from './text.ts';
 
 export interface VoterRow extends PeerEntry {
@@ -127,7 +127,7 @@ export function countWaiters(count: number): string {
 export function describeLongestWait(locks: LocksReport): string | null {
   const lock = lockRows(locks).find(isBlocking);
   if (lock?.waiters[0] === undefined) return null;
-  const wait = formatDuration(locks.at - lock.waiters[0].since);
+  const wait = formatLongestWait(lock, locks.at);
   const command = commandFor('locks', lock.name);
   return `The longest wait is ${wait}, for ${printableName(lock.name)}. See: ${command}`;
 }
