@@ -169,7 +169,7 @@ describe('errorOf()', () => {
     expect(isBusy({ reason: 'timeout', standing: waits }, 2)).toBe(true);
     expect(messageOf({ reason: 'timeout', standing: waits })).toBe(
       'Cannot acquire "x": not granted within 500 ms, behind an older claim of this peer that ' +
-        'waits for its first quorum of voters',
+        'waits for a quorum of voters',
     );
   });
 

@@ -208,7 +208,7 @@ function overloadedError(
   return new OverloadedError(`Cannot acquire ${describeRequest(request)}: ${why}`, { names, by });
 }
 
-const behindOlder = 'behind an older claim of this peer that waits for its first quorum of voters';
+const behindOlder = 'behind an older claim of this peer that waits for a quorum of voters';
 
 const emptyGroup: GroupAsked = { names: [], voters: [], seen: true };
 

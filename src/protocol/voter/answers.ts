@@ -223,7 +223,7 @@ export function outdateVotes(entries: readonly Entry[]): void {
   for (const entry of entries) if (hasVote(entry)) entry.answer = 'nothing';
 }
 
-/** Counts the whole queue, which takes no walk. 0 is exact: it shows that the lock is free. */
+/** Counts the whole queue, which takes no walk. Returns 0 if no conflicting entry is ahead. */
 function estimateAhead(entry: Entry): number {
   if (isFirst(entry)) return 0;
   let ahead = 0;
