@@ -189,7 +189,7 @@ function passedChecks(report: MeshReport, faults: readonly Fault[]): Lines {
       ? pass('No peer knows of a second mesh', 'two-meshes')
       : pass('No voter sees two processes with one id', 'duplicate-id')),
     ...pass(`The clocks are at most ${formatDuration(clockSpreadMs(report))} apart`, 'clock'),
-    ...pass(`No event loop was blocked for half a lease ${lately}`, 'stall'),
+    ...pass(`No peer noticed a pause of half a lease ${lately}`, 'stall'),
     ...(hasStateFile ? pass('The latest write of each state file succeeded', 'state-file') : []),
   ];
 }
