@@ -90,7 +90,7 @@ export interface PeerReport {
   readonly refusals: readonly RefusalReport[];
   /** The latest events, oldest first. */
   readonly events: readonly EventReport[];
-  /** The latest pauses of the event loop of at least 1 s or half a lease, oldest first. */
+  /** The latest pauses that delayed a timer by at least 1 s or half a lease, oldest first. */
   readonly stalls: readonly StallReport[];
   /** `null` if the peer has no state file. */
   readonly stateFile: {
