@@ -3,7 +3,7 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { runSim, type Sim } from '../../src/sim/index.ts';
+import { runSim, type Sim, swarm } from '../../src/sim/index.ts';
 
 const shortLease = { peer: { lease: 1_000 } };
 
@@ -199,5 +199,33 @@ describe('request()', () => {
       expect(await failed).toBe('No such row');
       expect(sim.now).toBeGreaterThan(1_000);
     });
+  });
+});
+
+describe('a hostile link', () => {
+  test('leaves the messages of a channel whole, in order and single', async () => {
+    const faults = swarm({ kinds: ['hostile'], for: 2_000 });
+    const { effects } = await runSim(
+      { ...shortLease, nodes: 2, faults, seeds: 20 },
+      async (sim) => {
+        const sent = Array.from({ length: 300 }, (_, at) => at);
+        const seen: unknown[] = [];
+        await sim.node('b').run(({ listen }) => {
+          listen('log', async (channel) => {
+            for await (const message of channel) seen.push(message);
+          });
+        });
+        await sim.node('a').run(async ({ connect, sleep }) => {
+          const channel = connect('b', 'log');
+          for (const message of sent) {
+            channel.send(message);
+            await sleep(10);
+          }
+        });
+        await sim.sleep(1_000);
+        expect(seen).toEqual(sent);
+      },
+    );
+    expect(effects['messages repeated']).toBeGreaterThan(0);
   });
 });

@@ -135,7 +135,7 @@ export class SimChannel implements AsyncIterable<unknown> {
 /** A marker that differs from every message. */
 const ended = Symbol('ended');
 
-/** Returns `ended` for invalid JSON, because a hostile link may have damaged the message. */
+/** Returns `ended` for invalid JSON, which is what `send` makes of a function or a symbol. */
 function parsed(bytes: Uint8Array): unknown {
   try {
     return JSON.parse(new TextDecoder().decode(bytes));

@@ -107,8 +107,10 @@ export class End implements Connection {
       return;
     }
     const index = link.next();
-    const mishap = link.mishap(index);
-    if (link.hostility !== null) this.#wire.remember(link, this.#sentCount, passed);
+    // A program relies on its channel as on TCP. Only peers detect mishaps.
+    const isHostile = link.hostility !== null && !this.#wire.isProgram;
+    const mishap = isHostile ? link.mishap(index) : null;
+    if (isHostile) this.#wire.remember(link, this.#sentCount, passed);
     if (mishap !== null) this.#spoil(mishap, passed, index);
     else this.#carry(passed, index);
   }
