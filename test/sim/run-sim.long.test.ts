@@ -245,3 +245,18 @@ describe('the real world', () => {
     expect(Math.random()).toBeLessThan(1);
   });
 });
+
+describe('a failure of twice', () => {
+  test.each([1, 3])('passes one trace to the option trace, with %i seeds', async (seeds) => {
+    const lastEvents: unknown[] = [];
+    let runs = 0;
+    await failureOf(
+      { seeds, twice: true, trace: (trace) => lastEvents.push(trace.at(-1)) },
+      (sim) => {
+        runs += 1;
+        return sim.sleep(runs);
+      },
+    );
+    expect(lastEvents).toMatchObject([{ type: 'violation', check: 'twice' }]);
+  });
+});

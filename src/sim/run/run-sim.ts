@@ -212,6 +212,10 @@ class Seeds {
     const message =
       `Two runs of one seed differ at event ${event}: ${first}; then ${second}. ` +
       'Check for state that the scenario keeps between runs.';
+    const recorder = this.#createRecorder();
+    if (recorder !== undefined) await this.#play(seed, steps, recorder);
+    recorder?.onViolation('twice', message);
+    this.emitTrace();
     const error = new SimDifferenceError(message);
     const failure = { source: 'twice', error, atMs: run.simulatedMs };
     throw this.#failureOf({ ...run, failure }, [], []);

@@ -218,8 +218,8 @@ export interface SimOptions {
   readonly timeout?: number | undefined;
   /**
    * Receives the trace of one run, for example to pass it to `traceToHtml`. After a failure, this
-   * is the failing run with the fewest faults. Otherwise it is the run of the last seed, or of
-   * `replay`.
+   * is the failing run with the fewest faults, or one more run of the seed that failed `twice`.
+   * Otherwise it is the run of the last seed, or of `replay`.
    *
    * @default none is recorded
    */
