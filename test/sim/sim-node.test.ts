@@ -226,3 +226,34 @@ describe('run()', () => {
     });
   });
 });
+
+describe('overlapping pauses', () => {
+  test.each(['pause', 'suspend'] as const)('last until the last %s ends', async (how) => {
+    await runSim({}, async (sim) => {
+      const node = sim.node('a');
+      const before = node.clock.monotonic;
+      node[how](300);
+      node.pause(100);
+      node.suspend(100);
+      await sim.sleep(200);
+      expect(node.isPaused).toBe(true);
+      expect(node.clock.monotonic === before).toBe(how === 'suspend');
+      await sim.sleep(200);
+      expect(node.isPaused).toBe(false);
+    });
+  });
+
+  test.each(['pause', 'suspend'] as const)('leave a clock frozen after a %s', async (how) => {
+    await runSim({}, async (sim) => {
+      const node = sim.node('a');
+      const before = node.clock.monotonic;
+      node.clock.freeze();
+      node[how](100);
+      await sim.sleep(200);
+      expect(node.clock.monotonic).toBe(before);
+      sim.heal();
+      await sim.sleep(1);
+      expect(node.clock.monotonic).toBeGreaterThan(before);
+    });
+  });
+});

@@ -166,13 +166,16 @@ export class Faults {
       case 'stop':
         return this.#stop(host, fault.drainMs);
       case 'pause':
-        machine.pause();
-        return () => this.#thaw(host);
-      case 'suspend':
-        this.#setup.world.effects.count('processes suspended');
-        machine.pause();
-        machine.clock.freeze(this.#setup.world.kernel.nowUs);
-        return () => this.#thaw(host);
+      case 'suspend': {
+        // A plan may use one fault object in several steps.
+        const cause = {};
+        machine.pause(cause);
+        if (fault.do === 'suspend') {
+          this.#setup.world.effects.count('processes suspended');
+          machine.clock.freeze(this.#setup.world.kernel.nowUs, cause);
+        }
+        return () => this.#thaw(host, cause);
+      }
       case 'slow':
         machine.turnCostUs = fault.turnUs;
         return () => {
@@ -207,10 +210,11 @@ export class Faults {
     };
   }
 
-  #thaw({ machine, process }: Host): void {
-    machine.clock.thaw(this.#setup.world.kernel.nowUs);
+  /** Ends the pause and the freeze with this cause, or all of them. */
+  #thaw({ machine, process }: Host, cause?: object): void {
+    machine.clock.thaw(this.#setup.world.kernel.nowUs, cause);
     process.onClockChange();
-    machine.resume();
+    machine.resume(cause);
   }
 
   #jump({ machine }: Host, ms: number): void {

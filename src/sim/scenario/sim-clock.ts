@@ -60,13 +60,13 @@ export class SimClock {
    */
   freeze(): void {
     this.#runState.judge?.noteFrozen();
-    this.#host.machine.clock.freeze(this.#runState.world.kernel.nowUs);
+    this.#host.machine.clock.freeze(this.#runState.world.kernel.nowUs, this);
     this.#host.process.onClockChange();
   }
 
-  /** Restarts a frozen clock from the time at which it stopped. */
+  /** Ends `freeze()`. The clock continues from where it stopped, unless the node is suspended. */
   thaw(): void {
-    this.#host.machine.clock.thaw(this.#runState.world.kernel.nowUs);
+    this.#host.machine.clock.thaw(this.#runState.world.kernel.nowUs, this);
     this.#host.process.onClockChange();
   }
 }

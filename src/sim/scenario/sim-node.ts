@@ -254,7 +254,7 @@ export class SimNode {
   /**
    * Pauses the process, like a long garbage collection. Its clocks continue to run. Timers and
    * messages that become due during the pause are handled in one burst afterwards. If pauses
-   * overlap, the first one that ends resumes the process.
+   * overlap, the last one that ends resumes the process.
    *
    * @param ms for how many milliseconds; without it, until `resume()` or `sim.heal()`
    * @throws `TypeError` for an invalid time

@@ -21,7 +21,8 @@ export class MachineClock {
   #shownUs: number;
   #sinceUs = 0;
   #driftPpm: number;
-  #isFrozen = false;
+  /** The causes of the freezes that have not ended. */
+  readonly #freezes = new Set<object>();
   #offsetUs: number;
 
   constructor({ offsetMs, driftPpm }: ClockSetting, startUs: number) {
@@ -32,7 +33,7 @@ export class MachineClock {
 
   /** The monotonic clock in microseconds. The value may have a fraction. */
   monotonicUs(trueUs: number): number {
-    if (this.#isFrozen) return this.#shownUs;
+    if (this.isFrozen) return this.#shownUs;
     const elapsedUs = trueUs - this.#sinceUs;
     return this.#shownUs + elapsedUs + Math.floor((elapsedUs * this.#driftPpm) / 1_000_000);
   }
@@ -49,7 +50,7 @@ export class MachineClock {
 
   /** Whether the monotonic clock is stopped. */
   get isFrozen(): boolean {
-    return this.#isFrozen;
+    return this.#freezes.size > 0;
   }
 
   /** The true time at which the monotonic clock will show `monotonicUs`, if nothing changes. */
@@ -69,14 +70,16 @@ export class MachineClock {
   }
 
   /** Stops the monotonic clock. The wall clock continues to run. */
-  freeze(trueUs: number): void {
+  freeze(trueUs: number, cause: object = this): void {
     this.#rebase(trueUs);
-    this.#isFrozen = true;
+    this.#freezes.add(cause);
   }
 
-  thaw(trueUs: number): void {
+  /** Ends the freeze with this cause, or all freezes. */
+  thaw(trueUs: number, cause?: object): void {
     this.#rebase(trueUs);
-    this.#isFrozen = false;
+    if (cause === undefined) this.#freezes.clear();
+    else this.#freezes.delete(cause);
   }
 
   #rebase(trueUs: number): void {

@@ -14,7 +14,8 @@ export class Machine {
   readonly #line: Task[] = [];
   /** The queued timers that have already moved to the end of the queue once. */
   readonly #passed = new Set<Task>();
-  #pausedUntilUs = 0;
+  /** The causes of the pauses that have not ended. */
+  readonly #pauses = new Set<object>();
   #busyUntilUs = 0;
   #isResuming = false;
 
@@ -25,7 +26,7 @@ export class Machine {
   }
 
   get isPaused(): boolean {
-    return this.#pausedUntilUs > this.#kernel.nowUs;
+    return this.#pauses.size > 0;
   }
 
   /** Whether the machine runs tasks at once: it is not paused or slow, and has no queue. */
@@ -41,13 +42,15 @@ export class Machine {
     return this.clock.wallMs(this.#kernel.nowUs);
   }
 
-  /** No task runs on this machine until `resume`. */
-  pause(): void {
-    this.#pausedUntilUs = Number.POSITIVE_INFINITY;
+  /** No task runs on this machine until each pause has ended. */
+  pause(cause: object = this): void {
+    this.#pauses.add(cause);
   }
 
-  resume(): void {
-    this.#pausedUntilUs = 0;
+  /** Ends the pause with this cause, or all pauses. */
+  resume(cause?: object): void {
+    if (cause === undefined) this.#pauses.clear();
+    else this.#pauses.delete(cause);
     this.#resumeLater();
   }
 
@@ -55,7 +58,7 @@ export class Machine {
   reset(): void {
     this.#line.length = 0;
     this.#passed.clear();
-    this.#pausedUntilUs = 0;
+    this.#pauses.clear();
     this.#busyUntilUs = 0;
   }
 
@@ -71,8 +74,7 @@ export class Machine {
   }
 
   get #isHeldUp(): boolean {
-    const { nowUs } = this.#kernel;
-    return this.#pausedUntilUs > nowUs || this.#busyUntilUs > nowUs;
+    return this.isPaused || this.#busyUntilUs > this.#kernel.nowUs;
   }
 
   #resumeLater(): void {
