@@ -138,3 +138,33 @@ describe('sim.stepwise()', () => {
     });
   });
 });
+
+describe('the links of stepwise', () => {
+  test('keep the holds of others after open()', async () => {
+    await runSim(options, (sim) => {
+      const links = [sim.link('a', 'b'), sim.link('a', 'outside')];
+      const steps = sim.stepwise();
+      for (const link of links) link.hold();
+      steps.open();
+      steps.open();
+      expect(links.map(({ isHeld }) => isHeld)).toEqual([true, true]);
+      sim.stepwise();
+      steps.open();
+      expect(sim.link('b', 'c').isHeld).toBe(true);
+    });
+  });
+
+  test.each(['open', 'heal'])('include those of later instances, until %s()', async (end) => {
+    await runSim({ discovery: { cache: 0, lag: 0 } }, async (sim) => {
+      const steps = sim.stepwise();
+      const node = sim.deployment.add({ boot: 0 });
+      await sim.sleep(1_000);
+      expect([sim.link('a', 'd').isHeld, sim.link('d', 'a').isHeld]).toEqual([true, true]);
+      expect(sim.link('d', 'outside').isHeld).toBe(false);
+      if (end === 'open') steps.open();
+      else sim.heal();
+      expect(sim.link('a', sim.deployment.add().id).isHeld).toBe(false);
+      await node.peer.ready();
+    });
+  });
+});

@@ -53,6 +53,8 @@ export class RunState {
   readonly trail: EventTrail;
   /** Called when the process of a host has ended. */
   readonly onDeath: Set<(host: Host) => void> = new Set();
+  /** Called before `heal` ends the faults. */
+  readonly onHeal: Set<() => void> = new Set();
   readonly judge: Judge | null;
   /** Begins the scheduled faults. */
   readonly chance: FaultSteps;
@@ -172,6 +174,7 @@ export class RunState {
 
   /** Ends all faults, and cancels the scheduled faults. */
   heal(): void {
+    for (const notify of this.onHeal) notify();
     for (const undo of this.#spoils) undo();
     this.chance.stop();
     this.faults.healAll();

@@ -1,7 +1,7 @@
 /** Manual delivery of messages. The scenario decides the order, and delivery takes no time. */
 
 import type { RunState } from '../run/run-state.ts';
-import { kindOfMessage, type Parcel, type ParcelWire } from '../world/link.ts';
+import { kindOfMessage, type Link, type Parcel, type ParcelWire } from '../world/link.ts';
 import type { Passing } from '../world/point.ts';
 import type { SimNodeName } from './sim-node.ts';
 
@@ -28,17 +28,21 @@ export class SimSteps {
   readonly #apart = new Set<string>();
   /** The connections that are still in their handshake. */
   readonly #strange = new Set<ParcelWire>();
+  readonly #passesBy = (parcel: Parcel): boolean => this.#passesByItself(parcel);
+  /** Holds a link if it joins two nodes. */
+  readonly #hold = (link: Link): void => {
+    const ends = this.#runState.hosts.filter(({ name }) => name === link.from || name === link.to);
+    if (ends.length === 2) link.holdEach(this.#passesBy);
+  };
 
   /** @internal */
   constructor(runState: RunState, idOf: (which: SimNodeName) => string) {
     this.#runState = runState;
     this.#idOf = idOf;
-    for (const { name: from } of runState.hosts) {
-      for (const { name: to } of runState.hosts) {
-        if (from === to) continue;
-        runState.world.network.link(from, to).holdEach((parcel) => this.#passesByItself(parcel));
-      }
-    }
+    const { network } = runState.world;
+    for (const link of network.links()) this.#hold(link);
+    network.onLink.add(this.#hold);
+    runState.onHeal.add(() => network.onLink.delete(this.#hold));
     runState.points.listen((passing) => this.#note(passing));
   }
 
@@ -115,9 +119,11 @@ export class SimSteps {
     this.#runState.world.network.sever(this.#idOf(one), this.#idOf(other));
   }
 
-  /** Returns to automatic delivery. */
+  /** Returns to automatic delivery. Partitions and `link.hold()` stay. */
   open(): void {
-    for (const link of this.#runState.world.network.links()) link.releaseAll();
+    const { network } = this.#runState.world;
+    network.onLink.delete(this.#hold);
+    for (const link of network.links()) link.releaseEach(this.#passesBy);
   }
 
   /** Delivers one parcel of a handshake between the two nodes. */
@@ -145,7 +151,7 @@ export class SimSteps {
     return link.parcels;
   }
 
-  #link([to, from]: Ends): ReturnType<RunState['world']['network']['link']> {
+  #link([to, from]: Ends): Link {
     return this.#runState.world.network.link(from, to);
   }
 

@@ -80,7 +80,7 @@ export class Link {
   }
 
   get isHeld(): boolean {
-    return this.#holds > 0;
+    return this.#holds > 0 || this.#passesBy !== null;
   }
 
   get refusesDials(): boolean {
@@ -94,20 +94,18 @@ export class Link {
 
   release(): void {
     this.#holds = Math.max(0, this.#holds - 1);
-    if (this.isHeld) return;
-    for (const { pass } of this.#waiting.splice(0)) pass();
+    this.#flush();
   }
 
   /** Begins manual delivery: holds each parcel that fails `passesBy`. Delivery takes no time. */
   holdEach(passesBy: (parcel: Parcel) => boolean): void {
     this.#passesBy = passesBy;
-    this.hold();
   }
 
-  /** Ends manual delivery. */
-  releaseAll(): void {
-    this.#passesBy = null;
-    this.release();
+  /** Ends manual delivery, if it began with this `passesBy`. Each `hold` stays. */
+  releaseEach(passesBy: (parcel: Parcel) => boolean): void {
+    if (this.#passesBy === passesBy) this.#passesBy = null;
+    this.#flush();
   }
 
   /** The held parcels, oldest first. Calls to outside services have no parcel. */
@@ -181,6 +179,11 @@ export class Link {
     this.#refusals = 0;
     this.#holds = 0;
     this.#passesBy = null;
+    this.#flush();
+  }
+
+  #flush(): void {
+    if (this.isHeld) return;
     for (const { pass } of this.#waiting.splice(0)) pass();
   }
 
