@@ -3,7 +3,7 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { runSim, type SimProcess } from '../../src/sim/index.ts';
+import { runSim, type SimProcess, swarm } from '../../src/sim/index.ts';
 
 const shortLease = { peer: { lease: 1_000 } };
 
@@ -255,5 +255,59 @@ describe('overlapping pauses', () => {
       await sim.sleep(1);
       expect(node.clock.monotonic).toBeGreaterThan(before);
     });
+  });
+});
+
+describe('a paused program', () => {
+  test('notices a stop or an aborted sleep only after the pause', async () => {
+    await runSim({}, async (sim) => {
+      const [node, ending] = [sim.node('a'), new AbortController()];
+      const lines: string[] = [];
+      await sim.node('b').peer.acquire('x');
+      await node.run(({ peer, signal, sleep }) => {
+        signal.addEventListener('abort', () => lines.push('signal'));
+        peer.acquire('x').catch(() => lines.push('closed'));
+        sleep(500, { signal: ending.signal }).catch(() => lines.push('sleep'));
+      });
+      await sim.sleep(100);
+      node.pause(1_000);
+      ending.abort();
+      const stopped = node.stop();
+      await sim.sleep(999);
+      expect(lines).toEqual([]);
+      await stopped;
+      expect(lines).toEqual(['sleep', 'signal', 'closed']);
+    });
+  });
+
+  test('never notices a stop if it crashes first', async () => {
+    await runSim({}, async (sim) => {
+      const node = sim.node('a');
+      const { signal } = await node.run((process) => process);
+      node.pause();
+      const stopped = node.stop();
+      await sim.sleep(100);
+      node.crash();
+      await stopped;
+      await (await node.restart()).ready();
+      expect(signal.aborted).toBe(false);
+    });
+  });
+});
+
+describe('the stop of a swarm', () => {
+  test('aborts the signal of a program before its peer closes', async () => {
+    const states: string[] = [];
+    const faults = swarm({ kinds: ['stop'], for: 2_000 });
+    await runSim({ ...shortLease, faults, seeds: 5 }, async (sim) => {
+      for (const node of sim.nodes) {
+        void node.run(async ({ peer, signal, sleep }) => {
+          await sleep(60_000, { signal }).catch(() => states.push(peer.status().state));
+        });
+      }
+      await sim.sleep(5_000);
+    });
+    expect(states).toContain('ready');
+    expect(states.filter((state) => state.startsWith('clos'))).toEqual([]);
   });
 });

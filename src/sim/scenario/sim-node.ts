@@ -89,6 +89,7 @@ export class SimNode {
     this.id = host.name;
     this.clock = new SimClock(runState, host, index);
     host.onStarted = (peer) => this.#started(peer);
+    host.abortPrograms = () => this.#programs.map((program) => program.stop()).includes(true);
     host.onRemoved = () => {
       this.resume();
       for (const end of this.#revivals.splice(0)) end();
@@ -159,7 +160,7 @@ export class SimNode {
   /**
    * Stops the process, as a deploy does. The `signal` of each program aborts, then the peer closes,
    * then the process ends. The node stays down until `restart()` or `sim.heal()`. Does nothing if
-   * the node is already down.
+   * the node is already down. A paused node begins to stop when its pause ends.
    *
    * @returns once the process has ended
    * @throws `TypeError` for invalid options
@@ -175,7 +176,7 @@ export class SimNode {
     knownOptions(act, options, ['drain']);
     const drainMs = Math.round(msOf(act, options.drain ?? 0, 'drain'));
     if (!this.isUp) return;
-    for (const program of this.#programs) program.stop();
+    if (!this.isPaused) this.#host.abortPrograms();
     // Let the programs react to the abort before the peer closes.
     await new Promise<void>((resolve) => {
       this.#runState.later(0, resolve);
@@ -305,7 +306,7 @@ export class SimNode {
   /**
    * Runs a program on this node: the part of your service that uses locks. The program starts from
    * its beginning each time the process starts. Its waits through {@link SimProcess} return late
-   * after a pause, and never after a crash. If the program throws, the run fails. After `stop()`,
+   * after a pause, and never after a crash. If the program throws, the run fails. After a stop,
    * it may throw the reason of its `signal`, or a `PeerClosedError`.
    *
    * Virtual time advances only while the program waits. A loop that never waits fails the run, or

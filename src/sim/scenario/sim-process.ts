@@ -24,8 +24,8 @@ export interface SimProcess {
   /** The peer of this process. */
   readonly peer: Peer;
   /**
-   * Aborts when the scenario stops the node gracefully. It does not abort in a crash. The fault
-   * `stop` of a swarm only closes the peer, so the program's calls reject with `PeerClosedError`.
+   * Aborts when the scenario or a swarm stops the node gracefully, before the peer closes. It
+   * aborts late after a pause, and never in a crash.
    */
   readonly signal: AbortSignal;
   /**
@@ -94,6 +94,10 @@ function sleepOn(
     const onAbort = (): void => {
       if (!process.isAlive) return;
       timer.cancel();
+      if (process.machine.isPaused) {
+        process.endOfTurn(onAbort);
+        return;
+      }
       runState.waits.end(wait);
       runState.world.kernel.noteMicrotasks();
       reject(signal?.reason);

@@ -53,9 +53,11 @@ export class Program {
     kernel.after(0, { kind: 'operation', actor: process, detail: this.#name, run });
   }
 
-  /** Aborts the program's signal, because its process is about to end. */
-  stop(): void {
+  /** Aborts the program's signal. Returns `false` if it was already aborted. */
+  stop(): boolean {
+    if (this.#ending.signal.aborted) return false;
     this.#ending.abort();
+    return true;
   }
 }
 

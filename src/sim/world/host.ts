@@ -81,6 +81,8 @@ export class Host {
   isGone = false;
   /** Called with each peer that has started on this host. */
   onStarted: (peer: Peer) => void = () => {};
+  /** Aborts the signals of its programs. Returns whether any was not yet aborted. */
+  abortPrograms: () => boolean = () => false;
   /** Called when its instance is removed for good, so that its faults end. */
   onRemoved: () => void = () => {};
   readonly #world: HostWorld;
@@ -177,10 +179,13 @@ export class Host {
     this.#world.network.died(this.#process, network);
   }
 
-  /** Closes the peer as its application would, and ends the process. */
+  /** Aborts the programs, closes the peer, and ends the process. Waits for the end of a pause. */
   async stop(drainMs = 0): Promise<void> {
     const { process } = this;
+    if (this.machine.isPaused) await process.turnEnded();
     this.#world.kernel.noteMicrotasks();
+    // Let the programs react to the abort before the peer closes.
+    if (this.abortPrograms()) await process.turnEnded();
     await this.#peer?.close({ drain: drainMs });
     if (this.#process !== process || !process.isAlive) return;
     this.#peer = null;

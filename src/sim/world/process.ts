@@ -137,6 +137,16 @@ export class Process implements Runtime, Actor {
     });
   }
 
+  /** Resolves at the end of this turn: late after a pause, and never after a crash. */
+  turnEnded(): Promise<void> {
+    return new Promise((resolve) => {
+      this.endOfTurn(() => {
+        this.#kernel.noteMicrotasks();
+        resolve();
+      });
+    });
+  }
+
   /** Reschedules all timers, because the machine's clock has changed its rate. */
   onClockChange(): void {
     for (const timer of this.#timers) {
