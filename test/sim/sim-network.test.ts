@@ -229,3 +229,39 @@ describe('a hostile link', () => {
     expect(effects['messages repeated']).toBeGreaterThan(0);
   });
 });
+
+describe('a channel that still connects', () => {
+  test('delivers the messages that were sent before close()', async () => {
+    await runSim({}, async (sim) => {
+      const seen: unknown[] = [];
+      await sim.node('b').run(({ listen }) => {
+        listen('log', async (channel) => {
+          for await (const message of channel) seen.push(message);
+          seen.push('closed');
+        });
+      });
+      await sim.node('a').run(({ connect }) => {
+        const channel = connect('b', 'log');
+        channel.send(1);
+        channel.send(2);
+        channel.close();
+        channel.send(3);
+      });
+      await sim.sleep(100);
+      expect(seen).toEqual([1, 2, 'closed']);
+    });
+  });
+
+  test('receives what the listener sends at once', async () => {
+    await runSim({ seeds: 20 }, async (sim) => {
+      await sim.node('b').run(({ listen }) => {
+        listen('greet', (channel) => {
+          channel.send('hello');
+          channel.close();
+        });
+      });
+      const greeting = sim.node('a').run(({ connect }) => connect('b', 'greet').receive());
+      expect(await greeting).toBe('hello');
+    });
+  });
+});

@@ -262,6 +262,8 @@ export class End implements Connection {
       run: () => {
         this.#backlog -= bytes.length;
         if (this.#backlog === 0 && this.isOpen) this.#handlers.onDrain?.();
+        // A program may send as soon as it accepts, and so overtake the answer to the dial.
+        if (lane === this.#lane && this.#wire.isProgram) other.open(true);
         if (lane === this.#lane && other.isOpen) other.#receive(bytes);
         else if (lane !== this.#lane || other.#state !== 'closing')
           this.#wire.effects.count('messages lost');
