@@ -154,6 +154,17 @@ describe('the links of stepwise', () => {
     });
   });
 
+  test('let no keep-alive through a partition', async () => {
+    await runSim({ peer: { lease: 1_000 } }, async (sim) => {
+      const lock = await sim.node('a').peer.acquire('x');
+      await sim.sleep(100);
+      sim.stepwise();
+      sim.partition([['a'], ['b', 'c']]);
+      await sim.sleep(2_000);
+      expect(lock.held).toBe(false);
+    });
+  });
+
   test.each(['open', 'heal'])('include those of later instances, until %s()', async (end) => {
     await runSim({ discovery: { cache: 0, lag: 0 } }, async (sim) => {
       const steps = sim.stepwise();

@@ -119,11 +119,7 @@ export class Link {
     if (found === undefined) return;
     this.#waiting = this.#waiting.filter((each) => each !== found);
     if (how === 'pass') found.pass();
-    for (const next of [...this.#waiting]) {
-      if (next.parcel === null || !this.#isFree(next.parcel)) continue;
-      this.#waiting = this.#waiting.filter((each) => each !== next);
-      next.pass();
-    }
+    this.#passFree();
   }
 
   /** Refuses dials until `accept`. Each `refuse` needs its own `accept`. */
@@ -183,12 +179,21 @@ export class Link {
   }
 
   #flush(): void {
-    if (this.isHeld) return;
-    for (const { pass } of this.#waiting.splice(0)) pass();
+    if (this.isHeld) this.#passFree();
+    else for (const { pass } of this.#waiting.splice(0)) pass();
+  }
+
+  #passFree(): void {
+    for (const next of [...this.#waiting]) {
+      if (next.parcel === null || !this.#isFree(next.parcel)) continue;
+      this.#waiting = this.#waiting.filter((each) => each !== next);
+      next.pass();
+    }
   }
 
   /** Whether a parcel passes `#passesBy`, and no parcel of its connection waits before it. */
   #isFree(parcel: Parcel): boolean {
+    if (this.#holds > 0) return false;
     if (this.#passesBy?.(parcel) !== true) return false;
     const first = this.#waiting.find((each) => each.parcel?.wire === parcel.wire);
     return first === undefined || first.parcel === parcel;
