@@ -295,6 +295,15 @@ describe('a paused program', () => {
   });
 });
 
+test('a paused node without connections restarts without resume()', async () => {
+  await runSim({ nodes: 1 }, async (sim) => {
+    const node = sim.node('a');
+    node.pause();
+    await node.restart();
+    expect([node.isUp, node.isPaused]).toEqual([true, false]);
+  });
+});
+
 describe('the stop of a swarm', () => {
   test('aborts the signal of a program before its peer closes', async () => {
     const states: string[] = [];

@@ -160,7 +160,8 @@ export class SimNode {
   /**
    * Stops the process, as a deploy does. The `signal` of each program aborts, then the peer closes,
    * then the process ends. The node stays down until `restart()` or `sim.heal()`. Does nothing if
-   * the node is already down. A paused node begins to stop when its pause ends.
+   * the node is already down. A paused node begins to stop when its pause ends. If it has no
+   * connection, this call resumes it.
    *
    * @returns once the process has ended
    * @throws `TypeError` for invalid options
@@ -176,6 +177,8 @@ export class SimNode {
     knownOptions(act, options, ['drain']);
     const drainMs = Math.round(msOf(act, options.drain ?? 0, 'drain'));
     if (!this.isUp) return;
+    // Scenarios of the releases await the stop of such a node, and never resume it.
+    if (!this.#runState.world.network.isConnected(this.#host.process)) this.resume();
     if (!this.isPaused) this.#host.abortPrograms();
     // Let the programs react to the abort before the peer closes.
     await new Promise<void>((resolve) => {
