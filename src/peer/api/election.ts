@@ -129,8 +129,9 @@ export interface Election extends AsyncDisposable, EventEmitter {
   close(): Promise<void>;
 
   /**
-   * Calls `listener` each time `current` changes. A listener that is added right after `elect()`
-   * also receives a leader that exists already. If a listener throws, the error is logged.
+   * Calls `listener` each time `current` changes, but not because the election or its peer closes.
+   * A listener that is added right after `elect()` also receives a leader that exists already. If
+   * a listener throws, the error is logged.
    *
    * @example
    * ```ts

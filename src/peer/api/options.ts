@@ -70,7 +70,7 @@ export interface PeerLimits {
   readonly backlogBytesMax?: number | undefined;
   /**
    * Claims of this peer that may wait or be held at the same time. Further claims fail with
-   * `ERR_OVERLOADED`.
+   * `ERR_OVERLOADED`. Calls that wait for permits of one semaphore share their claims.
    *
    * @default 100_000
    */
