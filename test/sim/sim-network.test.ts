@@ -265,3 +265,14 @@ describe('a channel that still connects', () => {
     });
   });
 });
+
+test('a link that healOnly has healed gets no faster by release()', async () => {
+  await runSim({ nodes: 2, network: 10 }, async (sim) => {
+    sim.link('a', 'b').slow(10);
+    sim.healOnly(['a', 'b']);
+    sim.link('a', 'b').release();
+    const startedAt = sim.now;
+    await sim.node('a').peer.acquire('x');
+    expect(sim.now - startedAt).toBeCloseTo(20);
+  });
+});

@@ -10,6 +10,7 @@ import { Faults } from '../faults/faults.ts';
 import type { TraceRecorder } from '../trace/recorder.ts';
 import { Discovery } from '../world/discovery.ts';
 import type { Host, HostSetup } from '../world/host.ts';
+import type { Link } from '../world/link.ts';
 import { Points } from '../world/point.ts';
 import { type SeenStep, World } from '../world/world.ts';
 import { Conditions } from './conditions.ts';
@@ -60,7 +61,7 @@ export class RunState {
   readonly chance: FaultSteps;
   readonly #steps: readonly FaultStep[];
   readonly #recorder: TraceRecorder | undefined;
-  readonly #spoils = new Set<() => void>();
+  readonly #spoils = new Map<() => void, Link | undefined>();
   #failure: RunStateFailure | null = null;
 
   constructor(options: ResolvedSim, { seed, steps, keepsSites = false, recorder }: RunStateSetup) {
@@ -164,18 +165,18 @@ export class RunState {
   }
 
   /** Registers a fault that `end` undoes. The returned function or `heal` calls `end`, once. */
-  spoil(end: () => void): () => void {
+  spoil(end: () => void, link?: Link): () => void {
     const undo = (): void => {
       if (this.#spoils.delete(undo)) end();
     };
-    this.#spoils.add(undo);
+    this.#spoils.set(undo, link);
     return undo;
   }
 
   /** Ends all faults, and cancels the scheduled faults. */
   heal(): void {
     for (const notify of this.onHeal) notify();
-    for (const undo of this.#spoils) undo();
+    for (const undo of this.#spoils.keys()) undo();
     this.chance.stop();
     this.faults.healAll();
   }
@@ -184,6 +185,11 @@ export class RunState {
   healOnly(hosts: readonly Host[]): void {
     this.chance.stop();
     this.faults.freeze();
+    const names = hosts.map(({ name }) => name);
+    // These faults end with the healing, and must not be undone a second time.
+    for (const [undo, link] of this.#spoils) {
+      if (link && names.includes(link.from) && names.includes(link.to)) this.#spoils.delete(undo);
+    }
     this.faults.healWithin(hosts);
   }
 

@@ -85,7 +85,7 @@ export class SimLink {
   hold(): void {
     const link = this.#link;
     link.hold();
-    this.#undo.add(this.#runState.spoil(() => link.release()));
+    this.#undo.add(this.#runState.spoil(() => link.release(), link));
   }
 
   /** Undoes every `hold` and `slow` of this link. */
@@ -108,7 +108,7 @@ export class SimLink {
     const end = (): void => {
       link.slowness /= factor;
     };
-    this.#undo.add(this.#runState.spoil(end));
+    this.#undo.add(this.#runState.spoil(end, link));
   }
 
   /**
