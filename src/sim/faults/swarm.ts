@@ -40,7 +40,7 @@ export interface SwarmOptions {
   /**
    * The allowed kinds of faults. Each seed uses a subset, and plans at least one fault if any kind
    * applies to the nodes. `disk` and `strobe` need a disk on every voter. With `discovery`,
-   * `refuse` is left out.
+   * `refuse` is left out, which can leave a seed without faults.
    *
    * @default all of them
    */

@@ -42,7 +42,7 @@ export interface RecordedHold {
   die(): void;
 }
 
-/** Keeps a history of operations, in the order of their calls. */
+/** Keeps a history of operations, in the order in which they were recorded. */
 export class HistoryRecorder {
   readonly #options: HistoryRecorderOptions;
   readonly #history: (HistoryOperation | null)[] = [];

@@ -25,7 +25,10 @@ export interface SimReport {
   readonly effects: Readonly<Record<string, number>>;
   /** How many locks were granted. */
   readonly grants: number;
-  /** How many locks were granted during a fault. */
+  /**
+   * How many locks were granted during a fault that has an end, such as a partition or a pause.
+   * `link.drop()`, `link.break()` and the calls of `node.clock` do not count.
+   */
   readonly grantsUnderFault: number;
   /** A hash of all events. Equal runs have equal hashes. */
   readonly hash: string;

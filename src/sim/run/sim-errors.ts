@@ -63,7 +63,10 @@ export interface SimFailureDetails {
   readonly cause: unknown;
   /** The last events before the failure, in order. */
   readonly events: readonly string[];
-  /** The faults of the option `faults` that the failure needs; all with `shrink: false`. */
+  /**
+   * The faults of the option `faults` that the failure needs; all with `shrink: false`. Empty if
+   * `source` is `twice`.
+   */
   readonly faults: readonly string[];
   /** One line that says how to repeat the run. */
   readonly repeat: string;
@@ -87,7 +90,10 @@ export class SimFailure extends Error implements Omit<SimFailureDetails, 'cause'
   readonly at: number;
   /** The last events before the failure, in order. */
   readonly events: readonly string[];
-  /** The faults of the option `faults` that the failure needs; all with `shrink: false`. */
+  /**
+   * The faults of the option `faults` that the failure needs; all with `shrink: false`. Empty if
+   * `source` is `twice`.
+   */
   readonly faults: readonly string[];
   /** One line that says how to repeat the run. */
   readonly repeat: string;

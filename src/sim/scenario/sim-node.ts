@@ -139,7 +139,7 @@ export class SimNode {
   /**
    * Kills the process, like `kill -9` or a power failure. Its memory is lost, and its pending calls
    * never return. The node stays down until `restart()` or `sim.heal()`. Does nothing if the node
-   * is already down.
+   * is already down, except that it ends a boot.
    *
    * @throws `TypeError` for invalid options
    * @example
@@ -217,7 +217,8 @@ export class SimNode {
 
   /**
    * Starts the process and the programs that were passed to `run`. A node that is up is stopped
-   * first. This also adds a spare node to the mesh.
+   * first. This also starts a spare node. To join fixed voters, it needs `peer.voters` that include
+   * it, or a mesh with members.
    *
    * @returns the new peer, once it is open; it then connects to the other peers
    * @throws `TypeError` for invalid options

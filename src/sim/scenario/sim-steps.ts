@@ -88,7 +88,7 @@ export class SimSteps {
    * Makes `node` see a new connection to `from`, after the old connection has ended. Delivers only
    * the part of the handshake that this needs. The accepting end sees a connection first, so if
    * `node` is the dialling end, both ends see it. If necessary, both ends first notice the end of
-   * the old connection, and the reconnect delay passes.
+   * the old connection, and up to 100 ms of the reconnect delay pass.
    *
    * @returns whether `node` has a new connection
    */
