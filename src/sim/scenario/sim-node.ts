@@ -138,8 +138,8 @@ export class SimNode {
 
   /**
    * Kills the process, like `kill -9` or a power failure. Its memory is lost, and its pending calls
-   * never return. The node stays down until `restart()` or `sim.heal()`. Does nothing if the node
-   * is already down, except that it ends a boot.
+   * never return. The node stays down until `restart()`, `sim.heal()`, or the end of a swarm's
+   * fault that had stopped it. Does nothing if the node is already down, except that it ends a boot.
    *
    * @throws `TypeError` for invalid options
    * @example
@@ -159,8 +159,8 @@ export class SimNode {
 
   /**
    * Stops the process, as a deploy does. The `signal` of each program aborts, then the peer closes,
-   * then the process ends. The node stays down until `restart()` or `sim.heal()`. Does nothing if
-   * the node is already down. A paused node begins to stop when its pause ends. If it has no
+   * then the process ends. The node stays down, as after `crash()`. Does nothing if the node is
+   * down or still starts. A paused node begins to stop when its pause ends. If it has no
    * connection, this call resumes it.
    *
    * @returns once the process has ended
