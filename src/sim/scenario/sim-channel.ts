@@ -94,17 +94,17 @@ export class SimChannel implements AsyncIterable<unknown> {
     }
   }
 
-  /** Closes the channel after the sent messages, even if it is still connecting. */
+  /** Closes the channel after the sent messages. If it is still connecting, they are lost. */
   close(reason = 'done'): void {
     if (this.isClosed) return;
-    if (this.#unsent.length === 0) this.#connection.close(reason);
+    this.#connection.close(reason);
     this.#closed(reason);
   }
 
   #opened(): void {
+    if (this.#state !== 'connecting') return;
+    this.#state = 'open';
     for (const bytes of this.#unsent.splice(0)) this.#connection.send(bytes);
-    if (this.isClosed) this.#connection.close(this.#reason);
-    else this.#state = 'open';
   }
 
   #receive(bytes: Uint8Array): void {
