@@ -29,12 +29,21 @@ export function encodeResult(result: unknown): string {
 /** The path of the first value that `copy` does not have. It ignores the sign of 0. */
 function changedIn(value: unknown, copy: unknown, path: string): string | null {
   if (value === copy) return null;
+  if (isCollection(value) && isCollection(copy)) return changedIn([...value], [...copy], path);
   if (!isPlain(value) || !isPlain(copy)) return isDeepStrictEqual(value, copy) ? null : path;
   for (const key of Object.keys(value)) {
     const changed = changedIn(value[key], copy[key], `${path}.${key}`);
     if (changed !== null) return changed;
   }
   return null;
+}
+
+/** A subclass, or a field beside the entries, would be lost. */
+function isCollection(value: unknown): value is Iterable<unknown> {
+  if (typeof value !== 'object' || value === null) return false;
+  return (
+    (value.constructor === Map || value.constructor === Set) && Object.keys(value).length === 0
+  );
 }
 
 function isPlain(value: unknown): value is Readonly<Record<string, unknown>> {

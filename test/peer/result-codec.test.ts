@@ -1,0 +1,18 @@
+/** A result of `runOnce` is shared only if it arrives with equal data. */
+
+import { parse } from 'node:querystring';
+import { expect, test } from 'vitest';
+import { decodeResult, encodeResult } from '../../src/peer/codec/result-codec.ts';
+
+test('maps and sets may hold what arrays may hold', () => {
+  const result = new Map([['a', new Set([parse('x=1'), [-0]])]]);
+  expect(decodeResult(encodeResult(result))).toEqual(new Map([['a', new Set([{ x: '1' }, [0]])]]));
+});
+
+test.each([
+  ['a function in a map', new Map([['a', () => 1]])],
+  ['a subclass of Set', new (class extends Set {})([1])],
+  ['a map with a field', Object.assign(new Map(), { total: 1 })],
+])('%s is refused', (_, result) => {
+  expect(() => encodeResult(result)).toThrow('would arrive changed');
+});
