@@ -9,11 +9,11 @@ export interface SingletonOptions {
   /** `fire`: the work runs once for each time at which the instances call it. */
   readonly per: 'fire';
   /**
-   * How long the mesh remembers a run, in milliseconds. A due time is remembered for at least a
-   * day. For other fires, this value must be longer than the difference between the
+   * How long the mesh remembers a run, in milliseconds. A due time that has come is remembered for
+   * at least a day. For other fires, this value must be longer than the difference between the
    * clocks of the instances. For `setInterval`, it must also be longer than the interval, because
-   * the instances start their intervals at different times. If fires without a time come more
-   * often than this, a deploy may cost one.
+   * the instances start their intervals at different times. If fires without a time come more often
+   * than this, a deploy may cost one.
    *
    * @default the lease of the peer
    */
