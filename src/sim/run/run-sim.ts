@@ -26,8 +26,8 @@ export interface SimReport {
   /** How many locks were granted. */
   readonly grants: number;
   /**
-   * How many locks were granted during a fault that has an end, such as a partition or a pause.
-   * `link.drop()`, `link.break()` and the calls of `node.clock` do not count.
+   * How many locks were granted during a fault. Most faults count for at least 500 ms, even if they
+   * are shorter. `link.drop()`, `link.break()` and `clock.freeze()` do not count.
    */
   readonly grantsUnderFault: number;
   /** A hash of all events. Equal runs have equal hashes. */

@@ -211,8 +211,9 @@ export class Sim {
 
   /**
    * Fails the run if a peer still keeps a lock, a claim, a spare timer or a spare connection. Call
-   * it two leases after all faults, calls and channels have ended. With `discovery`, wait at least
-   * 10 s, so that its idle connections close. With `checks: false`, it does nothing.
+   * it two leases after all faults, calls and channels have ended, and the mesh has recovered from
+   * them. With `discovery`, wait at least 10 s, so that its idle connections close. With `checks:
+   * false`, it does nothing.
    *
    * @example
    * ```ts
