@@ -211,9 +211,8 @@ export class Sim {
 
   /**
    * Fails the run if a peer still keeps a lock, a claim, a spare timer or a spare connection. Call
-   * it two leases after all faults, calls and channels have ended, and the mesh has recovered from
-   * them. With `discovery`, wait at least 10 s, so that its idle connections close. With `checks:
-   * false`, it does nothing.
+   * it when the mesh has settled after all faults, calls and channels. That usually takes two
+   * leases and 2 s, or 2 minutes with `discovery`. With `checks: false`, it does nothing.
    *
    * @example
    * ```ts
@@ -341,7 +340,8 @@ export class Sim {
 
   /**
    * Ends all faults, and waits until every node is up, its peer is ready and sees every voter vote.
-   * Spare and removed nodes do not count.
+   * Spare and removed nodes do not count. Right after a kill, the peers may not have noticed it
+   * yet.
    *
    * @param ms how long that may take, in milliseconds of virtual time
    * @throws {SimTimeoutError} when it takes longer

@@ -119,7 +119,10 @@ export interface PeerCounts {
   readonly waiting: number;
   /** The grants since `startedAt`. Two reports give a rate. */
   readonly grants: number;
-  /** The refusals since `startedAt`, by code. Repeated refusals are added once a minute. */
+  /**
+   * The refusals since `startedAt`, by code. Repeats within a minute are added with the next such
+   * refusal after that minute.
+   */
   readonly refusals: Readonly<Partial<Record<FaultCode, number>>>;
 }
 
