@@ -2,9 +2,11 @@
  * Locks that end although the network works: the error names the pause, or the clock.
  */
 
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { Lock } from '../../src/peer/api/lock.ts';
-import { meshOfThree } from '../harness/world.ts';
+import type { Peer } from '../../src/peer/api/peer.ts';
+import { errorOf } from '../harness/waiting.ts';
+import { meshOfThree, onePeer } from '../harness/world.ts';
 
 async function hold(maxHold?: number) {
   const { world, a } = await meshOfThree();
@@ -79,3 +81,36 @@ test.each([
     });
   },
 );
+
+test.each<[string, (peer: Peer, work: () => void) => Promise<unknown>]>([
+  ['locks.request', (peer, work) => peer.locks.request('x', work)],
+  ['a semaphore', (peer, work) => peer.semaphore('x', 2).request(work)],
+  ['runOnce', (peer, work) => peer.runOnce('x', work)],
+  ['a fire', (peer, work) => peer.singleton('x', work, { per: 'fire' })('today')],
+])('%s rejects if its callback blocks beyond the lease, and then returns', async (_, call) => {
+  const { world, a } = await meshOfThree();
+  let finish = (): void => expect.unreachable('the callback has not started');
+  const work = () =>
+    new Promise<void>((resolve) => {
+      finish = resolve;
+    });
+  const outcome = errorOf(call(a, work));
+  await world.advance(100);
+  world.stall(60_000);
+  finish();
+  expect(await world.run(outcome)).toMatchObject({ code: 'ERR_LOCK_LOST' });
+});
+
+test('a leader that does so reports the loss, and does not repeat its work for ever', async () => {
+  const { world, a } = await meshOfThree();
+  const onLost = vi.fn();
+  a.on('lost', onLost);
+  const work = vi.fn(() => world.stall(60_000));
+  await world.run(a.elect('x').run(work), 10_000);
+  expect([work.mock.calls.length, onLost.mock.calls.length]).toEqual([1, 1]);
+});
+
+test('a mesh of one keeps its lock through such a callback', async () => {
+  const { world, peer } = await onePeer();
+  await expect(peer.locks.request('x', () => world.stall(60_000))).resolves.toBeUndefined();
+});

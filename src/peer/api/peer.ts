@@ -240,7 +240,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * @param name identifies the result. An application's lock may have the same name
    * @param work receives a lock that is held while it runs. Its result must be plain data of at
    * most 64 KiB as MessagePack, which may have dates, maps, sets and bytes. Any other result
-   * reaches only the callers on this instance, with the `warning` `run-once`
+   * reaches only the callers on this instance, with the `warning` `run-once`. The work may then
+   * run again
    * @throws what this caller's work throws; {@link LockLostError} if the lock is lost while it runs
    * @throws {OverloadedError} if the voters have no room for the name
    * @throws what `acquire` throws, except `LockTimeoutError`

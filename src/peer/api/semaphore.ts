@@ -29,7 +29,8 @@ export interface Semaphore {
    *
    * @returns the permit, held. Its `token` is greater than that of earlier holders of the same
    * `slot`
-   * @throws what `peer.acquire` throws
+   * @throws what `peer.acquire` throws. With several permits, it finds a deadlock only if the
+   * caller holds all of them, so set a `timeout`
    * @example
    * ```ts
    * await using permit = await peer.semaphore('gpus', 2).acquire({ timeout: 5_000 });

@@ -141,6 +141,8 @@ export class Campaign {
     } finally {
       term.onSettled();
       onSettled();
+      // The outcome stands. Otherwise, work that always blocks for a lease would repeat for ever.
+      lock.endIfExpired();
       await lock.release();
     }
   }

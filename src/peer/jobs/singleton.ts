@@ -74,6 +74,7 @@ export class Singletons {
       try {
         const result = await work(lock);
         hasReturned = true;
+        run.lock.endIfExpired();
         return result;
       } finally {
         run.end(hasReturned ? 'succeeded' : 'failed');

@@ -59,6 +59,7 @@ export class CallbackScope {
         reject(error);
       });
       const onSuccess = (value: Awaited<T>): void => {
+        lock.endIfExpired();
         stopListening();
         resolve(value);
       };

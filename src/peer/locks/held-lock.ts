@@ -208,12 +208,17 @@ export class HeldLock implements Lock, HeldByCaller {
 
   throwIfLost(): void {
     requireLock(this, 'throwIfLost');
-    if (this.#record.state.state === 'held' && !this.held) this.#keeper.reportLoss(this);
+    this.endIfExpired();
     if (this.#record.state.state === 'ended') throw this.#record.state.error;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.release();
+  }
+
+  /** Reports a loss that no timer has seen yet, because the event loop was blocked. */
+  endIfExpired(): void {
+    if (this.#record.state.state === 'held' && !this.held) this.#keeper.reportLoss(this);
   }
 
   /** Returns how many scans of `Unreleased` have found this lock, including the current scan. */
