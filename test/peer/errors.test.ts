@@ -87,7 +87,7 @@ describe('errorOf()', () => {
       reason: 'timeout',
       standing: { ...standing('behind', 'behind'), holders, ahead: 4 },
     });
-    expect(message).toContain('held by p, q, r and 1 more');
+    expect(message).toContain('held or requested by p, q, r and 1 more');
   });
 
   test('says which voters cannot be reached when time ran out for want of them', () => {

@@ -45,7 +45,7 @@ describe('a lock that lingers', () => {
     const failed = Promise.allSettled(waiting);
     await world.advance(50);
     const why = (ms: number): string =>
-      `Cannot acquire "x": not granted within ${ms} ms, held by a`;
+      `Cannot acquire "x": not granted within ${ms} ms, held or requested by a`;
     expect(await failed).toMatchObject([
       { reason: { code: 'ERR_LOCK_TIMEOUT', message: why(50), ahead: 1 } },
       { reason: { code: 'ERR_LOCK_TIMEOUT', message: `${why(40)}, 1 more claim ahead`, ahead: 2 } },

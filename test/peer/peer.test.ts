@@ -155,3 +155,12 @@ describe('tryAcquire()', () => {
     expect(await world.run(errorOf(a.tryAcquire('x')), 2_100)).toBeInstanceOf(NoQuorumError);
   });
 });
+
+test('the timeout of a reader does not say that a waiting writer holds the lock', async () => {
+  const { world, a, b, c } = await meshOfThree();
+  await world.run(a.acquire('x', { mode: 'shared' }));
+  void errorOf(b.acquire('x'));
+  await world.settle();
+  const error = await world.run(errorOf(c.acquire('x', { mode: 'shared', timeout: 100 })), 200);
+  expect(String(error)).toContain('held or requested by b');
+});

@@ -34,7 +34,10 @@ export abstract class LockmeshError extends Error {
 export interface LockHolder {
   /** The id of the peer. */
   readonly peer: string;
-  /** When it was granted, in milliseconds since 1970 by this machine's clock; `null` if unknown. */
+  /**
+   * When it was granted, in milliseconds since 1970 by this machine's clock. If it is `null`, the
+   * claim of this peer is ahead, but may still wait.
+   */
   readonly since: number | null;
 }
 

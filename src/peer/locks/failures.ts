@@ -300,7 +300,9 @@ function describeHolders(holders: readonly KnownHolder[]): string {
     return heldForMs === null ? peer : `${peer} for ${describeMs(heldForMs)}`;
   });
   const more = holders.length > shown.length ? ` and ${holders.length - shown.length} more` : '';
-  return `held by ${shown.join(', ')}${more}`;
+  // A vote names the claims ahead, but not whether they are granted.
+  const isSure = holders.every(({ heldForMs }) => heldForMs !== null);
+  return `${isSure ? 'held' : 'held or requested'} by ${shown.join(', ')}${more}`;
 }
 
 /** These claims may hold or wait, because voters name only a few holders. */
