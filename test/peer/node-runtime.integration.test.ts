@@ -93,7 +93,12 @@ describe.each(Object.entries(mocks))('with %s', (_, fake) => {
 
 test.each([
   ['vitest', () => vi.useFakeTimers(), (ms: number) => vi.advanceTimersByTime(ms)],
-  ['node:test', () => mock.timers.enable(), (ms: number) => mock.timers.tick(ms)],
+  // Without a list, Node 20 also fakes `scheduler.wait`, and leaves it broken for later files.
+  [
+    'node:test',
+    () => mock.timers.enable({ apis: ['setTimeout', 'setInterval', 'setImmediate', 'Date'] }),
+    (ms: number) => mock.timers.tick(ms),
+  ],
 ])('a timeout comes when a test of %s advances the time', async (_, fake, advance) => {
   await using peer = await createPeer({ logger: false });
   const pool = peer.semaphore('pool', 2);
