@@ -74,7 +74,6 @@ export class Singletons {
       try {
         const result = await work(lock);
         hasReturned = true;
-        run.lock.endIfExpired();
         return result;
       } finally {
         run.end(hasReturned ? 'succeeded' : 'failed');
