@@ -372,3 +372,12 @@ describe('work that outlasts a steal', () => {
     expect(await world.run(ran)).toBe('done');
   });
 });
+
+test('work that has released its lock may wait for the next work on its peer', async () => {
+  const { world, peer } = await onePeer();
+  void peer.elect('chief').run(async (_, lock) => {
+    await lock.release();
+    await gate().opened;
+  });
+  expect(await world.run(peer.elect('chief').run(() => 'next'))).toBe('next');
+});

@@ -129,7 +129,7 @@ export class Campaign {
   async #work<T>(term: Term, work: LeaderWork<T>): Promise<Outcome<Awaited<T>>> {
     const { lock, signal } = term;
     const { scope } = this.#host.manager;
-    const onSettled = this.#works.add(lock);
+    const removeWork = this.#works.add(lock);
     try {
       if (signal.aborted) return over;
       const value = await scope.work(lock, () => work(signal, lock));
@@ -140,7 +140,7 @@ export class Campaign {
       return overBy(lock);
     } finally {
       term.onSettled();
-      onSettled();
+      removeWork();
       // The outcome stands. Otherwise, work that always blocks for a lease would repeat for ever.
       lock.endIfExpired();
       await lock.release();

@@ -37,10 +37,10 @@ export class RunningWorks {
     };
   }
 
-  /** Whether a work outlasts its lock. Ignores work around the caller, which may await it. */
+  /** Whether a work has lost its lock. Ignores work around the caller, which may await it. */
   hasOverdue(name: string): boolean {
     const locks = this.#byName.get(name)?.locks ?? [];
-    return [...locks].some((lock) => !lock.held && !isWithin(lock));
+    return [...locks].some((lock) => !lock.held && !lock.isReleased && !isWithin(lock));
   }
 
   /** Resolves when the next work of this name settles, or when `signal` aborts. */
