@@ -2,7 +2,7 @@
 
 import { expect, onTestFinished, test } from 'vitest';
 import { createObserver, type DiscoverObserverOptions } from '../../src/tools/observer/index.ts';
-import { newFolder, Service, secret, startPeer } from './instances.ts';
+import { newFolder, Service, secret, startPeer, until } from './instances.ts';
 
 async function observe(options: DiscoverObserverOptions) {
   const observer = await createObserver(options);
@@ -64,4 +64,23 @@ test('it says why no address answers', async () => {
   await expect(createObserver({ discover })).rejects.toMatchObject({ fault: 'connection-refused' });
   await service.start();
   await expect(createObserver({ discover })).rejects.toMatchObject({ code: 'secret' });
+});
+
+test('after a steal has failed for lack of a quorum, it asks another peer', async () => {
+  const [lost, service] = [new Service(), new Service()];
+  const ports = { a: await lost.addPort(), b: await lost.addPort() };
+  const voters = { a: `ws://127.0.0.1:${ports.a}`, b: `ws://127.0.0.1:${ports.b}` };
+  const start = (id: 'a' | 'b') => {
+    const listen = { host: '127.0.0.1', port: ports[id] };
+    return startPeer({ id, voters, listen, secret, allowSteal: true });
+  };
+  const [a, b] = await Promise.all([start('a'), start('b')]);
+  await a.ready();
+  const discover = () => [`127.0.0.1:${ports.a}`, ...service.list];
+  const observer = await observe({ discover, secret });
+  await service.startSettled(1, { allowSteal: true, lease: 200 });
+  await b.close();
+  await until(() => expect(a.status().state).toBe('unready'));
+  expect((await observer.steal('x')).outcome).toBe('failed');
+  expect((await observer.steal('x')).outcome).toBe('free');
 });

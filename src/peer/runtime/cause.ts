@@ -32,7 +32,7 @@ export interface FaultFacts {
   readonly option?: { readonly name: string; readonly here: string; readonly there: string };
   /** For `version`: the highest protocol version of each side. */
   readonly versions?: { readonly here: number; readonly there: number };
-  /** For `duplicate`: the id, and the `host:port` of both processes. */
+  /** For `duplicate`: the id, and the addresses of both processes. */
   readonly duplicate?: { readonly id: string; readonly addresses: readonly string[] };
   /** For `clock-ahead`: how far the other clock is ahead. Negative if that clock is behind. */
   readonly aheadMs?: number;

@@ -35,7 +35,8 @@ export interface ObserverOptions {
 export interface DiscoverObserverOptions extends Omit<ObserverOptions, 'url'> {
   /**
    * A DNS name with a port, a folder or a function, as the peers have it. The observer asks a
-   * listed peer that has a quorum. If that peer ends or loses its quorum, it finds another.
+   * listed peer that has a quorum. If that peer ends, or answers without a quorum, the next call
+   * finds another.
    */
   readonly discover: string | ListAddresses;
 }

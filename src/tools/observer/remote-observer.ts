@@ -83,7 +83,9 @@ export class RemoteObserver implements Observer {
     const extraMs = await this.#read({ type: 'steal-time' }, isAmount);
     const waitMs = waitWithin(this.#setup.timeoutMs);
     // A second attempt could take the lock from the next holder.
-    return unwrap(await this.#ask({ type: 'steal', name, waitMs }, isStealReport, extraMs));
+    const report = unwrap(await this.#ask({ type: 'steal', name, waitMs }, isStealReport, extraMs));
+    this.#isDoubted ||= report.outcome === 'failed';
+    return report;
   }
 
   close(): Promise<void> {

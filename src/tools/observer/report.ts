@@ -44,7 +44,7 @@ export interface PeerEntry {
   readonly id: string;
   /** A voter that a change adds is a `member` until the change is decided. */
   readonly role: 'voter' | 'member';
-  /** The url of a voter, or the `host:port` that a member connects from; `null` if unknown. */
+  /** The url of a voter, or the address that a member connects from; `null` if unknown. */
   readonly address: string | null;
   /** `null` if the peer did not report. */
   readonly report: PeerReport | null;
@@ -133,7 +133,10 @@ export interface LinkReport {
   readonly since: number;
   /** Where the reporting peer dials; `null` if it never dials this peer. */
   readonly url: string | null;
-  /** The `host:port` of the other end; `null` while the link is down. */
+  /**
+   * The `host:port` of the other end; `null` while the link is down. In a folder, it is the name
+   * of a socket, or `this machine`.
+   */
   readonly address: string | null;
   /** `null` while the link is up, like `reason`. */
   readonly code: FaultCode | null;
@@ -166,7 +169,7 @@ export interface RefusalReport {
   readonly code: FaultCode;
   /** The id that the other side claimed, or that was dialled; `null` if there is none. */
   readonly peer: string | null;
-  /** The `host:port` of the other side. */
+  /** The address of the other side, such as `host:port`. */
   readonly address: string;
   /** Whether the reporting peer refused. Otherwise, the other side refused. */
   readonly byUs: boolean;
