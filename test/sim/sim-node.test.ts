@@ -258,40 +258,37 @@ describe('overlapping pauses', () => {
   });
 });
 
-describe('a paused program', () => {
-  test('notices a stop or an aborted sleep only after the pause', async () => {
-    await runSim({}, async (sim) => {
-      const [node, ending] = [sim.node('a'), new AbortController()];
-      const lines: string[] = [];
-      await sim.node('b').peer.acquire('x');
-      await node.run(({ peer, signal, sleep }) => {
-        signal.addEventListener('abort', () => lines.push('signal'));
-        peer.acquire('x').catch(() => lines.push('closed'));
-        sleep(500, { signal: ending.signal }).catch(() => lines.push('sleep'));
-      });
-      await sim.sleep(100);
-      node.pause(1_000);
-      ending.abort();
-      const stopped = node.stop();
-      await sim.sleep(999);
-      expect(lines).toEqual([]);
-      await stopped;
-      expect(lines).toEqual(['sleep', 'signal', 'closed']);
-    });
+test('a paused program notices an aborted sleep only after the pause', async () => {
+  await runSim({}, async (sim) => {
+    const [node, ending] = [sim.node('a'), new AbortController()];
+    const woken = node.run(({ sleep }) =>
+      sleep(500, { signal: ending.signal }).catch(() => sim.now),
+    );
+    await sim.sleep(100);
+    const pausedAt = sim.now;
+    node.pause(1_000);
+    ending.abort();
+    expect(await woken).toBeCloseTo(pausedAt + 1_000);
   });
+});
 
-  test('never notices a stop if it crashes first', async () => {
-    await runSim({}, async (sim) => {
-      const node = sim.node('a');
-      const { signal } = await node.run((process) => process);
-      node.pause();
-      const stopped = node.stop();
-      await sim.sleep(100);
-      node.crash();
-      await stopped;
-      await (await node.restart()).ready();
-      expect(signal.aborted).toBe(false);
-    });
+test('a node restarts although its program closes the peer at the abort', async () => {
+  await runSim({ nodes: 1 }, async (sim) => {
+    const node = sim.node('a');
+    await node.run(({ peer, signal }) => signal.addEventListener('abort', () => peer.close()));
+    await node.restart();
+    await node.peer.close();
+    await node.restart();
+    expect(node.isUp).toBe(true);
+  });
+});
+
+test('a pause right after stop() does not keep a lone node alive', async () => {
+  await runSim({ nodes: 1 }, async (sim) => {
+    const stopped = sim.node('a').stop();
+    sim.node('a').pause();
+    await stopped;
+    expect(sim.node('a').isUp).toBe(false);
   });
 });
 

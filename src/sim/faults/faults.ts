@@ -187,7 +187,7 @@ export class Faults {
   }
 
   #stop(host: Host, drainMs: number): (() => void) | null {
-    if (!host.isUp) return null;
+    if (!host.isRunning) return null;
     this.#wanted.delete(host);
     const onStopped = (): void => {
       if (host.process.isAlive) return;

@@ -89,6 +89,7 @@ export class SimNode {
     this.id = host.name;
     this.clock = new SimClock(runState, host, index);
     host.onStarted = (peer) => this.#started(peer);
+    // `some` would stop only the first program.
     host.abortPrograms = () => this.#programs.map((program) => program.stop()).includes(true);
     host.onRemoved = () => {
       this.resume();
@@ -139,7 +140,7 @@ export class SimNode {
   /**
    * Kills the process, like `kill -9` or a power failure. Its memory is lost, and its pending calls
    * never return. The node stays down until `restart()`, `sim.heal()`, or the end of a swarm's
-   * fault that had stopped it. Does nothing if the node is already down, except that it ends a boot.
+   * fault that had stopped it. Does nothing if the process has ended.
    *
    * @throws `TypeError` for invalid options
    * @example
@@ -159,9 +160,8 @@ export class SimNode {
 
   /**
    * Stops the process, as a deploy does. The `signal` of each program aborts, then the peer closes,
-   * then the process ends. The node stays down, as after `crash()`. Does nothing if the node is
-   * down or still starts. A paused node begins to stop when its pause ends. If it has no
-   * connection, this call resumes it.
+   * then the process ends. The node stays down, as after `crash()`. Does nothing if the process has
+   * ended or still starts. A pause does not delay the abort, or the call of `close()`.
    *
    * @returns once the process has ended
    * @throws `TypeError` for invalid options
@@ -176,15 +176,13 @@ export class SimNode {
     const act = `stop ${this.id}`;
     knownOptions(act, options, ['drain']);
     const drainMs = Math.round(msOf(act, options.drain ?? 0, 'drain'));
-    if (!this.isUp) return;
-    // Scenarios of the releases await the stop of such a node, and never resume it.
-    if (!this.#runState.world.network.isConnected(this.#host.process)) this.resume();
-    if (!this.isPaused) this.#host.abortPrograms();
+    if (!this.#host.isRunning) return;
+    this.#host.abortPrograms();
     // Let the programs react to the abort before the peer closes.
     await new Promise<void>((resolve) => {
       this.#runState.later(0, resolve);
     });
-    if (!this.isUp) return;
+    if (!this.#host.isRunning) return;
     const ended = this.#waits('stops', this.#onDeath);
     this.#revivals.push(this.#begin({ do: 'stop', host: this.index, drainMs, forMs: 0 }));
     await ended;

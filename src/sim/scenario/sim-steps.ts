@@ -48,7 +48,7 @@ export class SimSteps {
 
   /**
    * Delivers the next frame from `from` to `node`. A frame contains the messages of one turn of the
-   * sender's event loop.
+   * sender's event loop. This call also crosses a partition.
    *
    * @returns whether a frame was waiting
    */

@@ -176,8 +176,8 @@ export class Sim {
 
   /**
    * Ends all faults: partitions, faults of links, and pauses. Cancels the current and future
-   * faults of the option `faults`. Starts the nodes that are down, except spare and removed ones.
-   * Frozen clocks run again. Jumps and drifts stay.
+   * faults of the option `faults`. Starts the processes that have ended, except on spare and
+   * removed nodes. Frozen clocks run again. Jumps and drifts stay.
    *
    * @example
    * ```ts
@@ -340,8 +340,8 @@ export class Sim {
 
   /**
    * Ends all faults, and waits until every node is up, its peer is ready and sees every voter vote.
-   * Spare and removed nodes do not count. Right after a kill, the peers may not have noticed it
-   * yet.
+   * Spare and removed nodes count only while they are among the voters. Right after a kill, the
+   * peers may not have noticed it yet.
    *
    * @param ms how long that may take, in milliseconds of virtual time
    * @throws {SimTimeoutError} when it takes longer

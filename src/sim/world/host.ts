@@ -90,6 +90,8 @@ export class Host {
   #process: Process;
   #peer: MeshPeer | null = null;
   #core: WatchedCore | null = null;
+  /** The last process that has opened its peer. */
+  #started: Process | null = null;
   #starts = 0;
 
   constructor(world: HostWorld, setup: HostSetup) {
@@ -124,6 +126,11 @@ export class Host {
     return this.#peer !== null;
   }
 
+  /** Whether the process has opened its peer, and lives. A program may have closed that peer. */
+  get isRunning(): boolean {
+    return this.#started?.isAlive === true;
+  }
+
   /** The core of the peer; `null` while there is none. */
   get core(): WatchedCore | null {
     return this.#peer === null ? null : this.#core;
@@ -155,6 +162,7 @@ export class Host {
     // The process was killed during the start, so the new peer must never be used.
     if (this.#process !== process || !process.isAlive) return await new Promise(() => {});
     this.#peer = peer;
+    this.#started = process;
     // A warning may reach the application without a step of the core.
     peer.on('warning', () => this.#world.kernel.noteMicrotasks());
     peer.on('close', (error) => {
@@ -179,12 +187,11 @@ export class Host {
     this.#world.network.died(this.#process, network);
   }
 
-  /** Aborts the programs, closes the peer, and ends the process. Waits for the end of a pause. */
+  /** Aborts the programs, closes the peer, and ends the process. */
   async stop(drainMs = 0): Promise<void> {
     const { process } = this;
-    if (this.machine.isPaused) await process.turnEnded();
     this.#world.kernel.noteMicrotasks();
-    // Let the programs react to the abort before the peer closes.
+    // A swarm has not aborted the programs yet. They react before the peer closes.
     if (this.abortPrograms()) await process.turnEnded();
     await this.#peer?.close({ drain: drainMs });
     if (this.#process !== process || !process.isAlive) return;

@@ -109,11 +109,6 @@ export class Network {
     return [...this.#pairs].filter(({ dialler }) => dialler.isOpen).length;
   }
 
-  isConnected(process: Actor): boolean {
-    const ends = [...this.#pairs].flatMap(({ dialler, acceptor }) => [dialler, acceptor]);
-    return ends.some(({ actor, isOpen }) => actor === process && isOpen);
-  }
-
   /** How many dials of a process have neither reached a listener nor ended. */
   dialCountOf(process: Actor): number {
     return [...this.#dialling].filter(({ actor }) => actor === process).length;
