@@ -28,8 +28,8 @@ export function skippedWarning(job: string, fire: JobFire, reason: Skip): PeerWa
 export function futureWarning(job: string, fire: JobFire): PeerWarning {
   const message =
     `This instance was called for ${describeFire(job, fire)}, which is over an hour in the ` +
-    'future. A later call with this time is skipped. Pass the time at which the fire was due, ' +
-    'in milliseconds since 1970.';
+    'future. A later call with this time may be skipped. Pass the time at which the fire was ' +
+    'due, in milliseconds since 1970.';
   return { type: 'job-time', message };
 }
 

@@ -161,7 +161,8 @@ export class SimNode {
   /**
    * Stops the process, as a deploy does. The `signal` of each program aborts, then the peer closes,
    * then the process ends. The node stays down, as after `crash()`. Does nothing if the process has
-   * ended or still starts. A pause does not delay the abort, or the call of `close()`.
+   * ended or still starts. A pause does not delay the abort, or the call of `close()`. It can delay
+   * the end, so resume the node. Await this call before `sim.heal()`, which may miss it.
    *
    * @returns once the process has ended
    * @throws `TypeError` for invalid options
