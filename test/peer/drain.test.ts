@@ -121,3 +121,11 @@ test('close() aborts a leader and waits for its work, and no campaign wins', asy
   void b.close();
   await world.run(next, 1_000);
 });
+
+test('an endless drain waits for no lock of the job that has called it', async () => {
+  const { world, a } = await meshOfThree();
+  const job = a.singleton('x', () => a.close({ drain: Infinity }), { per: 'fire', overlap: false });
+  void job('today').catch(() => {});
+  await world.advance(2_000);
+  expect(a.status().state).toBe('closed');
+});

@@ -64,12 +64,15 @@ test('from the first such lock on, the warning says where a lock was acquired', 
   await world.advance(20_000);
   const second = await peer.acquire('y');
   const third = await peer.semaphore('z', 2).tryAcquire();
+  const fourth = await peer.semaphore('z', 2).acquire();
   collector.pass();
   collector.watched.get(second)?.();
   expect(warnings[1]?.message).toMatch(/It was acquired at .*unreleased\.test\.ts:\d+/);
   expect(warnings[1]?.message).not.toContain('src/peer');
   collector.watched.get(third ?? {})?.();
   expect(warnings[2]?.message).toMatch(/"z#0" .* It was acquired at .*unreleased\.test\.ts:\d+/);
+  collector.watched.get(fourth)?.();
+  expect(warnings[3]?.message).toMatch(/"z#1" .* It was acquired at .*unreleased\.test\.ts:\d+/);
 });
 
 test('a lock that the caller still has works as before, however long it is held', async () => {

@@ -5,7 +5,6 @@
 import type { ClaimId } from '../../protocol/model/ids.ts';
 import type { Failure, WaitReport } from '../../protocol/model/output.ts';
 import { listen } from '../runtime/listen.ts';
-import type { CallSite } from './call-site.ts';
 import type { HeldLock } from './held-lock.ts';
 import type { ClaimRequest } from './lock-request.ts';
 
@@ -33,7 +32,6 @@ export class Call {
   isAnswered = false;
   /** Whether the line of a semaphore makes this call, and not the application. */
   isOfLine = false;
-  callSite: CallSite | null = null;
   /** When the call joined a line, by the monotonic clock. */
   askedAt = 0;
   /** The call's claims in the core, and the failures so far. A call in a line has none. */

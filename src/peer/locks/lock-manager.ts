@@ -186,8 +186,7 @@ export class LockManager implements LockKeeper {
 
   #wait(request: ClaimRequest, asker: Asker): Promise<Outcome> {
     return new Promise((resolve, reject) => {
-      const call = new Call(request, asker, { resolve, reject });
-      call.callSite = this.callSites && captureCallSite();
+      const call = new Call(request, asker, { resolve: this.#withCallSite(resolve), reject });
       const outer = request.outer?.filter((lock) => lock instanceof HeldLock);
       if (outer?.some((lock) => covers(lock, request))) {
         call.onBlocked = () => this.#shareClaim(call, outer);
@@ -210,7 +209,7 @@ export class LockManager implements LockKeeper {
     const until = runtime.monotonic() + maxHoldMs;
     const grant = { claim, id, token, at: this.core.driver.time.wall, kind: {}, until };
     const lock = new HeldLock(this, resources, grant);
-    this.#keep(lock, call);
+    this.held.set(lock.id, lock);
     // The core knows only the `maxHold` of the first lock.
     if (until !== Infinity) lock.whenGone(after(runtime, maxHoldMs, () => this.#endHold(id)));
     call.giveUp(lock);
@@ -246,14 +245,20 @@ export class LockManager implements LockKeeper {
     const at = this.core.driver.time.wall;
     const grant = { claim, id: claim, token, at, kind: { semaphore, shownAs } };
     const lock = new HeldLock(this, resources, grant);
-    this.#keep(lock, call);
+    this.held.set(lock.id, lock);
     if (isAny) call.giveUp(lock);
     else call.resolve(lock);
   }
 
-  #keep(lock: HeldLock, { callSite }: Call): void {
-    if (callSite !== null) this.callSites?.set(lock.id, callSite);
-    this.held.set(lock.id, lock);
+  /** Makes `resolve` record where its lock was requested, if this peer records such places. */
+  #withCallSite(resolve: (outcome: Outcome) => void): (outcome: Outcome) => void {
+    const { callSites, held } = this;
+    if (callSites === null) return resolve;
+    const callSite = captureCallSite();
+    return (outcome) => {
+      if (outcome instanceof HeldLock && held.get(outcome.id)) callSites.set(outcome.id, callSite);
+      resolve(outcome);
+    };
   }
 
   #loseClaim(claim: ClaimId, reason: LostReason): void {
@@ -387,7 +392,14 @@ export class LockManager implements LockKeeper {
 
   /** Makes a drain ignore the locks of the callbacks around the caller, and their waiters. */
   exemptCaller(): void {
-    this.#ofClosers.push(...locksAround(this.scope));
+    const around = locksAround(this.scope);
+    this.#ofClosers.push(...around);
+    // A job without overlap also holds the lock of its fire, and shows that name (rule 15.6).
+    const fires = around.flatMap((it) => (it instanceof HeldLock && it.isOfJob ? it.name : []));
+    for (const lock of fires.length > 0 ? this.held.values() : []) {
+      const isOfFire = lock.isOfJob && lock.resources.some(({ name }) => fires.includes(name));
+      if (isOfFire) this.#ofClosers.push(lock);
+    }
     this.checkIdle();
   }
 
