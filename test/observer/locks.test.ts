@@ -1,6 +1,7 @@
 /** The locks that an observer lists and steals. */
 
 import { expect, test } from 'vitest';
+import { steal } from '../../src/tools/cli/steal.ts';
 import { observePeer } from '../../src/tools/observer/index.ts';
 import { describeLongestWait } from '../../src/tools/report/summary.ts';
 import { errorOf, untilAborted } from '../harness/waiting.ts';
@@ -137,4 +138,11 @@ test('invalid arguments are refused', async () => {
   await expect(observer.locks({ search: 'x'.repeat(2_000) })).rejects.toThrow('search must be');
   await expect(observer.report({ probe: 1 as never })).rejects.toThrow('probe must be');
   expect(() => observePeer({} as never)).toThrow('pass the result of await createPeer()');
+});
+
+test('the command steal finds a cached lock free, also without allowSteal', async () => {
+  const { world, observer, b } = await observedMesh(['a', 'b', 'c']);
+  await world.run((await world.run(b.acquire('x', { linger: 5_000 }))).release());
+  const answer = await world.run(steal(observer, 'x', true), 500);
+  expect(answer).toMatchObject({ exitCode: 0, json: { outcome: 'free' } });
 });

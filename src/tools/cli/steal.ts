@@ -26,7 +26,7 @@ export async function steal(
   if (verdict.grants === 'none') throw notTaken(verdict.text, 'See: npx lockmesh status');
   const exact = locks.locks.find((each) => each.name === name && !each.permits);
   const lock = exact ? { ...exact, lockName: name } : lockRows(locks)[0];
-  if (lock === undefined || lock.holderCount === 0) {
+  if (lock === undefined || lock.holders.every(({ kind }) => kind === 'cached')) {
     const unanswered = describeUnanswered(locks);
     if (unanswered !== null) throw notTaken(`${shown} may be free. ${unanswered}`, lookAgain(name));
     const nothing = { from: [], next: null, token: null, tookMs: 0, reason: null };
