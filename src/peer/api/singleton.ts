@@ -42,7 +42,7 @@ export interface RunCoordinatorOptions {
 /** Options of `peer.runOnce`. */
 export interface RunOnceOptions {
   /** As for `acquire`: the locks that the caller keeps while it waits. */
-  readonly holding?: readonly Lock[] | undefined;
+  readonly holding?: readonly Omit<Lock, 'downgrade'>[] | undefined;
   /**
    * For how long after the end of the work later callers get its result, in milliseconds. The mesh
    * may keep it a little longer, and does not count a time in which all its machines were
