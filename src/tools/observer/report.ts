@@ -240,8 +240,8 @@ export interface HolderReport {
 }
 
 /**
- * A call that waits. A call for a permit counts on each name that its peer asks for, but may be
- * listed on only one of them.
+ * A call that waits, or a candidate of an election. A call for a permit counts on each name that
+ * its peer asks for, but may be listed on only one of them.
  */
 export interface WaiterReport {
   readonly peer: string;
