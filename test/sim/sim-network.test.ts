@@ -276,3 +276,23 @@ test('a link that healOnly has healed gets no faster by release()', async () => 
     expect(sim.now - startedAt).toBeCloseTo(20);
   });
 });
+
+test.each([
+  ['throws', () => expect.unreachable()],
+  ['rejects', () => Promise.reject(new Error('no'))],
+])('a listener that %s fails the run, as its program would', async (_, listener) => {
+  const run = runSim({}, async (sim) => {
+    await sim.node('a').run(({ listen }) => listen('log', listener));
+    await sim.node('b').run(({ connect }) => connect('a', 'log'));
+    await sim.sleep(100);
+  });
+  await expect(run).rejects.toMatchObject({ name: 'SimFailure', source: 'node a' });
+});
+
+test('the removal of an instance after healOnly fails the run', async () => {
+  const run = runSim({ discovery: {} }, async (sim) => {
+    sim.healOnly(['a', 'b']);
+    await sim.deployment.remove('c');
+  });
+  await expect(run).rejects.toMatchObject({ name: 'SimFailure', source: 'scenario' });
+});

@@ -171,7 +171,7 @@ class RecordedPeer extends CheckedEmitter implements Peer {
   }
 
   get runOnce(): Peer['runOnce'] {
-    return this.#peer.runOnce.bind(this.#peer);
+    return (name, work, options) => this.#peer.runOnce(name, work, withOwnLocks(options));
   }
 
   query(options?: QueryOptions): Promise<LocksSnapshot> {

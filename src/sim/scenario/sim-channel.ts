@@ -160,21 +160,26 @@ export function connectTo(
   return new SimChannel(runState, process, { connection, isOpen: false });
 }
 
+interface ChannelListener {
+  readonly service: string;
+  readonly onChannel: (channel: SimChannel) => unknown;
+  readonly onError: (error: unknown) => void;
+}
+
 /** Accepts channels that others open to a process. */
 export function listenOn(
   runState: RunState,
   process: Process,
-  {
-    service,
-    onChannel,
-  }: { readonly service: string; readonly onChannel: (channel: SimChannel) => void },
+  { service, onChannel, onError }: ChannelListener,
 ): void {
   requireService('listen', service);
   functionOf('listen', onChannel, 'the listener');
   if (!process.isAlive) return;
   const url = urlOfService(process.name, service);
   void runState.world.network.transport(process, url, true).listen((connection) => {
-    onChannel(new SimChannel(runState, process, { connection, isOpen: true }));
+    const channel = new SimChannel(runState, process, { connection, isOpen: true });
+    runState.world.kernel.noteMicrotasks();
+    new Promise((resolve) => resolve(onChannel(channel))).catch(onError);
   });
 }
 

@@ -178,7 +178,8 @@ export class SimDeployment {
     const { process } = host;
     if (!host.isGone && node.isUp) {
       const signalMs = this.#chance.between(0, this.#chance.pick([0, 20, 2_000]));
-      process.sleep(signalMs, () => void node.stop({ drain }));
+      const fail = (error: unknown): void => this.#runState.fail('scenario', error);
+      process.sleep(signalMs, () => void node.stop({ drain }).catch(fail));
       this.#runState.later(drain + graceMs, () => this.kill(node.id));
     }
     host.isGone = true;

@@ -216,8 +216,8 @@ export class SimNode {
 
   /**
    * Starts the process and the programs that were passed to `run`. A node that is up is stopped
-   * first. This also starts a spare node. To join fixed voters, it needs `peer.voters` that include
-   * it, or a mesh with members.
+   * first, so resume a paused one before. This also starts a spare node. To join fixed voters, it
+   * needs `peer.voters` that include it, or a mesh with members.
    *
    * @returns the new peer, once it is open; it then connects to the other peers
    * @throws `TypeError` for invalid options

@@ -58,11 +58,19 @@ export interface SimProcess {
 /** A program that runs on a node. It starts again after each restart of the node. */
 export type SimService<Result> = (process: SimProcess) => Result | Promise<Result>;
 
+interface ProgramStart {
+  readonly peer: Peer;
+  readonly signal: AbortSignal;
+  readonly stream: string;
+  /** Receives the errors of the program's listeners. */
+  readonly onError: (error: unknown) => void;
+}
+
 /** Creates the argument of a program, for one start. */
 export function createSimProcess(
   runState: RunState,
   host: Host,
-  { peer, signal, stream }: { readonly peer: Peer; readonly signal: AbortSignal; stream: string },
+  { peer, signal, stream, onError }: ProgramStart,
 ): SimProcess {
   const { process } = host;
   const chance = Stream.of(runState.seed, stream);
@@ -71,7 +79,7 @@ export function createSimProcess(
     peer,
     signal,
     connect: (node, service) => connectTo(runState, process, { node, service }),
-    listen: (service, onChannel) => listenOn(runState, process, { service, onChannel }),
+    listen: (service, onChannel) => listenOn(runState, process, { service, onChannel, onError }),
     now: () => process.monotonic(),
     random: () => chance.next() / 0x1_0000_0000,
     request: (act) => callOutside(runState, process, functionOf('call', act, 'the request')),

@@ -37,18 +37,20 @@ export class Program {
     this.#ending = ending;
     this.#starts += 1;
     const stream = `program/${name}/${this.#name}/${this.#starts}`;
+    const onError = (error: unknown): void => {
+      if (process.isAlive && !isFarewell(error, ending.signal)) {
+        this.#runState.fail(`node ${name}`, error);
+      }
+    };
     const given = createSimProcess(this.#runState, this.#host, {
       peer,
       signal: ending.signal,
       stream,
+      onError,
     });
     const run = (): void => {
       kernel.noteMicrotasks();
-      this.#body(given).catch((error: unknown) => {
-        if (process.isAlive && !isFarewell(error, ending.signal)) {
-          this.#runState.fail(`node ${name}`, error);
-        }
-      });
+      this.#body(given).catch(onError);
     };
     kernel.after(0, { kind: 'operation', actor: process, detail: this.#name, run });
   }

@@ -48,11 +48,12 @@ test('locks.request takes the same options as that of the peer', async () => {
   });
 });
 
-test('acquireAny takes recorded locks as holding', async () => {
+test('acquireAny and runOnce take recorded locks as holding', async () => {
   await record('ok', async ({ a }) => {
     await using held = await a.acquire('first');
     await using lock = await a.acquireAny(['first', 'x'], { holding: [held] });
     expect(lock.name).toBe('x');
+    expect(await a.runOnce('y', () => 1, { holding: [held] })).toBe(1);
   });
 });
 
