@@ -200,3 +200,10 @@ test('a trace does not show the result', async () => {
   const values = JSON.stringify(records).match(/"value":"[^"]*"/g);
   expect(new Set(values)).toEqual(new Set(['"value":"************"']));
 });
+
+test('an error has the name that the caller gave', async () => {
+  const { peer } = await onePeer({ limits: { claimsMax: 1 } });
+  await peer.acquire('other');
+  const error = await errorOf(peer.runOnce('x', never));
+  expect(error).toMatchObject({ code: 'ERR_OVERLOADED', names: ['x'] });
+});

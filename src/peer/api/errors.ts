@@ -270,7 +270,7 @@ export class PeerClosedError extends LockmeshError {
 export class ReentrantError extends LockmeshError {
   override readonly name = 'ReentrantError';
   readonly code = 'ERR_REENTRANT';
-  /** The name that is held already. */
+  /** The name that is held already. For `runOnce`, it is `lockmesh:once:NAME`. */
   readonly held: string;
 
   constructor(message: string, details: { held: string }) {

@@ -115,8 +115,9 @@ export interface PeerLimits {
   readonly membersMax?: number | undefined;
   /**
    * The size of the names and values of all records that this peer keeps. A result of `runOnce`
-   * takes a third more than its bytes. Beyond this size, a call with a new name fails with
-   * `ERR_OVERLOADED`.
+   * takes a third more than its bytes. A call whose new name does not fit fails with
+   * `ERR_OVERLOADED`. If only its result does not fit, the peer warns `run-once`, and the work may
+   * run again.
    *
    * @default 67_108_864
    */

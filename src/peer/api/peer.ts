@@ -95,7 +95,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * Takes a lock if it is free. The call asks the voters, but does not wait for a holder.
    *
    * @returns the lock, held; `null` if another claim holds or waits for any of the names in a
-   * conflicting mode
+   * conflicting mode. A shared call within the callback of that shared lock may pass waiters
    * @throws {NoQuorumError} if too few voters answer within `prepareTimeout`, also with `discover`
    * and before the peer is ready. After a start, await `ready()` first
    * @throws what `acquire` throws, except `LockTimeoutError`

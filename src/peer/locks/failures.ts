@@ -162,12 +162,12 @@ function deadlockError(
   const message =
     `Cannot acquire ${describeRequest(request)}: deadlock, ${waits.join('; ')}. Acquire all of ` +
     `these locks in one call, or always in the same order.${guessed}`;
-  return new DeadlockError(message, { names: namesAskedBy(request), cycle });
+  return new DeadlockError(message, { names: namesShownFor(request), cycle });
 }
 
 function noQuorumError(report: WaitReport, context: FailureContext): NoQuorumError {
   const { request, quorum } = context;
-  const names = namesAskedBy(request);
+  const names = namesShownFor(request);
   const asked = groupWithoutQuorum(report, quorum) ?? report.groups[0] ?? emptyGroup;
   const group: readonly string[] = asked.voters;
   const voters = votersOf(report, context).filter(({ voter }) => group.includes(voter));
@@ -179,7 +179,7 @@ function noQuorumError(report: WaitReport, context: FailureContext): NoQuorumErr
 function timeoutError(report: WaitReport, context: FailureContext): LockTimeoutError {
   const { request, quorum, wallMs } = context;
   const { timeoutMs } = request;
-  const names = namesAskedBy(request);
+  const names = namesShownFor(request);
   const holders = report.holders.map((holder) => holderOf(holder, wallMs));
   const voters = votersOf(report, context);
   const within = timeoutMs > 0 ? `within ${timeoutMs} ms` : 'at once';
@@ -198,7 +198,7 @@ function overloadedError(
   reason: 'overloaded' | 'claims-max',
   { request }: FailureContext,
 ): OverloadedError {
-  const names = namesAskedBy(request);
+  const names = namesShownFor(request);
   const why =
     reason === 'overloaded'
       ? 'too many voters have reached a limit. Make fewer calls at once, or raise ' +
@@ -206,6 +206,11 @@ function overloadedError(
       : 'this peer has reached limits.claimsMax. Make fewer calls at once, or raise this limit';
   const by = reason === 'overloaded' ? 'voters' : 'peer';
   return new OverloadedError(`Cannot acquire ${describeRequest(request)}: ${why}`, { names, by });
+}
+
+/** A job and `runOnce` show the caller's name, and not that of their own lock. */
+function namesShownFor(request: ClaimRequest): readonly string[] {
+  return request.shownAs === undefined ? namesAskedBy(request) : [request.shownAs];
 }
 
 const behindOlder = 'behind an older claim of this peer that waits for a quorum of voters';
