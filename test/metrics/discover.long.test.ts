@@ -64,3 +64,12 @@ test('counters and the page go on across a founding', async () => {
   expect(metrics).toMatch(/^lockmesh_losses_total{.*"restarted"} 1$/m);
   expect(metrics).toMatch(/^lockmesh_hold_duration_seconds_count{.*} 1$/m);
 });
+
+test.each(['secret', 'mesh'])('an instance with another %s counts its refusals', async (option) => {
+  const discover = newFolder();
+  const registry = new Registry();
+  await (await startPeer({ discover })).ready();
+  registerMetrics(await startPeer({ discover, [option]: 'of-another-service' }), registry);
+  const counted = new RegExp(`^lockmesh_refusals_total{.*reason="${option}".*} [1-9]`, 'm');
+  await until(async () => expect(await registry.metrics()).toMatch(counted));
+});

@@ -53,7 +53,10 @@ export class Questions {
         if (!(error instanceof DialError)) throw error;
         this.#hangUp(address);
         if (error.code === 'connection-refused') return { kind: 'refuses' };
-        if (mismatches.includes(error.code)) this.#host.onMismatch(address, error.message);
+        if (mismatches.includes(error.code)) {
+          this.#context.runtime.meter?.onRefused(error.code);
+          this.#host.onMismatch(address, error.message);
+        }
         const isFinal = error.code !== 'closed' || dials === dialsMax || this.#isClosed;
         if (isFinal) return { kind: 'silent', detail: error.message };
       }
