@@ -63,7 +63,7 @@ export interface Election extends AsyncDisposable, EventEmitter {
   readonly current: Leader | null;
   /**
    * Whether this peer leads now: its `run` does the work, and holds the lock. Each read checks the
-   * clock.
+   * clock. `change` can come before the work starts, so compare `leader.peer` with `peer.id` there.
    */
   readonly isLeader: boolean;
 
@@ -110,8 +110,8 @@ export interface Election extends AsyncDisposable, EventEmitter {
    *
    * const election = peer.elect('scheduler');
    * void election.run((signal) => once(signal, 'abort'));
-   * await once(election, 'change');
-   * if (election.isLeader) await election.resign(); // for example, if it is overloaded
+   * // Later, for example if this instance is overloaded:
+   * await election.resign();
    * ```
    */
   resign(): Promise<void>;

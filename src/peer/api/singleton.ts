@@ -51,7 +51,7 @@ export interface RunOnceOptions {
    * @default 0, only the callers that wait for the work get its result
    */
   readonly keep?: number | undefined;
-  /** Ends the wait of this caller. It does not stop work that has started. */
+  /** Ends the wait of this caller. It has no effect once this caller's own work has started. */
   readonly signal?: AbortSignal | undefined;
 }
 

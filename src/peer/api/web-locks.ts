@@ -16,7 +16,8 @@ export interface LockRequestOptions extends AcquireOptions {
   /**
    * Takes the lock from its holder, whose request rejects with a {@link LockStolenError}. Causes a
    * `NotSupportedError` if the mesh does not have `allowSteal`, and together with `ifAvailable`, a
-   * `signal`, a `timeout` of 0 or the mode `shared`.
+   * `signal`, a `timeout` of 0 or the mode `shared`. If the peer learns only after the call that
+   * its mesh forbids stealing, the error is a `TypeError`.
    *
    * @default false
    */
