@@ -4,6 +4,7 @@
 
 import { describe, expect, test } from 'vitest';
 import { drawFaultSteps, type SimFaultKind, swarm } from '../../src/sim/faults/swarm.ts';
+import { runSim } from '../../src/sim/index.ts';
 import { meshOf, resolveSim } from '../../src/sim/run/resolve-sim.ts';
 
 const nodes = ['a', 'b', 'c'].map((id) => ({ id, disk: true }));
@@ -33,4 +34,13 @@ describe('drawFaultSteps()', () => {
   test('draws none where none is allowed', () => {
     expect(drawn([]).flat()).toEqual([]);
   });
+});
+
+test.each([
+  ['a spare node', { nodes: ['a', 'b', 'c', { id: 'd', spare: true }] }],
+  ['delays of over half a lease', { network: 600, peer: { lease: 1_000 }, cold: true }],
+])('a swarm fails no idle scenario with %s', async (_, options) => {
+  const faults = swarm({ for: 500, guests: true });
+  const report = await runSim({ ...options, faults, seeds: 30 }, (sim) => sim.sleep(600));
+  expect(report.seeds).toBe(30);
 });

@@ -144,8 +144,11 @@ export class Faults {
       case 'hostile':
       case 'partition':
         return this.#network.begin(fault);
-      case 'join':
-        return this.#setup.mesh.members > 0 ? addGuest(fault, this.#setup) : null;
+      case 'join': {
+        // The count includes spare nodes, which do not give the mesh the option `members`.
+        const hasMembers = this.#setup.mesh.members > 0 && this.#host(0).options.members !== false;
+        return hasMembers ? addGuest(fault, this.#setup) : null;
+      }
       case 'duplicate':
       case 'misfit':
         return addGuest(fault, this.#setup);

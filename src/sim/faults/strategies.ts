@@ -164,7 +164,7 @@ export const priorities: Strategy = (sampler) => {
   const { latency, leaseMs } = sampler.mesh;
   const usualMs = delayUs(latency, 0x8000_0000) / 1_000;
   // A link with a delay of half a lease is as bad as a broken link.
-  const bearable = classes.filter((factor) => factor * usualMs < leaseMs / 2);
+  const bearable = classes.filter((factor) => factor === 1 || factor * usualMs < leaseMs / 2);
   const steps = directionsOf(sampler.mesh).flatMap(([from, to]): FaultStep[] => {
     const factor = chance.pick(bearable);
     if (factor === 1) return [];

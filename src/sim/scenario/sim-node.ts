@@ -105,7 +105,7 @@ export class SimNode {
     return this.#host.isUp;
   }
 
-  /** The zone of an instance. Without `discovery`, each node is a zone, which has its id. */
+  /** The zone of its machine. Without `discovery`, each node is a zone, which has its id. */
   get zone(): string {
     return this.#host.instance?.zone ?? this.id;
   }
