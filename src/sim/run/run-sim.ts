@@ -57,7 +57,8 @@ const shrinkRunsMax = 120;
  * Runs a scenario on a mesh of real peers with simulated clocks, disks and connections. The
  * scenario and its programs are ordinary async code. They must take time and random values from the
  * simulator, so that the same seed gives the same run. A call to a real clock, timer or random
- * generator throws, and fails the run.
+ * generator throws, and fails the run. The run does not notice `Intl`, or a reference that was
+ * taken before it.
  *
  * Waiting takes no real time. Several simulations can run at the same time in one process.
  *
