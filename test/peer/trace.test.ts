@@ -116,13 +116,13 @@ describe('a file', () => {
     await expect(creating).rejects.toMatchObject({ code: 'ERR_CONFIG', field: 'trace' });
   });
 
-  test('grows no further than it may', async () => {
+  test('grows no further than it may, in bytes', async () => {
     const path = join(folder, 'a.ndjson');
     const peer = await createPeer({
       ...{ trace: path, logger: false, limits: { traceFileBytesMax: 65_536 } },
     });
     const warnings = warningsOf(peer);
-    for (let count = 0; count < 400; count++) await (await peer.acquire('x')).release();
+    for (let count = 0; count < 400; count++) await (await peer.acquire('請求書')).release();
     await peer.close();
     expect(readFileSync(path).length).toBeLessThanOrEqual(65_536);
     expect(linesOf(path).length).toBeGreaterThan(50);

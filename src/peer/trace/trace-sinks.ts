@@ -85,8 +85,7 @@ class StreamSink implements TraceSink {
   take(record: TraceRecord): void {
     if (!this.#isOpen || this.#isFull()) return;
     const line = `${JSON.stringify(record)}\n`;
-    // An estimate: most characters take one byte, and none takes more than 3.
-    this.#bytesLeft -= line.length;
+    this.#bytesLeft -= Buffer.byteLength(line);
     if (this.#bytesLeft < 0) {
       const why = 'the file has reached limits.traceFileBytesMax, so tracing ends';
       this.#giveUp(new RangeError(why));
