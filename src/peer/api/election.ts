@@ -62,7 +62,7 @@ export interface Election extends AsyncDisposable, EventEmitter {
    */
   readonly current: Leader | null;
   /**
-   * Whether this peer leads now: its `run` does the work, and holds the lock. Each read checks the
+   * Whether the `run` of this object does the work now, and holds the lock. Each read checks the
    * clock. `change` can come before the work starts, so compare `leader.peer` with `peer.id` there.
    */
   readonly isLeader: boolean;

@@ -204,7 +204,7 @@ export interface DeadlockedClaim {
   /** The id of the peer that made it. */
   readonly peer: string;
   /**
-   * What the caller holds and the previous claim waits for, up to 4 names; empty if it only waits.
+   * The first 4 names of the caller's lock that blocks the previous claim; empty if it only waits.
    */
   readonly holds: readonly string[];
   /** What the claim waits for, up to 4 names. */
