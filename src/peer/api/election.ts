@@ -71,10 +71,10 @@ export interface Election extends AsyncDisposable, EventEmitter {
    * Campaigns until this peer leads, and then runs `work`. If the peer loses the lead, the signal
    * aborts. `run` then waits until `work` has settled, ignores its result, and campaigns again.
    * Work that blocks the event loop until it returns gets no abort, so its result counts. One peer
-   * never runs two works of an election at the same time, even with several election objects. Only
-   * the work itself can let another object start: it releases its lock before a loss, or calls
-   * `run` after a loss. `run` continues while the mesh has no quorum, or is overloaded. Work that
-   * still runs a second after its signal aborted causes the warning `ignored-signal`.
+   * never runs two works of an election at the same time, even with several election objects.
+   * Another object starts earlier only if the work releases a lock that it still holds, or itself
+   * calls `run` after a loss. `run` continues while the mesh has no quorum, or is overloaded. Work
+   * that still runs a second after its signal aborted causes the warning `ignored-signal`.
    *
    * A program may start it without awaiting it: no promise rejects unhandled because the program
    * closes the election or its peer.

@@ -184,7 +184,7 @@ export interface PeerStatus {
   readonly discovery: DiscoveryStatus | null;
   /** How many locks the peer holds. */
   readonly held: number;
-  /** How many calls wait for a lock. */
+  /** How many calls wait for a lock. Unlike in the metrics, candidates of elections count too. */
   readonly pending: number;
 }
 
