@@ -74,7 +74,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * @throws {OverloadedError} if a limit is reached
    * @throws {PeerClosedError} if the peer is closed, before or during the call
    * @throws {DeadlockError} if callers hold locks and wait for each other
-   * @throws {ReentrantError} if `options.holding` has a conflicting lock, or after one
+   * @throws {ReentrantError} if the call would wait for a lock in `options.holding`, or after one
    * lease within a callback of `locks.request` that holds one: see {@link AcquireOptions.holding}
    * @throws {InternalError} if lockmesh finds a bug of its own
    * @throws the reason of `options.signal`, if it aborts

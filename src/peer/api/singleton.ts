@@ -20,8 +20,9 @@ export interface SingletonOptions {
   readonly remember?: number | undefined;
   /**
    * With `false`, a fire is skipped while an earlier run works on any instance. The `warning`
-   * `job-skipped` reports that. With `true`, runs without a time still overlap only on one
-   * instance: a call on another instance waits for about a lease, and is then skipped.
+   * `job-skipped` reports that. With `true`, runs of calls without an argument still overlap only
+   * on one instance: a call on another instance waits for the run, and is skipped if that takes
+   * more than about a lease.
    *
    * @default true
    */
