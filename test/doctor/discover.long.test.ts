@@ -27,14 +27,14 @@ async function examine(discover: PeerOptions['discover'], options: object = { se
   };
 }
 
-/** Resolves to the text, once the doctor finds exactly these faults. */
-function finds(discover: PeerOptions['discover'], ...wanted: readonly string[]): Promise<string> {
+/** Waits until one report has exactly these faults, and these words. */
+function finds(discover: PeerOptions['discover'], wanted: string[], words: string | RegExp = '') {
   return until(async () => {
     const { codes, exitCode, text } = await examine(discover);
     expect(codes, text).toEqual(wanted);
     expect(exitCode).toBe(wanted.length === 0 ? 0 : 1);
     expect(text).not.toMatch(/state ?file|stop all peers|in voters|its voters|its own id/i);
-    return text;
+    expect(text).toMatch(words);
   });
 }
 
@@ -70,24 +70,22 @@ describe('without a mesh, doctor reports', () => {
     const service = new Service();
     await service.start({ discoveryDelay: 60_000 });
     await service.start({ discoveryDelay: 60_000 });
-    await until(async () => {
-      const text = await finds(service.discover, '✕ no-quorum');
-      expect(text).toMatch(/2 of 2 peers answered.*\(discoveryDelay\).*Wait, and run this/s);
-    });
+    const words = /2 of 2 peers answered.*\(discoveryDelay\).*Wait, and run this/s;
+    await finds(service.discover, ['✕ no-quorum'], words);
   });
 
   test('a list without the instance', async () => {
     const service = new Service();
     await service.start({ discover: () => [] });
-    expect(await finds(service.discover, '✕ no-quorum', '✕ not-listed')).toContain('headless');
+    await finds(service.discover, ['✕ no-quorum', '✕ not-listed'], 'headless');
   });
 
   test('a silent address', async () => {
     const service = new Service();
     const port = await service.addSilent();
     await service.start();
-    const text = await finds(service.discover, '✕ no-quorum', '✕ silent-address');
-    expect(text).toContain(`No peer answers at 127.0.0.1:${port}`);
+    const words = `No peer answers at 127.0.0.1:${port}`;
+    await finds(service.discover, ['✕ no-quorum', '✕ silent-address'], words);
   });
 
   test('addresses that refuse', async () => {
@@ -99,15 +97,15 @@ describe('without a mesh, doctor reports', () => {
       exitCode: 3,
     });
     await service.start();
-    const text = await finds(service.discover, '✕ no-quorum', '✕ refusing-addresses');
-    expect(text).toContain('2 of 3 listed addresses');
+    const words = '2 of 3 listed addresses';
+    await finds(service.discover, ['✕ no-quorum', '✕ refusing-addresses'], words);
   });
 
   test('a source that fails, for the peers or for the command', async () => {
     const service = new Service();
     const discover = () => Promise.reject(new Error('the registry is down'));
     await service.start({ discover });
-    expect(await finds(service.discover, '✕ no-quorum', '✕ no-list')).toContain('registry is down');
+    await finds(service.discover, ['✕ no-quorum', '✕ no-list'], 'registry is down');
     expect(await examine(discover)).toMatchObject({ codes: ['✕ no-list'], exitCode: 3 });
   });
 
@@ -117,8 +115,8 @@ describe('without a mesh, doctor reports', () => {
     await startPeer({ id: 'old', voters: { old: `ws://${service.list[0]}` }, listen, secret });
     const peer = await service.start();
     await until(() => expect(peer.status().discovery?.waiting?.code).toBe('silent-address'));
-    const text = await finds(service.discover, '✕ no-quorum', '✕ fixed-voters');
-    expect(text).toContain(`old at ${service.list[0]} has fixed voters`);
+    const words = `old at ${service.list[0]} has fixed voters`;
+    await finds(service.discover, ['✕ no-quorum', '✕ fixed-voters'], words);
   });
 });
 
@@ -127,7 +125,7 @@ describe('beside a running mesh, doctor reports', () => {
     const service = new Service();
     await service.startSettled(2);
     const { id } = await service.start({ secret: 'a wrong secret' });
-    expect(await finds(service.discover, '✕ secret')).toContain(`${id} at ${service.list[2]} has`);
+    await finds(service.discover, ['✕ secret'], `${id} at ${service.list[2]} has`);
     const asking = examine(service.discover, { secret: 'a third secret' });
     await expect(asking).rejects.toMatchObject({ code: 'secret' });
   });
@@ -136,20 +134,20 @@ describe('beside a running mesh, doctor reports', () => {
     const service = new Service();
     await service.startSettled(2);
     await service.start({ mesh: 'shop' });
-    expect(await finds(service.discover, '✕ options')).toContain('mesh shop');
+    await finds(service.discover, ['✕ options'], 'mesh shop');
   });
 
   test('a silent address as a later harm', async () => {
     const service = new Service();
     await service.startSettled(1);
     await service.addSilent();
-    await finds(service.discover, '! silent-address');
+    await finds(service.discover, ['! silent-address']);
   });
 
   test('voters in one zone', async () => {
     const service = new Service();
     await service.startSettled(3, { zone: 'rack 1' });
-    expect(await finds(service.discover, '! one-zone')).toContain('3 of 3 voters');
+    await finds(service.discover, ['! one-zone'], '3 of 3 voters');
   });
 
   test('an instance whose port is in use', async () => {
@@ -158,17 +156,17 @@ describe('beside a running mesh, doctor reports', () => {
     const listen = { host: '127.0.0.1', port: Number(new URL(first?.url ?? '').port) };
     const second = await service.start({ listen });
     await second.ready();
-    expect(await finds(service.discover, '! port-in-use')).toContain(second.id);
+    await finds(service.discover, ['! port-in-use'], second.id);
   });
 
   test('two meshes while they run, and after they have met', async () => {
     const [one, other] = [new Service(), new Service()];
     const peers = [...(await one.startSettled(1)), ...(await other.startSettled(1))];
     const all = [...one.list, ...other.list];
-    expect(await finds(() => all, '✕ two-meshes')).toContain('2 meshes grant locks');
+    await finds(() => all, ['✕ two-meshes'], '2 meshes grant locks');
     one.list = all;
     other.list = all;
     await untilSettled(peers);
-    expect(await finds(() => all, '! two-meshes')).toContain('Two meshes ran at once');
+    await finds(() => all, ['! two-meshes'], 'Two meshes ran at once');
   });
 });

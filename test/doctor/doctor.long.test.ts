@@ -33,8 +33,12 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
   test('finds stopped voters, and puts a missing quorum first', async ({ ward }) => {
     await ward.startReady('a', 'b', 'c');
     await ward.crash('c');
-    const [fault] = await ward.finds('✕ unreachable c');
-    expect(fault?.what).toContain(`nothing listens on 127.0.0.1:${ward.portOf('c')}`);
+    await ward.finds([
+      '✕ unreachable c',
+      'what',
+      `nothing listens on 127.0.0.1:${ward.portOf('c')}`,
+    ]);
+    const [fault] = await ward.finds(['✕ unreachable c', 'why', 'a and b cannot get votes']);
     const { stdout } = await ward.doctor();
     expect(stdout).toContain(`\n  ${fault?.why}\n  ${fault?.mend}\n`);
     expect(stdout).toContain('? c did not answer');
@@ -48,8 +52,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
   test('finds a port that is closed one way', async ({ ward }) => {
     await ward.startReady('a', 'b');
     await ward.start('c', { options: { listen: { host: '127.0.0.1', port: ward.sparePort } } });
-    const [fault] = await ward.finds('! one-way c');
-    expect(fault?.what).toContain(`a and b cannot connect to c`);
+    await ward.finds(['! one-way c', 'what', `a and b cannot connect to c`]);
     await ward.restart('c');
     await ward.finds();
   });
@@ -60,8 +63,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
   ] as const)('finds a voter with other %s: %j', async ([code, options, what], { ward }) => {
     await ward.startReady('a', 'b');
     await ward.start('c', { options });
-    const [fault] = await ward.finds(`✕ ${code} c`);
-    expect(fault?.what).toContain(what);
+    await ward.finds([`✕ ${code} c`, 'what', what]);
     await ward.restart('c');
     await ward.finds();
   });
@@ -69,8 +71,11 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
   test('finds a voter with another lease, which votes all the same', async ({ ward }) => {
     await ward.startReady('a', 'b');
     await ward.start('c', { options: { lease: 5_000 } });
-    const [fault] = await ward.finds('! options c');
-    expect(fault?.what).toBe(`The option lease is 5000 on c, and ${leaseMs} in force.`);
+    await ward.finds([
+      '! options c',
+      'what',
+      RegExp(`^The option lease is 5000 on c, and ${leaseMs} in force.$`),
+    ]);
     await ward.restart('c');
     await ward.finds();
   });
@@ -79,8 +84,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     await ward.startReady('a', 'b');
     const voters = { ...ward.voters, d: `ws://127.0.0.1:${ward.sparePort}` };
     await ward.start('c', { options: { voters } });
-    const [fault] = await ward.finds('! options c');
-    expect(fault?.what).toContain('voters is [a b c d] on c, and [a b c] in force');
+    await ward.finds(['! options c', 'what', 'voters is [a b c d] on c, and [a b c] in force']);
     await ward.restart('c');
     await ward.finds();
   });
@@ -88,24 +92,25 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
   test('blames the asked voter if it differs from all others', async ({ ward }) => {
     await ward.startReady('b', 'c');
     await ward.start('a', { options: { mesh: 'other' } });
-    const [, fault] = await ward.finds('✕ no-quorum', '✕ options a');
-    expect(fault?.mend).toBe('Restart a with mesh set to lockmesh.');
+    await ward.finds('✕ no-quorum', [
+      '✕ options a',
+      'mend',
+      /^Restart a with mesh set to lockmesh\.$/,
+    ]);
   });
 
   test('finds a wss url of a voter without TLS', async ({ ward }) => {
     await ward.startReady('a', 'c');
     const voters = { ...ward.voters, c: `wss://127.0.0.1:${ward.portOf('c')}` };
     await ward.start('b', { options: { voters } });
-    const [fault] = await ward.finds('! certificate c');
-    expect(fault?.what).toContain('from b to c');
+    await ward.finds(['! certificate c', 'what', 'from b to c']);
   });
 
   test('finds a member with another secret', async ({ ward }) => {
     ward.options = { members: true };
     await ward.startReady('a', 'b', 'c');
     await ward.start('cron', { options: { secret: 'another secret' } });
-    const [fault] = await ward.finds('✕ secret cron');
-    expect(fault?.why).toContain('127.0.0.1');
+    await ward.finds(['✕ secret cron', 'why', '127.0.0.1']);
     await ward.restart('cron');
     await ward.finds();
   });
@@ -114,16 +119,14 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     ward.options = { members: true, limits: { membersMax: 1 } };
     await ward.startReady('a', 'b', 'c', 'first');
     await ward.start('second');
-    const [fault] = await ward.finds('✕ refused second');
-    expect(fault?.mend).toContain('limits.membersMax');
+    await ward.finds(['✕ refused second', 'mend', 'limits.membersMax']);
   });
 
   test('finds two processes with one id', async ({ ward }) => {
     await ward.startReady('a', 'b', 'c');
     const first = ward.processOf('c');
     await ward.start('c', { options: { listen: { host: '127.0.0.1', port: ward.sparePort } } });
-    const [fault] = await ward.finds('✕ duplicate-id c');
-    expect(fault?.what).toMatch(/127\.0\.0\.1:\d+ and 127\.0\.0\.1:\d+/);
+    await ward.finds(['✕ duplicate-id c', 'what', /127\.0\.0\.1:\d+ and 127\.0\.0\.1:\d+/]);
     await ward.crash('c');
     first.kill();
     await ward.start('c');
@@ -136,8 +139,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
   ] as const)('finds the clock of %s off by %d ms', async ([id, ms, sign, what], { ward }) => {
     await ward.start(id, { clockAheadMs: ms });
     await ward.startReady(...['a', 'b', 'c'].filter((other) => other !== id));
-    const [fault] = await ward.finds(`${sign} clock ${id}`);
-    expect(fault?.what).toContain(what);
+    await ward.finds([`${sign} clock ${id}`, 'what', what]);
     await ward.restart(id);
     await ward.finds();
   });
@@ -145,8 +147,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
   test('finds a clock so far ahead that the voters close the link', async ({ ward }) => {
     await ward.startReady('a', 'b');
     await ward.start('c', { clockAheadMs: 7_230_000 });
-    const [fault] = await ward.finds('✕ clock c');
-    expect(fault?.what).toMatch(/ahead of a and b.*maxClockAhead/);
+    await ward.finds(['✕ clock c', 'what', /ahead of a and b.*maxClockAhead/]);
   });
 
   test('finds a web server at the url of a voter', async ({ ward, onTestFinished }) => {
@@ -154,8 +155,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     onTestFinished(() => void server.close());
     await once(server.listen(ward.portOf('c'), '127.0.0.1'), 'listening');
     await ward.startReady('a', 'b');
-    const [fault] = await ward.finds('✕ wrong-address c');
-    expect(fault?.what).toContain('a web server answers with HTTP 200');
+    await ward.finds(['✕ wrong-address c', 'what', 'a web server answers with HTTP 200']);
     server.close();
     await ward.start('c');
     await ward.finds();
@@ -166,8 +166,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     await ward.start('b', {
       options: { voters: { ...ward.voters, c: `ws://localhost:${ward.portOf('a')}` } },
     });
-    const [fault] = await ward.finds('! wrong-address c');
-    expect(fault?.mend).toContain('on b');
+    await ward.finds(['! wrong-address c', 'mend', 'on b']);
     await ward.restart('b');
     await ward.finds();
   });
@@ -176,16 +175,14 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     const { c: _, ...voters } = ward.voters;
     ward.options = { voters };
     await ward.startReady('a', 'b');
-    const [fault] = await ward.finds('! two-voters');
-    expect(fault?.mend).toContain('third voter');
+    await ward.finds(['! two-voters', 'mend', 'third voter']);
   });
 
   test('finds an event loop that was blocked', async ({ ward }) => {
     await ward.startReady('a', 'b', 'c');
     await ward.order('b', { type: 'acquire' });
     await ward.order('b', { type: 'block', ms: 1.5 * leaseMs });
-    const [fault] = await ward.finds('! stall b');
-    expect(fault?.why).toContain('lost 1 lock');
+    await ward.finds(['! stall b', 'why', 'lost 1 lock']);
     await ward.restart('b');
     await ward.finds();
   });
@@ -193,8 +190,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
   test('finds an event loop that is still blocked', async ({ ward }) => {
     await ward.startReady('a', 'b', 'c');
     ward.processOf('b').send({ type: 'block', ms: 120_000 });
-    const [fault] = await ward.finds('✕ unreachable b');
-    expect(fault?.mend).toContain('event loop');
+    await ward.finds(['✕ unreachable b', 'mend', 'event loop']);
   });
 
   test('finds a state file that cannot be written', async ({ ward }) => {
@@ -207,8 +203,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     rmSync(place, { recursive: true });
     writeFileSync(place, '');
     await ward.order('a', { type: 'acquire' });
-    const [fault] = await ward.finds('✕ state-file c');
-    expect(fault?.what).toContain(stateFile);
+    await ward.finds(['✕ state-file c', 'what', stateFile]);
     rmSync(place);
     await ward.finds();
     expect(readFileSync(stateFile, 'utf8')).not.toBe('');
@@ -220,8 +215,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
   ] as const)('finds a voter that speaks only protocol %d', async ([version, mend], { ward }) => {
     await ward.startReady('a', 'b');
     await ward.start('c', { library: ward.libraryOfProtocol(version) });
-    const [fault] = await ward.finds('✕ version c');
-    expect(fault?.mend).toContain(mend);
+    await ward.finds(['✕ version c', 'mend', mend]);
     await ward.restart('c');
     await ward.finds();
   });

@@ -7,7 +7,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isDeepStrictEqual } from 'node:util';
+import { inspect } from 'node:util';
 import type { PeerOptions } from '../../src/peer/index.ts';
 import type { Fault } from '../../src/tools/report/faults.ts';
 import { freePorts } from '../harness/free-ports.ts';
@@ -24,6 +24,11 @@ export interface Printed {
   readonly exitCode: number;
   readonly stdout: string;
 }
+
+/** A summary such as `✕ secret c`, alone or with a text that one part of the fault contains. */
+type Wanted =
+  | string
+  | readonly [summary: string, part: 'what' | 'why' | 'mend', text: string | RegExp];
 
 export class Ward {
   readonly folder: string = mkdtempSync(join(tmpdir(), 'lockmesh-doctor-'));
@@ -116,18 +121,21 @@ export class Ward {
     });
   }
 
-  /** Waits until the command finds exactly these faults, in this order: `✕ secret c`. */
-  async finds(...wanted: readonly string[]): Promise<readonly Fault[]> {
+  /**
+   * Waits until the command finds exactly these faults, in this order. Pass the wanted texts, too:
+   * a report is a snapshot, in which some peers may not see the fault.
+   */
+  async finds(...wanted: readonly Wanted[]): Promise<readonly Fault[]> {
     const deadline = performance.now() + waitMsMax;
     for (;;) {
       const { exitCode, stdout } = await this.doctor('--json');
       assert.notEqual(exitCode, 2, stdout);
       const { faults }: { faults?: readonly Fault[] } = JSON.parse(stdout);
-      if (faults !== undefined && isDeepStrictEqual(faults.map(summaryOf), wanted)) {
+      if (faults?.length === wanted.length && wanted.every((each, at) => fits(faults[at], each))) {
         assert.equal(exitCode, faults.length === 0 ? 0 : 1);
         return faults;
       }
-      assert.ok(performance.now() < deadline, `Wanted [${wanted.join(', ')}], got ${stdout}`);
+      assert.ok(performance.now() < deadline, `Wanted ${inspect(wanted)}, got ${stdout}`);
       await sleep(1_000);
     }
   }
@@ -140,6 +148,14 @@ export class Ward {
 
 export function summaryOf({ urgent, code, peer }: Fault): string {
   return `${urgent ? '✕' : '!'} ${code} ${peer ?? ''}`.trim();
+}
+
+function fits(fault: Fault | undefined, wanted: Wanted): boolean {
+  if (fault === undefined) return false;
+  if (typeof wanted === 'string') return summaryOf(fault) === wanted;
+  const [summary, part, text] = wanted;
+  const hasText = typeof text === 'string' ? fault[part].includes(text) : text.test(fault[part]);
+  return summaryOf(fault) === summary && hasText;
 }
 
 async function kill(child: ChildProcess): Promise<void> {

@@ -1,6 +1,5 @@
 /** Runs in a network of its own: `lockmesh doctor` beside a name server that knows no name. */
 
-import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { Ward } from '../doctor/ward.ts';
@@ -16,8 +15,8 @@ const ward = await Ward.create();
 try {
   ward.options = { voters: { ...ward.voters, c: 'ws://c.mesh.test:7400' } };
   await ward.startReady('a', 'b');
-  const [fault] = await ward.finds('✕ dead-name c');
-  assert.equal(fault?.what, 'a and b cannot resolve c.mesh.test, in the url of c.');
+  const what = /^a and b cannot resolve c\.mesh\.test, in the url of c\.$/;
+  await ward.finds(['✕ dead-name c', 'what', what]);
   // c dials the others, so the links work in spite of the name.
   await ward.startReady('c');
   await ward.finds('! dead-name c');

@@ -14,8 +14,7 @@ export async function requireDoctor(library: string): Promise<void> {
     assert.match(stdout, /^\? c cannot report before an upgrade/m);
     assert.doesNotMatch(stdout, /✓|Nothing to mend/);
     await ward.restart('c', { library, options: { lease: 5_000 } });
-    const [fault] = await ward.finds('✕ options c');
-    assert.match(fault?.what ?? '', /lease.*5000/);
+    await ward.finds(['✕ options c', 'what', /lease.*5000/]);
   } finally {
     await ward.close();
   }
