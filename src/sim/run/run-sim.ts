@@ -5,15 +5,15 @@
 
 import { describeStep } from '../faults/describe-fault.ts';
 import type { FaultStep } from '../faults/fault.ts';
-import { drawFaultSteps, isSwarm } from '../faults/swarm.ts';
 import { installGuards } from '../guards/guards.ts';
 import { functionOf, refuse } from '../refusals.ts';
 import { TraceRecorder } from '../trace/recorder.ts';
 import { RollingHash } from '../world/rolling-hash.ts';
 import { differenceOf } from './determinism.ts';
 import { fewest } from './fewest.ts';
-import { meshOf, type ResolvedSim, resolveSim } from './resolve-sim.ts';
+import { type ResolvedSim, resolveSim } from './resolve-sim.ts';
 import { type OneRun, runOnce, type Scenario } from './run-once.ts';
+import { stepsOf } from './scheduled-faults.ts';
 import { SimDifferenceError, SimFailure, SimGoalsError } from './sim-errors.ts';
 import type { SimOptions } from './sim-options.ts';
 import { formatToken, parseToken, type SimRunName } from './sim-token.ts';
@@ -263,20 +263,6 @@ class Seeds {
       this.#effects.set(effect, (this.#effects.get(effect) ?? 0) + count);
     }
   }
-}
-
-/** The scheduled faults of a seed. */
-function stepsOf(sim: ResolvedSim, seed: number): readonly FaultStep[] {
-  const { faults } = sim;
-  if (faults === null) return [];
-  if (isSwarm(faults)) {
-    const steps = drawFaultSteps(faults, seed, meshOf(sim, seed));
-    // A running peer that refuses breaks the assumption of `discover`.
-    return steps.filter(({ act }) => sim.discovery === null || act.do !== 'refuse');
-  }
-  return faults.steps.flatMap(({ when, act }): FaultStep[] => {
-    return act.do === 'acquire' || act.do === 'look' ? [] : [{ when, act }];
-  });
 }
 
 function pick(all: readonly FaultStep[], indices: readonly number[]): readonly FaultStep[] {
