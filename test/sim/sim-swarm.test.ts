@@ -2,9 +2,9 @@
  * Faults by chance for scenarios: there are some in every seed, however few kinds are allowed.
  */
 
-import { describe, expect, test } from 'vitest';
+import { assert, describe, expect, test } from 'vitest';
 import { drawFaultSteps, type SimFaultKind, swarm } from '../../src/sim/faults/swarm.ts';
-import { runSim } from '../../src/sim/index.ts';
+import { runSim, type Scenario, type SimOptions } from '../../src/sim/index.ts';
 import { meshOf, resolveSim } from '../../src/sim/run/resolve-sim.ts';
 
 const nodes = ['a', 'b', 'c'].map((id) => ({ id, disk: true }));
@@ -43,4 +43,55 @@ test.each([
   const faults = swarm({ for: 500, guests: true });
   const report = await runSim({ ...options, faults, seeds: 30 }, (sim) => sim.sleep(600));
   expect(report.seeds).toBe(30);
+});
+
+describe('a swarm finds the voters behind other nodes', () => {
+  const members = ['m', 'n'].map((id) => ({ id, votes: false }));
+
+  /** The faults of a seed, in words. */
+  async function faultsOf(options: SimOptions): Promise<readonly string[]> {
+    const failing = runSim({ ...options, shrink: false }, () => assert.fail('lists its faults'));
+    return (await failing.catch((error) => error)).faults;
+  }
+
+  test.each(swarm().kinds)('%s hits the same nodes as with the voters first', async (kind) => {
+    const faults = swarm({ kinds: [kind] });
+    for (const seeds of [[1], [2], [3]]) {
+      const expected = await faultsOf({ faults, seeds, nodes: [...nodes, ...members] });
+      expect(expected).not.toHaveLength(0);
+      expect(await faultsOf({ faults, seeds, nodes: [...members, ...nodes] })).toEqual(expected);
+    }
+  });
+});
+
+/** The trace of an idle scenario, or of `scenario`, as text. */
+async function traceOf(options: SimOptions, scenario: Scenario = (sim) => sim.sleep(600)) {
+  let text = '';
+  await runSim(
+    {
+      ...options,
+      trace: (trace) => {
+        text = JSON.stringify(trace);
+      },
+    },
+    scenario,
+  );
+  return text;
+}
+
+test.each([
+  ['a member', { id: 'd', votes: false }, true],
+  ['a spare node', { id: 'd', spare: true }, false],
+])('a guest joins only a mesh with members: %s comes first', async (_, first, joins) => {
+  const faults = swarm({ for: 500, guests: true, kinds: [] });
+  const options = { faults, nodes: [first, ...nodes] };
+  const traces = await Promise.all(
+    [1, 2, 3, 4].map((seed) => traceOf({ ...options, seeds: [seed] })),
+  );
+  expect(/"j\d+"/.test(traces.join())).toBe(joins);
+});
+
+test('a trace gives no duration for a fault that the scenario ends', async () => {
+  const trace = await traceOf({}, (sim) => sim.node('a').crash());
+  expect(trace.match(/a crashes[^"]*/)?.[0]).toMatch(/^a crashes \(.*\)$/);
 });

@@ -25,7 +25,8 @@ function describeWhen(when: When, name: Name): string {
 
 export function describeFault(fault: Fault, name: Name): string {
   const what = describeHurt(fault, name);
-  return 'forMs' in fault ? `${what}, for ${fault.forMs} ms` : what;
+  // A fault that the scenario ends has the duration 0.
+  return 'forMs' in fault && fault.forMs > 0 ? `${what}, for ${fault.forMs} ms` : what;
 }
 
 function describeHurt(fault: Fault, name: Name): string {

@@ -146,7 +146,9 @@ export class Faults {
         return this.#network.begin(fault);
       case 'join': {
         // The count includes spare nodes, which do not give the mesh the option `members`.
-        const hasMembers = this.#setup.mesh.members > 0 && this.#host(0).options.members !== false;
+        const { hosts, mesh } = this.#setup;
+        const hasMembers =
+          mesh.members > 0 && hosts.every((host) => host.options.members !== false);
         return hasMembers ? addGuest(fault, this.#setup) : null;
       }
       case 'duplicate':
