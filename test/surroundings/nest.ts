@@ -88,7 +88,7 @@ function writeProject(recipes: Recipes, type: string): void {
 /** Runs the commands of the page, and reloads the instances. Returns a summary. */
 async function underPm2(recipes: Recipes): Promise<string> {
   const [install, ...commands] = blocksOf('NestJS', 'sh').join('').split('\n');
-  assert.equal(install, 'npm install @nestjs/schedule pm2'); // done, with exact versions
+  assert.equal(install, 'npm install pm2'); // done, with exact versions
   const [port] = await freePorts(1);
   const own = `export HOME="$PWD" HOST=127.0.0.1 PORT=${port} npm_config_update_notifier=false`;
   await recipes.run('bash', '-ec', [own, ...commands].join('\n')).catch((error) => {
