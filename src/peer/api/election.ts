@@ -70,11 +70,13 @@ export interface Election extends AsyncDisposable, EventEmitter {
   /**
    * Campaigns until this peer leads, and then runs `work`. If the peer loses the lead, the signal
    * aborts. `run` then waits until `work` has settled, ignores its result, and campaigns again.
-   * Work that blocks the event loop until it returns gets no abort, so its result counts. One peer
-   * never runs two works of an election at the same time, even with several election objects.
-   * Another object starts earlier only if the work releases a lock that it still holds, or itself
-   * calls `run` after a loss. `run` continues while the mesh has no quorum, or is overloaded. Work
-   * that still runs a second after its signal aborted causes the warning `ignored-signal`.
+   * Work that blocks the event loop until it returns gets no abort, so its result counts. `run`
+   * continues while the mesh has no quorum, or is overloaded. Work that still runs a second after
+   * its signal aborted causes the warning `ignored-signal`.
+   *
+   * Other objects of this election on this peer also wait until `work` has settled. They start
+   * earlier only if the work releases a lock that it still holds, or calls their `run` after a
+   * loss.
    *
    * A program may start it without awaiting it: no promise rejects unhandled because the program
    * closes the election or its peer.
@@ -109,9 +111,13 @@ export interface Election extends AsyncDisposable, EventEmitter {
    * import { once } from 'node:events';
    *
    * const election = peer.elect('scheduler');
-   * void election.run((signal) => once(signal, 'abort'));
-   * // Later, for example if this instance is overloaded:
-   * await election.resign();
+   * await new Promise<void>((onLead) => {
+   *   void election.run((signal) => {
+   *     onLead();
+   *     return once(signal, 'abort');
+   *   });
+   * });
+   * await election.resign(); // for example, if this instance is overloaded
    * ```
    */
   resign(): Promise<void>;

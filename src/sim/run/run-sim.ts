@@ -21,7 +21,7 @@ import { Witness } from './witness.ts';
 
 /** The result of a simulation in which every seed passed. */
 export interface SimReport {
-  /** What faults have done, by kind of effect. */
+  /** The sums of {@link Sim.effects} over all runs. */
   readonly effects: Readonly<Record<string, number>>;
   /** How many locks were granted. */
   readonly grants: number;
@@ -56,9 +56,9 @@ const shrinkRunsMax = 120;
 /**
  * Runs a scenario on a mesh of real peers with simulated clocks, disks and connections. The
  * scenario and its programs are ordinary async code. They must take time and random values from the
- * simulator, so that the same seed gives the same run. A call to a real clock, timer or random
- * generator throws, and fails the run. The run does not notice `Intl`, or a reference that was
- * taken before it.
+ * simulator, so that the same seed gives the same run. The usual real clocks, timers and random
+ * generators throw, and fail the run. The run does not notice rare ones, such as `Intl` and
+ * `os.uptime`, or a reference that was taken before it.
  *
  * Waiting takes no real time. Several simulations can run at the same time in one process.
  *
@@ -66,8 +66,8 @@ const shrinkRunsMax = 120;
  * @throws {SimFailure} at the first seed that fails: the scenario or a program threw, a check
  * failed, the code used a real clock, timer, file or socket, or the run hung
  * @throws {SimGoalsError} if a goal was not reached by any seed
- * @throws `TypeError` for invalid options, or a `replay` token from another version or other
- * options
+ * @throws `TypeError` for invalid options, or a `replay` token from another protocol version, or
+ * from a run with other `nodes`, `peer`, `network`, `faults`, `cold` or `discovery`
  * @throws {ConfigError} for invalid peer options
  * @example
  * ```ts
@@ -110,7 +110,8 @@ function nameOf(token: string, { fingerprint }: ResolvedSim): SimRunName {
   const name = parseToken(token);
   if (name.fingerprint === fingerprint) return name;
   const wanted = `Restore them, or use a token that contains ${fingerprint}`;
-  const why = 'the token is from a run with other options (nodes, peer, network, faults or cold)';
+  const names = 'nodes, peer, network, faults, cold or discovery';
+  const why = `the token is from a run with other options (${names})`;
   return refuse('replay', `${why}. ${wanted}`, token);
 }
 

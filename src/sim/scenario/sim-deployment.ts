@@ -123,7 +123,8 @@ export class SimDeployment {
   }
 
   /**
-   * Adds an instance. It gets the next free id of `a`, `b`, `c` …, and the next zone.
+   * Adds an instance in the next zone. The fourth node of a run gets the id `d`, the fifth `e`, and
+   * so on. An id that is taken is skipped.
    *
    * @throws `TypeError` for invalid options, or more than 256 instances
    * @throws {ConfigError} for invalid peer options

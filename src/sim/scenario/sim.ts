@@ -90,7 +90,10 @@ export class Sim {
     return this.#runState.nowMs;
   }
 
-  /** What faults have done so far, by kind of effect: `{ 'messages lost': 12, … }`. */
+  /**
+   * What has gone wrong so far, by kind: `{ 'messages lost': 12, … }`. A run without faults can
+   * also lose a few connections and messages, while its peers link.
+   */
   get effects(): Readonly<Record<string, number>> {
     return this.#runState.world.effects.all();
   }
