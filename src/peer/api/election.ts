@@ -111,13 +111,9 @@ export interface Election extends AsyncDisposable, EventEmitter {
    * import { once } from 'node:events';
    *
    * const election = peer.elect('scheduler');
-   * await new Promise<void>((onLead) => {
-   *   void election.run((signal) => {
-   *     onLead();
-   *     return once(signal, 'abort');
-   *   });
-   * });
-   * await election.resign(); // for example, if this instance is overloaded
+   * void election.run((signal) => once(signal, 'abort'));
+   * // Later, for example if this instance is overloaded:
+   * await election.resign(); // does nothing if another instance leads
    * ```
    */
   resign(): Promise<void>;
