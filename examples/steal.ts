@@ -4,6 +4,7 @@
  * of three free ports as its argument.
  */
 
+import { EventEmitter, once } from 'node:events';
 import { createPeer, type Peer } from 'lockmesh';
 
 const firstPort = Number(process.argv[2] ?? 7431);
@@ -19,22 +20,24 @@ const write = (token: number): boolean => {
   return token === fence;
 };
 
+const steps = new EventEmitter();
 // This work hangs until it loses the lock. It uses the callback form of the Web Locks API.
 const hanging = worker?.locks.request('import', async (lock) => {
-  await new Promise((resolve) => lock.signal.addEventListener('abort', resolve));
+  steps.emit('hangs');
+  await once(lock.signal, 'abort');
   console.log(`the signal of the worker aborts: ${lock.signal.reason.code}`);
-  await new Promise((resolve) => setTimeout(resolve, 50));
+  await once(steps, 'wakes');
   console.log(`the worker writes late: ${write(lock.token)}`);
 });
 const stopped = hanging?.catch((error: Error) => error.name);
-await new Promise((resolve) => setTimeout(resolve, 50));
+await once(steps, 'hangs');
 const next = other?.acquire('import');
 
 const stolen = await operator?.acquire('import', { steal: true, timeout: 10_000 });
 console.log(`the console holds the lock: ${stolen?.held}`);
 console.log(`the console writes: ${write(stolen?.token ?? 0)}`);
 console.log(`the request of the worker rejected: ${await stopped}`);
-await new Promise((resolve) => setTimeout(resolve, 100));
+steps.emit('wakes');
 await stolen?.release();
 console.log(`the waiter gets the lock next: ${(await next)?.held}`);
 await Promise.all(peers.map((peer) => peer.close()));
