@@ -42,6 +42,11 @@ export function untilSettled(peers: readonly Peer[]): Promise<void> {
 export class Service {
   list: string[] = [];
   readonly discover = (): readonly string[] => this.list;
+  readonly #shared: PeerOptions;
+
+  constructor(shared: PeerOptions = {}) {
+    this.#shared = { discover: this.discover, discoveryDelay: 0, secret, ...shared };
+  }
 
   /** Lists a free port, which refuses connections. */
   async addPort(): Promise<number> {
@@ -67,7 +72,7 @@ export class Service {
   async start(options: PeerOptions = {}): Promise<Peer> {
     const port = options.listen && 'port' in options.listen ? 0 : await this.addPort();
     const own = { listen: { host: '127.0.0.1', port }, zone: `zone ${port}` };
-    return startPeer({ discover: this.discover, discoveryDelay: 0, secret, ...own, ...options });
+    return startPeer({ ...this.#shared, ...own, ...options });
   }
 
   async startSettled(count: number, options: PeerOptions = {}): Promise<readonly Peer[]> {
