@@ -15,7 +15,7 @@ export interface SingletonOptions {
    * the instances start their intervals at different times. If fires without a time come more often
    * than this, a deploy may cost one.
    *
-   * @default the lease of the peer
+   * @default the lease that is in force when `singleton` is called
    */
   readonly remember?: number | undefined;
   /**
