@@ -50,8 +50,8 @@ export interface TryAcquireOptions {
 /** Options of a call that waits. */
 export interface AcquireOptions extends TryAcquireOptions {
   /**
-   * How long to wait, in milliseconds. With 0, the call does not wait. It does not limit how long
-   * the lock is held: see `maxHold`.
+   * How long to wait, in milliseconds. With 0, the call does not wait for a holder. It does not
+   * limit how long the lock is held: see `maxHold`.
    *
    * @default no limit
    */

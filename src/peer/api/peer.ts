@@ -178,7 +178,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * Returns a function that runs `work` at most once for each fire, on one of the instances that
    * call it. Pass it to the scheduler of every instance. The voters remember the runs, in memory.
    *
-   * @param name up to 992 bytes. An application's lock may have the same name
+   * @param name up to 992 bytes, and about 1,000 together with the text of a fire. An application's
+   * lock may have the same name
    * @param work receives the lock, which is held while it runs. It does not run again for the same
    * fire, even if it fails
    * @throws `TypeError` for an invalid name, function or option

@@ -166,7 +166,7 @@ export class Agreement implements AgreementState {
     this.#movedAt = this.#context.at.listened;
   }
 
-  /** Rule 12.11. */
+  /** Rule 12.11. A lock with only old votes has an entry in every quorum, so it blocks this. */
   #accept(): void {
     const { target } = this.#context.voters;
     if (this.hasAccepted || target === null || this.promised > this.state.ballot) return;
