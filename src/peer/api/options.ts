@@ -284,6 +284,9 @@ export interface PeerOptions {
    * long, in milliseconds. A smaller value fails faster in a partition. A larger one survives
    * longer partitions. With `discover`, only non-blocking and stealing claims fail this way.
    *
+   * An answer counts until its link closes. So a claim that already waits behind a holder fails up
+   * to about one lease later, if the voters fall silent. Set `timeout` to limit a wait.
+   *
    * @default 2_000, or a fifth of `lease` if that is less
    */
   readonly prepareTimeout?: number | undefined;
