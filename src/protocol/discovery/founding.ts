@@ -74,7 +74,7 @@ export class Founding {
     return result !== null && result.serial > this.#sinceSerial;
   }
 
-  /** Whether the contact was asked in this attempt, and is in no mesh. */
+  /** Whether the contact was asked in this attempt, and reports no mesh or gives no answer. */
   hasResigned(contact: Contact): boolean {
     const { result } = contact;
     return this.isCurrent(contact) && (result?.kind !== 'answers' || result.report.mesh === null);
