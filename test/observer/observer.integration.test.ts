@@ -145,3 +145,32 @@ test.each([
   const creating = createObserver(options as ObserverOptions);
   await expect(creating).rejects.toThrow(`Cannot create observer: ${message}`);
 });
+
+test('no report and no error shows the password or the query of a url', async () => {
+  const withSecrets = (url: string) => `${url.replace('//', '//me:hunter2@')}/?key=a@hunter2`;
+  const ports = await freePorts(2);
+  const [a = '', b = ''] = ports.map((port) => `ws://${host}:${port}`);
+  const silent = await serve(createTcpServer((socket) => socket.on('error', () => {}).resume()));
+  const voters = { a: withSecrets(a), b: withSecrets(b), c: withSecrets(silent) };
+  const [peer] = await Promise.all(
+    ports.map((port, at) => start({ id: 'ab'[at], voters, lease: 2_000, listen: { host, port } })),
+  );
+  const observer = await observe({ url: a, timeout: 4_000 });
+  const report = await vi.waitFor(
+    async () => {
+      const made = await observer.report({ probe: true });
+      expect(made.peers.map(({ address }) => address)).toEqual([`${a}/`, `${b}/`, `${silent}/`]);
+      expect(made.peers[1]?.report?.probes).toHaveLength(2);
+      expect(made.peers[0]?.report?.status.voters[2]?.reason).toContain('did not answer');
+      return made;
+    },
+    { timeout },
+  );
+  const failures = [
+    observe({ url: withSecrets(await deadUrl()) }),
+    start({ voters: { a: '', b: withSecrets('http://b') } }),
+  ];
+  const messages = await Promise.all(failures.map(async (each) => String(await errorOf(each))));
+  expect(JSON.stringify([report, messages])).not.toContain('hunter2');
+  expect(peer?.status().voters[1]?.url).toBe(voters.b);
+});

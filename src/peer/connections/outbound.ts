@@ -5,6 +5,7 @@
 
 import { DiallerHandshake, type HandshakeOptions, type Linked } from '../handshake/handshake.ts';
 import { type Refused, refuseUnauthenticated } from '../handshake/handshake-refusals.ts';
+import { redactUrl } from '../options/voter-url.ts';
 import type { Cause } from '../runtime/cause.ts';
 import { readCause } from '../runtime/foreign-text.ts';
 import type { Connection, Transport } from '../runtime/transport.ts';
@@ -70,7 +71,7 @@ export class Outbound {
     const { state } = remote;
     if (state.state !== 'dialling') return;
     const { connection, opened } = state;
-    const url = remote.url?.replace(/(?<=\/\/)[^/]*@/, ''); // may be the password of a proxy
+    const url = remote.url && redactUrl(remote.url);
     const detail = `${url} did not answer within ${this.#options.handshakeTimeoutMs} ms`;
     connection.destroy(detail);
     // Only a connection that opened and then stayed silent is reported as a refusal.

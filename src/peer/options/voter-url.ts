@@ -15,11 +15,18 @@ export function voterUrlOf(field: string, value: unknown): string {
   return refuse(field, 'a url such as ws://10.0.0.1:7400', describeUrl(value));
 }
 
-/** Leaves out the user and the password of a proxy. */
+/** A valid URL without its user, password and query, which may hold the credentials of a proxy. */
+export function redactUrl(url: string): string {
+  return url.replace(/\?.*/s, '').replace(/^(\w+:\/*)[^/]*@/, '$1');
+}
+
+/** Like `redactUrl`, for an error. In an invalid URL, a password may contain any character. */
 export function describeUrl(url: unknown): string {
-  if (typeof url !== 'string' || !url.includes('@')) return describeValue(url);
+  if (typeof url !== 'string') return describeValue(url);
   const [scheme = ''] = /^\w+:\/\//.exec(url) ?? [];
-  return describeValue(scheme + url.slice(url.lastIndexOf('@') + 1));
+  const start = Math.max(scheme.length, url.lastIndexOf('@') + 1);
+  const query = url.indexOf('?');
+  return describeValue(scheme + (query === -1 ? url.slice(start) : `${url.slice(start, query)}?…`));
 }
 
 /**

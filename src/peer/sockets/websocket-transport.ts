@@ -10,6 +10,7 @@ import type { ListenAddress, TlsOptions } from '../api/options.ts';
 import { oldProcessMsMax } from '../options/limits.ts';
 import { messageOf } from '../options/option-checks.ts';
 import { isLoopback, type SharedServer } from '../options/resolve-access.ts';
+import { redactUrl } from '../options/voter-url.ts';
 import type { Cause } from '../runtime/cause.ts';
 import { readCause } from '../runtime/foreign-text.ts';
 import type {
@@ -190,7 +191,8 @@ export class WebSocketTransport implements Transport {
       const end = { remote: host, isExposed: !files && !isTls && !isLoopback(hostname), isTls };
       return new WebSocketConnection(new WebSocket(url, options), end, certificate);
     } catch (error) {
-      return new FailedConnection(url, `Cannot dial ${url}: ${reasonOf(error)}`);
+      const shown = redactUrl(url);
+      return new FailedConnection(shown, `Cannot dial ${shown}: ${reasonOf(error)}`);
     }
   }
 

@@ -3,6 +3,7 @@
  */
 
 import { isFlag } from '../../peer/options/shapes.ts';
+import { redactUrl } from '../../peer/options/voter-url.ts';
 import { peerId } from '../../protocol/model/ids.ts';
 import type { Asker } from './asker.ts';
 import { shiftOf } from './channel.ts';
@@ -30,10 +31,11 @@ export async function reportMesh(asker: Asker, probe: boolean): Promise<MeshRepo
   const linked = new Set(members);
   const peers = [...ids].map((id): PeerEntry => {
     const entry = heard.get(id) ?? unheard(linked.has(id) ? 'unasked' : 'unreachable');
+    const address = urls.get(peerId(id)) || addresses.get(id) || entry.report?.url;
     return {
       id,
       role: mesh.voters.includes(peerId(id)) ? 'voter' : 'member',
-      address: urls.get(peerId(id)) || addresses.get(id) || entry.report?.url || null,
+      address: address ? redactUrl(address) : null,
       ...entry,
       report: entry.report && { ...entry.report, probes: probes.get(id) ?? null },
     };

@@ -4,6 +4,7 @@
 
 import { versions } from 'node:process';
 import type { LinkStatus } from '../../peer/connections/remote.ts';
+import { redactUrl } from '../../peer/options/voter-url.ts';
 import type { PeerParts } from '../../peer/peer-parts.ts';
 import { protocolVersions } from '../../protocol/wire/version.ts';
 import type { LinkReport, PeerCounts, PeerReport } from './report.ts';
@@ -16,11 +17,13 @@ export function ownReport(parts: PeerParts): PeerReport {
   const { stateFile: path } = options;
   const { message: fault = null, detail } = durable.fault ?? {};
   const events = [...journal.warnings, ...journal.changes, ...journal.losses];
+  const status = peer.status();
+  const voters = status.voters.map((it) => ({ ...it, url: it.url && redactUrl(it.url) }));
   return {
     at: Math.floor(runtime.wall()),
     startedAt: journal.startedAt,
     url: peer.url,
-    status: peer.status(),
+    status: { ...status, voters },
     versions: { lockmesh: packageVersion, node: versions.node, protocol: { ...protocolVersions } },
     links: core.driver
       .linkStatus()
@@ -48,7 +51,7 @@ function isWorthReporting(link: LinkStatus, { changes, mesh }: PeerParts): boole
 function describeLink(link: LinkStatus, { mesh, runtime }: PeerParts): LinkReport {
   const { peer, state } = link;
   const since = Math.round(runtime.wall() - (runtime.monotonic() - link.sinceMs));
-  const known = { peer, state, since, url: mesh.addresses.get(peer) || null };
+  const known = { peer, state, since, url: redactUrl(mesh.addresses.get(peer) ?? '') || null };
   if (state === 'up') {
     return { ...known, address: link.remote, code: null, reason: null, exposed: link.isExposed };
   }

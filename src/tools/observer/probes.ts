@@ -4,6 +4,7 @@
  */
 
 import { Dial, DialError } from '../../peer/connections/dial.ts';
+import { redactUrl } from '../../peer/options/voter-url.ts';
 import type { PeerParts } from '../../peer/peer-parts.ts';
 import type { ProbeReport } from './report.ts';
 
@@ -13,7 +14,7 @@ export function probeVoters(parts: PeerParts, timeoutMs: number): Promise<readon
   return Promise.all(
     others.map(async ([voter, url]) => {
       const dial = new Dial(url, { runtime, secrets: options.secrets, timeoutMs });
-      return { voter, url, ...(await faultOf(dial, voter)), answeredAs: dial.peer };
+      return { voter, url: redactUrl(url), ...(await faultOf(dial, voter)), answeredAs: dial.peer };
     }),
   );
 }

@@ -16,6 +16,8 @@ export type { EventReport, FaultCode, FaultFacts, StallReport };
  * All reports are plain JSON. Their times (`at`, `since`, `startedAt`) are milliseconds since 1970,
  * by the wall clock of the asked peer. So an age is `report.at - since`. Names and messages can
  * hold any character: escape them before you show them.
+ *
+ * A peer reports URLs without their user, password and query, unless it is of an earlier version.
  */
 export interface MeshReport {
   readonly at: number;

@@ -5,6 +5,7 @@
 import { printable } from '../../peer/api/printable.ts';
 import { Dial, DialError, type DialOptions } from '../../peer/connections/dial.ts';
 import type { Shape } from '../../peer/options/shapes.ts';
+import { redactUrl } from '../../peer/options/voter-url.ts';
 import { Channel, messageBytesMax, type NoAnswer } from './channel.ts';
 import { ObserverError, type ObserverErrorCode } from './observer.ts';
 import type { Question } from './questions.ts';
@@ -114,7 +115,7 @@ export class Session {
   error(code: ObserverErrorCode, why: string, cause?: DialError): ObserverError {
     const { code: fault = null, facts } = cause ?? {};
     const details = { code, url: this.url, peer: this.peer, fault, facts };
-    const shown = this.url.replace(/(?<=\/\/)[^/]*@/, ''); // may be the password of a proxy
+    const shown = redactUrl(this.url);
     return new ObserverError(printable(`Cannot ask ${shown}: ${why}`), {
       ...details,
       advice: adviceFor(cause) ?? advice[code],
