@@ -359,7 +359,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * takes milliseconds, but up to a lease if another instance has just ended with a lock.
    *
    * A callback may await `close()`. The call then takes its `drain` and that second, and the lock
-   * of the callback expires. A `drain` of `Infinity` does not wait for the calling callback.
+   * of the callback expires. A `drain` of `Infinity` does not wait for the calling callback. Either
+   * way, its `request` rejects with {@link PeerClosedError}.
    *
    * A closed peer does not keep the process alive. Further calls return the same promise.
    *
