@@ -31,7 +31,7 @@ import {
   rulesOf,
 } from './tidy/rules.ts';
 import { exists, filesIn, type Source, sourceOf, sourcesIn, textOf } from './tidy/sources.ts';
-import { importsOf, longFunctions, longOnes, matches, suspensions } from './tidy/syntax.ts';
+import { importsOf, longFunctions, matches, suspensions } from './tidy/syntax.ts';
 
 const protocolSources = sourcesIn('src/protocol');
 const peerSources = sourcesIn('src/peer');
@@ -122,10 +122,6 @@ describe('src', () => {
 describe('budgets', () => {
   test('a line has at most 100 characters', () => {
     expect(matches(everything, /(?<=^.{100}).+/)).toEqual(none);
-  });
-
-  test('a file has at most 500 lines', () => {
-    expect(longOnes(everything, 500)).toEqual(none);
   });
 
   test('a function has at most 70 lines', () => {

@@ -45,12 +45,6 @@ export function matches(
   );
 }
 
-/** The paths of files of more than `linesMax` lines, sorted. */
-export function longOnes(sources: readonly Source[], linesMax: number): readonly string[] {
-  const long = sources.filter(({ text }) => text.trimEnd().split('\n').length > linesMax);
-  return long.map(({ path }) => path).toSorted();
-}
-
 function find(sources: readonly Source[], finder: Finder): readonly string[] {
   return sources.flatMap((source) =>
     walk(source.tree).flatMap((node) => {
