@@ -63,3 +63,23 @@ test('a lock can be copied, and its other methods say that they need it', async 
   expect(throwIfLost).toThrow('Write () => lock.throwIfLost()');
   await expect(downgrade()).rejects.toThrow('Write () => lock.downgrade()');
 });
+
+/** As the package deep-freeze does. */
+function freezeAll<T extends object>(object: T): T {
+  for (const key of Reflect.ownKeys(Object.freeze(object))) {
+    const value: unknown = Reflect.get(object, key);
+    if (typeof value === 'object' && value !== null && !Object.isFrozen(value)) freezeAll(value);
+  }
+  return object;
+}
+
+test.each(kinds)('%s and its election have events although they are frozen', async (kind) => {
+  const { world, peer } = await peerOf(kind);
+  const election = freezeAll(freezeAll(peer).elect('leader'));
+  const events = [once(election, 'change'), once(peer, 'lost')];
+  void election.run(untilAborted);
+  await world.run(peer.acquire('x', { maxHold: 10 }));
+  expect(await world.run(Promise.all(events))).toMatchObject([[{}], [{ name: 'x' }, {}]]);
+  peer.on('ready', () => {}).setMaxListeners(5);
+  expect(peer.removeAllListeners().eventNames()).toEqual([]);
+});

@@ -10,7 +10,27 @@ import type { Log } from './log.ts';
 
 type Registration = Parameters<EventEmitter['on']>;
 
+const fields = Symbol('fields of EventEmitter');
+
+type WithFields = { readonly [fields]?: Map<PropertyKey, unknown> };
+
 export class CheckedEmitter extends EventEmitter {
+  // Node writes the fields of an emitter for each listener, and a program may freeze its peer. So
+  // they are kept in a map. Node's constructor writes them before any private field exists.
+  static {
+    for (const key of Reflect.ownKeys(new EventEmitter())) {
+      Object.defineProperty(CheckedEmitter.prototype, key, {
+        get(this: WithFields) {
+          return this[fields]?.get(key);
+        },
+        set(this: WithFields, value: unknown) {
+          if (!(fields in this)) Object.defineProperty(this, fields, { value: new Map() });
+          this[fields]?.set(key, value);
+        },
+      });
+    }
+  }
+
   readonly #events: readonly string[];
   readonly #log: Log | undefined;
 
