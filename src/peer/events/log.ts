@@ -2,6 +2,7 @@
  * The log of a peer. It accepts any logger with pino's methods. The only file that imports pino.
  */
 
+import { Console } from 'node:console';
 import { writeSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type Pino from 'pino';
@@ -66,8 +67,8 @@ const preloaded = typeof jest === 'undefined' ? undefined : loadPino();
 function createPino(): Logger {
   const pino = preloaded ?? loadPino();
   // The log goes to stderr, because stdout belongs to the application.
-  const stderr = pino.destination(2);
-  // A closed or full stderr must not bring the application down.
-  stderr.on('error', () => {});
-  return pino({ name: 'lockmesh' }, stderr);
+  // Unlike pino's own destination, a console needs no thread of the pool, which may be full. It
+  // also ignores a closed stderr, which must not bring the application down.
+  const { log } = new Console(process.stderr);
+  return pino({ name: 'lockmesh' }, { write: (line) => log(line.trimEnd()) });
 }
