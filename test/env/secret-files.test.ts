@@ -24,6 +24,7 @@ function read(env: Environment): unknown {
 const digest = (text: string) => createHash('sha256').update(text).digest();
 const key = digest('old').toString('hex');
 const next = digest('new').toString('base64');
+const slashes = `//${next.slice(2)}`;
 const uuid = '3f2b8c1e-7a4d-4e9b-b6c5-0d1e2f3a4b5c';
 const phrase = 'correct horse battery staple';
 const advice = 'Give this secret to every peer, and keep it private.';
@@ -41,6 +42,7 @@ test.each<[string, string, string | string[]]>([
   ['two keys', `${key}\r\n\r\n${next}\r\n`, [key, next]],
   ['two keys with a comma', `${key},\n${next}`, [key, next]],
   ['a key and a password', `${key}\nt7!Kq2&vZp9x`, [key, 't7!Kq2&vZp9x']],
+  ['a key in base64 that begins with //', `${key}\n${slashes}`, [key, slashes]],
   ['a key and a UUID', `${key}\n${uuid}`, [key, uuid]],
   ['the rotation of a password with #', `#x7$Lq<9>p,${key}`, ['#x7$Lq<9>p', key]],
   ['the rotation of a passphrase', `${phrase},${key}\n`, [phrase, key]],
@@ -64,16 +66,16 @@ const titles = [
   'BillingServiceProductionSecret',
   '20260131140500123',
   '[lockmesh]',
-  '#production',
   '='.repeat(40),
 ];
-const notes = ['old secret', '2026-01-31T10:00:00Z', 'https://wiki.test/x1y2z3', `#${next}`];
+const oddLines = [...titles, '2026-01-31T10:00:00Z', 'https://wiki.test/x1y2z3', `"${next}"`];
+const notes = ['old secret', '#production', `#${next}`, `;${next}`, `//${next}`, `//${key}`];
 const placeholders = ['undefined', '<no value>', '%!s(<nil>)', '[object Object]', '********'];
 const references = [`\${LOCKMESH_SECRET}`, '$SECRET_KEY', '$(cat key)', '%SECRET%', '{{ .key }}'];
 
 test.each<[string, string]>([
-  [`${key}\n${advice}\n`, 'entry 2 of 3 is not a generated key'],
-  [`${advice}\r\n${key}\r\n`, 'entry 1 of 3 is not a generated key'],
+  [`${key}\n${advice}\n`, 'entry 2 of 3 is a comment or a note'],
+  [`${advice}\r\n${key}\r\n`, 'entry 1 of 3 is a comment or a note'],
   [`${key} ${advice}`, 'a key with more text'],
   [advice, 'looks like a note'],
   [`${key}, made in March`, 'looks like a note'],
@@ -95,7 +97,6 @@ test.each<[string, string]>([
   [`${key},`, 'ends with a comma'],
   [`"${key}" \r\n`, 'quotes'],
   [`'${key},${next}'`, 'quotes'],
-  [`"${key}\n${next}"`, 'quotes'],
   [`"${key}","${next}"`, 'quotes'],
   [`“${phrase}”`, 'quotes'],
   [`{"secret":"${key}"}`, 'JSON'],
@@ -103,12 +104,34 @@ test.each<[string, string]>([
   [`\x1b[1m${key}\x1b[0m`, 'hidden'],
   [`${key}\u200b`, 'hidden'],
   [`${key},undefined`, 'placeholder'],
-  ...[...titles, ...notes].map((line): [string, string] => [`${line}\n${key}`, 'not a generated']),
+  ...notes.map((line): [string, string] => [`${line}\n${key}`, 'is a comment or a note']),
   ...[...placeholders, ...references].map((text): [string, string] => [text, 'placeholder']),
 ])('refuses %j', (text, cause) => {
   const message = new RegExp(`^Check LOCKMESH_SECRET(_FILE)?: (?!.*${key}).*${cause}`);
   expect(() => read({ LOCKMESH_SECRET_FILE: file(text) })).toThrow(message);
   expect(() => read({ LOCKMESH_SECRET: text })).toThrow(message);
+});
+
+function watchWarnings() {
+  const spy = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => spy.mockRestore());
+  return spy.mock.calls;
+}
+
+test.each(oddLines)('the line %j is a secret, with a warning that does not show it', (line) => {
+  const warnings = watchWarnings();
+  expect(read({ LOCKMESH_SECRET_FILE: file(`${key}\n${line}\n`) })).toEqual([key, line]);
+  expect(warnings).toHaveLength(1);
+  expect(warnings[0]?.[0]).toMatch(/^Check LOCKMESH_SECRET_FILE: entry 2 of 2 /);
+  expect(warnings[0]?.[0]).not.toContain(line);
+});
+
+test('any password may share a file, unless it has a comma or begins as a comment', () => {
+  watchWarnings();
+  const passwords = Array.from({ length: 5_000 }, (_, seed) => {
+    return String.fromCharCode(...digest(`${seed}`).map((byte) => 33 + (byte % 94))).slice(0, 12);
+  }).filter((password) => !/,|^([#;]|\/\/)/.test(password));
+  expect(passwords.map((it) => parseSecrets(`${it}\n${key}`, 'X')[0])).toEqual(passwords);
 });
 
 test.each([

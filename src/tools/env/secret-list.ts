@@ -1,13 +1,14 @@
 /**
  * Finds the secrets in the text of a variable or a file. Each secret opens the mesh, so no comment
- * may become one. A doubtful text is refused, because a repair would change the secret of a running
- * mesh. No error shows any of the text.
+ * may become one. No text is repaired, because that would change the secret of a running mesh.
+ * No message shows any of the text.
  */
 
+import { isGeneratedKey } from '../../peer/options/generated-key.ts';
 import { secretLengthMin } from '../../peer/options/resolve-access.ts';
 import { parseList, refuseVariable } from './values.ts';
 
-/** What no secret may look like, and what the error says about it. */
+/** What a secret should not look like, and what the message says about it. */
 const faults: readonly (readonly [RegExp, string])[] = [
   [/(?![\t\u200c\u200d])[\p{Cc}\p{Cf}\uFFFD]/u, 'has a hidden or damaged character. Type it again'],
   [/^(#+|\/\/|;)\s/, 'is a comment. Remove it'],
@@ -23,29 +24,51 @@ const faults: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-/** Titles that change as often as a key: `billing-k8s-eu1`, `ProdClusterEu1` or a time stamp. */
-const title = /^[a-z\d]{1,15}([_.-][a-z\d]{1,15})+$|^[a-z]*([A-Z][a-z]+\d*)+$|^\d{1,31}$/;
-
-/** A step that is rare in words: `aB`, `a1`, `1a`, `ABc` or `a$`. */
-const change = /[a-z](?=[A-Z\d])|[A-Z](?=\d|[A-Z][a-z])|\d(?=[A-Za-z])|\w(?=[!#$%&*+?@^~])/g;
-
 export function parseSecrets(text: string, variable: string): readonly string[] {
   const secrets = parseList(text, variable);
-  if ([text, ...secrets].some(isQuoted)) {
-    const mend = 'Remove them. If running peers have them too, see "Secrets" in docs/options.md';
-    refuseVariable(variable, `the secret has quotes, which would be part of it. ${mend}`);
-  }
-  const faultInList = secrets.length > 1 ? listCheckOf(text) : undefined;
-  for (const [index, secret] of secrets.entries()) {
-    const fault = faultOf(secret) ?? faultInList?.(secret);
-    if (fault === undefined) continue;
-    const what = secrets.length > 1 ? `entry ${index + 1} of ${secrets.length}` : 'the secret';
-    refuseVariable(variable, `${what} ${fault}`);
-  }
+  if (text.includes('\n')) checkLines(secrets, variable);
+  else checkOneLine(text, secrets, variable);
   if (secrets.length === 1 || secrets.every(({ length }) => length >= secretLengthMin))
     return secrets;
   const why = `a comma separates secrets, and one has fewer than ${secretLengthMin} characters`;
   return refuseVariable(variable, `${why}. Use secrets without commas`);
+}
+
+/** A random password can look like anything except a note, so other doubts only warn. */
+function checkLines(secrets: readonly string[], variable: string): void {
+  const note = secrets.findIndex(isNote);
+  if (note >= 0) {
+    const why = `${entryOf(note, secrets)} is a comment or a note, but it would open the mesh`;
+    refuseVariable(variable, `${why}. Remove it. To rotate a passphrase, write one line: OLD,NEW`);
+  }
+  for (const [index, secret] of secrets.entries()) {
+    if (isGeneratedKey(secret) && !isQuoted(secret) && faultOf(secret) === undefined) continue;
+    const why = `${entryOf(index, secrets)} does not look like a generated key, but opens the mesh`;
+    const mend = 'Keep only secrets there, as from npx lockmesh keygen';
+    // No peer exists yet, so there is no log.
+    process.emitWarning(`Check ${variable}: ${why}. ${mend}.`);
+  }
+}
+
+function isNote(line: string): boolean {
+  // One key in 4,096 begins with `//` in base64. With `//` before it, a key has another length.
+  const isBase64 = line.length % 4 === 0 && /^[a-z\d+/]{22,}={0,2}$/i.test(line);
+  return /\s|^([#;]|\/\/)/.test(line) && !(isBase64 && isGeneratedKey(line));
+}
+
+function checkOneLine(text: string, secrets: readonly string[], variable: string): void {
+  if ([text, ...secrets].some(isQuoted)) {
+    const mend = 'Remove them. If running peers have them too, see "Secrets" in docs/options.md';
+    refuseVariable(variable, `the secret has quotes, which would be part of it. ${mend}`);
+  }
+  for (const [index, secret] of secrets.entries()) {
+    const fault = faultOf(secret) ?? (secrets.length > 1 ? faultInList(secret, text) : undefined);
+    if (fault !== undefined) refuseVariable(variable, `${entryOf(index, secrets)} ${fault}`);
+  }
+}
+
+function entryOf(index: number, { length }: readonly string[]): string {
+  return length > 1 ? `entry ${index + 1} of ${length}` : 'the secret';
 }
 
 function isQuoted(text: string): boolean {
@@ -54,39 +77,17 @@ function isQuoted(text: string): boolean {
 
 function faultOf(secret: string): string | undefined {
   const [first = '', rest] = secret.split(/\s|;(?=\w{16}|$)|\\[nr](?=\w{16}|\\n|$)/, 2);
-  if (rest !== undefined && /^[\w+/=-]{32,}$/.test(first) && isGenerated(first)) {
+  if (rest !== undefined && /^[\w+/=-]{32,}$/.test(first) && isGeneratedKey(first)) {
     return 'is a key with more text after it. Remove the text, or put a comma between two keys';
   }
   return faults.find(([pattern]) => pattern.test(secret))?.[1];
 }
 
-/** Lines hold generated keys only. A list on one line may hold passphrases, too. */
-function listCheckOf(text: string): (secret: string) => string | undefined {
-  if (text.includes('\n')) return faultOfLine;
-  const hasSpace = /,\s/.test(text);
-  const hasKey = /[\w+/=-]{32}/.test(text);
-  return (secret) => {
-    if (/^#[a-z]+(-[a-z\d]+)*$/.test(secret)) return 'looks like a comment. Remove it';
-    if (!hasSpace) return undefined;
-    if (!/\s/.test(secret) || !(hasKey || /[.!?]$|(^|\s)#/.test(secret))) return undefined;
-    const mend = 'Remove it. If it is a secret, write no space after the comma';
-    return `looks like a note, but each entry would open the mesh. ${mend}`;
-  };
-}
-
-function faultOfLine(secret: string): string | undefined {
-  if (isGenerated(secret) && !/^([#;]|\/\/[\da-f]+$)/.test(secret)) return undefined;
-  const why = 'is not a generated key, but each line would open the mesh';
-  return `${why}. Remove comments and other text. To rotate a passphrase, write one line: OLD,NEW`;
-}
-
-/**
- * Tells a random key from a title such as `billing-production` or a date. A key is hexadecimal, or
- * is longer than any word, or often changes between letters, capitals, digits and signs.
- */
-function isGenerated(text: string): boolean {
-  if (/\s|:\/\//.test(text)) return false;
-  if (/^[\da-f]{8}[\da-f-]{8,}$/i.test(text) && /[a-f]/i.test(text)) return true;
-  if (title.test(text)) return false;
-  return /[a-z\d]{24}/i.test(text) || (text.match(change)?.length ?? 0) >= 4;
+/** A list on one line may hold passphrases, so white space alone does not show a note. */
+function faultInList(secret: string, list: string): string | undefined {
+  if (/^#[a-z]+(-[a-z\d]+)*$/.test(secret)) return 'looks like a comment. Remove it';
+  if (!/,\s/.test(list) || !/\s/.test(secret)) return undefined;
+  if (!/[\w+/=-]{32}/.test(list) && !/[.!?]$|(^|\s)#/.test(secret)) return undefined;
+  const mend = 'Remove it. If it is a secret, write no space after the comma';
+  return `looks like a note, but each entry would open the mesh. ${mend}`;
 }
