@@ -7,7 +7,7 @@ import type { Peer } from './api/peer.ts';
 import { Log } from './events/log.ts';
 import { MeshPeer } from './mesh-peer.ts';
 import { isClusterWorker, withWorkerAdvice } from './options/cluster-worker.ts';
-import { isServerUnprotected } from './options/resolve-access.ts';
+import { mustCheckClients } from './options/resolve-access.ts';
 import type { Source } from './options/resolve-discovery.ts';
 import { type ResolvedOptions, resolveOptions } from './options/resolve-options.ts';
 import { newIdentity } from './runtime/identity.ts';
@@ -46,7 +46,7 @@ import { Tracer } from './trace/tracer.ts';
 export async function createPeer(options?: PeerOptions): Promise<Peer> {
   const resolved = resolveOptions(options, newIdentity);
   const { stateFile, trace, traceLimits } = resolved;
-  const { port, ...network } = await openNetwork(resolved, options?.insecure === true);
+  const { port, ...network } = await openNetwork(resolved);
   try {
     const watcher = trace === null ? null : new Tracer(await openSink(trace, traceLimits));
     const isAlone = options?.voters === undefined && resolved.discovery === null;
@@ -63,7 +63,7 @@ interface Network extends Pick<NodeRuntimeOptions, 'discovery' | 'transport'> {
   readonly port?: Listener | undefined;
 }
 
-async function openNetwork(options: ResolvedOptions, isInsecure: boolean): Promise<Network> {
+async function openNetwork(options: ResolvedOptions): Promise<Network> {
   const { discovery, id, listen, logger, mesh } = options;
   if (discovery !== null) return openDiscovery(discovery.source, options);
   const transport = new WebSocketTransport(transportOptionsOf(options));
@@ -71,14 +71,6 @@ async function openNetwork(options: ResolvedOptions, isInsecure: boolean): Promi
   if (listen !== null && 'server' in listen && isClusterWorker()) {
     const fault = 'If other workers share the port of listen.server, dials reach a random worker.';
     log.write('warn', withWorkerAdvice(fault));
-  }
-  // The peer still starts, because a proxy in front of the server may check the certificates.
-  if (!isInsecure && isServerUnprotected(options)) {
-    const message =
-      'Any client of listen.server can take locks: tls.ca does not make that server check ' +
-      'certificates. Set secret, or create the server with ca, requestCert: true and ' +
-      'rejectUnauthorized: true. If a proxy checks them, set insecure: true.';
-    log.write('error', message);
   }
   // The port comes first. While the old process has it, that process votes and writes its files.
   // So the state file is read, and recovery begins (rule 7.3), only after that process has stopped.
@@ -92,15 +84,13 @@ export async function openDiscovery(source: Source, options: ResolvedOptions): P
   return openSource(source, { ...access, limits: { ...limits, portTimeoutMs: 0 } });
 }
 
-function transportOptionsOf({
-  linkLimits,
-  listen,
-  tls,
-}: ResolvedOptions): WebSocketTransportOptions {
+function transportOptionsOf(options: ResolvedOptions): WebSocketTransportOptions {
+  const { linkLimits, listen, tls } = options;
   const strangersMax = Math.max(linkLimits.strangersMax, defaultWebSocketLimits.strangersMax);
   return {
     ...(listen !== null && { listen }),
     ...(tls !== null && { tls }),
+    checksClients: mustCheckClients(options),
     limits: { strangersMax },
   };
 }

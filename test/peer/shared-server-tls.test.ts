@@ -1,26 +1,115 @@
-/** `tls.ca` cannot make the application's server ask for client certificates. */
+/** On a shared server without a secret, only certificates from `tls.ca` get in. Needs openssl. */
 
-import { readFileSync } from 'node:fs';
-import { createServer } from 'node:https';
-import { expect, test, vi } from 'vitest';
+import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { createServer as createPlainServer } from 'node:http';
+import { createServer, type ServerOptions } from 'node:https';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
+import { WebSocket } from 'ws';
+import type { PeerOptions } from '../../src/peer/api/options.ts';
 import { createPeer } from '../../src/peer/create-peer.ts';
+import { warningsOf } from '../harness/waiting.ts';
 
-const cert = readFileSync(new URL('certificates/cert.pem', import.meta.url));
-const key = readFileSync(new URL('certificates/key.pem', import.meta.url));
-const tls = { ca: cert, cert, key };
+const cwd = mkdtempSync(join(tmpdir(), 'lockmesh-tls-'));
+afterAll(() => rmSync(cwd, { recursive: true }));
 
-test.each([
-  [{}, {}, 1],
-  [{ requestCert: true, rejectUnauthorized: false }, {}, 1],
-  [{ requestCert: true, ca: undefined }, {}, 1],
-  [{ requestCert: true }, {}, 0],
-  [{}, { secret: 'only-for-a-test' }, 0],
-  [{}, { insecure: true }, 0],
-])('on a server with %o, a peer with %o logs %i errors', async (ofServer, options, count) => {
-  const logger = { debug() {}, info() {}, warn() {}, error: vi.fn() };
-  const server = createServer({ ...tls, ...ofServer });
-  const peer = await createPeer({ listen: { server }, logger, tls, ...options });
-  await peer.close();
-  const line = [expect.anything(), expect.stringContaining('Any client of listen.server')];
-  expect(logger.error.mock.calls).toEqual(Array(count).fill(line));
+const authority = 'basicConstraints=CA:TRUE';
+const leaf = 'basicConstraints=CA:FALSE';
+
+/** The subject is the name without its digits. */
+function issue(name: string, issuer: string | null, ...extensions: string[]) {
+  const words = [
+    'req -x509 -config /dev/null -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes',
+    `-subj /CN=${name.replace(/\d/, '')} -keyout ${name}.key -out ${name}.crt`,
+    ...(issuer === null ? [] : [`-CA ${issuer}.crt -CAkey ${issuer}.key`]),
+    ...extensions.map((extension) => `-addext ${extension}`),
+  ];
+  execFileSync('openssl', words.join(' ').split(' '), { cwd, stdio: 'pipe' });
+  const read = (end: string) => readFileSync(join(cwd, `${name}.${end}`), 'utf8');
+  return { cert: read('crt'), key: read('key') };
+}
+
+const mesh = issue('mesh', null, authority);
+const shop = issue('shop', null, authority);
+const twin = issue('mesh2', null, authority);
+const team = issue('team', 'mesh', authority);
+const own = issue('own', 'mesh', leaf, 'subjectAltName=IP:127.0.0.1');
+const customer = issue('customer', 'shop', leaf);
+const chain = ({ cert, key }: typeof own, next: typeof own) => ({ cert: cert + next.cert, key });
+const tls = { ca: mesh.cert, ...own };
+
+const clients = {
+  'of the mesh': own,
+  'of an intermediate authority': chain(issue('member', 'team', leaf), team),
+  none: {},
+  'of another authority': customer,
+  'of another authority, with that of the mesh appended': chain(customer, mesh),
+  'of an authority with the same name': issue('b', 'mesh2', leaf, 'authorityKeyIdentifier=none'),
+  'signed by itself': twin,
+  'signed by a certificate that is no authority': chain(issue('c', 'own', leaf), own),
+  'for servers only': issue('web', 'mesh', leaf, 'extendedKeyUsage=serverAuth'),
+};
+
+async function serve(ofServer: ServerOptions, options: PeerOptions = {}) {
+  const server = createServer({ ...own, ...ofServer });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  const peer = await createPeer({ listen: { server }, logger: false, tls, ...options });
+  onTestFinished(() => peer.close());
+  const admits = (client: object) => {
+    const socket = new WebSocket(peer.url ?? '', { ca: mesh.cert, ...client });
+    return new Promise((resolve) => {
+      socket.on('open', () => resolve(true)).on('error', () => resolve(false));
+    }).finally(() => socket.terminate());
+  };
+  return { admits, peer };
+}
+
+const asks = { requestCert: true, rejectUnauthorized: false };
+
+test.each<[string, ServerOptions]>([
+  ['trusts only the mesh', { requestCert: true, ca: mesh.cert }],
+  ['also trusts others', { requestCert: true, ca: [shop.cert, mesh.cert] }],
+  ['trusts only others, and lets all clients in', { ...asks, ca: shop.cert }],
+  ['has no ca, and TLS 1.2', { ...asks, maxVersion: 'TLSv1.2' }],
+])('on a server that %s, a peer admits the certificates of its mesh', async (_, ofServer) => {
+  const { admits } = await serve(ofServer);
+  const admitted = [];
+  for (const [what, client] of Object.entries(clients)) {
+    if (await admits(client)) admitted.push(what);
+  }
+  expect(admitted).toEqual(['of the mesh', 'of an intermediate authority']);
+});
+
+test('a peer warns of a client that it refuses', async () => {
+  const { admits, peer } = await serve(asks);
+  const warnings = warningsOf(peer);
+  await admits(customer);
+  const message = expect.stringContaining('come from an authority in tls.ca');
+  expect(warnings).toMatchObject([{ type: 'refused', message }]);
+});
+
+test('setSecureContext replaces the authorities, and cannot end the check', async () => {
+  const { admits, peer } = await serve(asks);
+  peer.setSecureContext({ ...own, ca: Buffer.from(twin.cert + shop.cert) });
+  peer.setSecureContext(own);
+  expect([await admits(customer), await admits(own)]).toEqual([true, false]);
+});
+
+describe('a server that asks for no certificate', () => {
+  test('is refused, with the cure', async () => {
+    for (const server of [createServer(tls), createPlainServer()]) {
+      await expect(createPeer({ listen: { server }, tls })).rejects.toMatchObject({
+        field: 'listen.server',
+        message: expect.stringContaining('requestCert: true'),
+      });
+    }
+  });
+
+  test.each([{ secret: 'only-for-a-test' }, { insecure: true }])('works with %o', async (more) => {
+    expect(await (await serve({}, more)).admits({})).toBe(true);
+  });
 });

@@ -45,7 +45,7 @@ export interface TlsOptions {
   /**
    * The authorities that must have signed the certificates of both sides. With `ca`, peers that
    * dial must show a certificate, too, so `cert` must allow client and server authentication.
-   * A server in `listen.server` must demand client certificates itself, by `ca` and `requestCert`.
+   * Without a `secret`, a server in `listen.server` must ask for them, by `requestCert: true`.
    * Without `ca`, only the certificates of listeners are checked, by the authorities that Node
    * comes with, and a `secret` is needed. `NODE_EXTRA_CA_CERTS` adds authorities, and the flag
    * `--use-openssl-ca` takes those of the system.

@@ -116,25 +116,33 @@ function secretOf(field: string, value: unknown): string {
  * Any client that reaches a listener may take locks, unless there is a secret, or certificates on
  * both sides. Without a `ca`, certificates vouch for the listener only.
  */
-export function requireProtection(options: Protected, insecure: boolean): void {
-  const { listen, secrets, tls } = options;
-  if (listen === null || insecure || secrets.length > 0) return;
-  if (tls?.ca !== undefined || isPrivate(listen)) return;
+export function requireProtection(options: Protected): void {
+  const { isInsecure, listen, secrets, tls } = options;
+  if (listen === null || isInsecure || secrets.length > 0 || isPrivate(listen)) return;
+  if (tls?.ca !== undefined) return requireCertificates(listen);
   const message =
     `Cannot create peer: the listener on ${describePlace(listen)} accepts any client. Set ` +
     'secret, tls with a ca, or host 127.0.0.1. To accept any client, set insecure: true.';
   throw new ConfigError(message, { field: 'secret' });
 }
 
-/** Whether only `tls.ca` protects a shared server, although that server checks no certificate. */
-export function isServerUnprotected({ listen, secrets }: Protected): boolean {
-  if (listen === null || 'port' in listen || secrets.length > 0) return false;
-  // Without its own `ca`, a server accepts the certificates of all public authorities.
-  const needed = ['ca', 'requestCert', 'rejectUnauthorized'];
-  return !needed.every((option) => Reflect.get(listen.server, option));
+/** A client sends its certificate only if the server asks for it. */
+function requireCertificates(listen: ResolvedListen): void {
+  if ('port' in listen || Reflect.get(listen.server, 'requestCert')) return;
+  const message =
+    'Cannot create peer: listen.server asks for no client certificate, so any client could take ' +
+    'locks. Set secret, or use an HTTPS server with ca and requestCert: true. If a proxy checks ' +
+    'the certificates, set insecure: true.';
+  throw new ConfigError(message, { field: 'listen.server' });
+}
+
+/** Whether only `tls.ca` keeps the other clients of a shared server out. */
+export function mustCheckClients({ isInsecure, listen, secrets }: Protected): boolean {
+  return listen !== null && 'server' in listen && secrets.length === 0 && !isInsecure;
 }
 
 interface Protected {
+  readonly isInsecure: boolean;
   readonly listen: ResolvedListen | null;
   readonly secrets: readonly string[];
   readonly tls: TlsOptions | null;

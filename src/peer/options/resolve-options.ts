@@ -55,6 +55,7 @@ export interface ResolvedOptions extends ResolvedLimits {
   /** Empty for none. */
   readonly secrets: readonly string[];
   readonly tls: TlsOptions | null;
+  readonly isInsecure: boolean;
   readonly prepareTimeoutMs: number;
   readonly lingerMs: number;
   /** The default scope of a query. */
@@ -128,6 +129,7 @@ export function resolveOptions(
     ownUrl: urls.get(id) ?? '',
     secrets: secretsOf(raw.secret),
     tls,
+    isInsecure: booleanOf('insecure', raw.insecure),
     prepareTimeoutMs: prepareTimeoutOf(raw, mesh.leaseMs),
     lingerMs: Math.ceil(numberOf('linger', raw.linger ?? 0, { min: 0, max: Infinity })),
     queryScope: queryScopeOf(raw),
@@ -140,7 +142,7 @@ export function resolveOptions(
   };
   requireRole(resolved);
   requireSchemes(urls, tls);
-  requireProtection(resolved, booleanOf('insecure', raw.insecure));
+  requireProtection(resolved);
   return resolved;
 }
 

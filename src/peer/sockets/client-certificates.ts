@@ -56,13 +56,23 @@ export function watchClients(
   server.on('tlsClientError', ({ code }: NodeJS.ErrnoException, socket) => {
     const remote = addresses.get(socket) ?? addressOf(socket);
     if (code === 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE') {
-      const detail = 'it has no client certificate. Set tls on that side';
-      onRefused(remote, { code: 'tls', detail, clientCertificate: 'missing' });
+      onRefused(remote, missingCertificate);
     } else if (socket.authorizationError) {
-      const detail =
-        `its client certificate fails with ${socket.authorizationError}. It must be valid now, ` +
-        'come from an authority in tls.ca, and allow client authentication';
-      onRefused(remote, { code: 'tls', detail, clientCertificate: 'refused' });
+      onRefused(remote, refusedCertificate(String(socket.authorizationError)));
     }
   });
+}
+
+export const missingCertificate: Cause = {
+  code: 'tls',
+  detail: 'it has no client certificate. Set tls on that side',
+  clientCertificate: 'missing',
+};
+
+/** @param error a code of OpenSSL */
+export function refusedCertificate(error: string): Cause {
+  const detail =
+    `its client certificate fails with ${error}. It must be valid now, come from an authority ` +
+    'in tls.ca, and allow client authentication';
+  return { code: 'tls', detail, clientCertificate: 'refused' };
 }

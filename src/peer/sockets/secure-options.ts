@@ -52,7 +52,11 @@ const clientAuth = '1.3.6.1.5.5.7.3.2';
 
 /** Whether other peers will refuse `cert` when this peer dials them. */
 export function isForServersOnly({ ca, cert }: TlsOptions): boolean {
+  return ca !== undefined && !allowsClients(new X509Certificate(cert));
+}
+
+export function allowsClients(certificate: X509Certificate): boolean {
   // Without this extension, a certificate serves any purpose.
-  const usages: readonly string[] | undefined = new X509Certificate(cert).keyUsage;
-  return ca !== undefined && usages?.includes(clientAuth) === false;
+  const usages: readonly string[] | undefined = certificate.keyUsage;
+  return usages?.includes(clientAuth) ?? true;
 }

@@ -3,6 +3,7 @@
  * throws: each error becomes the reason of `onClose`.
  */
 
+import type { X509Certificate } from 'node:crypto';
 import { lookup } from 'node:dns';
 import type { LookupFunction, Socket } from 'node:net';
 import { type ClientOptions, type ServerOptions, WebSocket, WebSocketServer } from 'ws';
@@ -21,6 +22,7 @@ import type {
   Transport,
 } from '../runtime/transport.ts';
 import { CertificateWatch } from './client-certificates.ts';
+import { faultOfClient, readAuthorities } from './client-chain.ts';
 import { HostLookups } from './host-lookups.ts';
 import { listenOnFile, listenOnPort, type OnUpgrade, remoteOf } from './own-port.ts';
 import { checkRenewal, secureOptions } from './secure-options.ts';
@@ -31,6 +33,8 @@ export interface WebSocketTransportOptions {
   readonly listen?: ListenAddress | SharedServer;
   /** For `wss`, on outbound connections and on the peer's own port. */
   readonly tls?: TlsOptions;
+  /** Whether the clients of a shared server need a certificate from `tls.ca`. */
+  readonly checksClients?: boolean;
   /** The name that the certificate of each dialled peer must have. By default, the url's host. */
   readonly servername?: string;
   /** Replaces TCP. The host of each url is then the name of a socket file. */
@@ -99,6 +103,8 @@ export class WebSocketTransport implements Transport {
   readonly #servername: string | undefined;
   readonly #files: SocketFiles | undefined;
   #tls: TlsOptions | undefined;
+  /** `null` without `checksClients`. */
+  #authorities: readonly X509Certificate[] | null;
   #listener: Listener | undefined;
   /** The listener of `takePort`, until `listen` uses it. */
   #taken: Listener | undefined;
@@ -112,6 +118,7 @@ export class WebSocketTransport implements Transport {
     this.#servername = options.servername;
     this.#files = options.files;
     this.#tls = options.tls;
+    this.#authorities = options.checksClients ? readAuthorities(options.tls?.ca) : null;
     this.#limits = { ...defaultWebSocketLimits, ...options.limits };
   }
 
@@ -154,17 +161,26 @@ export class WebSocketTransport implements Transport {
       return this.#files.listen((path) => listenOnFile(path, this.#limits, onUpgrade));
     const address = this.#listen;
     if (address === undefined) throw new TypeError('Cannot listen: no listen address was given');
-    if ('server' in address) return listenOnServer(address, onUpgrade);
     this.#onUpgrade = onUpgrade;
     this.#onRefused = onRefused;
+    if ('server' in address) return listenOnServer(address, this.#onSharedUpgrade);
     this.#listener = this.#taken ?? (await this.#listenOnPort(address));
     this.#taken = undefined;
     return this.#listener;
   }
 
+  readonly #onSharedUpgrade: OnUpgrade = (request, socket, head) => {
+    const fault = this.#authorities && faultOfClient(socket, this.#authorities);
+    if (fault === null) return this.#onUpgrade(request, socket, head);
+    this.#onRefused?.(remoteOf(request.socket), fault);
+    // An own port also hangs up, so the dialler explains both alike (`CertificateWatch`).
+    socket.destroy();
+  };
+
   setSecureContext(tls: TlsOptions): void {
     checkRenewal(tls, this.#listener && this.#tls);
     this.#tls = tls;
+    if (this.#authorities && tls.ca) this.#authorities = readAuthorities(tls.ca);
     this.#listener?.setSecureContext?.(tls);
   }
 
