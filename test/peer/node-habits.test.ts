@@ -79,7 +79,7 @@ test.each(kinds)('%s and its election have events although they are frozen', asy
   const events = [once(election, 'change'), once(peer, 'lost')];
   void election.run(untilAborted);
   await world.run(peer.acquire('x', { maxHold: 10 }));
-  expect(await world.run(Promise.all(events))).toMatchObject([[{}], [{ name: 'x' }, {}]]);
+  expect(await world.run(Promise.all(events), 20)).toMatchObject([[{}], [{ name: 'x' }, {}]]);
   peer.on('ready', () => {}).setMaxListeners(5);
   expect(peer.removeAllListeners().eventNames()).toEqual([]);
 });
