@@ -29,6 +29,7 @@ const { clearImmediate, clearInterval, clearTimeout, setImmediate, setInterval, 
 /** Captured at load, like the timers, so that mocks do not affect a peer. */
 const monotonicNow = performance.now.bind(performance);
 export const wallNow: () => number = Date.now;
+export const parseDate: (text: string) => number = Date.parse;
 const { random } = Math;
 
 /** Calls a function outside the async context of the caller. */

@@ -9,7 +9,7 @@ import type { Duplex } from 'node:stream';
 import { TLSSocket } from 'node:tls';
 import type { TlsOptions } from '../api/options.ts';
 import type { Cause } from '../runtime/cause.ts';
-import { wallNow } from '../runtime/node-runtime.ts';
+import { parseDate, wallNow } from '../runtime/node-runtime.ts';
 import { missingCertificate, refusedCertificate } from './client-certificates.ts';
 import { allowsClients } from './secure-options.ts';
 
@@ -68,5 +68,5 @@ function leadsTo(
 function isUsable(certificate: X509Certificate): boolean {
   const { validFrom, validTo } = certificate;
   const now = wallNow();
-  return Date.parse(validFrom) <= now && now <= Date.parse(validTo) && allowsClients(certificate);
+  return parseDate(validFrom) <= now && now <= parseDate(validTo) && allowsClients(certificate);
 }
