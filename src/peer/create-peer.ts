@@ -5,6 +5,7 @@
 import type { PeerOptions } from './api/options.ts';
 import type { Peer } from './api/peer.ts';
 import { Log } from './events/log.ts';
+import { optionWarnings } from './events/option-warnings.ts';
 import { MeshPeer } from './mesh-peer.ts';
 import { isClusterWorker, withWorkerAdvice } from './options/cluster-worker.ts';
 import { mustCheckClients } from './options/resolve-access.ts';
@@ -51,7 +52,7 @@ export async function createPeer(options?: PeerOptions): Promise<Peer> {
     const watcher = trace === null ? null : new Tracer(await openSink(trace, traceLimits));
     const isAlone = options?.voters === undefined && resolved.discovery === null;
     const runtime = new NodeRuntime({ ...network, stateFile, watcher, isAlone });
-    return await MeshPeer.open(resolved, runtime);
+    return await MeshPeer.open(resolved, runtime, optionWarnings(options ?? {}, resolved));
   } catch (error) {
     await port?.close();
     throw error;

@@ -24,6 +24,8 @@ export type VoterState = 'voting' | 'recovering' | 'unreachable';
  *   `maxClockAhead` allows. This peer closed the link.
  * - `ignored-signal`: the work of a leader, or of a singleton with `per: 'always'`, still runs a
  *   second after its signal aborted. The peer waits for it.
+ * - `isolated`: other instances may not find this peer, and would then form their own mesh. Its
+ *   folder is in a private /tmp, or it is listed only on loopback.
  * - `job-skipped`: no instance runs a fire, because an earlier run still works. Or this
  *   instance skipped a fire that is older than the fires that the mesh remembers.
  * - `job-time`: a job was called with a time far in the future, or with `new Date()`.
@@ -35,9 +37,11 @@ export type VoterState = 'voting' | 'recovering' | 'unreachable';
  * - `no-list`: the source in `discover` fails. No mesh can form, and new instances may not join.
  * - `no-quorum`: too few voters vote, for some or all names. The message says which voters are
  *   missing, and why. It comes after about 3 s, again after a minute, and then more rarely.
- * - `no-voters`: this peer has neither `discover` nor `voters`, and runs in a worker of a cluster
- *   or beside another such peer. Each is a mesh of its own, so both can hold the same lock at once.
- * - `not-listed`: this peer cannot form a mesh, because `discover` does not list its address.
+ * - `no-voters`: this peer has neither `discover` nor `voters`, so it shares no locks. That looks
+ *   like a mistake: it runs in a worker of a cluster or beside another such peer, its `discover`
+ *   is `undefined`, or it has a `secret` and no port.
+ * - `not-listed`: this peer cannot form a mesh. `discover` does not list it at an address of its
+ *   own, or other instances see another list.
  * - `one-zone`: most voters run in one `zone`. If that zone fails, no lock is granted.
  * - `port-in-use`: a peer with `discover` cannot listen. It takes locks, but cannot vote.
  * - `records`: this voter restarted while another voter was missing, so the mesh may have
@@ -49,7 +53,7 @@ export type VoterState = 'voting' | 'recovering' | 'unreachable';
  * - `refusing-addresses`: no mesh can form, because half or more of the listed addresses refuse.
  * - `restarted`: this peer restarted within its process, and lost its locks. Other peers know of a
  *   newer start of its id, or its own tokens were too far ahead of the wall clock. With `discover`:
- *   it has left its mesh after a long pause.
+ *   it has left its mesh after a long pause, or because it cannot restore its socket file.
  * - `run-once`: a result of `runOnce` did not reach the other instances, so the work may run again.
  * - `silent-address`: no mesh can form, because a listed address may still grant locks.
  * - `singleton`: the work of a singleton with `per: 'always'` threw an error. It will run again.
@@ -60,11 +64,13 @@ export type VoterState = 'voting' | 'recovering' | 'unreachable';
  * - `unreleased`: a lock object was garbage-collected before its release. The lock stays held until
  *   the peer closes, or for its `maxHold`. If the lock was requested after the first such warning,
  *   the message says where.
+ * - `weak-secret`: a `secret` looks guessable, and other machines can reach this peer.
  */
 export type WarningType =
   | 'certificate'
   | 'clock-ahead'
   | 'ignored-signal'
+  | 'isolated'
   | 'job-skipped'
   | 'job-time'
   | 'malformed'
@@ -87,7 +93,8 @@ export type WarningType =
   | 'trace'
   | 'two-meshes'
   | 'two-voters'
-  | 'unreleased';
+  | 'unreleased'
+  | 'weak-secret';
 
 /** What an operator should know. The peer continues to run. */
 export interface PeerWarning {

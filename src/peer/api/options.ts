@@ -321,6 +321,8 @@ export interface PeerOptions {
    * that they know it, without sending it. In a list of up to 4, one common secret is enough. To
    * change the secret, add the new one on all peers, then remove the old one.
    *
+   * Make it with `npx lockmesh keygen`. Any client that reaches the port can test guesses offline.
+   *
    * @default none. A peer that other machines can reach needs it, `tls` with a `ca`, or `insecure`
    */
   readonly secret?: string | readonly string[] | undefined;

@@ -8,8 +8,9 @@
  *        │ ◀─ welcome ──────────────────── │   both linked
  *
  * Each side may send `refuse` instead of its next message. Until the other side is authenticated,
- * only the code of a refusal is sent or trusted. So an unauthenticated client learns nothing, and
- * cannot make a peer take itself for a duplicate. A seal (seal.ts) begins with the fourth message.
+ * only the code of a refusal is sent or trusted. So an unauthenticated client cannot make a peer
+ * take itself for a duplicate. It does get the listener's id and proof, and can test guesses of the
+ * secret against that proof offline. A seal (seal.ts) begins with the fourth message.
  */
 
 import { hashOf } from '../../protocol/model/configuration.ts';

@@ -149,7 +149,7 @@ interface Protected {
 }
 
 /** A shared server never counts as private, because its address is unknown here. */
-function isPrivate(listen: ResolvedListen): boolean {
+export function isPrivate(listen: ResolvedListen): boolean {
   return 'port' in listen && listen.host !== undefined && isLoopback(listen.host);
 }
 
