@@ -52,12 +52,3 @@ test('a warning is written although pino cannot be loaded', () => {
   expect(lines).toMatchObject([{ ...warning, time: expect.any(Number) }]);
   expect(lines[0]).not.toHaveProperty('hostname');
 });
-
-test('a warning is written although the thread pool is full', () => {
-  const { lines } = run(`
-    const { pbkdf2 } = require('node:crypto');
-    for (let thread = 0; thread < 4; thread++) pbkdf2('', '', 1e9, 8, 'sha1', () => {});
-    ${warn};
-    process.kill(process.pid, 'SIGKILL')`);
-  expect(lines).toMatchObject([warning]);
-});

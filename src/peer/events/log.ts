@@ -9,6 +9,7 @@ import type Pino from 'pino';
 import type { Logger } from '../api/logger.ts';
 import { printable } from '../api/printable.ts';
 import { wallNow } from '../runtime/node-runtime.ts';
+import { isPoolFull } from '../runtime/thread-pool.ts';
 import { printableFields } from './printable-fields.ts';
 
 /** Adds the peer's fields, escapes hidden characters, and ignores a logger that throws. */
@@ -67,8 +68,11 @@ const preloaded = typeof jest === 'undefined' ? undefined : loadPino();
 function createPino(): Logger {
   const pino = preloaded ?? loadPino();
   // The log goes to stderr, because stdout belongs to the application.
-  // Unlike pino's own destination, a console needs no thread of the pool, which may be full. It
-  // also ignores a closed stderr, which must not bring the application down.
-  const { log } = new Console(process.stderr);
-  return pino({ name: 'lockmesh' }, { write: (line) => log(line.trimEnd()) });
+  const stderr = pino.destination(2);
+  // A closed or full stderr must not bring the application down.
+  stderr.on('error', () => {});
+  // pino writes in the thread pool. A console does not, but may block the event loop instead.
+  const write = (line: string): unknown =>
+    isPoolFull() ? new Console(process.stderr).log(line.trimEnd()) : stderr.write(line);
+  return pino({ name: 'lockmesh' }, { write });
 }
