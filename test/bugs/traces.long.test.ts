@@ -1,9 +1,10 @@
 /**
  * Planted bugs that a trace finds. The campaign has no peer of version 2, and no story for a
- * founding from clocks that were far ahead. The explorer has no fixed ids.
+ * founding from clocks that were far ahead. The explorer has no fixed ids. The simulator has no
+ * IPv6, hosts file or mounts.
  */
 
-import { expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { textOf } from '../tidy/sources.ts';
 import { parseBug } from './bugs.ts';
 import { plant } from './plant.ts';
@@ -45,10 +46,50 @@ A round that reaches too few voters keeps their votes, so two such rounds block 
   },
 ];
 
-test.each(planted)('the trace $check finds $name', async ({ wrong, ...bug }) => {
-  const trace = textOf(`test/protocol/traces/${bug.check}.txt`);
-  const thread = new Thread(plant(bug));
-  onTestFinished(() => thread.close());
-  expect(trace).not.toMatch(wrong);
-  expect(await thread.call('test/harness/trace.ts', 'playTrace', [trace])).toMatch(wrong);
+const ofDiscovery = [
+  {
+    wrong: /b founds/,
+    ...parseBug(`extra-addresses-are-not-asked: check extra-addresses, rules 13.5
+One IPv4 record hides all IPv6 records, so a new instance founds a second mesh.
+@ src/protocol/discovery/discovery.ts
+- this.contacts.setExtra(input.extra ?? []);
++ this.contacts.setExtra([]);`),
+  },
+  {
+    wrong: /b founds/,
+    ...parseBug(`founder-ignores-an-obstacle: check obstacle, rules 13.6
+A peer founds a mesh although other instances see another list.
+@ src/protocol/discovery/discovery.ts
+- address === undefined || this.#obstacle !== null
++ address === undefined`),
+  },
+  {
+    wrong: /^hide a\nrun 1000\n----\n\(nothing\)/m,
+    ...parseBug(`hidden-voter-stays: check hidden-peer, rules 13.18
+A voter that cannot restore its socket file goes on granting.
+@ src/protocol/discovery/discovery.ts
+- if (own.isHidden) this.#move
++ if (own.isHidden && !own.hasQuorum) this.#move`),
+  },
+  {
+    wrong: /a joins[\s\S]*^show a/m,
+    ...parseBug(`hidden-peer-joins: check hidden-peer, rules 13.18
+A peer without a socket file joins a mesh, and can hold locks that no founder waits for.
+@ src/protocol/discovery/discovery.ts
+- || this.#own.isHidden) return;
++ ) return;`),
+  },
+];
+
+describe.each([
+  ['test/protocol/traces', 'test/harness/trace.ts', planted],
+  ['test/discovery/traces', 'test/discovery/trace.ts', ofDiscovery],
+])('in %s', (folder, player, bugs) => {
+  test.each(bugs)('the trace $check finds $name', async ({ wrong, ...bug }) => {
+    const trace = textOf(`${folder}/${bug.check}.txt`);
+    const thread = new Thread(plant(bug));
+    onTestFinished(() => thread.close());
+    expect(trace).not.toMatch(wrong);
+    expect(await thread.call(player, 'playTrace', [trace])).toMatch(wrong);
+  });
 });

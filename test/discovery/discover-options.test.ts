@@ -24,6 +24,10 @@ test('a founder in a folder waits at least until a deleted socket file is back',
   expect([0, 1_000].map(delayOf)).toEqual([250, 1_000]);
 });
 
+test.each(['/srv/my app/locks', '/srv/shop #1', '/srv/büro'])('%s is a folder', (path) => {
+  expect(resolveOptions({ discover: path }).discovery?.source).toEqual({ kind: 'folder', path });
+});
+
 test('discoveryDelay and zone replace the defaults', () => {
   const { discovery } = resolveOptions({ ...name, discoveryDelay: 0, zone: 'eu-1a' });
   expect(discovery).toMatchObject({ delayMs: 0, zone: 'eu-1a' });
@@ -45,6 +49,11 @@ test.each<[object, string, string]>([
     null,
     ['10.0.0.1:7400'],
   ].map((discover): [object, string, string] => [{ discover }, 'discover', forms]),
+  [{ discover: 'C:\\locks' }, 'discover', 'the Windows path'],
+  [{ discover: '\\\\server\\locks' }, 'discover', 'the Windows path'],
+  ...['\r', '\n', ' ', '\u00a0', '\u200b', '\r/locks', ' /locks', ' # shared'].map(
+    (end): [object, string, string] => [{ discover: `/run/billing${end}` }, 'discover', 'Remove "'],
+  ),
   [{ discover: '10.96.0.12:7400' }, 'discover', 'For fixed addresses, use a function'],
   [{ ...name, voters: { a: 'ws://a:7400' } }, 'voters', 'the peers choose their voters'],
   [{ ...name, id: 'a' }, 'id', 'each process gets a new id'],

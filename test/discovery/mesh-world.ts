@@ -40,7 +40,7 @@ export class Service {
     const all = { ...options, logger: false, ...this.#options, ...more };
     const id = peerId(`${machine}${++this.#starts}`);
     const discovery = {
-      list: async () => [...this.listed].map((name) => `${name}:7400`),
+      list: async () => ({ list: [...this.listed].map((name) => `${name}:7400`) }),
       addressesOf: () => [`${machine}:7400`],
     };
     this.listed.add(machine);

@@ -19,7 +19,13 @@ function pairsAfter(later: DiscoveryInput): number {
   );
   const standing = (address: string): Standing => ({
     ...{ now, wall: now, addresses: [address], mesh: null, clock: noStamp },
-    ...{ hasQuorum: false, holdsLocks: false, linked: new Set() },
+    ...{
+      hasQuorum: false,
+      holdsLocks: false,
+      isHidden: false,
+      linkedIds: new Set<string>(),
+      linked: new Set(),
+    },
   });
   const peerAt = (address: string): Discovery => peers.get(address) ?? expect.fail(address);
   const pairs = new Set<string>();

@@ -43,7 +43,7 @@ test('a listener has one private file in a new private folder, until it closes',
   const folder = join(temporaryFolder(), 'my app: 1', 'locks');
   const { accepted, discovery, file, listener, name, transport } = await listenIn(folder);
   expect(listener.url).toMatch(/^ws:\/\/[\da-f]{10}\.sock$/);
-  expect([readdirSync(folder), await discovery.list()]).toEqual([[name], [name]]);
+  expect([readdirSync(folder), (await discovery.list()).list]).toEqual([[name], [name]]);
   expect([modeOf(folder), modeOf(file)]).toEqual([0o700, 0o600]);
   const { connection, result } = await dial(transport, listener.url);
   expect([result, connection.isExposed, accepted[0]?.isExposed]).toEqual(['open', false, false]);
@@ -69,7 +69,7 @@ test('a source that only lists creates no folder', async () => {
 test.each(['file', 'folder'])('a deleted %s returns, and connections stay', async (what) => {
   const folder = temporaryFolder();
   const { discovery, file, listener, received, transport } = await listenIn(folder);
-  discovery.stayListed?.(true);
+  discovery.stayListed?.(true, () => {});
   const { connection } = await dial(transport, listener.url);
   rmSync(what === 'file' ? file : folder, { recursive: true });
   await vi.waitFor(() => expect(existsSync(file)).toBe(true), 10_000);
@@ -88,7 +88,7 @@ test('the list says why the file cannot return, until it can', async () => {
   rmSync(file);
   await expect(discovery.list()).rejects.toThrow('can be written by other users');
   chmodSync(folder, 0o700);
-  expect(await discovery.list()).toEqual([name]);
+  expect((await discovery.list()).list).toEqual([name]);
 });
 
 test('a listener that closes while it restores its file leaves no file', async () => {
@@ -107,7 +107,7 @@ test('a dial deletes the file of an ended peer, and no other file', async () => 
   await leaveSocket(folder, foreign);
   writeFileSync(join(folder, plain), '');
   const { discovery, transport } = openSource({ kind: 'folder', path: folder });
-  expect(await discovery.list()).toEqual([ended]);
+  expect((await discovery.list()).list).toEqual([ended]);
   expect((await dial(transport, `ws://${ended}`)).result).toBe('connection-refused');
   expect((await dial(transport, `ws://${foreign}`)).result).toBe('closed');
   await dial(transport, `ws://${plain}`);

@@ -9,14 +9,16 @@ import { checkName } from '../../src/peer/sources/dns-name.ts';
 import { openSource } from '../../src/peer/sources/open-source.ts';
 import { answerLookUps, type DnsAnswer, temporaryFolder } from './real-sources.ts';
 
-function list(discover: unknown): Promise<readonly string[]> {
-  return openSource(sourceOf(discover)).discovery.list();
+async function list(discover: unknown): Promise<readonly string[]> {
+  return (await openSource(sourceOf(discover)).discovery.list()).list;
 }
 
-/** Lets each time limit end at once. */
-function skipWaits(): void {
+/** Lets each time limit end at once, if it has at least that length. The others never end. */
+function skipWaits(msMin = 0): void {
   const { setTimeout } = nodeTimers;
-  const spy = vi.spyOn(nodeTimers, 'setTimeout').mockImplementation((end) => setTimeout(end, 0));
+  const spy = vi
+    .spyOn(nodeTimers, 'setTimeout')
+    .mockImplementation((end, ms = 0) => setTimeout(ms >= msMin ? end : () => {}, 0));
   onTestFinished(() => spy.mockRestore());
 }
 
@@ -52,6 +54,9 @@ describe('a DNS name', () => {
     skipWaits();
     answerLookUps(() => answer);
     await checkName({ name: 'peers.test', port: 7400 });
+    vi.restoreAllMocks();
+    skipWaits(5_000);
+    answerLookUps(() => answer);
     await expect(list('peers.test:7400')).rejects.toThrow(message);
   });
 

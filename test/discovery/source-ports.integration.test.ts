@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Source } from '../../src/peer/options/resolve-discovery.ts';
 import type { WebSocketTransportOptions } from '../../src/peer/sockets/websocket-transport.ts';
-import { ownAddresses } from '../../src/peer/sources/ip-addresses.ts';
 import { openSource } from '../../src/peer/sources/open-source.ts';
+import { OwnAddresses } from '../../src/peer/sources/own-addresses.ts';
 import { loopback } from '../harness/sockets.ts';
 import { dial } from './real-sources.ts';
 
@@ -25,6 +25,7 @@ test.each(['127.0.0.1', 'localhost'])('a listener on %s has one address', async 
 });
 
 test('a listener on all addresses has those of the interfaces, with its port', () => {
+  const ownAddresses = (url: string, host?: string) => new OwnAddresses(host).update(url);
   const addresses = ownAddresses('ws://localhost:80', undefined);
   expect(addresses).toContain('127.0.0.1:80');
   const v4 = addresses.filter((address) => !address.startsWith('['));

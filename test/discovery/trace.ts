@@ -5,8 +5,11 @@
  *     source [folder] [delay=30000]       the first command; the lease is 10 s
  *     start a [clock=5] · crash a         a crashed peer's address refuses
  *     list a b · list a b for c           the answer of discovery, for all peers or for one
+ *     extra a b · obstacle a · clear a    the extra addresses; a's answers get or lose an obstacle
+ *     hide a · show a                     a cannot restore its socket file, or can again
  *     cut a · mend a                      a cut peer is silent for all others
  *     pause a 60000 · hold a · release a  a holds a lock, or ends it
+ *     extra a6                            a6 is a second address of a
  *     run 1000 · questions                the latter prints who has asked whom since its last use
  */
 
@@ -25,6 +28,8 @@ interface Peer {
   mesh: FoundedMesh | null;
   clock: number;
   list: readonly string[] | null;
+  obstacle?: string | undefined;
+  isHidden?: boolean;
   isCut: boolean;
   holdsLocks: boolean;
   wakesAt: number;
@@ -52,6 +57,7 @@ class Player {
   readonly #questions = new Set<string>();
   #source = { isExact: false, delayMs: 30_000 };
   #list: readonly string[] = [];
+  #extra: readonly string[] = [];
   #lines: string[] = [];
   #now = 0;
   #meshes = 0;
@@ -69,6 +75,10 @@ class Player {
     else if (command === 'crash') this.#peers.delete(id);
     else if (command === 'list' && !words.includes('for')) this.#list = words;
     else if (command === 'list') set({ list: words.slice(0, -2) }, words.at(-1));
+    else if (command === 'extra') this.#extra = words;
+    else if (command === 'obstacle') set({ obstacle: 'other instances see another list' });
+    else if (command === 'clear') set({ obstacle: undefined });
+    else if (command === 'hide' || command === 'show') set({ isHidden: command === 'hide' });
     else if (command === 'cut' || command === 'mend') set({ isCut: command === 'cut' });
     else if (command === 'hold' || command === 'release') set({ holdsLocks: command === 'hold' });
     else if (command === 'pause') set({ wakesAt: this.#now + Number(more) });
@@ -111,9 +121,9 @@ class Player {
       peer.shown = code;
       this.#print(peer, `waits: ${code}`);
     }
+    const answer = { list: peer.list ?? this.#list, extra: this.#extra, obstacle: peer.obstacle };
     for (const output of outputs) {
-      if (output.type === 'list')
-        this.#tell(peer, { type: 'listed', list: peer.list ?? this.#list });
+      if (output.type === 'list') this.#tell(peer, { type: 'listed', ...answer });
       if (output.type !== 'ask') continue;
       const { address } = output;
       this.#tell(peer, { type: 'result', address, result: this.#ask(peer, address) });
@@ -148,7 +158,7 @@ class Player {
   }
 
   #ask(peer: Peer, address: string): Result {
-    const other = this.#peers.get(address);
+    const other = this.#peers.get(address.replace(/6$/, ''));
     this.#questions.add(`${peer.id}→${address}`);
     if (other === undefined) return { kind: 'refuses' };
     if (!this.#reaches(peer, other)) return { kind: 'silent', detail: '' };
@@ -162,14 +172,15 @@ class Player {
   }
 
   #standingOf(peer: Peer): Standing {
-    const { holdsLocks, id, mesh } = peer;
+    const { holdsLocks, id, isHidden = false, mesh } = peer;
     const linked = [...this.#peers.values()].filter((it) => {
       return it.mesh?.state.origin === mesh?.state.origin && this.#reaches(peer, it);
     });
     const hasQuorum = linked.some((it) => it.id === mesh?.state.configuration.voters[0]);
     const times = { now: this.#now, wall: this.#now, clock: stamp(peer.clock) };
-    const own = { addresses: [id], mesh, hasQuorum, holdsLocks };
-    return { ...times, ...own, linked: new Set(linked.map((it) => it.id)) };
+    const own = { addresses: [id], mesh, hasQuorum, holdsLocks, isHidden };
+    const ids = new Set(linked.map((it) => it.id));
+    return { ...times, ...own, linked: ids, linkedIds: ids };
   }
 
   #print({ id }: Peer, what: string): void {

@@ -76,7 +76,7 @@ export interface DiscoveryStatus {
   readonly addresses: readonly AddressStatus[];
   /** When this peer's mesh was founded, in milliseconds since 1970; `null` without a mesh. */
   readonly foundedAt: number | null;
-  /** Why this peer has no quorum, or why a voter finds no new instances; otherwise `null`. */
+  /** Why this peer has no quorum, or what is wrong with the list of a voter; otherwise `null`. */
   readonly waiting: {
     /** For programs: what the peer waits for. */
     readonly code: WaitCode;

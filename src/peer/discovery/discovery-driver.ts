@@ -182,7 +182,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
   #wake(): void {
     this.#guard(() => {
       this.#doChores();
-      this.#setup.source.stayListed?.(this.#isVoter);
+      this.#setup.source.stayListed?.(this.#isVoter, () => this.#wake());
       this.#step({ type: 'wake' });
       this.#roster.review(this.#hasQuorum);
       this.#alarm.set(Math.min(this.#discovery.wakeAt, this.#roster.wakeAt));
@@ -243,8 +243,11 @@ export class DiscoveryDriver implements DiscoveryHooks {
     const { onCrash, source } = this.#setup;
     switch (output.type) {
       case 'list':
-        return void source.list().then(
-          (list) => this.#tell({ type: 'listed', list: list.toSorted() }),
+        return void source.list(this.#hasQuorum).then(
+          ({ doubt, list, ...answer }) => {
+            if (doubt !== undefined && this.#state === 'idle') this.#log.onDoubt(doubt);
+            this.#tell({ type: 'listed', list: list.toSorted(), ...answer });
+          },
           (error: unknown) => this.#tell(listFailure(error)),
         );
       case 'ask': {
@@ -295,17 +298,19 @@ export class DiscoveryDriver implements DiscoveryHooks {
   }
 
   #standing(): Standing {
-    const { core, holdsLocks, mesh, runtime } = this.#setup;
+    const { core, holdsLocks, mesh, runtime, source } = this.#setup;
     const foundedAt = this.#foundedAt;
     return {
       now: runtime.monotonic(),
       wall: runtime.wall(),
       addresses: this.#addresses,
+      isHidden: source.isHidden === true,
       mesh: foundedAt === null ? null : { foundedAt, state: mesh.state },
       hasQuorum: this.#hasQuorum,
       clock: core().driver.parts.node.clock,
       holdsLocks: holdsLocks(),
       linked: this.#roster.addresses,
+      linkedIds: this.#roster.ids,
     };
   }
 

@@ -1,10 +1,12 @@
 /** Writes the steps of discovery to the log, and warns of each fault once while it lasts. */
 
 import type { FoundedMesh, Wait } from '../../protocol/discovery/report.ts';
+import type { ResignReason } from '../../protocol/discovery/standing.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import { RateLimit } from '../events/warnings.ts';
 import type { Source } from '../options/resolve-discovery.ts';
 import {
+  hiddenWarning,
   mismatchWarning,
   oneZoneWarning,
   pauseWarning,
@@ -22,6 +24,7 @@ export class DiscoveryLog {
   readonly #limit = new RateLimit(60_000);
   #wait: { readonly code: Wait['code']; readonly sinceMs: number; isTold: boolean } | null = null;
   #hasToldPort = false;
+  #hasToldDoubt = false;
 
   constructor(context: PeerContext, source: Source) {
     this.#context = context;
@@ -47,6 +50,11 @@ export class DiscoveryLog {
     this.#hasToldPort = true;
   }
 
+  onDoubt(message: string): void {
+    if (!this.#hasToldDoubt) this.#context.warner.warn({ type: 'isolated', message });
+    this.#hasToldDoubt = true;
+  }
+
   onMismatch(address: string, detail: string): void {
     if (this.#passes(address)) this.#context.warner.warn(mismatchWarning(address, detail));
   }
@@ -63,8 +71,9 @@ export class DiscoveryLog {
     warner.warn(twoMeshesWarning(Math.max(0, runtime.wall() - since), this.#source), 'error');
   }
 
-  onResign(reason: 'founding' | 'pause' | 'newer-mesh'): void {
+  onResign(reason: ResignReason): void {
     if (reason === 'pause') return this.#context.warner.warn(pauseWarning());
+    if (reason === 'hidden') return this.#context.warner.warn(hiddenWarning(this.#source));
     const why = reason === 'founding' ? 'it has no quorum' : 'a newer mesh runs';
     this.#context.log.write('info', `Left the mesh, because ${why}`);
   }

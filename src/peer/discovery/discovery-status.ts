@@ -2,6 +2,7 @@
 
 import type { Contact } from '../../protocol/discovery/contacts.ts';
 import type { Discovery } from '../../protocol/discovery/discovery.ts';
+import type { Wait } from '../../protocol/discovery/report.ts';
 import { printable } from '../api/printable.ts';
 import type { AddressStatus, DiscoveryStatus } from '../api/status.ts';
 import { describeSource } from '../options/resolve-discovery.ts';
@@ -22,9 +23,11 @@ const oldMs = 10_000;
 export function describeDiscovery(discovery: Discovery, view: DiscoveryView): DiscoveryStatus {
   const { address, contacts } = discovery;
   // Discovery learns of a quorum only at the end of the turn.
-  const wait = view.hasQuorum && discovery.wait?.code !== 'no-list' ? null : discovery.wait;
+  const wait = view.hasQuorum && !isAboutList(discovery.wait) ? null : discovery.wait;
   const list = [...contacts.list];
-  const addresses = contacts.all.map((contact) => describeAddress(contact, view));
+  const addresses = contacts.all
+    .filter((contact) => contact.report !== null || !contacts.isExtra(contact, view.nowMs))
+    .map((contact) => describeAddress(contact, view));
   return {
     source: describeSource(view.source),
     address,
@@ -37,6 +40,10 @@ export function describeDiscovery(discovery: Discovery, view: DiscoveryView): Di
       message: `${printable(describeWait(wait, { ...view, list }))}.`,
     },
   };
+}
+
+function isAboutList(wait: Wait | null): boolean {
+  return wait?.code === 'no-list' || (wait?.code === 'not-listed' && wait.obstacle !== undefined);
 }
 
 function describeAddress(contact: Contact, view: DiscoveryView): AddressStatus {

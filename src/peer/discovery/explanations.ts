@@ -44,6 +44,7 @@ export function describeWait(wait: Wait, setting: Setting): string {
     case 'port-in-use':
       return `${start}: the port of this peer is in use, and no other peer can found. ${portCure}`;
     case 'not-listed':
+      if (wait.obstacle) return `${hasQuorum ? 'A second mesh can form' : start}: ${wait.obstacle}`;
       return (
         `${start}: ${source} lists ${fewOf(list)}, but not this peer ` +
         `(${fewOf(addresses.toSorted(loopbackLast))}). ${listingCures[setting.source.kind]}`
@@ -118,6 +119,14 @@ export function pauseWarning(): PeerWarning {
     'This peer leaves its mesh, and loses its locks: it was paused for longer than both ' +
     'discoveryDelay and the lease, or its wall clock jumped ahead as far. Other instances may ' +
     'have replaced it. It now looks for a mesh.';
+  return { type: 'restarted', message };
+}
+
+export function hiddenWarning(source: Source): PeerWarning {
+  const message =
+    'This peer leaves its mesh, and loses its locks: it cannot restore its socket file in ' +
+    `${describeSource(source)}, so other instances cannot find it. Check that folder. The peer ` +
+    'returns once it can write there.';
   return { type: 'restarted', message };
 }
 

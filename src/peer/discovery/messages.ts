@@ -139,7 +139,8 @@ const isState = objectOf<Omit<MeshState, 'foundedAt' | 'decidedAt'>>({
 });
 
 const isWait = anyOf<Wait>(
-  objectOf({ code: oneOf('asking', 'port-in-use', 'not-listed') }),
+  objectOf({ code: oneOf('asking', 'port-in-use') }),
+  objectOf({ code: oneOf('not-listed'), obstacle: anyOf(oneOf(undefined), isText) }),
   objectOf({ code: oneOf('no-list', 'joining'), detail: isText }),
   objectOf({ code: oneOf('discovery-delay', 'old-locks'), leftMs: isAmount }),
   objectOf({ code: oneOf('refusing-addresses'), refusing: isCount, listed: isCount }),

@@ -44,7 +44,8 @@ const retryMs = 100;
 const endings: readonly string[] = ['connection-refused', 'wrong-peer', 'mesh', 'timeout'];
 
 export class Roster {
-  /** The addresses of the linked peers. */
+  /** The ids and the addresses of the linked peers. */
+  ids: ReadonlySet<PeerId> = new Set();
   addresses: ReadonlySet<string> = new Set();
   /** When `review` is next due, by the monotonic clock. */
   wakeAt: number = Infinity;
@@ -107,6 +108,7 @@ export class Roster {
     for (const id of this.#linked.keys())
       if (links.get(id)?.state !== 'up') this.#linked.delete(id);
     for (const [id, until] of this.#shunned) if (until <= now) this.#shunned.delete(id);
+    this.ids = new Set(this.#linked.keys());
     this.addresses = new Set([...this.#linked.values()].flatMap(({ note }) => note?.address ?? []));
     const key = `${mesh.state.origin} ${mesh.state.epoch}`;
     if (key !== this.#epoch.key) this.#epoch = { key, atMs: now };

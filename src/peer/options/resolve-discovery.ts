@@ -26,6 +26,7 @@ export interface Identity {
   readonly zone: string;
 }
 
+/** CoreDNS and NodeLocal DNS may cache for as long, so the lease is the only margin. */
 const defaultDelayMs = 30_000;
 
 /** A running peer restores its deleted socket file within this time (rule 13.18). */
@@ -62,7 +63,7 @@ export function discoveryOf(raw: RawOptions, zone: string): ResolvedDiscovery {
 export function sourceOf(value: unknown): Source {
   if (isFunction(value)) return { kind: 'function', list: value };
   const text = typeof value === 'string' ? value : '';
-  if (/^(\/|\\\\|[a-z]:[\\/])/i.test(text)) return { kind: 'folder', path: resolve(text) };
+  if (/^(\/|\\\\|[a-z]:[\\/])/i.test(text)) return { kind: 'folder', path: folderOf(text) };
   const [, name = '', digits] = /^([\w-][\w.-]{0,252}):(\d{1,5})$/.exec(text) ?? [];
   const port = Number(digits);
   if (isIP(name) !== 0) {
@@ -74,6 +75,20 @@ export function sourceOf(value: unknown): Source {
     'a DNS name with a port, such as billing-peers:7400, the absolute path of a folder, such as ' +
     '/run/billing/locks, or a function that lists addresses';
   return refuse('discover', wanted, describeValue(value));
+}
+
+/** Each of these slips names another folder than was meant, and so gives a second mesh. */
+function folderOf(text: string): string {
+  if (process.platform !== 'win32' && !text.startsWith('/')) {
+    const wanted = 'a path that begins with / on this system, such as /run/billing/locks';
+    refuse('discover', wanted, `the Windows path ${describeValue(text)}`);
+  }
+  const [slip] =
+    /[\p{Cc}\u200b\u200e\u200f\u202a-\u202e\u2060\ufeff]|\s(?=\/|#\s|$)/u.exec(text) ?? [];
+  if (slip === undefined) return resolve(text);
+  const wanted = 'a path without a hidden character, a comment, or a space at the end of a name';
+  const cure = `Remove ${describeValue(slip)} and any comment. An env file needs LF as its line end`;
+  return refuse('discover', wanted, `${describeValue(text)}. ${cure}`);
 }
 
 function isFunction(value: unknown): value is ListAddresses {

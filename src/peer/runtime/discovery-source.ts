@@ -1,11 +1,28 @@
 /** Where a peer with `discover` learns the addresses of its instances. */
 
+import type { Answer } from '../../protocol/discovery/standing.ts';
+
+export interface SourceAnswer extends Answer {
+  /** Why other instances may not find this peer, and the cure. The set-up may be right anyway. */
+  readonly doubt?: string | undefined;
+}
+
 /** An address is what stands after `ws://`: `10.0.0.1:7400`, `[fd00::1]:7400` or a socket file. */
 export interface DiscoverySource {
-  /** Lists all addresses. Settles within seconds. The message of a rejection is for the log. */
-  list(): Promise<readonly string[]>;
+  /**
+   * Lists all addresses. Settles within seconds. The message of a rejection is for the log.
+   *
+   * @param hasQuorum lets the source skip a costly check that only a founder needs
+   */
+  list(hasQuorum?: boolean): Promise<SourceAnswer>;
   /** The addresses at which a listener of this process with this url accepts connections. */
   addressesOf(url: string): readonly string[];
-  /** Comes about once a second, and at each change of role. A folder restores its own file. */
-  stayListed?(isVoter: boolean): void;
+  /**
+   * Comes about once a second, and at each change of role. A folder restores its own file.
+   *
+   * @param onHidden is called when `isHidden` becomes true, before the listener closes
+   */
+  stayListed?(isVoter: boolean, onHidden: () => void): void;
+  /** Whether the own file is gone, and cannot be restored. */
+  readonly isHidden?: boolean;
 }

@@ -1,11 +1,16 @@
 /** Lists the instances behind a DNS name (rules 13.3 and 13.6). */
 
 import type { LookupAddress } from 'node:dns';
+import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { ConfigError } from '../api/errors.ts';
 import { describeValue, refuse } from '../options/option-checks.ts';
 import { isLoopback } from '../options/resolve-access.ts';
+import type { SourceAnswer } from '../runtime/discovery-source.ts';
+import { isPoolFull, probePool } from '../runtime/thread-pool.ts';
 import { hostLookups } from '../sockets/websocket-transport.ts';
 import { addressOf } from './ip-addresses.ts';
+import { machineIps } from './own-addresses.ts';
 import { answerMsMax, late, within } from './time-limit.ts';
 
 interface DnsName {
@@ -16,13 +21,17 @@ interface DnsName {
 /** How long `createPeer` waits for the first answer. The hosts file answers much sooner. */
 const firstAnswerMs = 500;
 
+const hostsFile =
+  process.platform === 'win32' ? 'C:/Windows/System32/drivers/etc/hosts' : '/etc/hosts';
+
 const wanted = 'a DNS name that lists all instances or, on one machine, the path of a folder';
 
 /**
  * Each instance would find only itself under such a name, and found its own mesh. A name that does
  * not resolve passes, because a platform lists a new instance some time after its start.
  *
- * @throws {ConfigError} if the name is the host name, or resolves to loopback
+ * @throws {ConfigError} if the name is the host name, resolves to loopback, or stands for this
+ * machine in the hosts file
  */
 export async function checkName({ name, port }: DnsName): Promise<void> {
   const received = describeValue(`${name}:${port}`);
@@ -31,24 +40,61 @@ export async function checkName({ name, port }: DnsName): Promise<void> {
     refuse('discover', wanted, `${received}, which is the host name of this machine`);
   }
   const answer = await within(firstAnswerMs, lookUp(name));
-  const loopback = Array.isArray(answer) ? loopbackIn(answer) : undefined;
+  if (!Array.isArray(answer)) return;
+  const loopback = loopbackIn(answer);
   if (loopback) refuse('discover', wanted, `${received}, which resolves to loopback (${loopback})`);
+  const fault = faultOfHostsFile(name, answer);
+  if (fault) throw new ConfigError(`Cannot create peer: ${fault}`, { field: 'discover' });
 }
 
-export async function listName({ name, port }: DnsName): Promise<readonly string[]> {
+/** musl returns at most 48 addresses, and Route 53 returns 8. So peers share lists (rule 13.5). */
+export async function listName({ name, port }: DnsName): Promise<SourceAnswer> {
   const answer = await within(answerMsMax, lookUp(name));
   if (answer === late) {
-    const seconds = answerMsMax / 1_000;
-    throw new Error(`the look-up of ${name} took over ${seconds} s. Check the DNS server.`);
+    throw new Error(
+      `the look-up of ${name} took over ${answerMsMax / 1_000} s. ${await whyLate()}`,
+    );
   }
   if (!Array.isArray(answer)) throw new Error(explain(name, answer), { cause: answer });
   const loopback = loopbackIn(answer);
   if (loopback) {
     throw new Error(`${name} resolves to loopback (${loopback}). Set discover to ${wanted}.`);
   }
-  const v4 = answer.filter(({ family }) => family === 4);
-  const chosen = v4.length > 0 ? v4 : answer;
-  return [...new Set(chosen.flatMap(({ address }) => addressOf(address, port) ?? []))];
+  const all = [...new Set(answer.flatMap(({ address }) => addressOf(address, port) ?? []))];
+  const v4 = all.filter((address) => !address.startsWith('['));
+  const v6 = all.filter((address) => address.startsWith('['));
+  const obstacle = faultOfHostsFile(name, answer);
+  // Most instances with both kinds of record would otherwise count twice, and IPv6 may be closed.
+  return v4.length > 0 ? { list: v4, extra: v6, obstacle } : { list: v6, obstacle };
+}
+
+/** The resolver asks no DNS server for a name in the hosts file. */
+function faultOfHostsFile(name: string, answer: readonly LookupAddress[]): string | undefined {
+  const own = machineIps().map(({ ip }) => ip);
+  if (!answer.every(({ address }) => own.includes(address)) || !isInHostsFile(name)) return;
+  return (
+    `${hostsFile} maps ${name} to this machine alone, so each machine would find only itself. ` +
+    `Remove the name from that file, or set discover to ${wanted}`
+  );
+}
+
+function isInHostsFile(name: string): boolean {
+  const pattern = name.replace(/\.$/, '').replaceAll('.', '\\.');
+  try {
+    const line = new RegExp(`^[^#\\n]*[ \\t]${pattern}\\.?([\\s#]|$)`, 'im');
+    return line.test(readFileSync(hostsFile, 'latin1'));
+  } catch {
+    return false; // the resolver cannot read it either
+  }
+}
+
+async function whyLate(): Promise<string> {
+  await probePool();
+  if (!isPoolFull()) return 'Check the DNS server.';
+  return (
+    "Node's thread pool is full, and a look-up needs it. Look for slow file, crypto or zlib " +
+    'calls, or raise UV_THREADPOOL_SIZE.'
+  );
 }
 
 function lookUp(name: string): Promise<LookupAddress[] | NodeJS.ErrnoException> {

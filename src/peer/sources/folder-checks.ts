@@ -53,8 +53,16 @@ export function checkPath(folder: string, name: string): void {
 /** Creates a missing folder. The mode of an existing folder stays. @throws if it is unfit */
 export function prepareFolder(folder: string): void {
   makeFolder(folder, folder);
+  checkNotDeleted(folder);
   const fault = faultOf(folder);
   if (fault !== null) throw new FolderError(folder, fault);
+}
+
+/** A container keeps the mount of a folder that was deleted outside. @throws if so */
+export function checkNotDeleted(folder: string): void {
+  if (statSync(folder, { throwIfNoEntry: false })?.nlink !== 0) return;
+  const fault = 'was deleted while it was mounted here. Restart this container or service.';
+  throw new FolderError(folder, fault);
 }
 
 /** Node's recursive `mkdirSync` never returns below /proc, where each new folder gives ENOENT. */

@@ -1,7 +1,6 @@
 /** Gives each IP address and port one spelling, so that peers can compare addresses as text. */
 
 import { isIPv4, isIPv6, SocketAddress } from 'node:net';
-import { networkInterfaces } from 'node:os';
 
 /** `10.0.0.1:7400` or `[fd00::1]:7400`; `null` if other peers cannot dial this. */
 export function addressOf(ip: string, port: number): string | null {
@@ -21,25 +20,7 @@ export function parseAddress(text: string): string | null {
   return addressOf(v4 ?? v6 ?? '', Number(port));
 }
 
-/**
- * The addresses at which a listener accepts connections (rule 13.6).
- *
- * @param url has the host `localhost` if the listener is on all addresses
- * @param host the option `listen.host`
- */
-export function ownAddresses(url: string, host: string | undefined): readonly string[] {
-  const only = parseAddress(url.replace(/^wss?:\/\//, ''));
-  if (only !== null) return [only];
-  const port = Number(url.split(':').at(-1));
-  const ips = interfaceIps().filter((ip) => host !== '0.0.0.0' || isIPv4(ip));
-  return [...new Set(ips.flatMap((ip) => addressOf(ip, port) ?? []))];
-}
-
-function interfaceIps(): readonly string[] {
-  try {
-    return Object.values(networkInterfaces()).flatMap((all = []) => all.map((one) => one.address));
-  } catch {
-    // A sandbox may deny this call. The peer then reports that it is not listed.
-    return [];
-  }
+/** The IP address in an address, without brackets. */
+export function ipOf(address: string): string {
+  return address.replace(/^\[|\]?:\d+$/g, '');
 }

@@ -3,6 +3,7 @@
 import type { ListAddresses } from '../api/options.ts';
 import { printable } from '../api/printable.ts';
 import { describeValue, messageOf } from '../options/option-checks.ts';
+import type { SourceAnswer } from '../runtime/discovery-source.ts';
 import { parseAddress } from './ip-addresses.ts';
 import { answerMsMax, late, within } from './time-limit.ts';
 
@@ -11,7 +12,7 @@ const addressesMax = 10_000;
 const cure = "Return an array with one 'ip:port' for each instance, as in ['10.0.0.1:7400'].";
 
 /** One invalid entry rejects the whole answer, because a founder needs the complete list. */
-export async function callList(list: ListAddresses): Promise<readonly string[]> {
+export async function callList(list: ListAddresses): Promise<SourceAnswer> {
   const answer = await within(answerMsMax, call(list));
   if (answer === late) {
     const what = `did not answer within ${answerMsMax / 1_000} s`;
@@ -22,7 +23,7 @@ export async function callList(list: ListAddresses): Promise<readonly string[]> 
     const what = `returned ${answer.length} addresses, and the limit is ${addressesMax}`;
     throw fault(what, 'List only the instances of this service.');
   }
-  return [...new Set(Array.from(answer, addressIn))];
+  return { list: Array.from(answer, addressIn) };
 }
 
 async function call(list: ListAddresses): Promise<unknown> {

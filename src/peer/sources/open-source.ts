@@ -1,6 +1,6 @@
 /** Turns the option `discover` into a list of addresses, and a transport that dials them. */
 
-import type { Source } from '../options/resolve-discovery.ts';
+import { describeSource, type Source } from '../options/resolve-discovery.ts';
 import type { DiscoverySource } from '../runtime/discovery-source.ts';
 import { nodeTimers } from '../runtime/node-timers.ts';
 import {
@@ -8,8 +8,8 @@ import {
   type WebSocketTransportOptions,
 } from '../sockets/websocket-transport.ts';
 import { listName } from './dns-name.ts';
-import { ownAddresses } from './ip-addresses.ts';
 import { callList } from './list-function.ts';
+import { OwnAddresses } from './own-addresses.ts';
 import { SocketFolder } from './socket-folder.ts';
 
 export interface OpenSource {
@@ -26,9 +26,12 @@ export function openSource(
   if (source.kind === 'folder') {
     const files = new SocketFolder(source.path);
     const discovery: DiscoverySource = {
-      list: () => nextTurn().then(() => files.list()),
+      list: (hasQuorum) => nextTurn().then(() => files.list(hasQuorum)),
       addressesOf: (url) => [url.slice('ws://'.length)],
-      stayListed: (isVoter) => files.stayListed(isVoter),
+      stayListed: (isVoter, onHidden) => files.stayListed(isVoter, onHidden),
+      get isHidden() {
+        return files.isHidden;
+      },
     };
     return { discovery, transport: new WebSocketTransport({ ...options, files }) };
   }
@@ -39,10 +42,12 @@ export function openSource(
     ...(address?.host === 'localhost' && { listen: { ...address, host: '127.0.0.1' } }),
     ...(source.kind === 'name' && { servername: source.name.replace(/\.$/, '') }),
   });
+  const own = new OwnAddresses(address?.host);
+  const ask = () =>
+    source.kind === 'name' ? listName(source) : nextTurn().then(() => callList(source.list));
   const discovery: DiscoverySource = {
-    list: () =>
-      source.kind === 'name' ? listName(source) : nextTurn().then(() => callList(source.list)),
-    addressesOf: (url) => ownAddresses(url, address?.host),
+    list: async () => own.judge(await ask(), describeSource(source)),
+    addressesOf: (url) => own.update(url),
   };
   return { discovery, transport };
 }

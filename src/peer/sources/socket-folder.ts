@@ -4,15 +4,17 @@
  * thread pool must not delay the return of a deleted file.
  */
 
-import { chmodSync, lstatSync, readdirSync, renameSync, unlinkSync } from 'node:fs';
+import { chmodSync, existsSync, lstatSync, readdirSync, renameSync, unlinkSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { ConfigError } from '../api/errors.ts';
+import type { SourceAnswer } from '../runtime/discovery-source.ts';
 import { randomHex } from '../runtime/node-runtime.ts';
 import { nodeTimers } from '../runtime/node-timers.ts';
 import type { Listener } from '../runtime/transport.ts';
 import type { SocketFiles } from '../sockets/websocket-transport.ts';
-import { checkPath, folderErrorOf, prepareFolder } from './folder-checks.ts';
+import { checkNotDeleted, checkPath, folderErrorOf, prepareFolder } from './folder-checks.ts';
+import { describeHiddenListener, doubtAbout, listenersUnder } from './folder-twins.ts';
 
 const socketName = /^[\da-f]{10}\.sock$/;
 const temporaryName = /^[\da-f]{10}\.temp$/;
@@ -23,6 +25,9 @@ const checkMs = 100;
 /** A running peer renames its temporary file within milliseconds. */
 const temporaryMsMax = 60_000;
 
+/** One try can fail because a script is just deleting the folder. */
+const triesMax = 3;
+
 type Open = (path: string) => Promise<Listener>;
 
 export class SocketFolder implements SocketFiles {
@@ -32,23 +37,47 @@ export class SocketFolder implements SocketFiles {
   #own: OwnFile | null = null;
   /** Runs only in a voter. Hundreds of members would keep the machine busy. */
   #timer: NodeJS.Timeout | undefined;
+  #doubt: string | undefined;
 
   constructor(path: string) {
     this.#path = path;
   }
 
+  get isHidden(): boolean {
+    return this.#own?.isPlaced === false;
+  }
+
   /** Also rejects if this peer cannot restore its own file, so that the log has the reason. */
-  async list(): Promise<readonly string[]> {
+  async list(hasQuorum = false): Promise<SourceAnswer> {
     try {
       checkPath(this.#path, this.#name);
       await this.#own?.keep();
-      return this.#sockets(socketName);
+      checkNotDeleted(this.#path);
+      const answer = hasQuorum ? { list: this.#sockets(socketName) } : this.#listForFounder();
+      return { ...answer, doubt: this.#doubt };
     } catch (error) {
       throw folderErrorOf(this.#path, error);
     }
   }
 
-  stayListed(isVoter: boolean): void {
+  /** A paused peer cannot restore its deleted file, but the kernel still shows its listener. */
+  #listForFounder(): SourceAnswer {
+    const before = listenersUnder(this.#path);
+    const obstacle = describeHiddenListener(this.#path);
+    if (before.length > 0 && !existsSync(this.#path)) return { list: [], obstacle };
+    const files = this.#sockets(/./);
+    const list = files.filter((name) => socketName.test(name));
+    // The file of an ended peer also counts. But a founder deletes it, and then lists again.
+    if (before.length <= list.length) return { list };
+    // A peer that is just starting or closing is not hidden.
+    const lasting = listenersUnder(this.#path).filter(
+      (it) => before.includes(it) && !files.includes(it),
+    );
+    return lasting.length > list.length ? { list, obstacle } : { list };
+  }
+
+  stayListed(isVoter: boolean, onHidden = (): void => {}): void {
+    if (this.#own !== null) this.#own.onHidden = onHidden;
     // The next `list` reports a fault.
     const keep = (): void => void this.#own?.keep().catch(() => {});
     keep();
@@ -66,6 +95,7 @@ export class SocketFolder implements SocketFiles {
       checkPath(this.#path, this.#name);
       await own.keep();
       this.#removeLeftOvers();
+      this.#doubt = doubtAbout(this.#path);
     } catch (error) {
       await own.close();
       const { message, cause } = folderErrorOf(this.#path, error);
@@ -112,6 +142,7 @@ export class SocketFolder implements SocketFiles {
 
 /** The socket file of this peer. A deleted file cannot be linked again: it needs a new listener. */
 class OwnFile {
+  onHidden = (): void => {};
   readonly #folder: string;
   readonly #path: string;
   readonly #open: Open;
@@ -124,17 +155,49 @@ class OwnFile {
     this.#open = open;
   }
 
+  /** `false` after a restoration has failed, until one succeeds. */
+  get isPlaced(): boolean {
+    return this.#placed !== null;
+  }
+
   /** Resolves once the file is in its place. */
   async keep(): Promise<void> {
-    if (
-      this.#placed &&
-      lstatSync(this.#path, { throwIfNoEntry: false })?.ino === this.#placed.inode
-    )
-      return;
-    this.#placing ??= this.#place().finally(() => {
+    if (this.#isThere()) return;
+    this.#placing ??= this.#restore().finally(() => {
       this.#placing = null;
     });
     await this.#placing;
+  }
+
+  #isThere(): boolean {
+    try {
+      return lstatSync(this.#path).ino === this.#placed?.inode;
+    } catch {
+      return false;
+    }
+  }
+
+  /** The tries have no pauses, because a founder waits for only 250 ms. */
+  async #restore(): Promise<void> {
+    for (let tries = 1; ; tries++) {
+      try {
+        return await this.#place();
+      } catch (error) {
+        if (tries < triesMax) continue;
+        await this.#giveUp();
+        throw error;
+      }
+    }
+  }
+
+  /** The peer resigns first, because its listener keeps founders waiting. */
+  async #giveUp(): Promise<void> {
+    const placed = this.#placed;
+    if (placed === null) return;
+    this.#placed = null;
+    // `keep` may run within a step of the peer, so this call comes only after an `await`.
+    this.onHidden();
+    await placed.listener.close();
   }
 
   async #place(): Promise<void> {

@@ -24,6 +24,7 @@ export interface Contact {
 export class Contacts {
   /** This peer's latest answer from discovery. */
   list: readonly string[] = [];
+  #extra: ReadonlySet<string> = new Set();
   readonly #byAddress = new Map<string, Contact>();
 
   get all(): readonly Contact[] {
@@ -62,6 +63,16 @@ export class Contacts {
     }
   }
 
+  setExtra(addresses: readonly string[]): void {
+    this.#extra = new Set(addresses);
+    for (const address of addresses) this.get(address);
+  }
+
+  /** Another peer's list may have an extra address of this peer. It then counts as listed. */
+  isExtra(contact: Contact, now: number): boolean {
+    return this.#extra.has(contact.address) && !isListed(contact, now);
+  }
+
   /** Adds the answer that another peer got from discovery. */
   addList(list: readonly string[], now: number): void {
     for (const contact of list.map((address) => this.get(address))) {
@@ -74,6 +85,7 @@ export class Contacts {
     let hasMissed = false;
     for (const contact of this.#byAddress.values()) {
       if (isListed(contact, now) || isHeard(contact, now) || contact.question !== null) continue;
+      if (this.#extra.has(contact.address)) continue;
       this.#byAddress.delete(contact.address);
       if (own.includes(contact.address)) continue;
       hasMissed ||= contact.listedAt > longAgo && contact.askedAt === longAgo;
@@ -84,6 +96,7 @@ export class Contacts {
   /** Keeps only the questions that are under way. */
   clear(): void {
     this.list = [];
+    this.#extra = new Set();
     for (const { address, question, askedAt } of this.all) {
       this.#byAddress.delete(address);
       if (question !== null) Object.assign(this.get(address), { question, askedAt });

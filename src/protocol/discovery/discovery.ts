@@ -32,7 +32,7 @@ const blindMs = 8_000;
 
 export class Discovery {
   readonly contacts: Contacts = new Contacts();
-  /** Why the peer has no quorum, or why a voter has no list. */
+  /** Why the peer has no quorum, or what is wrong with the list of a voter. */
   wait: Wait | null = { code: 'asking' };
   /** When the next step is due, by the monotonic clock. */
   wakeAt = 0;
@@ -49,6 +49,8 @@ export class Discovery {
   /** The serial of the look-up that gave the list; 0 without a list. */
   #listSerial = 0;
   #listFault: Wait | null = null;
+  /** Of the latest list. */
+  #obstacle: Wait | null = null;
   /** When discovery last answered, with a list or without. */
   #answeredAt = longAgo;
   #leads = false;
@@ -60,8 +62,11 @@ export class Discovery {
     this.#membership = new Membership(options.id);
     this.#founding = new Founding(options, now);
     this.#createdAt = now;
-    const empty = { addresses: [], mesh: null, clock: noStamp, linked: new Set<string>() };
-    this.#own = { ...empty, now, wall: options.startedAt, hasQuorum: false, holdsLocks: false };
+    this.#own = {
+      ...{ now, wall: options.startedAt, addresses: [], mesh: null, clock: noStamp },
+      ...{ isHidden: false, hasQuorum: false, holdsLocks: false },
+      ...{ linked: new Set(), linkedIds: new Set() },
+    };
   }
 
   step(input: DiscoveryInput, own: Standing): readonly DiscoveryOutput[] {
@@ -72,6 +77,8 @@ export class Discovery {
     this.#outputs = [];
     this.#meshLeaseMs = this.#meshLeaseOf(own);
     if (hasSlept) this.#move(this.#membership.resign(own, 'pause'));
+    // No founder can find a hidden peer, so none would wait for its locks (rule 13.18).
+    if (own.isHidden) this.#move(this.#membership.resign(this.#own, 'hidden'));
     if (before.hasQuorum || own.hasQuorum || own.now - before.now > freshMs) this.#restartWait();
     if (this.#isPolling && !wasPolling) this.#forgetAll();
     // A peer without a list cannot see a silent address, so its wait begins with an answer.
@@ -122,7 +129,9 @@ export class Discovery {
         this.#listSerial = this.#lookUp.serial;
         this.#listFault = null;
         this.#answeredAt = this.#own.now;
-        return this.contacts.setList(input.list, hashOfText(this.#options.id) >>> 0, this.#own.now);
+        this.#obstacle = input.obstacle ? { code: 'not-listed', obstacle: input.obstacle } : null;
+        this.contacts.setList(input.list, hashOfText(this.#options.id) >>> 0, this.#own.now);
+        return this.contacts.setExtra(input.extra ?? []);
       case 'list-failed':
         this.#lookUp.isPending = false;
         this.#listFault = { code: 'no-list', detail: input.detail };
@@ -153,7 +162,7 @@ export class Discovery {
   }
 
   #hear(report: Report, address: string | null): void {
-    if (report.id === this.#options.id) return;
+    if (report.id === this.#options.id || this.#own.isHidden) return;
     const { hasQuorum, now } = this.#own;
     if (address !== null && this.#isPolling) {
       Object.assign(this.contacts.get(address), { report, heardAt: now });
@@ -171,16 +180,27 @@ export class Discovery {
     const { addresses, hasQuorum, now } = this.#own;
     if (this.contacts.forgetOld(now, addresses)) this.#restartWait();
     const others = this.contacts.all.filter(({ address }) => !addresses.includes(address));
-    if (hasQuorum) this.wait = this.#listFault;
+    if (hasQuorum) this.wait = this.#listFault ?? this.#obstacle;
     // A voter asks each address outside its mesh (rule 13.4).
-    const unlinked = (): Contact[] =>
-      others.filter(({ address }) => !this.#own.linked.has(address));
+    const unlinked = (): Contact[] => others.filter((contact) => !this.#isLinked(contact));
     this.#ask(hasQuorum ? unlinked() : this.#seek(others));
     if (this.#isDue(this.#lookUp.askedAt + this.#lookUpMs)) this.#lookUpList();
   }
 
+  /** An extra address is usually the second address of a peer, so only the id shows its link. */
+  #isLinked(contact: Contact): boolean {
+    const { linked, linkedIds, now } = this.#own;
+    if (linked.has(contact.address)) return true;
+    return this.contacts.isExtra(contact, now) && linkedIds.has(contact.report?.id ?? '');
+  }
+
   /** Follows another peer, or tries to found (rule 13.19). @returns whom to ask */
   #seek(contacts: readonly Contact[]): readonly Contact[] {
+    if (this.#own.isHidden) {
+      this.wait = this.#listFault ?? { code: 'asking' };
+      this.#restartWait();
+      return [];
+    }
     // A slow guide stays until its question ends. Otherwise, a busy machine would get more dials.
     const heard = contacts.filter((it) => isHeard(it, this.#own.now) || it.question !== null);
     const guide =
@@ -191,7 +211,7 @@ export class Discovery {
       this.wait = hasQuorum ? { code: 'joining', detail: id } : wait;
       // Younger peers may follow this peer in turn.
       this.#leads = !hasQuorum;
-    } else this.wait = this.#tryToFound(contacts);
+    } else this.wait = this.#tryToFound(contacts.filter((it) => !this.#isVacant(it)));
     // If no peer can found, only the oldest asks all.
     const only = guide ?? (this.#leads ? undefined : this.#firstInLine(heard));
     if (only === undefined) return contacts;
@@ -199,6 +219,12 @@ export class Discovery {
     this.#restartWait();
     // The oldest peer asks this peer anyway, and its question tells as much as its answer.
     return this.#isDue(only.heardAt + 1.5 * this.#pollMs) ? [only] : [];
+  }
+
+  /** A firewall may drop all IPv6, so a founder awaits an extra address only once (rule 13.5). */
+  #isVacant(contact: Contact): boolean {
+    const hasNoPeer = contact.result !== null && contact.report === null;
+    return hasNoPeer && this.contacts.isExtra(contact, this.#own.now);
   }
 
   /** A peer that has announced a founding comes first, then the oldest (rule 13.9). */
@@ -224,8 +250,8 @@ export class Discovery {
     const address = this.#listedAddress;
     // One failed look-up must not end a founding, or a source that fails often would allow none.
     const isStale = this.#listFault !== null && now - this.#answeredAt > freshMs;
-    // Rule 13.6.
-    if (address === undefined || this.#listSerial === 0 || isStale) {
+    // Other founders must be able to find this mesh (rule 13.6).
+    if (address === undefined || this.#obstacle !== null || this.#listSerial === 0 || isStale) {
       this.#founding.withdraw();
       return this.#whyUnlisted();
     }
@@ -265,6 +291,7 @@ export class Discovery {
   #whyUnlisted(): Wait {
     const { addresses, now } = this.#own;
     if (this.#listFault !== null) return this.#listFault;
+    if (this.#obstacle !== null) return this.#obstacle;
     if (addresses.length === 0) return { code: 'port-in-use' };
     if (this.#listSerial === 0) return { code: 'asking' };
     const leftMs = Math.ceil(this.#createdAt + this.#options.delayMs - now);
@@ -314,6 +341,7 @@ export class Discovery {
     this.#lookUp.askedAt = longAgo;
     this.#listSerial = 0;
     this.#listFault = null;
+    this.#obstacle = null;
     this.#answeredAt = longAgo;
   }
 
@@ -364,7 +392,7 @@ export class Discovery {
 /** Only a peer that has had a quorum or a vote reports its clock. */
 function survivorsAmong(contacts: readonly Contact[], now: number): PeerId[] {
   const reports = contacts.flatMap((it) => (isHeard(it, now) && it.report) || []);
-  return reports.filter(({ clock }) => clock !== noStamp).map(({ id }) => id);
+  return [...new Set(reports.filter(({ clock }) => clock !== noStamp).map(({ id }) => id))];
 }
 
 /** A silent peer may still grant locks (rule 13.7). */

@@ -3,7 +3,7 @@
 import { compareStates, type MeshState } from '../model/configuration.ts';
 import type { PeerId } from '../model/ids.ts';
 import { type FoundedMesh, type Report, votersIn } from './report.ts';
-import type { DiscoveryOutput, Standing } from './standing.ts';
+import type { DiscoveryOutput, ResignReason, Standing } from './standing.ts';
 
 /** A peer leaves a mesh at most a few times a minute, and old meshes end. */
 const leftMax = 1_000;
@@ -35,7 +35,7 @@ export class Membership {
     return [{ type: 'two-meshes', since }, ...(move ? [move] : this.resign(own, 'newer-mesh'))];
   }
 
-  resign(own: Standing, reason: 'founding' | 'pause' | 'newer-mesh'): DiscoveryOutput[] {
+  resign(own: Standing, reason: ResignReason): DiscoveryOutput[] {
     if (own.mesh === null) return [];
     this.#remember(own.mesh.state);
     return [{ type: 'resign', reason }];

@@ -49,7 +49,8 @@ export interface Report extends Instance {
 
 /** Why a peer has no quorum yet. */
 export type Wait =
-  | { readonly code: 'asking' | 'port-in-use' | 'not-listed' }
+  | { readonly code: 'asking' | 'port-in-use' }
+  | { readonly code: 'not-listed'; readonly obstacle?: string | undefined }
   | { readonly code: 'no-list' | 'joining'; readonly detail: string }
   | { readonly code: 'discovery-delay' | 'old-locks'; readonly leftMs: number }
   | { readonly code: 'refusing-addresses'; readonly refusing: number; readonly listed: number }

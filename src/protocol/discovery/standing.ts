@@ -20,6 +20,8 @@ export interface Standing {
   readonly wall: number;
   /** Where the peer accepts connections. Empty while its port is in use. */
   readonly addresses: readonly string[];
+  /** Whether its socket file is gone, and cannot be restored (rule 13.18). */
+  readonly isHidden: boolean;
   readonly mesh: FoundedMesh | null;
   readonly hasQuorum: boolean;
   /** The hybrid clock of its core. */
@@ -27,11 +29,23 @@ export interface Standing {
   readonly holdsLocks: boolean;
   /** The addresses of the linked peers. */
   readonly linked: ReadonlySet<string>;
+  readonly linkedIds: ReadonlySet<string>;
 }
+
+/** One answer of discovery. */
+export interface Answer {
+  readonly list: readonly string[];
+  /** These addresses are asked too, but count only if a peer answers there (rule 13.5). */
+  readonly extra?: readonly string[] | undefined;
+  /** Why this peer must not found a mesh from this list, and the cure (rule 13.6). */
+  readonly obstacle?: string | undefined;
+}
+
+export type ResignReason = 'founding' | 'pause' | 'newer-mesh' | 'hidden';
 
 export type DiscoveryInput =
   | { readonly type: 'wake' }
-  | { readonly type: 'listed'; readonly list: readonly string[] }
+  | ({ readonly type: 'listed' } & Answer)
   /** `isEmpty`: the source has answered that it knows no such name. */
   | { readonly type: 'list-failed'; readonly detail: string; readonly isEmpty?: boolean }
   | { readonly type: 'result'; readonly address: string; readonly result: Result }
@@ -42,7 +56,7 @@ export type DiscoveryInput =
 export type DiscoveryOutput =
   | { readonly type: 'list' }
   | { readonly type: 'ask'; readonly address: string }
-  | { readonly type: 'resign'; readonly reason: 'founding' | 'pause' | 'newer-mesh' }
+  | { readonly type: 'resign'; readonly reason: ResignReason }
   | { readonly type: 'join'; readonly mesh: FoundedMesh; readonly clock: Stamp }
   /** `survivors` have been in an earlier mesh, and may bring its records (rule 14.7). */
   | {

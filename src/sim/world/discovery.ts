@@ -3,7 +3,7 @@
  * list. An answer may be late, cached, truncated, frozen or missing.
  */
 
-import type { DiscoverySource } from '../../peer/runtime/discovery-source.ts';
+import type { DiscoverySource, SourceAnswer } from '../../peer/runtime/discovery-source.ts';
 import type { Transport } from '../../peer/runtime/transport.ts';
 import type { Kernel } from './kernel.ts';
 import type { Network } from './network.ts';
@@ -129,12 +129,12 @@ export class Discovery {
         return inner.dial(to === clusterAddress ? `ws://${address}` : url);
       },
     };
-    const list = (): Promise<readonly string[]> => {
+    const list = (): Promise<SourceAnswer> => {
       const answer = this.#answer(instance);
       return new Promise((resolve, reject) => {
         const run = (): void => {
           if (answer === null) reject(new Error('getaddrinfo EAI_AGAIN'));
-          else resolve(answer);
+          else resolve({ list: answer });
         };
         kernel.after(answerUs, { kind: 'timer', actor: process, detail: 'list', run });
       });

@@ -83,7 +83,11 @@ function readDiscover({ discover, url }: MeshFlags, env: Environment): string | 
   try {
     sourceOf(text);
     return text;
-  } catch {
+  } catch (error) {
+    // The peer's words show the value. A path has no password, but a url may have one.
+    if (/^([/\\]|[a-z]:[/\\])/i.test(text)) {
+      refuseVariable('LOCKMESH_DISCOVER', messageOf(error).replace('Cannot create peer: ', ''));
+    }
     const wanted = 'a DNS name with a port, as in billing-peers:7400, or an absolute path';
     const why = `the value must be ${wanted}. For one address, use --url`;
     return refuseVariable('LOCKMESH_DISCOVER', why);

@@ -18,11 +18,16 @@ import type { Answer } from './output.ts';
 /** @throws {ObserverError} if the command itself is refused */
 export async function doctorOfAll(setup: SurveySetup): Promise<Answer> {
   const { name: source } = setup.source;
-  const sightings = await new Survey(setup).hearAll();
+  const survey = new Survey(setup);
+  const sightings = await survey.hearAll();
   if (sightings instanceof ObserverError) {
     return withoutPeer([noListFault(sightings)], { source, findings: [] });
   }
-  const listing: Listing = { source, findings: findingsOf(sightings) };
+  const listing: Listing = {
+    source,
+    findings: findingsOf(sightings),
+    obstacle: survey.answer.obstacle,
+  };
   const answering = addressesOf(listing, 'answers');
   if (answering.length === 0) {
     // If each peer has another secret, the secret of the command is wrong.
@@ -35,7 +40,9 @@ export async function doctorOfAll(setup: SurveySetup): Promise<Answer> {
   }
   // A member would pass the question on, and leave the peers half of the time to answer.
   const voters = listing.findings.filter((each) => each.kind === 'answers' && votes(each.report));
-  const list = async () => (voters.length > 0 ? voters.map(({ address }) => address) : answering);
+  const list = async () => ({
+    list: voters.length > 0 ? voters.map(({ address }) => address) : answering,
+  });
   const observer = await RemoteObserver.open({ ...setup, source: { ...setup.source, list } });
   try {
     return await doctor(observer, listing);

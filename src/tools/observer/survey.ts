@@ -6,6 +6,7 @@ import { printable } from '../../peer/api/printable.ts';
 import type { DialOptions } from '../../peer/connections/dial.ts';
 import { messageOf } from '../../peer/options/option-checks.ts';
 import type { Timer } from '../../peer/runtime/runtime.ts';
+import type { Answer } from '../../protocol/discovery/standing.ts';
 import { ObserverError } from './observer.ts';
 import { waitWithin } from './questions.ts';
 import type { FaultCode, PeerReport } from './report.ts';
@@ -17,7 +18,7 @@ export interface SurveySetup extends DialOptions {
     /** For messages. */
     readonly name: string;
     readonly scheme: 'ws' | 'wss';
-    list(): Promise<readonly string[]>;
+    list(): Promise<Answer>;
   };
 }
 
@@ -32,6 +33,8 @@ const waveMs = 50;
 
 /** Call one method, once. */
 export class Survey {
+  /** The answer of the source, once it has come. */
+  answer: Answer = { list: [] };
   readonly #setup: SurveySetup;
   readonly #sessions = new Map<string, Session>();
   readonly #sightings: Sighting[] = [];
@@ -49,7 +52,19 @@ export class Survey {
   async hearAll(): Promise<readonly Sighting[] | ObserverError> {
     const error = await this.#run(({ address }) => this.#sessions.get(address)?.close());
     this.close();
-    return error ?? this.#sightings.sort((one, other) => one.address.localeCompare(other.address));
+    const sightings = this.#sightings.filter((sighting) => this.#counts(sighting));
+    return error ?? sightings.sort((one, other) => one.address.localeCompare(other.address));
+  }
+
+  /** An extra address counts only if a peer answers there that the list lacks (rule 13.5). */
+  #counts({ address, answer }: Sighting): boolean {
+    const { list } = this.answer;
+    if (list.includes(address)) return true;
+    const isSame = (other: Sighting): boolean => idIn(other.answer) === idIn(answer);
+    return (
+      idIn(answer) !== null &&
+      !this.#sightings.some((it) => list.includes(it.address) && isSame(it))
+    );
   }
 
   /**
@@ -96,7 +111,7 @@ export class Survey {
   async #list(): Promise<readonly string[] | ObserverError> {
     const { source, timeoutMs } = this.#setup;
     try {
-      const addresses = await new Promise<readonly string[]>((resolve, reject) => {
+      this.answer = await new Promise<Answer>((resolve, reject) => {
         const timer = this.#after(timeoutMs, () => {
           reject(new Error(`it gave no list within ${timeoutMs} ms`));
         });
@@ -105,7 +120,8 @@ export class Survey {
           .then(resolve, reject)
           .finally(() => timer.cancel());
       });
-      return addresses.length > 0 ? [...new Set(addresses)] : this.#error('it lists no instance');
+      const { extra = [], list, obstacle = 'it lists no instance' } = this.answer;
+      return list.length > 0 ? [...list, ...extra] : this.#error(obstacle);
     } catch (error) {
       return this.#error(messageOf(error));
     }
@@ -145,6 +161,10 @@ export class Survey {
     this.#timers.push(timer);
     return timer;
   }
+}
+
+function idIn(answer: Sighting['answer']): string | null {
+  return answer instanceof ObserverError ? null : answer.status.id;
 }
 
 /** The smallest is the best. */

@@ -3,7 +3,7 @@
 import type { ObserverError } from '../observer/observer.ts';
 import type { PeerReport } from '../observer/report.ts';
 import type { Sighting } from '../observer/survey.ts';
-import { isFolder, refusingFault, silentFault } from './faults-discovery.ts';
+import { isFolder, notListedFault, refusingFault, silentFault } from './faults-discovery.ts';
 import { type Fault, formatPeers } from './faults-model.ts';
 
 /** What a listed address is to the peers of the service. */
@@ -25,6 +25,8 @@ type Stranger = 'secret' | 'certificate' | 'version' | 'fixed-voters' | 'other-m
 export interface Listing {
   readonly source: string;
   readonly findings: readonly Finding[];
+  /** Why a peer in the place of the command would found no mesh. */
+  readonly obstacle?: string | undefined;
 }
 
 /** The service is the one that most peers with `discover` belong to. */
@@ -107,6 +109,8 @@ export function findAddressFaults(listing: Listing): Fault[] {
   const { findings, source } = listing;
   const isDown = !reportsOf(listing).some(({ status }) => status.state === 'ready');
   const faults: Fault[] = strangerKinds.flatMap((kind) => findStrangers(listing, kind));
+  if (listing.obstacle)
+    faults.push(notListedFault(source, `Cannot form a mesh: ${listing.obstacle}.`, true));
   const silent = findings.flatMap((finding) => (finding.kind === 'silent' ? finding : []));
   if (silent[0] !== undefined) {
     const what = `No peer answers at ${formatPeers(addressesOf(listing, 'silent'))}`;

@@ -19,8 +19,8 @@ const twoMeshesAgeMsMax = 24 * 3_600_000;
 /** A cache may hide a new instance for this long. */
 const unlistedMsMax = 120_000;
 
-/** Route 53 answers with this many addresses at most. */
-const cutListLength = 8;
+/** Route 53 and the resolver of musl answer with this many addresses at most. */
+const cutListLengths = [8, 48];
 
 /** Returns the oldest peer first, because it asks all addresses while a mesh forms. */
 export function seekersOf(reports: readonly PeerReport[]): readonly Seeker[] {
@@ -107,17 +107,23 @@ const listAll =
   'List the address of each instance, and no load balancer. In Kubernetes, use a headless ' +
   'Service with publishNotReadyAddresses.';
 
-function describeNotListed({ id, list, source }: Seeker): Fault {
-  const what = `${id} is missing from ${source}, which lists ${formatPeers(list) || 'nothing'}.`;
-  const why = 'Only a listed peer forms a mesh.';
-  return { code: 'not-listed', peer: null, urgent: true, what, why, mend: listAll };
+function describeNotListed({ isReady, source, waiting }: Seeker): Fault {
+  return notListedFault(source, waiting?.message ?? '', !isReady);
+}
+
+/** @param mend the words of a peer */
+export function notListedFault(source: string, mend: string, urgent: boolean): Fault {
+  const what = `The instances may not find each other by ${source}.`;
+  const why = 'A peer forms a mesh only if all other instances can find it.';
+  return { code: 'not-listed', peer: null, urgent, what, why, mend };
 }
 
 /** A mesh runs on without the list, so no peer complains. Only voters have a fresh list. */
 function findUnlisted(seekers: readonly Seeker[]): Fault[] {
   const voters = seekers.filter(({ isReady, isVoter, waiting }) => isReady && isVoter && !waiting);
   const [voter] = voters;
-  if (voter === undefined || voters.some(({ list }) => list.length === cutListLength)) return [];
+  if (voter === undefined || voters.some(({ list }) => cutListLengths.includes(list.length)))
+    return [];
   const listed = new Set(voters.flatMap(({ list }) => list));
   const unlisted = seekers.filter(({ address, isReady, report }) => {
     const isOld = report.at - report.startedAt > unlistedMsMax;

@@ -15,6 +15,7 @@ export const faultKinds = [
   'fixed-voters',
   'no-list',
   'not-listed',
+  'isolated',
   'silent-address',
   'refusing-addresses',
   'port-in-use',

@@ -46,6 +46,7 @@ export function findFaults(report: MeshReport, listing: Listing = noListing): re
     ...findNoQuorum(report),
     ...findAddressFaults(listing),
     ...findDiscoveryFaults(seekers, addressesOf(listing, ...strangerKinds)),
+    ...peers.flatMap(findIsolation).slice(0, 1),
     ...findLinkFaults(report),
     ...findRolloutFaults(report),
     ...report.peers.flatMap(({ id }) => findSilence(id, report)),
@@ -114,6 +115,16 @@ function findSilence(id: string, report: MeshReport): Fault[] {
   const why = `If ${id} stays silent for one lease, it loses its links and its locks.`;
   const mend = `Check that the event loop of ${id} is not blocked, and that its machine runs.`;
   return [{ code: 'unreachable', peer: id, urgent: true, what, why, mend }];
+}
+
+/** A peer gives these warnings once, and their cause lasts until it restarts. */
+function findIsolation({ id, report }: ReportingPeer): Fault[] {
+  return report.events.flatMap((event) => {
+    if (event.type !== 'warning' || !['isolated', 'no-voters'].includes(event.warning)) return [];
+    const what = `Other instances may not find ${id}.`;
+    const why = 'They would form a second mesh, which this command cannot see.';
+    return { code: 'isolated', peer: id, urgent: false, what, why, mend: event.message };
+  });
 }
 
 function findStateFileFault({ id, report: { stateFile } }: ReportingPeer): Fault[] {

@@ -34,10 +34,10 @@ export async function joinMesh(options: PeerOptions): Promise<Peer> {
 function offerOnlyListed(source: DiscoverySource): DiscoverySource {
   const listed = new Set<string>();
   return {
-    async list() {
-      const list = await source.list();
-      for (const address of list) listed.add(address);
-      return list;
+    async list(hasQuorum) {
+      const answer = await source.list(hasQuorum);
+      for (const address of answer.list) listed.add(address);
+      return answer;
     },
     addressesOf: (url) => source.addressesOf(url).filter((address) => listed.has(address)),
   };

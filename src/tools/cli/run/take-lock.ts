@@ -9,6 +9,7 @@ import { printableName } from '../../../peer/api/printable.ts';
 import { commandFor } from '../../report/text.ts';
 import { Failure } from '../failure.ts';
 import { print } from '../output.ts';
+import { printNotice } from './notice.ts';
 import type { RunFlags } from './run-options.ts';
 
 export interface Wanted extends RunFlags {
@@ -87,6 +88,7 @@ function watchMesh(peer: Peer, giveUp: () => void): () => string {
     noQuorum = undefined;
   });
   peer.on('warning', ({ type, message }: PeerWarning) => {
+    if (type === 'isolated') printNotice(message);
     if (type === 'refused') refusal = message;
     if (type === 'no-quorum') noQuorum = message;
     if (refusal !== undefined && noQuorum !== undefined) giveUp();

@@ -1,0 +1,111 @@
+/**
+ * Finds a peer in a list. A listed address proves that others can find the peer only if no other
+ * machine has that address too (rule 13.6).
+ */
+
+import { isIPv4 } from 'node:net';
+import { networkInterfaces } from 'node:os';
+import { isLoopback } from '../options/resolve-access.ts';
+import type { SourceAnswer } from '../runtime/discovery-source.ts';
+import { addressOf, ipOf, parseAddress } from './ip-addresses.ts';
+
+/** Docker, Podman, libvirt, LXC and kube-proxy give these the same address on each machine. */
+const commonInterface =
+  /^(docker0|docker_gwbridge|br-[\da-f]{12}|(cni-)?podman\d+|virbr\d+|lxcbr\d+|kube-ipvs0)$/;
+
+export interface MachineIp {
+  readonly ip: string;
+  /** Of its interface. */
+  readonly name: string;
+  /** Whether many machines may have it. Loopback is not counted, because one machine needs it. */
+  readonly isCommon: boolean;
+}
+
+export function machineIps(): readonly MachineIp[] {
+  try {
+    return Object.entries(networkInterfaces()).flatMap(([name, all = []]) =>
+      all.map(({ address: ip, internal }) => {
+        // A load balancer may put its address on the loopback interface of each machine.
+        return { ip, name, isCommon: internal ? !isLoopback(ip) : commonInterface.test(name) };
+      }),
+    );
+  } catch {
+    // A sandbox may deny this call. The peer then reports that it is not listed.
+    return [];
+  }
+}
+
+export class OwnAddresses {
+  readonly #host: string | undefined;
+  #own: readonly string[] = [];
+  /** The interfaces of a listener on all addresses, by address. Otherwise, it is empty. */
+  readonly #interfaces = new Map<string, MachineIp>();
+
+  /** @param host the option `listen.host` */
+  constructor(host: string | undefined) {
+    this.#host = host;
+  }
+
+  /**
+   * Reads the addresses at which other peers reach this listener.
+   *
+   * @param url has the host `localhost` if the listener is on all addresses
+   */
+  update(url: string): readonly string[] {
+    const only = parseAddress(url.replace(/^wss?:\/\//, ''));
+    const port = Number(url.split(':').at(-1));
+    this.#interfaces.clear();
+    for (const it of only === null ? machineIps() : []) {
+      const address = addressOf(it.ip, port);
+      if (address && (this.#host !== '0.0.0.0' || isIPv4(it.ip))) this.#interfaces.set(address, it);
+    }
+    const unique = [...this.#interfaces].flatMap(([address, it]) => (it.isCommon ? [] : address));
+    this.#own = only === null ? unique : [only];
+    return this.#own;
+  }
+
+  /** Adds what is wrong with the place of this peer, and removes repeated addresses. */
+  judge(answer: SourceAnswer, source: string): SourceAnswer {
+    const list = [...new Set(answer.list)];
+    const listed = answer.list.filter((address) => this.#own.includes(address));
+    const fault = listed.length > 0 ? whyShared(listed) : this.#whyMissing(answer);
+    const obstacle = answer.obstacle ?? (fault && `${source} ${fault}`);
+    // A peer that listens beyond loopback seems to expect other machines.
+    const isLocal = this.#interfaces.size > 0 && listed.every((it) => isLoopback(ipOf(it)));
+    const doubt = isLocal && listed[0] && !obstacle ? describeLocal(listed[0]) : undefined;
+    return { ...answer, list, obstacle, doubt };
+  }
+
+  #whyMissing({ extra = [], list }: SourceAnswer): string | undefined {
+    const [common] = list.flatMap((address) => this.#interfaces.get(address) ?? []);
+    if (common !== undefined) {
+      return (
+        `lists this peer at ${common.ip}, on the interface ${common.name}. Many machines can have ` +
+        'that address. List each instance at an address of its own. If no other machine has ' +
+        `this one, set listen.host to ${common.ip}`
+      );
+    }
+    if (!extra.some((address) => this.#own.includes(address))) return undefined;
+    return (
+      'has IPv4 records, but only an IPv6 record for this peer. Give all instances an IPv4 ' +
+      'record, or none'
+    );
+  }
+}
+
+function whyShared(listed: readonly string[]): string | undefined {
+  const repeated = listed.find((address, at) => listed.indexOf(address) < at);
+  if (repeated === undefined) return undefined;
+  return (
+    `lists the address of this peer (${repeated}) more than once, so several machines may have ` +
+    'it. List each instance once, at an address that the other machines can dial'
+  );
+}
+
+function describeLocal(address: string): string {
+  return (
+    `This peer is listed only at ${address}, where other machines cannot find it. Each machine ` +
+    'then forms its own mesh. List an address that they can dial. If all instances run on this ' +
+    `machine, set listen.host to ${ipOf(address)}.`
+  );
+}
