@@ -8,6 +8,7 @@ import { changes } from './changes.ts';
 import { crowds } from './discovery/crowds.ts';
 import { times } from './discovery/fleet.ts';
 import { deployment } from './discovery/kubernetes.ts';
+import { setUps } from './discovery/set-ups.ts';
 import { stories } from './discovery/stories.ts';
 import { manyJobs } from './many-jobs.ts';
 import { Mesh, type Row } from './mesh.ts';
@@ -27,6 +28,7 @@ Usage: npm run faults -- [FLAG…] [NODE…]
                   jobs: 5,000 jobs that are due at once, through a restart
                   scale: large meshes, simulated and real
                   discovery: instances that come and go, behind a real DNS server
+                  set-ups: mounts, addresses and names that could give a second mesh
                   kubernetes: the Deployment of examples/deploy, with a real control plane
                   crowd: 200 instances with discover, which start at once
                   soak: instances come and go, and memory must stay flat
@@ -55,7 +57,7 @@ try {
   const { runs, seed, suite } = readFlags();
   console.log(`Suite ${suite}, seed ${seed}`);
   // These suites mostly wait for leases, so several rows run at a time.
-  const length = ['scenarios', 'discovery'].includes(suite) ? 4 : 1;
+  const length = ['scenarios', 'discovery', 'set-ups'].includes(suite) ? 4 : 1;
   const light = runs.filter(({ isHeavy }) => !isHeavy);
   const lanes = Array.from({ length }, async () => {
     for (let run = light.shift(); run !== undefined; run = light.shift()) await perform(run);
@@ -83,7 +85,7 @@ function readFlags(): { runs: Run[]; seed: number; suite: string } {
     const { stdout } = spawnSync(node, ['--version'], { encoding: 'utf8' });
     assert(/^v\d/.test(stdout), `"${node}" is not a Node program`);
   }
-  const discovers = ['discovery', 'kubernetes', 'crowd', 'soak'].includes(suite);
+  const discovers = ['discovery', 'set-ups', 'kubernetes', 'crowd', 'soak'].includes(suite);
   assert(trace === undefined || !discovers, `The suite ${suite} records no trace. Remove --trace`);
   const real = (row: Row): Run => {
     return { name: row.name, run: () => Mesh.run({ ...row, nodes, seed, trace }, row.run) };
@@ -98,6 +100,7 @@ function readFlags(): { runs: Run[]; seed: number; suite: string } {
     ['jobs', [real(manyJobs)]],
     ['scale', [...simulatedScale(size), ...realScale(size).map(real)]],
     ['discovery', stories(plan)],
+    ['set-ups', [...setUps]],
     ['kubernetes', [deployment]],
     ['crowd', crowds({ ...plan, times: little ? times.short : times.defaults }, little ? 20 : 200)],
     ['soak', [soak(seconds, seed)]],
