@@ -65,7 +65,7 @@ async function serve(ofServer: ServerOptions, options: PeerOptions = {}) {
       socket.on('open', () => resolve(true)).on('error', () => resolve(false));
     }).finally(() => socket.terminate());
   };
-  return { admits, peer };
+  return { admits, peer, server };
 }
 
 const asks = { requestCert: true, rejectUnauthorized: false };
@@ -82,6 +82,22 @@ test.each<[string, ServerOptions]>([
     if (await admits(client)) admitted.push(what);
   }
   expect(admitted).toEqual(['of the mesh', 'of an intermediate authority']);
+});
+
+const unit = issue('unit', 'team', authority);
+const unordered = chain(chain(issue('d', 'unit', leaf), team), unit);
+
+test('if the server trusts only the mesh, each chain that it accepts gets in', async () => {
+  const { admits } = await serve({ ...asks, ca: mesh.cert });
+  expect([await admits(unordered), await admits(customer)]).toEqual([true, false]);
+});
+
+test('the authority for another name of the server admits no client', async () => {
+  const { admits, server } = await serve({ requestCert: true, ca: mesh.cert });
+  server.addContext('shop.test', { ...own, ca: [shop.cert, mesh.cert] });
+  const byName = { servername: 'shop.test', checkServerIdentity() {} };
+  expect(await admits({ ...own, ...byName })).toBe(true);
+  expect(await admits({ ...customer, ...byName })).toBe(false);
 });
 
 test('a peer warns of a client that it refuses', async () => {

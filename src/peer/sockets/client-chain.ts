@@ -40,7 +40,21 @@ export function faultOfClient(
   if (chain.length === 0) return missingCertificate;
   const ofServer = String(socket.authorizationError);
   if (!socket.authorized && !unknownIssuer.test(ofServer)) return refusedCertificate(ofServer);
-  return leadsTo(authorities.filter(isUsable), chain) ? null : refusedCertificate('CERT_UNTRUSTED');
+  const usable = authorities.filter(isUsable);
+  if (leadsTo(usable, chain) || (socket.authorized && trustsOnly(usable, socket))) return null;
+  return refusedCertificate('CERT_UNTRUSTED');
+}
+
+/**
+ * Whether the server trusts no other authority, so that its own check is enough. That check finds
+ * more chains than Node shows, for example if the client sends them in another order.
+ */
+function trustsOnly(authorities: readonly X509Certificate[], socket: TLSSocket): boolean {
+  const { ca, pfx } = Reflect.get(socket, 'server') ?? {};
+  // A pfx file, and the context for another server name, may bring more authorities.
+  if (pfx || Reflect.get(socket, '_SNICallback') !== null) return false;
+  const trusted = readAuthorities(ca);
+  return trusted.length > 0 && trusted.every((each) => leadsTo(authorities, [each]));
 }
 
 /** The client's certificate comes first. Node orders them by their names, which prove nothing. */
