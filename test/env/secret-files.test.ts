@@ -41,6 +41,7 @@ test.each<[string, string, string | string[]]>([
   ['a password that begins with $', '$Xk29fLqp', '$Xk29fLqp'],
   ['two keys', `${key}\r\n\r\n${next}\r\n`, [key, next]],
   ['two keys with a comma', `${key},\n${next}`, [key, next]],
+  ['three keys on two lines', `${key}, ${next}\n${uuid}`, [key, next, uuid]],
   ['a key and a password', `${key}\nt7!Kq2&vZp9x`, [key, 't7!Kq2&vZp9x']],
   ['a key in base64 that begins with //', `${key}\n${slashes}`, [key, slashes]],
   ['a key and a UUID', `${key}\n${uuid}`, [key, uuid]],
@@ -69,17 +70,27 @@ const titles = [
   '='.repeat(40),
 ];
 const oddLines = [...titles, '2026-01-31T10:00:00Z', 'https://wiki.test/x1y2z3', `"${next}"`];
-const notes = ['old secret', '#production', `#${next}`, `;${next}`, `//${next}`, `//${key}`];
+const notes = [
+  `//${key.slice(0, 30)}`,
+  'production, rotated-2026',
+  'old secret',
+  '#production',
+  `#${next}`,
+  `;${next}`,
+  `//${next}`,
+  `//${key}`,
+];
 const placeholders = ['undefined', '<no value>', '%!s(<nil>)', '[object Object]', '********'];
 const references = [`\${LOCKMESH_SECRET}`, '$SECRET_KEY', '$(cat key)', '%SECRET%', '{{ .key }}'];
 
 test.each<[string, string]>([
-  [`${key}\n${advice}\n`, 'entry 2 of 3 is a comment or a note'],
-  [`${advice}\r\n${key}\r\n`, 'entry 1 of 3 is a comment or a note'],
+  [`${key}\n${advice}\n`, 'line 2 is a comment or a note'],
+  [`${advice}\r\n${key}\r\n`, 'line 1 is a comment or a note'],
   [`${key} ${advice}`, 'a key with more text'],
   [advice, 'looks like a note'],
   [`${key}, made in March`, 'looks like a note'],
-  [`# production\n${key}\n`, 'entry 1 of 2 is a comment'],
+  [`# production\n${key}\n`, 'line 1 is a comment'],
+  [`old:\n${key}`, 'entry 1 of 2 has fewer than 8'],
   ['# put the secret here\n', 'the secret is a comment'],
   [`${key},#production`, 'entry 2 of 2 looks like a comment'],
   [`[${key} ${next}]`, 'a list of Helm or YAML'],
@@ -93,7 +104,7 @@ test.each<[string, string]>([
   [`${key} ${next}`, 'a key with more text'],
   [`${key};${key}`, 'a key with more text'],
   [`${key}\\n`, 'a key with more text'],
-  [`${phrase}, too`, 'a comma separates secrets'],
+  [`${phrase}, too`, 'Commas and line breaks separate secrets'],
   [`${key},`, 'ends with a comma'],
   [`"${key}" \r\n`, 'quotes'],
   [`'${key},${next}'`, 'quotes'],

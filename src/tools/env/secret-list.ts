@@ -26,19 +26,20 @@ const faults: readonly (readonly [RegExp, string])[] = [
 
 export function parseSecrets(text: string, variable: string): readonly string[] {
   const secrets = parseList(text, variable);
-  if (text.includes('\n')) checkLines(secrets, variable);
+  if (text.includes('\n')) checkLines(text, secrets, variable);
   else checkOneLine(text, secrets, variable);
-  if (secrets.length === 1 || secrets.every(({ length }) => length >= secretLengthMin))
-    return secrets;
-  const why = `a comma separates secrets, and one has fewer than ${secretLengthMin} characters`;
-  return refuseVariable(variable, `${why}. Use secrets without commas`);
+  const short = secrets.findIndex(({ length }) => length < secretLengthMin);
+  if (secrets.length === 1 || short < 0) return secrets;
+  const why = `${entryOf(short, secrets)} has fewer than ${secretLengthMin} characters`;
+  const mend = 'Commas and line breaks separate secrets, so use secrets without them';
+  return refuseVariable(variable, `${why}. ${mend}`);
 }
 
 /** A random password can look like anything except a note, so other doubts only warn. */
-function checkLines(secrets: readonly string[], variable: string): void {
-  const note = secrets.findIndex(isNote);
+function checkLines(text: string, secrets: readonly string[], variable: string): void {
+  const note = text.split('\n').findIndex((line) => isNote(line.trim()));
   if (note >= 0) {
-    const why = `${entryOf(note, secrets)} is a comment or a note, but it would open the mesh`;
+    const why = `line ${note + 1} is a comment or a note, but it would open the mesh`;
     refuseVariable(variable, `${why}. Remove it. To rotate a passphrase, write one line: OLD,NEW`);
   }
   for (const [index, secret] of secrets.entries()) {
@@ -51,9 +52,14 @@ function checkLines(secrets: readonly string[], variable: string): void {
 }
 
 function isNote(line: string): boolean {
+  const entries = line.split(/\s*,\s*/).filter((entry) => entry !== '');
+  return entries.some(isComment) || (/\s/.test(line) && !entries.every(isGeneratedKey));
+}
+
+function isComment(entry: string): boolean {
   // One key in 4,096 begins with `//` in base64. With `//` before it, a key has another length.
-  const isBase64 = line.length % 4 === 0 && /^[a-z\d+/]{22,}={0,2}$/i.test(line);
-  return /\s|^([#;]|\/\/)/.test(line) && !(isBase64 && isGeneratedKey(line));
+  const isBase64 = entry.length % 4 === 0 && /^\/\/(?![\da-f]+$)[a-z\d+/]{20,}=*$/i.test(entry);
+  return /^([#;]|\/\/)/.test(entry) && !(isBase64 && isGeneratedKey(entry));
 }
 
 function checkOneLine(text: string, secrets: readonly string[], variable: string): void {
