@@ -1,6 +1,6 @@
 /** A source notices that other instances may see another list. Namespaces: `--suite set-ups`. */
 
-import fs, { chmodSync, readdirSync, rmSync } from 'node:fs';
+import fs, { chmodSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
 import { join } from 'node:path';
@@ -18,7 +18,12 @@ afterEach(() => {
 
 /** What a peer on a machine with these interfaces learns. Nothing listens, and nothing is dialled. */
 function answerOf(discover: unknown, { host = 'localhost', hosts = '' } = {}) {
-  const ips = { lo: '127.0.0.1 10.0.0.9', eth0: '10.0.0.2 fd00::2', docker0: '172.17.0.1' };
+  const ips = {
+    lo: '127.0.0.1 10.0.0.9',
+    eth0: '10.0.0.2 fd00::2',
+    docker0: '172.17.0.1',
+    eth1: '169.254.172.2',
+  };
   const interfaces = Object.entries(ips).map(([name, all]) => {
     return [name, all.split(' ').map((address) => ({ address, internal: name === 'lo' }))];
   });
@@ -38,6 +43,7 @@ test.each([
   ['10.0.0.2 10.0.0.2', 'localhost', { obstacle: words('(10.0.0.2:7400) more than once') }],
   ['127.0.0.1 127.0.0.1', '127.0.0.1', { obstacle: words('more than once') }],
   ['172.17.0.1', 'localhost', { obstacle: words('set listen.host to 172.17.0.1') }],
+  ['169.254.172.2', 'localhost', { obstacle: words('on the interface eth1') }],
   ['10.0.0.9', 'localhost', { obstacle: words('set listen.host to 10.0.0.9') }],
   ['10.0.0.9', '10.0.0.9', {}],
   ['127.0.0.1', 'localhost', { doubt: words('set listen.host to 127.0.0.1') }],
@@ -78,14 +84,25 @@ test.each([
 });
 
 test.runIf(os.platform() === 'linux')('a listener without its file is an obstacle', async () => {
-  const path = temporaryFolder();
-  const [paused, founder] = [openSource(sourceOf(path)), openSource(sourceOf(path))];
+  const base = temporaryFolder();
+  symlinkSync(base, join(base, 'link'));
+  const [path, samePath] = [join(base, 'locks'), join(base, 'link', 'locks')];
+  const [paused, founder] = [openSource(sourceOf(path)), openSource(sourceOf(samePath))];
   onTestFinished((await paused.transport.listen(() => {})).close);
   rmSync(path, { recursive: true });
   onTestFinished((await founder.transport.listen(() => {})).close);
   expect((await founder.discovery.list()).obstacle).toContain('has no file in this folder');
   await paused.discovery.list();
   expect((await founder.discovery.list()).obstacle).toBeUndefined();
+});
+
+test.runIf(process.geteuid?.() === 0)('a peer that gives up root keeps its file', async () => {
+  const { discovery, transport } = openSource(sourceOf(temporaryFolder()));
+  onTestFinished((await transport.listen(() => {})).close);
+  process.seteuid?.(65_534);
+  const listing = discovery.list().finally(() => process.seteuid?.(0));
+  await expect(listing).rejects.toThrow('is not accessible');
+  expect(discovery.isHidden).toBe(false);
 });
 
 test('peers that cannot restore their files lose their locks, and return once they can', async () => {

@@ -44,7 +44,7 @@ export function describeWait(wait: Wait, setting: Setting): string {
     case 'port-in-use':
       return `${start}: the port of this peer is in use, and no other peer can found. ${portCure}`;
     case 'not-listed':
-      if (wait.obstacle) return `${hasQuorum ? 'A second mesh can form' : start}: ${wait.obstacle}`;
+      if (wait.obstacle) return describeObstacle(wait.obstacle, hasQuorum);
       return (
         `${start}: ${source} lists ${fewOf(list)}, but not this peer ` +
         `(${fewOf(addresses.toSorted(loopbackLast))}). ${listingCures[setting.source.kind]}`
@@ -62,6 +62,10 @@ export function describeWait(wait: Wait, setting: Setting): string {
     default:
       return unreachable(wait);
   }
+}
+
+export function describeObstacle(obstacle: string, hasQuorum: boolean): string {
+  return `${hasQuorum ? 'A second mesh can form' : 'Cannot form a mesh'}: ${obstacle}`;
 }
 
 /** The warning for a wait that does not end by itself. */

@@ -28,8 +28,8 @@ const aloneWarning: PeerWarning = {
   type: 'no-voters',
   message:
     'The option discover is undefined, so this peer is a mesh of its own. Other instances can ' +
-    'hold the same lock at once. Check the variable that sets discover. If this peer must run ' +
-    "alone, set id: 'local' and voters: { local: '' }.",
+    'hold the same lock at once. Set discover, or the variable that it comes from. If this peer ' +
+    "must run alone, set id: 'local' and voters: { local: '' }.",
 };
 
 /** A listener proves that it knows each secret before the client proves anything. */

@@ -80,7 +80,7 @@ function makeFolder(path: string, folder: string): void {
   }
 }
 
-function codeOf(error: unknown): unknown {
+export function codeOf(error: unknown): unknown {
   return error instanceof Error && 'code' in error ? error.code : undefined;
 }
 

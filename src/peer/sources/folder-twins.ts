@@ -12,7 +12,18 @@ const listenerLine = /^\S+ \S+ \S+ 00010000 \S+ \S+ +\d+ (\/.*)\/([\da-f]{10}\.t
 /** The first names of the socket files of all peers with this path, in this network namespace. */
 export function listenersUnder(folder: string): readonly string[] {
   const lines = [...readProc('net/unix').matchAll(listenerLine)];
-  return lines.flatMap(([, path, name = '']) => (path === folder ? name : []));
+  // Two paths can name one folder, as /run and /var/run do.
+  const paths = [...new Set(lines.map(([, path = '']) => path))];
+  const same = paths.filter((path) => realPathOf(path) === realPathOf(folder));
+  return lines.flatMap(([, path = '', name = '']) => (same.includes(path) ? name : []));
+}
+
+function realPathOf(path: string): string {
+  try {
+    return realpathSync(path);
+  } catch {
+    return path;
+  }
 }
 
 export function describeHiddenListener(folder: string): string {
@@ -25,7 +36,7 @@ export function describeHiddenListener(folder: string): string {
 
 /** A warning if the folder is in a private /tmp. The workers of one service may still share it. */
 export function doubtAbout(folder: string): string | undefined {
-  if (!isPrivate(realpathSync(folder), readProc('self/mountinfo'))) return undefined;
+  if (!isPrivate(realPathOf(folder), readProc('self/mountinfo'))) return undefined;
   return (
     `The folder ${printable(folder)} is private to this service, as with PrivateTmp or ` +
     'DynamicUser of systemd. Instances in other units form their own mesh, and can hold the same ' +

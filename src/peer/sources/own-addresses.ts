@@ -26,7 +26,9 @@ export function machineIps(): readonly MachineIp[] {
     return Object.entries(networkInterfaces()).flatMap(([name, all = []]) =>
       all.map(({ address: ip, internal }) => {
         // A load balancer may put its address on the loopback interface of each machine.
-        return { ip, name, isCommon: internal ? !isLoopback(ip) : commonInterface.test(name) };
+        if (internal) return { ip, name, isCommon: !isLoopback(ip) };
+        // A link-local address is unique only on its own link.
+        return { ip, name, isCommon: commonInterface.test(name) || ip.startsWith('169.254.') };
       }),
     );
   } catch {

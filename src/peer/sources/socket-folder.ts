@@ -13,7 +13,13 @@ import { randomHex } from '../runtime/node-runtime.ts';
 import { nodeTimers } from '../runtime/node-timers.ts';
 import type { Listener } from '../runtime/transport.ts';
 import type { SocketFiles } from '../sockets/websocket-transport.ts';
-import { checkNotDeleted, checkPath, folderErrorOf, prepareFolder } from './folder-checks.ts';
+import {
+  checkNotDeleted,
+  checkPath,
+  codeOf,
+  folderErrorOf,
+  prepareFolder,
+} from './folder-checks.ts';
 import { describeHiddenListener, doubtAbout, listenersUnder } from './folder-twins.ts';
 
 const socketName = /^[\da-f]{10}\.sock$/;
@@ -146,6 +152,7 @@ class OwnFile {
   readonly #folder: string;
   readonly #path: string;
   readonly #open: Open;
+  readonly #user = process.geteuid?.();
   #placed: { readonly listener: Listener; readonly inode: number } | null = null;
   #placing: Promise<void> | null = null;
 
@@ -172,8 +179,9 @@ class OwnFile {
   #isThere(): boolean {
     try {
       return lstatSync(this.#path).ino === this.#placed?.inode;
-    } catch {
-      return false;
+    } catch (error) {
+      // A process that has given up root cannot see its file, but the next instance can.
+      return this.isPlaced && codeOf(error) === 'EACCES' && process.geteuid?.() !== this.#user;
     }
   }
 

@@ -1,5 +1,6 @@
 /** Finds the faults that show when `doctor` dials each listed address. */
 
+import { describeObstacle } from '../../peer/discovery/explanations.ts';
 import type { ObserverError } from '../observer/observer.ts';
 import type { PeerReport } from '../observer/report.ts';
 import type { Sighting } from '../observer/survey.ts';
@@ -110,7 +111,7 @@ export function findAddressFaults(listing: Listing): Fault[] {
   const isDown = !reportsOf(listing).some(({ status }) => status.state === 'ready');
   const faults: Fault[] = strangerKinds.flatMap((kind) => findStrangers(listing, kind));
   if (listing.obstacle)
-    faults.push(notListedFault(source, `Cannot form a mesh: ${listing.obstacle}.`, true));
+    faults.push(notListedFault(source, `${describeObstacle(listing.obstacle, !isDown)}.`, isDown));
   const silent = findings.flatMap((finding) => (finding.kind === 'silent' ? finding : []));
   if (silent[0] !== undefined) {
     const what = `No peer answers at ${formatPeers(addressesOf(listing, 'silent'))}`;

@@ -88,7 +88,7 @@ function watchMesh(peer: Peer, giveUp: () => void): () => string {
     noQuorum = undefined;
   });
   peer.on('warning', ({ type, message }: PeerWarning) => {
-    if (type === 'isolated') printNotice(message);
+    if (type === 'isolated' || type === 'weak-secret') printNotice(message);
     if (type === 'refused') refusal = message;
     if (type === 'no-quorum') noQuorum = message;
     if (refusal !== undefined && noQuorum !== undefined) giveUp();
