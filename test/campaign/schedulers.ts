@@ -55,13 +55,13 @@ export class Schedulers {
     if (this.#callsWork) void this.#callWork(process);
   };
 
-  /** A node calls the job of texts. Resolves when the call has ended, or its process has. */
-  async fire({ id }: SimNode, text: number): Promise<void> {
+  /** A node calls a job. Resolves when the call has ended, or its process has. */
+  async fire({ id }: SimNode, due: number, job: Job = this.texts): Promise<void> {
     const { sim } = this.#terms;
     const process = this.#processes.get(id);
     if (process === undefined) return;
     let isOver = false;
-    const call = (): Promise<unknown> => this.texts.call(process, text).then(() => (isOver = true));
+    const call = (): Promise<unknown> => job.call(process, due).then(() => (isOver = true));
     void process.sleep(0).then(call);
     await sim.until(() => isOver || !isAlive(sim, process));
   }
@@ -71,6 +71,16 @@ export class Schedulers {
     const { runs } = this.texts;
     await Promise.all(texts.map((text) => this.fire(node, text)));
     return runs > 0 && this.texts.runs === runs;
+  }
+
+  /** The instances call past hours twice, the newest first. These need a page (rule 15.3). */
+  async backfill(): Promise<void> {
+    const { sim } = this.#terms;
+    const job = new Job(this.#terms, { ...this.texts.plan, kind: 'due' });
+    const hour = Math.floor(sim.node(0).clock.wall / hourMs);
+    const times = Array.from({ length: 66 }, (_, at) => (hour - 2 - at) * hourMs);
+    for (const time of [...times, ...times]) await this.fire(sim.random.pick(sim.nodes), time, job);
+    job.judge(0);
   }
 
   /** Waits for the last fire, and for all calls. The story must have ended its faults. */

@@ -31,6 +31,7 @@ export const storiesOfJobs: Readonly<Record<string, Story>> = {
       await during(run, jobs, () => run.pass(5));
       jobs.judge();
       jobs.judgeLastRuns();
+      await jobs.backfill();
     },
   },
 

@@ -21,12 +21,23 @@ describe('a fire with a due time', () => {
     expect(await job.fire([b, a], due + 3_000)).toBe(1);
   });
 
-  test('is skipped with a warning if it is older than a full record', async () => {
+  test('runs once in a backfill from the newest day, beside the live schedule', async () => {
     const { a, b, job } = await threeWithJob();
-    for (let at = 70; at > 0; at--) await job.fire([a], due - 1_000 * 2 * at ** 3);
-    expect(await job.fire([b], due - 1_000 * 2 * 70 ** 3)).toBe(0);
-    expect(job.warningsOf('job-skipped')).toEqual([expect.stringContaining('it is older than')]);
-    expect(await job.fire([b], due)).toBe(1);
+    const days = Array.from({ length: 70 }, (_, at) => due - 86_400_000 * (at + 1));
+    const times = days.flatMap((day, at) => (at % 10 === 0 ? [day, due + 100 * at] : day));
+    for (const time of times) expect(await job.fire([a], time)).toBe(1);
+    for (const time of times.slice(35, 55)) expect(await job.fire([b], time)).toBe(0);
+    expect(job.warnings).toEqual([]);
+  });
+
+  test('is refused if full voters may have lost it, and the job goes on', async () => {
+    const { world, a, b, job } = await threeWithJob({ limits: { recordsMax: 2 } });
+    const timeAt = (at: number): number => due - 1_000 * at ** 3;
+    for (let at = 50; at > 0; at--) expect(await job.fire([a], timeAt(at))).toBe(1);
+    const error = await world.run(errorOf(job.call(b, timeAt(50))));
+    expect(error).toMatchObject({ code: 'ERR_OVERLOADED', names: ['job'] });
+    expect(String(error)).toContain('it may have run already');
+    expect([await job.fire([b, a], timeAt(51)), await job.fire([b, a], due)]).toEqual([1, 1]);
   });
 
   test('far in the future warns, runs once, and blocks no later fire', async () => {

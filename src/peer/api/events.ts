@@ -27,7 +27,7 @@ export type VoterState = 'voting' | 'recovering' | 'unreachable';
  * - `isolated`: other instances may not find this peer, and would then form their own mesh. Its
  *   folder is in a private /tmp, or it is listed only on loopback.
  * - `job-skipped`: no instance runs a fire, because an earlier run still works. Or this
- *   instance skipped a fire that is older than the fires that the mesh remembers.
+ *   instance skipped a fire that an instance with an older lockmesh may have run.
  * - `job-time`: a job was called with a time far in the future, or with `new Date()`.
  * - `malformed`: another process sent bytes that are not of this protocol. This peer closed the
  *   connection.

@@ -93,7 +93,8 @@ export type Fire = DateLike | number | string | { readonly date: DateLike } | Un
  * @returns what the work returns; `undefined` if this instance does not run the fire
  * @throws what the work throws; {@link LockLostError} at once if the lock is lost while the work
  * runs; {@link NoQuorumError} if too few voters answer; {@link OverloadedError} if the voters have
- * no room for the job's record; {@link PeerClosedError}; `TypeError` for an invalid fire
+ * no room for the job's record, or had none for the due times around this one;
+ * {@link PeerClosedError}; `TypeError` for an invalid fire
  */
 export type SingletonFire<T> = (fire?: Fire) => Promise<Awaited<T> | undefined>;
 

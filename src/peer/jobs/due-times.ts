@@ -1,54 +1,74 @@
 /**
  * The due times for which a job has run (rule 15.3). Times with equal steps form one series, so a
- * regular job needs a few bytes for any number of fires.
+ * regular job needs a few bytes for any number of fires. Each call reads the job's record, so that
+ * has only the latest series. The others move to pages, which are records that expire.
+ *
+ *     the job's record ──16 series at once──▶ a page ──over a day later──▶ forgotten
+ *                                               └──no room──▶ only their range is known
  */
 
+import type { RecordContent } from '../../protocol/model/record.ts';
+import { OverloadedError } from '../api/errors.ts';
 import { aheadMsMax } from './fire.ts';
 
 /** A single time has the step 0. */
 export type Series = readonly [first: number, last: number, step: number];
 
+/** Why times are in no page: there was no room, or a peer without pages has dropped them. */
+export type Loss = 'no-room' | 'too-old';
+
+/** Times that have left the job's record. `leftMs` counts from the write of that record. */
+export type Range = readonly [leftMs: number, first: number, last: number, page: number | Loss];
+
 export interface DueTimes {
   readonly series: readonly Series[];
-  /** Times up to here may have been dropped for lack of room; 0 if none was. */
+  readonly ranges: readonly Range[];
+  /** Past times up to here may have left `series`. A peer without pages skips them all. */
   readonly horizon: number;
 }
 
-export const noDueTimes: DueTimes = { series: [], horizon: 0 };
-
-const seriesMax = 64;
-
-export function hasTime({ series }: DueTimes, time: number): boolean {
-  return series.some(([first, last, step]) => {
-    return time === first || (time > first && time <= last && (time - first) % step === 0);
-  });
+/** The pages of one job, for a call that holds the lock of the job's record. */
+export interface Pages {
+  readonly wall: number;
+  readonly keepMs: number;
+  /** Reads a page, or writes it. @returns its text; an empty text if it has expired */
+  ask(page: number, content?: RecordContent): Promise<string>;
 }
 
-export function isTooOld({ horizon }: DueTimes, time: number, wall: number): boolean {
-  return time <= horizonAt(horizon, wall);
-}
+export const noDueTimes: DueTimes = { series: [], ranges: [], horizon: 0 };
 
-export function withTime({ series, horizon }: DueTimes, time: number, wall: number): DueTimes {
-  const all = joined(series, time);
-  if (all.length <= seriesMax) return { series: all, horizon };
-  const past = all.filter(([first]) => first <= wall).sort((one, other) => one[1] - other[1]);
-  const [oldest] = past;
-  // Times in the future may take half of the room, and never move the horizon.
-  if (oldest === undefined || past.length <= seriesMax / 2) {
-    const future = all.find(([first]) => first > wall);
-    return { series: all.filter((each) => each !== future), horizon };
+/** So many past series stay, and so many in the future. Peers without pages guarantee both. */
+const stayingMax = 32;
+
+/** So only one fire in so many pays for a page. */
+const movedMin = 16;
+
+export const pagesMax = 16;
+
+/** A page of this size takes no more times. */
+export const pageBytesMax = 48_000;
+
+/** In units of `keepMs`: the life of a page, and what must be left for new times. Clocks drift. */
+const pageLife = { whole: 1.3, leftMin: 1.1 };
+
+export async function find(
+  times: DueTimes,
+  time: number,
+  pages: Pages,
+): Promise<'done' | 'new' | Loss> {
+  if (hasTime(times.series, time)) return 'done';
+  let loss: Loss | undefined;
+  for (const [, first, last, page] of times.ranges) {
+    if (time < first || time > last) continue;
+    if (typeof page === 'number') {
+      if (hasTime(unpacked(await pages.ask(page)), time)) return 'done';
+    } else if (time <= horizonAt(last, pages.wall)) loss = page;
   }
-  const moved = Math.max(horizonAt(horizon, wall), Math.min(oldest[1], wall));
-  return { series: all.filter((each) => each !== oldest), horizon: moved };
-}
-
-/** A horizon from clocks that were far ahead must not stop the job once they are corrected. */
-function horizonAt(horizon: number, wall: number): number {
-  return horizon > wall + aheadMsMax ? 0 : horizon;
+  return loss ?? 'new';
 }
 
 /** Extends a series, makes a series of three single times, or adds a single time. */
-function joined(series: readonly Series[], time: number): readonly Series[] {
+export function withTime(series: readonly Series[], time: number): readonly Series[] {
   const at = series.findIndex(([, last, step]) => step > 0 && last + step === time);
   const extended = series[at];
   if (extended !== undefined) return series.with(at, [extended[0], time, extended[2]]);
@@ -58,4 +78,101 @@ function joined(series: readonly Series[], time: number): readonly Series[] {
   const first = 2 * middle - time;
   const others = series.filter(([one, , step]) => step > 0 || (one !== first && one !== middle));
   return [...others, [first, time, time - middle]];
+}
+
+/** Moves older series to a page. They have run, so a crash before the next write does no harm. */
+export async function withRoom(times: DueTimes, pages: Pages): Promise<DueTimes> {
+  const { wall } = pages;
+  const past = times.series.filter(([first]) => first <= wall);
+  const future = times.series.filter(([first]) => first > wall);
+  const oldest = past.sort((one, other) => one[1] - other[1]).slice(0, -stayingMax);
+  const moved = [...oldest, ...future.slice(0, -stayingMax)];
+  if (moved.length < movedMin) return times;
+  const horizon = Math.max(horizonAt(times.horizon, wall), Math.min(oldest.at(-1)?.[1] ?? 0, wall));
+  const ends = moved.flatMap((each) => each.slice(0, 2));
+  const [leftMs, page] = await store(moved, times.ranges, pages);
+  let ranges = withRange(times.ranges, [leftMs, Math.min(...ends), Math.max(...ends), page]);
+  const dropped = ranges.filter(isPaged).at(-1 - pagesMax);
+  if (dropped !== undefined) {
+    const others = ranges.filter((each) => each !== dropped);
+    ranges = withRange(others, [dropped[0], dropped[1], dropped[2], 'no-room']);
+  }
+  // A lost time in the future must not stop the job.
+  ranges = ranges.map((it) => (isPaged(it) ? it : [it[0], it[1], Math.min(it[2], horizon), it[3]]));
+  return { series: times.series.filter((each) => !moved.includes(each)), ranges, horizon };
+}
+
+/** Each page, and each kind of loss, has one range. */
+export function withRange(ranges: readonly Range[], range: Range): readonly Range[] {
+  const [leftMs, first, last, page] = range;
+  const old = ranges.find((each) => each[3] === page) ?? range;
+  return [
+    ...ranges.filter((each) => each !== old),
+    [Math.max(old[0], leftMs), Math.min(old[1], first), Math.max(old[2], last), page],
+  ];
+}
+
+/** Appends to the latest page, or overwrites a page that no range names. */
+async function store(
+  moved: readonly Series[],
+  ranges: readonly Range[],
+  { ask, keepMs }: Pages,
+): Promise<[leftMs: number, page: number | Loss]> {
+  try {
+    let [leftMs, , , page] = ranges.findLast(isPaged) ?? [0, 0, 0, 0];
+    let text = leftMs >= pageLife.leftMin * keepMs ? await ask(page) : '';
+    if (text === '' || text.length >= pageBytesMax) {
+      [leftMs, page, text] = [Math.ceil(pageLife.whole * keepMs), 0, ''];
+      while (ranges.some((each) => each[3] === page)) page += 1;
+      // A writer reads first (rule 14.1).
+      await ask(page);
+    }
+    const value = text === '' ? packed(moved) : `${text},${packed(moved)}`;
+    await ask(page, { value, keepMs: leftMs, isHistory: false });
+    return [leftMs, page];
+  } catch (error) {
+    // Full voters must not stop a job that they know (rule 14.9).
+    if (error instanceof OverloadedError) return [Math.ceil(pageLife.whole * keepMs), 'no-room'];
+    throw error;
+  }
+}
+
+function isPaged(range: Range): range is readonly [number, number, number, number] {
+  return typeof range[3] === 'number';
+}
+
+function hasTime(series: readonly Series[], time: number): boolean {
+  return series.some(([first, last, step]) => {
+    return time === first || (time > first && time <= last && (time - first) % step === 0);
+  });
+}
+
+/** A horizon from clocks that were far ahead must not stop the job once they are corrected. */
+function horizonAt(horizon: number, wall: number): number {
+  return horizon > wall + aheadMsMax ? 0 : horizon;
+}
+
+/** A series in a page. `gap` counts from the start of the series before it, to save digits. */
+type Packed = number | [gap: number, steps: number, step: number];
+
+function packed(series: readonly Series[]): string {
+  const all = series.map(([first, last, step], at): Packed => {
+    const gap = first - (series[at - 1]?.[0] ?? 0);
+    return step === 0 ? gap : [gap, (last - first) / step, step];
+  });
+  return JSON.stringify(all);
+}
+
+function unpacked(text: string): Series[] {
+  const lists: Packed[][] = JSON.parse(`[${text}]`);
+  const series: Series[] = [];
+  for (const list of lists) {
+    let first = 0;
+    for (const each of list) {
+      const [gap, steps, step] = typeof each === 'number' ? [each, 0, 0] : each;
+      first += gap;
+      series.push([first, first + steps * step, step]);
+    }
+  }
+  return series;
 }

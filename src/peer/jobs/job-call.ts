@@ -2,11 +2,13 @@
 
 import type { RecordContent, StoredRecord } from '../../protocol/model/record.ts';
 import type { Pauses } from '../events/pauses.ts';
+import type { HeldLock } from '../locks/held-lock.ts';
 import type { CallTally } from './call-tally.ts';
-import { hasTime, isTooOld } from './due-times.ts';
+import { find, type Loss, type Pages, withRoom } from './due-times.ts';
 import type { JobFire } from './fire.ts';
 import {
   contentOf,
+  dayMs,
   intervalOf,
   type JobRecord,
   numberAt,
@@ -40,7 +42,7 @@ export interface CallSetup {
 }
 
 /** `matched`: the fire has run, with another instance's reading of the clock (rule 15.5). */
-export type Verdict = 'new' | 'done' | 'matched' | 'too-old';
+export type Verdict = 'new' | 'done' | 'matched' | Loss;
 
 export class JobCall implements FireOfJob {
   readonly job: Job;
@@ -85,7 +87,7 @@ export class JobCall implements FireOfJob {
     });
   }
 
-  judge(stored: StoredRecord | null): Verdict {
+  async judge(stored: StoredRecord | null, lock: HeldLock): Promise<Verdict> {
     if (stored === null || stored.value === '' || this.#isOwn(stored)) return 'new';
     const { fire, job } = this;
     const { pauses, records, tally, wall } = this.#setup;
@@ -99,28 +101,34 @@ export class JobCall implements FireOfJob {
       this.#counts.push(record.count);
       return 'new';
     }
-    if (hasTime(record, fire.value)) {
+    const found = await find(
+      olderBy(record, Math.max(0, recordAgeMs)),
+      fire.value,
+      this.#pages(lock),
+    );
+    if (found === 'done') {
       tally.matchTime(record, fire.value);
       return 'done';
     }
     if (fire.isNow ? tally.matchAny(record, call) : tally.matchNear(record, fire.value, call)) {
       return 'matched';
     }
-    return isTooOld(record, fire.value, wall) ? 'too-old' : 'new';
+    return found;
   }
 
-  /** The record with this call's run, which is written with `token`. */
-  contentFor(stored: StoredRecord | null, token: number): RecordContent {
+  /** The record with this call's run, which is written under `lock`. May write a page. */
+  async contentFor(stored: StoredRecord | null, lock: HeldLock): Promise<RecordContent> {
+    const { token } = lock;
     const { fire, job } = this;
     const isOwn = stored !== null && this.#isOwn(stored);
     this.#tokens.push(token);
     if (fire.kind === 'text')
       return { value: `${token}`, keepMs: job.rememberMs, isHistory: false };
-    const before = readJobRecord(stored);
+    const before = olderBy(readJobRecord(stored), stored?.ageMs ?? 0);
     const run = { fire, token, wall: this.#setup.wall };
     this.#written = isOwn
-      ? olderBy(before, stored.ageMs)
-      : withRun(olderBy(before, stored?.ageMs ?? 0), run);
+      ? before
+      : withRun({ ...before, ...(await withRoom(before, this.#pages(lock))) }, run);
     return contentOf(this.#written, job.rememberMs);
   }
 
@@ -134,6 +142,18 @@ export class JobCall implements FireOfJob {
   onWritten(): void {
     const record = this.#written;
     if (record !== null) this.#setup.tally.matchUpTo(record, numberAt(record, this.#ownIn(record)));
+  }
+
+  #pages(lock: HeldLock): Pages {
+    const { records, wall } = this.#setup;
+    const ask: Pages['ask'] = async (page, content) => {
+      const name = recordName('times', `${page}:${this.job.name}`);
+      const asked = content ? records.write(lock, name, content) : records.read(lock, name);
+      const { outcome, record } = await asked;
+      if (outcome !== 'ok') throw records.noQuorumError(lock, 'a voter has left');
+      return record?.value ?? '';
+    };
+    return { ask, wall, keepMs: Math.max(dayMs, this.job.rememberMs) };
   }
 
   /** Whether an earlier attempt of this call has recorded the fire, and did not learn it (15.1). */

@@ -1,7 +1,7 @@
 /** The record of a job: its due times and its recent runs, as JSON (rules 15.1, 15.3). */
 
 import type { RecordContent, StoredRecord } from '../../protocol/model/record.ts';
-import { type DueTimes, noDueTimes, withTime } from './due-times.ts';
+import { type DueTimes, noDueTimes, type Range, withRange, withTime } from './due-times.ts';
 import type { JobFire } from './fire.ts';
 
 /**
@@ -26,7 +26,7 @@ export interface NewRun {
   readonly wall: number;
 }
 
-const dayMs = 24 * 3_600_000;
+export const dayMs: number = 24 * 3_600_000;
 
 const runsMax = 32;
 
@@ -38,14 +38,28 @@ const noRecord: JobRecord = { ...noDueTimes, origin: 0, count: 0, runs: [] };
 /** Old history has no due times. Otherwise, a repeated fire would depend on the voters' room. */
 export function readJobRecord(stored: StoredRecord | null): JobRecord {
   if (stored === null) return noRecord;
-  const record: JobRecord = JSON.parse(stored.value);
-  return stored.ageMs > 2 * Math.max(dayMs, stored.keepMs) ? { ...record, ...noDueTimes } : record;
+  const record: JobRecord & { unlisted?: number } = { ranges: [], ...JSON.parse(stored.value) };
+  const { horizon, ranges, unlisted } = record;
+  const keptMs = Math.max(dayMs, stored.keepMs);
+  if (stored.ageMs > 2 * keptMs) return { ...record, ...noDueTimes };
+  if (horizon === 0 || unlisted === unlistedIn(record)) return record;
+  // A peer without pages has dropped a series. It passes `unlisted` on unchanged (rule 15.3).
+  return { ...record, ranges: withRange(ranges, [keptMs, 0, horizon, 'too-old']) };
+}
+
+/** The number of runs that are in no series. */
+function unlistedIn({ count, series }: JobRecord): number {
+  return series.reduce(
+    (left, [first, last, step]) => left - 1 - (last - first) / (step || 1),
+    count,
+  );
 }
 
 /** The record for a write that comes `ms` after its last one. */
 export function olderBy(record: JobRecord, ms: number): JobRecord {
   const runs = record.runs.map(([ageMs, ...rest]): RecentRun => [ageMs + ms, ...rest]);
-  return { ...record, runs };
+  const ranges = record.ranges.map(([leftMs, ...rest]): Range => [leftMs - ms, ...rest]);
+  return { ...record, runs, ranges: ranges.filter(([leftMs]) => leftMs >= 0) };
 }
 
 export function withRun(record: JobRecord, { fire, token, wall }: NewRun): JobRecord {
@@ -53,7 +67,7 @@ export function withRun(record: JobRecord, { fire, token, wall }: NewRun): JobRe
   const run: RecentRun = [0, isTimed ? fire.value : wall, isTimed && fire.isNow ? 1 : 0, token];
   return {
     ...record,
-    ...(isTimed && withTime(record, fire.value, wall)),
+    series: isTimed ? withTime(record.series, fire.value) : record.series,
     origin: record.origin || token,
     count: record.count + 1,
     runs: [...record.runs.slice(1 - runsMax), run],
@@ -69,7 +83,8 @@ export function numberAt({ count, runs }: JobRecord, at: number): number {
 export function contentOf(record: JobRecord, rememberMs: number): RecordContent {
   const isRecurring = record.count > 1 || record.series.length > 0;
   const keepMs = Math.max(rememberMs, isRecurring ? dayMs : 0);
-  return { value: JSON.stringify(record), keepMs, isHistory: true };
+  const value = JSON.stringify({ ...record, unlisted: unlistedIn(record) });
+  return { value, keepMs, isHistory: true };
 }
 
 /** The longest of the recent times between two fires; `null` before the second fire. */

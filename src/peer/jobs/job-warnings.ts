@@ -1,9 +1,11 @@
-/** The warnings about jobs, results and records. */
+/** The messages about jobs, results and records. */
 
+import { OverloadedError } from '../api/errors.ts';
 import type { PeerWarning } from '../api/events.ts';
 import { describeNames } from '../options/call-checks.ts';
 import { describeValue, messageOf } from '../options/option-checks.ts';
 import { isoOf } from '../runtime/iso-time.ts';
+import { pageBytesMax, pagesMax } from './due-times.ts';
 import type { JobFire } from './fire.ts';
 
 export type Skip = 'overlap' | 'too-old' | 'late';
@@ -13,8 +15,8 @@ const skippedBecause: Readonly<Record<Skip, string>> = {
     'an earlier run has not ended. If this repeats, make the work faster or schedule it less ' +
     'often. lockmesh jobs shows that run.',
   'too-old':
-    'it is older than the fires that the mesh remembers, so it may have run already. Check the ' +
-    'clock of this machine. To run it anyway, pass a text.',
+    'it is older than the fires that an instance with an older lockmesh has kept, so it may have ' +
+    'run already. Upgrade all instances. To run it anyway, pass a text.',
   late:
     'the call had to wait, and an instance with an older lockmesh may have run the fire ' +
     'meanwhile. Upgrade all instances.',
@@ -23,6 +25,15 @@ const skippedBecause: Readonly<Record<Skip, string>> = {
 export function skippedWarning(job: string, fire: JobFire, reason: Skip): PeerWarning {
   const message = `Skipped ${describeFire(job, fire)}: ${skippedBecause[reason]}`;
   return { type: 'job-skipped', message };
+}
+
+export function noRoomError(job: string, fire: JobFire): OverloadedError {
+  const message =
+    `Cannot run ${describeFire(job, fire)}: it may have run already, and the mesh had no room ` +
+    `for the due times around it. A job keeps ${(pagesMax * pageBytesMax) / 1_000} kB of them, ` +
+    'within limits.recordsMax and limits.recordBytesMax. Raise these if the voters are full, or ' +
+    'spread the fires over several jobs. To run this fire anyway, pass a text';
+  return new OverloadedError(message, { names: [job], by: 'voters' });
 }
 
 export function futureWarning(job: string, fire: JobFire): PeerWarning {

@@ -18,7 +18,13 @@ import type { ClaimRequest } from '../locks/lock-request.ts';
 import { CallTally } from './call-tally.ts';
 import { aheadMsMax } from './fire.ts';
 import { type FireOfJob, JobCall } from './job-call.ts';
-import { futureWarning, ownClockWarning, type Skip, skippedWarning } from './job-warnings.ts';
+import {
+  futureWarning,
+  noRoomError,
+  ownClockWarning,
+  type Skip,
+  skippedWarning,
+} from './job-warnings.ts';
 import { claimOn, type JobsHost } from './record-access.ts';
 import { type Run, startRun } from './run.ts';
 import { RunLocks, type Taken } from './run-locks.ts';
@@ -129,7 +135,7 @@ export class Jobs {
   async #hasRun(call: JobCall, lock: HeldLock): Promise<boolean> {
     try {
       const { record } = await this.#host.records.read(lock, call.recordName);
-      return !this.#isNew(call, record);
+      return !(await this.#isNew(call, record, lock));
     } catch (error) {
       return unlessFinal(error, false);
     } finally {
@@ -137,8 +143,9 @@ export class Jobs {
     }
   }
 
-  #isNew(call: JobCall, record: StoredRecord | null): boolean {
-    const verdict = call.judge(record);
+  async #isNew(call: JobCall, record: StoredRecord | null, lock: HeldLock): Promise<boolean> {
+    const verdict = await call.judge(record, lock);
+    if (verdict === 'no-room') throw noRoomError(call.job.name, call.fire);
     if (verdict === 'too-old') this.#skip(call, verdict);
     if (verdict === 'matched') this.#warnOfOwnClock(call);
     return verdict === 'new';
@@ -146,7 +153,7 @@ export class Jobs {
 
   async #decide(call: JobCall, recordLock: HeldLock): Promise<Decision> {
     const read = await this.#host.records.read(recordLock, call.recordName);
-    if (!this.#isNew(call, read.record)) return null;
+    if (!(await this.#isNew(call, read.record, recordLock))) return null;
     const { hasOldPeer } = read;
     if ((hasOldPeer || call.start.hasOldPeer) && this.#isLate(call))
       return this.#skip(call, 'late');
@@ -181,7 +188,7 @@ export class Jobs {
     const undo = call.undoFor(read.record);
     lock.beginWork();
     try {
-      const content = call.contentFor(read.record, lock.token);
+      const content = await call.contentFor(read.record, lock);
       const { outcome } = await records.write(lock, call.recordName, content);
       if (outcome !== 'ok') throw records.noQuorumError(lock, 'a voter has left');
       if (taken.state === 'held') taken.main?.lock.throwIfLost();

@@ -16,12 +16,12 @@ export type RecordKind = 'job' | 'fire' | 'last' | 'run' | 'running' | 'once';
 /** A UTF-16 unit takes at most 3 bytes, so this many leave room for the prefix and the hash. */
 const shortenedMax = 300;
 
-export function prefixOf(kind: RecordKind): string {
+export function prefixOf(kind: RecordKind | 'times'): string {
   return `lockmesh:${kind}:`;
 }
 
-/** A name that would be too long ends with a hash. */
-export function recordName(kind: RecordKind, name: string): string {
+/** A name that would be too long ends with a hash. `times` is a page of due times (15.3). */
+export function recordName(kind: RecordKind | 'times', name: string): string {
   const whole = `${prefixOf(kind)}${name}`;
   if (Buffer.byteLength(whole) <= nameBytesMax) return whole;
   const hash = createHash('sha256').update(name).digest('base64url');

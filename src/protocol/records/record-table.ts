@@ -51,7 +51,7 @@ const historyMs = 35 * 24 * 3_600_000;
 /** History may take this share of `recordsMax`, in addition to it. */
 const historyShare = 1 / 5;
 
-/** A record of a job is smaller, so a full voter never stops a job that it knows. */
+/** The main record of a job is smaller, so a full voter never stops a job that it knows. */
 const smallBytesMax = 4_096;
 
 export class RecordTable {
