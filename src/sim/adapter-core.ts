@@ -5,6 +5,7 @@
  */
 
 export type { Lock } from '../peer/api/lock.ts';
+export { requireFastCheck } from './commands/fast-check-version.ts';
 export {
   type LockCommand,
   type LockSubject,

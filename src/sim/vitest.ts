@@ -15,8 +15,11 @@ import { type SimMatchers, simMatchers } from './scenario/sim-matchers.ts';
 
 export type { Scenario, SimMatchers, SimOptions };
 
+// The type parameters differ between versions of vitest. All have defaults, so a declaration
+// without any fits each version. Before 3.2, vitest has only Assertion.
 declare module 'vitest' {
-  interface Matchers<T> extends SimMatchers {}
+  interface Assertion extends SimMatchers {}
+  interface Matchers extends SimMatchers {}
 }
 
 expect.extend(simMatchers);
@@ -48,11 +51,11 @@ export interface SimTest extends DeclareSimTest {
   readonly skip: DeclareSimTest;
 }
 
-/** How vitest declares a test. */
+/** How every version of vitest declares a test. The place of an object with options has changed. */
 type Declare = (
   name: string,
-  options: { readonly timeout: number },
   body: (context: TestContext) => Promise<void>,
+  timeout: number,
 ) => void;
 
 /**
@@ -79,14 +82,15 @@ export const simTest: SimTest = Object.freeze(
 
 function declaring(declare: Declare): DeclareSimTest {
   return (name, { wallTimeout = wallMsMax, ...options }, scenario) => {
-    declare(name, { timeout: wallTimeout }, async (context) => {
+    const body = async (context: TestContext): Promise<void> => {
       const replay = options.replay || env[replayVariable];
       const isOther = replay && parseToken(replay).fingerprint !== resolveSim(options).fingerprint;
       if (isOther && !options.replay)
         context.skip(`${replayVariable} names a run with different options`);
       const describeRepeat = (token: string): string => lineFor(token, context);
       await runSeeds({ ...options, replay }, scenario, describeRepeat);
-    });
+    };
+    declare(name, body, wallTimeout);
   };
 }
 

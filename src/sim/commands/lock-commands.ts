@@ -1,9 +1,11 @@
 /** Sequences of lock commands, for model-based tests of peers or of code that is built on them. */
 
-import fc, { type Arbitrary } from 'fast-check';
+import type { Arbitrary } from 'fast-check';
+import * as fc from 'fast-check';
 import type { Lock, LockMode } from '../../peer/api/lock.ts';
 import { knownOptions, numberOf, refuse } from '../refusals.ts';
 import type { Sim } from '../scenario/sim.ts';
+import { requireFastCheck } from './fast-check-version.ts';
 import { type LockCommand, type LockSubject, Player, peers } from './lock-player.ts';
 
 /** Options of {@link lockCommands}. */
@@ -54,6 +56,7 @@ const act = 'draw commands';
  * ```
  */
 export function lockCommands(options: LockCommandsOptions = {}): Arbitrary<LockScript> {
+  requireFastCheck(fc.__version);
   knownOptions(act, options, ['length', 'names', 'nodes', 'steals']);
   const { length = 30, names = ['x', 'y'], nodes = 3, steals = false } = options;
   numberOf(act, length, { what: 'length', least: 1, most: 10_000, whole: true });

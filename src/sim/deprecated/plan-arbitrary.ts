@@ -1,6 +1,8 @@
 /** Plans as values of fast-check. */
 
-import { Arbitrary, type Random, Stream, Value } from 'fast-check';
+import type { Arbitrary, Random, Stream, Value } from 'fast-check';
+import * as fc from 'fast-check';
+import { requireFastCheck } from '../commands/fast-check-version.ts';
 import { type DrawOptions, drawPlan } from './draw-plan.ts';
 import { parsePlan } from './parse-plan.ts';
 import type { Plan } from './plan.ts';
@@ -13,11 +15,12 @@ import type { Plan } from './plan.ts';
  * @throws `TypeError` for invalid options
  */
 export function simPlan(options: DrawOptions = {}): Arbitrary<Plan> {
+  requireFastCheck(fc.__version);
   drawPlan(0, options);
   return new PlanArbitrary(options);
 }
 
-class PlanArbitrary extends Arbitrary<Plan> {
+class PlanArbitrary extends fc.Arbitrary<Plan> {
   readonly #options: DrawOptions;
 
   constructor(options: DrawOptions) {
@@ -26,7 +29,7 @@ class PlanArbitrary extends Arbitrary<Plan> {
   }
 
   override generate(random: Random): Value<Plan> {
-    return new Value(drawPlan(random.nextInt(0, 0x7fff_ffff), this.#options), undefined);
+    return new fc.Value(drawPlan(random.nextInt(0, 0x7fff_ffff), this.#options), undefined);
   }
 
   override canShrinkWithoutContext(value: unknown): value is Plan {
@@ -39,8 +42,11 @@ class PlanArbitrary extends Arbitrary<Plan> {
   }
 
   override shrink(plan: Plan): Stream<Value<Plan>> {
-    return new Stream(plan.steps.keys()).map((at) => {
-      return new Value({ ...plan, steps: plan.steps.toSpliced(at, 1) }, undefined);
+    // fast-check 5 has no Stream. It takes an iterator, which has `map` since Node 22.
+    const places = plan.steps.keys();
+    const stream = 'Stream' in fc ? new fc.Stream(places) : (places as unknown as Stream<number>);
+    return stream.map((at) => {
+      return new fc.Value({ ...plan, steps: plan.steps.toSpliced(at, 1) }, undefined);
     });
   }
 }

@@ -62,6 +62,10 @@ export function registerMetrics(peer: Peer, registry: MetricsRegistry): void {
     const wanted = 'a Registry of prom-client or of @prometheus-io/client';
     refuse(`pass ${wanted}, received ${describeValue(registry)}`);
   }
+  // package.json allows every version, to block no install. `zero` is the newest call in use.
+  if (!('zero' in client.Histogram.prototype)) {
+    refuse('the installed prom-client is older than 13.2. Update prom-client');
+  }
   const { emitter, life, mesh, runtime } = context;
   if (life.state !== 'open') refuse(`peer ${peer.id} is closed`);
   if (runtime.meter) refuse(`peer ${peer.id} has metrics already. Register each peer once`);

@@ -1,0 +1,15 @@
+// Beside optional peers that are too old, locks work, and each use of them says what to update.
+import assert from 'node:assert/strict';
+import { createPeer } from 'lockmesh';
+import { registerMetrics } from 'lockmesh/metrics';
+import { lockCommands, simPlan } from 'lockmesh/sim/fast-check';
+import { register } from 'prom-client';
+
+for (const use of [lockCommands, simPlan]) {
+  assert.throws(() => use(), /needs fast-check 3 or newer, and found 2\.25\.0\. Update/);
+}
+const peer = await createPeer();
+assert.throws(() => registerMetrics(peer, register), /older than 13\.2\. Update prom-client/);
+assert.deepEqual(register.getMetricsAsArray(), []);
+assert.equal((await peer.acquire('invoice:42')).held, true);
+await peer.close();
