@@ -6,10 +6,19 @@
  * msgpackr is built in: of the package itself, users would also get an install script.
  */
 
-import { chmodSync, readFileSync } from 'node:fs';
+import { execSync } from 'node:child_process';
+import { chmodSync, existsSync, readFileSync } from 'node:fs';
 import { relative } from 'node:path';
-import { build } from 'rolldown';
-import { dts } from 'rolldown-plugin-dts';
+
+// `npm pack` installs nothing, so a fresh clone lacks the bundler. The inner npm inherits the flags
+// of `npm pack`, such as --dry-run. It prints to stderr, because scripts read the name from stdout.
+if (!existsSync('node_modules/rolldown')) {
+  execSync('npm ci --include=dev --include=optional --ignore-scripts --no-dry-run', {
+    stdio: ['ignore', process.stderr, process.stderr],
+  });
+}
+const { build } = await import('rolldown');
+const { dts } = await import('rolldown-plugin-dts');
 
 const dir = 'dist/package';
 
@@ -146,7 +155,13 @@ await build([
     ...common,
     input: adapters,
     plugins: [adapterCore, dts()],
-    output: { dir, entryFileNames: '[name].mjs', chunkFileNames: '[name].mjs' },
+    output: {
+      dir,
+      entryFileNames: '[name].mjs',
+      chunkFileNames: '[name].mjs',
+      // vitest 3 extends its own Assertion. TypeScript must read that first, or drops our matchers.
+      banner: ({ name }) => (name === 'vitest.d' ? "import 'vitest';" : ''),
+    },
   },
 ]);
 

@@ -2,14 +2,13 @@
  * `main.js [NODE…]`: installs the package as users do, in a folder of its own
  * outside of this one, and uses it there, with this Node and with the given ones. Takes what is
  * committed, needs Git and the npm registry, and ends at the first thing that fails, with what it
- * printed.
+ * printed. versions.ts tries other package managers, and other versions of the optional peers.
  */
 
-import { spawnSync } from 'node:child_process';
-import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { firstLock, programIn, requireTurns } from './first-lock.ts';
+import { createProject, fail, place, requireQuietInstall, run } from './place.ts';
 
 /** What the check itself uses, in the versions that it was written for. */
 const tools = {
@@ -39,58 +38,6 @@ const compilations = [
   ['typescript-5', 'service.ts', { ...strict, module: 'commonjs' }],
   ['typescript', 'simulation.test.mts', { ...strict, module: 'nodenext', lib: ['esnext', 'dom'] }],
 ] as const;
-
-const place = mkdtempSync(join(tmpdir(), 'lockmesh-package-'));
-process.on('exit', () => rmSync(place, { recursive: true, force: true }));
-
-/** Without what the npm that runs this program has set for it; and quick. */
-const env = {
-  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^npm_/i.test(name))),
-  ...{ npm_config_audit: 'false', npm_config_fund: 'false', npm_config_prefer_offline: 'true' },
-};
-
-/** Runs one command in a folder of `place`, and ends the program when it fails. */
-function run(folder: string, command: string, ...args: readonly string[]): string {
-  const began = performance.now();
-  const cwd = join(place, folder);
-  const { error, status, stdout, stderr } = spawnSync(command, args, {
-    cwd,
-    env,
-    encoding: 'utf8',
-  });
-  const seconds = ((performance.now() - began) / 1_000).toFixed(1).padStart(5);
-  const line = `${seconds} s  ${folder}: ${[command, ...args].join(' ').replaceAll(place, '…')}`;
-  if (status === 0) {
-    console.log(`ok     ${line}`);
-    return stdout + stderr;
-  }
-  console.log(`FAILED ${line}\n${stdout ?? ''}${stderr ?? ''}${error?.message ?? ''}`);
-  process.exit(1);
-}
-
-function fail(why: string): never {
-  console.log(`FAILED ${why}`);
-  process.exit(1);
-}
-
-/** Makes a project with the programs of users. */
-function createProject(folder: string, devDependencies: Readonly<Record<string, string>>): void {
-  cpSync('test/install/user', join(place, folder), { recursive: true });
-  const project = { name: folder, private: true, devDependencies };
-  writeFileSync(join(place, folder, 'package.json'), JSON.stringify(project));
-}
-
-/**
- * lockmesh must have no install script that npm asks users to approve.
- *
- * @param printed what npm printed when it installed lockmesh alone
- */
-function requireQuietInstall(folder: string, printed: string): void {
-  if (/install-scripts|deprecated/.test(printed)) fail(`npm warns in ${folder}:\n${printed}`);
-  const { packages } = JSON.parse(readFileSync(join(place, folder, 'package-lock.json'), 'utf8'));
-  const scripted = Object.keys(packages).filter((name) => packages[name].hasInstallScript);
-  if (scripted.length > 0) fail(`These have an install script: ${scripted.join(', ')}`);
-}
 
 /** With `--no`, npx never installs a package of this name from the registry. */
 function runCommand(folder: string, args: string, wanted: RegExp): void {
@@ -132,31 +79,32 @@ function useMetrics(client: string, other: string): void {
 }
 
 run('.', 'git', 'clone', '--quiet', process.cwd(), 'clone');
-run('clone', 'npm', 'ci');
-runCommand('clone', 'keygen', /^\w{64}\n/);
-const [packed] = JSON.parse(run('clone', 'npm', 'pack', '--json', '--silent'));
-const tarball = join(place, 'clone', packed.filename);
+// A fresh clone has no bundler yet. Its install must survive the flags, and keep out of the JSON.
+const pack = 'npm pack --dry-run --json 2>../pack.log || { cat ../pack.log; false; }';
+const [packed] = JSON.parse(run('clone', 'sh', '-c', pack));
 console.log(`       ${packed.entryCount} files, ${packed.unpackedSize} bytes unpacked`);
+runCommand('clone', 'keygen', /^\w{64}\n/);
 
-createProject('tarball', {});
-requireQuietInstall('tarball', run('tarball', 'npm', 'install', tarball));
-// The lines of README.md create the project first-lock, and install from a Git URL.
+createProject('git', {});
+requireQuietInstall('git', run('git', 'npm', 'install', `git+file://${join(place, 'clone')}`));
+// The lines of README.md create the project first-lock, and install from a tarball.
 requireQuietInstall('first-lock', run('clone', 'sh', '-ec', firstLock.install));
+const tarball = join(place, 'first-lock', packed.filename);
 cpSync('test/install/user', join(place, 'first-lock'), { recursive: true });
 writeFileSync(join(place, 'first-lock', firstLock.file), programIn(join(place, 'locks')));
-runCommand('first-lock', 'keygen', /^\w{64}\n/);
-runCommand('tarball', 'demo --once', /Safe, in/);
-run('tarball', process.execPath, 'no-metrics.mjs');
+runCommand('git', 'keygen', /^\w{64}\n/);
+runCommand('first-lock', 'demo --once', /Safe, in/);
+run('first-lock', process.execPath, 'no-metrics.mjs');
 
 for (const node of [process.execPath, ...process.argv.slice(2)]) {
   const path = `PATH=${dirname(resolve(node))}`;
   requireTurns(run('first-lock', 'env', path, '/bin/sh', '-c', firstLock.start));
-  for (const folder of ['tarball', 'first-lock']) {
+  for (const folder of ['git', 'first-lock']) {
     run(folder, node, 'take-a-lock.mjs');
     run(folder, node, 'take-a-lock.cjs');
   }
-  run('tarball', node, 'shared-server.mjs');
-  run('tarball', node, 'ask-the-command.mjs');
+  run('first-lock', node, 'shared-server.mjs');
+  run('first-lock', node, 'ask-the-command.mjs');
 }
 
 createProject('tools', tools);

@@ -26,7 +26,8 @@ describe('dist/package', () => {
 });
 
 describe('package.json', () => {
-  const { files, scripts } = JSON.parse(textOf('package.json'));
+  const manifest = JSON.parse(textOf('package.json'));
+  const { files, scripts, version } = manifest;
 
   /** Whether the package has the file at `path`. */
   function isShipped(path: string): boolean {
@@ -47,6 +48,21 @@ describe('package.json', () => {
     });
     expect(links).toContain('docs/internals/traces.md');
     expect(links.filter((link) => !isShipped(link) || !exists(link))).toEqual([]);
+  });
+
+  // npm resolves each entry of peerDependencies, also an optional one, and even `*` can fail. It
+  // ignores a name that is only in peerDependenciesMeta, which pnpm and Yarn read as any version.
+  test('has no optional peer that can block an install', () => {
+    expect(manifest.peerDependencies).toBeUndefined();
+    const names = ['@prometheus-io/client', 'fast-check', 'prom-client', 'vitest'];
+    const optional = Object.fromEntries(names.map((name) => [name, { optional: true }]));
+    expect(manifest.peerDependenciesMeta).toEqual(optional);
+  });
+
+  test('has the version of the lock file, and of each tarball in the manual', () => {
+    expect(JSON.parse(textOf('package-lock.json')).version).toBe(version);
+    const manual = ['README.md', ...filesIn('docs', '.md')].map(textOf).join('');
+    expect([...new Set(manual.match(/(?<=lockmesh-)[\d.]+(?=\.tgz)/g))]).toEqual([version]);
   });
 
   // npm warns of them, also of `prepare` where a package is no registry's. `postprepare` does the
