@@ -160,7 +160,7 @@ await build([
       entryFileNames: '[name].mjs',
       chunkFileNames: '[name].mjs',
       // vitest 3 extends its own Assertion. TypeScript must read that first, or drops our matchers.
-      banner: ({ name }) => (name === 'vitest.d' ? "import 'vitest';" : ''),
+      postBanner: ({ fileName }) => (fileName === 'vitest.d.mts' ? "import 'vitest';" : ''),
     },
   },
 ]);

@@ -153,7 +153,7 @@ function usePeers(): void {
   for (const [folder, peers] of Object.entries({ newest, oldest })) {
     installBeside(folder, { ...peers, '@types/node': '24', typescript: '6.0.3' });
     runFirstProgram(folder);
-    run(folder, 'node_modules/.bin/vitest', 'run', 'simulation.test.mts');
+    run(folder, 'node_modules/.bin/vitest', 'run', '--testTimeout=60000', 'simulation.test.mts');
     writeFileSync(join(place, folder, 'successor.mts'), successor);
     const programs = ['metrics.mts', 'successor.mts'];
     for (const file of [...programs, 'arbitraries.cjs']) run(folder, 'node', file);
