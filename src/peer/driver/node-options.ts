@@ -26,11 +26,13 @@ export function nodeOptionsOf(
   };
 }
 
-function fixedIdsOf({ addresses, listen, mesh, ownUrl }: ResolvedOptions): FixedIdsOptions {
+function fixedIdsOf({ addresses, id, listen, mesh, ownUrl }: ResolvedOptions): FixedIdsOptions {
   // Only other peers dial a voter's own url, and they cannot use one that means "this machine".
   const isOwnUsable = !meansThisMachine(ownUrl) || [...addresses.values()].every(meansThisMachine);
   const urls = mesh.voters.map((voter) => addresses.get(voter) ?? (isOwnUsable ? ownUrl : ''));
-  return { addresses: urls.map((url) => (isShareable(url) ? url : '')), listens: listen !== null };
+  // A peer without `id` and `voters` listens for observers, and expects no other voter (rule 16.6).
+  const listens = listen !== null && (id !== 'local' || ownUrl !== '');
+  return { addresses: urls.map((url) => (isShareable(url) ? url : '')), listens };
 }
 
 /** Unlike `isLoopback`, this takes a url, and is true for `0.0.0.0` and `[::]`, too. */

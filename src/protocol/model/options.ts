@@ -32,7 +32,7 @@ export interface NodeOptions extends MeshOptions {
 export interface FixedIdsOptions {
   /** The url of each of `voters`, or `''`. Other peers receive them. */
   readonly addresses: readonly string[];
-  /** Whether other peers can dial this peer (rule 16.6). */
+  /** Whether the voters of an earlier mesh may dial this peer (rule 16.6). */
   readonly listens: boolean;
 }
 
