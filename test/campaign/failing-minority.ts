@@ -12,6 +12,9 @@ const quick: Partial<PlanMesh> = {
   latency: { kind: 'uniform', leastUs: 100, mostUs: 3_000 },
 };
 
+/** A story fills a queue with at most so many claims. */
+const shortQueueMax = 10;
+
 /** The check `survival` judges the races. It excuses a blocked holder, so the story judges that. */
 export const minorityFails: Story = {
   goal: 'a holder passed a round that had not ended',
@@ -23,7 +26,9 @@ export const minorityFails: Story = {
     const minority = random.shuffled(sim.nodes.slice(0, voters)).slice(0, replicas - quorum);
     const holder = nodes.find((node) => !minority.includes(node)) ?? nodes[0];
     await run.pass(1.3, 1.5);
-    await random.pick([race, race, blockHolder, overtake, releaseInPart])(run, holder, minority);
+    const drawn = random.pick([race, race, blockHolder, overtake, releaseInPart]);
+    const fills = mesh.limits.waitersMax <= shortQueueMax && random.chance(0.5);
+    await (fills ? blockHolder : drawn)(run, holder, minority);
     await run.pass(2, 2.5);
   },
 };
@@ -50,6 +55,7 @@ async function race(run: Run, _holder: SimNode, minority: readonly SimNode[]) {
 /**
  * The holder blocks its event loop from the grant on. Later the minority asks, and fails. An older
  * claim has reached one voter, and keeps that vote until the voter learns of the grant (rule 5.11).
+ * If queues are short, that voter is full instead, and its refusal arrives after the grant (5.2).
  */
 async function blockHolder(run: Run, holder: SimNode, minority: readonly SimNode[]) {
   const { mesh, random, sim } = run;
@@ -57,12 +63,17 @@ async function blockHolder(run: Run, holder: SimNode, minority: readonly SimNode
   const [reached] = others;
   const member = sim.nodes.slice(mesh.voters).findLast((node) => node !== holder);
   const older = member ?? minority[0];
-  const blockMs = run.leases(0.6, 0.7);
+  const { waitersMax } = mesh.limits;
+  const isFull = reached !== undefined && waitersMax <= shortQueueMax;
+  const blockMs = run.leases(isFull ? 0.68 : 0.6, 0.7);
   const onGrant = (lock: Lock): void => {
     holder.pause(blockMs);
     void run.pass(2, 2).then(() => run.check('survival', lock.held, `${holder.id} has lost x`));
   };
-  if (older !== undefined) {
+  if (isFull) {
+    stall(run, reached, sim.nodes, 0.06);
+    for (let count = 0; count < waitersMax; count++) run.ask(reached, 0, { giveUpMs: 40 });
+  } else if (older !== undefined) {
     const missed = sim.nodes.filter((node) => node !== older && node !== reached);
     stall(run, older, missed, 0.04);
     run.ask(older, 0);

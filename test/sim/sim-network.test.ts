@@ -49,6 +49,16 @@ describe('sim.link()', () => {
     expect(witnessed).toContain('a link was closed for a gap in its frames');
   });
 
+  test.each(['b', 'c'])('drops the commit to %s, whether it votes first or last', async (id) => {
+    await runSim(shortLease, async (sim) => {
+      const drop = sim.link('a', id).drop('commit');
+      const sent = sim.at('commit sent', { node: 'a', with: id });
+      await Promise.all([sent, sim.node('a').peer.acquire('x')]);
+      await sim.sleep(2_000);
+      expect(drop.count).toBe(1);
+    });
+  });
+
   test('breaks', async () => {
     await runSim({}, async (sim) => {
       sim.link('a', 'b').break();

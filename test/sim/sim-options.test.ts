@@ -3,7 +3,7 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { protocolVersions } from '../../src/protocol/wire/version.ts';
+import { coreVersion } from '../../src/protocol/wire/version.ts';
 import { runSim, type Sim, swarm } from '../../src/sim/index.ts';
 import { fewest } from '../../src/sim/run/fewest.ts';
 import { formatToken, parseToken } from '../../src/sim/run/sim-token.ts';
@@ -81,10 +81,11 @@ describe('runSim() refuses', () => {
     ],
     ['faults that are none', { faults: 'many' }, 'plan must be an object, received "many"'],
     ['a token that is none', { replay: 'seed 7' }, 'the token must come from a failure report'],
+    ['a token of the third release', { replay: 'sim1-v3-00000000-1' }, 'another version'],
     ['a token of another version', { replay: 'sim1-00000000-1' }, 'another version of lockmesh'],
     [
       'a token of other options',
-      { replay: `sim1-v${protocolVersions.max}-00000000-1` },
+      { replay: `sim1-v${coreVersion}-00000000-1` },
       'nodes, peer, network, faults',
     ],
   ])('%s', async (_, options, message) => {

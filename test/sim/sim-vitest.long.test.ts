@@ -5,7 +5,7 @@
 
 import { execFile } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
-import { protocolVersions } from '../../src/protocol/wire/version.ts';
+import { coreVersion } from '../../src/protocol/wire/version.ts';
 import { simTest } from '../../src/sim/vitest.ts';
 import { root } from '../tidy/sources.ts';
 
@@ -69,7 +69,7 @@ describe('simTest()', () => {
   });
 
   test('is skipped when a run of other options is to be repeated', async () => {
-    const token = `sim1-v${protocolVersions.max}-00000000-1`;
+    const token = `sim1-v${coreVersion}-00000000-1`;
     const { code, output } = await run(example, { LOCKMESH_SIM_REPLAY: token });
     expect(output).toContain('1 skipped');
     expect(code).toBe(0);

@@ -26,7 +26,7 @@ export interface TraceStart extends TraceHead {
   readonly type: 'start';
   /** The version of the format. */
   readonly version: number;
-  /** The highest protocol version of the core. Only such a core can replay it. 2 if absent. */
+  /** The version of the core's behaviour. Only such a core can replay it. 2 if absent. */
   readonly protocol?: number;
   /** The options of the core. They may contain the urls of voters, but no secrets. */
   readonly options: NodeOptions;

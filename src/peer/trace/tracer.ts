@@ -3,7 +3,7 @@
  */
 
 import type { Time } from '../../protocol/model/input.ts';
-import { protocolVersions } from '../../protocol/wire/version.ts';
+import { coreVersion } from '../../protocol/wire/version.ts';
 import type { TraceHead, TraceRecord } from '../api/trace-record.ts';
 import type {
   CoreEnd,
@@ -17,7 +17,7 @@ import { hideInInput, hideInOutput } from './hide-records.ts';
 /**
  * Raise this if the format changes, and keep reading the older formats. Formats 1 and 2 have the
  * same fields, and format 3 adds inputs, outputs and messages. If the core answers an input in
- * another way, raise `protocolVersions.max` instead: then stored traces are not replayed.
+ * another way, raise `coreVersion` instead: then stored traces are not replayed.
  */
 export const traceVersion = 3;
 
@@ -45,7 +45,7 @@ export class Tracer implements StepWatcher {
 
   onStart(core: WatchedCore, { options, time }: CoreStart): void {
     const head = this.#head(core, time);
-    const protocol = protocolVersions.max;
+    const protocol = coreVersion;
     this.#sink.take({ ...head, type: 'start', version: traceVersion, protocol, options });
   }
 

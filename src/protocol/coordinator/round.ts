@@ -201,11 +201,6 @@ export function isDropped(reply: VoterReply | undefined): boolean {
   return reply?.vote === null && (reply.answer === 'busy' || reply.answer === 'overloaded');
 }
 
-/** Like `isDropped`, or the refusal of a non-blocking round may be on its way. */
-export function mayBeDropped({ patience, replies }: Round, index: number): boolean {
-  return patience === 'try' ? !replies[index]?.vote : isDropped(replies[index]);
-}
-
 const noHolders: readonly Holder[] = [];
 
 /** On one link, only another refusal replaces `busy`: the try has failed at that voter. */

@@ -35,7 +35,6 @@ import {
   isCommitted,
   isDropped,
   isUnconditional,
-  mayBeDropped,
   type Phase,
   prepareOf,
   type Round,
@@ -149,7 +148,7 @@ export class Rounds {
     this.prepare(round);
   }
 
-  /** Rule 5.2. A voter without the entry gets PREPARE: its vote helps to keep the lock. */
+  /** Announces a grant to all voters, because each further vote helps to keep the lock. */
   commit(round: Round): void {
     round.phase = {
       state: 'committed',
@@ -159,10 +158,10 @@ export class Rounds {
     this.#scheduleLoss(round);
     const commit: Message = { type: 'commit', round: round.number, token: round.token };
     for (const index of round.voters.indexes) {
-      if (mayBeDropped(round, index)) this.#prepareAt(round, index);
-      else this.#post(index, commit);
-      // The holder may block its event loop, so the missing votes cannot wait (rule 5.11).
       const vote = round.replies[index]?.vote;
+      // Only a vote shows that the voter keeps the entry. A refusal may be on its way (rule 5.2).
+      this.#post(index, vote ? commit : prepareOf(round));
+      // The holder may block its event loop, so the missing votes cannot wait (rule 5.11).
       if (!vote || !isUnconditional(vote))
         this.#context.sendAtOnce(this.#context.voters.voterAt(index));
     }
@@ -263,11 +262,7 @@ export class Rounds {
     const reply = setAnswer(round, index, reason);
     reply.ahead = holders.length;
     reply.holders = holders;
-    if (isCommitted(round)) {
-      // The refusal has crossed the COMMIT, which found no entry (rule 5.2).
-      if (isDropped(reply)) this.#prepareAt(round, index);
-      return null;
-    }
+    if (isCommitted(round)) return null;
     this.#countAnswers(round);
     const why = refusal(round);
     if (why !== null) this.unanswered.answer(round.number, this.#context.at.listened);

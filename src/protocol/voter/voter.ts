@@ -226,6 +226,11 @@ export class Voter {
       outdateVotes(behind);
       this.#answers.review(behind, noStamp, now);
     }
+    // A round may have been granted while its answer was lost with the last link (rule 3.5).
+    for (const round of rounds) {
+      const entry = this.sessions.entryOf(from, round);
+      if (entry !== undefined && !isCommitted(entry)) entry.answer = 'nothing';
+    }
   }
 
   /** Call before `onLive` if an omitted round may only have left this voter (rule 12.6). */
@@ -285,8 +290,10 @@ export class Voter {
 
   /** Repeats the answer and all notices, because they may have been lost with a link. */
   #prepareAgain(entry: Entry, message: Prepare, now: TimeMs): void {
+    // The news of a grant crosses the answer. A second one would cost a frame per lock (rule 3.5).
+    const isGrant = message.committed && !isCommitted(entry) && message.token === entry.token;
+    if (!isGrant) entry.answer = 'nothing';
     entry.token = greater(entry.token, message.token);
-    entry.answer = 'nothing';
     // Only a YIELD clears INQUIRE.
     entry.notices &= notice.inquire;
     if (message.committed && isDowngrade(entry, message)) this.#downgrade(entry, now);

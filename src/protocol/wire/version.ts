@@ -21,6 +21,14 @@ export interface VersionRange {
 
 export const protocolVersions: VersionRange = Object.freeze({ min: 2, max: 3 });
 
+/**
+ * The version of the core's behaviour, which traces and replay tokens name. Raise it if the core
+ * answers an input in another way than the last release. Up to 3, it was `protocolVersions.max`.
+ *
+ * - 4: each voter that has not voted gets a committed PREPARE at a grant (rule 5.2).
+ */
+export const coreVersion = 4;
+
 /** The highest version in both ranges; `undefined` if they do not overlap. */
 export function commonVersion(ours: VersionRange, theirs: VersionRange): number | undefined {
   const highest = Math.min(ours.max, theirs.max);

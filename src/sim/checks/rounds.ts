@@ -70,7 +70,7 @@ export class Rounds extends Checker {
 
   #onSent(core: CoreView, message: Message): void {
     if (message.type === 'abort') this.#decide(core, message.round, 'aborted');
-    if (message.type !== 'commit') return;
+    if (message.type !== 'commit' && !(message.type === 'prepare' && message.committed)) return;
     this.#decide(core, message.round, 'granted');
     const claim = core.byNumber.get(message.round);
     if (claim?.state !== 'waiting') return;

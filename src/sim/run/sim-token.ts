@@ -2,16 +2,16 @@
  * The token that repeats a run: which options it belongs to, the seed, and which of the faults were
  * left in.
  *
- *     sim1-v3-0f3c9a21-7-1ab   protocol, fingerprint, seed, faults as bits; the last two in base 36
+ *     sim1-v4-0f3c9a21-7-1ab   version, fingerprint, seed, faults as bits; the last two in base 36
  */
 
-import { protocolVersions } from '../../protocol/wire/version.ts';
+import { coreVersion } from '../../protocol/wire/version.ts';
 import { refuse } from '../refusals.ts';
 
-/** With another protocol, the same seed gives another run, which may pass by chance. */
-const tokenVersion = protocolVersions.max;
+/** With another core, the same seed gives another run, which may pass by chance. */
+const tokenVersion = coreVersion;
 
-/** A token without a protocol is from version 2. */
+/** A token without a version is from version 2. */
 const tokenShape = /^sim1-(?:v(\d+)-)?([0-9a-f]{8})-([0-9a-z]{1,11})(?:-([0-9a-z]{1,200}))?$/;
 
 /** The contents of a token: they identify one run of a scenario. */

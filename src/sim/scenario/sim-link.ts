@@ -5,7 +5,7 @@ import type { Message } from '../../protocol/model/message.ts';
 import { numberOf, wordOf } from '../refusals.ts';
 import type { RunState } from '../run/run-state.ts';
 import type { Link, Tap } from '../world/link.ts';
-import { messageTypes } from '../world/point.ts';
+import { messageTypes, typesIn } from '../world/point.ts';
 
 /** The type of a protocol message between peers. */
 export type SimMessageType = Message['type'];
@@ -141,7 +141,7 @@ export class SimLink {
     const parsed = parseFrame(bytes);
     // Handshakes and the messages of programs always pass.
     if (!parsed.ok) return bytes;
-    const types = parsed.frame.messages.map(({ type }) => type);
+    const types = typesIn(parsed.frame);
     return this.#drops.some((drop) => drop.takes(types)) ? null : bytes;
   }
 }

@@ -7,7 +7,7 @@
 import { printable } from '../../peer/api/printable.ts';
 import { isRecord } from '../../peer/options/option-checks.ts';
 import { timeMs, wallMs } from '../../protocol/model/ids.ts';
-import { protocolVersions } from '../../protocol/wire/version.ts';
+import { coreVersion } from '../../protocol/wire/version.ts';
 import { Answers } from '../checks/answers.ts';
 import type { OnViolation } from '../checks/checker.ts';
 import { startCheckers } from '../checks/checkers.ts';
@@ -294,7 +294,7 @@ class Replay {
 }
 
 function startsOtherCore(event: PeerEvent): boolean {
-  return event.type === 'start' && (event.protocol ?? 2) !== protocolVersions.max;
+  return event.type === 'start' && (event.protocol ?? 2) !== coreVersion;
 }
 
 function failsAgain({ input }: PeerEvent & { type: 'end' }, { core }: Running): string {

@@ -3,7 +3,7 @@
 import type { CoreEnd, CoreStart, WatchedCore } from '../../peer/runtime/runtime.ts';
 import { hideInInput, hideInOutput } from '../../peer/trace/hide-records.ts';
 import { traceVersion } from '../../peer/trace/tracer.ts';
-import { protocolVersions } from '../../protocol/wire/version.ts';
+import { coreVersion } from '../../protocol/wire/version.ts';
 import type { Host } from '../world/host.ts';
 import type { SeenFault, SeenStep, World, WorldListener } from '../world/world.ts';
 import { mergeTraces } from './merge.ts';
@@ -32,7 +32,7 @@ export class TraceRecorder implements WorldListener {
   onStart(host: Host, core: WatchedCore, { options, time }: CoreStart): void {
     this.#latest.set(host, core);
     const head = this.#nextHead(host, core, time);
-    const protocol = protocolVersions.max;
+    const protocol = coreVersion;
     this.#events.push({ type: 'start', version: traceVersion, protocol, options, ...head });
   }
 

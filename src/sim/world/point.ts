@@ -4,7 +4,7 @@
  * any other event.
  */
 
-import type { Message } from '../../protocol/model/message.ts';
+import type { Frame, Message } from '../../protocol/model/message.ts';
 import { type Host, nodeOfPeer } from './host.ts';
 import type { SeenStep, WorldListener } from './world.ts';
 
@@ -74,6 +74,18 @@ export const pointNames: readonly Point[] = [
   'mark asked',
 ];
 
+/**
+ * The types by which a scenario names the messages of a frame. A voter that has not voted learns of
+ * a grant by a committed PREPARE (rule 5.2). After LIVE, that message only repeats a round (3.4).
+ */
+export function typesIn({ messages }: Frame): readonly Message['type'][] {
+  const isRepeated = messages.some(({ type }) => type === 'live');
+  return messages.flatMap((message) => {
+    const commits = message.type === 'prepare' && message.committed && !isRepeated;
+    return commits ? ['prepare', 'commit'] : message.type;
+  });
+}
+
 /** One passing of a point. */
 export interface Passing {
   readonly point: Point;
@@ -120,7 +132,7 @@ export class Points implements WorldListener {
     if (input.type === 'link-up') pass('link up', input.peer);
     if (input.type === 'link-down') pass('link down', input.peer);
     if (input.type === 'frame') {
-      for (const { type } of input.frame.messages) pass(`${type} delivered`, input.peer);
+      for (const type of typesIn(input.frame)) pass(`${type} delivered`, input.peer);
     }
     for (const output of outputs) {
       if (output.type === 'granted') pass('all votes in');
@@ -129,7 +141,7 @@ export class Points implements WorldListener {
       else if (output.type === 'unlink') pass('link down', output.peer);
       else if (output.type === 'persist') pass('mark asked');
       else if (output.type === 'frame') {
-        for (const { type } of output.frame.messages) pass(`${type} sent`, output.to);
+        for (const type of typesIn(output.frame)) pass(`${type} sent`, output.to);
       }
     }
   }

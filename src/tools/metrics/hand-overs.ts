@@ -78,7 +78,8 @@ export class HandOvers {
       if (message.committed) this.onGrant(asked, message.token, now);
       return;
     }
-    if (message.type === 'commit') this.onGrant(claim, message.token, now);
+    const commits = message.type === 'commit' || (message.type === 'prepare' && message.committed);
+    if (commits) this.onGrant(claim, message.token, now);
     if (message.type === 'release') this.onRelease(claim, message.token, now);
     if (message.type === 'release' || message.type === 'abort') rounds.delete(message.round);
   }

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { protocolVersions } from '../../../src/protocol/wire/version.ts';
+import { coreVersion } from '../../../src/protocol/wire/version.ts';
 import * as sim from '../../../src/sim/index.ts';
 import { storyOf } from '../../../src/sim/trace/story.ts';
 import { isOfPeer, type Trace } from '../../../src/sim/trace/trace-event.ts';
@@ -12,7 +12,7 @@ import { isOfPeer, type Trace } from '../../../src/sim/trace/trace-event.ts';
 function asOther(trace: Trace, peers: string): Trace {
   return trace.map((event) => {
     const isOther = event.type === 'start' && peers.includes(event.peer);
-    return isOther ? { ...event, protocol: protocolVersions.max + 1 } : event;
+    return isOther ? { ...event, protocol: coreVersion + 1 } : event;
   });
 }
 
