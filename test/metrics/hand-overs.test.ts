@@ -1,6 +1,7 @@
-/** The timer of hand-overs keeps only the newest names. */
+/** The timer of hand-overs sees each grant, and keeps only the newest names. */
 
 import { expect, test } from 'vitest';
+import { runSim, type Trace } from '../../src/sim/index.ts';
 import { HandOvers } from '../../src/tools/metrics/hand-overs.ts';
 
 const claimOn = (name: string) => {
@@ -26,4 +27,23 @@ test('a stream of new names costs a hot lock no sample', () => {
 
 test('a name is forgotten after 10,000 others', () => {
   expect(samplesAmong(10_000)).toEqual([]);
+});
+
+test.each(['b', 'c'])('%s sees a grant, whether it votes first or last', async (id) => {
+  let trace: Trace = [];
+  let token = 0;
+  await runSim({ trace: (recorded) => (trace = recorded) }, async (sim) => {
+    const lock = await sim.node('a').peer.acquire('hot');
+    token = lock.token;
+    await sim.sleep(100);
+    await lock.release();
+    await sim.sleep(100);
+  });
+  const samples: number[] = [];
+  const handOvers = new HandOvers((ms) => samples.push(ms));
+  for (const event of trace) {
+    if (event.type === 'step' && event.peer === id) handOvers.onInput(event.input, 7);
+  }
+  handOvers.onGrant(claimOn('hot'), token + 1, 10);
+  expect(samples).toEqual([3]);
 });
