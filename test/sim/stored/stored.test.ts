@@ -15,6 +15,15 @@ import { Disk } from '../../harness/world.ts';
 const releases = [
   { commit: '7da2199', format: 1, state: { incarnation: 385782594600072, mark: 385782611009588 } },
   { commit: '40e1636', format: 2, state: { incarnation: 385782594257020, mark: 385782616522804 } },
+  {
+    commit: '4c293409',
+    format: 3,
+    state: {
+      incarnation: 386555964547294,
+      mark: 386555988205652,
+      kept: { state: { configuration: { leaseMs: 2_000, members: true, voters: [...'abc'] } } },
+    },
+  },
 ];
 
 function recordsByPlace(text: string): Record<string, unknown> {
@@ -30,8 +39,13 @@ describe.each(releases)('what $commit stored', ({ commit, format, state }) => {
     readFileSync(new URL(`${commit}/${name}`, import.meta.url));
 
   describe.each([
-    // Three voters and a member make each kind of call. Then c restarts.
-    { name: 'peers', grants: 18, holders: 'abmc', processes: ['a', 'b', 'c', 'c#2', 'm'] },
+    // Three voters and a member make each kind of call. Then c restarts. Format 3 also has jobs.
+    {
+      name: 'peers',
+      grants: format < 3 ? 18 : 24,
+      holders: 'abmc',
+      processes: ['a', 'b', 'c', 'c#2', 'm'],
+    },
     // a holds x and is paused, b gets x and crashes, c gets x, and the scenario throws.
     { name: 'simulation', grants: 3, holders: 'abc', processes: ['a', 'b', 'c'] },
   ])('the trace of $name', ({ name, grants, holders, processes }) => {
@@ -54,8 +68,10 @@ describe.each(releases)('what $commit stored', ({ commit, format, state }) => {
       }
     });
 
-    test('passes by its recorded outputs, and the report says so', () => {
+    test('passes, and the report says if only its recorded outputs were judged', () => {
       const report = sim.checkTrace(sim.readTrace(text));
+      expect(report).toMatchObject({ findings: [], grants });
+      if (format === 3 && report.compared > 0) return;
       expect({ ...report, notReplayed: report.notReplayed.toSorted() }).toEqual({
         ...{ findings: [], compared: 0, grants, notReplayed: processes },
         unjudged: [expect.stringContaining('judged by their recorded outputs')],
@@ -64,7 +80,8 @@ describe.each(releases)('what $commit stored', ({ commit, format, state }) => {
 
     test('fails if its tokens do not increase', () => {
       const changed = text.replace(/("type":"granted"[^}]*"token":)\d+/g, '$11');
-      expect(sim.checkTrace(sim.readTrace(changed)).findings[0]?.check).toBe('tokens');
+      const { findings, notReplayed } = sim.checkTrace(sim.readTrace(changed));
+      expect(findings[0]?.check).toBe(notReplayed.length > 0 ? 'tokens' : 'replay');
     });
   });
 
@@ -89,7 +106,7 @@ describe.each(releases)('what $commit stored', ({ commit, format, state }) => {
     expect(trace.map(({ type }) => type)).toContain('fault');
   });
 
-  test('the state file gives its incarnation and its mark', async () => {
+  test('the state file gives what the voter has saved', async () => {
     const disk = new Disk();
     disk.bytes = read('a.state');
     const voters = { a: 'ws://127.0.0.1:1', b: 'ws://127.0.0.1:2', c: 'ws://127.0.0.1:3' };
@@ -98,8 +115,8 @@ describe.each(releases)('what $commit stored', ({ commit, format, state }) => {
   });
 });
 
-test('a replay token of the releases is refused with the reason, and nothing runs', async () => {
-  // Both releases print this token if the scenario throws with these options.
+test('a replay token of wire 2 is refused with the reason, and nothing runs', async () => {
+  // The first two releases print this token if the scenario throws with these options.
   const options = { peer: { lease: 1_000 }, faults: sim.swarm({ for: 3_000 }) };
   const replay = 'sim1-c1fd45cc-1-0';
   const running = sim.runSim({ ...options, replay }, () => expect.fail('the scenario ran'));
