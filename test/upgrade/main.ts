@@ -3,7 +3,8 @@
  * all of them work. Then voters are rolled back, until the mesh has all versions. Then all are
  * killed and start again. A second mesh runs scheduled jobs through the same upgrade. The programs
  * of each release must also work with today's code. Last, options change in rolling updates.
- * With `--rollouts`, only that last part runs, in all its variants.
+ * With `--rollouts`, only that last part runs, in all its variants. promises.ts has the slower
+ * checks, and those of the releases with `discover`.
  */
 
 import assert from 'node:assert/strict';
@@ -38,8 +39,9 @@ const today: Version = {
 };
 
 const { values } = parseArgs({ options: { rollouts: { type: 'boolean', default: false } } });
-console.log(`Building the releases ${releases.map(({ commit }) => commit).join(' and ')}`);
-const built = await Promise.all(releases.map(build));
+const early = releases.filter(({ canDiscover }) => !canDiscover);
+console.log(`Building the releases ${early.map(({ commit }) => commit).join(' and ')}`);
+const built = await Promise.all(early.map(build));
 if (!values.rollouts) await requireUpgrades();
 await requireRollouts(built, values.rollouts);
 

@@ -16,7 +16,7 @@ import {
 import { join } from 'node:path';
 import ts from 'typescript';
 import { projectRoot } from '../project-root.ts';
-import { type BuiltRelease, compilerFile, run } from './released.ts';
+import { type BuiltRelease, compilerFile, run, runnerFile } from './released.ts';
 
 /** The modules of the package, with the lists of their exports. A release may lack a module. */
 const modules = {
@@ -30,26 +30,33 @@ const modules = {
   'lockmesh/sim/vitest': 'exports-sim-vitest.txt',
 } as const;
 
-/** What is copied from the released version: its programs, and the test that runs them. */
-const copied = ['examples', 'test/examples.integration.test.ts', 'test/tidy', 'vitest.config.ts'];
+/** What is copied from the released version: its programs, and the lists of its exports. */
+const copied = ['examples', 'test/tidy', 'vitest.config.ts'];
 
 /** @throws {Error} what does not work, as the compiler or the test says it */
 export async function requirePrograms(release: BuiltRelease): Promise<void> {
-  const { folder: released, skipped } = release;
+  const folder = await requireTypes(release);
+  const test = 'test/examples.integration.test.ts';
+  cpSync(join(release.folder, test), join(folder, test));
+  const pattern = `^${release.skipped.map((name) => `(?!.*${name})`).join('')}`;
+  await run(process.execPath, [runnerFile, 'run', test, '--reporter=dot', '-t', pattern], folder);
+}
+
+/** The part that runs no program. @returns the folder with the compiled examples */
+export async function requireTypes(release: BuiltRelease): Promise<string> {
+  const released = release.folder;
   requireScripts(released);
   const folder = join(released, 'programs');
   mkdirSync(join(folder, 'exports'), { recursive: true });
   for (const path of copied) cpSync(join(released, path), join(folder, path), { recursive: true });
-  linkPackages(folder);
+  linkPackages(folder, projectRoot());
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ type: 'module' }));
   writeExports(folder);
   writeComparison(folder);
   shareTypes(release);
   writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify(configOfPrograms));
   await run(process.execPath, [compilerFile, '-p', folder], folder);
-  const runner = join(projectRoot(), 'node_modules/vitest/vitest.mjs');
-  const options = ['--reporter=dot', '-t', `^${skipped.map((name) => `(?!.*${name})`).join('')}`];
-  await run(process.execPath, [runner, 'run', 'examples', ...options], folder);
+  return folder;
 }
 
 const configOfPrograms = {
@@ -64,14 +71,14 @@ const configOfPrograms = {
   include: ['examples', 'exports'],
 };
 
-/** The packages of the project, and the project itself. */
-function linkPackages(folder: string): void {
+/** Links the packages of the project, and the folder `lockmesh` under that name. */
+export function linkPackages(folder: string, lockmesh: string): void {
   const root = projectRoot();
   mkdirSync(join(folder, 'node_modules'));
   for (const name of readdirSync(join(root, 'node_modules'))) {
     symlinkSync(join(root, 'node_modules', name), join(folder, 'node_modules', name));
   }
-  symlinkSync(root, join(folder, 'node_modules/lockmesh'));
+  symlinkSync(lockmesh, join(folder, 'node_modules/lockmesh'));
 }
 
 /** Writes one program for each module, which names all that the released version exports. */

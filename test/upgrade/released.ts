@@ -14,11 +14,13 @@ export interface Release {
   readonly commit: string;
   /** Whether its peers answer observers. */
   readonly canReport: boolean;
+  /** Whether it has `discover`, and records of jobs. */
+  readonly canDiscover: boolean;
   /** The folder of ids.ts, input.ts and output.ts. */
   readonly model: string;
   /** The folder of events.ts. */
   readonly api: string;
-  /** The tests of its examples that today's code need not pass, as patterns. */
+  /** The tests of its examples that main.ts leaves to promises.ts, as patterns. */
   readonly skipped: readonly string[];
 }
 
@@ -32,6 +34,7 @@ export const releases: readonly Release[] = [
   {
     commit: '7da2199',
     canReport: false,
+    canDiscover: false,
     model: 'src/protocol',
     api: 'src/peer',
     // What examples/simulate.ts prints has the wording of messages, which may change. And leader.ts
@@ -41,6 +44,15 @@ export const releases: readonly Release[] = [
   {
     commit: '40e1636',
     canReport: true,
+    canDiscover: false,
+    model: 'src/protocol/model',
+    api: 'src/peer/api',
+    skipped: [],
+  },
+  {
+    commit: '4c293409',
+    canReport: true,
+    canDiscover: true,
     model: 'src/protocol/model',
     api: 'src/peer/api',
     skipped: [],
@@ -54,11 +66,17 @@ const linesMax = 40;
 const runMsMax = 100_000;
 
 export const compilerFile: string = join(projectRoot(), 'node_modules/typescript/bin/tsc');
+export const runnerFile: string = join(projectRoot(), 'node_modules/vitest/vitest.mjs');
 
 /** Runs a program to its end. @throws {Error} with what it printed, unless it ends with 0 */
-export async function run(file: string, args: readonly string[], cwd: string): Promise<void> {
+export async function run(
+  file: string,
+  args: readonly string[],
+  cwd: string,
+  timeout: number = runMsMax,
+): Promise<void> {
   try {
-    await promisify(execFile)(file, args, { cwd, timeout: runMsMax });
+    await promisify(execFile)(file, args, { cwd, timeout });
   } catch (error) {
     const { stdout = '', stderr = '' } = error as { stdout?: string; stderr?: string };
     const printed = `${stdout}${stderr}`.trim().split('\n').slice(0, linesMax).join('\n');
@@ -66,14 +84,26 @@ export async function run(file: string, args: readonly string[], cwd: string): P
   }
 }
 
-export async function build(release: Release): Promise<BuiltRelease> {
-  const root = projectRoot();
-  await requireHistory(root, release.commit);
+/** @returns a new folder, which is removed when this process ends */
+export function temporaryFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'lockmesh-released-'));
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+  return folder;
+}
+
+/** @returns a new folder with the files of the release */
+export async function unpack({ commit }: Release): Promise<string> {
+  await requireHistory(projectRoot(), commit);
+  const folder = temporaryFolder();
   const archive = join(folder, 'released.tar');
-  await run('git', ['archive', '--output', archive, release.commit], root);
+  await run('git', ['archive', '--output', archive, commit], projectRoot());
   await run('tar', ['-xf', archive], folder);
+  return folder;
+}
+
+export async function build(release: Release): Promise<BuiltRelease> {
+  const root = projectRoot();
+  const folder = await unpack(release);
   const quietly = ['--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund'];
   await run('npm', ['ci', '--omit=dev', ...quietly], folder);
   // A release that bundles msgpackr has it among its development dependencies.

@@ -1,0 +1,68 @@
+/**
+ * The tests of releases that may fail with today's package. Any other failure is a break: mend the
+ * package. CHANGELOG.md has the upgrade step for each difference.
+ */
+
+/** Only these kinds of difference are accepted. */
+type Kind =
+  | 'a corrected wrong result'
+  | 'a refused set-up that could give two holders'
+  | 'a closed way in'
+  | 'the inner structure of a snapshot'
+  | 'a refused replay token'
+  | 'a job without the lock of its name';
+
+export interface Difference {
+  readonly commits: readonly string[];
+  readonly file: string;
+  /** The beginnings of the names of the tests. Each must fail as it was released. */
+  readonly tests: readonly string[];
+  readonly kind: Kind;
+  readonly reason: string;
+  /** Replacements in the file. With them, the tests must pass. */
+  readonly edits: readonly (readonly [before: string, after: string])[];
+}
+
+const replayToken = {
+  tests: ['is skipped when a run of other options is to be repeated'],
+  kind: 'a refused replay token',
+  reason: 'A seed gives another run with wire 3, so a token of wire 2 would repeat nothing.',
+  edits: [['sim1-00000000-1', 'sim1-v3-00000000-1']],
+} as const;
+
+export const differences: readonly Difference[] = [
+  { commits: ['7da2199'], file: 'test/sim/sim-vitest.integration.test.ts', ...replayToken },
+  { commits: ['40e1636'], file: 'test/sim/sim-vitest.long.test.ts', ...replayToken },
+  {
+    commits: ['7da2199'],
+    file: 'test/sim/sim-steps.test.ts',
+    tests: ['lets signs of life pass'],
+    kind: 'a corrected wrong result',
+    reason:
+      'A voter was unreachable after half a lease of silence. So a busy process lost its links ' +
+      'and its locks within its lease. A link now lasts for a whole lease.',
+    edits: [['sim.sleep(4_000)', 'sim.sleep(10_000)']],
+  },
+  {
+    commits: ['40e1636'],
+    file: 'test/cli/locks.long.test.ts',
+    tests: ['locks tells leaders, readers, permits and cached locks apart'],
+    kind: 'a corrected wrong result',
+    reason: 'The candidate of an election counted as a waiting call, although no caller waited.',
+    edits: [['/and 1 call waits', '/and 0 calls wait']],
+  },
+  {
+    commits: ['40e1636'],
+    file: 'test/cli/locks.long.test.ts',
+    tests: ['locks does not show the finished run of a job as held'],
+    kind: 'a job without the lock of its name',
+    reason: 'A record remembers the run. To hold the lock of that name, take it inside the work.',
+    edits: [
+      ['const [{ name }] = JSON', 'const locks = JSON'],
+      [
+        "(await run(['locks', name], env)).stdout).toContain('b has finished this run.'",
+        'locks).toEqual([]',
+      ],
+    ],
+  },
+];

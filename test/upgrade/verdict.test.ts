@@ -1,0 +1,22 @@
+/** The list of accepted differences excuses only what it names, and cannot grow stale. */
+
+import { expect, test } from 'vitest';
+import { judge } from './verdict.ts';
+
+const accepted = [{ file: 'page.test.ts', tests: ['opens'] }];
+const failed = { file: 'page.test.ts', name: 'opens on loopback', errors: ['401'] };
+
+test('a listed test may fail', () => {
+  expect(judge([failed], accepted)).toEqual({ differing: [failed], faults: [] });
+});
+
+test.each([{ name: 'closes' }, { name: '' }, { file: 'b.test.ts' }])('%j may not', (other) => {
+  const { faults } = judge([failed, { ...failed, ...other }], accepted);
+  expect(faults).toEqual([expect.stringContaining('401')]);
+});
+
+test('a listed test that passes, or does not run, is a fault', () => {
+  for (const results of [[{ ...failed, errors: [] }], []]) {
+    expect(judge(results, accepted).faults).toEqual([expect.stringContaining('no longer differs')]);
+  }
+});
