@@ -3,6 +3,8 @@
  * package. CHANGELOG.md has the upgrade step for each difference.
  */
 
+import { runSim } from 'lockmesh/sim';
+
 /** Only these kinds of difference are accepted. */
 type Kind =
   | 'a corrected wrong result'
@@ -23,11 +25,13 @@ export interface Difference {
   readonly edits: readonly (readonly [before: string, after: string])[];
 }
 
+const failure = await runSim({}, () => Promise.reject(new Error('for a token'))).catch(String);
+const tokenStart = /sim1-v\d+/.exec(String(failure))?.[0];
 const replayToken = {
   tests: ['is skipped when a run of other options is to be repeated'],
   kind: 'a refused replay token',
-  reason: 'A seed gives another run with wire 3, so a token of wire 2 would repeat nothing.',
-  edits: [['sim1-00000000-1', 'sim1-v3-00000000-1']],
+  reason: 'A seed gives another run with another core, so an old token would repeat nothing.',
+  edits: [['sim1-00000000-1', `${tokenStart}-00000000-1`]],
 } as const;
 
 export const differences: readonly Difference[] = [
@@ -42,6 +46,14 @@ export const differences: readonly Difference[] = [
       'A voter was unreachable after half a lease of silence. So a busy process lost its links ' +
       'and its locks within its lease. A link now lasts for a whole lease.',
     edits: [['sim.sleep(4_000)', 'sim.sleep(10_000)']],
+  },
+  {
+    commits: ['40e1636'],
+    file: 'test/cli/trace.long.test.ts',
+    tests: ['trace --check --skew 5 --without tokens'],
+    kind: 'a corrected wrong result',
+    reason: 'The command said that nothing is wrong, although it had left out a check.',
+    edits: [['1 grants checked: nothing is wrong', '1 grants checked: no finding in what was']],
   },
   {
     commits: ['40e1636'],

@@ -22,7 +22,7 @@ export function judge(
       const found = failed.filter((each) => each.file === file && each.name.startsWith(start));
       for (const result of found) differing.add(result);
       if (found.length > 0) continue;
-      faults.push(`${file}: "${start}" no longer differs. Remove it from differences.ts.`);
+      faults.push(`${file}: "${start}" no longer differs. Remove it from the list.`);
     }
   }
   for (const { file, name, errors } of failed.filter((result) => !differing.has(result))) {
