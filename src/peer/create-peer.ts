@@ -5,12 +5,13 @@
 import type { PeerOptions } from './api/options.ts';
 import type { Peer } from './api/peer.ts';
 import { Log } from './events/log.ts';
-import { optionWarnings } from './events/option-warnings.ts';
+import { warnOfOptions } from './events/option-warnings.ts';
 import { MeshPeer } from './mesh-peer.ts';
 import { isClusterWorker, withWorkerAdvice } from './options/cluster-worker.ts';
 import { mustCheckClients } from './options/resolve-access.ts';
 import type { Source } from './options/resolve-discovery.ts';
 import { type ResolvedOptions, resolveOptions } from './options/resolve-options.ts';
+import { peerParts } from './peer-parts.ts';
 import { newIdentity } from './runtime/identity.ts';
 import { NodeRuntime, type NodeRuntimeOptions } from './runtime/node-runtime.ts';
 import type { Listener } from './runtime/transport.ts';
@@ -52,11 +53,21 @@ export async function createPeer(options?: PeerOptions): Promise<Peer> {
     const watcher = trace === null ? null : new Tracer(await openSink(trace, traceLimits));
     const isAlone = options?.voters === undefined && resolved.discovery === null;
     const runtime = new NodeRuntime({ ...network, stateFile, watcher, isAlone });
-    return await MeshPeer.open(resolved, runtime, optionWarnings(options ?? {}, resolved));
+    return await startPeer(options ?? {}, resolved, runtime);
   } catch (error) {
     await port?.close();
     throw error;
   }
+}
+
+export async function startPeer(
+  given: PeerOptions,
+  resolved: ResolvedOptions,
+  runtime: NodeRuntime,
+): Promise<Peer> {
+  const peer = await MeshPeer.open(resolved, runtime);
+  warnOfOptions(given, resolved, (warning) => peerParts.get(peer)?.warner.warn(warning));
+  return peer;
 }
 
 interface Network extends Pick<NodeRuntimeOptions, 'discovery' | 'transport'> {

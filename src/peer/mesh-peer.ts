@@ -5,7 +5,6 @@
 import { assert, unreachable } from '../protocol/model/assert.ts';
 import type { Election, ElectOptions, LeaderWork } from './api/election.ts';
 import { ConfigError, type LockmeshError } from './api/errors.ts';
-import type { PeerWarning } from './api/events.ts';
 import type {
   AcquireAnyOptions,
   AcquireOptions,
@@ -188,11 +187,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
    *
    * @throws {ConfigError} when it cannot listen, or use the state file
    */
-  static async open(
-    options: ResolvedOptions,
-    runtime: Runtime,
-    warnings: readonly PeerWarning[] = [],
-  ): Promise<MeshPeer> {
+  static async open(options: ResolvedOptions, runtime: Runtime): Promise<MeshPeer> {
     const peer = new MeshPeer(options, runtime, await DurableState.load(runtime.storage, options));
     try {
       await peer.#core.start();
@@ -204,7 +199,6 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     }
     peer.#log.write('info', 'Started', { url: peer.url });
     peer.#rollout.onNews();
-    for (const warning of warnings) peer.#warner.warn(warning);
     if (options.mesh.voters.length === 2) peer.#warner.warn(twoVotersWarning());
     if (options.tls !== null && isForServersOnly(options.tls)) {
       peer.#warner.warn(certificateWarning());

@@ -16,7 +16,7 @@ afterEach(() => {
   syncBuiltinESMExports();
 });
 
-/** What a peer on a machine with these interfaces learns. Nothing listens, and nothing is dialled. */
+/** What a peer on a machine with these interfaces learns. No socket is opened. */
 function answerOf(discover: unknown, { host = 'localhost', hosts = '' } = {}) {
   const ips = {
     lo: '127.0.0.1 10.0.0.9',
@@ -105,7 +105,7 @@ test.runIf(process.geteuid?.() === 0)('a peer that gives up root keeps its file'
   expect(discovery.isHidden).toBe(false);
 });
 
-test('peers that cannot restore their files lose their locks, and return once they can', async () => {
+test('peers that cannot restore their files lose their locks, and later return', async () => {
   const discover = temporaryFolder();
   const all = [await start({ discover }), await start({ discover })];
   const locks = await Promise.all(all.map(({ peer }) => peer.acquire(peer.id)));

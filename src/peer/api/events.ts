@@ -33,7 +33,8 @@ export type VoterState = 'voting' | 'recovering' | 'unreachable';
  *   connection.
  * - `mesh-options`: the mesh options of this peer have not been in force for 10 min, or have kept
  *   it from working for 30 s. The message says what to do. It comes again each hour. Or this voter
- *   does not vote, because a voter that cannot link has other options.
+ *   does not vote, because a voter that cannot link has other options. Or one of several voters has
+ *   the default id.
  * - `no-list`: the source in `discover` fails. No mesh can form, and new instances may not join.
  * - `no-quorum`: too few voters vote, for some or all names. The message says which voters are
  *   missing, and why. It comes after about 3 s, again after a minute, and then more rarely.

@@ -1,19 +1,26 @@
 /** Warns of options that are valid, but unsafe in most deployments. */
 
 import type { PeerWarning } from '../api/events.ts';
-import type { PeerOptions } from '../api/options.ts';
+import type { ListenServer, PeerOptions } from '../api/options.ts';
 import { isGeneratedKey } from '../options/generated-key.ts';
-import { isPrivate } from '../options/resolve-access.ts';
+import { isLoopback, isPrivate } from '../options/resolve-access.ts';
 import type { ResolvedOptions } from '../options/resolve-options.ts';
 
 /** A shorter text has too few values, even if it is random. */
 const keyLengthMin = 16;
 
-export function optionWarnings(given: PeerOptions, resolved: ResolvedOptions): PeerWarning[] {
-  return [
-    ...(lacksDiscover(given) ? [aloneWarning] : []),
-    ...(exposesWeakSecret(resolved) ? [weakSecretWarning] : []),
-  ];
+export function warnOfOptions(
+  given: PeerOptions,
+  resolved: ResolvedOptions,
+  warn: (warning: PeerWarning) => void,
+): void {
+  const { listen, mesh, secrets, tls } = resolved;
+  if (lacksDiscover(given)) warn(aloneWarning);
+  if (mesh.voters.length > 1 && mesh.voters.some((id) => id === 'local')) warn(defaultIdWarning);
+  // A listener proves that it knows each secret before the client proves anything.
+  if (listen === null || !secrets.some(isWeak)) return;
+  if ('server' in listen) whenExposed(listen.server, () => warn(weakSecretWarning));
+  else if (!isPrivate(listen) && !tls?.ca) warn(weakSecretWarning);
 }
 
 /** As with `discover: process.env.PEERS`, if that variable is not set. */
@@ -32,10 +39,23 @@ const aloneWarning: PeerWarning = {
     "must run alone, set id: 'local' and voters: { local: '' }.",
 };
 
-/** A listener proves that it knows each secret before the client proves anything. */
-function exposesWeakSecret({ listen, secrets, tls }: ResolvedOptions): boolean {
-  if (listen === null || isPrivate(listen) || ('port' in listen && tls?.ca)) return false;
-  return secrets.some((secret) => secret.length < keyLengthMin || !isGeneratedKey(secret));
+/** A peer without `id` and `voters` waits for no other voter (rule 16.6). */
+const defaultIdWarning: PeerWarning = {
+  type: 'mesh-options',
+  message:
+    'The list of voters has the default id local. If that voter restarts without voters, as in ' +
+    'a rollback, it can grant locks that other peers hold. Replace it by a voter with another id.',
+};
+
+function isWeak(secret: string): boolean {
+  return secret.length < keyLengthMin || !isGeneratedKey(secret);
+}
+
+/** Calls back if the server listens beyond loopback. The application may start it later. */
+function whenExposed(server: ListenServer['server'], then: () => void): void {
+  const place = server.address();
+  if (place === null) server.once('listening', () => whenExposed(server, then));
+  else if (typeof place === 'object' && !isLoopback(place.address)) then();
 }
 
 const weakSecretWarning: PeerWarning = {

@@ -87,7 +87,7 @@ function folderOf(text: string): string {
     /[\p{Cc}\u200b\u200e\u200f\u202a-\u202e\u2060\ufeff]|\s(?=\/|#\s|$)/u.exec(text) ?? [];
   if (slip === undefined) return resolve(text);
   const wanted = 'a path without a hidden character, a comment, or a space at the end of a name';
-  const cure = `Remove ${describeValue(slip)} and any comment. An env file needs LF as its line end`;
+  const cure = `Remove ${describeValue(slip)} and any comment. Save env files with LF line ends`;
   return refuse('discover', wanted, `${describeValue(text)}. ${cure}`);
 }
 

@@ -82,9 +82,9 @@ export class OwnAddresses {
     const [common] = list.flatMap((address) => this.#interfaces.get(address) ?? []);
     if (common !== undefined) {
       return (
-        `lists this peer at ${common.ip}, on the interface ${common.name}. Many machines can have ` +
-        'that address. List each instance at an address of its own. If no other machine has ' +
-        `this one, set listen.host to ${common.ip}`
+        `lists this peer at ${common.ip}, on the interface ${common.name}. Many machines ` +
+        'can have that address. List each instance at an address of its own. If no other ' +
+        `machine has this one, set listen.host to ${common.ip}`
       );
     }
     if (!extra.some((address) => this.#own.includes(address))) return undefined;

@@ -2,9 +2,7 @@
 
 import type { PeerOptions } from '../../../peer/api/options.ts';
 import type { Peer } from '../../../peer/api/peer.ts';
-import { createPeer, openDiscovery } from '../../../peer/create-peer.ts';
-import { optionWarnings } from '../../../peer/events/option-warnings.ts';
-import { MeshPeer } from '../../../peer/mesh-peer.ts';
+import { createPeer, openDiscovery, startPeer } from '../../../peer/create-peer.ts';
 import { resolveOptions } from '../../../peer/options/resolve-options.ts';
 import type { DiscoverySource } from '../../../peer/runtime/discovery-source.ts';
 import { newIdentity } from '../../../peer/runtime/identity.ts';
@@ -24,11 +22,7 @@ export async function joinMesh(options: PeerOptions): Promise<Peer> {
   const { discovery: all, transport } = await openDiscovery(source, resolved);
   const discovery = source.kind === 'folder' ? all : offerOnlyListed(all);
   const rest = { stateFile: null, watcher: null, isAlone: false };
-  return MeshPeer.open(
-    resolved,
-    new NodeRuntime({ discovery, transport, ...rest }),
-    optionWarnings(options, resolved),
-  );
+  return startPeer(options, resolved, new NodeRuntime({ discovery, transport, ...rest }));
 }
 
 /**
