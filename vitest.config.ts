@@ -2,6 +2,7 @@ import { defineConfig, type ViteUserConfig } from 'vitest/config';
 
 const quick = ['test/**/*.test.ts'];
 const long = ['test/**/*.long.test.ts'];
+const slow = ['test/**/*.slow.test.ts'];
 
 const config: ViteUserConfig = defineConfig({
   test: {
@@ -12,9 +13,11 @@ const config: ViteUserConfig = defineConfig({
     testTimeout: 60_000,
     hookTimeout: 60_000,
     projects: [
-      { extends: true, test: { name: 'quick', include: quick, exclude: long } },
+      { extends: true, test: { name: 'quick', include: quick, exclude: [...long, ...slow] } },
       // Searches, swarms and whole programs, for .ci/run.
       { extends: true, test: { name: 'long', include: long } },
+      // Limits at their real size, and earlier releases, for .ci/run --all.
+      { extends: true, test: { name: 'slow', include: slow } },
     ],
   },
 });

@@ -44,6 +44,14 @@ A round that reaches too few voters keeps their votes, so two such rounds block 
 - aheadAt(reply) === 0
 + aheadAt(reply) < 0`),
   },
+  {
+    wrong: /^a does not hold/m,
+    ...parseBug(`holder-misses-a-lost-vote: check holder-gets-a-lost-vote, rules 3.5
+A vote that was lost with its link is not repeated if the round has been granted since.
+@ src/protocol/voter/voter.ts
+- if (entry !== undefined && !isCommitted(entry)) entry.answer = 'nothing';
++ if (entry?.answer === 'queued') entry.answer = 'nothing';`),
+  },
 ];
 
 const ofDiscovery = [
