@@ -12,7 +12,8 @@ type Kind =
   | 'a closed way in'
   | 'the inner structure of a snapshot'
   | 'a refused replay token'
-  | 'a job without the lock of its name';
+  | 'a job without the lock of its name'
+  | 'superseded by a later release';
 
 export interface Difference {
   readonly commits: readonly string[];
@@ -21,6 +22,8 @@ export interface Difference {
   readonly tests: readonly string[];
   readonly kind: Kind;
   readonly reason: string;
+  /** The time for each test of the file before the edits, if the listed tests never end. */
+  readonly timeoutMs?: number;
   /** Replacements in the file. With them, the tests must pass. */
   readonly edits: readonly (readonly [before: string, after: string])[];
 }

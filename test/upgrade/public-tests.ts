@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import ts from 'typescript';
 
-/** A file may also reach the package as a command, in an example, or in a program that it writes. */
+/** A file may also reach the package as a command, in an example, or in a written program. */
 const namesPackage =
   /dist\/(package|examples)\b|node_modules\/lockmesh|(from |import\(|require\()'lockmesh[\w/-]*'/;
 

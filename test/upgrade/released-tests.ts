@@ -9,6 +9,7 @@ import { type Difference, differences } from './differences.ts';
 import { linkPackages } from './programs.ts';
 import { entryAt, publicTests, sourcesIn } from './public-tests.ts';
 import { type Release, run, runnerFile, unpack } from './released.ts';
+import { superseded } from './superseded.ts';
 import { judge, type Result } from './verdict.ts';
 
 const runMsMax = 1_200_000;
@@ -42,10 +43,10 @@ export async function checkTests(
   replacePackage(folder);
   compile(folder, [...examples, ...files.flatMap((file) => tests.get(file) ?? [])]);
 
-  const accepted = differences.filter(({ commits, file }) => {
+  const accepted = [...differences, ...superseded].filter(({ commits, file }) => {
     return commits.includes(release.commit) && isChosen(file);
   });
-  const results = await confirm(folder, await runTests(folder, files), accepted);
+  const results = await confirm(folder, await runFirst(folder, files, accepted), accepted);
   const { differing, faults } = judge(results, accepted);
   faults.push(...(await checkEdits(folder, accepted, differing)));
 
@@ -62,6 +63,26 @@ export async function checkTests(
   return { count: results.length + programs.length, faults };
 }
 
+async function runFirst(
+  folder: string,
+  files: readonly string[],
+  accepted: readonly Difference[],
+): Promise<Result[]> {
+  const restores = accepted.flatMap(({ file, timeoutMs }) => {
+    if (timeoutMs === undefined) return [];
+    const text = read(folder, file);
+    write(
+      folder,
+      file,
+      `(await import('vitest')).vi.setConfig({ testTimeout: ${timeoutMs} });${text}`,
+    );
+    return () => write(folder, file, text);
+  });
+  const results = await runTests(folder, files);
+  for (const restore of restores) restore();
+  return results;
+}
+
 /** A test must pass once it is edited, so an accepted difference hides no second one. */
 async function checkEdits(
   folder: string,
@@ -71,12 +92,12 @@ async function checkEdits(
   for (const { file, edits } of accepted) {
     for (const [before, after] of edits) {
       const text = read(folder, file);
-      assert(text.includes(before), `${file} lacks "${before}". Correct differences.ts.`);
+      assert(text.includes(before), `${file} lacks "${before}". Correct the edit.`);
       write(folder, file, text.split(before).join(after));
     }
   }
   const results = await confirm(folder, await runAgain(folder, differing), []);
-  return judge(results, []).faults.map((fault) => `After the edits of differences.ts: ${fault}`);
+  return judge(results, []).faults.map((fault) => `After the edits: ${fault}`);
 }
 
 /**
