@@ -37,14 +37,14 @@ test('beyond the limit, only calls among the lost times fail, and only for a whi
   await job.call(2 * due);
   for (let at = 1; at <= 100_000; at++) {
     expect(await job.call(hourAt(at))).toBe('new');
-    if (at === 80_000) expect(await job.call(hourAt(100))).toBe('done');
   }
-  expect(job.sizes).toHaveLength(18);
-  for (const time of [hourAt(100), hourAt(100) + 1]) expect(await job.call(time)).toBe('no-room');
-  for (let at = 20_000; at < 100_000; at += 500) expect(await job.call(hourAt(at))).toBe('done');
+  expect(job.sizes).toHaveLength(17);
+  const lost = hourAt(99_000);
+  for (const time of [lost, lost + 1]) expect(await job.call(time)).toBe('no-room');
+  for (let at = 500; at <= 80_000; at += 500) expect(await job.call(hourAt(at))).toBe('done');
   for (const verdict of ['no-room', 'new']) {
     job.now += dayMs;
-    expect([await job.call(job.wall), await job.call(hourAt(100))]).toEqual(['new', verdict]);
+    expect([await job.call(job.wall), await job.call(lost)]).toEqual(['new', verdict]);
   }
   expect(job.sizes.reduce((sum, size) => sum + size)).toBeLessThan(4_000);
 }, 300_000);

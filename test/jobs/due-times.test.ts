@@ -61,3 +61,12 @@ test('clocks that were a year ahead stop no fire once they are corrected', async
   job.wallAtZero = due;
   expect(await job.call(due)).toBe('new');
 });
+
+test('a daily catch-up of 60 days runs none of them again', async () => {
+  const job = new RecordedJob();
+  for (const verdict of ['new', 'done', 'done', 'done']) {
+    for (let day = 1; day <= 60; day++) expect(await job.call(due - day * dayMs)).toBe(verdict);
+    await job.call(job.wall);
+    job.now += dayMs;
+  }
+});

@@ -33,11 +33,21 @@ describe('a fire with a due time', () => {
   test('is refused if full voters may have lost it, and the job goes on', async () => {
     const { world, a, b, job } = await threeWithJob({ limits: { recordsMax: 2 } });
     const timeAt = (at: number): number => due - 1_000 * at ** 3;
-    for (let at = 50; at > 0; at--) expect(await job.fire([a], timeAt(at))).toBe(1);
-    const error = await world.run(errorOf(job.call(b, timeAt(50))));
+    for (let at = 70; at > 0; at--) expect(await job.fire([a], timeAt(at))).toBe(1);
+    const error = await world.run(errorOf(job.call(b, timeAt(70))));
     expect(error).toMatchObject({ code: 'ERR_OVERLOADED', names: ['job'] });
-    expect(String(error)).toContain('it may have run already');
-    expect([await job.fire([b, a], timeAt(51)), await job.fire([b, a], due)]).toEqual([1, 1]);
+    expect(String(error)).toContain('could run twice');
+    expect([await job.fire([b, a], timeAt(71)), await job.fire([b, a], due)]).toEqual([1, 1]);
+  });
+
+  test('in the future is refused if full voters cannot keep it, and never runs twice', async () => {
+    const { world, a, b, job } = await threeWithJob({ limits: { recordsMax: 1 } });
+    const times = Array.from({ length: 64 }, (_, at) => due + 3_000_000 - 40_000 * at);
+    for (const time of times) expect(await job.fire([a], time)).toBe(1);
+    const error = await world.run(errorOf(job.call(a, due + 100_000)));
+    expect(error).toMatchObject({ code: 'ERR_OVERLOADED' });
+    expect(await job.fire([a], due - 1_000)).toBe(1);
+    for (const time of times) expect(await job.fire([b], time)).toBe(0);
   });
 
   test('far in the future warns, runs once, and blocks no later fire', async () => {

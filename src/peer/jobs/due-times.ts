@@ -3,7 +3,7 @@
  * regular job needs a few bytes for any number of fires. Each call reads the job's record, so that
  * has only the latest series. The others move to pages, which are records that expire.
  *
- *     the job's record ──16 series at once──▶ a page ──over a day later──▶ forgotten
+ *     the job's record ──its older series───▶ a page ──over a day later──▶ forgotten
  *                                               └──no room──▶ only their range is known
  */
 
@@ -40,8 +40,8 @@ export const noDueTimes: DueTimes = { series: [], ranges: [], horizon: 0 };
 /** So many past series stay, and so many in the future. Peers without pages guarantee both. */
 const stayingMax = 32;
 
-/** So only one fire in so many pays for a page. */
-const movedMin = 16;
+/** Full voters still take a record of this size (rule 14.9). */
+const seriesMax = 2 * stayingMax;
 
 export const pagesMax = 16;
 
@@ -80,25 +80,32 @@ export function withTime(series: readonly Series[], time: number): readonly Seri
   return [...others, [first, time, time - middle]];
 }
 
-/** Moves older series to a page. They have run, so a crash before the next write does no harm. */
-export async function withRoom(times: DueTimes, pages: Pages): Promise<DueTimes> {
+/**
+ * Makes room for `time`, by moving older series to a page. They have run, so a crash before the
+ * next write does no harm.
+ *
+ * @returns `null` if the mesh cannot keep `time`
+ */
+export async function withRoom(
+  times: DueTimes,
+  time: number,
+  pages: Pages,
+): Promise<DueTimes | null> {
+  if (times.series.length < seriesMax) return times;
   const { wall } = pages;
   const past = times.series.filter(([first]) => first <= wall);
-  const future = times.series.filter(([first]) => first > wall);
   const oldest = past.sort((one, other) => one[1] - other[1]).slice(0, -stayingMax);
-  const moved = [...oldest, ...future.slice(0, -stayingMax)];
-  if (moved.length < movedMin) return times;
+  const future = times.series.filter(([first]) => first > wall).slice(0, -stayingMax);
+  if (oldest.length + future.length === 0) return times;
+  const [leftMs, page] = await store([...oldest, ...future], times.ranges, pages);
+  // A lost range in the future would stop the job. So such times stay, and no more of them come.
+  if (page === 'no-room' && future.length > 0 && time > wall) return null;
+  const moved = page === 'no-room' ? oldest : [...oldest, ...future];
+  if (moved.length === 0) return times;
   const horizon = Math.max(horizonAt(times.horizon, wall), Math.min(oldest.at(-1)?.[1] ?? 0, wall));
   const ends = moved.flatMap((each) => each.slice(0, 2));
-  const [leftMs, page] = await store(moved, times.ranges, pages);
-  let ranges = withRange(times.ranges, [leftMs, Math.min(...ends), Math.max(...ends), page]);
-  const dropped = ranges.filter(isPaged).at(-1 - pagesMax);
-  if (dropped !== undefined) {
-    const others = ranges.filter((each) => each !== dropped);
-    ranges = withRange(others, [dropped[0], dropped[1], dropped[2], 'no-room']);
-  }
-  // A lost time in the future must not stop the job.
-  ranges = ranges.map((it) => (isPaged(it) ? it : [it[0], it[1], Math.min(it[2], horizon), it[3]]));
+  const last = Math.min(Math.max(...ends), page === 'no-room' ? wall : Infinity);
+  const ranges = withRange(times.ranges, [leftMs, Math.min(...ends), last, page]);
   return { series: times.series.filter((each) => !moved.includes(each)), ranges, horizon };
 }
 
@@ -124,6 +131,7 @@ async function store(
     if (text === '' || text.length >= pageBytesMax) {
       [leftMs, page, text] = [Math.ceil(pageLife.whole * keepMs), 0, ''];
       while (ranges.some((each) => each[3] === page)) page += 1;
+      if (page === pagesMax) return [leftMs, 'no-room'];
       // A writer reads first (rule 14.1).
       await ask(page);
     }

@@ -16,6 +16,7 @@ import {
   readJobRecord,
   withRun,
 } from './job-record.ts';
+import { noRoomError } from './job-warnings.ts';
 import type { CallStart, RecordAccess } from './record-access.ts';
 import { recordName } from './record-names.ts';
 
@@ -126,9 +127,10 @@ export class JobCall implements FireOfJob {
       return { value: `${token}`, keepMs: job.rememberMs, isHistory: false };
     const before = olderBy(readJobRecord(stored), stored?.ageMs ?? 0);
     const run = { fire, token, wall: this.#setup.wall };
-    this.#written = isOwn
-      ? before
-      : withRun({ ...before, ...(await withRoom(before, this.#pages(lock))) }, run);
+    const addsTime = fire.kind === 'time' && !isOwn;
+    const times = addsTime ? await withRoom(before, fire.value, this.#pages(lock)) : before;
+    if (times === null) throw noRoomError(job.name, fire);
+    this.#written = isOwn ? before : withRun({ ...before, ...times }, run);
     return contentOf(this.#written, job.rememberMs);
   }
 

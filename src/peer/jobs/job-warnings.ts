@@ -29,7 +29,7 @@ export function skippedWarning(job: string, fire: JobFire, reason: Skip): PeerWa
 
 export function noRoomError(job: string, fire: JobFire): OverloadedError {
   const message =
-    `Cannot run ${describeFire(job, fire)}: it may have run already, and the mesh had no room ` +
+    `Cannot run ${describeFire(job, fire)}: it could run twice, because the mesh had no room ` +
     `for the due times around it. A job keeps ${(pagesMax * pageBytesMax) / 1_000} kB of them, ` +
     'within limits.recordsMax and limits.recordBytesMax. Raise these if the voters are full, or ' +
     'spread the fires over several jobs. To run this fire anyway, pass a text';
