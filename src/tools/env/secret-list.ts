@@ -39,7 +39,7 @@ export function parseSecrets(text: string, variable: string): readonly string[] 
 function checkLines(text: string, secrets: readonly string[], variable: string): void {
   const note = text.split('\n').findIndex((line) => isNote(line.trim()));
   if (note >= 0) {
-    const why = `line ${note + 1} is a comment or a note, but it would open the mesh`;
+    const why = `line ${note + 1} is a comment or a note, but each entry would open the mesh`;
     refuseVariable(variable, `${why}. Remove it. To rotate a passphrase, write one line: OLD,NEW`);
   }
   for (const [index, secret] of secrets.entries()) {
