@@ -292,7 +292,8 @@ export class Voter {
   #prepareAgain(entry: Entry, message: Prepare, now: TimeMs): void {
     // The news of a grant crosses the answer. A second one would cost a frame per lock (rule 3.5).
     const isGrant = message.committed && !isCommitted(entry) && message.token === entry.token;
-    if (!isGrant) entry.answer = 'nothing';
+    // A refusal does not apply to a held lock, so a new answer replaces it.
+    if (!isGrant || wasSent(entry, notice.refuse)) entry.answer = 'nothing';
     entry.token = greater(entry.token, message.token);
     // Only a YIELD clears INQUIRE.
     entry.notices &= notice.inquire;
