@@ -80,7 +80,7 @@ describe('without a mesh, doctor reports', () => {
   test('a list without the instance', async () => {
     const service = new Service(calm);
     await service.start({ discover: () => [] });
-    await finds(service.discover, ['✕ no-quorum', '✕ not-listed'], 'headless');
+    await finds(service.discover, ['✕ no-quorum', '✕ not-listed'], 'List every instance');
   });
 
   test('a silent address', async () => {

@@ -3,7 +3,6 @@
  * test/surroundings gives those files to the real tools.
  */
 
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { freePorts } from '../harness/free-ports.ts';
 import { answers, pay, Recipes, terminate } from '../surroundings/recipes.ts';
@@ -43,7 +42,8 @@ test('the server of deploy.md takes a lock, and ends on SIGTERM', async () => {
   const [variables = '', file = ''] = serve.trim().split(' node ');
   const env = Object.fromEntries(variables.split(' ').map((one) => one.split(/=(.*)/)));
   await Recipes.use([], async (recipes) => {
-    const own = { PORT: `${port}`, LOCKMESH_DISCOVER: join(recipes.folder, env.LOCKMESH_DISCOVER) };
+    const folder = env.LOCKMESH_DISCOVER.replace('$HOME', recipes.folder);
+    const own = { PORT: `${port}`, LOCKMESH_DISCOVER: folder };
     const child = recipes.start([file], { ...env, ...own });
     const origin = `http://127.0.0.1:${port}`;
     await answers(`${origin}/readyz`);
