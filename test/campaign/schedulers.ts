@@ -22,6 +22,7 @@ export class Schedulers {
   readonly #processes = new Map<string, SimProcess>();
   /** All instances end with the same fire, whatever their clocks show. */
   #lastDue = Infinity;
+  #beginsAt = -Infinity;
   #callsWork = false;
 
   constructor(terms: Terms) {
@@ -45,6 +46,12 @@ export class Schedulers {
   /** Each instance also calls `runOnce`, at random times. */
   addWork(): this {
     this.#callsWork = true;
+    return this;
+  }
+
+  /** All instances begin with the same fire. Otherwise, their start is a deploy of its own. */
+  beginTogether(): this {
+    this.#beginsAt = Math.max(...this.#terms.sim.nodes.map(({ clock }) => clock.wall));
     return this;
   }
 
@@ -122,7 +129,8 @@ export class Schedulers {
     const phaseMs = isInterval ? wall() % periodMs : 0;
     const habit = isInterval ? 'one' : sim.random.pick(['all', 'one', 'none'] as const);
     const dueAfter = (time: number): number => time - ((time - phaseMs) % periodMs) + periodMs;
-    for (let due = dueAfter(wall()); due <= this.#lastDue; ) {
+    const firstDue = dueAfter(isInterval ? wall() : Math.max(wall(), this.#beginsAt));
+    for (let due = firstDue; due <= this.#lastDue; ) {
       if (wall() < due) await sleep(due - wall() + 3 * random());
       if (signal.aborted || due > this.#lastDue) return;
       if (wall() < due) continue;

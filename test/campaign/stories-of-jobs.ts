@@ -218,7 +218,7 @@ function rollingRestart(isBusy: boolean): Story {
   const play: Story['play'] = async (run, nodes) => {
     const { random, sim } = run;
     const jobs = schedulers(run, 'steady');
-    if (isBusy) jobs.add(named).add(unnamed).addWork();
+    if (isBusy) jobs.add(named).add(unnamed).addWork().beginTogether();
     await during(run, jobs, async () => {
       for (let text = 0; text < 6; text += 1) await jobs.fire(random.pick(nodes), text);
       await run.pass(2, 3);
