@@ -101,7 +101,8 @@ export const superseded: readonly Difference[] = [
       ['} on a and b`', '} in force`'],
       [
         "start('c', { options });\n    const [fault] = await ward.finds(",
-        "start('c', { options });\nconst [fault] = await ward.finds(options.lease ? '! options c' : ",
+        "start('c', { options });\n" +
+          "const [fault] = await ward.finds(options.lease ? '! options c' : ",
       ],
       ["'✕ options c'", "'! options c'"],
       ['[a b c] on a and b', '[a b c] in force'],
