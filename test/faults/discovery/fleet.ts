@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import type { PeerOptions } from '../../../src/peer/api/options.ts';
 import type { Setup } from './instance.ts';
@@ -80,7 +81,7 @@ export class Fleet {
       site.folder,
       (plan.isIdle ? 120_000 : 30_000) + 3 * (discoveryDelay + lease),
     );
-    this.options = { discover: 'billing-peers:7400', discoveryDelay, lease, secret: site.folder };
+    this.options = { discover: 'billing-peers:7400', discoveryDelay, lease, secret: randomUUID() };
   }
 
   /** A time in which a peer that could found a mesh would have done so. */

@@ -1,8 +1,9 @@
 /** The suite `kubernetes`: the Deployment of examples/deploy, unchanged, with default options. */
 
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import { Recipes, secret } from '../../surroundings/recipes.ts';
+import { Recipes } from '../../surroundings/recipes.ts';
 import type { Run } from '../scale-simulated.ts';
 import { search, startControlPlane } from './control-plane.ts';
 import { Kubelet } from './kubelet.ts';
@@ -21,7 +22,7 @@ async function run(recipes: Recipes, site: Site): Promise<string> {
   const program = join(recipes.folder, 'server.mjs');
   const kubelet = new Kubelet({ site, logbook, kubectl, program });
   for (const node of ['node-1', 'node-2', 'node-3']) await kubelet.addNode(node);
-  await kubectl(`create secret generic billing --from-literal=LOCKMESH_SECRET=${btoa(secret)}`);
+  await kubectl(`create secret generic billing --from-literal=LOCKMESH_SECRET=${randomUUID()}`);
 
   const manifest = recipes.read('kubernetes.yaml');
   const wrong = manifest.replace('periodSeconds', 'periodSecs');

@@ -1,6 +1,7 @@
 /** Wrong settings that only a real network shows. Each gets its message, and founds no mesh. */
 
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Fleet } from './fleet.ts';
 import type { Page } from './logbook.ts';
@@ -46,7 +47,7 @@ export const mistakes: Readonly<Record<string, (fleet: Fleet) => Promise<void>>>
     await fleet.coldStart(2);
     await logbook.tell('an instance with a wrong secret comes and goes', 'some locks', async () => {
       const known = logbook.running();
-      await fleet.add(1, { secret: 'the secret of another service' });
+      await fleet.add(1, { secret: randomUUID() });
       const stranger = () => logbook.running().filter((page) => !known.includes(page));
       await warnsInVain(fleet, stranger, 'silent-address', /secret/);
       await logbook.settled(2, stranger());
