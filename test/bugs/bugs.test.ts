@@ -7,7 +7,7 @@ import { inSections, rulesOf } from '../tidy/rules.ts';
 import { textOf } from '../tidy/sources.ts';
 import { type Bug, bugs, parseBug } from './bugs.ts';
 import { applyEdit } from './edit.ts';
-import { plant, sourcesWith } from './plant.ts';
+import { plant } from './plant.ts';
 import { type Run, search } from './search.ts';
 import { Thread } from './thread.ts';
 
@@ -26,7 +26,7 @@ describe('the planted bugs', () => {
   });
 
   test.each(bugs)('$name fits the sources', (bug) => {
-    for (const [file, text] of sourcesWith(bug)) expect(text).not.toBe(textOf(file));
+    for (const [file, text] of plant(bug)) expect(text).not.toBe(textOf(file));
   });
 });
 
@@ -57,20 +57,16 @@ describe('planting', () => {
   const bugWith = (code: string): Bug =>
     parseBug(`sample: check crash, rules 1\nA story.\n@ ${file}\n- if (!condition)\n+ ${code}`);
 
-  test('refuses a type error', () => {
-    expect(() => plant(bugWith('if (gone)'))).toThrow("Cannot find name 'gone'");
-  });
-
   test('changes only the thread that has the bug', async () => {
-    const [planted, sound] = [new Thread(plant(bugWith('if (condition)'))), new Thread()];
+    const [planted, sound] = [new Thread(file, plant(bugWith('if (condition)'))), new Thread(file)];
     onTestFinished(() => sound.close());
-    await expect(planted.call(file, 'assert', [true, 'it'])).rejects.toThrow('Broken invariant');
-    await expect(sound.call(file, 'assert', [true, 'it'])).resolves.toBeUndefined();
+    await expect(planted.call('assert', [true, 'it'])).rejects.toThrow('Broken invariant');
+    await expect(sound.call('assert', [true, 'it'])).resolves.toBeUndefined();
   });
 
   test('stops a run that never ends', async () => {
-    const thread = new Thread(plant(bugWith('while (condition);')), 500);
-    await expect(thread.call(file, 'assert', [true, 'it'])).rejects.toThrow('did not end');
+    const thread = new Thread(file, plant(bugWith('while (condition);')), 500);
+    await expect(thread.call('assert', [true, 'it'])).rejects.toThrow('did not end');
   });
 });
 

@@ -17,7 +17,7 @@ import type { Edit } from './edit.ts';
 
 export interface Bug {
   readonly name: string;
-  /** The check of the campaign that must find the bug, or `explorer`. */
+  /** The check of the campaign that must find the bug, `traces` or `explorer`. */
   readonly check: string;
   /** The rules or sections of protocol.md that the bug breaks. */
   readonly rules: readonly string[];

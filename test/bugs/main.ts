@@ -1,4 +1,4 @@
-/** `npm run bugs`: shows that the campaign finds each planted bug. See CONTRIBUTING.md. */
+/** `npm run bugs`: shows that the campaign or a trace finds each planted bug. */
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -25,22 +25,26 @@ const { values: flags, positionals: names } = parseArgs({
     workers: { type: 'string', default: '2' },
   },
 });
+const [campaign, traces] = ['test/campaign/failure-of.ts', 'test/bugs/failing-trace.ts'];
 const seedsFile = join(projectRoot(), 'test/bugs/seeds.json');
 const searchedCount = flags.search ? countOf('seeds') : 0;
-const chosen = names.length > 0 ? names.map(bugNamed) : bugs.filter(isForCampaign);
+const chosen = names.length > 0 ? names.map(bugNamed) : bugs.filter(isPlayedHere);
 const queue = chosen.values();
 const found: Bug[] = [];
 /** Many bugs share a seed, which runs without a bug only once. */
 const soundRuns = new Map<number, ReturnType<Run>>();
+/** The traces have no chance in them. This seed stands for playing them all. */
+const allTraces = 0;
 
 await Promise.all(Array.from({ length: countOf('workers') }, work));
 printTable();
 process.exitCode = found.length === chosen.length ? 0 : 1;
 
 async function work(): Promise<void> {
-  const thread = new Thread();
+  const sound = { campaign: new Thread(campaign), traces: new Thread(traces) };
   const withoutBug: Run = (seed) => {
-    const run = soundRuns.get(seed) ?? campaignIn(thread)(seed);
+    const run =
+      soundRuns.get(seed) ?? runIn(seed === allTraces ? sound.traces : sound.campaign)(seed);
     soundRuns.set(seed, run);
     return run;
   };
@@ -48,34 +52,42 @@ async function work(): Promise<void> {
     const result = await tryBug(bug, withoutBug).catch((error) => `BROKEN: ${error.message}`);
     console.log(`${bug.name.padEnd(34)} ${bug.check.padEnd(14)} ${result}`);
   }
-  await thread.close();
+  await Promise.all([sound.campaign.close(), sound.traces.close()]);
 }
 
 async function tryBug(bug: Bug, withoutBug: Run): Promise<string> {
-  const thread = new Thread(plant(bug));
+  const changes = plant(bug);
+  // The compiler is slow, so it checks only a new bug. check-types.slow.test.ts checks them all.
+  if (flags.search) (await import('./check-types.ts')).checkTypes(changes);
+  const isForTraces = bug.check === 'traces';
+  const seeds = new Set(isForTraces ? [allTraces] : seedsOf(bug));
+  if (seeds.size === 0) return 'NO SEED: run with --search';
+  const thread = new Thread(isForTraces ? traces : campaign, changes);
+  const finding = await search(bug.check, seeds, { withBug: runIn(thread), withoutBug });
+  await thread.close();
+  if (finding.seed !== null) {
+    found.push(bug);
+    if (flags.search && !isForTraces) record(bug, finding.seed);
+  }
+  return describe(finding);
+}
+
+function seedsOf(bug: Bug): readonly number[] {
   const recorded = readSeeds()[bug.name];
   const isOfDiscovery = bug.rules.some((rule) => rule.startsWith('13') || rule === '14.7');
   const from = isOfDiscovery ? discoverySeeds.from : 1;
   const range = Array.from({ length: searchedCount }, (_, at) => from + at);
   const searched = range.filter((seed) => titleOf(seed).includes(flags.story));
-  const seeds = new Set(recorded === undefined ? searched : [recorded, ...searched]);
-  if (seeds.size === 0) return 'NO SEED: run with --search';
-  const finding = await search(bug.check, seeds, { withBug: campaignIn(thread), withoutBug });
-  await thread.close();
-  if (finding.seed !== null) {
-    found.push(bug);
-    if (flags.search) record(bug, finding.seed);
-  }
-  return describe(finding);
+  return recorded === undefined ? searched : [recorded, ...searched];
 }
 
 /** test/explore/mutants.long.test.ts runs the other bugs. */
-function isForCampaign({ check }: Bug): boolean {
+function isPlayedHere({ check }: Bug): boolean {
   return check !== 'explorer';
 }
 
-function campaignIn(thread: Thread): Run {
-  return (seed) => thread.call('test/campaign/failure-of.ts', 'failureOf', [seed]);
+function runIn(thread: Thread): Run {
+  return (seed) => thread.call('failureOf', [seed]);
 }
 
 function readSeeds(): Record<string, number> {
@@ -88,6 +100,7 @@ function record(bug: Bug, seed: number): void {
 }
 
 function describe({ seed, others }: Finding): string {
+  if (seed === allTraces) return 'found';
   const lines = [seed === null ? 'NOT FOUND' : `seed ${seed}`];
   for (const other of others) {
     const alike = others.filter(({ check }) => check === other.check);

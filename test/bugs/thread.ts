@@ -1,39 +1,51 @@
 /**
- * A worker thread that runs the modules of `dist`, with a planted bug or without.
+ * A worker thread that runs one module of the project, with a planted bug or without.
  *
- *     const thread = new Thread(plant(bugNamed('once-around')));
- *     const failure = await thread.call('test/campaign/failure-of.ts', 'failureOf', [431]);
+ *     const thread = new Thread('test/campaign/failure-of.ts', plant(bugNamed('once-around')));
+ *     const failure = await thread.call('failureOf', [431]);
  *     await thread.close();
- *
- * The module must import `src` by relative paths: the bundle `lockmesh` never has the bug.
  */
 
 import { once } from 'node:events';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
+import { build } from 'rolldown';
 import { projectRoot } from '../project-root.ts';
 import type { Changes } from './plant.ts';
 
+/** The inside of the thread. It loads the bundle as CommonJS, and answers each call. */
+const program = `
+  const { parentPort, workerData: { code, filename } } = require('node:worker_threads');
+  const loaded = {};
+  const load = require('node:vm').compileFunction(code, ['exports', 'require']);
+  load(loaded, require('node:module').createRequire(filename));
+  parentPort.on('message', async ({ name, args }) => {
+    parentPort.postMessage(await loaded[name](...args));
+  });`;
+
 export class Thread {
-  readonly #modules: Map<string, string>;
+  readonly #path: string;
+  readonly #changes: Changes;
   readonly #callMsMax: number;
   #worker: Worker | undefined;
 
-  constructor(changes: Changes = new Map(), callMsMax = 120_000) {
-    this.#modules = new Map([...changes].map(([file, code]) => [compiledUrl(file), code]));
+  constructor(file: string, changes: Changes = new Map(), callMsMax = 120_000) {
+    this.#path = join(projectRoot(), file);
+    this.#changes = changes;
     this.#callMsMax = callMsMax;
   }
 
   /**
-   * Calls the function `name` that `file` exports. Make one call at a time. If a call throws or
-   * takes too long, it rejects, and the next call gets a new worker.
+   * Calls the function `name` that the module exports. Make one call at a time. If a call throws
+   * or takes too long, it rejects, and the next call gets a new worker.
    */
-  async call<Result>(file: string, name: string, args: readonly unknown[]): Promise<Result> {
-    this.#worker ??= new Worker(new URL(compiledUrl('test/bugs/worker.ts')), {
-      workerData: this.#modules,
+  async call<Result>(name: string, args: readonly unknown[]): Promise<Result> {
+    this.#worker ??= new Worker(program, {
+      eval: true,
+      workerData: { code: await this.#bundle(), filename: this.#path },
     });
-    this.#worker.postMessage({ url: compiledUrl(file), name, args });
+    this.#worker.postMessage({ name, args });
     const signal = AbortSignal.timeout(this.#callMsMax);
     try {
       const [result] = await once(this.#worker, 'message', { signal });
@@ -48,8 +60,30 @@ export class Thread {
     await this.#worker?.terminate();
     this.#worker = undefined;
   }
-}
 
-function compiledUrl(file: string): string {
-  return pathToFileURL(join(projectRoot(), 'dist', file.replace(/\.ts$/, '.js'))).href;
+  /** Making and loading one file is faster than loading hundreds of modules. */
+  async #bundle(): Promise<string> {
+    const fileOf = (id: string): string => relative(projectRoot(), id).replaceAll('\\', '/');
+    const withOwnUrl = (code: string, id: string): string => {
+      return code.replaceAll('import.meta.url', JSON.stringify(pathToFileURL(id)));
+    };
+    const { output } = await build({
+      input: this.#path,
+      platform: 'node',
+      external: ['pino', 'ws'],
+      plugins: [
+        {
+          name: 'plant',
+          load: (id) => this.#changes.get(fileOf(id)),
+          transform: { filter: { code: 'import.meta.url' }, handler: withOwnUrl },
+        },
+      ],
+      logLevel: 'silent',
+      transform: { target: 'node20.19' },
+      treeshake: false,
+      write: false,
+      output: { format: 'cjs', strict: true, codeSplitting: false, comments: false, minify: false },
+    });
+    return output[0].code;
+  }
 }

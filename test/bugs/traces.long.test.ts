@@ -1,103 +1,20 @@
-/**
- * Planted bugs that a trace finds. The campaign has no peer of version 2, and no story for a
- * founding from clocks that were far ahead. The explorer has no fixed ids. The simulator has no
- * IPv6, hosts file or mounts.
- */
+/** With its bug, a trace shows the harm that its rule prevents. */
 
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { textOf } from '../tidy/sources.ts';
-import { parseBug } from './bugs.ts';
 import { plant } from './plant.ts';
 import { Thread } from './thread.ts';
-
-/** The check of each bug is the name of its trace. `wrong` is what the bug prints instead. */
-const planted = [
-  {
-    wrong: /^a has recovered[\s\S]*^a has recovered/m,
-    ...parseBug(`lease-skipped-beside-an-old-peer: check old-peer-keeps-the-lease, rules 16.12
-A restarted voter skips the lease although a peer of version 2 is linked to it.
-@ src/protocol/change/start.ts
-- .some(({ version }) => version < 3)
-+ .some(({ version }) => version < 2)`),
-  },
-  {
-    wrong: /^a adopts[\s\S]*^run 10000$/m,
-    ...parseBug(`later-founding-wins-at-once: check later-founding-waits-for-the-lease, rules 16.12
-A voter moves to a later founding although another voter has just skipped the lease.
-@ src/protocol/change/fixed-ids.ts
-- this.#staysUntil = context.at.now + voter.leaseMs;
-+ this.#staysUntil = context.at.now;`),
-  },
-  {
-    wrong: /^d does not hold[\s\S]*^d does not hold/m,
-    ...parseBug(`assumes-a-quorum-for-each-steal: check steal-waits-long-for-a-quorum, rules 8.8
-A voter revokes a lock after half a lease, although the stealing peer would report its quorum.
-@ src/protocol/voter/voter.ts
-- versionOf(entry) < 3
-+ versionOf(entry) < 4`),
-  },
-  {
-    wrong: /^run 1100\n----\n\(nothing\)/m,
-    ...parseBug(`minority-of-votes-is-kept: check minority-of-votes-is-given-back, rules 13.21
-A round that reaches too few voters keeps their votes, so two such rounds block a free lock.
-@ src/protocol/coordinator/coordinator.ts
-- aheadAt(reply) === 0
-+ aheadAt(reply) < 0`),
-  },
-  {
-    wrong: /^a does not hold/m,
-    ...parseBug(`holder-misses-a-lost-vote: check holder-gets-a-lost-vote, rules 3.5
-A vote that was lost with its link is not repeated if the round has been granted since.
-@ src/protocol/voter/voter.ts
-- if (entry !== undefined && !isCommitted(entry)) entry.answer = 'nothing';
-+ if (entry?.answer === 'queued') entry.answer = 'nothing';`),
-  },
-];
-
-const ofDiscovery = [
-  {
-    wrong: /b founds/,
-    ...parseBug(`extra-addresses-are-not-asked: check extra-addresses, rules 13.5
-One IPv4 record hides all IPv6 records, so a new instance founds a second mesh.
-@ src/protocol/discovery/discovery.ts
-- this.contacts.setExtra(input.extra ?? []);
-+ this.contacts.setExtra([]);`),
-  },
-  {
-    wrong: /b founds/,
-    ...parseBug(`founder-ignores-an-obstacle: check obstacle, rules 13.6
-A peer founds a mesh although other instances see another list.
-@ src/protocol/discovery/discovery.ts
-- address === undefined || this.#obstacle !== null
-+ address === undefined`),
-  },
-  {
-    wrong: /^hide a\nrun 1000\n----\n\(nothing\)/m,
-    ...parseBug(`hidden-voter-stays: check hidden-peer, rules 13.18
-A voter that cannot restore its socket file goes on granting.
-@ src/protocol/discovery/discovery.ts
-- if (own.isHidden) this.#move
-+ if (own.isHidden && !own.hasQuorum) this.#move`),
-  },
-  {
-    wrong: /a joins[\s\S]*^show a/m,
-    ...parseBug(`hidden-peer-joins: check hidden-peer, rules 13.18
-A peer without a socket file joins a mesh, and can hold locks that no founder waits for.
-@ src/protocol/discovery/discovery.ts
-- || this.#own.isHidden) return;
-+ ) return;`),
-  },
-];
+import { ofDiscovery, ofProtocol } from './trace-bugs.ts';
 
 describe.each([
-  ['test/protocol/traces', 'test/harness/trace.ts', planted],
+  ['test/protocol/traces', 'test/harness/trace.ts', ofProtocol],
   ['test/discovery/traces', 'test/discovery/trace.ts', ofDiscovery],
 ])('in %s', (folder, player, bugs) => {
   test.each(bugs)('the trace $check finds $name', async ({ wrong, ...bug }) => {
     const trace = textOf(`${folder}/${bug.check}.txt`);
-    const thread = new Thread(plant(bug));
+    const thread = new Thread(player, plant(bug));
     onTestFinished(() => thread.close());
     expect(trace).not.toMatch(wrong);
-    expect(await thread.call(player, 'playTrace', [trace])).toMatch(wrong);
+    expect(await thread.call('playTrace', [trace])).toMatch(wrong);
   });
 });

@@ -16,8 +16,8 @@ test('each bug that is planted for the explorer has a scope', () => {
 
 test.each(mutants)('$scope.name fails only with its bug', async ({ scope, failure }) => {
   expect(search(scope)).toMatchObject({ failure: null, path: [] });
-  const thread = new Thread(plant(bugNamed(scope.name)));
+  const thread = new Thread('test/explore/search.ts', plant(bugNamed(scope.name)));
   onTestFinished(() => thread.close());
-  const result = await thread.call<Result>('test/explore/search.ts', 'search', [scope]);
+  const result = await thread.call<Result>('search', [scope]);
   expect(result.failure).toContain(failure);
 });

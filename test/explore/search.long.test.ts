@@ -21,10 +21,10 @@ test.each([
   ['stolen-without-its-holder', 'steal', 'are both valid'],
   ['shared-below-the-writer', 'downgrade-later', 'a token that is not greater'],
 ])('finds the planted bug %s in %s', async (bug, name, failure) => {
-  const thread = new Thread(plant(bugNamed(bug)));
+  const thread = new Thread('test/explore/search.ts', plant(bugNamed(bug)));
   onTestFinished(() => thread.close());
   const searched = releaseScopes.find((each) => each.name === name);
-  const result = await thread.call<Result>('test/explore/search.ts', 'search', [searched]);
+  const result = await thread.call<Result>('search', [searched]);
   expect(result.failure).toContain(failure);
 });
 

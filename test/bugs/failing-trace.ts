@@ -1,0 +1,25 @@
+/** Plays the traces of the protocol and of discovery, for a bug with `check traces`. */
+
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { playTrace as playDiscovery } from '../discovery/trace.ts';
+import { playTrace } from '../harness/trace.ts';
+import { projectRoot } from '../project-root.ts';
+import type { Failure } from './search.ts';
+
+const players = { 'test/protocol/traces': playTrace, 'test/discovery/traces': playDiscovery };
+
+/** The first trace that throws, or prints something else than its file has. */
+export function failureOf(): Failure | null {
+  for (const [folder, play] of Object.entries(players)) {
+    for (const name of readdirSync(join(projectRoot(), folder))) {
+      const text = readFileSync(join(projectRoot(), folder, name), 'utf8');
+      try {
+        if (play(text) !== text) return { check: 'traces', message: name };
+      } catch (error) {
+        return { check: 'traces', message: `${name}: ${error}` };
+      }
+    }
+  }
+  return null;
+}
