@@ -405,7 +405,7 @@ export class Connections {
       ...shownMeshOf(mesh),
       precedence: this.#options.precedence,
       secrets,
-      versions: protocolVersions,
+      versions: this.#runtime.versions ?? protocolVersions,
       nonce: this.#runtime.randomBytes(nonceBytes),
       isExposed: connection.isExposed,
       role: this.#runtime.isObservable ? 'reporter' : undefined,

@@ -8,6 +8,7 @@ import type { Input, Time } from '../../protocol/model/input.ts';
 import type { NodeOptions } from '../../protocol/model/options.ts';
 import type { Output } from '../../protocol/model/output.ts';
 import type { NodeSizes } from '../../protocol/node.ts';
+import type { VersionRange } from '../../protocol/wire/version.ts';
 import type { DiscoverySource } from './discovery-source.ts';
 import type { Transport } from './transport.ts';
 
@@ -29,6 +30,8 @@ export interface Runtime {
   readonly isObservable?: boolean;
   /** For tests: no id is used twice, and only proposals change the voters (section 12). */
   readonly hasUniqueIds?: boolean | undefined;
+  /** For tests: the wire versions that the peer offers to other peers. */
+  readonly versions?: VersionRange;
   /** Milliseconds, with fractions, of a clock that never goes back. */
   monotonic(): number;
   /** Milliseconds since 1970, by the machine's wall clock. */
