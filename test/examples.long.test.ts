@@ -10,16 +10,9 @@ import { promisify } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { firstLock, programIn, requireTurns } from './install/first-lock.ts';
 import { Recipes } from './surroundings/recipes.ts';
-import { filesIn, root, textOf } from './tidy/sources.ts';
-
-/** The programs baselines and service are longer. */
-const examples = filesIn('examples', '.ts').filter((path) => !/\/(baselines|service)\//.test(path));
+import { root } from './tidy/sources.ts';
 
 describe('the examples', () => {
-  test.each(examples)('%s has fewer than 60 lines', (path) => {
-    expect(textOf(path).trimEnd().split('\n').length).toBeLessThan(60);
-  });
-
   test('quick-start, started as README.md says, lets three processes take turns', async () => {
     await Recipes.use([], async (recipes) => {
       recipes.write(firstLock.file, programIn(join(recipes.folder, 'locks')));

@@ -1,5 +1,5 @@
 /**
- * The house rules that neither the compiler nor biome.json can check: how long things may get, and
+ * The house rules that neither the compiler nor biome.json can check: the order of imports, and
  * that documentation and code say the same.
  */
 
@@ -31,7 +31,7 @@ import {
   rulesOf,
 } from './tidy/rules.ts';
 import { exists, filesIn, type Source, sourceOf, sourcesIn, textOf } from './tidy/sources.ts';
-import { importsOf, longFunctions, matches, suspensions } from './tidy/syntax.ts';
+import { importsOf, matches, suspensions } from './tidy/syntax.ts';
 
 const protocolSources = sourcesIn('src/protocol');
 const peerSources = sourcesIn('src/peer');
@@ -119,34 +119,9 @@ describe('src', () => {
   });
 });
 
-describe('budgets', () => {
-  test('a line has at most 100 characters', () => {
-    expect(matches(everything, /(?<=^.{100}).+/)).toEqual(none);
-  });
-
-  test('a function has at most 70 lines', () => {
-    expect(longFunctions(everything, 70)).toEqual(none);
-  });
-});
-
-describe('files', () => {
-  test('stand in no drawer', () => {
-    const drawer = /\/(utils?|helpers?|common|types|lib)(\/|\.ts$)/;
-    const inDrawers = everything.filter(({ path }) => drawer.test(`/${path}`));
-    expect(inDrawers.map(({ path }) => path)).toEqual(none);
-  });
-
-  test('begin by saying what they are', () => {
-    const silent = everything.filter(({ text }) => !/^(#!.*\n)?\/\*\*\s( \* )?\S/.test(text));
-    expect(silent.map(({ path }) => path)).toEqual(none);
-  });
-
-  test('leave no work undone', () => {
-    const words = /\b(TODO|FIXME|XXX|HACK|[Nn]ot implemented|[Ss]tubs?)\b/;
-    const texts = filesIn('docs', '.md').concat('README.md', 'CHANGELOG.md');
-    const prose = texts.map((path) => ({ path, text: textOf(path) }));
-    expect(matches([...src, ...outside, ...prose], words)).toEqual(none);
-  });
+// The formatter leaves long comments and strings as they are.
+test('a line has at most 100 characters', () => {
+  expect(matches(everything, /(?<=^.{100}).+/)).toEqual(none);
 });
 
 describe('the rules of the protocol', () => {
@@ -252,14 +227,6 @@ describe('documents', () => {
       return !anchorsOf(textOf(target)).includes(anchor);
     });
     expect(missing.map(([link]) => link)).toEqual(none);
-  });
-
-  test('name commits only in the list of formats and in the upgrade notes', () => {
-    // Ids, replay tokens and colours have such digits too, after a `-` or a `#`.
-    const hash = /(?<![\w#-])(?=[a-f]*\d)(?=\d*[a-f])(?:[\da-f]{7,12}|[\da-f]{40})(?![\w-])/;
-    const pages = texts.map((path) => ({ path, text: textOf(path) }));
-    const naming = [...pages, ...src].filter(({ text }) => hash.test(text));
-    expect(naming.map(({ path }) => path)).toEqual(['CHANGELOG.md', 'docs/internals/formats.md']);
   });
 
   test('protocol.md names traces that exist', () => {

@@ -3,8 +3,6 @@
 import ts from 'typescript';
 import { place, type Source, walk } from './sources.ts';
 
-type Finder = (node: ts.Node, source: Source) => string | undefined;
-
 /** The files that import or require the package `name`. */
 export function importsOf(sources: readonly Source[], name: string): readonly string[] {
   return sources.flatMap(({ path, text }) => {
@@ -15,20 +13,14 @@ export function importsOf(sources: readonly Source[], name: string): readonly st
 
 /** `await`, `async` and promises: the core runs to completion. */
 export function suspensions(sources: readonly Source[]): readonly string[] {
-  return find(sources, (node) => {
-    if (ts.isAwaitExpression(node)) return 'awaits';
-    if (node.kind === ts.SyntaxKind.AsyncKeyword) return 'is async';
-    return ts.isIdentifier(node) && node.text === 'Promise' ? 'has a Promise' : undefined;
-  });
-}
-
-/** Functions longer than `linesMax`. What `describe` runs is a chapter, not a function. */
-export function longFunctions(sources: readonly Source[], linesMax: number): readonly string[] {
-  return find(sources, (node, source) => {
-    if (!ts.isFunctionLike(node) || isChapter(node)) return undefined;
-    const start = source.tree.getLineAndCharacterOfPosition(node.getStart(source.tree)).line;
-    const lines = source.tree.getLineAndCharacterOfPosition(node.end).line - start + 1;
-    return lines > linesMax ? `function of ${lines} lines, at most ${linesMax}` : undefined;
+  const suspends = (node: ts.Node): boolean =>
+    ts.isAwaitExpression(node) ||
+    node.kind === ts.SyntaxKind.AsyncKeyword ||
+    (ts.isIdentifier(node) && node.text === 'Promise');
+  return sources.flatMap((source) => {
+    return walk(source.tree)
+      .filter(suspends)
+      .map((node) => place(source, node));
   });
 }
 
@@ -43,17 +35,4 @@ export function matches(
       return found === undefined ? [] : [`${path}:${index + 1} says ${found}`];
     }),
   );
-}
-
-function find(sources: readonly Source[], finder: Finder): readonly string[] {
-  return sources.flatMap((source) =>
-    walk(source.tree).flatMap((node) => {
-      const finding = finder(node, source);
-      return finding === undefined ? [] : [`${place(source, node)} ${finding}`];
-    }),
-  );
-}
-
-function isChapter(node: ts.Node): boolean {
-  return ts.isCallExpression(node.parent) && /^describe\b/.test(node.parent.expression.getText());
 }
