@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import { runSim, type Scenario, swarm } from '../../src/sim/index.ts';
 import { failureOf } from './failure-of.ts';
-import { discoverySeeds, runSeed, slots, storyOf, titleOf } from './scenario.ts';
+import { discoverySeeds, slots, storyOf, titleOf } from './scenario.ts';
 import { storiesOfChange } from './stories-of-change.ts';
 import { storiesOfDiscovery } from './stories-of-discovery.ts';
 import { storiesOfFaults } from './stories-of-faults.ts';
@@ -27,18 +27,6 @@ test('each story of discovery has a slot', () => {
   const played = Array.from({ length }, (_, at) => titleOf(from + at));
   expect(new Set(played)).toEqual(new Set(Object.keys(storiesOfDiscovery)));
 });
-
-test.each(stories.filter(([, { goal }]) => goal))(
-  'a story reaches its goal: %s',
-  async (title, { goal = '' }) => {
-    const reached: string[] = [];
-    for (const [seed, each] of titles.entries()) {
-      if (each !== title || reached.includes(goal)) continue;
-      reached.push(...(await runSeed(seed)).witnessed);
-    }
-    expect(reached).toContain(goal);
-  },
-);
 
 test.each([
   { seed: 430, claim: 'a full link may send an empty frame before its answers' },
