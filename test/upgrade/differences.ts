@@ -13,6 +13,8 @@ type Kind =
   | 'the inner structure of a snapshot'
   | 'a refused replay token'
   | 'a job without the lock of its name'
+  // It has no entry: the released tests of the clock import inner files, so they do not run here.
+  | 'a clock that no longer throws'
   | 'superseded by a later release';
 
 export interface Difference {
