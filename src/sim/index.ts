@@ -8,7 +8,7 @@
 // run/        runSim: options, seeds, one run, shrinking. Start reading at run-sim.ts.
 // scenario/   what a scenario can call: Sim, its nodes, links and programs
 // world/      simulated time, machines, disks and network
-// guards/     refuse real clocks, timers and sockets during a run
+// guards/     simulate Date, and refuse real timers and sockets during a run
 // faults/     how faults are drawn and applied
 // model/      a model of each peer, built from its inputs and outputs
 // checks/     one file for each check; they listen to the model

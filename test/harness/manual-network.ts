@@ -49,7 +49,8 @@ export class ManualNetwork extends Network {
 
   /** The transport of a new process on `machine`. */
   join(machine: string): Transport {
-    const actor = { name: machine, isAlive: true, admits: () => true, ran() {} };
+    const enter = (body: () => void) => body();
+    const actor = { name: machine, isAlive: true, admits: () => true, enter, ran() {} };
     this.#processes.set(machine, actor);
     return this.transport(actor, urlOf(machine));
   }

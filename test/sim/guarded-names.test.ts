@@ -20,11 +20,14 @@ import { BroadcastChannel as Channel, Worker } from 'node:worker_threads';
 import { gzip } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { guardedNames } from '../../src/sim/guards/guarded-names.ts';
-import { installGuards, runGuarded } from '../../src/sim/guards/guards.ts';
+import { installGuards, runGuarded, runOn } from '../../src/sim/guards/guards.ts';
 import { refusal } from '../harness/refusals.ts';
 
 /** As a test runner has it, that prints the time in a run too. */
 const EarlierDate = Date;
+
+const clock = { wall: () => 7, monotonic: () => 0, sleep: () => {} };
+const atSeven = <T>(call: () => T): T => runGuarded(() => runOn(clock, call));
 
 let undo = () => {};
 
@@ -38,10 +41,6 @@ afterEach(() => {
 
 /** Each leaves nothing behind where it is allowed, and opens no port. */
 const calls: readonly (readonly [label: string, call: () => unknown])[] = [
-  ['Date.now', () => Date.now()],
-  ['new Date()', () => new Date()],
-  ['Date()', () => Date()],
-  ['performance.now', () => performance.now()],
   ['process.hrtime', () => process.hrtime()],
   ['process.hrtime.bigint', () => process.hrtime.bigint()],
   ['process.uptime', () => process.uptime()],
@@ -65,7 +64,6 @@ const calls: readonly (readonly [label: string, call: () => unknown])[] = [
   ['timersPromises.setTimeout', () => promisify(setTimeout)(0)],
   ['timersPromises.setImmediate', () => nextTurn()],
   ['timersPromises.scheduler.wait', () => scheduler.wait(0)],
-  ['AbortSignal.timeout', () => AbortSignal.timeout(0)],
   ['fetch', () => fetch('data:,hello')],
   ['net.connect', () => connect('/no/such/pipe').on('error', () => {})],
   ['net.Socket#connect', () => new net.Socket().on('error', () => {}).connect('/no/such/pipe')],
@@ -121,7 +119,7 @@ describe('in a run', () => {
   });
 
   test('a date that is given stays allowed', () => {
-    runGuarded(() => {
+    atSeven(() => {
       const date = new Date(86_400_000);
       expect(date.toISOString()).toBe('1970-01-02T00:00:00.000Z');
       expect(date).toBeInstanceOf(Date);
@@ -137,8 +135,8 @@ describe('in a run', () => {
     const day = runGuarded(() => new Day(0));
     expect(day).toBeInstanceOf(Day);
     expect(day).toBeInstanceOf(Date);
-    expect(refusal(() => new Day()).call).toBe('new Date()');
-    expect(refusal(() => Reflect.construct(new Date(0).constructor, [])).call).toBe('new Date()');
+    expect(atSeven(() => new Day())).toStrictEqual(new Day(7));
+    expect(atSeven(() => Reflect.construct(new Date(0).constructor, []))).toEqual(new Date(7));
   });
 
   test('what needs nothing of the world goes on working', async () => {
@@ -157,7 +155,7 @@ describe('in a run', () => {
   });
 
   test('who took hold of Date before has the real one', () => {
-    expect(runGuarded(() => EarlierDate.now())).toBeGreaterThan(0);
+    expect(atSeven(() => EarlierDate.now())).toBeGreaterThan(7);
     expect(runGuarded(() => new EarlierDate())).toBeInstanceOf(Date);
   });
 });
@@ -173,6 +171,8 @@ describe('outside of a run', () => {
     expect(Date.length).toBe(7);
     expect(new Date()).toBeInstanceOf(Date);
     expect(Date.now()).toBeGreaterThan(0);
+    expect(performance.now()).toBeGreaterThan(0);
+    expect(AbortSignal.timeout(0).aborted).toBe(false);
     expect(typeof Date()).toBe('string');
     expect(typeof process.hrtime.bigint()).toBe('bigint');
   });

@@ -87,10 +87,10 @@ describe('a run', () => {
       await Promise.resolve();
       const afterAwait = outcomeOf(() => Math.random());
       const inMicrotask = await new Promise((resolve) => {
-        queueMicrotask(() => resolve(outcomeOf(() => Date.now())));
+        queueMicrotask(() => resolve(outcomeOf(() => process.uptime())));
       });
       const inTick = await new Promise((resolve) => {
-        process.nextTick(() => resolve(outcomeOf(() => Date.now())));
+        process.nextTick(() => resolve(outcomeOf(() => process.uptime())));
       });
       await realTurn();
       return [afterAwait, inMicrotask, inTick, outcomeOf(() => Math.random())];
@@ -108,13 +108,13 @@ describe('a run', () => {
           () => outcomeOf(() => Math.random()),
           (error) => inner.push(error.call),
         );
-        runGuarded(() => outcomeOf(() => Date.now()));
-        outcomeOf(() => performance.now());
+        runGuarded(() => outcomeOf(() => process.uptime()));
+        outcomeOf(() => process.hrtime());
       },
       (error) => outer.push(error.call),
     );
     expect(inner).toEqual(['Math.random']);
-    expect(outer).toEqual(['Date.now', 'performance.now']);
+    expect(outer).toEqual(['process.uptime', 'process.hrtime']);
   });
 
   test('beside another keeps its own record, and the world beside both goes on', async () => {
@@ -133,18 +133,18 @@ describe('a run', () => {
       const outcomes = new Set<string>();
       for (let turn = 0; turn < 10; turn += 1) {
         outcomes.add(outcomeOf(() => Math.random()));
-        outcomes.add(outcomeOf(() => Date.now()));
+        outcomes.add(outcomeOf(() => process.uptime()));
         await sleep(1);
       }
       return [...outcomes];
     };
     const [dice, clock, outside] = await Promise.all([
       run(() => Math.random()),
-      run(() => Date.now()),
+      run(() => process.uptime()),
       world(),
     ]);
     expect(new Set(dice)).toEqual(new Set(['Math.random']));
-    expect(new Set(clock)).toEqual(new Set(['Date.now']));
+    expect(new Set(clock)).toEqual(new Set(['process.uptime']));
     expect([dice.length, clock.length]).toEqual([10, 10]);
     expect(outside).toEqual(['allowed']);
   });
@@ -221,6 +221,8 @@ function properties(): readonly Property[] {
   const names = [
     ...guardedNames(),
     { owner: globalThis, property: 'Date' },
+    { owner: performance, property: 'now' },
+    { owner: AbortSignal, property: 'timeout' },
     { owner: Date, property: 'now' },
     { owner: Date.prototype, property: 'constructor' },
   ];

@@ -18,6 +18,10 @@ class Somebody implements Actor {
     this.name = name;
   }
 
+  enter(body: () => void): void {
+    body();
+  }
+
   admits(): boolean {
     return true;
   }

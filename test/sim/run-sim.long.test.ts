@@ -218,10 +218,10 @@ describe('the real world', () => {
   test('is refused, naming the call site', async () => {
     const failure = await failureOf({}, async (sim) => {
       await sim.sleep(1);
-      Date.now();
+      process.hrtime();
     });
     expect(failure.message).toMatch(
-      /Cannot call Date\.now in a simulation: .+run-sim\.long\.test\.ts:\d+/,
+      /Cannot call process\.hrtime in a simulation: .+run-sim\.long\.test\.ts:\d+/,
     );
   });
 

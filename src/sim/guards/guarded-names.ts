@@ -29,15 +29,8 @@ export interface GuardedName extends RefusedCall {
   readonly property: string;
 }
 
-/** The uses of `Date` that read the current time. Others, such as `new Date(0)`, are allowed. */
-export const dateNames: Readonly<Record<'now' | 'new' | 'call', RefusedCall>> = {
-  now: { label: 'Date.now', instead: 'use wall() of the program, or node.clock.wall' },
-  new: { label: 'new Date()', instead: 'use wall() of the program, or node.clock.wall' },
-  call: { label: 'Date()', instead: 'use wall() of the program, or node.clock.wall' },
-};
-
 /**
- * Lists all guarded functions except `Date`. The list is built at each call, because tests may have
+ * Lists all functions that a run refuses. The list is built at each call, because tests may have
  * installed fakes. It may name functions that this version of Node lacks.
  */
 export function guardedNames(): readonly GuardedName[] {
@@ -53,9 +46,8 @@ export function guardedNames(): readonly GuardedName[] {
 }
 
 function clocks(): readonly GuardedName[] {
-  const instead = 'use now() of the program, or sim.now';
+  const instead = 'use performance.now()';
   return [
-    ...named(performance, { prefix: 'performance.', instead }, ['now']),
     ...named(process, { prefix: 'process.', instead }, ['hrtime', 'uptime']),
     ...named(process.hrtime, { prefix: 'process.hrtime.', instead }, ['bigint']),
   ];
@@ -69,7 +61,6 @@ function waits(): readonly GuardedName[] {
     ...named(timers, { prefix: 'timers.', instead }, timerNames),
     ...named(timersPromises, { prefix: 'timersPromises.', instead }, timerNames),
     ...named(timersPromises.scheduler, scheduler, ['wait', 'yield']),
-    ...named(AbortSignal, { prefix: 'AbortSignal.', instead }, ['timeout']),
   ];
 }
 

@@ -1,14 +1,16 @@
 /**
  * Keeps the real world out of a run. Inside `runGuarded`, a call that would make two runs of a seed
- * differ throws, and names its caller.
+ * differ throws, and names its caller. `Date`, `performance.now` and `AbortSignal.timeout` follow
+ * the clock of `runOn` instead.
  *
  * The guards replace the real functions, and forward all calls from outside a run. They miss
  * `Intl`, and references that were taken earlier, such as `const { now } = Date`.
  */
 
 import { AsyncLocalStorage } from 'node:async_hooks';
+import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
-import { dateNames, guardedNames } from './guarded-names.ts';
+import { guardedNames } from './guarded-names.ts';
 import { RealWorldError, type RefusedCall } from './real-world-error.ts';
 
 /** Receives every refused call, because the caller may swallow the error. */
@@ -24,7 +26,15 @@ interface Patch {
   readonly guard: Callable;
 }
 
+/** The time as simulated code sees it, in milliseconds. */
+export interface Clock {
+  wall(): number;
+  monotonic(): number;
+  sleep(ms: number, callback: () => void): void;
+}
+
 interface Run {
+  readonly clock?: Clock;
   readonly onViolation: ViolationListener | undefined;
 }
 
@@ -65,6 +75,12 @@ export function runGuarded<T>(body: () => T, onViolation?: ViolationListener): T
   return runs.run({ onViolation: onViolation ?? runs.getStore()?.onViolation }, body);
 }
 
+/** Runs `body`, and all that it starts, on `clock`. Outside of a run, it only calls `body`. */
+export function runOn<T>(clock: Clock, body: () => T): T {
+  const run = runs.getStore();
+  return run === undefined ? body() : runs.run({ clock, onViolation: run.onViolation }, body);
+}
+
 function patchAll(): readonly Patch[] {
   const made = guardedNames().flatMap(({ owner, property, ...call }) => {
     const original: unknown = Reflect.get(owner, property);
@@ -72,6 +88,9 @@ function patchAll(): readonly Patch[] {
   });
   const date = guardDate(Date);
   made.push(patch(globalThis, 'Date', date), patch(Date.prototype, 'constructor', date));
+  const now = simulated(performance.now, (clock) => clock.monotonic());
+  const timeout = simulated(AbortSignal.timeout, timeoutOn);
+  made.push(patch(performance, 'now', now), patch(AbortSignal, 'timeout', timeout));
   // Named imports of Node's modules are copies. This call updates them.
   syncBuiltinESMExports();
   return made;
@@ -117,6 +136,8 @@ function ownPropertyOf(object: object, property: string): readonly [object, Prop
 function guardOf(original: Callable, call: RefusedCall): Callable {
   return guardWith(original, {
     apply: function apply(target, self, args): unknown {
+      const isLog = call.label === 'fs.write' && (args[0] === 1 || args[0] === 2);
+      if (isLog && runs.getStore() !== undefined) return writeAtOnce(args);
       refuseInRun(call, apply);
       return Reflect.apply(target, self, args);
     },
@@ -127,24 +148,58 @@ function guardOf(original: Callable, call: RefusedCall): Callable {
   });
 }
 
+/** pino logs with `fs.write`. This one calls back in the same turn, and not at a real moment. */
+function writeAtOnce(args: readonly unknown[]): void {
+  const callback = args.at(-1) as Callable;
+  for (;;) {
+    try {
+      const written: unknown = Reflect.apply(fs.writeSync, fs, args.slice(0, -1));
+      return process.nextTick(callback, null, written, args[1]);
+    } catch (error) {
+      const isFull = (error as NodeJS.ErrnoException).code === 'EAGAIN';
+      if (!isFull) return process.nextTick(callback, error);
+      // Wait for the reader of the pipe. pino would retry with a real timer.
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1);
+    }
+  }
+}
+
+/** Creates a guard that calls `read` in a run. Without a result, it calls `original`. */
+function simulated(original: Callable, read: (clock: Clock, arg: unknown) => unknown): Callable {
+  return guardWith(original, {
+    apply: (target, self, args) => {
+      const clock = runs.getStore()?.clock;
+      return (clock && read(clock, args[0])) ?? Reflect.apply(target, self, args);
+    },
+  });
+}
+
+/** Leaves an invalid time to Node, which throws its own error. */
+function timeoutOn(clock: Clock, ms: unknown): AbortSignal | undefined {
+  if (typeof ms !== 'number' || ms !== ms >>> 0) return undefined;
+  const controller = new AbortController();
+  // A timer of Node takes at least 1 ms.
+  clock.sleep(Math.max(1, ms), () => {
+    controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError'));
+  });
+  return controller.signal;
+}
+
 /**
- * Creates a `Date` that refuses to read the current time in a run. The original `Date` keeps its
- * real `now`, because test runners save it to print the time.
+ * Creates a `Date` that reads the simulated time in a run. The original `Date` keeps its real
+ * `now`, because test runners save it to print the time.
  */
 function guardDate(original: DateConstructor): Callable {
   return guardWith(original, {
     get: (target, property) => {
       const value: unknown = Reflect.get(target, property);
       if (property !== 'now' || !isCallable(value)) return value;
-      return guards.get(value) ?? guardOf(value, dateNames.now);
+      return simulated(value, (clock) => Math.floor(clock.wall()));
     },
-    apply: function apply(target, self, args): unknown {
-      refuseInRun(dateNames.call, apply);
-      return Reflect.apply(target, self, args);
-    },
-    construct: function construct(target, args, newTarget): object {
-      if (args.length === 0) refuseInRun(dateNames.new, construct);
-      return Reflect.construct(target, args, unguarded(newTarget, target));
+    apply: () => String(new original(runs.getStore()?.clock?.wall() ?? original.now())),
+    construct: (target, args, newTarget) => {
+      const clock = args.length === 0 ? runs.getStore()?.clock : undefined;
+      return Reflect.construct(target, clock ? [clock.wall()] : args, unguarded(newTarget, target));
     },
   });
 }

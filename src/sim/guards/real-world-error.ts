@@ -11,8 +11,9 @@ export interface RefusedCall {
 }
 
 /**
- * Simulated code used a real clock, timer, random generator, socket, process or file. The call is
- * refused, because two runs of the same seed could differ. `Sync` calls for files are allowed.
+ * Simulated code used `process.hrtime`, or a real timer, random generator, socket, process or file.
+ * The call is refused, because two runs of the same seed could differ. `Sync` calls for files are
+ * allowed, and so are writes to stdout and stderr.
  */
 export class RealWorldError extends Error {
   override readonly name = 'RealWorldError';

@@ -3,12 +3,13 @@
  *
  *     nodes start ──▶ all are ready ──▶ faults and scenario begin ──▶ it returns, or a failure
  *
- * Real clocks, timers and sockets are refused: see guards.ts.
+ * Clocks are simulated, and real timers and sockets are refused: see guards.ts.
  */
 
-import { runGuarded } from '../guards/guards.ts';
+import { type Clock, runGuarded, runOn } from '../guards/guards.ts';
 import { Sim } from '../scenario/sim.ts';
 import { type Halt, tasksAtOnceMax, tasksMax } from '../world/kernel.ts';
+import { wallAtZeroMs } from '../world/machine-clock.ts';
 import type { Task } from '../world/schedule.ts';
 import type { ResolvedSim } from './resolve-sim.ts';
 import { RunState, type RunStateFailure, type RunStateSetup } from './run-state.ts';
@@ -72,7 +73,13 @@ export async function runOnce(setup: RunSetup, scenario: Scenario): Promise<OneR
     );
     return kernel.run(() => isOver || runState.failure !== null, sim.timeoutMs * 1_000);
   };
-  const halt = await runGuarded(play, (error) => runState.fail('real world', error));
+  const trueTime: Clock = {
+    wall: () => wallAtZeroMs + runState.nowMs,
+    monotonic: () => runState.nowMs,
+    sleep: (ms, callback) => runState.later(ms, callback),
+  };
+  const onViolation = (error: Error): void => runState.fail('real world', error);
+  const halt = await runGuarded(() => runOn(trueTime, play), onViolation);
   if (halt !== null) runState.fail('hang', hangError(runState, whyHalted(runState, halt)));
   runState.end();
   return reportOf(runState);

@@ -55,16 +55,17 @@ const shrinkRunsMax = 120;
 
 /**
  * Runs a scenario on a mesh of real peers with simulated clocks, disks and connections. The
- * scenario and its programs are ordinary async code. They must take time and random values from the
- * simulator, so that the same seed gives the same run. The usual real clocks, timers and random
- * generators throw, and fail the run. The run does not notice rare ones, such as `Intl` and
- * `os.uptime`, or a reference that was taken before it.
+ * scenario and its programs are ordinary async code. `Date`, `performance.now` and
+ * `AbortSignal.timeout` follow the simulated clocks: a program's node, or true time in the
+ * scenario. Other timers, sockets and random generators throw, and fail the run, so that the same
+ * seed gives the same run. The run does not notice rare clocks, such as `Intl`, `os.uptime` and
+ * `performance.timeOrigin`, or a reference that was taken before it.
  *
  * Waiting takes no real time. Several simulations can run at the same time in one process.
  *
  * @returns a report, once every seed has passed
  * @throws {SimFailure} at the first seed that fails: the scenario or a program threw, a check
- * failed, the code used a real clock, timer, file or socket, or the run hung
+ * failed, the code used a real timer, random generator, file or socket, or the run hung
  * @throws {SimGoalsError} if a goal was not reached by any seed
  * @throws `TypeError` for invalid options, or a `replay` token from another protocol version, or
  * from a run with other `nodes`, `peer`, `network`, `faults`, `cold` or `discovery`

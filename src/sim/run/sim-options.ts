@@ -186,7 +186,7 @@ export interface SimOptions {
   readonly nodes?: number | readonly (string | SimNodeOptions)[] | undefined;
   /**
    * The options of all peers, or a function that returns the options for one node. Peers log
-   * only if you pass a `logger`. It must not read a real clock: pino needs `timestamp: false`.
+   * only if you pass a `logger`.
    *
    * @default those of `createPeer`
    */

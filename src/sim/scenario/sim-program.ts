@@ -58,7 +58,7 @@ export class Program {
   /** Aborts the program's signal. Returns `false` if it was already aborted. */
   stop(): boolean {
     if (this.#ending.signal.aborted) return false;
-    this.#ending.abort();
+    this.#host.process.enter(() => this.#ending.abort());
     return true;
   }
 }

@@ -158,7 +158,7 @@ export class Host {
       const id = peerId(`${chance}.${this.name}.${this.#starts}`);
       return { id, zone: this.instance?.zone ?? this.name };
     });
-    const peer = await MeshPeer.open(resolved, process);
+    const peer = await process.enter(() => MeshPeer.open(resolved, process));
     // The process was killed during the start, so the new peer must never be used.
     if (this.#process !== process || !process.isAlive) return await new Promise(() => {});
     this.#peer = peer;
@@ -193,7 +193,7 @@ export class Host {
     this.#world.kernel.noteMicrotasks();
     // A swarm has not aborted the programs yet. They react before the peer closes.
     if (this.abortPrograms()) await process.turnEnded();
-    await this.#peer?.close({ drain: drainMs });
+    await process.enter(() => this.#peer?.close({ drain: drainMs }));
     if (this.#process !== process || !process.isAlive) return;
     this.#peer = null;
     process.die();

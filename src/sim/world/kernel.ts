@@ -106,7 +106,8 @@ export class Kernel {
     const { actor } = task;
     if (actor !== null && !(actor.isAlive && actor.admits(task))) return;
     this.#record(task);
-    task.run();
+    if (actor === null) task.run();
+    else actor.enter(task.run);
     actor?.ran();
   }
 
@@ -123,7 +124,7 @@ export class Kernel {
       if (!actor.isAlive) continue;
       const detail = 'end of turn';
       const task = { atUs: this.nowUs, kind: 'turn', actor, detail, run: callback } as const;
-      if (actor.admits(task)) callback();
+      if (actor.admits(task)) actor.enter(callback);
     }
   }
 

@@ -3,6 +3,7 @@
 import type { DiscoverySource } from '../../peer/runtime/discovery-source.ts';
 import type { Runtime, StepWatcher, Storage, Timer } from '../../peer/runtime/runtime.ts';
 import type { Transport } from '../../peer/runtime/transport.ts';
+import { runOn } from '../guards/guards.ts';
 import type { Equipment } from './discovery.ts';
 import type { Disk } from './disk.ts';
 import type { Kernel } from './kernel.ts';
@@ -90,6 +91,10 @@ export class Process implements Runtime, Actor {
 
   admits(task: Task): boolean {
     return this.machine.admits(task);
+  }
+
+  enter<T>(body: () => T): T {
+    return runOn(this, body);
   }
 
   ran(): void {

@@ -21,6 +21,8 @@ export interface Actor {
   readonly isAlive: boolean;
   /** Whether the task may run now. If not, the actor queues it. */
   admits(task: Task): boolean;
+  /** Runs `body` as code of this actor, which reads the actor's clocks. */
+  enter(body: () => void): void;
   /** Called after a task has run. */
   ran(): void;
 }
@@ -33,7 +35,7 @@ export interface Task {
   readonly actor: Actor | null;
   /** The delivered bytes, or a description. */
   readonly detail: Uint8Array | string;
-  run(): void;
+  readonly run: () => void;
 }
 
 /** A task in the schedule. */
