@@ -9,21 +9,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** How long an orderly end may take, in milliseconds. */
-const patienceMs = 3_000;
-
-/** What is told to a process for it to end at once, and to leave nothing behind. */
-interface Child {
-  readonly process: ChildProcess;
-  readonly signal: NodeJS.Signals;
-}
-
 export class Children {
   readonly folder: string = mkdtempSync(join(tmpdir(), 'lockmesh-bench-'));
-  readonly #children = new Set<Child>();
+  readonly #children = new Set<ChildProcess>();
 
   readonly #onExit = (): void => {
-    for (const { process: each, signal } of this.#children) each.kill(signal);
+    for (const child of this.#children) child.kill('SIGKILL');
     rmSync(this.folder, { recursive: true, force: true });
   };
 
@@ -31,10 +22,9 @@ export class Children {
     process.once('exit', this.#onExit);
   }
 
-  add(child: ChildProcess, signal: NodeJS.Signals): void {
-    const entry = { process: child, signal };
-    this.#children.add(entry);
-    child.once('exit', () => this.#children.delete(entry));
+  add(child: ChildProcess): void {
+    this.#children.add(child);
+    child.once('exit', () => this.#children.delete(child));
   }
 
   /** Ends them all, and removes the folder. */
@@ -57,13 +47,10 @@ export async function withChildren<Result>(
   }
 }
 
-async function endChild({ process: child, signal }: Child): Promise<void> {
+async function endChild(child: ChildProcess): Promise<void> {
   if (hasEnded(child)) return;
-  const exited = once(child, 'exit');
-  child.kill(signal);
-  const timer = setTimeout(() => child.kill('SIGKILL'), patienceMs);
-  await exited;
-  clearTimeout(timer);
+  child.kill('SIGKILL');
+  await once(child, 'exit');
 }
 
 export function hasEnded({ exitCode, signalCode }: ChildProcess): boolean {

@@ -19,8 +19,6 @@ import { type SystemName, systemNames } from './system-names.ts';
 interface CommonFlags {
   /** Ends with a line of JSON. */
   readonly json: boolean;
-  /** Draws bench/results. */
-  readonly plot: boolean;
   readonly rounds: number;
 }
 
@@ -29,8 +27,6 @@ export interface SpeedFlags extends CommonFlags {
   readonly suite: 'speed';
   /** Only what the most important ratios need, and for less long. */
   readonly quick: boolean;
-  /** Writes profiles of the client of lockmesh-3 to this folder. */
-  readonly profile: string | null;
   /** `null` for what the other flags ask for. */
   readonly measures: readonly MeasureName[] | null;
   /** `null` for what the other flags ask for. */
@@ -44,7 +40,7 @@ export interface ScaleFlags extends CommonFlags {
 }
 
 /** What a semaphore costs. */
-export interface PermitFlags extends Omit<CommonFlags, 'plot'> {
+export interface PermitFlags extends CommonFlags {
   readonly suite: 'permits';
   /** Runs each measure only for a moment, without a warm-up. */
   readonly quick: boolean;
@@ -52,7 +48,7 @@ export interface PermitFlags extends Omit<CommonFlags, 'plot'> {
 }
 
 /** What a free lock costs at the pace of a service. */
-export interface ServiceFlags extends Omit<CommonFlags, 'plot'> {
+export interface ServiceFlags extends CommonFlags {
   readonly suite: 'service';
   readonly quick: boolean;
   /** How many locks each system takes in a round. */
@@ -78,7 +74,6 @@ export const usage: string = `Usage: npm run bench -- [options]
                    discovery, what a mesh with discover costs, or
                    scale, what it costs where a lock stays, and where there are many
   --json           end with a line of JSON
-  --plot           also draw bench/results/*.svg; of speed and scale
   --rounds N       how often each figure is taken; the median counts (3)
   --measures A,B   only these; of speed: ${measureNames.join(', ')};
                    of service: ${serviceSettings.join(', ')};
@@ -88,8 +83,7 @@ export const usage: string = `Usage: npm run bench -- [options]
   --quick          a short run, with unreliable figures; not of scale
   --systems A,B    only these; of speed: ${systemNames.join(', ')};
                    of service: ${serviceSystems.join(', ')}
-  --pairs N        of service and discovery: the locks of a system in a round (300; quick: 25)
-  --profile DIR    of speed: also profile the client of lockmesh-3, and tell what that shows`;
+  --pairs N        of service and discovery: the locks of a system in a round (300; quick: 25)`;
 
 /** @throws `TypeError` for what is not a flag, or not a value of one, or not of the suite */
 export function parseFlags(args: readonly string[]): Flags {
@@ -99,18 +93,15 @@ export function parseFlags(args: readonly string[]): Flags {
       json: { type: 'boolean', default: false },
       measures: { type: 'string' },
       pairs: { type: 'string' },
-      plot: { type: 'boolean', default: false },
-      profile: { type: 'string' },
       quick: { type: 'boolean', default: false },
       rounds: { type: 'string', default: '3' },
       suite: { type: 'string', default: 'speed' },
       systems: { type: 'string' },
     },
   });
-  const { json, plot, profile = null, quick, suite } = values;
-  const common = { json, plot, rounds: countOf('rounds', values.rounds) };
+  const { json, quick, suite } = values;
+  const common = { json, rounds: countOf('rounds', values.rounds) };
   if (suite === 'service') {
-    refuse(suite, { '--plot': plot, '--profile': profile });
     const whole = wholeService({ ...common, quick });
     return {
       ...whole,
@@ -120,21 +111,21 @@ export function parseFlags(args: readonly string[]): Flags {
     };
   }
   if (suite === 'discovery') {
-    refuse(suite, { '--plot': plot, '--profile': profile, '--systems': values.systems });
+    refuse(suite, { '--systems': values.systems });
     const pairs = pairsOf(quick, values.pairs);
     const measures = discoveryMeasuresIn(values.measures, quick);
-    return { suite, json, rounds: common.rounds, quick, pairs, measures };
+    return { suite, ...common, quick, pairs, measures };
   }
   refuse(suite, { '--pairs': values.pairs });
   if (suite === 'scale') {
-    refuse(suite, { '--quick': quick, '--profile': profile, '--systems': values.systems });
+    refuse(suite, { '--quick': quick, '--systems': values.systems });
     const measures = namesIn('measures', values.measures, scaleMeasures) ?? scaleMeasures;
     return { suite, ...common, measures };
   }
   if (suite === 'permits') {
-    refuse(suite, { '--plot': plot, '--profile': profile, '--systems': values.systems });
+    refuse(suite, { '--systems': values.systems });
     const measures = namesIn('measures', values.measures, permitMeasures) ?? permitMeasures;
-    return { suite, json, rounds: common.rounds, quick, measures };
+    return { suite, ...common, quick, measures };
   }
   if (suite !== 'speed') {
     throw new TypeError(`Cannot run suite ${suite}: --suite takes ${suitesText}`);
@@ -142,7 +133,6 @@ export function parseFlags(args: readonly string[]): Flags {
   return {
     suite,
     ...common,
-    profile,
     quick,
     measures: namesIn('measures', values.measures, measureNames),
     systems: namesIn('systems', values.systems, systemNames),
@@ -162,10 +152,10 @@ export function wholeService({
 /** Refuses the flags that a suite does not know. */
 function refuse(
   suite: string,
-  flags: Readonly<Record<string, string | boolean | null | undefined>>,
+  flags: Readonly<Record<string, string | boolean | undefined>>,
 ): void {
   for (const [flag, value] of Object.entries(flags)) {
-    if (value === undefined || value === null || value === false) continue;
+    if (value === undefined || value === false) continue;
     const received = value === true ? flag : `${flag} ${value}`;
     throw new TypeError(`Cannot run suite ${suite} with ${received}: ${flag} is of another suite`);
   }

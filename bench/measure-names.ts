@@ -1,14 +1,11 @@
 /**
- * The measures by name, in the order of a round. `in4` is four pairs in flight.
+ * The measures by name, in the order of a round. `in64` is 64 pairs in flight.
  */
 
 const names = [
   'sequential',
   'in64',
   'contended',
-  'in4',
-  'in16',
-  'in256',
   'waiters10',
   'waiters10k',
   'held',

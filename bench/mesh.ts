@@ -26,8 +26,6 @@ export interface MeshSpec {
   readonly counts?: boolean;
   /** Whether the links are sealed, as between machines without TLS. */
   readonly seals?: boolean;
-  /** Flags of Node for the first client. */
-  readonly nodeFlags?: readonly string[];
   /** Whether engines leave their heaps as they are while there is nothing to do. */
   readonly calm?: boolean;
   /** How the voters are reached; directly, unless given. */
@@ -43,7 +41,6 @@ export async function startMesh(children: Children, spec: MeshSpec): Promise<Run
     replicas = null,
     lingers = false,
     counts = false,
-    nodeFlags = [],
     calm = false,
     route = direct,
     probes = true,
@@ -69,8 +66,7 @@ export async function startMesh(children: Children, spec: MeshSpec): Promise<Run
       counts,
       seals: spec.seals ?? false,
     };
-    const calmly = calm ? ['--no-memory-reducer'] : [];
-    return startProcess(setup, children, isFirst ? [...nodeFlags, ...calmly] : calmly);
+    return startProcess(setup, children, calm ? ['--no-memory-reducer'] : []);
   };
   const [clients, others] = await Promise.all([
     Promise.all(clientIds.map(start)),

@@ -58,13 +58,12 @@ const quickMeasures: Readonly<Partial<Record<SystemName, readonly MeasureName[]>
 };
 
 const roundMeasures: readonly MeasureName[] = ['sequential', 'in64', 'contended'];
-const plotMeasures: readonly MeasureName[] = ['in4', 'in16', 'in256'];
 const lastMeasures: readonly MeasureName[] = ['waiters10', 'waiters10k', 'held', 'queued'];
 
-export function planOf({ quick, plot, rounds, systems, measures }: SpeedFlags): Plan {
+export function planOf({ quick, rounds, systems, measures }: SpeedFlags): Plan {
   const named = systems ?? systemNames;
   const chosen = quick && systems === null ? named.filter((name) => name in quickMeasures) : named;
-  const inFull = [...roundMeasures, ...(plot ? plotMeasures : []), ...lastMeasures];
+  const inFull = [...roundMeasures, ...lastMeasures];
   return {
     rounds,
     systems: chosen.map(systemOf),
@@ -96,6 +95,5 @@ export function takesPart(system: System, measure: MeasureName, flags: SpeedFlag
 /** How many pairs are in flight in a measure; `null` for one of another kind. */
 export function claimsIn(measure: MeasureName): number | null {
   if (measure === 'sequential') return 1;
-  const digits = /^in(\d+)$/.exec(measure)?.[1];
-  return digits === undefined ? null : Number(digits);
+  return measure === 'in64' ? 64 : null;
 }

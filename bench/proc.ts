@@ -2,18 +2,14 @@
  * What Linux knows of processes and of its network, from /proc.
  */
 
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 
 /** Linux counts the time of processes for us in hundredths of a second, whatever its own tick. */
 const ticksPerSecond = 100;
 
-/**
- * Seconds of processor time that these processes and all they have started have used so far, those
- * that have ended included.
- */
+/** Seconds of processor time that these processes have used so far. */
 export function cpuSeconds(pids: readonly number[]): number {
-  const tree = pids.flatMap(withDescendants);
-  const ticks = tree.reduce((sum, pid) => sum + ticksIn(read(`/proc/${pid}/stat`)), 0);
+  const ticks = pids.reduce((sum, pid) => sum + ticksIn(read(`/proc/${pid}/stat`)), 0);
   return ticks / ticksPerSecond;
 }
 
@@ -24,10 +20,9 @@ export function ticksIn(stat: string): number {
   return fields.slice(11, 15).reduce((sum, field) => sum + Number(field), 0);
 }
 
-/** Bytes of memory that these processes and those they have started need, shared ones in parts. */
+/** Bytes of memory that these processes need, shared ones in parts. */
 export function memoryBytes(pids: readonly number[]): number {
-  const tree = pids.flatMap(withDescendants);
-  return tree.reduce((sum, pid) => sum + pssIn(read(`/proc/${pid}/smaps_rollup`)), 0);
+  return pids.reduce((sum, pid) => sum + pssIn(read(`/proc/${pid}/smaps_rollup`)), 0);
 }
 
 /** Of the text of /proc/PID/smaps_rollup. */
@@ -62,24 +57,6 @@ export function dataSegmentsIn(netstat: string): number {
     .filter((line) => line.startsWith('TcpExt:'))
     .map((line) => line.split(' '));
   return Number(values[names.indexOf('TCPOrigDataSent')] ?? Number.NaN);
-}
-
-function withDescendants(pid: number): readonly number[] {
-  return [pid, ...childrenOf(pid).flatMap(withDescendants)];
-}
-
-function childrenOf(pid: number): readonly number[] {
-  return threadsOf(pid).flatMap((thread) =>
-    read(`/proc/${pid}/task/${thread}/children`).split(' ').filter(Boolean).map(Number),
-  );
-}
-
-function threadsOf(pid: number): readonly string[] {
-  try {
-    return readdirSync(`/proc/${pid}/task`);
-  } catch {
-    return [];
-  }
 }
 
 /** Empty where there is no such process any more. */

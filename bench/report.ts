@@ -44,10 +44,7 @@ const contentionColumns: readonly Column[] = [
 
 const tables: readonly Table[] = [
   { title: 'One pair after the other', measure: 'sequential', columns: pairColumns },
-  ...([4, 16, 64, 256] as const).map((claims): Table => {
-    const title = `${claims} pairs in flight from one client`;
-    return { title, measure: `in${claims}`, columns: pairColumns };
-  }),
+  { title: '64 pairs in flight from one client', measure: 'in64', columns: pairColumns },
   {
     title: '8 contenders in 3 processes for one key',
     measure: 'contended',

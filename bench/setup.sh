@@ -1,18 +1,13 @@
 #!/usr/bin/env bash
-# Installs what the benchmark compares lockmesh with: servers from Debian's packages, their clients
-# from npm into bench/node_modules. Starts none of the servers: the benchmark does, and ends them.
+# Installs what the benchmark compares lockmesh with: Redis from Debian's packages, and the clients
+# from npm into bench/node_modules. Starts no server: the benchmark does, and ends it.
 set -euo pipefail
 cd "$(dirname "$0")"
 
 as_root() { if [ "$(id -u)" = 0 ]; then "$@"; else sudo "$@"; fi; }
 
-# What is there already is left as it is, and so are the services of its own.
-missing=()
-for package in redis-server etcd-server postgresql-15; do
-  dpkg --status "$package" 2>/dev/null | grep -q '^Status: .* installed$' || missing+=("$package")
-done
-
-if [ "${#missing[@]}" -gt 0 ]; then
+# A Redis that is installed already is left as it is, and so is its service.
+if ! dpkg --status redis-server 2>/dev/null | grep -q '^Status: .* installed$'; then
   # While this file exists, packages that are installed start nothing.
   policy=/usr/sbin/policy-rc.d
   if [ ! -e "$policy" ]; then
@@ -22,18 +17,9 @@ if [ "${#missing[@]}" -gt 0 ]; then
   fi
   as_root apt-get update
   as_root env DEBIAN_FRONTEND=noninteractive \
-    apt-get install -y --no-install-recommends "${missing[@]}"
-fi
-
-# Nor do they start with the machine: the benchmark needs no more than the programs.
-if [ -d /run/systemd/system ]; then
-  for package in "${missing[@]}"; do
-    case "$package" in
-      redis-server) as_root systemctl disable --now redis-server || true ;;
-      etcd-server) as_root systemctl disable --now etcd || true ;;
-      postgresql-15) as_root systemctl disable --now postgresql || true ;;
-    esac
-  done
+    apt-get install -y --no-install-recommends redis-server
+  # Nor does Redis start with the machine: the benchmark needs only the program.
+  if [ -d /run/systemd/system ]; then as_root systemctl disable --now redis-server || true; fi
 fi
 
 npm ci --no-audit --no-fund

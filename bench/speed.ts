@@ -7,16 +7,14 @@ import { measure, startSystems } from './conductor.ts';
 import { type SpeedFlags, wholeService } from './flags.ts';
 import { measureAlone } from './measures/alone.ts';
 import { type LifeFigures, measureLife } from './measures/life.ts';
-import { profileClient } from './measures/profile.ts';
 import { permitMeasures } from './permits/names.ts';
 import { runPermits } from './permits/suite.ts';
-import { draw } from './pictures.ts';
 import { planOf } from './plan.ts';
 import { type Ratios, ratiosOf } from './ratios.ts';
 import { lifeLines, overlapLines, ratioTable, tablesOf } from './report.ts';
 import type { Figures, Medians } from './results.ts';
 import { runService } from './service/suite.ts';
-import { resultsFolder, type Stage } from './stage.ts';
+import type { Stage } from './stage.ts';
 import type { Summary } from './steps.ts';
 
 /** What the line of JSON tells of it. */
@@ -51,7 +49,5 @@ export async function runSpeed(flags: SpeedFlags, { children, say }: Stage): Pro
   const permitFlags = { ...flags, suite: 'permits', measures: permitMeasures } as const;
   if (isWhole) say('');
   const permits = isWhole ? await runPermits(permitFlags, { children, say }) : null;
-  if (flags.profile !== null) await profileClient(flags.profile, say);
-  if (flags.plot) for (const path of draw(medians, resultsFolder)) say(`drawn: ${path}`);
   return { service, systems: medians, life, alone, ratios, permits };
 }

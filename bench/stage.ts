@@ -2,7 +2,6 @@
  * What a suite runs on.
  */
 
-import { fileURLToPath } from 'node:url';
 import type { Children } from './children.ts';
 
 export interface Stage {
@@ -11,6 +10,3 @@ export interface Stage {
   /** Prints a line. */
   readonly say: (line: string) => void;
 }
-
-/** Where pictures are drawn. */
-export const resultsFolder: string = fileURLToPath(new URL('../../bench/results', import.meta.url));

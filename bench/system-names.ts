@@ -17,8 +17,6 @@ const names = [
   'redis',
   'redis-pipelined',
   'redlock-3',
-  'etcd-3',
-  'postgres',
 ] as const;
 
 export type SystemName = (typeof names)[number];

@@ -12,8 +12,8 @@ import type { ClientSetup } from './clients/setup.ts';
 import { clientProcesses, startMesh } from './mesh.ts';
 import { direct, type Route } from './ports.ts';
 import type { Running } from './running.ts';
-import { postgresProgramAt, programAt } from './servers/programs.ts';
-import { startEtcd, startPostgres, startRedis } from './servers/services.ts';
+import { programAt } from './servers/programs.ts';
+import { startRedis } from './servers/services.ts';
 import type { ServiceSystem } from './service/names.ts';
 import type { SystemName } from './system-names.ts';
 import { startProcess } from './worker-process.ts';
@@ -31,16 +31,7 @@ export interface System {
   readonly start: (children: Children) => Promise<Running>;
 }
 
-export type Need =
-  | 'redis-server'
-  | 'etcd'
-  | 'postgres'
-  | 'ioredis'
-  | 'proper-lockfile'
-  | 'redis-semaphore'
-  | 'redlock'
-  | 'etcd3'
-  | 'pg';
+export type Need = 'redis-server' | 'ioredis' | 'proper-lockfile' | 'redis-semaphore' | 'redlock';
 
 const many = 10_000;
 
@@ -79,27 +70,6 @@ const catalogue: Readonly<Record<SystemName, Omit<System, 'name'>>> = {
     ...services,
     needs: ['redis-server', 'ioredis', 'redlock'],
     start: startRedlock,
-  },
-  'etcd-3': {
-    ...services,
-    needs: ['etcd', 'etcd3'],
-    heldMax: 1_000,
-    start: async (children) => {
-      const servers = await startEtcd(children, 3);
-      const ports = servers.map(({ port }) => port);
-      const pids = servers.map(({ pid }) => pid);
-      return startClients(children, { type: 'etcd', ports }, pids);
-    },
-  },
-  postgres: {
-    ...services,
-    needs: ['postgres', 'pg'],
-    // A lock weighs a session, and those are there already.
-    heldMax: 0,
-    start: async (children) => {
-      const { pid, port } = await startPostgres(children);
-      return startClients(children, { type: 'postgres', port }, [pid]);
-    },
   },
 };
 
@@ -152,15 +122,7 @@ export function skippedLine(name: string, missing: readonly Need[]): string {
 }
 
 function isThere(need: Need): boolean {
-  switch (need) {
-    case 'redis-server':
-    case 'etcd':
-      return programAt(need) !== null;
-    case 'postgres':
-      return postgresProgramAt('initdb') !== null && postgresProgramAt('postgres') !== null;
-    default:
-      return isInstalled(need);
-  }
+  return need === 'redis-server' ? programAt(need) !== null : isInstalled(need);
 }
 
 export async function startClients(

@@ -82,7 +82,7 @@ export async function startProcess(
     execArgv: ['--expose-gc', ...nodeFlags],
     serialization: 'advanced',
   });
-  children.add(child, 'SIGKILL');
+  children.add(child);
   const news = await firstNews(child, setup);
   return new WorkerProcess(child, news.type === 'ready' ? news.port : 0);
 }

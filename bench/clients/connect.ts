@@ -7,12 +7,10 @@ import { serveEcho } from '../servers/echo-server.ts';
 import { RelayServer } from '../servers/relay-server.ts';
 import { connectCentral } from './central-client.ts';
 import { connectDiscover } from './discover-client.ts';
-import { connectEtcd } from './etcd-client.ts';
 import { connectFloor } from './floor-client.ts';
 import type { LockClient } from './lock-client.ts';
 import { connectLockfile } from './lockfile-client.ts';
 import { connectLockmesh } from './lockmesh-client.ts';
-import { connectPostgres } from './postgres-client.ts';
 import { connectRedis } from './redis-client.ts';
 import { connectRedisSemaphore } from './redis-semaphore-client.ts';
 import { connectRedlock } from './redlock-client.ts';
@@ -55,9 +53,5 @@ function connect(setup: ClientSetup): Promise<LockClient> {
       return connectRedisSemaphore(setup.port, setup.pipelines);
     case 'redlock':
       return connectRedlock(setup.ports);
-    case 'etcd':
-      return connectEtcd(setup.ports);
-    case 'postgres':
-      return connectPostgres(setup.port);
   }
 }

@@ -11,9 +11,7 @@ export type ClientSetup =
   | FloorSetup
   | { readonly type: 'redis'; readonly port: number; readonly pipelines: boolean }
   | { readonly type: 'redis-semaphore'; readonly port: number; readonly pipelines: boolean }
-  | { readonly type: 'redlock'; readonly ports: readonly number[] }
-  | { readonly type: 'etcd'; readonly ports: readonly number[] }
-  | { readonly type: 'postgres'; readonly port: number };
+  | { readonly type: 'redlock'; readonly ports: readonly number[] };
 
 /** What sends to all of these ports, and waits for half of the answers. */
 export interface FloorSetup {

@@ -13,7 +13,6 @@ import type { ScaleMeasure } from './names.ts';
 import type { Raw } from './raw.ts';
 
 const held = 100_000;
-export const drawnHeld: readonly number[] = [1_000, 3_000, 10_000, 30_000, held];
 const waiters = 10_000;
 const patientLeaseMs = 60_000;
 /** Until what is under way has arrived everywhere, and the engine has tidied up. */
@@ -26,17 +25,17 @@ const turns = 6;
 const turnMs = 150;
 
 /** Of each other voter, of a mesh made anew for each round: tables that grow count, too. */
-export async function measureMemory(rounds: number, drawn: boolean): Promise<readonly Raw[]> {
+export async function measureMemory(rounds: number): Promise<readonly Raw[]> {
   const found: Raw[] = [];
   for (let round = 1; round <= rounds; round += 1) {
     // To collect a large heap takes long where others are busy, too: no lock may be lost by that.
     const spec = { voters: 3, leaseMs: patientLeaseMs };
-    found.push(await withMeshes([spec], ([mesh]) => weighMesh(mesh, drawn)));
+    found.push(await withMeshes([spec], ([mesh]) => weighMesh(mesh)));
   }
   return found;
 }
 
-async function weighMesh(mesh: Running | undefined, drawn: boolean): Promise<Raw> {
+async function weighMesh(mesh: Running | undefined): Promise<Raw> {
   const client = clientAt(mesh, 0);
   const others = [clientAt(mesh, 1), clientAt(mesh, 2)];
   const weigh = async (): Promise<number> => {
@@ -48,14 +47,9 @@ async function weighMesh(mesh: Running | undefined, drawn: boolean): Promise<Raw
   const raw: Record<string, number> = {};
   const ownBefore = await client.call('heap', null);
   const before = await weigh();
-  let holding = 0;
-  for (const count of drawn ? drawnHeld : [held]) {
-    await client.call('hold', { prefix: freshPrefix(), count: count - holding });
-    holding = count;
-    raw[heldBytesName(count)] = (await weigh()) - before;
-  }
+  await client.call('hold', { prefix: freshPrefix(), count: held });
+  raw.bytesPerHeldLock = ((await weigh()) - before) / held;
   await assertHolds(mesh);
-  raw.bytesPerHeldLock = (raw[heldBytesName(held)] ?? Number.NaN) / held;
   raw.holderBytesPerHeldLock = ((await client.call('heap', null)) - ownBefore) / held;
   await client.call('letGo', null);
 
@@ -67,11 +61,6 @@ async function weighMesh(mesh: Running | undefined, drawn: boolean): Promise<Raw
   await client.call('letGo', null);
   await client.call('drained', null);
   return raw;
-}
-
-/** By how much a voter grows with so many locks that are held. */
-export function heldBytesName(count: number): string {
-  return `held${count}Bytes`;
 }
 
 /**

@@ -5,11 +5,10 @@
 
 import type { ScaleFlags } from '../flags.ts';
 import { type Judged, judged } from '../goals.ts';
-import { resultsFolder, type Stage } from '../stage.ts';
+import type { Stage } from '../stage.ts';
 import { type FigureName, figureGoals, figureNames, figuresOf } from './figures.ts';
 import { measureMany, measureMemory } from './many.ts';
 import type { ScaleMeasure } from './names.ts';
-import { drawScale } from './pictures.ts';
 import { mediansOf, merged, type Raw } from './raw.ts';
 import { figureTable, rawTable } from './report.ts';
 import { measureStaying } from './stay.ts';
@@ -32,9 +31,9 @@ const groups: readonly Group[] = [
     measures: ['lingering', 'handOver'],
     take: ({ rounds, measures }) => measureStaying(rounds, measures),
   },
-  { measures: ['throughput'], take: ({ rounds, plot }) => measureThroughput(rounds, plot) },
-  { measures: ['messages'], take: ({ plot }) => measureMessages(plot) },
-  { measures: ['memory'], take: ({ rounds, plot }) => measureMemory(rounds, plot) },
+  { measures: ['throughput'], take: ({ rounds }) => measureThroughput(rounds) },
+  { measures: ['messages'], take: measureMessages },
+  { measures: ['memory'], take: ({ rounds }) => measureMemory(rounds) },
   { measures: ['idle', 'many'], take: ({ rounds, measures }) => measureMany(rounds, measures) },
 ];
 
@@ -57,7 +56,6 @@ export async function runScale(flags: ScaleFlags, { say }: Stage): Promise<Scale
   const figures = figuresOf(medians);
   say(`\n${rawTable(medians, found)}`);
   say(`\n${figureTable(figures, found.map(figuresOf))}`);
-  if (flags.plot) for (const path of drawScale(medians, resultsFolder)) say(`drawn: ${path}`);
   const told = figureNames.map((name) => [name, judged(figureGoals[name], figures[name])]);
   return { figures: Object.fromEntries(told) as ScaleSummary['figures'], medians };
 }

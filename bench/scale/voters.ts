@@ -12,12 +12,7 @@ import { messagesName, ownMessagesName, pairsName, type Shape } from './figures.
 import { peersOf, warmUp, withMeshes } from './meshes.ts';
 import type { Raw } from './raw.ts';
 
-/** What the figures need, and what the pictures do. */
 const shapes: readonly Shape[] = [{ voters: 3 }, { voters: 7 }, { voters: 7, replicas: 3 }];
-export const drawnVoters: readonly number[] = [3, 5, 7, 9];
-const drawnShapes: readonly Shape[] = drawnVoters.flatMap((voters): readonly Shape[] =>
-  voters === 3 ? [{ voters }] : [{ voters }, { voters, replicas: 3 }],
-);
 const countedShapes: readonly Shape[] = [{ voters: 3 }, { voters: 9, replicas: 3 }];
 
 const inFlightMs = 1_500;
@@ -29,16 +24,15 @@ const countedAtOnce = 8;
 const settleMs = 500;
 
 /** 64 in flight at one of the voters; the meshes by turns. */
-export function measureThroughput(rounds: number, drawn: boolean): Promise<readonly Raw[]> {
-  const chosen = drawn ? drawnShapes : shapes;
-  return withMeshes(chosen, async (meshes) => {
+export function measureThroughput(rounds: number): Promise<readonly Raw[]> {
+  return withMeshes(shapes, async (meshes) => {
     for (const mesh of meshes) await warmUp(mesh);
     const found: Raw[] = [];
     for (let round = 1; round <= rounds; round += 1) {
       const raw: Record<string, number> = {};
       for (const [at, mesh] of meshes.entries()) {
         const { pairsPerS } = await measurePairs(mesh, { claims: 64, forMs: inFlightMs });
-        raw[pairsName(chosen[at] ?? { voters: 0 })] = pairsPerS;
+        raw[pairsName(shapes[at] ?? { voters: 0 })] = pairsPerS;
       }
       found.push(raw);
     }
@@ -47,12 +41,12 @@ export function measureThroughput(rounds: number, drawn: boolean): Promise<reado
 }
 
 /** Once: what is counted does not vary as times do. */
-export async function measureMessages(drawn: boolean): Promise<readonly Raw[]> {
+export async function measureMessages(): Promise<readonly Raw[]> {
   const raw: Record<string, number> = {};
-  for (const shape of drawn ? drawnShapes : countedShapes) {
+  for (const shape of countedShapes) {
     raw[messagesName(shape)] = await countMessages({ ...shape, members });
+    raw[ownMessagesName(shape)] = await countMessages(shape);
   }
-  for (const shape of countedShapes) raw[ownMessagesName(shape)] = await countMessages(shape);
   return [raw];
 }
 

@@ -25,8 +25,6 @@ describe('flags', () => {
     expect(parseFlags([])).toEqual({
       json: false,
       measures: null,
-      plot: false,
-      profile: null,
       quick: false,
       rounds: 3,
       suite: 'speed',
@@ -51,14 +49,11 @@ describe('flags', () => {
     [['--suite', 'width'], 'Cannot run suite width: --suite takes speed, service, permits,'],
     [['--suite', 'scale', '--quick'], 'with --quick: --quick is of another suite'],
     [['--suite', 'scale', '--systems', 'redis'], 'with --systems redis: --systems is of'],
-    [['--suite', 'scale', '--profile', '/tmp/p'], 'with --profile /tmp/p: --profile is of'],
     [['--suite', 'scale', '--measures', 'in64'], 'Cannot measure in64: --measures takes lingering'],
-    [['--suite', 'permits', '--plot'], 'Cannot run suite permits with --plot'],
     [['--suite', 'permits', '--systems', 'redis'], 'Cannot run suite permits with --systems'],
     [['--suite', 'permits', '--measures', 'in64'], 'Cannot measure in64: --measures takes free'],
-    [['--suite', 'service', '--plot'], 'Cannot run suite service with --plot'],
     [['--suite', 'service', '--pairs', '0'], '--pairs must be 1 or more, received 0'],
-    [['--suite', 'service', '--systems', 'etcd-3'], 'Cannot measure etcd-3'],
+    [['--suite', 'service', '--systems', 'lockmesh-7'], 'Cannot measure lockmesh-7'],
     [['--suite', 'discovery', '--systems', 'redis'], 'Cannot run suite discovery with --systems'],
     [['--suite', 'discovery', '--quick', '--measures', 'mesh30'], 'Cannot measure mesh30'],
     [['--pairs', '10'], 'Cannot run suite speed with --pairs 10'],
@@ -73,7 +68,6 @@ describe('flags of the suite scale', () => {
     expect(scaleFlags()).toEqual({
       json: false,
       measures: scaleMeasures,
-      plot: false,
       rounds: 3,
       suite: 'scale',
     });
@@ -145,14 +139,14 @@ describe('a run', () => {
 
   test('that is quick leaves out what the first ratios do not need', () => {
     const quick = planOf(speedFlags(['--quick']));
-    expect(names('--quick')).not.toContain('etcd-3');
+    expect(names('--quick')).not.toContain('lockmesh-7');
     expect(names('--quick')).toContain('redlock-3');
     expect(quick.measures).toEqual(['sequential', 'in64', 'contended']);
     expect(quick.life).toBe(false);
   });
 
   test('measures the systems in --systems, even with --quick', () => {
-    expect(names('--quick', '--systems', 'etcd-3')).toEqual(['etcd-3']);
+    expect(names('--quick', '--systems', 'lockmesh-7')).toEqual(['lockmesh-7']);
   });
 
   test('takes only the measures in --measures', () => {
@@ -161,14 +155,9 @@ describe('a run', () => {
     expect(plan.life).toBe(false);
   });
 
-  test('takes more loads for pictures', () => {
-    expect(planOf(speedFlags([])).measures).not.toContain('in256');
-    expect(planOf(speedFlags(['--plot'])).measures).toContain('in256');
-  });
-
   test('knows how many pairs are in flight by the name of the measure', () => {
     expect(claimsIn('sequential')).toBe(1);
-    expect(claimsIn('in256')).toBe(256);
+    expect(claimsIn('in64')).toBe(64);
     expect(claimsIn('contended')).toBeNull();
   });
 });

@@ -1,10 +1,9 @@
 /**
- * What Linux tells of processes and of its network is read right, and so are CPU profiles.
+ * What Linux tells of processes and of its network is read right.
  */
 
 import { describe, expect, test } from 'vitest';
 import { dataSegmentsIn, loopbackBytesIn, pssIn, ticksIn } from '../../bench/proc.ts';
-import { selfTimes } from '../../bench/profile.ts';
 
 describe('/proc', () => {
   test('tells the time of a process, whatever its name', () => {
@@ -24,28 +23,5 @@ describe('/proc', () => {
     expect(loopbackBytesIn(dev)).toBe(1_234);
     const netstat = 'TcpExt: A TCPOrigDataSent B\nTcpExt: 1 77 3\nIpExt: C D\nIpExt: 5 6\n';
     expect(dataSegmentsIn(netstat)).toBe(77);
-  });
-});
-
-describe('a profile', () => {
-  const frame = (functionName: string): object => {
-    return { callFrame: { functionName, url: 'file:///dist/src/peer/way.js', lineNumber: 9 } };
-  };
-  const profile = {
-    startTime: 1_000,
-    nodes: [
-      { id: 1, ...frame('first') },
-      { id: 2, ...frame('second') },
-      { id: 3, callFrame: { functionName: '(idle)', url: '', lineNumber: -1 } },
-    ],
-    samples: [1, 2, 2, 3, 1, 2],
-    timeDeltas: [1_000, 1_000, 1_000, 1_000, 1_000, 1_000],
-  } as Parameters<typeof selfTimes>[0];
-
-  test('gives the share of each function, without idle time or samples outside the span', () => {
-    expect(selfTimes(profile, { fromMs: 3, untilMs: 6 })).toEqual([
-      { place: 'second peer/way.js:10', share: 2 / 3 },
-      { place: 'first peer/way.js:10', share: 1 / 3 },
-    ]);
   });
 });

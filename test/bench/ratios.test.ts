@@ -83,11 +83,11 @@ describe('results', () => {
     const figures = { pairsPerS, overlaps: at };
     results.add({ system: 'redis', measure: 'in64', round: at + 1, figures });
   }
-  results.add({ system: 'redis', measure: 'in4', round: 1, figures: { pairsPerS: 5 } });
+  results.add({ system: 'redis', measure: 'sequential', round: 1, figures: { pairsPerS: 5 } });
 
   test('are medians over the rounds, measure by measure', () => {
     expect(results.medians().redis?.in64).toEqual({ pairsPerS: 20, overlaps: 1 });
-    expect(results.medians().redis?.in4).toEqual({ pairsPerS: 5 });
+    expect(results.medians().redis?.sequential).toEqual({ pairsPerS: 5 });
   });
 
   test('can be seen for one round', () => {

@@ -11,8 +11,6 @@ import {
   messagesName,
   pairsName,
 } from '../../bench/scale/figures.ts';
-import { heldBytesName } from '../../bench/scale/many.ts';
-import { scalePlots } from '../../bench/scale/pictures.ts';
 import { mediansOf, merged, type Raw } from '../../bench/scale/raw.ts';
 import { figureTable } from '../../bench/scale/report.ts';
 
@@ -89,26 +87,5 @@ describe('what was found', () => {
 
   test('is the median of the rounds that have it', () => {
     expect(mediansOf([{ a: 1, b: 7 }, { a: 5 }, { a: 2 }])).toEqual({ a: 2, b: 7 });
-  });
-});
-
-describe('pictures', () => {
-  const linesOf = (of: Raw, name: string): readonly (readonly [string, readonly number[]])[] =>
-    (scalePlots(of)[name]?.lines ?? []).map((line) => [line.name, line.points.map(({ x }) => x)]);
-
-  test('show voters for each name, all or three, which of three are the same', () => {
-    expect(linesOf(raw, 'scale-throughput')).toEqual([
-      ['all voters', [3, 7]],
-      ['replicas: 3', [3, 7]],
-    ]);
-    expect(linesOf(raw, 'scale-messages')).toEqual([
-      ['all voters', [3]],
-      ['replicas: 3', [3, 9]],
-    ]);
-  });
-
-  test('show memory by the locks that are held', () => {
-    const held = { [heldBytesName(1_000)]: 4e5, [heldBytesName(100_000)]: 4e7 };
-    expect(linesOf(held, 'scale-memory')).toEqual([['a voter of three', [1_000, 100_000]]]);
   });
 });
