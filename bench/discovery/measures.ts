@@ -16,6 +16,8 @@ import { formMesh, runningOf, startInstances } from './instances.ts';
 export interface Load {
   readonly pairs: number;
   readonly handOvers: number;
+  /** The wait after a mesh has formed, in which its instances finish their start. */
+  readonly settleMs: number;
   readonly idleMs: number;
   readonly leaseMs: number;
 }
@@ -67,13 +69,14 @@ const mebibyte = 2 ** 20;
 export async function measureSize(
   children: Children,
   count: number,
-  { pairs, idleMs, leaseMs }: Load,
+  { pairs, settleMs, idleMs, leaseMs }: Load,
 ): Promise<SizeFigures> {
   const spec = { count, source: 'ports', leaseMs } as const;
   // V8 otherwise collects several times after the start. That is not work of the mesh.
   const all = await startInstances(children, spec, ['--no-memory-reducer']);
   const heapsBefore = await readAll(all, 'heap');
   const { voters, members, readyMs } = await formMesh(all);
+  await sleep(settleMs);
   const paced = await measurePaced(runningOf(members, voters), { pairs, busy: false });
 
   const usedBefore = await readAll(all, 'cpu');

@@ -22,9 +22,9 @@ interface DiscoverySummary {
   readonly medians: Raw;
 }
 
-const fullLoad = { handOvers: 200, idleMs: 10_000, leaseMs };
+const fullLoad = { handOvers: 200, settleMs: 10_000, idleMs: 10_000, leaseMs };
 /** A mesh on ports forms only after a lease. */
-const quickLoad = { handOvers: 20, idleMs: 1_000, leaseMs: 1_000 };
+const quickLoad = { handOvers: 20, settleMs: 0, idleMs: 1_000, leaseMs: 1_000 };
 
 export async function runDiscovery(
   { measures, pairs, quick, rounds: roundCount }: DiscoveryFlags,
