@@ -186,9 +186,6 @@ function addDemo(program: Command): void {
   program
     .command('demo-worker', { hidden: true })
     .action(async () => (await import('./demo/worker.ts')).runWorker());
-  program
-    .command('demo-register', { hidden: true })
-    .action(async () => (await import('./demo/register.ts')).runRegister());
 }
 
 function addTrace(program: Command): void {

@@ -5,21 +5,22 @@
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
+import type { WorkerNews, WorkerOrder, WorkerSetup } from './messages.ts';
 
-/** A process, with the news that it sends and the orders that it takes. */
-export class Child<News, Order extends object> {
+/** A worker, with the news that it sends and the orders that it takes. */
+export class Child {
   readonly #process: ChildProcess;
   #mayExit = false;
 
-  constructor(role: 'register' | 'worker', setup: string, onNews: (news: News) => void) {
+  constructor(setup: WorkerSetup, onNews: (news: WorkerNews) => void) {
     // Other users can read the arguments of a process, so the setup goes into its environment.
-    const env = { ...process.env, DEMO_SETUP: setup };
+    const env = { ...process.env, DEMO_SETUP: JSON.stringify(setup) };
     const stdio = ['ignore', process.stderr, process.stderr, 'ipc'] as const;
-    this.#process = fork(process.argv[1] ?? '', [`demo-${role}`], { env, stdio: [...stdio] });
-    this.#process.on('message', (news) => onNews(news as News));
+    this.#process = fork(process.argv[1] ?? '', ['demo-worker'], { env, stdio: [...stdio] });
+    this.#process.on('message', (news) => onNews(news as WorkerNews));
     this.#process.once('exit', (code, signal) => {
       running.delete(this.#process);
-      if (!this.#mayExit) fail(new Error(`a ${role} ended with ${signal ?? `code ${code}`}`));
+      if (!this.#mayExit) fail(new Error(`a worker ended with ${signal ?? `code ${code}`}`));
     });
     this.#process.on('error', (error) => fail(error));
     if (this.#process.pid !== undefined) running.add(this.#process);
@@ -29,8 +30,8 @@ export class Child<News, Order extends object> {
     return this.#process.pid ?? 0;
   }
 
-  order(order: Order): void {
-    this.#process.send(order);
+  order(order: WorkerOrder): void {
+    this.#process.send(order, () => {}); // 'exit' reports a worker that has ended
   }
 
   pause(): void {
@@ -62,8 +63,7 @@ trouble.catch(() => {}); // code that awaits `trouble` still gets the error
 /** Kills what is still running. SIGKILL ends a stopped process too. */
 export function killAll(): void {
   fail = () => {};
-  // The register goes last, because a worker without a register prints an error.
-  for (const child of [...running].reverse()) child.kill('SIGKILL');
+  for (const child of running) child.kill('SIGKILL');
 }
 
 /** Kills what is still running, and waits until all processes are gone. */

@@ -1,6 +1,6 @@
 /**
  * `lockmesh demo`: identical processes find each other in a folder, and take turns at one lock. The
- * exit code is 0 only if the register, a separate process, saw no overlap and no decreasing token.
+ * exit code is 0 only if the register saw no overlap and no decreasing token.
  */
 
 import { once } from 'node:events';
@@ -45,7 +45,6 @@ export async function demo(flags: DemoFlags): Promise<void> {
   });
   void interrupted.then(endAll).then(() => process.exit());
   const stage = new Stage({
-    logFile: join(mkdtempSync(join(tmpdir(), 'lockmesh-demo-')), 'register.log'),
     verbose: flags.verbose === true,
     folder,
     isWatched: server !== null,
@@ -86,8 +85,7 @@ async function play(stage: Stage, server: Server | null): Promise<void> {
 async function run(stage: Stage, server: Server | null): Promise<boolean> {
   const { folder } = stage.options;
   title(`lockmesh: instances come and go, and share one lock. The lease is ${lease / 1_000} s`);
-  await stage.open();
-  say('register', `process ${stage.registerPid}; takes writes with the greatest token only`);
+  say('register', `process ${process.pid}; takes writes with the greatest token only`);
   say('demo', `Each instance calls createPeer({ discover: '${folder}' })`);
   chapter('1  One instance starts, and founds a mesh');
   await stage.start();

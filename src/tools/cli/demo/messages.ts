@@ -9,25 +9,28 @@ export interface WorkerSetup {
   readonly name: string;
   /** The option `discover`. */
   readonly folder: string;
-  readonly registerPort: number;
   readonly lease: number;
   readonly verbose: boolean;
   /** Whether a person watches the page. Then turns are slow, and there are more locks. */
   readonly isWatched: boolean;
 }
 
-/** Main → worker: stay inside at the next grant, until you are killed, paused or stopped. */
-export interface WorkerOrder {
-  readonly type: 'stay';
-}
+/** Main → worker. */
+export type WorkerOrder =
+  /** Stay inside at the next grant, until you are killed, paused or stopped. */
+  | { readonly type: 'stay' }
+  /** The register's answer to the latest request. */
+  | { readonly type: 'answer'; readonly isAccepted: boolean }
+  /** The worker that is paused now, if any. */
+  | { readonly type: 'paused'; readonly pid: number | null };
 
 /** Worker → main. */
 export type WorkerNews =
+  | RegisterRequest
   /** A quorum votes. */
   | { readonly type: 'ready'; readonly id: string }
   /** The ids of the voters in force. */
   | { readonly type: 'voters'; readonly epoch: number; readonly ids: readonly string[] }
-  | { readonly type: 'lost' }
   | { readonly type: 'staying'; readonly token: number }
   | ({ readonly type: 'woke' } & Waking);
 
@@ -45,37 +48,11 @@ export interface Waking {
   readonly lateWriteTaken: boolean;
 }
 
-/**
- * Worker → register, one at a time, as a line of JSON; answered by a line of JSON: true or false.
- */
+/** A worker waits for the answer to each request, before it continues. */
 export type RegisterRequest =
-  | { readonly type: 'hello'; readonly who: string; readonly pid: number }
   | { readonly type: 'enter'; readonly token: number }
-  | { readonly type: 'write'; readonly token: number; readonly value: string }
+  | { readonly type: 'write'; readonly token: number }
   | { readonly type: 'leave'; readonly token: number; readonly held: boolean };
-
-/** Main → register: a worker is paused, and may stay inside too long; or a request to report. */
-export type RegisterOrder =
-  | { readonly type: 'paused'; readonly who: string }
-  | { readonly type: 'report' };
-
-/** Register → main. */
-export type RegisterNews =
-  | { readonly type: 'listening'; readonly port: number }
-  | { readonly type: 'entered'; readonly who: string; readonly token: number; readonly at: number }
-  | { readonly type: 'wrote'; readonly who: string; readonly pid: number }
-  | { readonly type: 'left'; readonly who: string; readonly at: number }
-  | { readonly type: 'trouble'; readonly what: string }
-  | { readonly type: 'report'; readonly visitors: readonly Visitor[]; readonly troubles: number };
-
-/** What the register knows of one process. */
-export interface Visitor {
-  readonly who: string;
-  readonly pid: number;
-  entered: number;
-  wrote: number;
-  refused: number;
-}
 
 /** A moment that can be compared between the processes of one machine. */
 export function moment(): number {

@@ -1,107 +1,109 @@
 /**
- * The register of the demo as a process of its own: workers reach it over TCP, and it logs every
- * enter and leave. register-book.ts has its rules.
+ * The resource that the lock of the demo protects. It runs in the main process, which takes no
+ * lock. It is also the referee, and checks exclusion itself:
+ *
+ * - A worker that enters must have a greater token than all workers before it.
+ * - A worker that enters while another is inside causes an overlap, unless the other is paused.
+ *   A paused process cannot leave.
+ * - A paused worker also causes an overlap if it wakes after another has entered, and its lock
+ *   still counts as held.
  */
 
-import { createWriteStream } from 'node:fs';
-import { type AddressInfo, createServer, type Socket } from 'node:net';
-import { createInterface } from 'node:readline';
-import {
-  moment,
-  type RegisterNews,
-  type RegisterOrder,
-  type RegisterRequest,
-  type Visitor,
-} from './messages.ts';
-import { RegisterBook } from './register-book.ts';
+import type { RegisterRequest } from './messages.ts';
 
-const logFile = createWriteStream(process.env.DEMO_SETUP ?? 'register.log');
-const book = new RegisterBook((what) => {
-  log('TROUBLE', what);
-  tell({ type: 'trouble', what });
-});
+/** What the register knows of one process. */
+export interface Visitor {
+  readonly who: string;
+  readonly pid: number;
+  entered: number;
+  wrote: number;
+  refused: number;
+}
 
-let paused: Visitor | undefined;
+export class Register {
+  readonly visitors: Visitor[] = [];
+  /** A line for every enter and leave. */
+  readonly log: string[] = [];
+  troubleCount = 0;
+  /** Ends the log and the judging: after the verdict, the user may steal from a holder. */
+  isJudged = false;
+  #greatestToken = 0;
+  #inside: Visitor | null = null;
+  #paused: Visitor | null = null;
+  readonly #onTrouble: (what: string) => void;
 
-export function runRegister(): void {
-  if (!process.connected) exit();
-  const server = createServer(serve).listen(0, '127.0.0.1', () => {
-    const { port } = server.address() as AddressInfo;
-    tell({ type: 'listening', port });
-  });
+  constructor(onTrouble: (what: string) => void) {
+    this.#onTrouble = onTrouble;
+  }
 
-  process.on('message', (order: RegisterOrder) => {
-    if (order.type === 'paused') {
-      book.pause(order.who);
-      paused = book.visitors.findLast(({ who }) => who === order.who);
-      log('paused', order.who);
-      return;
+  greet(who: string, pid: number): Visitor {
+    const visitor = { who, pid, entered: 0, wrote: 0, refused: 0 };
+    this.visitors.push(visitor);
+    return visitor;
+  }
+
+  /** Carries out the request, or returns `false` if it is refused. */
+  answer(visitor: Visitor, request: RegisterRequest): boolean {
+    if (request.type === 'enter') return this.#enter(visitor, request.token);
+    if (request.type === 'write') return this.#write(visitor, request.token);
+    this.#leave(visitor, request.token, request.held);
+    return true;
+  }
+
+  /** Until this visitor leaves, others may enter. */
+  pause(visitor: Visitor): void {
+    this.#paused = visitor;
+    this.#note(`paused: ${visitor.who}`);
+  }
+
+  /** The process is killed, so it cannot leave. */
+  vanish(visitor: Visitor): void {
+    if (this.#inside !== visitor) return;
+    this.#inside = null;
+    this.#note(`gone: ${visitor.who} while inside`);
+  }
+
+  #enter(visitor: Visitor, token: number): boolean {
+    if (token <= this.#greatestToken) {
+      this.#trouble(`${visitor.who} brought token ${token} after ${this.#greatestToken}`);
+      return false;
     }
-    logFile.end(() =>
-      tell({ type: 'report', visitors: book.visitors, troubles: book.troubles.length }),
-    );
-  });
-  process.on('disconnect', exit);
-  process.on('SIGINT', () => {}); // Ctrl-C reaches every process of the terminal: main decides
-}
-
-/** If main was killed, a paused worker must run again to notice that, and to end. */
-function exit(): void {
-  try {
-    if (paused !== undefined) process.kill(paused.pid, 'SIGCONT');
-  } finally {
-    process.exit();
+    if (this.#inside !== null && this.#inside !== this.#paused)
+      this.#trouble(`${visitor.who} entered while ${this.#inside.who} was inside`);
+    this.#greatestToken = token;
+    this.#inside = visitor;
+    visitor.entered += 1;
+    this.#note(`enter: ${visitor.who} token ${token}`);
+    return true;
   }
-}
 
-function serve(socket: Socket): void {
-  let visitor: Visitor | null = null;
-  socket.setNoDelay(true);
-  const lines = createInterface({ input: socket });
-  lines.on('error', () => {}); // repeats the errors of the socket
-  lines.on('line', (line) => {
-    const request: RegisterRequest = JSON.parse(line);
-    if (request.type === 'hello') visitor = book.greet(request.who, request.pid);
-    const answer = visitor === null || request.type === 'hello' || answerTo(visitor, request);
-    socket.write(`${answer}\n`);
-  });
-  socket.on('error', () => {}); // 'close' follows
-  socket.on('close', () => {
-    if (visitor !== null && book.vanish(visitor)) log('gone', `${visitor.who} while inside`);
-  });
-}
-
-function answerTo(
-  visitor: Visitor,
-  request: Exclude<RegisterRequest, { readonly type: 'hello' }>,
-): boolean {
-  const { who, pid } = visitor;
-  const { type, token } = request;
-  if (type === 'enter') {
-    const entered = book.enter(visitor, token);
-    log(entered ? 'enter' : 'refused enter', who, token);
-    if (entered) tell({ type: 'entered', who, token, at: moment() });
-    return entered;
+  /** The fence: refuses a token smaller than the greatest that was seen. */
+  #write(visitor: Visitor, token: number): boolean {
+    if (token < this.#greatestToken) {
+      visitor.refused += 1;
+      this.#note(`refused write: ${visitor.who} token ${token}`);
+      return false;
+    }
+    visitor.wrote += 1;
+    return true;
   }
-  if (type === 'write') {
-    const written = book.write(visitor, token, request.value);
-    if (written) tell({ type: 'wrote', who, pid });
-    else log('refused write', who, token);
-    return written;
+
+  #leave(visitor: Visitor, token: number, held: boolean): void {
+    if (this.#inside === visitor) this.#inside = null;
+    else if (this.#paused === visitor && held)
+      this.#trouble(`${visitor.who} was passed and took itself for the holder`);
+    if (this.#paused === visitor) this.#paused = null;
+    this.#note(`${held ? 'leave' : 'leave, lock lost before'}: ${visitor.who} token ${token}`);
   }
-  if (visitor === paused) paused = undefined;
-  book.leave(visitor, token, request.held);
-  log(request.held ? 'leave' : 'leave, lock lost before', who, token);
-  tell({ type: 'left', who, at: moment() });
-  return true;
-}
 
-function log(what: string, who: string, token?: number): void {
-  if (logFile.writableEnded) return; // the workers continue after the report
-  const suffix = token === undefined ? '' : ` token ${token}`;
-  logFile.write(`${new Date().toISOString()} ${what}: ${who}${suffix}\n`);
-}
+  #trouble(what: string): void {
+    if (this.isJudged) return;
+    this.troubleCount += 1;
+    this.#note(`TROUBLE: ${what}`);
+    this.#onTrouble(what);
+  }
 
-function tell(news: RegisterNews): void {
-  if (process.connected) process.send?.(news, () => {});
+  #note(text: string): void {
+    if (!this.isJudged) this.log.push(`${new Date().toISOString()} ${text}\n`);
+  }
 }

@@ -3,6 +3,9 @@
  * killed, paused, replaced and scaled down.
  */
 
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { moment } from './messages.ts';
 import { bad, chapter, duration, good, say, table, title } from './screen.ts';
@@ -41,11 +44,11 @@ async function killVoter(stage: Stage, name: string): Promise<void> {
 export async function killHolder(stage: Stage, name: string): Promise<void> {
   await stage.stays(name);
   await sleep(300);
-  const takenOver = stage.next('entered');
+  const takenOver = stage.next('enter');
   const killedAt = moment();
   say(name, 'SIGKILL');
-  const [{ who, at, token }] = await Promise.all([takenOver, stage.end(name, 'SIGKILL')]);
-  say(who, `holds, token ${token}: ${good(`taken over after ${duration(at - killedAt)}`)}`);
+  const [{ from, seenAt, token }] = await Promise.all([takenOver, stage.end(name, 'SIGKILL')]);
+  say(from, `holds, token ${token}: ${good(`taken over after ${duration(seenAt - killedAt)}`)}`);
 }
 
 /** Whether the holder, on waking, knew at once that it had lost. */
@@ -53,15 +56,15 @@ async function pauseHolder(stage: Stage, name: string): Promise<boolean> {
   chapter('4  The holder is paused beyond its lease');
   await stage.stays(name);
   await sleep(300);
-  const takenOver = stage.next('entered');
+  const takenOver = stage.next('enter');
   const pausedAt = stage.pause(name);
   say(name, 'SIGSTOP');
-  const { who, at, token } = await takenOver;
-  say(who, `holds, token ${token}: ${good(`taken over after ${duration(at - pausedAt)}`)}`);
+  const { from, seenAt, token } = await takenOver;
+  say(from, `holds, token ${token}: ${good(`taken over after ${duration(seenAt - pausedAt)}`)}`);
   await sleep(Math.max(0, pausedAt + lease + 1_000 - moment()));
   const awake = stage.next('woke');
   const resumedAt = moment();
-  stage.worker(name).resume();
+  stage.resume(name);
   say(name, `SIGCONT after ${duration(resumedAt - pausedAt)}`);
   const { at: wokeAt, held, abortedAt, reason, lateWriteTaken } = await awake;
   const isWell = !held && !lateWriteTaken && reason === 'ERR_LOCK_LOST';
@@ -89,25 +92,26 @@ async function scaleDown(stage: Stage): Promise<void> {
 
 async function stopHolder(stage: Stage, name: string): Promise<void> {
   await stage.stays(name);
-  const left = stage.next('left', ({ who }) => who === name);
-  const handedOver = stage.next('entered');
+  const left = stage.next('leave', ({ from }) => from === name);
+  const handedOver = stage.next('enter');
   const stopped = stage.end(name, 'SIGTERM');
   say(name, 'SIGTERM: leaves the register, and its peer closes');
-  const [{ at: leftAt }, { at, who, token }] = await Promise.all([left, handedOver]);
-  say(who, `holds, token ${token}: ${good(`handed over in ${duration(at - leftAt)}`)}`);
+  const [{ seenAt: leftAt }, { from, seenAt, token }] = await Promise.all([left, handedOver]);
+  say(from, `holds, token ${token}: ${good(`handed over in ${duration(seenAt - leftAt)}`)}`);
   await stopped;
 }
 
-async function judge(stage: Stage, wokeWell: boolean): Promise<boolean> {
+function judge(stage: Stage, wokeWell: boolean): boolean {
   chapter('What the register saw');
-  const { visitors, troubles } = await stage.report();
-  const rows = visitors
-    .toSorted((one, other) => one.who.localeCompare(other.who) || one.pid - other.pid)
-    .map(({ who, pid, entered, wrote, refused }) => [who, pid, entered, wrote, refused]);
+  stage.register.isJudged = true;
+  const { visitors, troubleCount: troubles, log } = stage.register;
+  const logFile = join(mkdtempSync(join(tmpdir(), 'lockmesh-demo-')), 'register.log');
+  writeFileSync(logFile, log.join(''));
+  const rows = visitors.map((each) => [each.who, each.pid, each.entered, each.wrote, each.refused]);
   table([['instance', 'process', 'entered', 'wrote', 'refused'], ...rows]);
   const enough = visitors.every(({ wrote }) => wrote >= writesWanted(stage));
   const refused = visitors.reduce((sum, visitor) => sum + visitor.refused, 0);
-  say('register', `every enter and leave: ${stage.options.logFile}`);
+  say('register', `every enter and leave: ${logFile}`);
   if (!enough) say('register', bad(`a process wrote fewer than ${writesWanted(stage)} times`));
   const { lossCount } = stage;
   say('demo', `locks lost: ${shown(lossCount === 1, `${lossCount}`)}. Only the pause may cost one`);

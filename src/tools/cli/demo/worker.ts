@@ -10,12 +10,12 @@ import type { Lock, Peer } from '../../../peer/index.ts';
 import { print } from '../output.ts';
 import {
   moment,
+  type RegisterRequest,
   type Waking,
   type WorkerNews,
   type WorkerOrder,
   type WorkerSetup,
 } from './messages.ts';
-import { RegisterClient } from './register-client.ts';
 import { startSideWork } from './side-work.ts';
 
 const setup: WorkerSetup = JSON.parse(process.env.DEMO_SETUP ?? '');
@@ -23,17 +23,20 @@ const { name, folder, lease } = setup;
 
 const stopping = new AbortController();
 let shouldStay = false;
+let pausedPid: number | null = null;
+let onAnswer: (isAccepted: boolean) => void = () => {};
 
 export async function runWorker(): Promise<void> {
   if (!process.connected) return;
   process.on('SIGTERM', () => stopping.abort());
   process.on('SIGINT', () => {}); // Ctrl-C reaches every process of the terminal: main decides
-  process.on('disconnect', () => process.exit());
-  process.on('message', (_order: WorkerOrder) => {
-    shouldStay = true;
+  process.on('disconnect', exit);
+  process.on('message', (order: WorkerOrder) => {
+    if (order.type === 'stay') shouldStay = true;
+    else if (order.type === 'paused') pausedPid = order.pid;
+    else onAnswer(order.isAccepted);
   });
 
-  const register = await RegisterClient.connect(setup.registerPort, name);
   const peer = await createPeer({
     discover: folder,
     lease,
@@ -53,33 +56,39 @@ export async function runWorker(): Promise<void> {
   if (setup.isWatched) startSideWork(peer, stopping.signal);
 
   try {
-    while (!stopping.signal.aborted) await visit(peer, register);
+    while (!stopping.signal.aborted) await visit(peer);
   } catch (error) {
     if (error !== stopping.signal.reason) throw error;
   }
   await peer.close(); // releases what is held: the next one has it at once
-  register.close();
   process.disconnect?.();
 }
 
+/** If main was killed, a paused worker must run again to notice that, and to end. */
+function exit(): void {
+  try {
+    if (pausedPid !== null) process.kill(pausedPid, 'SIGCONT');
+  } finally {
+    process.exit();
+  }
+}
+
 /** Takes the lock, enters the register, writes, leaves, and gives the lock back. */
-async function visit(peer: Peer, register: RegisterClient): Promise<void> {
+async function visit(peer: Peer): Promise<void> {
   const lock = await peer.acquire('the register', { signal: stopping.signal });
   const { token } = lock;
-  await register.ask({ type: 'enter', token });
-  await register.ask({ type: 'write', token, value: `written by ${name}` });
+  await ask({ type: 'enter', token });
+  await ask({ type: 'write', token });
   await sleep(setup.isWatched ? 700 : 5);
-  if (shouldStay) await stayInside(lock, register);
-  const { held } = lock;
-  if (!held) tell({ type: 'lost' });
-  await register.ask({ type: 'leave', token, held });
+  if (shouldStay) await stayInside(lock);
+  await ask({ type: 'leave', token, held: lock.held });
   if (stopping.signal.aborted) return; // shows that close() gives the lock back by itself
   await lock.release();
   await sleep(5 + Math.random() * 10);
 }
 
 /** Stays until SIGTERM, or until a pause is over; looks at the clock to notice one. */
-async function stayInside(lock: Lock, register: RegisterClient): Promise<void> {
+async function stayInside(lock: Lock): Promise<void> {
   shouldStay = false;
   tell({ type: 'staying', token: lock.token });
   const abort = new Promise<number>((resolve) => {
@@ -88,21 +97,17 @@ async function stayInside(lock: Lock, register: RegisterClient): Promise<void> {
   for (let last = moment(); !stopping.signal.aborted; last = moment()) {
     await sleep(10);
     if (moment() - last > 1_000) {
-      tell({ type: 'woke', ...(await lookAround(lock, register, abort)) });
+      tell({ type: 'woke', ...(await lookAround(lock, abort)) });
       return;
     }
   }
 }
 
-async function lookAround(
-  lock: Lock,
-  register: RegisterClient,
-  abort: Promise<number>,
-): Promise<Waking> {
+async function lookAround(lock: Lock, abort: Promise<number>): Promise<Waking> {
   const at = moment();
   const { held, token } = lock;
   // Deliberately wrong: writes although the lock is lost. This is what the fence is for.
-  const lateWriteTaken = await register.ask({ type: 'write', token, value: 'too late' });
+  const lateWriteTaken = await ask({ type: 'write', token });
   const abortedAt = await abort;
   const { reason } = lock.signal;
   const code = reason instanceof LockmeshError ? reason.code : String(reason);
@@ -111,6 +116,14 @@ async function lookAround(
 
 function log(_fields: object, message: string): void {
   print([`log of ${name}: ${message}`], process.stderr);
+}
+
+/** Resolves to whether the register has accepted the request. */
+function ask(request: RegisterRequest): Promise<boolean> {
+  tell(request);
+  return new Promise((resolve) => {
+    onAnswer = resolve;
+  });
 }
 
 function tell(news: WorkerNews): void {
