@@ -51,13 +51,13 @@ export function describeWait(wait: Wait, setting: Setting): string {
       );
     case 'refusing-addresses':
       return (
-        `${start}: ${wait.refusing} of ${wait.listed} addresses refuse the connection. Restart ` +
-        'the instances that have ended, or check the firewall'
+        `${start}: ${wait.refusing} of ${wait.listed} addresses refuse the connection. ` +
+        refusingCure
       );
     case 'silent-address':
       return (
         `${start}: ${wait.address} is silent for ${describeMs(wait.forMs)} (${wait.detail}), and ` +
-        `may still grant locks. ${isFolder(setting) ? silentProcessCure : silentHostCure}`
+        `may still grant locks. ${silentCure(isFolder(setting))}`
       );
     default:
       return unreachable(wait);
@@ -82,13 +82,24 @@ const listingCures: Readonly<Record<Source['kind'], string>> = {
   folder: 'Check that this process can write to the folder',
 };
 
-const portCure = 'Give each instance its own address, or use a folder for processes on one machine';
+// The faults of `lockmesh doctor` and of the page give these cures, too.
 
-const silentHostCure =
-  'Correct that instance, or end it. If its machine is off, remove it from the list: in ' +
-  'Kubernetes, delete its node';
+export const portCure: string =
+  'End the other program on that port, give each instance its own address, or use a folder for ' +
+  'processes on one machine';
 
-const silentProcessCure = 'Correct that process, or end it';
+export const refusingCure =
+  'Restart the instances that have ended, or check the firewall and the port';
+
+export const zoneCure = 'Spread the instances over three hosts, or set the option zone';
+
+export function silentCure(isInFolder: boolean): string {
+  if (isInFolder) return 'Resume or correct that process, or end it';
+  return (
+    'Correct that instance or its firewall, or end it. If its machine is off, remove it from the ' +
+    'list: in Kubernetes, delete its node'
+  );
+}
 
 export function portWarning(): PeerWarning {
   const message =
@@ -107,7 +118,7 @@ export function mismatchWarning(address: string, detail: string): PeerWarning {
 export function oneZoneWarning(): PeerWarning {
   const message =
     'Most voters run in one zone. If it fails, no lock is granted until a new mesh has formed. ' +
-    'Spread the instances over three hosts, or set the option zone.';
+    `${zoneCure}.`;
   return { type: 'one-zone', message };
 }
 

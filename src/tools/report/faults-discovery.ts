@@ -1,6 +1,7 @@
 /** Finds the faults that peers with `discover` know of, or that their reports show together. */
 
 import type { DiscoveryStatus, WaitCode } from '../../peer/api/status.ts';
+import { portCure, refusingCure, silentCure, zoneCure } from '../../peer/discovery/explanations.ts';
 import type { PeerReport } from '../observer/report.ts';
 import { type Fault, formatPeers } from './faults-model.ts';
 import { formatDuration, formatList } from './text.ts';
@@ -146,10 +147,7 @@ function findSilent({ addresses, id, source }: Seeker, explained: readonly strin
 
 export function silentFault(what: string, source: string, urgent: boolean): Fault {
   const why = 'No new mesh forms while an address is silent, because a peer there may grant locks.';
-  const mend = isFolder(source)
-    ? 'Resume or end the paused process, or give it the secret of the other peers.'
-    : `If its machine is off, remove it from ${source}: in Kubernetes, delete the node. ` +
-      'Otherwise, check the process, its secret and the firewalls.';
+  const mend = `${silentCure(isFolder(source))}.`;
   return { code: 'silent-address', peer: null, urgent, what, why, mend };
 }
 
@@ -167,7 +165,7 @@ export function refusingFault(refusing: readonly string[], count: number, urgent
       : `Connections are refused at ${refusing.length} of ${count} listed addresses: ` +
         `${formatPeers(refusing)}.`;
   const why = 'A new mesh forms only if more addresses answer than refuse.';
-  const mend = 'Check the firewall, the port, and instances that fail to start.';
+  const mend = `${refusingCure}.`;
   return { code: 'refusing-addresses', peer: null, urgent, what, why, mend };
 }
 
@@ -182,7 +180,7 @@ function findPortsInUse(seekers: readonly Seeker[]): Fault[] {
       urgent: !first.isReady,
       what: `The port of ${formatPeers(portless.map(({ id }) => id))} is in use.`,
       why: 'A peer without a port takes locks, but cannot vote or form a mesh.',
-      mend: 'End the other program on that port. For instances on one machine, use a folder.',
+      mend: `${portCure}.`,
     },
   ];
 }
@@ -200,6 +198,6 @@ function findOneZone(seekers: readonly Seeker[]): Fault[] {
   const ids = formatList(together.map(({ id }) => id).sort());
   const what = `${together.length} of ${count} voters run in one zone: ${ids}.`;
   const why = 'If that zone fails, all locks are lost, and none is granted until a new mesh forms.';
-  const mend = 'Spread the instances over three hosts or zones. If they are spread, check zone.';
+  const mend = `${zoneCure}.`;
   return [{ code: 'one-zone', peer: null, urgent: false, what, why, mend }];
 }
