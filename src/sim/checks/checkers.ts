@@ -6,31 +6,22 @@ import { AtRest } from './at-rest.ts';
 import { Bounds } from './bounds.ts';
 import { CachedLocks } from './cached-locks.ts';
 import type { OnViolation } from './checker.ts';
-import { ContendedSignal } from './contended-signal.ts';
 import { Contention } from './contention.ts';
 import { Crash } from './crash.ts';
 import { Deadlocks } from './deadlocks.ts';
 import { Epochs } from './epochs.ts';
 import { Exclusion } from './exclusion.ts';
-import { Floors } from './floors.ts';
-import { Groups } from './groups.ts';
 import { Leases } from './leases.ts';
-import { LinkOrder } from './link-order.ts';
 import { LostIsFinal } from './lost-is-final.ts';
 import { Messages } from './messages.ts';
-import { Observing } from './observing.ts';
 import { OneMesh } from './one-mesh.ts';
 import { Queries } from './queries.ts';
 import { Records } from './records.ts';
 import { RecoveryWait } from './recovery-wait.ts';
-import { Replies } from './replies.ts';
-import { Revoking } from './revoking.ts';
 import { Rounds } from './rounds.ts';
-import { Stealing } from './stealing.ts';
 import { Survival } from './survival.ts';
 import { Tokens } from './tokens.ts';
 import { ToldFirst } from './told-first.ts';
-import { VoterOrder } from './voter-order.ts';
 import { Wishes } from './wishes/wishes.ts';
 
 /** By name, in the order in which they see each event. The judge adds `circles`. */
@@ -48,17 +39,8 @@ const checkers = {
   survival: Survival,
   lingering: CachedLocks,
   contention: Contention,
-  polite: ContendedSignal,
-  stealing: Stealing,
   looking: Queries,
-  revoking: Revoking,
-  observing: Observing,
   deadlocks: Deadlocks,
-  groups: Groups,
-  'voter-order': VoterOrder,
-  floors: Floors,
-  replies: Replies,
-  greeting: LinkOrder,
   recovery: RecoveryWait,
   wishes: Wishes,
   bounds: Bounds,

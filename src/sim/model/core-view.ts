@@ -74,8 +74,6 @@ export interface LinkView {
   readonly version: number;
   /** The latest STATE of the other end. */
   report: State | null;
-  /** Whether either end has changed its state or its session since the link came up. */
-  hasChanged: boolean;
   /** What this end keeps for the other; `null` if this end is no voter. */
   session: KeptSession | null;
   /** The session that the other end keeps for this one; `null` unless it has named one. */
@@ -91,14 +89,8 @@ export interface LinkView {
   /** The stamp that the last sent frame echoed, and the newest stamp received. */
   echoed: number;
   receivedStamp: number;
-  /** The sequence number of the last accepted frame; 0 before the first. */
-  sequence: number;
   /** The step that received the HELLO of the other end; Infinity until then. */
   greetedIn: number;
-  /** The rounds for which a PREPARE arrived on this link. */
-  readonly asked: Set<RoundNumber>;
-  /** The rounds in `asked` that still need a reply, each with the step of its PREPARE. */
-  readonly unanswered: Map<RoundNumber, number>;
 }
 
 interface CoreBeginning {
@@ -156,14 +148,10 @@ export class CoreView {
   hasRecovered = false;
   /** In recovery: the least ballot or promise that each peer has reported, by peer and epoch. */
   readonly firstPromises: Map<string, number> = new Map();
-  /** Whether its machine was ever so slow that its turns took time. */
-  wasSlow = false;
   /** How many steps the core has begun. */
   steps = 0;
   /** The most claims and cached locks that it has had at once. */
   claimsMost = 0;
-  /** The first step in which the core reported a quorum; Infinity until then (rule 5.1). */
-  readyIn: number = Number.POSITIVE_INFINITY;
   /** The greatest hybrid clock stamp that the core has sent or received. */
   clock = 0;
   /** The value of `clock` before the step in which recovery ended. */
@@ -178,7 +166,6 @@ export class CoreView {
   time: Time;
   #clockBefore = 0;
   #numbers = 0;
-  #firstAskedIn = Number.POSITIVE_INFINITY;
 
   constructor(host: Host, core: WatchedCore, at: CoreBeginning) {
     const { mesh, time, isRestarted } = at;
@@ -202,7 +189,6 @@ export class CoreView {
     const gainedMs = time.wall - this.time.wall - (time.now - this.time.now);
     const passedMs = time.now - this.time.now + Math.max(0, gainedMs - unnoticedMs);
     this.steps += 1;
-    if (this.host.machine.turnCostUs > 0) this.wasSlow = true;
     this.#clockBefore = this.clock;
     this.time = time;
     this.leaseMs += passedMs;
@@ -218,11 +204,6 @@ export class CoreView {
   /** The states in which the core may have created the messages that it sends now. */
   get recentMeshes(): readonly MeshFacts[] {
     return this.meshesSince(this.sentAllIn + 1);
-  }
-
-  /** Whether the other end of a link is a voter, as far as both ends know. */
-  countsOn({ peer, tenure, greetedIn }: LinkView): boolean {
-    return this.mesh.voters.includes(peer) && (tenure !== null || greetedIn > this.steps);
   }
 
   /** Until when a held round may be valid, on the lease clock (rules 6.6, 10.2, 12.4, 12.5). */
@@ -317,13 +298,7 @@ export class CoreView {
     this.entries.recovered(this.time.now);
   }
 
-  /** Whether the core had a round before `step`. */
-  hasAskedBefore(step: number): boolean {
-    return step > this.#firstAskedIn;
-  }
-
   nextNumber(): RoundNumber {
-    this.#firstAskedIn = Math.min(this.#firstAskedIn, this.steps);
     this.#numbers += 1;
     return roundNumber(this.#numbers);
   }
@@ -331,6 +306,5 @@ export class CoreView {
   /** Returns the last round number, because a claim that is refused at once has no round. */
   takeBackNumber(): void {
     this.#numbers -= 1;
-    if (this.#numbers === 0) this.#firstAskedIn = Number.POSITIVE_INFINITY;
   }
 }

@@ -6,7 +6,7 @@
  * committed in recovery stand ahead of all others (rule 7.2).
  */
 
-import { roundId, stamp, type TimeMs } from '../../protocol/model/ids.ts';
+import { roundId, type TimeMs } from '../../protocol/model/ids.ts';
 import type { LinkUp } from '../../protocol/model/input.ts';
 import type {
   Abort,
@@ -17,22 +17,12 @@ import type {
   Queued,
   Refuse,
   Release,
-  Resource,
   Vote,
   Yield,
 } from '../../protocol/model/message.ts';
 import { isExclusive } from '../../protocol/model/resources.ts';
-import {
-  isAhead,
-  type KeptEntry,
-  type KeptSession,
-  LaterMax,
-  mayBeOver,
-  unvoted,
-  type VoteBefore,
-} from './kept-entry.ts';
+import { isAhead, type KeptEntry, type KeptSession, mayBeOver, unvoted } from './kept-entry.ts';
 
-const noFloor = stamp(0);
 const none: readonly never[] = Object.freeze([]);
 
 /** The modes that block a shared claim, and those that block an exclusive claim. */
@@ -40,7 +30,6 @@ const exclusiveOnly: readonly Mode[] = Object.freeze(['exclusive']);
 const anyMode: readonly Mode[] = Object.freeze(['exclusive', 'shared']);
 
 export class EntriesKept {
-  readonly ended: EndedTokens = new EndedTokens();
   /** How many entries ended because a LIVE omitted them. */
   endedByLive = 0;
   /** The most entries that one name has had at once. */
@@ -68,15 +57,15 @@ export class EntriesKept {
   }
 
   /** Drops all entries, because the core is no longer a voter (rule 12.14). */
-  retire(now: TimeMs): void {
+  retire(): void {
     for (const { entries } of this.#sessions) {
-      for (const entry of entries.values()) this.#remove(entry, 0, now);
+      for (const entry of entries.values()) this.#remove(entry);
     }
     this.#sessions.clear();
   }
 
   /** Opens a session, or restarts the existing session with the present lease. */
-  link({ peer, incarnation, version = 2 }: Omit<LinkUp, 'type'>, now: TimeMs): KeptSession {
+  link({ peer, incarnation }: Omit<LinkUp, 'type'>, now: TimeMs): KeptSession {
     const expiresAt = now + this.#leaseMs;
     if (expiresAt < this.#expiryAt) this.#expiryAt = expiresAt;
     for (const session of this.#sessions) {
@@ -85,7 +74,7 @@ export class EntriesKept {
       session.expiresAt = expiresAt;
       return session;
     }
-    const session = { peer, incarnation, version, expiresAt, receivedAt: now, entries: new Map() };
+    const session = { peer, incarnation, expiresAt, receivedAt: now, entries: new Map() };
     this.#sessions.add(session);
     return session;
   }
@@ -107,30 +96,26 @@ export class EntriesKept {
         continue;
       }
       this.#sessions.delete(session);
-      for (const entry of session.entries.values()) this.#remove(entry, 0, now);
+      for (const entry of session.entries.values()) this.#remove(entry);
       expired.push(session);
     }
     return expired;
   }
 
   prepare(session: KeptSession, message: Prepare, now: TimeMs): void {
-    const { round, resources, maxHoldMs, patience, ticket, token, committed } = message;
+    const { round, resources, maxHoldMs, patience, ticket, committed } = message;
     let entry = session.entries.get(round);
     if (entry === undefined) {
       entry = {
         id: roundId(session.peer, session.incarnation, round),
         resources,
         maxHoldMs,
-        version: session.version,
-        preparedAt: now,
         patience,
         ticket,
-        token: new LaterMax(),
         isSure: false,
         generation: unvoted,
         returned: unvoted,
         after: none,
-        floor: noFloor,
         committedAt: null,
         isFirst: false,
       };
@@ -140,17 +125,14 @@ export class EntriesKept {
         this.mostOnName = Math.max(this.mostOnName, this.#byName.get(name)?.size ?? 0);
       }
     }
-    entry.token.raise(token, now);
     if (committed) entry.committedAt ??= now;
     const isShared = !resources.some(isExclusive) && entry.resources.some(isExclusive);
-    if (committed && isShared) this.#share(entry, resources, now);
+    if (committed && isShared) this.#share(entry, resources);
   }
 
-  /** Downgrades an entry. Claims that share its names must exceed its token (rule 8.9). */
-  #share(entry: KeptEntry, resources: Prepare['resources'], now: TimeMs): void {
+  /** Downgrades an entry (rule 8.9). */
+  #share(entry: KeptEntry, resources: Prepare['resources']): void {
     const isPlaced = entry.generation !== unvoted || entry.isFirst;
-    const own = entry.resources.filter(isExclusive);
-    if (isPlaced || entry.isSure) this.ended.raise(own, entry.token.greatest, now);
     for (const { name, mode } of entry.resources) removeFrom(this.#placed[mode], name, entry);
     entry.resources = resources;
     if (isPlaced) this.#place(entry);
@@ -167,26 +149,25 @@ export class EntriesKept {
     }
   }
 
-  commit(session: KeptSession, { round, token }: Commit, now: TimeMs): void {
+  commit(session: KeptSession, { round }: Commit, now: TimeMs): void {
     const entry = session.entries.get(round);
     if (entry === undefined) return;
-    entry.token.raise(token, now);
     entry.committedAt ??= now;
   }
 
-  end(session: KeptSession, message: Release | Abort, now: TimeMs): void {
+  end(session: KeptSession, message: Release | Abort): void {
     const entry = session.entries.get(message.round);
     if (entry === undefined) return;
     session.entries.delete(message.round);
-    this.#remove(entry, message.type === 'release' ? message.token : null, now);
+    this.#remove(entry);
   }
 
-  live(session: KeptSession, { first, last, rounds }: Live, now: TimeMs): void {
+  live(session: KeptSession, { first, last, rounds }: Live): void {
     const live = new Set(rounds);
     for (const [round, entry] of [...session.entries]) {
       if (round < first || round > last || live.has(round)) continue;
       session.entries.delete(round);
-      this.#remove(entry, 0, now);
+      this.#remove(entry);
       this.endedByLive += 1;
     }
   }
@@ -227,19 +208,14 @@ export class EntriesKept {
     return this.#byName.get(name) ?? none;
   }
 
-  /**
-   * Records a vote. Returns the previous vote, or `null` if the coordinator yielded this vote
-   * before the voter sent it.
-   */
-  vote(entry: KeptEntry, { generation: given, after, floor }: Vote): VoteBefore | null {
-    if (given <= entry.returned) return null;
-    const before = { generation: entry.generation, after: entry.after };
+  /** Records a vote. Returns false if the coordinator yielded it before the voter sent it. */
+  vote(entry: KeptEntry, { generation: given, after }: Vote): boolean {
+    if (given <= entry.returned) return false;
     entry.generation = given;
     entry.after = after;
-    entry.floor = floor;
     entry.isSure = true;
     this.#place(entry);
-    return before;
+    return true;
   }
 
   /**
@@ -289,12 +265,7 @@ export class EntriesKept {
     return count;
   }
 
-  /** Removes an entry. Its greatest token raises the floor, unless `token` is `null`. */
-  #remove(entry: KeptEntry, token: number | null, now: TimeMs): void {
-    const isKept = entry.generation !== unvoted || (entry.isSure && entry.patience !== 'try');
-    if (token !== null && isKept && !mayBeOver(entry, now)) {
-      this.ended.raise(entry.resources, Math.max(token, entry.token.greatest), now);
-    }
+  #remove(entry: KeptEntry): void {
     this.#displace(entry);
     this.#forget(entry);
   }
@@ -324,39 +295,4 @@ function removeFrom(index: Map<string, Set<KeptEntry>>, name: string, entry: Kep
   const on = index.get(name);
   on?.delete(entry);
   if (on?.size === 0) index.delete(name);
-}
-
-/** A mode is `null` until it is used, because most names use only one mode. */
-interface OnName {
-  shared: LaterMax | null;
-  exclusive: LaterMax | null;
-}
-
-/** The tokens of the rounds that ended at a voter, by name (rules 4.6, 4.7). */
-export class EndedTokens {
-  readonly #names = new Map<string, OnName>();
-
-  raise(resources: readonly Resource[], token: number, now: TimeMs): void {
-    for (const { name, mode } of resources) {
-      let on = this.#names.get(name);
-      if (on === undefined) {
-        on = { shared: null, exclusive: null };
-        this.#names.set(name, on);
-      }
-      on[mode] ??= new LaterMax();
-      on[mode].raise(token, now);
-    }
-  }
-
-  /** A lower bound for the floor of a claim on `resources`, from rounds that ended before `now`. */
-  floorOf(resources: readonly Resource[], now: TimeMs): number {
-    let floor = 0;
-    for (const { name, mode } of resources) {
-      const on = this.#names.get(name);
-      if (on === undefined) continue;
-      floor = Math.max(floor, on.exclusive?.before(now) ?? 0);
-      if (mode === 'exclusive') floor = Math.max(floor, on.shared?.before(now) ?? 0);
-    }
-    return floor;
-  }
 }

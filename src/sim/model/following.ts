@@ -16,7 +16,6 @@ export function adopt(core: CoreView, state: KnownState): void {
   votes.forgetEchoes(core.mesh);
   entries.setLease(core.mesh.ofVoter.leaseMs);
   for (const link of core.links.values()) {
-    link.hasChanged = true;
     followSession(core, link, link.named);
   }
   if (core.mesh.voters.includes(core.core.peer) !== core.isVoter) changeRole(core);
@@ -28,12 +27,10 @@ function changeRole(core: CoreView): void {
   core.hasChangedRole = true;
   if (!core.isVoter) {
     core.isVoting = false;
-    entries.retire(time.now);
+    entries.retire();
   }
   for (const link of core.links.values()) {
     link.session = core.isVoter ? entries.link(link, time.now) : null;
-    link.asked.clear();
-    link.unanswered.clear();
   }
 }
 
@@ -43,7 +40,6 @@ export function followSession(core: CoreView, link: LinkView, named: SessionNumb
   link.named = named;
   const session = admits(core.mesh, core.core.peer) ? named : 0;
   if (session === (tenure?.session ?? 0)) return;
-  if (link.report !== null) link.hasChanged = true;
   if (tenure !== null) core.votes.unlink(peer);
   link.tenure = session === 0 ? null : core.votes.greet(peer, { incarnation, session });
 }

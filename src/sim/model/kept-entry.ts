@@ -16,8 +16,6 @@ import type { Patience, Resource } from '../../protocol/model/message.ts';
 export interface KeptSession {
   readonly peer: PeerId;
   readonly incarnation: Incarnation;
-  /** The wire version of the session's links. */
-  readonly version: number;
   /** By the voter's monotonic clock (rule 6.3). */
   expiresAt: number;
   receivedAt: number;
@@ -31,11 +29,6 @@ export interface KeptEntry {
   readonly patience: Patience;
   readonly ticket: Stamp;
   readonly maxHoldMs: number;
-  /** The version of its session, and when its first PREPARE arrived. */
-  readonly version: number;
-  readonly preparedAt: TimeMs;
-  /** The token that the coordinator has registered. */
-  readonly token: LaterMax;
   /** Whether a message of the voter has proved that it has this entry. */
   isSure: boolean;
   committedAt: TimeMs | null;
@@ -45,16 +38,8 @@ export interface KeptEntry {
   returned: Generation;
   /** The rounds that the latest vote waits for. */
   after: readonly RoundId[];
-  /** The floor of the latest vote. */
-  floor: Stamp;
   /** Whether the entry was committed in recovery. Such entries are ahead of all others. */
   isFirst: boolean;
-}
-
-/** The previous vote for an entry. */
-export interface VoteBefore {
-  readonly generation: Generation;
-  readonly after: readonly RoundId[];
 }
 
 /** The generation of an entry that has no vote. */
@@ -76,31 +61,4 @@ export function isSurelyBehind(other: KeptEntry, entry: KeptEntry): boolean {
   if (other === entry || other.committedAt !== null) return false;
   if (other.generation === unvoted) return true;
   return entry.generation !== unvoted && other.generation > entry.generation;
-}
-
-/**
- * A maximum that also knows its value before the current millisecond. A voter may decide a message
- * before it has read the other inputs of the same turn.
- */
-export class LaterMax {
-  #greatest = 0;
-  #before = 0;
-  #raisedAt = Number.NEGATIVE_INFINITY;
-
-  get greatest(): number {
-    return this.#greatest;
-  }
-
-  raise(value: number, now: TimeMs): void {
-    if (value <= this.#greatest) return;
-    if (now > this.#raisedAt) {
-      this.#before = this.#greatest;
-      this.#raisedAt = now;
-    }
-    this.#greatest = value;
-  }
-
-  before(now: TimeMs): number {
-    return now > this.#raisedAt ? this.#greatest : this.#before;
-  }
 }

@@ -15,32 +15,6 @@ export function isPassedOn({ number, state }: Claim, outputs: readonly Output[])
   return outputs.some((output) => output.type === 'granted' && output.round === number);
 }
 
-/**
- * Whether a claim may be a follower (rule 8.5). It has sent no PREPARE, and its peer has an older
- * claim with `linger` on the same resources.
- */
-export function mayFollow(claim: Claim): boolean {
-  const { core, asked, preparedIn, askedIn } = claim;
-  if (preparedIn < Number.POSITIVE_INFINITY || asked.lingerMs === 0) return false;
-  for (const other of core.claims.values()) {
-    if (other.askedIn >= askedIn) return false;
-    if (other.asked.lingerMs > 0 && isOnSame(other.asked, asked)) return true;
-  }
-  return false;
-}
-
-/**
- * Whether a stealing claim may wait for an older waiting claim of its peer before it sends PREPARE
- * (rule 8.8).
- */
-export function letsOthersFirst({ core, asked, askedIn, preparedIn }: Claim): boolean {
-  if (asked.patience !== 'steal' || preparedIn < Number.POSITIVE_INFINITY) return false;
-  for (const other of core.claims.values()) {
-    if (other.askedIn < askedIn && other.state === 'waiting') return true;
-  }
-  return false;
-}
-
 /** Whether two claims have the same names in the same modes. */
 export function isOnSame({ resources }: Acquire, { resources: others }: Acquire): boolean {
   if (resources.length !== others.length) return false;

@@ -235,20 +235,15 @@ export class MeshModel extends ModelEvents implements WorldListener {
       incarnation,
       version,
       report: null,
-      hasChanged: false,
       session: core.isVoter ? core.entries.link(input, core.time.now) : null,
       tenure: null,
       named: sessionNumber(0),
       echo: 0,
       recovers: false,
-      ...{
-        sentAt: core.time.now,
-        echoed: 0,
-        receivedStamp: 0,
-        sequence: 0,
-        greetedIn: Number.POSITIVE_INFINITY,
-      },
-      ...{ asked: new Set(), unanswered: new Map() },
+      sentAt: core.time.now,
+      echoed: 0,
+      receivedStamp: 0,
+      greetedIn: Number.POSITIVE_INFINITY,
     };
     core.links.set(peer, link);
     for (const notify of this.linked) notify(core, link);
@@ -264,10 +259,6 @@ export class MeshModel extends ModelEvents implements WorldListener {
     if (link === undefined || outputs.some((each) => isUnlinkOf(each, peer))) return;
     if (link.session !== null) core.entries.renew(link.session, core.time.now);
     core.seeClock(frame.clock);
-    if (frame.sequence !== link.sequence + 1) {
-      for (const notify of this.skipped) notify(core, link, frame.sequence);
-    }
-    link.sequence = frame.sequence;
     link.receivedStamp = Math.max(link.receivedStamp, frame.stamp);
     link.echo = Math.max(link.echo, frame.echo);
     const [first] = frame.messages;
@@ -305,9 +296,6 @@ export class MeshModel extends ModelEvents implements WorldListener {
         if (output.reason === 'silent') this.world.effects.count('links closed as silent');
         for (const notify of this.unlinked) notify(core, output);
         return;
-      case 'quorum':
-        if (output.present) core.readyIn = Math.min(core.readyIn, core.steps);
-        break;
       case 'voter':
         if (output.voter === core.core.peer) core.noteOwnState(output.state);
         break;
@@ -371,10 +359,8 @@ export class MeshModel extends ModelEvents implements WorldListener {
     if (message.type === 'refuse') core.entries.refuse(session, message);
     if (message.type !== 'vote') return;
     const entry = session.entries.get(message.round);
-    if (entry === undefined) return;
-    const before = core.entries.vote(entry, message);
-    if (before === null) return;
-    for (const notify of this.voted) notify(core, entry, before);
+    if (entry === undefined || !core.entries.vote(entry, message)) return;
+    for (const notify of this.voted) notify(core, entry);
   }
 }
 

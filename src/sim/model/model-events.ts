@@ -5,7 +5,7 @@ import type { Message } from '../../protocol/model/message.ts';
 import type { Failed, Granted, Lost, Output, Unlink } from '../../protocol/model/output.ts';
 import type { SeenStep } from '../world/world.ts';
 import type { Claim, CoreView, LinkView } from './core-view.ts';
-import type { KeptEntry, VoteBefore } from './kept-entry.ts';
+import type { KeptEntry } from './kept-entry.ts';
 import type { KnownState } from './mesh-facts.ts';
 
 type Listeners<About extends readonly unknown[]> = ((...about: About) => void)[];
@@ -36,13 +36,11 @@ export abstract class ModelEvents {
   readonly linked: Listeners<[core: CoreView, link: LinkView]> = [];
   /** A core has closed a link. */
   readonly unlinked: Listeners<[core: CoreView, output: Unlink]> = [];
-  /** A core has accepted a frame that is out of sequence. */
-  readonly skipped: Listeners<[core: CoreView, link: LinkView, sequence: number]> = [];
   readonly received: Listeners<[core: CoreView, link: LinkView, message: Message]> = [];
   /** A core sends a message. Messages from a core to itself are not visible. */
   readonly sent: Listeners<[core: CoreView, link: LinkView, message: Message]> = [];
-  /** A voter sends a vote. `entry` has the new vote; `before` has generation 0 for a first vote. */
-  readonly voted: Listeners<[core: CoreView, entry: KeptEntry, before: VoteBefore]> = [];
+  /** A voter sends a vote. `entry` has the new vote. */
+  readonly voted: Listeners<[core: CoreView, entry: KeptEntry]> = [];
   /** A session with entries has expired at this voter. */
   readonly expired: Listeners<[core: CoreView]> = [];
   /** A core sends a frame without messages. */

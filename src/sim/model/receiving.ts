@@ -49,7 +49,7 @@ export function receive(core: CoreView, link: LinkView, message: Message): void 
     case 'abort': {
       const id = roundId(link.peer, link.incarnation, message.round);
       core.votes.end(id, message.type === 'release' ? message.token : null);
-      if (link.session !== null) core.entries.end(link.session, message, core.time.now);
+      if (link.session !== null) core.entries.end(link.session, message);
       return;
     }
     default:
@@ -74,7 +74,7 @@ function keep(
     case 'commit':
       return entries.commit(session, message, now);
     case 'live':
-      return entries.live(session, message, now);
+      return entries.live(session, message);
     case 'yield':
       return entries.giveBack(session, message);
   }

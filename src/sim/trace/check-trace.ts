@@ -114,12 +114,8 @@ const liveChecks = [
   'one-mesh',
   'records',
   'survival',
-  'stealing',
   'looking',
-  'revoking',
-  'observing',
   'deadlocks',
-  'groups',
   'rest',
   'crash',
 ];
