@@ -1,28 +1,28 @@
 /** The list of checkers. */
 
+import { CachedLocks } from '../../../test/campaign/checks/cached-locks.ts';
+import { Contention } from '../../../test/campaign/checks/contention.ts';
+import { Epochs } from '../../../test/campaign/checks/epochs.ts';
+import { Leases } from '../../../test/campaign/checks/leases.ts';
+import { Messages } from '../../../test/campaign/checks/messages.ts';
+import { Queries } from '../../../test/campaign/checks/queries.ts';
+import { RecoveryWait } from '../../../test/campaign/checks/recovery-wait.ts';
+import { Rounds } from '../../../test/campaign/checks/rounds.ts';
+import { Wishes } from '../../../test/campaign/checks/wishes/wishes.ts';
 import type { MeshModel } from '../model/mesh-model.ts';
 import { Answers } from './answers.ts';
 import { AtRest } from './at-rest.ts';
 import { Bounds } from './bounds.ts';
-import { CachedLocks } from './cached-locks.ts';
 import type { OnViolation } from './checker.ts';
-import { Contention } from './contention.ts';
 import { Crash } from './crash.ts';
 import { Deadlocks } from './deadlocks.ts';
-import { Epochs } from './epochs.ts';
 import { Exclusion } from './exclusion.ts';
-import { Leases } from './leases.ts';
 import { LostIsFinal } from './lost-is-final.ts';
-import { Messages } from './messages.ts';
 import { OneMesh } from './one-mesh.ts';
-import { Queries } from './queries.ts';
 import { Records } from './records.ts';
-import { RecoveryWait } from './recovery-wait.ts';
-import { Rounds } from './rounds.ts';
 import { Survival } from './survival.ts';
 import { Tokens } from './tokens.ts';
 import { ToldFirst } from './told-first.ts';
-import { Wishes } from './wishes/wishes.ts';
 
 /** By name, in the order in which they see each event. The judge adds `circles`. */
 const checkers = {

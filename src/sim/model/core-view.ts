@@ -1,5 +1,6 @@
 /** What the steps of one core show: its claims, links, received votes and entries. */
 
+import { ReceivedVotes, type Tenure } from '../../../test/campaign/checks/received-votes.ts';
 import type { CoreStart, WatchedCore } from '../../peer/runtime/runtime.ts';
 import {
   type ClaimId,
@@ -20,7 +21,6 @@ import { EntriesKept } from './entries-kept.ts';
 import { HeldLooks } from './held-looks.ts';
 import type { KeptSession } from './kept-entry.ts';
 import { compareKnown, decidesOn, type MeshFacts } from './mesh-facts.ts';
-import { ReceivedVotes, type Tenure } from './received-votes.ts';
 
 /** A claim, from its request to its end. */
 export interface Claim {

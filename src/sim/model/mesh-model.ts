@@ -6,6 +6,13 @@
  *                 └────────────┴─────────┴──▶ sent to the listeners
  */
 
+import {
+  type Decided,
+  foresee,
+  noteSupport,
+  noteSupportBefore,
+  roundOf,
+} from '../../../test/campaign/checks/decided.ts';
 import type { CoreStart, WatchedCore } from '../../peer/runtime/runtime.ts';
 import { sessionNumber, type TimeMs } from '../../protocol/model/ids.ts';
 import type { Acquire, FrameArrived, Input, LinkUp } from '../../protocol/model/input.ts';
@@ -15,7 +22,6 @@ import type { Host } from '../world/host.ts';
 import type { SeenStep, World, WorldListener } from '../world/world.ts';
 import { ClaimIndex, othersThan } from './claim-index.ts';
 import { type Claim, CoreView, type LinkView } from './core-view.ts';
-import { type Decided, foresee, noteSupport, noteSupportBefore, roundOf } from './decided.ts';
 import { adopt, countEcho, followSession } from './following.ts';
 import type { KeptSession } from './kept-entry.ts';
 import { isPassedOn, mayLinger, roundAgainOf } from './kept-round.ts';

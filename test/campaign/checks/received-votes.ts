@@ -4,7 +4,7 @@
  * never counts more than this model.
  */
 
-import { Table } from '../../protocol/collections/table.ts';
+import { Table } from '../../../src/protocol/collections/table.ts';
 import type {
   Generation,
   Incarnation,
@@ -13,9 +13,9 @@ import type {
   RoundNumber,
   SessionNumber,
   Stamp,
-} from '../../protocol/model/ids.ts';
-import type { Inquire, Vote } from '../../protocol/model/message.ts';
-import type { MeshFacts } from './mesh-facts.ts';
+} from '../../../src/protocol/model/ids.ts';
+import type { Inquire, Vote } from '../../../src/protocol/model/message.ts';
+import type { MeshFacts } from '../../../src/sim/model/mesh-facts.ts';
 
 /** A session of a voter, as its coordinator knows it. */
 export interface Tenure {

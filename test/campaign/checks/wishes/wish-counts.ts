@@ -1,8 +1,8 @@
 /** Counts the wishes that one core knows (rules 16.1, 16.3, 16.5, 16.10). */
 
-import { isSameOptions, type MeshOptions } from '../../../protocol/model/configuration.ts';
-import type { PeerId } from '../../../protocol/model/ids.ts';
-import type { CoreView } from '../../model/core-view.ts';
+import { isSameOptions, type MeshOptions } from '../../../../src/protocol/model/configuration.ts';
+import type { PeerId } from '../../../../src/protocol/model/ids.ts';
+import type { CoreView } from '../../../../src/sim/model/core-view.ts';
 import { textOf } from '../epochs.ts';
 
 export function wishOf({ core, links, start }: CoreView, peer: PeerId): MeshOptions | undefined {

@@ -4,12 +4,12 @@
  * used.
  */
 
-import { type PeerId, type RoundId, roundId, type Stamp } from '../../protocol/model/ids.ts';
-import type { Message } from '../../protocol/model/message.ts';
-import type { Output } from '../../protocol/model/output.ts';
-import { othersThan } from './claim-index.ts';
-import type { Claim, CoreView } from './core-view.ts';
-import { factsOf, isAlike } from './mesh-facts.ts';
+import { type PeerId, type RoundId, roundId, type Stamp } from '../../../src/protocol/model/ids.ts';
+import type { Message } from '../../../src/protocol/model/message.ts';
+import type { Output } from '../../../src/protocol/model/output.ts';
+import { othersThan } from '../../../src/sim/model/claim-index.ts';
+import type { Claim, CoreView } from '../../../src/sim/model/core-view.ts';
+import { factsOf, isAlike } from '../../../src/sim/model/mesh-facts.ts';
 
 /** The claims that are granted in the present step, with their tokens. */
 export type Decided = ReadonlyMap<Claim, Stamp>;

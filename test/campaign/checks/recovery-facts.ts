@@ -3,10 +3,10 @@
  * 16.11, 16.12).
  */
 
-import type { PeerId } from '../../protocol/model/ids.ts';
-import type { State } from '../../protocol/model/message.ts';
-import type { CoreView } from './core-view.ts';
-import { compareKnown, isQuorumOf } from './mesh-facts.ts';
+import type { PeerId } from '../../../src/protocol/model/ids.ts';
+import type { State } from '../../../src/protocol/model/message.ts';
+import type { CoreView } from '../../../src/sim/model/core-view.ts';
+import { compareKnown, isQuorumOf } from '../../../src/sim/model/mesh-facts.ts';
 
 export function sinceStartMs({ core, time }: CoreView): number {
   return time.now - Math.floor(core.startedMs) - 1;

@@ -5,14 +5,14 @@
  * to claim on the same terms (rule 5.9).
  */
 
-import type { ClaimId, RoundNumber } from '../../protocol/model/ids.ts';
-import type { Message } from '../../protocol/model/message.ts';
-import type { Claim, CoreView, LinkView } from '../model/core-view.ts';
-import { isOnSame } from '../model/kept-round.ts';
-import type { MeshModel } from '../model/mesh-model.ts';
-import type { SeenStep } from '../world/world.ts';
-import { Checker, hasSentAll } from './checker.ts';
-import { describeClaim, describeCore } from './wording.ts';
+import type { ClaimId, RoundNumber } from '../../../src/protocol/model/ids.ts';
+import type { Message } from '../../../src/protocol/model/message.ts';
+import { Checker, hasSentAll } from '../../../src/sim/checks/checker.ts';
+import { describeClaim, describeCore } from '../../../src/sim/checks/wording.ts';
+import type { Claim, CoreView, LinkView } from '../../../src/sim/model/core-view.ts';
+import { isOnSame } from '../../../src/sim/model/kept-round.ts';
+import type { MeshModel } from '../../../src/sim/model/mesh-model.ts';
+import type { SeenStep } from '../../../src/sim/world/world.ts';
 
 /** A contended round that must be released in this turn, unless the reporting link breaks. */
 interface Due {

@@ -7,11 +7,12 @@ import {
   isSameOptions,
   type MeshOptions,
   votersMax,
-} from '../../../protocol/model/configuration.ts';
-import type { PeerId } from '../../../protocol/model/ids.ts';
-import type { State } from '../../../protocol/model/message.ts';
-import type { CoreView, LinkView } from '../../model/core-view.ts';
-import { compareKnown, isQuorumOf, type MeshFacts } from '../../model/mesh-facts.ts';
+} from '../../../../src/protocol/model/configuration.ts';
+import type { PeerId } from '../../../../src/protocol/model/ids.ts';
+import type { State } from '../../../../src/protocol/model/message.ts';
+import type { CoreView, LinkView } from '../../../../src/sim/model/core-view.ts';
+import { compareKnown, isQuorumOf, type MeshFacts } from '../../../../src/sim/model/mesh-facts.ts';
+import { textOf } from '../epochs.ts';
 import {
   areVotesDropped,
   isLeaseOver,
@@ -19,8 +20,7 @@ import {
   sinceStartMs,
   votesAt,
   whyUnsettled,
-} from '../../model/recovery-facts.ts';
-import { textOf } from '../epochs.ts';
+} from '../recovery-facts.ts';
 import { hasWish, isStartQuorumOf, wishOf } from './wish-counts.ts';
 
 /** The longest wait of a single voter for other peers to dial it (rule 16.6). */

@@ -4,12 +4,17 @@
  * A peer adopts each newer state that it receives, and reports it on each link (rule 12.2).
  */
 
-import type { MeshOptions } from '../../protocol/model/configuration.ts';
-import type { CoreView, LinkView } from '../model/core-view.ts';
-import { compareKnown, isAlike, isQuorumOf, type KnownState } from '../model/mesh-facts.ts';
-import type { MeshModel } from '../model/mesh-model.ts';
-import { Checker, hasSentAll } from './checker.ts';
-import { describeCore } from './wording.ts';
+import type { MeshOptions } from '../../../src/protocol/model/configuration.ts';
+import { Checker, hasSentAll } from '../../../src/sim/checks/checker.ts';
+import { describeCore } from '../../../src/sim/checks/wording.ts';
+import type { CoreView, LinkView } from '../../../src/sim/model/core-view.ts';
+import {
+  compareKnown,
+  isAlike,
+  isQuorumOf,
+  type KnownState,
+} from '../../../src/sim/model/mesh-facts.ts';
+import type { MeshModel } from '../../../src/sim/model/mesh-model.ts';
 
 export class Epochs extends Checker {
   /** The options that each epoch and each ballot stands for, in each mesh. */

@@ -4,10 +4,10 @@
  * have no limit. After a change of state, a kept deadline may stand in for the votes (rule 12.5).
  */
 
-import type { Claim, CoreView } from '../model/core-view.ts';
-import type { MeshModel } from '../model/mesh-model.ts';
-import { Checker } from './checker.ts';
-import { describeClaim, describeClocks } from './wording.ts';
+import { Checker } from '../../../src/sim/checks/checker.ts';
+import { describeClaim, describeClocks } from '../../../src/sim/checks/wording.ts';
+import type { Claim, CoreView } from '../../../src/sim/model/core-view.ts';
+import type { MeshModel } from '../../../src/sim/model/mesh-model.ts';
 
 export class Leases extends Checker {
   watch(model: MeshModel): void {

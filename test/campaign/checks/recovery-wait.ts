@@ -5,19 +5,19 @@
  * which covers the tokens that it forgot (rule 7.5).
  */
 
-import type { PeerId } from '../../protocol/model/ids.ts';
-import type { Vote } from '../../protocol/model/message.ts';
-import type { CoreView } from '../model/core-view.ts';
-import type { MeshModel } from '../model/mesh-model.ts';
+import type { PeerId } from '../../../src/protocol/model/ids.ts';
+import type { Vote } from '../../../src/protocol/model/message.ts';
+import { Checker } from '../../../src/sim/checks/checker.ts';
+import { describeCore } from '../../../src/sim/checks/wording.ts';
+import type { CoreView } from '../../../src/sim/model/core-view.ts';
+import type { MeshModel } from '../../../src/sim/model/mesh-model.ts';
 import {
   areVotesDropped,
   isLeaseOver,
   longestLeaseMs,
   sinceStartMs,
   whyUnsettled,
-} from '../model/recovery-facts.ts';
-import { Checker } from './checker.ts';
-import { describeCore } from './wording.ts';
+} from './recovery-facts.ts';
 
 export class RecoveryWait extends Checker {
   /** The first core of each founded mesh. It has forgotten no vote (rule 13.8). */

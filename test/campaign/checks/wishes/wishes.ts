@@ -6,10 +6,12 @@
  * the peer last sent everything.
  */
 
-import type { MeshOptions } from '../../../protocol/model/configuration.ts';
-import type { PeerId } from '../../../protocol/model/ids.ts';
-import type { State } from '../../../protocol/model/message.ts';
-import type { CoreView } from '../../model/core-view.ts';
+import type { MeshOptions } from '../../../../src/protocol/model/configuration.ts';
+import type { PeerId } from '../../../../src/protocol/model/ids.ts';
+import type { State } from '../../../../src/protocol/model/message.ts';
+import { Checker } from '../../../../src/sim/checks/checker.ts';
+import { describeCore } from '../../../../src/sim/checks/wording.ts';
+import type { CoreView } from '../../../../src/sim/model/core-view.ts';
 import {
   compareFoundings,
   compareKnown,
@@ -17,12 +19,10 @@ import {
   isOtherMesh,
   isQuorumOf,
   type KnownState,
-} from '../../model/mesh-facts.ts';
-import type { MeshModel } from '../../model/mesh-model.ts';
-import { sameStateAt, votesAt } from '../../model/recovery-facts.ts';
-import { Checker } from '../checker.ts';
+} from '../../../../src/sim/model/mesh-facts.ts';
+import type { MeshModel } from '../../../../src/sim/model/mesh-model.ts';
 import { isOwnState, textOf } from '../epochs.ts';
-import { describeCore } from '../wording.ts';
+import { sameStateAt, votesAt } from '../recovery-facts.ts';
 import { SavedSteps } from './saved-steps.ts';
 import { StartSteps } from './start-steps.ts';
 import { allowedTargets } from './wish-counts.ts';

@@ -3,16 +3,16 @@
  * not wait for voters that cannot answer (rule 10.5).
  */
 
-import { type LookNumber, type PeerId, roundId } from '../../protocol/model/ids.ts';
-import type { LookAround } from '../../protocol/model/input.ts';
-import type { Look, Message, RoundInfo, View } from '../../protocol/model/message.ts';
-import type { Looked } from '../../protocol/model/output.ts';
-import type { CoreView, LinkView } from '../model/core-view.ts';
-import { type KeptEntry, mayBeOver, unvoted } from '../model/kept-entry.ts';
-import type { MeshModel } from '../model/mesh-model.ts';
-import type { SeenStep } from '../world/world.ts';
-import { Checker } from './checker.ts';
-import { describeCore } from './wording.ts';
+import { type LookNumber, type PeerId, roundId } from '../../../src/protocol/model/ids.ts';
+import type { LookAround } from '../../../src/protocol/model/input.ts';
+import type { Look, Message, RoundInfo, View } from '../../../src/protocol/model/message.ts';
+import type { Looked } from '../../../src/protocol/model/output.ts';
+import { Checker } from '../../../src/sim/checks/checker.ts';
+import { describeCore } from '../../../src/sim/checks/wording.ts';
+import type { CoreView, LinkView } from '../../../src/sim/model/core-view.ts';
+import { type KeptEntry, mayBeOver, unvoted } from '../../../src/sim/model/kept-entry.ts';
+import type { MeshModel } from '../../../src/sim/model/mesh-model.ts';
+import type { SeenStep } from '../../../src/sim/world/world.ts';
 
 /** How long a round has been held, as one voter knows it; `null` while the round waits. */
 type Known = number | null;

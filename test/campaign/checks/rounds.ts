@@ -4,14 +4,14 @@
  * COMMIT waits in the outbox for a round that is released right after its grant (rule 5.5).
  */
 
-import { Table } from '../../protocol/collections/table.ts';
-import type { RoundNumber } from '../../protocol/model/ids.ts';
-import type { Message } from '../../protocol/model/message.ts';
-import type { Claim, CoreView } from '../model/core-view.ts';
-import { hasQuorum } from '../model/decided.ts';
-import type { MeshModel } from '../model/mesh-model.ts';
-import { Checker, hasSentAll } from './checker.ts';
-import { describeClaim, describeCore } from './wording.ts';
+import { Table } from '../../../src/protocol/collections/table.ts';
+import type { RoundNumber } from '../../../src/protocol/model/ids.ts';
+import type { Message } from '../../../src/protocol/model/message.ts';
+import { Checker, hasSentAll } from '../../../src/sim/checks/checker.ts';
+import { describeClaim, describeCore } from '../../../src/sim/checks/wording.ts';
+import type { Claim, CoreView } from '../../../src/sim/model/core-view.ts';
+import type { MeshModel } from '../../../src/sim/model/mesh-model.ts';
+import { hasQuorum } from './decided.ts';
 
 type Fate = 'granted' | 'aborted';
 

@@ -1,10 +1,10 @@
 /** What the state file of one core has. A step counts only once it is saved (rule 16.9). */
 
-import type { AgreementState } from '../../../protocol/model/configuration.ts';
-import type { State } from '../../../protocol/model/message.ts';
-import type { Save } from '../../../protocol/model/output.ts';
-import type { CoreView } from '../../model/core-view.ts';
-import { compareFoundings, compareKnown } from '../../model/mesh-facts.ts';
+import type { AgreementState } from '../../../../src/protocol/model/configuration.ts';
+import type { State } from '../../../../src/protocol/model/message.ts';
+import type { Save } from '../../../../src/protocol/model/output.ts';
+import type { CoreView } from '../../../../src/sim/model/core-view.ts';
+import { compareFoundings, compareKnown } from '../../../../src/sim/model/mesh-facts.ts';
 
 export class SavedSteps {
   readonly #core: CoreView;

@@ -3,13 +3,13 @@
  * the same turn. It does so once for each PREPARE on the current link (rule 8.3).
  */
 
-import type { RoundNumber } from '../../protocol/model/ids.ts';
-import type { Message } from '../../protocol/model/message.ts';
-import type { CoreView, LinkView } from '../model/core-view.ts';
-import { isSurelyBehind, type KeptEntry, mayBeOver } from '../model/kept-entry.ts';
-import type { MeshModel } from '../model/mesh-model.ts';
-import { Checker, hasSentAll } from './checker.ts';
-import { describeCore, describeNames } from './wording.ts';
+import type { RoundNumber } from '../../../src/protocol/model/ids.ts';
+import type { Message } from '../../../src/protocol/model/message.ts';
+import { Checker, hasSentAll } from '../../../src/sim/checks/checker.ts';
+import { describeCore, describeNames } from '../../../src/sim/checks/wording.ts';
+import type { CoreView, LinkView } from '../../../src/sim/model/core-view.ts';
+import { isSurelyBehind, type KeptEntry, mayBeOver } from '../../../src/sim/model/kept-entry.ts';
+import type { MeshModel } from '../../../src/sim/model/mesh-model.ts';
 
 /** A round that may be cached, and whose coordinator has not been sent CONTENDED. */
 interface Unreported {

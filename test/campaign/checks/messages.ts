@@ -4,11 +4,11 @@
  * further recalls. So the bound grows with the square of their number. A livelock exceeds it.
  */
 
-import type { Message } from '../../protocol/model/message.ts';
-import type { Claim, CoreView } from '../model/core-view.ts';
-import type { MeshModel } from '../model/mesh-model.ts';
-import { Checker } from './checker.ts';
-import { describeClaim } from './wording.ts';
+import type { Message } from '../../../src/protocol/model/message.ts';
+import { Checker } from '../../../src/sim/checks/checker.ts';
+import { describeClaim } from '../../../src/sim/checks/wording.ts';
+import type { Claim, CoreView } from '../../../src/sim/model/core-view.ts';
+import type { MeshModel } from '../../../src/sim/model/mesh-model.ts';
 
 /** The messages that the coordinator of a round sends. */
 const ofCoordinators: ReadonlySet<string> = new Set<Message['type']>([
