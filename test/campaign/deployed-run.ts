@@ -6,7 +6,6 @@
 import type { WarningType } from '../../src/peer/index.ts';
 import { peerParts } from '../../src/peer/peer-parts.ts';
 import {
-  runSim,
   type Sim,
   type SimAddOptions,
   type SimDeployment,
@@ -17,6 +16,7 @@ import {
   Violation,
 } from '../../src/sim/index.ts';
 import { Stream } from '../../src/sim/world/random.ts';
+import { runSim } from './checks/with-rules.ts';
 import type { JobGoal } from './job-terms.ts';
 import { Service, tryMs } from './service.ts';
 

@@ -7,7 +7,6 @@ import type { Election } from '../../src/peer/index.ts';
 import { drawMesh } from '../../src/sim/faults/draw-mesh.ts';
 import {
   type PlanMesh,
-  runSim,
   type SimNode,
   type SimOptions,
   type SimReport,
@@ -15,6 +14,7 @@ import {
 } from '../../src/sim/index.ts';
 import { proposes, withoutTls } from '../../src/sim/run/resolve-sim.ts';
 import { Stream } from '../../src/sim/world/random.ts';
+import { runSim } from './checks/with-rules.ts';
 import { type DeployedStory, runDeployed } from './deployed-run.ts';
 import { end } from './ending.ts';
 import { Run } from './run.ts';

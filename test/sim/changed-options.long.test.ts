@@ -5,14 +5,13 @@
 
 import { describe, expect, test } from 'vitest';
 import {
-  checkTrace,
   formatTrace,
   readTrace,
-  runSim,
   type Sim,
   type SimChangedOptions,
   type SimPeerOptions,
 } from '../../src/sim/index.ts';
+import { checkTrace, runSim } from '../campaign/checks/with-rules.ts';
 
 const rollouts: readonly [string, SimPeerOptions, SimChangedOptions][] = [
   ['a shorter lease', { lease: 8_000 }, { lease: 1_000 }],

@@ -7,7 +7,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Lock } from '../../src/peer/api/lock.ts';
 import { type LockSubject, lockCommands } from '../../src/sim/fast-check.ts';
-import { runSim } from '../../src/sim/run/run-sim.ts';
+import { runSim } from '../campaign/checks/with-rules.ts';
 
 test.each([
   [3, 'majority', 3, false],

@@ -3,7 +3,7 @@
  */
 
 import { expect, test } from 'vitest';
-import { runSim } from '../../src/sim/index.ts';
+import { runSim } from '../campaign/checks/with-rules.ts';
 
 test('a member sees what voters know, and which of them is cut off', async () => {
   const nodes = ['a', 'b', 'c', 'd', 'e', 'm'].map((id) => ({ id, votes: id !== 'm' }));

@@ -1,7 +1,8 @@
 /** What a simulation reports about the records of jobs and `runOnce`. */
 
 import { expect, test } from 'vitest';
-import { checkTrace, formatTrace, runSim, type Trace } from '../../src/sim/index.ts';
+import { formatTrace, type Trace } from '../../src/sim/index.ts';
+import { checkTrace, runSim } from '../campaign/checks/with-rules.ts';
 
 test.each([
   { crashed: ['a', 'b'], result: 'first', losses: undefined },

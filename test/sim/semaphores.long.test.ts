@@ -8,7 +8,8 @@ import { checkHistory } from '../../src/sim/history/check-history.ts';
 import type { HistoryOperation } from '../../src/sim/history/operation.ts';
 import { recordPeer } from '../../src/sim/history/record-peer.ts';
 import { HistoryRecorder } from '../../src/sim/history/recorder.ts';
-import { runSim, type Sim, swarm } from '../../src/sim/index.ts';
+import { type Sim, swarm } from '../../src/sim/index.ts';
+import { runSim } from '../campaign/checks/with-rules.ts';
 
 const permits = 2;
 

@@ -1,7 +1,8 @@
 /** A scenario adds and removes nodes, and restarts them with other voters. */
 
 import { expect, test } from 'vitest';
-import { runSim, type SimChangedOptions } from '../../src/sim/index.ts';
+import type { SimChangedOptions } from '../../src/sim/index.ts';
+import { runSim } from '../campaign/checks/with-rules.ts';
 
 const peer = { lease: 1_000 };
 const nodes = ['a', 'b', 'c', { id: 'd', spare: true }];

@@ -1,10 +1,9 @@
-/** A checker listens to the model (mesh-model.ts), and reports violations of one rule. */
+/** A checker listens to the model (mesh-model.ts), and reports violations of one guarantee. */
 
 import { printable } from '../../peer/api/printable.ts';
-import type { Input } from '../../protocol/model/input.ts';
 import type { MeshModel } from '../model/mesh-model.ts';
 
-/** A check found that a guarantee or a protocol rule was violated. */
+/** A check found that a guarantee was violated. */
 export class Violation extends Error {
   /** The check that found it, e.g. `exclusion`. */
   readonly check: string;
@@ -39,9 +38,4 @@ export abstract class Checker {
     const { nowMs } = this.model.world;
     this.#onViolation(new Violation(this.#name, `At ${nowMs} ms: ${printable(message)}`, nowMs));
   }
-}
-
-/** Whether a step sends all queued messages. A flush with full links does not (rule 3.6). */
-export function hasSentAll(input: Input): boolean {
-  return input.type === 'flush' && input.full === undefined;
 }

@@ -1,14 +1,5 @@
-/** The list of checkers. */
+/** The list of the checks of guarantees (protocol.md, section 1). */
 
-import { CachedLocks } from '../../../test/campaign/checks/cached-locks.ts';
-import { Contention } from '../../../test/campaign/checks/contention.ts';
-import { Epochs } from '../../../test/campaign/checks/epochs.ts';
-import { Leases } from '../../../test/campaign/checks/leases.ts';
-import { Messages } from '../../../test/campaign/checks/messages.ts';
-import { Queries } from '../../../test/campaign/checks/queries.ts';
-import { RecoveryWait } from '../../../test/campaign/checks/recovery-wait.ts';
-import { Rounds } from '../../../test/campaign/checks/rounds.ts';
-import { Wishes } from '../../../test/campaign/checks/wishes/wishes.ts';
 import type { MeshModel } from '../model/mesh-model.ts';
 import { Answers } from './answers.ts';
 import { AtRest } from './at-rest.ts';
@@ -32,19 +23,10 @@ const checkers = {
   'one-mesh': OneMesh,
   records: Records,
   answers: Answers,
-  epochs: Epochs,
-  rounds: Rounds,
-  leases: Leases,
   'lost-is-final': LostIsFinal,
   survival: Survival,
-  lingering: CachedLocks,
-  contention: Contention,
-  looking: Queries,
   deadlocks: Deadlocks,
-  recovery: RecoveryWait,
-  wishes: Wishes,
   bounds: Bounds,
-  messages: Messages,
   rest: AtRest,
   crash: Crash,
 };
@@ -60,19 +42,21 @@ export function startCheckers(
   }
 }
 
-/** The checks of guarantees (protocol.md, section 1). All others check rules of the protocol. */
-export const guarantees: ReadonlySet<string> = new Set([
-  'answers',
-  'bounds',
-  'circles',
-  'crash',
-  'deadlocks',
-  'exclusion',
-  'lost-is-final',
-  'one-mesh',
-  'records',
-  'rest',
-  'survival',
-  'told-first',
-  'tokens',
-]);
+/** The key of further checks, in the options of `runSim` and `checkTrace`. It is not public. */
+export const moreChecks: unique symbol = Symbol('moreChecks');
+
+export type StartChecks = (model: MeshModel, onViolation: OnViolation) => void;
+
+export function moreChecksOf(options: object): StartChecks | undefined {
+  return Reflect.get(options, moreChecks);
+}
+
+/** The name of each check that a release has had. Programs may still name any of them. */
+export const checkNames: readonly string[] = [
+  ...Object.keys(checkers),
+  ...['circles', 'replay'],
+  // The package no longer has these checks of single rules.
+  ...['contention', 'epochs', 'floors', 'greeting', 'groups', 'leases', 'lingering', 'looking'],
+  ...['messages', 'observing', 'polite', 'recovery', 'replies', 'revoking', 'rounds', 'stealing'],
+  ...['voter-order', 'wishes'],
+];

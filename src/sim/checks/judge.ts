@@ -7,7 +7,7 @@ import { MeshModel } from '../model/mesh-model.ts';
 import type { Host } from '../world/host.ts';
 import type { World } from '../world/world.ts';
 import type { Violation } from './checker.ts';
-import { startCheckers } from './checkers.ts';
+import { type StartChecks, startCheckers } from './checkers.ts';
 import { watchDeadlockProgress } from './deadlock-progress.ts';
 import { Goals } from './goals.ts';
 
@@ -33,6 +33,7 @@ interface JudgeSetup {
   /** The scheduled faults. */
   readonly steps: readonly FaultStep[];
   readonly maxClockDrift: number;
+  readonly moreChecks: StartChecks | undefined;
   /** Whether a fault is active, or was a moment ago. */
   isFaulty(): boolean;
   onViolation(violation: Violation): void;
@@ -59,6 +60,7 @@ export class Judge {
     };
     this.#model = model;
     startCheckers(model, onViolation);
+    setup.moreChecks?.(model, onViolation);
     watchDeadlockProgress({ ...setup, onViolation }, model);
     this.#goals = new Goals(model);
   }

@@ -59,7 +59,6 @@ export class ClaimIndex {
       on.shared.held.add(claim);
     }
     claim.asked = { ...claim.asked, resources: sharedOnly(claim.asked.resources) };
-    claim.core.share(claim);
     return claim;
   }
 

@@ -1,26 +1,23 @@
-/** What the steps of one core show: its claims, links, received votes and entries. */
+/** What the steps of one core show: its claims, links and entries. */
 
-import { ReceivedVotes, type Tenure } from '../../../test/campaign/checks/received-votes.ts';
 import type { CoreStart, WatchedCore } from '../../peer/runtime/runtime.ts';
 import {
   type ClaimId,
   type Incarnation,
   type PeerId,
   type RoundNumber,
-  roundId,
   roundNumber,
   type SessionNumber,
   type Stamp,
 } from '../../protocol/model/ids.ts';
 import type { Acquire, Time } from '../../protocol/model/input.ts';
 import type { Live, Message, State } from '../../protocol/model/message.ts';
-import type { VoterState } from '../../protocol/model/output.ts';
-import { conflicts } from '../../protocol/model/resources.ts';
+import type { Output, VoterState } from '../../protocol/model/output.ts';
 import type { Host } from '../world/host.ts';
 import { EntriesKept } from './entries-kept.ts';
 import { HeldLooks } from './held-looks.ts';
 import type { KeptSession } from './kept-entry.ts';
-import { compareKnown, decidesOn, type MeshFacts } from './mesh-facts.ts';
+import { decidesOn, factsOf, type KnownState, type MeshFacts } from './mesh-facts.ts';
 
 /** A claim, from its request to its end. */
 export interface Claim {
@@ -43,20 +40,6 @@ export interface Claim {
   before: Claim | null;
   /** The state of the mesh when the round was decided; until then, when the claim was made. */
   mesh: MeshFacts;
-  /** The other voters whose votes decided the claim. */
-  supporters: readonly PeerId[];
-  readonly account: Account;
-}
-
-/** The count of a claim's messages, and the inputs for its limit (checks/messages.ts). */
-interface Account {
-  messages: number;
-  /** The limit is computed again when `messages` exceeds this count. */
-  allowed: number;
-  /** How many claims on its names had ended when the claim was made. */
-  readonly endedBefore: number;
-  /** How many links had come up when the claim was made. */
-  readonly linkUpsBefore: number;
 }
 
 interface Grant {
@@ -76,8 +59,6 @@ export interface LinkView {
   report: State | null;
   /** What this end keeps for the other; `null` if this end is no voter. */
   session: KeptSession | null;
-  /** The session that the other end keeps for this one; `null` unless it has named one. */
-  tenure: Tenure | null;
   /** The last session number from the other end; 0 from a member. See also rule 16.10. */
   named: SessionNumber;
   /** The newest stamp of this end that the other end has echoed. */
@@ -136,7 +117,6 @@ export class CoreView {
   readonly looks: HeldLooks<Claim>;
   /** The last released claim of each round that may be cached, until RELEASE (rule 8.2). */
   readonly lingering: Map<RoundNumber, Claim> = new Map();
-  readonly votes: ReceivedVotes;
   readonly entries: EntriesKept;
   /** The other voters that have sent SETTLED to this incarnation. */
   readonly settled: Set<PeerId> = new Set();
@@ -146,16 +126,12 @@ export class CoreView {
   mayVote = false;
   /** Whether `mayVote` has ever been true. */
   hasRecovered = false;
-  /** In recovery: the least ballot or promise that each peer has reported, by peer and epoch. */
-  readonly firstPromises: Map<string, number> = new Map();
   /** How many steps the core has begun. */
   steps = 0;
   /** The most claims and cached locks that it has had at once. */
   claimsMost = 0;
   /** The greatest hybrid clock stamp that the core has sent or received. */
   clock = 0;
-  /** The value of `clock` before the step in which recovery ended. */
-  clockOfRecovery = 0;
   /** The true time of the last step. */
   steppedUs = 0;
   /** The last time at which the core held a lock while its machine was not prompt. */
@@ -164,7 +140,6 @@ export class CoreView {
   leaseMs: number;
   /** The clocks at the last step. */
   time: Time;
-  #clockBefore = 0;
   #numbers = 0;
 
   constructor(host: Host, core: WatchedCore, at: CoreBeginning) {
@@ -177,7 +152,6 @@ export class CoreView {
     this.isRestarted = isRestarted;
     this.origin = at.origin;
     this.isVoter = mesh.voters.includes(core.peer);
-    this.votes = new ReceivedVotes(mesh);
     this.entries = new EntriesKept(mesh.ofVoter.leaseMs);
     this.time = time;
     this.leaseMs = time.now;
@@ -189,7 +163,6 @@ export class CoreView {
     const gainedMs = time.wall - this.time.wall - (time.now - this.time.now);
     const passedMs = time.now - this.time.now + Math.max(0, gainedMs - unnoticedMs);
     this.steps += 1;
-    this.#clockBefore = this.clock;
     this.time = time;
     this.leaseMs += passedMs;
     return passedMs;
@@ -206,20 +179,37 @@ export class CoreView {
     return this.meshesSince(this.sentAllIn + 1);
   }
 
-  /** Until when a held round may be valid, on the lease clock (rules 6.6, 10.2, 12.4, 12.5). */
-  validUntil({ asked, number }: Claim): number {
-    let untilMs = Number.POSITIVE_INFINITY;
-    for (const { name } of asked.resources) {
-      for (const { voters, quorum } of this.mesh.groupsOf(name)) {
-        const needed = voters.length - quorum + 1 - (voters.includes(this.core.peer) ? 1 : 0);
-        untilMs = Math.min(untilMs, this.votes.countingUntil(number, needed, voters));
+  /** Notes what the outputs of a step imply, before the model applies its input. */
+  foresee(outputs: readonly Output[]): void {
+    this.mayVote = this.isVoting;
+    let { mesh } = this;
+    for (const output of outputs) {
+      if (output.type === 'configuration') mesh = factsOf(mesh, output);
+      if (output.type === 'voter' && output.voter === this.core.peer) {
+        this.mayVote ||= output.state === 'voting';
       }
+      const claim = output.type === 'granted' ? this.claims.get(output.claim) : undefined;
+      if (claim !== undefined) claim.mesh = mesh;
     }
-    return Math.max(untilMs, this.votes.keptUntil(number));
+    this.hasRecovered ||= this.mayVote;
   }
 
-  unlink(peer: PeerId): void {
-    if (this.links.delete(peer)) this.votes.unlink(peer);
+  /** Moves to a newer state of the mesh (rules 12.8, 12.14, 16.2). */
+  adopt(state: KnownState): void {
+    const { entries, time } = this;
+    this.past.push({ mesh: this.mesh, endedIn: this.steps, endedAt: time.now });
+    this.mesh = factsOf(this.mesh, state);
+    entries.setLease(this.mesh.ofVoter.leaseMs);
+    if (this.mesh.voters.includes(this.core.peer) === this.isVoter) return;
+    this.isVoter = !this.isVoter;
+    this.hasChangedRole = true;
+    if (!this.isVoter) {
+      this.isVoting = false;
+      entries.retire();
+    }
+    for (const link of this.links.values()) {
+      link.session = this.isVoter ? entries.link(link, time.now) : null;
+    }
   }
 
   /** Attaches a claim to its round: a new round, or a reused round (rule 8.2). */
@@ -227,8 +217,7 @@ export class CoreView {
     const { number, before } = claim;
     this.byNumber.set(number, claim);
     this.claimsMost = Math.max(this.claimsMost, this.claims.size + this.lingering.size);
-    if (before === null) this.votes.open(number);
-    else this.lingering.delete(number);
+    if (before !== null) this.lingering.delete(number);
   }
 
   /** Moves a granted follower to the round of the claim that it followed (rule 8.5). */
@@ -236,10 +225,8 @@ export class CoreView {
     const before = round === claim.number ? undefined : this.lingering.get(round);
     if (before === undefined) return;
     this.byNumber.delete(claim.number);
-    this.votes.close(claim.number);
     claim.number = before.number;
     claim.before = before;
-    claim.supporters = before.supporters;
     claim.mesh = before.mesh;
     this.open(claim);
   }
@@ -249,32 +236,15 @@ export class CoreView {
     const { number } = claim;
     this.byNumber.delete(number);
     if (lingers) this.lingering.set(number, claim);
-    else this.votes.close(number);
-  }
-
-  /** After a downgrade, the core's own shared claims no longer wait for the holder (rule 8.9). */
-  share({ asked, grant, number }: Claim): void {
-    const held = roundId(this.core.peer, this.core.incarnation, number);
-    for (const other of this.claims.values()) {
-      if (other.state === 'held' || conflicts(other.asked.resources, asked.resources)) continue;
-      this.votes.pass(other.number, held, grant?.token ?? null);
-    }
   }
 
   /** Updates the rounds with a message that the core sends as their coordinator. */
   noteSent(to: PeerId, message: Message): void {
-    if (message.type === 'release') this.#endCached(message.round);
+    if (message.type === 'release') this.lingering.delete(message.round);
     if (message.type === 'live') this.#onLiveSent(to, message);
-    if (message.type === 'state' && message.hasAcknowledged) {
-      if (compareKnown(message, this.mesh) === 0) this.votes.dropKept();
-    }
     if (message.type !== 'prepare') return;
     const claim = this.byNumber.get(message.round);
     if (claim !== undefined) claim.preparedIn = Math.min(claim.preparedIn, this.steps);
-  }
-
-  #endCached(round: RoundNumber): void {
-    if (this.lingering.delete(round)) this.votes.close(round);
   }
 
   /** A cached round ends if a LIVE to one of its voters omits it, even if the LIVE is lost. */
@@ -282,7 +252,7 @@ export class CoreView {
     for (const [number, { asked }] of [...this.lingering]) {
       if (number < first || number > last || rounds.includes(number)) continue;
       const decides = this.recentMeshes.every((mesh) => decidesOn(mesh, asked.resources, voter));
-      if (decides) this.#endCached(number);
+      if (decides) this.lingering.delete(number);
     }
   }
 
@@ -293,9 +263,7 @@ export class CoreView {
   /** Records the state that the core has reported for its own voter. */
   noteOwnState(state: VoterState): void {
     this.isVoting = state === 'voting';
-    if (!this.isVoting) return;
-    this.clockOfRecovery = this.#clockBefore;
-    this.entries.recovered(this.time.now);
+    if (this.isVoting) this.entries.recovered(this.time.now);
   }
 
   nextNumber(): RoundNumber {

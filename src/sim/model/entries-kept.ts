@@ -198,12 +198,6 @@ export class EntriesKept {
     this.#forget(entry);
   }
 
-  /** Yields the entries on `name`, or all entries if `name` is `null`. */
-  *seenOn(name: string | null): IterableIterator<KeptEntry> {
-    if (name !== null) yield* this.on(name);
-    else for (const { entries } of this.#sessions) yield* entries.values();
-  }
-
   on(name: string): Iterable<KeptEntry> {
     return this.#byName.get(name) ?? none;
   }

@@ -55,10 +55,3 @@ export function isAhead(other: KeptEntry, entry: KeptEntry): boolean {
   if (other.generation !== unvoted) return other.generation < entry.generation;
   return other.isFirst && !entry.isFirst;
 }
-
-/** Whether `other` is certainly behind `entry`. An uncommitted entry without a vote is last. */
-export function isSurelyBehind(other: KeptEntry, entry: KeptEntry): boolean {
-  if (other === entry || other.committedAt !== null) return false;
-  if (other.generation === unvoted) return true;
-  return entry.generation !== unvoted && other.generation > entry.generation;
-}

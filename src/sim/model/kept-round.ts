@@ -15,14 +15,6 @@ export function isPassedOn({ number, state }: Claim, outputs: readonly Output[])
   return outputs.some((output) => output.type === 'granted' && output.round === number);
 }
 
-/** Whether two claims have the same names in the same modes. */
-export function isOnSame({ resources }: Acquire, { resources: others }: Acquire): boolean {
-  if (resources.length !== others.length) return false;
-  return resources.every(({ name, mode }) => {
-    return others.some((other) => other.name === name && other.mode === mode);
-  });
-}
-
 /** The claim whose cached round a new claim reuses at once; `null` if there is none. */
 export function roundAgainOf(
   core: CoreView,

@@ -6,13 +6,6 @@
  *                 └────────────┴─────────┴──▶ sent to the listeners
  */
 
-import {
-  type Decided,
-  foresee,
-  noteSupport,
-  noteSupportBefore,
-  roundOf,
-} from '../../../test/campaign/checks/decided.ts';
 import type { CoreStart, WatchedCore } from '../../peer/runtime/runtime.ts';
 import { sessionNumber, type TimeMs } from '../../protocol/model/ids.ts';
 import type { Acquire, FrameArrived, Input, LinkUp } from '../../protocol/model/input.ts';
@@ -22,7 +15,6 @@ import type { Host } from '../world/host.ts';
 import type { SeenStep, World, WorldListener } from '../world/world.ts';
 import { ClaimIndex, othersThan } from './claim-index.ts';
 import { type Claim, CoreView, type LinkView } from './core-view.ts';
-import { adopt, countEcho, followSession } from './following.ts';
 import type { KeptSession } from './kept-entry.ts';
 import { isPassedOn, mayLinger, roundAgainOf } from './kept-round.ts';
 import { compareKnown, factsOf, firstFactsOf, isAlike, type KnownState } from './mesh-facts.ts';
@@ -36,8 +28,6 @@ export class MeshModel extends ModelEvents implements WorldListener {
   readonly holders: Set<CoreView> = new Set();
   /** The latest core of each host. */
   readonly present: Map<Host, CoreView> = new Map();
-  /** Counts the new links and the adopted states of all cores. */
-  linkUps = 0;
 
   readonly #cores = new Map<WatchedCore, CoreView>();
   /** Hosts on which a core has begun. */
@@ -63,22 +53,22 @@ export class MeshModel extends ModelEvents implements WorldListener {
     core.looks.pass(passedMs);
     // Sessions expire only at a wake. A frame before it renews the lease, even late (rule 5.7).
     if (core.isVoter && input.type === 'wake') this.#expire(core, time.now);
-    const decided = foresee(core, outputs);
-    if (decided.size > 0) noteSupport(decided);
+    core.foresee(outputs);
+    for (const notify of this.stepping) notify(core, outputs);
     this.#consider(core);
-    if (input.type === 'frame') this.#receiveFrame(core, input, { outputs, decided });
+    if (input.type === 'frame') this.#receiveFrame(core, input, outputs);
     else this.#take(core, input, outputs);
-    if (decided.size > 0) noteSupport(decided);
+    for (const notify of this.taken) notify(core, input);
     this.#consider(core);
     for (const output of outputs) {
-      if (output.type === 'configuration' && this.#adopt(core, output)) noteSupport(decided);
+      if (output.type === 'configuration') this.#adopt(core, output);
       this.#carry(core, output);
       if (output.type === 'configuration' || output.type === 'unlink') this.#consider(core);
     }
     core.steppedUs = this.world.kernel.nowUs;
     core.looks.look();
     for (const notify of this.stepped) notify(core, seen);
-    if (input.type !== 'flush' || input.full !== undefined) return;
+    if (!hasSentAll(input)) return;
     core.sentAllIn = core.steps;
     if (core.links.size > 0) core.shownAllIn = core.steps;
   }
@@ -140,17 +130,16 @@ export class MeshModel extends ModelEvents implements WorldListener {
     if (this.#core === core) this.#core = null;
   }
 
-  /** Adopts a state. Returns whether it is newer than the core's state, and differs from it. */
-  #adopt(core: CoreView, state: KnownState): boolean {
-    if (state.foundedAt === 0 || compareKnown(state, core.mesh) <= 0) return false;
+  /** Adopts a state, if it is newer than the core's state. */
+  #adopt(core: CoreView, state: KnownState): void {
+    if (state.foundedAt === 0 || compareKnown(state, core.mesh) <= 0) return;
     if (isAlike(state, core.mesh)) {
       core.mesh = factsOf(core.mesh, state);
-      return false;
+      return;
     }
     for (const notify of this.adopting) notify(core, state);
-    adopt(core, state);
-    this.linkUps += 1;
-    return true;
+    core.adopt(state);
+    for (const notify of this.adopted) notify(core);
   }
 
   #consider(core: CoreView): void {
@@ -192,15 +181,14 @@ export class MeshModel extends ModelEvents implements WorldListener {
       case 'link-up':
         return this.#link(core, input);
       case 'link-down':
-        return core.unlink(input.peer);
+        core.links.delete(input.peer);
+        return;
       default:
     }
   }
 
   /** @param before the claim whose cached round this claim reuses at once, if any (rule 8.2) */
   #ask(core: CoreView, asked: Acquire, before: Claim | null): void {
-    const endedBefore = this.claims.endedOn(asked.resources);
-    const account = { messages: 0, allowed: 0, endedBefore, linkUpsBefore: this.linkUps };
     const claim: Claim = {
       core,
       asked,
@@ -213,8 +201,6 @@ export class MeshModel extends ModelEvents implements WorldListener {
       preparedIn: Number.POSITIVE_INFINITY,
       before,
       mesh: before?.mesh ?? core.mesh,
-      supporters: before?.supporters ?? none,
-      account,
     };
     core.claims.set(asked.claim, claim);
     core.open(claim);
@@ -223,26 +209,23 @@ export class MeshModel extends ModelEvents implements WorldListener {
   }
 
   #end(claim: Claim, lingers: boolean = false): void {
-    const { core, grant } = claim;
+    const { core } = claim;
     this.claims.remove(claim);
     core.claims.delete(claim.asked.claim);
     core.close(claim, lingers);
-    core.votes.end(roundOf(claim), grant?.token ?? null);
     core.held.delete(claim);
     if (core.held.size === 0) this.holders.delete(core);
   }
 
   #link(core: CoreView, input: LinkUp): void {
     const { peer, incarnation, version = 2 } = input;
-    core.unlink(peer);
-    this.linkUps += 1;
+    core.links.delete(peer);
     const link: LinkView = {
       peer,
       incarnation,
       version,
       report: null,
       session: core.isVoter ? core.entries.link(input, core.time.now) : null,
-      tenure: null,
       named: sessionNumber(0),
       echo: 0,
       recovers: false,
@@ -255,11 +238,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
     for (const notify of this.linked) notify(core, link);
   }
 
-  #receiveFrame(
-    core: CoreView,
-    { peer, frame }: FrameArrived,
-    { outputs, decided }: { outputs: readonly Output[]; decided: Decided },
-  ): void {
+  #receiveFrame(core: CoreView, { peer, frame }: FrameArrived, outputs: readonly Output[]): void {
     const link = core.links.get(peer);
     // The core has dropped this frame, because it was invalid or late.
     if (link === undefined || outputs.some((each) => isUnlinkOf(each, peer))) return;
@@ -269,19 +248,16 @@ export class MeshModel extends ModelEvents implements WorldListener {
     link.echo = Math.max(link.echo, frame.echo);
     const [first] = frame.messages;
     if (first?.type === 'hello') {
-      followSession(core, link, first.session);
+      link.named = first.session;
       link.recovers = first.recovering;
       link.greetedIn = core.steps;
     }
-    countEcho(core, link, frame.echo);
-    if (decided.size > 0) noteSupport(decided);
+    for (const notify of this.framed) notify(core, link, frame);
     for (const message of frame.messages) {
-      if (decided.size > 0) noteSupportBefore(message, core, decided);
       if (message.type === 'state') {
         link.report = message;
         if (!mayBeOlder(message, core, outputs)) this.#adopt(core, message);
-        followSession(core, link, message.session);
-        countEcho(core, link, frame.echo);
+        link.named = message.session;
       }
       receive(core, link, message);
       for (const notify of this.received) notify(core, link, message);
@@ -298,7 +274,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
       case 'lost':
         return this.#answer(core, output);
       case 'unlink':
-        core.unlink(output.peer);
+        core.links.delete(output.peer);
         if (output.reason === 'silent') this.world.effects.count('links closed as silent');
         for (const notify of this.unlinked) notify(core, output);
         return;
@@ -321,7 +297,6 @@ export class MeshModel extends ModelEvents implements WorldListener {
       this.claims.grant(claim);
       claim.state = 'held';
       claim.grant = { token: output.token, atUs: this.world.kernel.nowUs, time: core.time };
-      core.votes.hold(claim.number);
       core.held.add(claim);
       core.looks.add(claim);
       this.holders.add(core);
@@ -370,10 +345,13 @@ export class MeshModel extends ModelEvents implements WorldListener {
   }
 }
 
+/** Whether a step sends all queued messages. A flush with full links does not (rule 3.6). */
+export function hasSentAll(input: Input): boolean {
+  return input.type === 'flush' && input.full === undefined;
+}
+
 /** Before a founder sends its stamp, only its outputs show which state is newer (rule 16.2). */
 function mayBeOlder(state: State, core: CoreView, outputs: readonly Output[]): boolean {
   if (core.mesh.foundedAt !== 0 || !core.hasRecovered || isAlike(state, core.mesh)) return false;
   return !outputs.some((it) => it.type === 'configuration' && compareKnown(it, state) === 0);
 }
-
-const none: readonly never[] = Object.freeze([]);

@@ -1,7 +1,7 @@
 /** The events of the model. They are sent in order, before the outputs of a step take effect. */
 
-import type { ReadRecord, WriteRecord } from '../../protocol/model/input.ts';
-import type { Message } from '../../protocol/model/message.ts';
+import type { Input, ReadRecord, WriteRecord } from '../../protocol/model/input.ts';
+import type { Frame, Message } from '../../protocol/model/message.ts';
 import type { Failed, Granted, Lost, Output, Unlink } from '../../protocol/model/output.ts';
 import type { SeenStep } from '../world/world.ts';
 import type { Claim, CoreView, LinkView } from './core-view.ts';
@@ -14,6 +14,10 @@ export abstract class ModelEvents {
   readonly begun: Listeners<[core: CoreView]> = [];
   /** A core has ended: its process ended, or another core replaced it. */
   readonly gone: Listeners<[core: CoreView]> = [];
+  /** A step with these outputs begins. Its time has passed. */
+  readonly stepping: Listeners<[core: CoreView, outputs: readonly Output[]]> = [];
+  /** The model has applied the input of a step, and none of its outputs. */
+  readonly taken: Listeners<[core: CoreView, input: Input]> = [];
   /** An application has made a claim. */
   readonly asked: Listeners<[claim: Claim]> = [];
   readonly granted: Listeners<[claim: Claim, output: Granted]> = [];
@@ -29,6 +33,7 @@ export abstract class ModelEvents {
   readonly unasked: Listeners<[core: CoreView, output: Granted | Failed | Lost]> = [];
   /** A core is about to adopt this newer state (rule 12.2). */
   readonly adopting: Listeners<[core: CoreView, state: KnownState]> = [];
+  readonly adopted: Listeners<[core: CoreView]> = [];
   /** A core in recovery or in joint may now act on what it knows. Fires several times a step. */
   readonly considering: Listeners<[core: CoreView]> = [];
   /** The data of a `save` output is durable (rule 16.9). */
@@ -36,6 +41,8 @@ export abstract class ModelEvents {
   readonly linked: Listeners<[core: CoreView, link: LinkView]> = [];
   /** A core has closed a link. */
   readonly unlinked: Listeners<[core: CoreView, output: Unlink]> = [];
+  /** A core has accepted a frame. Its messages follow. */
+  readonly framed: Listeners<[core: CoreView, link: LinkView, frame: Frame]> = [];
   readonly received: Listeners<[core: CoreView, link: LinkView, message: Message]> = [];
   /** A core sends a message. Messages from a core to itself are not visible. */
   readonly sent: Listeners<[core: CoreView, link: LinkView, message: Message]> = [];

@@ -2,6 +2,7 @@
 
 import type { PeerOptions } from '../../peer/api/options.ts';
 import { type ResolvedOptions, resolveOptions } from '../../peer/options/resolve-options.ts';
+import { moreChecksOf, type StartChecks } from '../checks/checkers.ts';
 import { hostsMax, isLatency, parsePlan } from '../deprecated/parse-plan.ts';
 import type { Plan } from '../deprecated/plan.ts';
 import type { PlanMesh } from '../faults/fault.ts';
@@ -19,7 +20,8 @@ import type { SimNodeOptions, SimOptions, SimPeerOptions } from './sim-options.t
 
 /** The validated options with their defaults, under internal names. */
 export interface ResolvedSim {
-  readonly checks: 'all' | 'promises' | 'none';
+  readonly hasChecks: boolean;
+  readonly moreChecks: StartChecks | undefined;
   readonly discovery: DiscoverySetting | null;
   readonly faults: Swarm | Plan | null;
   readonly goals: readonly string[];
@@ -111,7 +113,8 @@ export function resolveSim(options: SimOptions): ResolvedSim {
   const parts = [nodes.map(plainOf), latency, faults, options.cold === true];
   return {
     ...{ discovery, faults, latency, nodes, peer },
-    checks: checksOf(options.checks),
+    hasChecks: hasChecks(options.checks),
+    moreChecks: moreChecksOf(options),
     fingerprint: fingerprintOf(discovery === null ? parts : [...parts, discovery]),
     goals: goalsOf(options.goals ?? []),
     isCold: flagOf('cold', options.cold, false),
@@ -347,11 +350,9 @@ function goalsOf(goals: unknown): readonly string[] {
   return isList ? goals : refuse(act, 'goals must be a list of strings', goals);
 }
 
-function checksOf(checks: unknown): ResolvedSim['checks'] {
-  if (checks === 'promises') return checks;
-  const isFlag = checks === undefined || typeof checks === 'boolean';
-  if (!isFlag) return refuse(act, "checks must be true, false or 'promises'", checks);
-  return checks === false ? 'none' : 'all';
+function hasChecks(checks: unknown = true): boolean {
+  if (typeof checks === 'boolean') return checks;
+  return checks === 'promises' || refuse(act, "checks must be true, false or 'promises'", checks);
 }
 
 function flagOf(name: string, value: unknown, usual: boolean): boolean {

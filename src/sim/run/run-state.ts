@@ -2,7 +2,6 @@
 
 import { ConfigError } from '../../peer/api/errors.ts';
 import { Violation } from '../checks/checker.ts';
-import { guarantees } from '../checks/checkers.ts';
 import { Judge } from '../checks/judge.ts';
 import type { Fault, FaultStep, PlanMesh } from '../faults/fault.ts';
 import { FaultSteps } from '../faults/fault-steps.ts';
@@ -96,7 +95,7 @@ export class RunState {
     const { kernel } = world;
     const { faults, hosts, points } = this;
     this.chance = new FaultSteps({ kernel, hosts, faults, points });
-    this.judge = options.checks === 'none' ? null : this.#createJudge(mesh);
+    this.judge = options.hasChecks ? this.#createJudge(mesh) : null;
     world.watch(new AcquireWaits(this.waits));
     world.watch({ onStep: (seen) => this.#onStep(seen), onTurn: () => this.#onTurn() });
   }
@@ -223,10 +222,8 @@ export class RunState {
       ...{ mesh, world: this.world, steps: this.#steps },
       maxClockDrift: drifts.length === 0 ? 0.01 : Math.min(...drifts),
       isFaulty: () => this.#isFaulty,
-      onViolation: (violation) => {
-        const isMeant = this.options.checks === 'all' || guarantees.has(violation.check);
-        if (isMeant) this.fail(violation.check, violation);
-      },
+      moreChecks: this.options.moreChecks,
+      onViolation: (violation) => this.fail(violation.check, violation),
     });
   }
 

@@ -131,8 +131,8 @@ export interface SimDiscoveryOptions {
 /** How to run a simulation. */
 export interface SimOptions {
   /**
-   * Which checks run. `'promises'` checks the guarantees of lockmesh, such as exclusion and
-   * fencing. `true` also checks each protocol step of each peer. `false` turns both off.
+   * Whether the run checks the guarantees of lockmesh, such as exclusion and fencing. `'promises'`
+   * means the same as `true`.
    *
    * @default true
    */

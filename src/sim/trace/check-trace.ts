@@ -10,7 +10,7 @@ import { timeMs, wallMs } from '../../protocol/model/ids.ts';
 import { coreVersion } from '../../protocol/wire/version.ts';
 import { Answers } from '../checks/answers.ts';
 import type { OnViolation } from '../checks/checker.ts';
-import { startCheckers } from '../checks/checkers.ts';
+import { moreChecksOf, type StartChecks, startCheckers } from '../checks/checkers.ts';
 import { Exclusion } from '../checks/exclusion.ts';
 import { Tokens } from '../checks/tokens.ts';
 import { groupBy } from '../history/maps.ts';
@@ -96,7 +96,7 @@ export function checkTrace(trace: Trace, options: CheckTraceOptions = {}): Trace
     const wanted = 'clockSkew must be 0 or more ms';
     throw new TypeError(`Cannot check trace: ${wanted}, received ${options.clockSkew}`);
   }
-  return new Replay(trace, skewMs, options.without ?? []).run();
+  return new Replay(trace, skewMs, options.without ?? [], moreChecksOf(options)).run();
 }
 
 /** A process that is being replayed. */
@@ -109,16 +109,7 @@ interface Running {
 }
 
 /** The checks that only a running simulation makes. */
-const liveChecks = [
-  'told-first',
-  'one-mesh',
-  'records',
-  'survival',
-  'looking',
-  'deadlocks',
-  'rest',
-  'crash',
-];
+const liveChecks = ['told-first', 'one-mesh', 'records', 'survival', 'deadlocks', 'rest', 'crash'];
 
 /** The guarantees that recorded outputs can show. They are the same in every version. */
 const outputChecks = { exclusion: Exclusion, tokens: Tokens, answers: Answers };
@@ -144,7 +135,7 @@ class Replay {
   readonly #counts = { compared: 0, grants: 0 };
   #eventId = '';
 
-  constructor(trace: Trace, skewMs: number, without: readonly string[]) {
+  constructor(trace: Trace, skewMs: number, without: readonly string[], more?: StartChecks) {
     const times = timesOf(trace);
     this.#events = trace.flatMap((event, index) => {
       return isOfPeer(event) ? { ...event, at: times[index] ?? 0 } : [];
@@ -164,7 +155,7 @@ class Replay {
     });
     const waived = ['exclusion', 'tokens'].filter((check) => without.includes(check));
     this.#notReplayed = this.#events.filter(startsOtherCore).map(({ process }) => process);
-    this.#startCheckers(waived);
+    this.#startCheckers(waived, more);
   }
 
   run(): TraceReport {
@@ -181,13 +172,14 @@ class Replay {
     return { findings: this.#findings, ...this.#counts, notReplayed, unjudged };
   }
 
-  /** The checks of rules compare several peers, so one core without a replay turns them off. */
-  #startCheckers(waived: readonly string[]): void {
+  /** If a core has no replay, only the checks of recorded outputs run. */
+  #startCheckers(waived: readonly string[], more?: StartChecks): void {
     const model = this.#model;
     const find: OnViolation = ({ check, message }) => this.#find(check, message);
     const [others, late] = [this.#notReplayed.join(', '), [...this.#late].sort().join(', ')];
     if (others === '' && late === '') {
       startCheckers(model, find, [...liveChecks, ...waived]);
+      more?.(model, find);
       return;
     }
     // An answer to an unknown call would be a false finding.

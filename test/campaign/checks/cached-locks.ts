@@ -6,13 +6,14 @@
  */
 
 import type { ClaimId, RoundNumber } from '../../../src/protocol/model/ids.ts';
+import type { Acquire } from '../../../src/protocol/model/input.ts';
 import type { Message } from '../../../src/protocol/model/message.ts';
-import { Checker, hasSentAll } from '../../../src/sim/checks/checker.ts';
+import { Checker } from '../../../src/sim/checks/checker.ts';
 import { describeClaim, describeCore } from '../../../src/sim/checks/wording.ts';
 import type { Claim, CoreView, LinkView } from '../../../src/sim/model/core-view.ts';
-import { isOnSame } from '../../../src/sim/model/kept-round.ts';
-import type { MeshModel } from '../../../src/sim/model/mesh-model.ts';
+import { hasSentAll, type MeshModel } from '../../../src/sim/model/mesh-model.ts';
 import type { SeenStep } from '../../../src/sim/world/world.ts';
+import { votesOf } from './received-votes.ts';
 
 /** A contended round that must be released in this turn, unless the reporting link breaks. */
 interface Due {
@@ -45,7 +46,7 @@ export class CachedLocks extends Checker {
     if (grant.token !== (before.grant?.token ?? 0) + 1) {
       this.violate(`${to} does not follow token ${before.grant?.token}`);
     }
-    const registered = core.votes.registered(number, grant.token);
+    const registered = votesOf(core).registered(number, grant.token);
     for (const { name } of asked.resources) {
       for (const { voters, quorum } of claim.mesh.groupsOf(name)) {
         const others = voters.filter((voter) => registered.includes(voter)).length;
@@ -91,4 +92,12 @@ export class CachedLocks extends Checker {
     }
     this.#due.delete(core);
   }
+}
+
+/** Whether two claims have the same names in the same modes. */
+function isOnSame({ resources }: Acquire, { resources: others }: Acquire): boolean {
+  if (resources.length !== others.length) return false;
+  return resources.every(({ name, mode }) => {
+    return others.some((other) => other.name === name && other.mode === mode);
+  });
 }

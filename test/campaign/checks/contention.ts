@@ -5,11 +5,11 @@
 
 import type { RoundNumber } from '../../../src/protocol/model/ids.ts';
 import type { Message } from '../../../src/protocol/model/message.ts';
-import { Checker, hasSentAll } from '../../../src/sim/checks/checker.ts';
+import { Checker } from '../../../src/sim/checks/checker.ts';
 import { describeCore, describeNames } from '../../../src/sim/checks/wording.ts';
 import type { CoreView, LinkView } from '../../../src/sim/model/core-view.ts';
-import { isSurelyBehind, type KeptEntry, mayBeOver } from '../../../src/sim/model/kept-entry.ts';
-import type { MeshModel } from '../../../src/sim/model/mesh-model.ts';
+import { type KeptEntry, mayBeOver, unvoted } from '../../../src/sim/model/kept-entry.ts';
+import { hasSentAll, type MeshModel } from '../../../src/sim/model/mesh-model.ts';
 
 /** A round that may be cached, and whose coordinator has not been sent CONTENDED. */
 interface Unreported {
@@ -113,4 +113,11 @@ function isKept(core: CoreView, { link, round, entry }: Unreported): boolean {
 
 function isSharedOn({ resources }: KeptEntry, name: string): boolean {
   return resources.some((each) => each.name === name && each.mode === 'shared');
+}
+
+/** Whether `other` is certainly behind `entry`. An uncommitted entry without a vote is last. */
+function isSurelyBehind(other: KeptEntry, entry: KeptEntry): boolean {
+  if (other === entry || other.committedAt !== null) return false;
+  if (other.generation === unvoted) return true;
+  return entry.generation !== unvoted && other.generation > entry.generation;
 }

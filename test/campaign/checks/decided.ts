@@ -9,38 +9,42 @@ import type { Message } from '../../../src/protocol/model/message.ts';
 import type { Output } from '../../../src/protocol/model/output.ts';
 import { othersThan } from '../../../src/sim/model/claim-index.ts';
 import type { Claim, CoreView } from '../../../src/sim/model/core-view.ts';
-import { factsOf, isAlike } from '../../../src/sim/model/mesh-facts.ts';
+import { isAlike } from '../../../src/sim/model/mesh-facts.ts';
+import { votesOf } from './received-votes.ts';
 
 /** The claims that are granted in the present step, with their tokens. */
 export type Decided = ReadonlyMap<Claim, Stamp>;
 
 const nothing: Decided = new Map();
 
+const supportersByClaim = new WeakMap<Claim, readonly PeerId[]>();
+
+/** The other voters whose votes decided a claim. */
+export function supportersOf(claim: Claim): readonly PeerId[] {
+  return supportersByClaim.get(claim) ?? [];
+}
+
+/** A claim on a reused round has the supporters of that round (rules 8.2, 8.5). */
+export function inheritSupport(claim: Claim): void {
+  if (claim.before !== null) supportersByClaim.set(claim, supportersOf(claim.before));
+}
+
 /** Finds the grants and endings in the outputs of a step, before the model applies them. */
 export function foresee(core: CoreView, outputs: readonly Output[]): Decided {
-  core.mayVote = core.isVoting;
   let decided: Map<Claim, Stamp> | undefined;
-  let { mesh } = core;
   for (const output of outputs) {
-    if (output.type === 'configuration') mesh = factsOf(mesh, output);
-    if (output.type === 'voter') {
-      if (output.voter === core.core.peer && output.state === 'voting') core.mayVote = true;
-      continue;
-    }
     if (output.type !== 'granted' && output.type !== 'failed' && output.type !== 'lost') continue;
     const claim = core.claims.get(output.claim);
     if (claim === undefined) continue;
     if (output.type === 'granted') {
       decided ??= new Map();
       decided.set(claim, output.token);
-      claim.mesh = mesh;
-      for (const other of othersThan(claim)) core.votes.end(roundOf(other), null);
+      for (const other of othersThan(claim)) votesOf(core).end(roundOf(other), null);
     } else {
       // This claim may have ended before the other claims of this step were decided.
-      core.votes.end(roundOf(claim), claim.grant?.token ?? null);
+      votesOf(core).end(roundOf(claim), claim.grant?.token ?? null);
     }
   }
-  core.hasRecovered ||= core.mayVote;
   return decided ?? nothing;
 }
 
@@ -61,16 +65,16 @@ export function noteSupportBefore(message: Message, core: CoreView, decided: Dec
 function noteSupportOf(claim: Claim, token: Stamp): void {
   const { core, number } = claim;
   if (!isAlike(claim.mesh, core.mesh)) return;
-  if (hasQuorum(claim)) return core.votes.hold(number);
-  const supporters = core.votes.supporters(number, token, core.leaseMs);
-  const isMore = supporters.length > claim.supporters.length;
-  if (isMore || supportEach(claim, supporters)) claim.supporters = supporters;
-  if (hasQuorum(claim)) core.votes.hold(number);
+  if (hasQuorum(claim)) return votesOf(core).hold(number);
+  const supporters = votesOf(core).supporters(number, token, core.leaseMs);
+  const isMore = supporters.length > supportersOf(claim).length;
+  if (isMore || supportEach(claim, supporters)) supportersByClaim.set(claim, supporters);
+  if (hasQuorum(claim)) votesOf(core).hold(number);
 }
 
 /** Whether a quorum supports a claim. The core's own vote is not visible, so assume the best. */
 export function hasQuorum(claim: Claim): boolean {
-  return supportEach(claim, claim.supporters);
+  return supportEach(claim, supportersOf(claim));
 }
 
 /** Whether `supporters` and the core's own voter are a quorum in each group (rules 10.2, 12.4). */

@@ -5,7 +5,7 @@
  */
 
 import type { MeshOptions } from '../../../src/protocol/model/configuration.ts';
-import { Checker, hasSentAll } from '../../../src/sim/checks/checker.ts';
+import { Checker } from '../../../src/sim/checks/checker.ts';
 import { describeCore } from '../../../src/sim/checks/wording.ts';
 import type { CoreView, LinkView } from '../../../src/sim/model/core-view.ts';
 import {
@@ -14,7 +14,7 @@ import {
   isQuorumOf,
   type KnownState,
 } from '../../../src/sim/model/mesh-facts.ts';
-import type { MeshModel } from '../../../src/sim/model/mesh-model.ts';
+import { hasSentAll, type MeshModel } from '../../../src/sim/model/mesh-model.ts';
 
 export class Epochs extends Checker {
   /** The options that each epoch and each ballot stands for, in each mesh. */

@@ -8,6 +8,7 @@ import { Checker } from '../../../src/sim/checks/checker.ts';
 import { describeClaim, describeClocks } from '../../../src/sim/checks/wording.ts';
 import type { Claim, CoreView } from '../../../src/sim/model/core-view.ts';
 import type { MeshModel } from '../../../src/sim/model/mesh-model.ts';
+import { validUntil, votesOf } from './received-votes.ts';
 
 export class Leases extends Checker {
   watch(model: MeshModel): void {
@@ -19,9 +20,9 @@ export class Leases extends Checker {
 
   #check(core: CoreView): void {
     for (const claim of core.looks.after) {
-      const mostMs = Math.min(core.validUntil(claim) - core.leaseMs, boundMs(claim));
+      const mostMs = Math.min(validUntil(claim) - core.leaseMs, boundMs(claim));
       if (claim.validForMs <= mostMs) continue;
-      const received = core.votes.describe(claim.number, core.leaseMs);
+      const received = votesOf(core).describe(claim.number, core.leaseMs);
       this.violate(
         `${describeClaim(claim)}, is valid for ${claim.validForMs} ms more, but should be for ` +
           `${mostMs} at most (${describeClocks(core.host)}); votes received: ${received}`,

@@ -13,6 +13,7 @@ import type { CoreView, LinkView } from '../../../src/sim/model/core-view.ts';
 import { type KeptEntry, mayBeOver, unvoted } from '../../../src/sim/model/kept-entry.ts';
 import type { MeshModel } from '../../../src/sim/model/mesh-model.ts';
 import type { SeenStep } from '../../../src/sim/world/world.ts';
+import { hasTenure } from './vote-counting.ts';
 
 /** How long a round has been held, as one voter knows it; `null` while the round waits. */
 type Known = number | null;
@@ -132,7 +133,7 @@ export class Queries extends Checker {
     for (const voter of voters) {
       const link = core.links.get(voter);
       const isSelf = voter === core.core.peer;
-      const isLinked = link !== undefined && link.tenure !== null;
+      const isLinked = link !== undefined && hasTenure(link);
       if (isLinked) awaited.set(voter, link);
       if (isSelf ? !core.isVoting : !isLinked || link.recovers) unanswered.add(voter);
     }
@@ -183,7 +184,7 @@ function keptBy(core: CoreView, name: string | null): Pick<Answer, 'kept' | 'sur
   const { now } = core.time;
   const kept = new Map<string, Known>();
   const sure = new Set<string>();
-  for (const entry of core.entries.seenOn(name)) {
+  for (const entry of name === null ? core.entries.all() : core.entries.on(name)) {
     const { committedAt, id, isSure } = entry;
     kept.set(id, committedAt === null ? null : Math.max(0, now - committedAt));
     const isOver = mayBeOver(entry, now) || mayBeRefused(core, entry);
@@ -210,7 +211,7 @@ function mayBeRefused({ claimsMost, entries, links, mesh }: CoreView, entry: Kep
 /** Marks a voter as unanswered if its link has closed or was replaced. */
 function dropUnlinked(core: CoreView, { awaited, unanswered }: Open): void {
   for (const [voter, link] of awaited) {
-    if (core.links.get(voter) === link && link.tenure !== null) continue;
+    if (core.links.get(voter) === link && hasTenure(link)) continue;
     awaited.delete(voter);
     unanswered.add(voter);
   }

@@ -15,6 +15,7 @@ import type {
   Stamp,
 } from '../../../src/protocol/model/ids.ts';
 import type { Inquire, Vote } from '../../../src/protocol/model/message.ts';
+import type { Claim, CoreView } from '../../../src/sim/model/core-view.ts';
 import type { MeshFacts } from '../../../src/sim/model/mesh-facts.ts';
 
 /** A session of a voter, as its coordinator knows it. */
@@ -110,8 +111,12 @@ export class ReceivedVotes {
     if (round !== undefined) round.isHeld = true;
   }
 
-  close(number: RoundNumber): void {
-    this.#rounds.delete(number);
+  /** Forgets the rounds that have ended at the core, once they outnumber its open rounds. */
+  sweep({ byNumber, lingering }: CoreView): void {
+    if (this.#rounds.size <= 2 * (byNumber.size + lingering.size)) return;
+    for (const number of this.#rounds.keys()) {
+      if (!byNumber.has(number) && !lingering.has(number)) this.#rounds.delete(number);
+    }
   }
 
   /** Undecided rounds lose a voter's votes with its link (rule 5.10). */
@@ -237,4 +242,28 @@ export class ReceivedVotes {
     vote.after = vote.after.filter((id) => !this.#endings.has(id));
     return vote.after.length === 0;
   }
+}
+
+const votesByCore = new WeakMap<CoreView, ReceivedVotes>();
+
+/** The votes that a core has received. vote-counting.ts keeps them up to date. */
+export function votesOf(core: CoreView): ReceivedVotes {
+  let votes = votesByCore.get(core);
+  if (votes === undefined) {
+    votes = new ReceivedVotes(core.mesh);
+    votesByCore.set(core, votes);
+  }
+  return votes;
+}
+
+/** Until when a held round may be valid, on the lease clock (rules 6.6, 10.2, 12.4, 12.5). */
+export function validUntil({ asked, core, number }: Claim): number {
+  let untilMs = Number.POSITIVE_INFINITY;
+  for (const { name } of asked.resources) {
+    for (const { voters, quorum } of core.mesh.groupsOf(name)) {
+      const needed = voters.length - quorum + 1 - (voters.includes(core.core.peer) ? 1 : 0);
+      untilMs = Math.min(untilMs, votesOf(core).countingUntil(number, needed, voters));
+    }
+  }
+  return Math.max(untilMs, votesOf(core).keptUntil(number));
 }

@@ -34,12 +34,21 @@ export function whyUnsettled(core: CoreView): string | null {
   return unsettled.length === 0 ? null : `no SETTLED from ${unsettled.join(' ')}`;
 }
 
+/** In recovery: the least ballot or promise that each peer has reported, by peer and epoch. */
+const firstPromises = new WeakMap<CoreView, Map<string, number>>();
+
+export function notePromise(core: CoreView, peer: PeerId, state: State): void {
+  const [key, promised] = [`${peer} ${state.epoch}`, Math.max(state.ballot, state.promised)];
+  const known = firstPromises.get(core) ?? new Map<string, number>();
+  firstPromises.set(core, known.set(key, Math.min(promised, known.get(key) ?? Infinity)));
+}
+
 /** Whether all coordinators have taken a proposal that is newer than this core (rule 16.12). */
 export function areVotesDropped(core: CoreView): boolean {
   const { ballot, configuration, epoch, foundedAt, target } = core.mesh;
   if (!foundedAt || !configuration.members || target !== null || !core.isVoter) return false;
   const isBefore = (voter: PeerId): boolean =>
-    (core.firstPromises.get(`${voter} ${epoch}`) ?? Infinity) < ballot;
+    (firstPromises.get(core)?.get(`${voter} ${epoch}`) ?? Infinity) < ballot;
   const isDrained = (voter: PeerId): boolean =>
     votesAt(core, voter) && !!sameStateAt(core, voter)?.fixed?.isDrained;
   return isQuorumOf(configuration, isBefore) && isQuorumOf(configuration, isDrained);

@@ -15,6 +15,7 @@ import {
   areVotesDropped,
   isLeaseOver,
   longestLeaseMs,
+  notePromise,
   sinceStartMs,
   whyUnsettled,
 } from './recovery-facts.ts';
@@ -24,8 +25,17 @@ export class RecoveryWait extends Checker {
   readonly #founders = new Map<number, CoreView>();
   /** The last step in which a core could leave recovery. A member leaves unseen: Infinity. */
   readonly #mayLeaveIn = new WeakMap<CoreView, number>();
+  /** The hybrid clock of each core before the step in which its recovery ended. */
+  readonly #clocks = new WeakMap<CoreView, number>();
+  #clockBeforeStep = 0;
 
   watch(model: MeshModel): void {
+    model.stepping.push(({ clock }) => {
+      this.#clockBeforeStep = clock;
+    });
+    model.received.push((core, { peer }, message) => {
+      if (message.type === 'state' && !core.isVoting) notePromise(core, peer, message);
+    });
     model.begun.push((core) => {
       if (core.origin !== null && !this.#founders.has(core.origin))
         this.#founders.set(core.origin, core);
@@ -40,6 +50,7 @@ export class RecoveryWait extends Checker {
     });
     model.emitted.push((core, output) => {
       if (output.type !== 'voter' || output.voter !== core.core.peer || !core.isVoting) return;
+      this.#clocks.set(core, this.#clockBeforeStep);
       if (!isNewId(core) && this.#founders.get(core.origin ?? 0) !== core) this.#check(core);
       this.#mayLeaveIn.set(core, Infinity);
     });
@@ -53,8 +64,9 @@ export class RecoveryWait extends Checker {
     if (isNewId(core) || (core.hasChangedRole && core.hasRecovered)) return;
     const vote = `${describeCore(core)} votes for round ${round} of ${owner}`;
     if (!core.mayVote) this.violate(`${vote} during recovery`);
-    if (!core.isRestarted || floor >= core.clockOfRecovery) return;
-    this.violate(`${vote} with floor ${floor}, but left recovery at ${core.clockOfRecovery}`);
+    const clock = this.#clocks.get(core) ?? 0;
+    if (!core.isRestarted || floor >= clock) return;
+    this.violate(`${vote} with floor ${floor}, but left recovery at ${clock}`);
   }
 
   #check(core: CoreView): void {

@@ -7,11 +7,12 @@
 import { Table } from '../../../src/protocol/collections/table.ts';
 import type { RoundNumber } from '../../../src/protocol/model/ids.ts';
 import type { Message } from '../../../src/protocol/model/message.ts';
-import { Checker, hasSentAll } from '../../../src/sim/checks/checker.ts';
+import { Checker } from '../../../src/sim/checks/checker.ts';
 import { describeClaim, describeCore } from '../../../src/sim/checks/wording.ts';
 import type { Claim, CoreView } from '../../../src/sim/model/core-view.ts';
-import type { MeshModel } from '../../../src/sim/model/mesh-model.ts';
-import { hasQuorum } from './decided.ts';
+import { hasSentAll, type MeshModel } from '../../../src/sim/model/mesh-model.ts';
+import { hasQuorum, supportersOf } from './decided.ts';
+import { votesOf } from './received-votes.ts';
 
 type Fate = 'granted' | 'aborted';
 
@@ -55,15 +56,16 @@ export class Rounds extends Checker {
   }
 
   #onGranted(claim: Claim): void {
-    const { core, number, supporters, grant } = claim;
+    const { core, number, grant } = claim;
     this.#decide(core, number, 'granted');
     if (hasQuorum(claim)) return;
+    const count = supportersOf(claim).length;
     const own = core.mayVote ? 'at most its own' : 'none of its own';
-    const received = core.votes.describe(number, core.leaseMs);
+    const received = votesOf(core).describe(number, core.leaseMs);
     const groups = claim.asked.resources.flatMap(({ name }) => claim.mesh.groupsOf(name));
     const needed = new Set(groups.map(({ quorum, voters }) => `${quorum} of ${voters.join(' ')}`));
     this.violate(
-      `${describeClaim(claim)}, has ${supporters.length} votes of others and ${own}, but ` +
+      `${describeClaim(claim)}, has ${count} votes of others and ${own}, but ` +
         `${[...needed].join(' and ')} are needed; received for token ${grant?.token}: ${received}`,
     );
   }

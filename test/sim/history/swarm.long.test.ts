@@ -4,18 +4,17 @@ import { expect, test } from 'vitest';
 import type { Peer } from '../../../src/peer/api/peer.ts';
 import {
   checkHistory,
-  checkTrace,
   formatHistory,
   formatTrace,
   HistoryRecorder,
   parseHistory,
   readTrace,
   recordPeer,
-  runSim,
   type SimProcess,
   swarm,
   type Trace,
 } from '../../../src/sim/index.ts';
+import { checkTrace, runSim } from '../../campaign/checks/with-rules.ts';
 
 async function takeTurn(peer: Peer, { random, sleep }: SimProcess): Promise<void> {
   const mode = random() < 0.5 ? 'shared' : 'exclusive';

@@ -4,8 +4,8 @@
 
 import { describe, expect } from 'vitest';
 import type { Sim } from '../../../src/sim/scenario/sim.ts';
-import { simTest } from '../../../src/sim/vitest.ts';
 import { ask, cut, granted, lossOf } from './asked.ts';
+import { simTest } from './sim-test.ts';
 
 // Kleppmann, "How to do distributed locking", on Redlock: (1) the clock of one node jumps ahead, it
 // drops a lock early, and with those that never had it makes a second majority; (2) a client stands

@@ -3,8 +3,8 @@
  */
 
 import { describe, expect } from 'vitest';
-import { simTest } from '../../../src/sim/vitest.ts';
 import { type Asked, ask, granted } from './asked.ts';
+import { simTest } from './sim-test.ts';
 
 // JGroups PEER_LOCK asks every member, and each grants to whom it hears first: a grants to x and
 // then hears y, b hears y and then x; each of the two has one yes, needs both, and waits for ever.

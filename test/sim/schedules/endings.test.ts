@@ -3,8 +3,8 @@
  */
 
 import { describe, expect } from 'vitest';
-import { simTest } from '../../../src/sim/vitest.ts';
 import { ask, failed, granted, lossOf } from './asked.ts';
+import { simTest } from './sim-test.ts';
 
 // The hole of two-phase commit (Gray 1978; Skeen 1981): the coordinator dies after the voters have
 // said yes and before they hear what was decided. They may neither commit nor abort.

@@ -3,8 +3,8 @@
  */
 
 import { describe, expect } from 'vitest';
-import { simTest } from '../../../src/sim/vitest.ts';
 import { ask, cut, granted, lossOf } from './asked.ts';
+import { simTest } from './sim-test.ts';
 
 // dsync (MinIO) tells of this in its README: lock servers keep their votes in memory. Of eight,
 // three are down; a lock is taken with the votes of 1 to 5; 4 and 5 crash; 4 to 8 start, and are

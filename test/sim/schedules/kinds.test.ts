@@ -3,8 +3,8 @@
  */
 
 import { describe, expect } from 'vitest';
-import { simTest } from '../../../src/sim/vitest.ts';
 import { type Asked, ask, granted } from './asked.ts';
+import { simTest } from './sim-test.ts';
 
 // Curator 796 and 1138: a writer downgrades to a reader while another writer is queued; the new
 // reader stands behind that writer, which waits for it. Redisson 4796: two readers both ask for the

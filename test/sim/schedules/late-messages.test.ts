@@ -4,8 +4,8 @@
 
 import { describe, expect } from 'vitest';
 import { type Plan, planVersion } from '../../../src/sim/deprecated/plan.ts';
-import { simTest } from '../../../src/sim/vitest.ts';
 import { ask, failed, granted } from './asked.ts';
+import { simTest } from './sim-test.ts';
 
 // etcd 22082: an unlock names the session of its owner rather than the lock that it ends. Repeated,
 // by a client that retries or by the network, it ends the lock that the same owner holds by now.

@@ -1,7 +1,8 @@
 /** Peers with `discover` whose rounds have only a minority of votes (rule 13.21). */
 
 import { expect, test } from 'vitest';
-import { runSim, type Sim, type SimNode } from '../../../src/sim/index.ts';
+import type { Sim, SimNode } from '../../../src/sim/index.ts';
+import { runSim } from '../../campaign/checks/with-rules.ts';
 
 const options = { discovery: {}, network: 1, nodes: 5, seeds: 3 };
 

@@ -4,8 +4,8 @@
 
 import { describe, expect } from 'vitest';
 import type { Sim } from '../../../src/sim/scenario/sim.ts';
-import { simTest } from '../../../src/sim/vitest.ts';
 import { type Asked, ask, cut, failed, granted, lossOf } from './asked.ts';
+import { simTest } from './sim-test.ts';
 
 // dsync and others: a holder keeps its lock alive by refreshing it, and takes silence, or its own
 // sending, for success. Cut off, it refreshes into the void; the majority ends its lock, and grants

@@ -5,7 +5,8 @@
 
 import { describe, expect, test } from 'vitest';
 import type { Lock } from '../../../src/peer/index.ts';
-import { runSim, type SimChangedOptions, type SimPeerOptions } from '../../../src/sim/index.ts';
+import type { SimChangedOptions, SimPeerOptions } from '../../../src/sim/index.ts';
+import { runSim } from '../../campaign/checks/with-rules.ts';
 
 /** Each letter of `voters` is an id. */
 type Options<Rest> = Omit<Rest, 'voters'> & { readonly voters: string };

@@ -1,7 +1,7 @@
 /** Situations that the mesh must get out of. Random seeds reach them too rarely. */
 
 import { expect, test } from 'vitest';
-import { runSim } from '../../../src/sim/index.ts';
+import { runSim } from '../../campaign/checks/with-rules.ts';
 import { smallPlan } from '../small-plan.ts';
 
 test.each([

@@ -1,7 +1,8 @@
 /** A member with `discover` whose round trips are too slow for fresh votes (rules 5.10, 13.21). */
 
 import { expect, test } from 'vitest';
-import { runSim, type Sim, type SimNode } from '../../../src/sim/index.ts';
+import type { Sim, SimNode } from '../../../src/sim/index.ts';
+import { runSim } from '../../campaign/checks/with-rules.ts';
 
 interface Parts {
   readonly sim: Sim;

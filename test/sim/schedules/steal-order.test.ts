@@ -1,7 +1,7 @@
 /** A stealing claim keeps its place before the later claims of its peer (rules 5.2, 8.8). */
 
 import { expect, test } from 'vitest';
-import { runSim } from '../../../src/sim/index.ts';
+import { runSim } from '../../campaign/checks/with-rules.ts';
 
 test('a later claim does not pass a stealing claim that lets an older one go first', async () => {
   // Different voters decide on x and y, so the votes for y come first in some seeds.

@@ -3,8 +3,8 @@
  */
 
 import { describe, expect } from 'vitest';
-import { simTest } from '../../../src/sim/vitest.ts';
 import { ask, failed, granted } from './asked.ts';
+import { simTest } from './sim-test.ts';
 
 // etcd 11456 and 16221: a client waits in the queue of a mutex, its lease expires meanwhile, the
 // key ahead of its own is deleted, and it takes that for its turn: the lock is "granted" to a

@@ -3,9 +3,10 @@
 import { beforeAll, expect, test } from 'vitest';
 import { peerParts } from '../../../src/peer/peer-parts.ts';
 import type { Output } from '../../../src/protocol/model/output.ts';
-import { checkTrace, formatTrace, readTrace, runSim, type Trace } from '../../../src/sim/index.ts';
+import { formatTrace, readTrace, type Trace } from '../../../src/sim/index.ts';
 import { proposes } from '../../../src/sim/run/resolve-sim.ts';
 import { urlOf } from '../../../src/sim/world/host.ts';
+import { checkTrace, runSim } from '../../campaign/checks/with-rules.ts';
 
 let trace: Trace = [];
 

@@ -4,9 +4,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, expect, test } from 'vitest';
 import type { TraceRecord } from '../../../src/peer/api/trace-record.ts';
 import { createPeer } from '../../../src/peer/create-peer.ts';
-import { checkTrace } from '../../../src/sim/trace/check-trace.ts';
 import { readTrace } from '../../../src/sim/trace/read-trace.ts';
 import { isOfPeer, type PeerEvent, type Trace } from '../../../src/sim/trace/trace-event.ts';
+import { checkTrace } from '../../campaign/checks/with-rules.ts';
 import { freePorts } from '../../harness/free-ports.ts';
 
 const files = new Map<string, string[]>();

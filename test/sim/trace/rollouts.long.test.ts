@@ -8,6 +8,7 @@ import type { Frame, Message, State } from '../../../src/protocol/model/message.
 import * as sim from '../../../src/sim/index.ts';
 import { linesOfEvent } from '../../../src/sim/trace/describe-event.ts';
 import { isOfPeer, type PeerEvent, type Trace } from '../../../src/sim/trace/trace-event.ts';
+import { checkTrace, runSim } from '../../campaign/checks/with-rules.ts';
 
 type Edit = (event: PeerEvent) => object;
 
@@ -16,7 +17,7 @@ async function record(options: sim.SimOptions, play: (mesh: sim.Sim) => Promise<
   const trace = (events: Trace): void => {
     text = sim.formatTrace(events);
   };
-  await sim.runSim({ ...options, trace }, play);
+  await runSim({ ...options, trace }, play);
   return sim.readTrace(text);
 }
 
@@ -25,7 +26,7 @@ function findingsOf(trace: Trace, processes: RegExp, edit: Edit): string {
   const edited = trace.map((event) => {
     return isOfPeer(event) && processes.test(event.process) ? { ...event, ...edit(event) } : event;
   });
-  const { findings } = sim.checkTrace(edited);
+  const { findings } = checkTrace(edited);
   return findings.map(({ check, message }) => `${check}: ${message}`).join('\n');
 }
 
@@ -96,7 +97,7 @@ describe('a rollout that replaces c with d, with state files', () => {
   });
 
   test('is replayed whole, and passes', () => {
-    expect(sim.checkTrace(trace)).toMatchObject({ findings: [], grants: 1, unjudged: [] });
+    expect(checkTrace(trace)).toMatchObject({ findings: [], grants: 1, unjudged: [] });
   });
 
   test.each([
@@ -194,7 +195,7 @@ describe('a full stop after which most voters are gone', () => {
   });
 
   test('is replayed whole, and passes', () => {
-    expect(sim.checkTrace(trace)).toMatchObject({ findings: [], grants: 2, unjudged: [] });
+    expect(checkTrace(trace)).toMatchObject({ findings: [], grants: 2, unjudged: [] });
   });
 
   test('fails `wishes` if the founders are not all stranded', () => {

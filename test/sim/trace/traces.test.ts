@@ -3,15 +3,14 @@
 import { Script } from 'node:vm';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { traceToShiviz } from '../../../src/sim/deprecated/to-shiviz.ts';
-import { runSim } from '../../../src/sim/run/run-sim.ts';
 import type { Sim } from '../../../src/sim/scenario/sim.ts';
-import { checkTrace } from '../../../src/sim/trace/check-trace.ts';
 import { formatTrace } from '../../../src/sim/trace/format-trace.ts';
 import { readTrace, TraceSyntaxError } from '../../../src/sim/trace/read-trace.ts';
 import { storyOf } from '../../../src/sim/trace/story.ts';
 import { traceToHtml } from '../../../src/sim/trace/to-html.ts';
 import { traceToMermaid } from '../../../src/sim/trace/to-mermaid.ts';
 import { isOfPeer, type Trace } from '../../../src/sim/trace/trace-event.ts';
+import { checkTrace, runSim } from '../../campaign/checks/with-rules.ts';
 
 /** Two claims of one name, a crash of its holder, and a cut. */
 async function scenario(sim: Sim): Promise<void> {

@@ -23,6 +23,7 @@ import {
 import type { MeshModel } from '../../../../src/sim/model/mesh-model.ts';
 import { isOwnState, textOf } from '../epochs.ts';
 import { sameStateAt, votesAt } from '../recovery-facts.ts';
+import { hasTenure } from '../vote-counting.ts';
 import { SavedSteps } from './saved-steps.ts';
 import { StartSteps } from './start-steps.ts';
 import { allowedTargets } from './wish-counts.ts';
@@ -142,7 +143,7 @@ class WishingCore {
       if (voter === core.peer) return isVoting;
       const known = link?.report ?? mesh;
       if (known.epoch !== mesh.epoch || isOtherMesh(known, mesh)) return false;
-      return !!link?.tenure && !link.recovers && !link.report?.fixed?.isRecovering;
+      return !!link && hasTenure(link) && !link.recovers && !link.report?.fixed?.isRecovering;
     };
     const theirs = [...configuration.voters, ...(target?.voters ?? [])];
     const fits = ({ voters }: MeshOptions): boolean =>
