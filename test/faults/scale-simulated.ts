@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict';
 import type { Lock } from '../../src/peer/api/lock.ts';
-import { runSim, type Sim, type SimNode, type SimProcess } from '../../src/sim/index.ts';
+import type { Sim, SimNode, SimProcess } from '../../src/sim/index.ts';
+import { runSim } from '../campaign/checks/with-rules.ts';
 
 export type Sizes = Record<'voters' | 'members' | 'held' | 'waiters' | 'names' | 'lease', number>;
 

@@ -6,7 +6,7 @@ import { DurableState } from '../../src/peer/driver/durable-state.ts';
 import { MeshPeer } from '../../src/peer/mesh-peer.ts';
 import { resolveOptions } from '../../src/peer/options/resolve-options.ts';
 import type { Transport } from '../../src/peer/runtime/transport.ts';
-import { runSim } from '../../src/sim/index.ts';
+import { runSim } from '../campaign/checks/with-rules.ts';
 import { urlOf } from '../harness/manual-network.ts';
 import { errorOf } from '../harness/waiting.ts';
 import { Disk, openPeer, voterOptions } from '../harness/world.ts';
