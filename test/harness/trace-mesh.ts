@@ -24,8 +24,9 @@ import {
   timeMs,
   wallMs,
 } from '../../src/protocol/index.ts';
-import { describeMessage, describeNode, describeOutput } from '../../src/sim/trace/describe.ts';
+import { describeMessage, describeOutput } from '../../src/sim/trace/describe.ts';
 import { describeMeshState } from '../../src/sim/trace/describe-change.ts';
+import { describeNode } from './describe-node.ts';
 
 /** The clocks' epoch, so that stamps print as small numbers. */
 const epochMs = 1_704_067_200_000;

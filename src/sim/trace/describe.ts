@@ -1,6 +1,5 @@
-/** Formats the core's inputs, outputs and state for traces and logs, as lines of `field=value`. */
+/** Formats the core's inputs and outputs for traces and logs, as lines of `field=value`. */
 
-import type { VoterReply } from '../../protocol/coordinator/round.ts';
 import { unreachable } from '../../protocol/model/assert.ts';
 import { aheadMs, noStamp, stampAfter } from '../../protocol/model/clock.ts';
 import { roundId, type Stamp, wallMs } from '../../protocol/model/ids.ts';
@@ -22,8 +21,6 @@ import type {
   View,
 } from '../../protocol/model/message.ts';
 import type { Failure, Output, WaitReport } from '../../protocol/model/output.ts';
-import type { NodeSnapshot } from '../../protocol/node.ts';
-import { type EntrySnapshot, notice, wasSent } from '../../protocol/voter/entry.ts';
 import {
   describeConfiguration,
   describeMeshState,
@@ -217,42 +214,6 @@ export function describeFailure(failure: Failure): string {
     default:
       return unreachable(failure);
   }
-}
-
-/** Describes a node: the entries of its voter in order, and the rounds of its coordinator. */
-export function describeNode(snapshot: NodeSnapshot): string[] {
-  const { voter, coordinator, recovery, slots: voters } = snapshot;
-  const rivals = recovery?.rivals.map((peer) => `, gives way to ${peer}`) ?? [];
-  const lines: string[] = recovery === null ? [] : [`in recovery${rivals.join('')}`];
-  for (const entry of voter.table.entries) lines.push(describeEntry(entry));
-  for (const { number, resources, state } of coordinator.claims) {
-    const round = coordinator.rounds.find((other) => other.number === number);
-    const what = `round ${number} ${describeResources(resources)} ${state}`;
-    const votes = voters.flatMap((voter, index) => {
-      const reply = round?.replies[index];
-      return reply === undefined ? [] : `${voter}:${describeReply(reply)}`;
-    });
-    const token = describeStamp(round?.token ?? noStamp);
-    lines.push(`${what} token=${token} votes ${votes.join(' ') || 'none'}`);
-  }
-  return lines;
-}
-
-export function describeEntry(entry: EntrySnapshot): string {
-  const { resources, token, generation, committedAt } = entry;
-  const inquired = wasSent(entry, notice.inquire);
-  const answer = entry.answer === 'voted-after' ? 'voted' : entry.answer;
-  const state = committedAt === null ? answer : 'committed';
-  const id = roundId(entry.peer, entry.incarnation, entry.round);
-  const what = `${id} ${describeResources(resources)} ${state} token=${describeStamp(token)}`;
-  return `entry ${what} generation=${generation}${inquired ? ' inquired' : ''}`;
-}
-
-function describeReply({ answer, vote, yielded }: VoterReply): string {
-  if (vote === null && answer === 'voted') return 'forgotten';
-  if (vote === null) return yielded > 0 ? `${answer}(${yielded})` : answer;
-  if (vote.pending.length === 0) return `yes(${vote.generation})`;
-  return `after ${vote.pending.join(',')}(${vote.generation})`;
 }
 
 function describeHello({ incarnation, session, recovering }: Hello): string {
