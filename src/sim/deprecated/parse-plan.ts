@@ -1,6 +1,17 @@
 /** Validates a plan. An error names the field and its valid values. */
 
-import type { PlanMesh, When } from '../faults/fault.ts';
+import type { PlanMesh } from '../faults/fault.ts';
+import {
+  checked,
+  flag,
+  InvalidValue,
+  nullable,
+  oneOf,
+  optional,
+  type Reader,
+  record,
+  reject,
+} from '../trace/readers.ts';
 import type { Latency } from '../world/latency.ts';
 import { pointNames } from '../world/point.ts';
 import { type Act, type Plan, type PlanStep, planVersion } from './plan.ts';
@@ -24,31 +35,40 @@ const stepsMax = 10_000;
  * @deprecated Write the faults in the scenario, or use `swarm()`.
  */
 export function parsePlan(value: unknown): Plan {
-  const plan = objectOf('plan', value, ['version', 'seed', 'mesh', 'healAtMs', 'steps']);
+  try {
+    return planOf(value);
+  } catch (error) {
+    if (!(error instanceof InvalidValue)) throw error;
+    throw new TypeError(`Cannot read plan: ${error.message}`);
+  }
+}
+
+function planOf(value: unknown): Plan {
+  const plan = objectOf(value, 'plan', ['version', 'seed', 'mesh', 'healAtMs', 'steps']);
   const { version } = plan;
   if (version !== planVersion) {
-    refuse('version', `${planVersion}, as this version of lockmesh runs plans`, version);
+    reject('version', `${planVersion}, as this version of lockmesh runs plans`, version);
   }
-  const seed = whole(0, Number.MAX_SAFE_INTEGER)('seed', plan.seed);
-  const mesh = meshOf(plan.mesh);
-  const healAtMs = ms('healAtMs', plan.healAtMs);
-  const list = listOf('steps', plan.steps);
-  if (list.length > stepsMax) refuse('steps', `at most ${stepsMax} steps`, list.length);
-  const steps = list.map((step, at) => stepOf(`steps[${at}]`, step, mesh.clocks.length));
+  const seed = whole(0, Number.MAX_SAFE_INTEGER)(plan.seed, 'seed');
+  const mesh = meshOf(record(plan.mesh, 'mesh'));
+  const healAtMs = ms(plan.healAtMs, 'healAtMs');
+  const list = anyList(plan.steps, 'steps');
+  if (list.length > stepsMax) reject('steps', `at most ${stepsMax} steps`, list.length);
+  const step = stepAmong(mesh.clocks.length);
+  const steps = list.map((each, at) => step(each, `steps[${at}]`));
   return { version, seed, mesh, healAtMs, steps };
 }
 
-function meshOf(value: unknown): PlanMesh {
-  const given = objectOf<keyof PlanMesh>('mesh', value);
+function meshOf(given: Partial<Record<keyof PlanMesh, unknown>>): PlanMesh {
   // The bounds of other fields depend on these three.
-  const voters = whole(1, votersMax)('mesh.voters', given.voters);
-  const leaseMs = whole(100, 3_600_000)('mesh.leaseMs', given.leaseMs);
-  const odd = field<number>(`an odd number from 1 to ${voters}`, (count) => {
+  const voters = whole(1, votersMax)(given.voters, 'mesh.voters');
+  const leaseMs = whole(100, 3_600_000)(given.leaseMs, 'mesh.leaseMs');
+  const odd = checked<number>(`an odd number from 1 to ${voters}`, (count) => {
     return isWhole(count, 1, voters) && count % 2 === 1;
   });
-  const replicas = given.replicas === undefined ? voters : odd('mesh.replicas', given.replicas);
+  const replicas = optional(odd)(given.replicas, 'mesh.replicas') ?? voters;
   // Replay tokens depend on the order of these fields.
-  const mesh = record<PlanMesh>({
+  const mesh = exactly<PlanMesh>({
     voters: () => voters,
     members: whole(0, hostsMax - voters),
     quorum: whole(Math.floor(replicas / 2) + 1, replicas),
@@ -57,47 +77,42 @@ function meshOf(value: unknown): PlanMesh {
     hasDisk: flag,
     isWarm: flag,
     latency: tagged('kind', latencyFields),
-    clocks: (path, list) => listOf(path, list).map((each, at) => clock(`${path}[${at}]`, each)),
+    clocks: (list, path) => anyList(list, path).map((each, at) => clock(each, `${path}[${at}]`)),
     replicas: () => (replicas < voters ? replicas : undefined),
-    deadlockProbeMs: (path, time) => (time === undefined ? time : whole(1, timeMaxMs)(path, time)),
-    limits: record({ endingsMax: max, idleResourcesMax: max, lookAhead: max, waitersMax: max }),
-  })('mesh', value);
+    deadlockProbeMs: optional(whole(1, timeMaxMs)),
+    limits: exactly({ endingsMax: max, idleResourcesMax: max, lookAhead: max, waitersMax: max }),
+  })(given, 'mesh');
   const hostCount = voters + mesh.members;
   if (mesh.clocks.length === hostCount) return mesh;
-  return refuse('mesh.clocks', `one for each of ${hostCount} hosts`, mesh.clocks.length);
+  return reject('mesh.clocks', `one for each of ${hostCount} hosts`, mesh.clocks.length);
 }
 
-function stepOf(path: string, value: unknown, hostCount: number): PlanStep {
-  const step = objectOf(path, value, ['when', 'act']);
-  const act = tagged<Act>('do', actFields(hostCount))(`${path}.act`, step.act);
-  const atPoint = {
-    point: oneOf(pointNames),
-    host: (at: string, host: unknown) => (host === null ? host : whole(0, hostCount - 1)(at, host)),
-    nth: whole(1, 1_000_000),
-  };
-  const fields = 'atMs' in Object(step.when) ? { atMs: ms } : atPoint;
-  return { when: record<When>(fields)(`${path}.when`, step.when), act };
+function stepAmong(hostCount: number): Reader<PlanStep> {
+  const host = nullable(whole(0, hostCount - 1));
+  const atPoint = exactly({ point: oneOf(...pointNames), host, nth: whole(1, 1_000_000) });
+  const atTime = exactly({ atMs: ms });
+  return exactly({
+    when: (value, path) => ('atMs' in Object(value) ? atTime : atPoint)(value, path),
+    act: tagged('do', actFields(hostCount)),
+  });
 }
 
-/** Returns the value at a path of the plan, or refuses it. */
-type Field<Value = unknown> = (path: string, value: unknown) => Value;
-
-type Fields = Readonly<Record<string, Field>>;
+type Fields = Readonly<Record<string, Reader<unknown>>>;
 
 /** For each member of a union, a reader for each of its fields. */
 type Tables<Union extends Record<Tag, string>, Tag extends string> = {
-  readonly [Member in Union as Member[Tag]]: Record<Exclude<keyof Member, Tag>, Field>;
+  readonly [Member in Union as Member[Tag]]: Record<Exclude<keyof Member, Tag>, Reader<unknown>>;
 };
 
 const ms = whole(0, timeMaxMs);
 const signedMs = whole(-timeMaxMs, timeMaxMs);
 const us = whole(0, delayUsMax);
 const max = whole(1, 1_000_000_000);
-const clock = record({ offsetMs: signedMs, driftPpm: whole(-500_000, 500_000) });
-const flag = field('true or false', (value) => typeof value === 'boolean');
-const name = field('a name, or null', (value) => value === null || isName(value));
-const names = field('a list of distinct names', (list) => isSet(list, isName) && list.length > 0);
-const pair = field('two times in milliseconds', (list) => {
+const clock = exactly({ offsetMs: signedMs, driftPpm: whole(-500_000, 500_000) });
+const anyList = checked<readonly unknown[]>('a list', Array.isArray);
+const name = checked('a name, or null', (value) => value === null || isName(value));
+const names = checked('a list of distinct names', (list) => isSet(list, isName) && list.length > 0);
+const pair = checked('two times in milliseconds', (list) => {
   return Array.isArray(list) && list.length === 2 && list.every((at) => isWhole(at, 0, timeMaxMs));
 });
 
@@ -110,8 +125,8 @@ const patiences = [
 export function actFields(hostCount: number): Tables<Act, 'do'> {
   const isHost = (value: unknown): boolean => isWhole(value, 0, hostCount - 1);
   const range = `0 to ${hostCount - 1}`;
-  const host = field(`the index of a host, ${range}`, isHost);
-  const order = field(`distinct indices of hosts, ${range}`, (list) => isSet(list, isHost));
+  const host = checked(`the index of a host, ${range}`, isHost);
+  const order = checked(`distinct indices of hosts, ${range}`, (list) => isSet(list, isHost));
   return {
     acquire: {
       host,
@@ -189,36 +204,28 @@ export function isLatency(value: unknown): value is Latency {
   return table !== undefined && Object.keys(table).every(isTime);
 }
 
-function field<Value>(wanted: string, isValid: (value: unknown) => boolean): Field<Value> {
-  return (path, value) => (isValid(value) ? (value as Value) : refuse(path, wanted, value));
+function whole(least: number, most: number): Reader<number> {
+  return checked(`a whole number from ${least} to ${most}`, (value) => isWhole(value, least, most));
 }
 
-function whole(least: number, most: number): Field<number> {
-  return field(`a whole number from ${least} to ${most}`, (value) => isWhole(value, least, most));
-}
-
-function word(words: readonly unknown[]): Field {
-  return field(words.map((each) => `'${each}'`).join(' or '), (value) => words.includes(value));
-}
-
-function oneOf(words: readonly unknown[]): Field<string> {
-  return field(`one of ${words.join(', ')}`, (value) => words.includes(value));
+function word(words: readonly unknown[]): Reader<unknown> {
+  return checked(words.map((each) => `'${each}'`).join(' or '), (value) => words.includes(value));
 }
 
 /** An object with these fields and no others. Fields that read as `undefined` are left out. */
-function record<Value>(fields: Fields): Field<Value> {
-  return (path, value) => {
-    const given = objectOf(path, value, Object.keys(fields));
-    const read = Object.entries(fields).map(([key, of]) => [key, of(`${path}.${key}`, given[key])]);
+function exactly<Value>(fields: Fields): Reader<Value> {
+  return (value, path) => {
+    const given = objectOf(value, path, Object.keys(fields));
+    const read = Object.entries(fields).map(([key, of]) => [key, of(given[key], `${path}.${key}`)]);
     return Object.fromEntries(read.filter(([, each]) => each !== undefined));
   };
 }
 
 /** An object whose field `tag` selects its other fields. */
-function tagged<Value>(tag: string, tables: Readonly<Record<string, Fields>>): Field<Value> {
-  return (path, value) => {
-    const kind = oneOf(Object.keys(tables))(`${path}.${tag}`, objectOf(path, value)[tag]);
-    return record<Value>({ [tag]: () => kind, ...tables[kind] })(path, value);
+function tagged(tag: string, tables: Readonly<Record<string, Fields>>): Reader<unknown> {
+  return (value, path) => {
+    const kind = oneOf(...Object.keys(tables))(record(value, path)[tag], `${path}.${tag}`);
+    return exactly({ [tag]: () => kind, ...tables[kind] })(value, path);
   };
 }
 
@@ -234,27 +241,14 @@ function isSet(list: unknown, isItem: (item: unknown) => boolean): list is reado
   return Array.isArray(list) && list.every(isItem) && new Set(list).size === list.length;
 }
 
-/** The own fields of an object. @param keys the allowed fields; any if absent */
+/** The own fields of an object that may have only these keys. */
 function objectOf<Key extends string>(
-  path: string,
   value: unknown,
-  keys?: readonly Key[],
+  path: string,
+  keys: readonly Key[],
 ): Partial<Record<Key, unknown>> {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    refuse(path, 'an object', value);
-  }
-  const other = Object.keys(value).find((key) => keys?.every((known) => known !== key));
-  if (other === undefined) return { ...value };
-  const allowed = keys?.join(', ');
-  throw new TypeError(`Cannot read plan: ${path} may have only ${allowed}, received ${other}`);
-}
-
-function listOf(path: string, value: unknown): readonly unknown[] {
-  return Array.isArray(value) ? value : refuse(path, 'a list', value);
-}
-
-function refuse(path: string, wanted: string, value: unknown): never {
-  const shown = value === undefined ? 'nothing' : (JSON.stringify(value) ?? typeof value);
-  const short = shown.length > 80 ? `${shown.slice(0, 80)}…` : shown;
-  throw new TypeError(`Cannot read plan: ${path} must be ${wanted}, received ${short}`);
+  const given: object = record(value, path);
+  const other = Object.keys(given).find((key) => keys.every((known) => known !== key));
+  if (other === undefined) return { ...given };
+  throw new InvalidValue(`${path} may have only ${keys.join(', ')}, received ${other}`);
 }
