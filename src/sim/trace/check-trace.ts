@@ -96,7 +96,7 @@ export function checkTrace(trace: Trace, options: CheckTraceOptions = {}): Trace
     const wanted = 'clockSkew must be 0 or more ms';
     throw new TypeError(`Cannot check trace: ${wanted}, received ${options.clockSkew}`);
   }
-  return new Replay(trace, skewMs, options.without ?? [], moreChecksOf(options)).run();
+  return new Replay(trace, skewMs, options).run();
 }
 
 /** A process that is being replayed. */
@@ -135,7 +135,7 @@ class Replay {
   readonly #counts = { compared: 0, grants: 0 };
   #eventId = '';
 
-  constructor(trace: Trace, skewMs: number, without: readonly string[], more?: StartChecks) {
+  constructor(trace: Trace, skewMs: number, options: CheckTraceOptions) {
     const times = timesOf(trace);
     this.#events = trace.flatMap((event, index) => {
       return isOfPeer(event) ? { ...event, at: times[index] ?? 0 } : [];
@@ -153,9 +153,9 @@ class Replay {
     this.#model.granted.push(() => {
       this.#counts.grants += 1;
     });
-    const waived = ['exclusion', 'tokens'].filter((check) => without.includes(check));
+    const waived = ['exclusion', 'tokens'].filter((check) => options.without?.includes(check));
     this.#notReplayed = this.#events.filter(startsOtherCore).map(({ process }) => process);
-    this.#startCheckers(waived, more);
+    this.#startCheckers(waived, moreChecksOf(options));
   }
 
   run(): TraceReport {
@@ -218,8 +218,6 @@ class Replay {
       clock: { offsetMs: wall - wallAtZeroMs - nowUs / 1_000, driftPpm: 0 },
       startUs: now * 1_000 - nowUs,
     });
-    // The load of the machine is unknown. This turns off the checks that need a prompt machine.
-    host.machine.turnCostUs = 1;
     const own = this.#logs.get(process) ?? [];
     const Core = startsOtherCore(event) || this.#late.has(process) ? RecordedCore : ReplayedCore;
     const next = Math.max(sequence + 1, own[1]?.sequence ?? 0);
