@@ -11,7 +11,7 @@
 // guards/     simulate Date, and refuse real timers and sockets during a run
 // faults/     how faults are drawn and applied
 // model/      a model of each peer, built from its inputs and outputs
-// checks/     one file for each check; they listen to the model
+// checks/     one file for each guarantee; they listen to the model
 // history/    records and judges the calls of an application
 // trace/      records, replays and shows the steps of peers
 // commands/   model-based tests with fast-check
