@@ -35,6 +35,10 @@ export function numberOf(
   return refuse(act, `${what} must be ${kind} from ${least} to ${most}`, value);
 }
 
+export function booleanOf(act: string, value: unknown, what: string): boolean {
+  return typeof value === 'boolean' ? value : refuse(act, `${what} must be true or false`, value);
+}
+
 export function functionOf<F extends (...args: never[]) => unknown>(
   act: string,
   value: F,

@@ -11,6 +11,7 @@ import {
   namesOf,
   returnOf,
 } from '../history/operation.ts';
+import { knownOptions, wordOf } from '../refusals.ts';
 
 /**
  * - `mutex`: `:acquire` and `:release`, for `knossos.model/mutex`. Their value, which that model
@@ -31,8 +32,11 @@ export type JepsenModel = 'mutex' | 'cas-register';
  */
 export function toJepsen(
   history: readonly HistoryOperation[],
-  { model = 'mutex' }: { readonly model?: JepsenModel } = {},
+  options: { readonly model?: JepsenModel } = {},
 ): string {
+  knownOptions('export history', options, ['model']);
+  const { model = 'mutex' } = options;
+  wordOf('export history', model, { what: 'model', of: ['mutex', 'cas-register'] });
   requireOperations(history, 'export');
   history.forEach(requirePlain);
   const lanes = lanesOf(history);

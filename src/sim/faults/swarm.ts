@@ -1,6 +1,6 @@
 /** Random faults for scenarios, generated from the seed. The scenario supplies the operations. */
 
-import { knownOptions, msOf, refuse } from '../refusals.ts';
+import { booleanOf, knownOptions, msOf, refuse } from '../refusals.ts';
 import { Stream, type Weighted, weighted } from '../world/random.ts';
 import type { FaultKind, FaultStep, PlanMesh } from './fault.ts';
 import { quietKinds } from './fault-catalogue.ts';
@@ -103,7 +103,7 @@ export function swarm(options: SwarmOptions = {}): Swarm {
   const names: readonly string[] = Object.keys(allKinds);
   const all = names.filter((name): name is SimFaultKind => name in allKinds);
   const { guests = false, kinds = all } = options;
-  if (typeof guests !== 'boolean') refuse(act, 'guests must be true or false', guests);
+  booleanOf(act, guests, 'guests');
   if (!Array.isArray(kinds)) refuse(act, 'kinds must be a list', kinds);
   for (const kind of kinds) {
     if (!all.includes(kind)) refuse(act, `a kind must be one of ${all.join(', ')}`, kind);

@@ -1,5 +1,6 @@
 /** Judges whether the operations of a history could have happened one at a time. */
 
+import { booleanOf, knownOptions, numberOf } from '../refusals.ts';
 import { fittingModel, type HistoryModel, rulesOf } from './lock-rules.ts';
 import { Minimizer } from './minimize.ts';
 import { partsOf } from './moves.ts';
@@ -32,6 +33,7 @@ export interface CheckHistoryOptions extends Partial<HistoryModel> {
  *
  * @param options by default, the model is chosen from the contents of the history
  * @throws {HistoryError} if an operation is malformed, or the model does not support it
+ * @throws `TypeError` for invalid options
  * @example
  * ```ts
  * import { checkHistory } from 'lockmesh/sim';
@@ -47,8 +49,13 @@ export function checkHistory(
   history: readonly HistoryOperation[],
   options: CheckHistoryOptions = {},
 ): HistoryVerdict {
+  const act = 'judge history';
+  knownOptions(act, options, ['budget', 'model', 'searchesAll', 'strict']);
   requireOperations(history);
   const { strict = false, budget: left = 2_000_000, searchesAll = false } = options;
+  booleanOf(act, strict, 'strict');
+  booleanOf(act, searchesAll, 'searchesAll');
+  numberOf(act, left, { what: 'budget', least: 0, most: Infinity });
   const rules = rulesOf(options.model ?? fittingModel(history), strict);
   const budget = { left };
   const summary = { model: rules.name, operations: history.length };

@@ -27,6 +27,7 @@ import { callbackOf } from '../../peer/options/call-checks.ts';
 import { isRecord } from '../../peer/options/option-checks.ts';
 import { peerMethods, peerParts } from '../../peer/peer-parts.ts';
 import { bindMethods } from '../../peer/runtime/bind-methods.ts';
+import { knownOptions } from '../refusals.ts';
 import { type HeldOf, RecordedLock } from './recorded-lock.ts';
 import type { HistoryRecorder } from './recorder.ts';
 
@@ -58,9 +59,10 @@ export interface RecordPeerOptions {
 export function recordPeer(
   peer: Peer,
   recorder: HistoryRecorder,
-  { client = peer.id }: RecordPeerOptions = {},
+  options: RecordPeerOptions = {},
 ): Peer {
-  return new RecordedPeer(peer, recorder, client);
+  knownOptions('record peer', options, ['client']);
+  return new RecordedPeer(peer, recorder, options.client ?? peer.id);
 }
 
 type Names = HeldOf['names'];

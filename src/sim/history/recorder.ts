@@ -1,6 +1,7 @@
 /** Records a history from the calls and results of any lock implementation. */
 
 import { showValue } from '../json-lines.ts';
+import { knownOptions } from '../refusals.ts';
 import { HistoryError } from './history-error.ts';
 import type { HistoryOperation, HistoryResult } from './operation.ts';
 
@@ -56,6 +57,9 @@ export class HistoryRecorder {
       const mend = 'Pass { now: () => Number(process.hrtime.bigint()) }';
       throw new HistoryError(`Cannot record history: ${what}. ${mend}`);
     }
+    // A clock with a method `now`, such as `performance`, may have other members.
+    const isPlain = Object.hasOwn(options, 'now');
+    if (isPlain) knownOptions('record history', options, ['error', 'now', 'onOperation']);
     const { error = 0 } = options;
     if (!Number.isFinite(error) || error < 0) {
       const what = 'error must be a number of at least 0';

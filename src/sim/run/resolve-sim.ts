@@ -7,7 +7,7 @@ import { hostsMax, isLatency, parsePlan } from '../deprecated/parse-plan.ts';
 import type { Plan } from '../deprecated/plan.ts';
 import type { PlanMesh } from '../faults/fault.ts';
 import { isSwarm, needsDisks, type Swarm } from '../faults/swarm.ts';
-import { functionOf, knownOptions, msOf, numberOf, refuse } from '../refusals.ts';
+import { booleanOf, functionOf, knownOptions, msOf, numberOf, refuse } from '../refusals.ts';
 import type { Trace } from '../trace/trace-event.ts';
 import type { DiscoverySetting } from '../world/discovery.ts';
 import { type HostSetup, urlOf } from '../world/host.ts';
@@ -356,8 +356,7 @@ function hasChecks(checks: unknown = true): boolean {
 }
 
 function flagOf(name: string, value: unknown, usual: boolean): boolean {
-  if (value === undefined) return usual;
-  return typeof value === 'boolean' ? value : refuse(act, `${name} must be true or false`, value);
+  return value === undefined ? usual : booleanOf(act, value, name);
 }
 
 /** A node without the fields that are not plain data. */

@@ -1,7 +1,7 @@
 /** The instances of a service with `discover`, as an orchestrator adds and removes them. */
 
 import { hostsMax } from '../deprecated/parse-plan.ts';
-import { functionOf, knownOptions, msOf, numberOf, refuse } from '../refusals.ts';
+import { booleanOf, functionOf, knownOptions, msOf, numberOf, refuse } from '../refusals.ts';
 import { hostOf, instanceOf, nameAt, peerOptionsOf } from '../run/resolve-sim.ts';
 import type { RunState } from '../run/run-state.ts';
 import type { SimPeerOptions } from '../run/sim-options.ts';
@@ -285,7 +285,7 @@ export class SimDeployment {
     const act = 'isolate';
     knownOptions(act, options, ['for', 'from', 'refuses']);
     const { from, refuses = false } = options;
-    if (typeof refuses !== 'boolean') refuse(act, 'refuses must be true or false', refuses);
+    booleanOf(act, refuses, 'refuses');
     const isInside = this.#testOf(group);
     const isOutside = from === undefined ? () => true : this.#testOf(from);
     const what = `${group} is separated from ${from ?? 'all others'}`;

@@ -1,7 +1,7 @@
 /** Partitions as the author of a scenario sees them. */
 
 import type { Fault, Shape } from '../faults/fault.ts';
-import { msOf, refuse, wordOf } from '../refusals.ts';
+import { booleanOf, msOf, refuse, wordOf } from '../refusals.ts';
 import type { RunState } from '../run/run-state.ts';
 
 /** How a partition is made, and for how long. */
@@ -65,6 +65,7 @@ export function beginPartition(
   options: SimPartitionOptions,
 ): SimPartition {
   const { breaks = false, every = 0 } = options;
+  booleanOf('partition', breaks, 'breaks');
   const forMs = Math.round(msOf('partition', options.for ?? 0, 'for'));
   const periodMs = Math.round(msOf('partition', every, 'every'));
   const faults: Fault[] = [];

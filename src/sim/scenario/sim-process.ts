@@ -1,7 +1,7 @@
 /** The simulated environment of a program: its peer, clocks, random numbers and network. */
 
 import type { Peer } from '../../peer/api/peer.ts';
-import { functionOf, msOf } from '../refusals.ts';
+import { functionOf, knownOptions, msOf } from '../refusals.ts';
 import type { RunState } from '../run/run-state.ts';
 import type { Host } from '../world/host.ts';
 import { Stream } from '../world/random.ts';
@@ -83,7 +83,10 @@ export function createSimProcess(
     now: () => process.monotonic(),
     random: () => chance.next() / 0x1_0000_0000,
     request: (act) => callOutside(runState, process, functionOf('call', act, 'the request')),
-    sleep: (ms, options = {}) => sleepOn(runState, process, { ms, ...options }),
+    sleep: (ms, options = {}) => {
+      knownOptions('sleep', options, ['signal']);
+      return sleepOn(runState, process, { ms, ...options });
+    },
     wall: () => process.wall(),
   };
 }

@@ -10,11 +10,12 @@ import { timeMs, wallMs } from '../../protocol/model/ids.ts';
 import { coreVersion } from '../../protocol/wire/version.ts';
 import { Answers } from '../checks/answers.ts';
 import type { OnViolation } from '../checks/checker.ts';
-import { moreChecksOf, type StartChecks, startCheckers } from '../checks/checkers.ts';
+import { checkNames, moreChecksOf, type StartChecks, startCheckers } from '../checks/checkers.ts';
 import { Exclusion } from '../checks/exclusion.ts';
 import { Tokens } from '../checks/tokens.ts';
 import { groupBy } from '../history/maps.ts';
 import { MeshModel } from '../model/mesh-model.ts';
+import { knownOptions, refuse, wordOf } from '../refusals.ts';
 import type { Host } from '../world/host.ts';
 import { latencies } from '../world/latency.ts';
 import { wallAtZeroMs } from '../world/machine-clock.ts';
@@ -77,7 +78,7 @@ export interface CheckTraceOptions {
  * outputs, and runs some of the simulator's checks on each step. A peer that ran another protocol
  * version is not replayed: see {@link TraceReport.notReplayed}.
  *
- * @throws `TypeError` for an invalid `clockSkew`
+ * @throws `TypeError` for invalid options
  * @example
  * ```ts
  * import { checkTrace, runSim, type Trace } from 'lockmesh/sim';
@@ -91,11 +92,15 @@ export interface CheckTraceOptions {
  * ```
  */
 export function checkTrace(trace: Trace, options: CheckTraceOptions = {}): TraceReport {
+  const act = 'check trace';
+  knownOptions(act, options, ['clockSkew', 'without']);
   const skewMs = options.clockSkew ?? (isTimed(trace) ? 0 : 100);
-  if (!(skewMs >= 0)) {
-    const wanted = 'clockSkew must be 0 or more ms';
-    throw new TypeError(`Cannot check trace: ${wanted}, received ${options.clockSkew}`);
-  }
+  const isSkew = typeof skewMs === 'number' && skewMs >= 0;
+  if (!isSkew) refuse(act, 'clockSkew must be 0 or more ms', skewMs);
+  const without = options.without ?? [];
+  if (!Array.isArray(without)) refuse(act, 'without must be a list', without);
+  const names = { what: 'a name in without', of: checkNames };
+  for (const name of without) wordOf(act, name, names);
   return new Replay(trace, skewMs, options).run();
 }
 

@@ -1,6 +1,7 @@
 /** Draws a trace as one HTML page that needs no network and no other file. */
 
 import { printable } from '../../peer/api/printable.ts';
+import { knownOptions } from '../refusals.ts';
 import type { TraceReport } from './check-trace.ts';
 import { linesOfEvent } from './describe-event.ts';
 import { control } from './page/control.ts';
@@ -44,6 +45,7 @@ export interface HtmlOptions {
  * ```
  */
 export function traceToHtml(trace: Trace, options: HtmlOptions = {}): string {
+  knownOptions('draw trace', options, ['report', 'title']);
   const story = storyOf(withFindings(trace, options.report));
   const title = escaped(options.title ?? 'Trace');
   const shown = (_: string, each: unknown) => (typeof each === 'string' ? printable(each) : each);

@@ -1,6 +1,7 @@
 /** Draws a trace as a Mermaid sequence diagram. */
 
 import { printable } from '../../peer/api/printable.ts';
+import { knownOptions, numberOf } from '../refusals.ts';
 import { type StoryEvent, storyOf } from './story.ts';
 import type { Trace } from './trace-event.ts';
 
@@ -34,6 +35,8 @@ const noted = new Set(['call', 'failed', 'fault', 'granted', 'life', 'lost', 'vi
  * ```
  */
 export function traceToMermaid(trace: Trace, options: MermaidOptions = {}): string {
+  knownOptions('draw trace', options, ['last']);
+  numberOf('draw trace', options.last ?? 0, { what: 'last', least: 0, most: Infinity });
   const story = storyOf(trace);
   const messages = new Map(story.messages.map((each) => [each.to, each]));
   const lanes = story.lanes.map((lane) => lane.replace(/\W/g, '_'));
