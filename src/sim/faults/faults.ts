@@ -42,13 +42,17 @@ export class Faults {
     if ('forMs' in fault) this.#later(fault.forMs, undo);
   }
 
-  /** Begins a fault. Returns a function that ends it; further calls do nothing. */
-  begin(fault: Fault): () => void {
+  /**
+   * Begins a fault. Returns a function that ends it; further calls do nothing.
+   *
+   * @param turn what a stop waits for before the peer closes
+   */
+  begin(fault: Fault, turn?: () => Promise<void>): () => void {
     if (this.#isFrozen) throw new Error('Cannot begin a fault after healOnly(). Call heal() first');
     const { kernel } = this.#setup.world;
     kernel.noteMicrotasks();
     const isOver = this.#report(fault);
-    const end = this.#begin(fault);
+    const end = fault.do === 'stop' ? this.#stop(fault, turn) : this.#begin(fault);
     this.#lastUntilUs = Math.max(this.#lastUntilUs, kernel.nowUs + aftermathMs * 1_000);
     if (end === null) {
       isOver();
@@ -118,10 +122,9 @@ export class Faults {
     if (!host.process.isAlive) this.start(host);
   }
 
-  #begin(fault: Fault): (() => void) | null {
+  #begin(fault: Exclude<Fault, { do: 'stop' }>): (() => void) | null {
     switch (fault.do) {
       case 'crash':
-      case 'stop':
       case 'pause':
       case 'suspend':
       case 'slow':
@@ -159,7 +162,7 @@ export class Faults {
 
   #beginAt(
     host: Host,
-    fault: Fault & { do: 'crash' | 'stop' | 'pause' | 'suspend' | 'slow' | 'disk' },
+    fault: Fault & { do: 'crash' | 'pause' | 'suspend' | 'slow' | 'disk' },
   ): (() => void) | null {
     const { machine, disk } = host;
     switch (fault.do) {
@@ -168,8 +171,6 @@ export class Faults {
         host.kill(fault);
         this.#setup.onDeath(host);
         return () => this.start(host);
-      case 'stop':
-        return this.#stop(host, fault.drainMs);
       case 'pause':
       case 'suspend': {
         // A plan may use one fault object in several steps.
@@ -191,7 +192,8 @@ export class Faults {
     }
   }
 
-  #stop(host: Host, drainMs: number): (() => void) | null {
+  #stop(fault: Fault & { do: 'stop' }, turn?: () => Promise<void>): (() => void) | null {
+    const host = this.#host(fault.host);
     if (!host.isRunning) return null;
     this.#wanted.delete(host);
     const onStopped = (): void => {
@@ -199,7 +201,7 @@ export class Faults {
       this.#setup.onDeath(host);
       if (this.#wanted.has(host)) this.start(host);
     };
-    void host.stop(drainMs).then(onStopped);
+    void host.stop(fault.drainMs, turn).then(onStopped);
     return () => this.#want(host);
   }
 

@@ -155,7 +155,7 @@ export class RunState {
   /** Begins a fault of the scenario. Returns a function that ends it; further calls do nothing. */
   begin(fault: Fault): () => void {
     this.judge?.note(fault);
-    return this.faults.begin(fault);
+    return this.faults.begin(fault, () => new Promise((resolve) => this.later(0, resolve)));
   }
 
   /** Goals that were reached: the scenario's, and the built-in goals. */

@@ -198,7 +198,6 @@ export class SimDeployment {
    * @example
    * ```ts
    * for (const { id } of sim.deployment.voters.slice(0, 1)) sim.deployment.kill(id);
-   * await sim.sleep(2 * sim.mesh.lease); // until the others have noticed the silence
    * await sim.converge(120_000);
    * ```
    */

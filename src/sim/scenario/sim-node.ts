@@ -162,7 +162,7 @@ export class SimNode {
    * Stops the process, as a deploy does. The `signal` of each program aborts, then the peer closes,
    * then the process ends. The node stays down, as after `crash()`. Does nothing if the process has
    * ended or still starts. A pause does not delay the abort, or the call of `close()`. It can delay
-   * the end, so resume the node. Await this call before `sim.heal()`, which may miss it.
+   * the end, so resume the node.
    *
    * @returns once the process has ended
    * @throws `TypeError` for invalid options
@@ -177,12 +177,6 @@ export class SimNode {
     const act = `stop ${this.id}`;
     knownOptions(act, options, ['drain']);
     const drainMs = Math.round(msOf(act, options.drain ?? 0, 'drain'));
-    if (!this.#host.isRunning) return;
-    this.#host.abortPrograms();
-    // Let the programs react to the abort before the peer closes.
-    await new Promise<void>((resolve) => {
-      this.#runState.later(0, resolve);
-    });
     if (!this.#host.isRunning) return;
     const ended = this.#waits('stops', this.#onDeath);
     this.#revivals.push(this.#begin({ do: 'stop', host: this.index, drainMs, forMs: 0 }));

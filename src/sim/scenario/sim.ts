@@ -179,8 +179,8 @@ export class Sim {
 
   /**
    * Ends all faults: partitions, faults of links, and pauses. Cancels the current and future
-   * faults of the option `faults`. Starts the processes that have ended, except on spare and
-   * removed nodes. Frozen clocks run again. Jumps and drifts stay.
+   * faults of the option `faults`. Starts the processes that have ended or are stopping, except on
+   * spare and removed nodes. Frozen clocks run again. Jumps and drifts stay.
    *
    * @example
    * ```ts
@@ -343,8 +343,8 @@ export class Sim {
 
   /**
    * Ends all faults, and waits until every node is up, its peer is ready and sees every voter vote.
-   * Spare and removed nodes count only while they are among the voters. Right after a kill, the
-   * peers may not have noticed it yet.
+   * All peers must have the same voters, and a working connection to each of them. Spare and
+   * removed nodes count only while they are among the voters.
    *
    * @param ms how long that may take, in milliseconds of virtual time
    * @throws {SimTimeoutError} when it takes longer
@@ -357,11 +357,18 @@ export class Sim {
    */
   async converge(ms: number): Promise<void> {
     this.heal();
-    const isWell = (node: SimNode): boolean => {
-      if (!node.isUp) return false;
-      const { state, voters } = node.peer.status();
-      return state === 'ready' && voters.every((voter) => voter.state === 'voting');
+    const { hosts, world } = this.#runState;
+    const isWell = ({ index }: SimNode): boolean => {
+      const host = hosts[index];
+      if (!host?.peer || host.isStopping || !host.machine.isPrompt) return false;
+      const { state, voters } = host.peer.status();
+      if (state !== 'ready' || voters.some((voter) => voter.state !== 'voting')) return false;
+      // A peer needs up to a lease to notice that a voter or a connection is dead.
+      const linked = world.network.linkedTo(host.process);
+      const living = hosts.filter((other) => !other.isStopping && linked.includes(other.process));
+      return voters.every(({ id, self }) => self || living.some(({ peer }) => peer?.id === id));
     };
+    const votersOf = ({ peer }: SimNode) => String(peer.status().voters.map(({ id }) => id));
     const what = 'every peer is ready and sees every voter vote';
     // To save time, test only one unready node until it is ready.
     let [ill] = this.#present;
@@ -369,7 +376,7 @@ export class Sim {
       const present = this.#present;
       if (ill !== undefined && !isWell(ill) && present.includes(ill)) return false;
       ill = present.find((node) => !isWell(node));
-      return ill === undefined;
+      return ill === undefined && new Set(present.map(votersOf)).size === 1;
     };
     await this.until(areAllWell, { what, timeout: ms });
   }

@@ -70,6 +70,11 @@ export class End implements Connection {
     return this.#state === 'open';
   }
 
+  /** Whether this is an open end of a peer, and its messages can arrive. */
+  get isSound(): boolean {
+    return this.isOpen && !this.#isDeaf && !this.#wire.isProgram;
+  }
+
   get isGone(): boolean {
     return this.#state === 'closed' || !this.actor.isAlive;
   }

@@ -92,6 +92,7 @@ export class Host {
   #core: WatchedCore | null = null;
   /** The last process that has opened its peer. */
   #started: Process | null = null;
+  #stopping: Process | null = null;
   #starts = 0;
 
   constructor(world: HostWorld, setup: HostSetup) {
@@ -129,6 +130,11 @@ export class Host {
   /** Whether the process has opened its peer, and lives. A program may have closed that peer. */
   get isRunning(): boolean {
     return this.#started?.isAlive === true;
+  }
+
+  /** Whether the stop of its process has begun. */
+  get isStopping(): boolean {
+    return this.#stopping === this.#process;
   }
 
   /** The core of the peer; `null` while there is none. */
@@ -187,13 +193,18 @@ export class Host {
     this.#world.network.died(this.#process, network);
   }
 
-  /** Aborts the programs, closes the peer, and ends the process. */
-  async stop(drainMs = 0): Promise<void> {
+  /** Aborts the programs, closes the peer after `turn`, and ends the process. */
+  async stop(drainMs = 0, turn?: () => Promise<void>): Promise<void> {
     const { process } = this;
+    this.#stopping = process;
     this.#world.kernel.noteMicrotasks();
-    // A swarm has not aborted the programs yet. They react before the peer closes.
-    if (this.abortPrograms()) await process.turnEnded();
-    await process.enter(() => this.#peer?.close({ drain: drainMs }));
+    // The programs react before the peer closes.
+    if (turn !== undefined) {
+      this.abortPrograms();
+      await turn();
+    }
+    if (process.isAlive && this.abortPrograms()) await process.turnEnded();
+    if (process.isAlive) await process.enter(() => this.#peer?.close({ drain: drainMs }));
     if (this.#process !== process || !process.isAlive) return;
     this.#peer = null;
     process.die();

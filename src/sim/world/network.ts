@@ -109,6 +109,14 @@ export class Network {
     return [...this.#pairs].filter(({ dialler }) => dialler.isOpen).length;
   }
 
+  /** The processes whose peers have a working connection with the peer of this process. */
+  linkedTo(process: Actor): readonly Actor[] {
+    return [...this.#pairs].flatMap(({ dialler, acceptor }) => {
+      const [own, other] = dialler.actor === process ? [dialler, acceptor] : [acceptor, dialler];
+      return own.actor === process && own.isSound && other.isSound ? [other.actor] : [];
+    });
+  }
+
   /** How many dials of a process have neither reached a listener nor ended. */
   dialCountOf(process: Actor): number {
     return [...this.#dialling].filter(({ actor }) => actor === process).length;
