@@ -95,3 +95,47 @@ test('a trace gives no duration for a fault that the scenario ends', async () =>
   const trace = await traceOf({}, (sim) => sim.node('a').crash());
   expect(trace.match(/a crashes[^"]*/)?.[0]).toMatch(/^a crashes \(.*\)$/);
 });
+
+describe('a swarm in a deployment', () => {
+  const optionsOf = (kind: SimFaultKind): SimOptions => {
+    return { discovery: {}, nodes: 1, faults: swarm({ kinds: [kind], for: 10_000 }) };
+  };
+
+  test.each(['crash', 'hold', 'partition', 'reset'] as const)(
+    '%s hits added instances',
+    async (kind) => {
+      const failure = await runSim({ ...optionsOf(kind), shrink: false }, async (sim) => {
+        await sim.deployment.scale(3);
+        sim.deployment.kill('a');
+        await sim.sleep(10_000);
+        assert.fail('lists its faults');
+      }).catch((error) => error);
+      expect(failure.faults.join('\n')).toMatch(
+        kind === 'crash' ? /[bc] crashes/ : /\bb\b.*\bc\b|\bc\b.*\bb\b/,
+      );
+    },
+  );
+
+  test('names the added instance in a shrunk failure, which its token repeats', async () => {
+    const options = { ...optionsOf('pause'), seeds: 5 };
+    const scenario: Scenario = async (sim) => {
+      const added = sim.deployment.add();
+      const end = sim.now + 10_000;
+      await sim.until(() => added.isPaused || sim.now > end);
+      expect(added.isPaused).toBe(false);
+    };
+    const { at, faults, token } = await runSim(options, scenario).catch((error) => error);
+    expect(faults).toEqual([expect.stringMatching(/: b /)]);
+    const again = runSim({ ...options, replay: token }, scenario);
+    await expect(again).rejects.toMatchObject({ at, faults });
+  });
+
+  test('keeps the jumps of the last instance below a lease', async () => {
+    await runSim({ ...optionsOf('jump'), cold: true, nodes: 3, seeds: 3 }, async (sim) => {
+      for (const id of ['b', 'c']) sim.deployment.kill(id);
+      const due = sim.node('a').clock.wall + 10_000;
+      await sim.sleep(10_000);
+      expect(sim.node('a').clock.wall - due).toBeLessThan(sim.mesh.lease);
+    });
+  });
+});

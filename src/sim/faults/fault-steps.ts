@@ -11,11 +11,15 @@ interface FaultStepsSetup {
   readonly hosts: readonly Host[];
   readonly faults: Faults;
   readonly points: Points;
+  /** Returns the step for the hosts that exist now, or `null` to leave it out. */
+  place(step: FaultStep): FaultStep | null;
 }
 
 export class FaultSteps {
   /** A fault is left out if this returns `false` at its time. */
   admits: (fault: Fault) => boolean = () => true;
+  /** The steps that have begun, with the hosts that they hit. */
+  readonly placed: Map<FaultStep, FaultStep> = new Map();
   readonly #setup: FaultStepsSetup;
   #isOver = false;
 
@@ -33,12 +37,15 @@ export class FaultSteps {
     this.#isOver = true;
   }
 
-  #armOne({ when, act }: FaultStep, index: number): void {
-    const { kernel, points } = this.#setup;
+  #armOne(step: FaultStep, index: number): void {
+    const { when, act } = step;
+    const { kernel, place, points } = this.#setup;
     const run = (): void => {
-      if (this.#isOver || !this.admits(act)) return;
+      const placed = this.#isOver ? null : place(step);
+      if (placed === null || !this.admits(placed.act)) return;
+      this.placed.set(step, placed);
       kernel.hash.word(index);
-      this.#setup.faults.apply(act);
+      this.#setup.faults.apply(placed.act);
     };
     if ('atMs' in when) {
       kernel.after(when.atMs * 1_000, { kind: 'fault', actor: null, detail: act.do, run });
@@ -47,15 +54,15 @@ export class FaultSteps {
     let left = when.nth;
     points.listen((passing) => {
       if (this.#isOver) return true;
-      if (!this.#isMeant(when, passing)) return false;
+      if (passing.point !== when.point || !this.#isAt(place(step)?.when, passing)) return false;
       left -= 1;
       if (left === 0) run();
       return left === 0;
     });
   }
 
-  #isMeant(when: Exclude<When, { atMs: number }>, { point, host }: Passing): boolean {
-    if (point !== when.point) return false;
+  #isAt(when: When | undefined, { host }: Passing): boolean {
+    if (when === undefined || 'atMs' in when) return false;
     return when.host === null || this.#setup.hosts[when.host] === host;
   }
 }

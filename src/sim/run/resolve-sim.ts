@@ -231,7 +231,7 @@ function requireFaultsOfInstances(faults: Swarm | Plan | null, nodes: readonly u
   if (!isSwarm(faults)) refuse(act, 'with discovery, faults must come from swarm()', faults);
   if (faults.guests) refuse(act, 'with discovery, swarm() must have no guests', faults.guests);
   if (nodes.length > 0) return;
-  refuse(act, 'swarm() acts on the first instances, so nodes must be at least 1', 0);
+  refuse(act, 'swarm() draws its faults for a mesh, so nodes must be at least 1', 0);
 }
 
 /** @throws `TypeError` for an option that the simulation sets by itself */

@@ -6,6 +6,7 @@
  * Clocks are simulated, and real timers and sockets are refused: see guards.ts.
  */
 
+import { describeStep } from '../faults/describe-fault.ts';
 import { type Clock, runGuarded, runOn } from '../guards/guards.ts';
 import { Sim } from '../scenario/sim.ts';
 import { type Halt, tasksAtOnceMax, tasksMax } from '../world/kernel.ts';
@@ -33,6 +34,8 @@ export interface OneRun {
   readonly failure: RunStateFailure | null;
   /** The last events before the failure; empty if the run has passed. */
   readonly events: readonly string[];
+  /** The scheduled faults in words; empty if the run has passed. */
+  readonly faults: readonly string[];
   readonly simulatedMs: number;
   readonly grants: number;
   readonly grantsUnderFault: number;
@@ -82,7 +85,7 @@ export async function runOnce(setup: RunSetup, scenario: Scenario): Promise<OneR
   const halt = await runGuarded(() => runOn(trueTime, play), onViolation);
   if (halt !== null) runState.fail('hang', hangError(runState, whyHalted(runState, halt)));
   runState.end();
-  return reportOf(runState);
+  return reportOf(runState, setup);
 }
 
 async function live(runState: RunState, scenario: Scenario): Promise<void> {
@@ -120,12 +123,15 @@ function hangError(runState: RunState, why: string): SimHangError {
   return new SimHangError(why, { nodes, waits: runState.waits.describe() });
 }
 
-function reportOf(runState: RunState): OneRun {
+function reportOf(runState: RunState, { steps }: RunSetup): OneRun {
   const { failure, grants, seed, trail, witness } = runState;
   const { delivered, effects, kernel, nowMs } = runState.world;
+  const placed = steps.map((step) => runState.chance.placed.get(step) ?? step);
+  const nameOf = (host: number): string => runState.hosts[host]?.name ?? String(host);
   return {
     ...{ seed, failure, witness },
     events: failure === null ? [] : trail.last(eventsMax),
+    faults: failure === null ? [] : placed.map((step) => describeStep(step, nameOf)),
     witnessed: runState.witnessed,
     simulatedMs: failure?.atMs ?? nowMs,
     grants: grants.count,

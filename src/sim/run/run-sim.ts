@@ -3,7 +3,6 @@
  * reports how to repeat it.
  */
 
-import { describeStep } from '../faults/describe-fault.ts';
 import type { FaultStep } from '../faults/fault.ts';
 import { installGuards } from '../guards/guards.ts';
 import { functionOf, refuse } from '../refusals.ts';
@@ -228,7 +227,7 @@ class Seeds {
   }
 
   #failureOf(
-    { seed, failure, events }: OneRun,
+    { seed, failure, events, faults }: OneRun,
     all: readonly FaultStep[],
     needed: readonly number[],
   ): SimFailure {
@@ -238,16 +237,12 @@ class Seeds {
       at: failure?.atMs ?? 0,
       cause: failure?.error,
       events,
-      faults: pick(all, needed).map((step) => describeStep(step, (host) => this.#nameOf(host))),
+      faults,
       repeat: this.#describeRepeat(token),
       seed,
       source: failure?.source ?? 'scenario',
       token,
     });
-  }
-
-  #nameOf(host: number): string {
-    return this.#sim.nodes[host]?.id ?? String(host);
   }
 
   #add(run: OneRun): void {

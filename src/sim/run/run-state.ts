@@ -6,6 +6,7 @@ import { Judge } from '../checks/judge.ts';
 import type { Fault, FaultStep, PlanMesh } from '../faults/fault.ts';
 import { FaultSteps } from '../faults/fault-steps.ts';
 import { Faults } from '../faults/faults.ts';
+import { WallClocks } from '../faults/wall-clocks.ts';
 import type { TraceRecorder } from '../trace/recorder.ts';
 import { Discovery } from '../world/discovery.ts';
 import type { Host, HostSetup } from '../world/host.ts';
@@ -15,6 +16,7 @@ import { type SeenStep, World } from '../world/world.ts';
 import { Conditions } from './conditions.ts';
 import { EventTrail } from './event-trail.ts';
 import { hostOf, instanceOf, meshOf, nameAt, type ResolvedSim } from './resolve-sim.ts';
+import { placeStep } from './scheduled-faults.ts';
 import { AcquireWaits, Waits } from './waits.ts';
 import { Witness } from './witness.ts';
 
@@ -94,7 +96,13 @@ export class RunState {
     this.trail = new EventTrail(world.kernel);
     const { kernel } = world;
     const { faults, hosts, points } = this;
-    this.chance = new FaultSteps({ kernel, hosts, faults, points });
+    const place = (step: FaultStep): FaultStep | null => placeStep(step, this);
+    this.chance = new FaultSteps({ kernel, hosts, faults, place, points });
+    if (this.discovery !== null) {
+      // Jumps that were drawn for several instances must not add up to a lease on one of them.
+      const clocks = new WallClocks(mesh, false);
+      this.chance.admits = (fault) => fault.do !== 'jump' || clocks.set(fault.host, fault.ms);
+    }
     this.judge = options.hasChecks ? this.#createJudge(mesh) : null;
     world.watch(new AcquireWaits(this.waits));
     world.watch({ onStep: (seen) => this.#onStep(seen), onTurn: () => this.#onTurn() });

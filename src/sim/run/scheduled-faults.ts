@@ -2,6 +2,8 @@
 
 import type { Fault, FaultStep } from '../faults/fault.ts';
 import { drawFaultSteps, isSwarm, type Swarm } from '../faults/swarm.ts';
+import type { Host } from '../world/host.ts';
+import { Stream } from '../world/random.ts';
 import { meshOf, type ResolvedSim } from './resolve-sim.ts';
 
 export function stepsOf(sim: ResolvedSim, seed: number): readonly FaultStep[] {
@@ -22,10 +24,40 @@ function drawForNodes(sim: ResolvedSim, swarm: Swarm, seed: number): readonly Fa
   const nodes = sim.nodes.toSorted((one, other) => Number(other.votes) - Number(one.votes));
   const indices = nodes.map((node) => sim.nodes.indexOf(node));
   const indexOf = (host: number): number => indices[host] ?? host;
-  return drawFaultSteps(swarm, seed, meshOf({ ...sim, nodes }, seed)).map(({ when, act }) => ({
+  const steps = drawFaultSteps(swarm, seed, meshOf({ ...sim, nodes }, seed));
+  return steps.map((step) => renumberStep(step, indexOf));
+}
+
+/**
+ * A swarm is drawn for the first instances. Once the instances have changed, each step draws its
+ * hosts again. That draw ignores the other steps, because shrinking leaves some of them out.
+ */
+export function placeStep(step: FaultStep, { options, hosts, seed }: Deployed): FaultStep | null {
+  if (options.discovery === null) return step;
+  const present = hosts.flatMap(({ isGone, isUp }, index) => (isGone && !isUp ? [] : [index]));
+  if (present.length === hosts.length && hosts.length === options.nodes.length) return step;
+  if (present.length === 0) return null;
+  const order = Stream.of(seed, `swarm/${JSON.stringify(step)}`).shuffled(present);
+  const { when, act } = renumberStep(step, (host) => order[host % order.length] ?? host);
+  const besides = (one: number): number[] => order.filter((host) => host !== one);
+  const otherEnd = (one: number, end: number) => (one === end ? (besides(one)[0] ?? end) : end);
+  if ('order' in act)
+    return { when, act: { ...act, order: [...new Set([...act.order, ...order])] } };
+  if ('from' in act) return { when, act: { ...act, to: otherEnd(act.from, act.to) } };
+  return { when, act: 'a' in act ? { ...act, b: otherEnd(act.a, act.b) } : act };
+}
+
+interface Deployed {
+  readonly options: ResolvedSim;
+  readonly hosts: readonly Host[];
+  readonly seed: number;
+}
+
+function renumberStep({ when, act }: FaultStep, indexOf: (host: number) => number): FaultStep {
+  return {
     when: 'atMs' in when || when.host === null ? when : { ...when, host: indexOf(when.host) },
     act: renumber(act, indexOf),
-  }));
+  };
 }
 
 function renumber(fault: Fault, indexOf: (host: number) => number): Fault {
