@@ -105,6 +105,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
 
   private constructor(options: ResolvedOptions, runtime: Runtime, durable: DurableState) {
     const log = new Log(options.logger, { peer: options.id, mesh: options.mesh.name });
+    log.onCaught = runtime.watcher?.onCaught;
     super(peerEvents, log);
     bindMethods<Peer>(this, peerMethods);
     this.id = options.id;

@@ -74,6 +74,7 @@ export class CheckedEmitter extends EventEmitter {
       await runHoldingNothing(listener);
     } catch (error) {
       this.#log?.write('error', `A listener for ${String(event)} failed`, { err: error });
+      this.#log?.onCaught?.(error, 'listener');
     }
   }
 

@@ -9,11 +9,14 @@ import type Pino from 'pino';
 import type { Logger } from '../api/logger.ts';
 import { printable } from '../api/printable.ts';
 import { wallNow } from '../runtime/node-runtime.ts';
+import type { StepWatcher } from '../runtime/runtime.ts';
 import { isPoolFull } from '../runtime/thread-pool.ts';
 import { printableFields } from './printable-fields.ts';
 
 /** Adds the peer's fields, escapes hidden characters, and ignores a logger that throws. */
 export class Log {
+  /** Lets a simulation see the errors of the application that the peer catches. */
+  onCaught: StepWatcher['onCaught'];
   readonly #logger: Logger | undefined;
   readonly #fields: object;
 
@@ -26,8 +29,9 @@ export class Log {
   write(level: keyof Logger, message: string, fields?: object): void {
     try {
       this.#logger?.[level](printableFields({ ...this.#fields, ...fields }), printable(message));
-    } catch {
+    } catch (error) {
       // A broken logger cannot report its own error, and must not stop the peer.
+      this.onCaught?.(error, 'logger');
     }
   }
 }

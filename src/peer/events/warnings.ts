@@ -39,6 +39,7 @@ export class Warner {
       ...(cause !== undefined && { err: cause }),
     };
     this.#log.write(level, message, fields);
+    if (type === 'singleton') this.#log.onCaught?.(cause, 'work');
     this.#emitter.emit('warning', { ...warning, message: printable(message) });
   }
 

@@ -94,6 +94,7 @@ export class CallbackScope {
   onLateFailure(lock: Lock, error: unknown): void {
     const message = `A callback failed after it lost ${describeNames(lock.names)}`;
     this.#context.log.write('debug', message, { err: error });
+    this.#context.log.onCaught?.(error, 'work');
   }
 
   /**

@@ -106,6 +106,8 @@ export interface StepWatcher {
   onAsk?(ask: { readonly isRefused: boolean }): Promise<void> | undefined;
   /** The promise of `release()` has resolved, so the application continues. */
   onSent?(): void;
+  /** Code of the application has thrown, and no caller receives the error. */
+  readonly onCaught?: (error: unknown, from: 'listener' | 'logger' | 'work') => void;
   /** The peer has closed, and waits until this resolves. Never rejects. */
   close?(): Promise<void>;
 }

@@ -1,5 +1,6 @@
 /** A node as a scenario sees it: a machine with its clocks, its peer and its programs. */
 
+import { PeerClosedError } from '../../peer/api/errors.ts';
 import type { Peer } from '../../peer/api/peer.ts';
 import { resolveOptions } from '../../peer/options/resolve-options.ts';
 import type { NodeSizes } from '../../protocol/node.ts';
@@ -11,7 +12,7 @@ import type { Host, Kill } from '../world/host.ts';
 import type { Death } from '../world/network.ts';
 import { SimClock } from './sim-clock.ts';
 import type { SimProcess, SimService } from './sim-process.ts';
-import { Program } from './sim-program.ts';
+import { isAssertion, Program } from './sim-program.ts';
 
 /** The id of a node, or its index in `sim.nodes`. */
 export type SimNodeName = string | number;
@@ -91,6 +92,13 @@ export class SimNode {
     host.onStarted = (peer) => this.#started(peer);
     // `some` would stop only the first program.
     host.abortPrograms = () => this.#programs.map((program) => program.stop()).includes(true);
+    host.onCaught = (error, from) => {
+      // Work may fail: a singleton runs again, and a database refuses the holder of a lost lock.
+      if (from !== 'listener' && !isAssertion(error)) return;
+      if (host.isStopping && error instanceof PeerClosedError) return;
+      if (this.#programs.some((program) => program.endsWith(error))) return;
+      runState.fail(`node ${this.id}`, error);
+    };
     host.onRemoved = () => {
       this.resume();
       for (const end of this.#revivals.splice(0)) end();
@@ -303,8 +311,8 @@ export class SimNode {
   /**
    * Runs a program on this node: the part of your service that uses locks. The program starts from
    * its beginning each time the process starts. Its waits through {@link SimProcess} return late
-   * after a pause, and never after a crash. If the program throws, the run fails. After a stop,
-   * it may throw the reason of its `signal`, or a `PeerClosedError`.
+   * after a pause, and never after a crash. If the program or a listener of its peer throws, the
+   * run fails. After a stop, they may throw the reason of `signal`, or a `PeerClosedError`.
    *
    * Virtual time advances only while the program waits. A loop that never waits fails the run, or
    * blocks the test forever. Sleep before each retry. Return when `signal` aborts.

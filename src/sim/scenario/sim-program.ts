@@ -38,7 +38,7 @@ export class Program {
     this.#starts += 1;
     const stream = `program/${name}/${this.#name}/${this.#starts}`;
     const onError = (error: unknown): void => {
-      if (process.isAlive && !isFarewell(error, ending.signal)) {
+      if (process.isAlive && !this.endsWith(error)) {
         this.#runState.fail(`node ${name}`, error);
       }
     };
@@ -61,9 +61,15 @@ export class Program {
     this.#host.process.enter(() => this.#ending.abort());
     return true;
   }
+
+  /** Whether an error is the expected end of the aborted program. */
+  endsWith(error: unknown): boolean {
+    const { aborted, reason } = this.#ending.signal;
+    return aborted && (error === reason || error instanceof PeerClosedError);
+  }
 }
 
-/** Whether an error is the expected end of an aborted program. */
-function isFarewell(error: unknown, signal: AbortSignal): boolean {
-  return signal.aborted && (error === signal.reason || error instanceof PeerClosedError);
+/** Whether an error comes from `node:assert`, or from the `expect` of vitest, chai or Jest. */
+export function isAssertion(error: unknown): boolean {
+  return Object(error).name === 'AssertionError' || 'matcherResult' in Object(error);
 }

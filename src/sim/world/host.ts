@@ -85,6 +85,8 @@ export class Host {
   abortPrograms: () => boolean = () => false;
   /** Called when its instance is removed for good, so that its faults end. */
   onRemoved: () => void = () => {};
+  /** Called with each error of the application that the peer has caught. */
+  onCaught: StepWatcher['onCaught'];
   readonly #world: HostWorld;
   readonly #hasUniqueIds: boolean;
   #process: Process;
@@ -220,6 +222,7 @@ export class Host {
         this.#world.onStart(this, core, start);
       },
       onEnd: (core, end) => this.#world.onEnd(this, core, end),
+      onCaught: (error, from) => this.onCaught?.(error, from),
       onAsk: ({ isRefused }) => this.#world.onAsk(this.name, isRefused),
     };
     const { listen } = this.options;

@@ -60,6 +60,9 @@ export class Process implements Runtime, Actor {
         if (this.#isAlive) setup.watcher.onEnd?.(core, end);
       },
       onAsk: (ask) => setup.watcher.onAsk?.(ask),
+      onCaught: (error, from) => {
+        if (this.#isAlive) setup.watcher.onCaught?.(error, from);
+      },
       onSent: () => setup.kernel.noteMicrotasks(),
     };
     this.#kernel = setup.kernel;
