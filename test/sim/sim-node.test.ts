@@ -301,6 +301,39 @@ test('a paused node without connections restarts without resume()', async () => 
   });
 });
 
+test.each([
+  ['resume', ['channel', 'dial', 'lock', 'request']],
+  ['crash', []],
+] as const)('a paused node that stops sends nothing. After %s(): %j', async (end, expected) => {
+  await runSim({}, async (sim) => {
+    const [a, b, seen] = [sim.node('a'), sim.node('b'), new Set<string>()];
+    await b.run(({ listen }) => {
+      listen('late', () => seen.add('dial'));
+      listen('early', async (channel) => {
+        for await (const _ of channel) seen.add('channel');
+      });
+    });
+    await a.run(async ({ connect, peer, request, signal }) => {
+      const channel = connect('b', 'early');
+      await peer.acquire('x');
+      signal.addEventListener('abort', () => {
+        channel.send('bye');
+        connect('b', 'late');
+        void request(() => seen.add('request'));
+      });
+    });
+    void b.peer.acquire('x').then(() => seen.add('lock'));
+    await sim.sleep(100);
+    a.pause();
+    void a.stop();
+    await sim.sleep(500);
+    expect([...seen]).toEqual([]);
+    a[end]();
+    await sim.sleep(100);
+    expect([...seen].sort()).toEqual(expected);
+  });
+});
+
 describe('the stop of a swarm', () => {
   test('aborts the signal of a program before its peer closes', async () => {
     const states: string[] = [];

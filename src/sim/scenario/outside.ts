@@ -37,10 +37,11 @@ export function callOutside<Result>(
         (error: unknown) => answer(() => reject(error)),
       );
     };
-    there.whenOpen(null, () => {
+    const send = (): void => {
       const delayUs = there.delayUs(there.next());
       kernel.after(delayUs, { kind: 'deliver', actor: null, detail: 'request', run });
-    });
+    };
+    process.machine.whenAwake(() => there.whenOpen(null, send));
   });
 }
 

@@ -169,8 +169,8 @@ export class SimNode {
   /**
    * Stops the process, as a deploy does. The `signal` of each program aborts, then the peer closes,
    * then the process ends. The node stays down, as after `crash()`. Does nothing if the process has
-   * ended or still starts. A pause does not delay the abort, or the call of `close()`. It can delay
-   * the end, so resume the node.
+   * ended or still starts. The stop begins at once, but a paused node sends nothing until it
+   * resumes. So a pause can delay the end.
    *
    * @returns once the process has ended
    * @throws `TypeError` for invalid options

@@ -25,7 +25,7 @@ export interface SimProcess {
   readonly peer: Peer;
   /**
    * Aborts when the scenario or a swarm stops the node gracefully, before the peer closes. It
-   * aborts even during a pause, but not in a crash.
+   * does not abort in a crash.
    */
   readonly signal: AbortSignal;
   /**

@@ -7,7 +7,7 @@ import type { Connection, ConnectionHandlers } from '../../peer/runtime/transpor
 import type { Effects } from './effects.ts';
 import type { Kernel } from './kernel.ts';
 import type { Link, Mishap, Parcel, ParcelWire } from './link.ts';
-import type { Actor } from './schedule.ts';
+import { type Actor, whenAwake } from './schedule.ts';
 
 /** The state that both ends of a connection share. */
 export interface Wire extends ParcelWire {
@@ -98,7 +98,10 @@ export class End implements Connection {
   }
 
   send(bytes: Uint8Array): void {
-    if (this.#state !== 'open') return;
+    if (this.#state === 'open') whenAwake(this.actor, () => this.#send(bytes));
+  }
+
+  #send(bytes: Uint8Array): void {
     const { effects } = this.#wire;
     if (this.#isDeaf) {
       effects.count('messages lost');
@@ -124,15 +127,15 @@ export class End implements Connection {
     if (this.#state === 'closed' || this.#state === 'closing') return;
     const wasOpen = this.#state === 'open';
     this.#state = 'closing';
-    const detail = reason;
-    if (!wasOpen) {
-      this.#closeLater(0, reason);
-      return;
-    }
+    if (wasOpen) whenAwake(this.actor, () => this.#sendClose(reason));
+    else this.#closeLater(0, reason);
+  }
+
+  #sendClose(reason: string): void {
     this.#wire.kernel.after(closeUs, {
       kind: 'close',
       actor: this.actor,
-      detail,
+      detail: reason,
       run: () => this.#ended(reason),
     });
     this.#inOrder(this.link.next(), () => {
@@ -148,7 +151,7 @@ export class End implements Connection {
     // Messages in transit may arrive or be lost, as on a real network.
     if (this.link.choice(this.link.next(), 2) === 0) this.#loseTail();
     this.#closeLater(0, reason);
-    if (!this.#isDeaf) this.#reset();
+    if (!this.#isDeaf) whenAwake(this.actor, () => this.#reset());
   }
 
   /** Breaks this end. Its messages in transit are lost, and it closes after `delayUs`. */

@@ -16,6 +16,7 @@ export class Machine {
   readonly #passed = new Set<Task>();
   /** The causes of the pauses that have not ended. */
   readonly #pauses = new Set<object>();
+  readonly #unsent: (() => void)[] = [];
   #busyUntilUs = 0;
   #isResuming = false;
 
@@ -51,12 +52,20 @@ export class Machine {
   resume(cause?: object): void {
     if (cause === undefined) this.#pauses.clear();
     else this.#pauses.delete(cause);
+    if (!this.isPaused) for (const send of this.#unsent.splice(0)) send();
     this.#resumeLater();
+  }
+
+  /** A scenario can call into a paused process, as `stop()` does. Its output waits here. */
+  whenAwake(send: () => void): void {
+    if (this.isPaused) this.#unsent.push(send);
+    else send();
   }
 
   /** Drops the queued tasks, because the machine is switched off. */
   reset(): void {
     this.#line.length = 0;
+    this.#unsent.length = 0;
     this.#passed.clear();
     this.#pauses.clear();
     this.#busyUntilUs = 0;

@@ -10,7 +10,7 @@ import type { Kernel } from './kernel.ts';
 import type { Latency } from './latency.ts';
 import { Link, type Parcel } from './link.ts';
 import { keyOf } from './random.ts';
-import type { Actor } from './schedule.ts';
+import { type Actor, whenAwake } from './schedule.ts';
 
 /** How many messages of each direction are remembered to be replayed, on a hostile network. */
 const rememberedMax = 64;
@@ -194,11 +194,12 @@ export class Network {
     const wire = this.#wire(from.name, isProgram, () => this.#forget(end));
     const end = new End(wire, from, { link: dial.there, remote: `${to}:7400` });
     this.#dialling.add(end);
-    dial.there.whenOpen(dialParcel('dial', wire, end), () => {
+    const send = (): void => {
       const delayUs = dial.there.delayUs(dial.there.next());
       const run = (): void => this.#arrive(dial, end, wire);
       this.#setup.kernel.after(delayUs, { kind: 'accept', actor: null, detail: url, run });
-    });
+    };
+    whenAwake(from, () => dial.there.whenOpen(dialParcel('dial', wire, end), send));
     if (dial.there.isHeld) this.#setup.effects.count('dials swallowed');
     return end;
   }

@@ -16,6 +16,7 @@ export type EventKind =
 
 /** The process in which a task runs. Its machine may be paused, and it may crash. */
 export interface Actor {
+  readonly machine?: { whenAwake(send: () => void): void };
   readonly name: string;
   /** No task runs if this is false. */
   readonly isAlive: boolean;
@@ -125,4 +126,10 @@ export class Schedule {
 function isBefore(one: Scheduled, other: Scheduled): boolean {
   const { atUs } = one.task;
   return atUs < other.task.atUs || (atUs === other.task.atUs && one.sequence < other.sequence);
+}
+
+/** Calls `send` now, or at the end of the actor's pause. */
+export function whenAwake({ machine }: Actor, send: () => void): void {
+  if (machine === undefined) send();
+  else machine.whenAwake(send);
 }
