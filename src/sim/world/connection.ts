@@ -49,6 +49,8 @@ export class End implements Connection {
   #backlog = 0;
   /** The arrival time of the last sent message. No later message arrives before it. */
   #lastArrivalUs = 0;
+  /** The arrival time of the last message that a fault has delayed. */
+  #lateUntilUs = 0;
   #sentCount = 0;
   /** A message in transit is lost if this number has changed since the message was sent. */
   #lane = 0;
@@ -70,9 +72,10 @@ export class End implements Connection {
     return this.#state === 'open';
   }
 
-  /** Whether this is an open end of a peer, and its messages can arrive. */
+  /** Whether this is an open end of a peer, and its messages can arrive in the usual time. */
   get isSound(): boolean {
-    return this.isOpen && !this.#isDeaf && !this.#wire.isProgram;
+    const { isProgram, kernel } = this.#wire;
+    return this.isOpen && !this.#isDeaf && !isProgram && this.#lateUntilUs <= kernel.nowUs;
   }
 
   get isGone(): boolean {
@@ -255,6 +258,7 @@ export class End implements Connection {
     const { kernel } = this.#wire;
     const atUs = Math.max(this.#lastArrivalUs, kernel.nowUs + this.link.delayUs(index));
     this.#lastArrivalUs = atUs;
+    if (this.link.slowness > 1 || this.link.extraUs > 0) this.#lateUntilUs = atUs;
     this.#arriveAt(atUs, bytes);
   }
 
