@@ -18,6 +18,13 @@ test.each([
   expect(result).toMatchObject({ status: 2, stderr: expect.stringContaining(message) });
 });
 
+test.each(['surroundings', 'upgrade'])('%s refuses a word that selects no check', (program) => {
+  const args = [`dist/test/${program}/main.js`, 'doctor', 'a typo'];
+  const result = spawnSync(process.execPath, args, { encoding: 'utf8' });
+  const stderr = expect.stringContaining('No check has "a typo"');
+  expect(result).toMatchObject({ status: 2, stdout: '', stderr });
+});
+
 test('a loss with a healthy quorum fails the run, unless a restarted voter was absent', () => {
   const record = new RunRecord();
   const mesh = { voters: ['a', 'b', 'c'], lease: 1_000 };

@@ -1,12 +1,15 @@
 /**
- * `main.js [NODE…]`: installs the package as users do, in a folder of its own
- * outside of this one, and uses it there, with this Node and with the given ones. Takes what is
+ * `main.js [--tarball] [NODE…]`: installs the package as users do, in a folder of its own
+ * outside of this one, and uses it there, with the given Nodes or else with this. Takes what is
  * committed, needs Git and the npm registry, and ends at the first thing that fails, with what it
  * printed. versions.ts tries other package managers, and other versions of the optional peers.
+ *
+ * `--tarball` leaves out the install from Git, the demo, and the tools of users.
  */
 
 import { cpSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
 import { firstLock, programIn, requireTurns } from './first-lock.ts';
 import { createProject, fail, place, requireQuietInstall, run } from './place.ts';
 
@@ -78,45 +81,60 @@ function useMetrics(client: string, other: string): void {
   renameSync(hidden, installed);
 }
 
-run('.', 'git', 'clone', '--quiet', process.cwd(), 'clone');
-// A fresh clone has no bundler yet. Its install must survive the flags, and keep out of the JSON.
-const pack = 'npm pack --dry-run --json 2>../pack.log || { cat ../pack.log; false; }';
-const [packed] = JSON.parse(run('clone', 'sh', '-c', pack));
-console.log(`       ${packed.entryCount} files, ${packed.unpackedSize} bytes unpacked`);
-runCommand('clone', 'keygen', /^\w{64}\n/);
-
-createProject('git', {});
-requireQuietInstall('git', run('git', 'npm', 'install', `git+file://${join(place, 'clone')}`));
-// The lines of README.md create the project first-lock, and install from a tarball.
-requireQuietInstall('first-lock', run('clone', 'sh', '-ec', firstLock.install));
-const tarball = join(place, 'first-lock', packed.filename);
-cpSync('test/install/user', join(place, 'first-lock'), { recursive: true });
-writeFileSync(join(place, 'first-lock', firstLock.file), programIn(join(place, 'locks')));
-runCommand('git', 'keygen', /^\w{64}\n/);
-runCommand('first-lock', 'demo --once', /Safe, in/);
-run('first-lock', process.execPath, 'no-metrics.mjs');
-
-for (const node of [process.execPath, ...process.argv.slice(2)]) {
-  const path = `PATH=${dirname(resolve(node))}`;
-  requireTurns(run('first-lock', 'env', path, '/bin/sh', '-c', firstLock.start));
-  for (const folder of ['git', 'first-lock']) {
-    run(folder, node, 'take-a-lock.mjs');
-    run(folder, node, 'take-a-lock.cjs');
-  }
-  run('first-lock', node, 'shared-server.mjs');
-  run('first-lock', node, 'ask-the-command.mjs');
+function takeLocks(folder: string, node: string): void {
+  run(folder, node, 'take-a-lock.mjs');
+  run(folder, node, 'take-a-lock.cjs');
 }
 
-createProject('tools', tools);
-run('tools', 'npm', 'install', tarball);
-run('tools', 'npx', 'jest', 'jest.test.cjs');
-run('tools', 'npx', 'vitest', 'run', 'simulation.test.mts');
-for (const [typescript, file, options] of compilations) compile(typescript, file, options);
-runBundled('bundled.mjs');
-useMetrics('prom-client', '@prometheus-io/client');
-useMetrics('@prometheus-io/client', 'prom-client');
-run('tools', 'npx', 'publint', '--strict', tarball);
-// vitest is an ES module, and so is what meets it.
-const exceptVitest = ['--exclude-entrypoints', 'sim/vitest'];
-run('tools', 'npx', 'attw', tarball, '--profile', 'node16', ...exceptVitest);
+function useClone(): void {
+  // A fresh clone has no bundler yet. Its install must survive the flags, and keep out of the JSON.
+  const pack = 'npm pack --dry-run --json 2>../pack.log || { cat ../pack.log; false; }';
+  const [packed] = JSON.parse(run('clone', 'sh', '-c', pack));
+  console.log(`       ${packed.entryCount} files, ${packed.unpackedSize} bytes unpacked`);
+  runCommand('clone', 'keygen', /^\w{64}\n/);
+
+  createProject('git', {});
+  requireQuietInstall('git', run('git', 'npm', 'install', `git+file://${join(place, 'clone')}`));
+  runCommand('git', 'keygen', /^\w{64}\n/);
+  for (const node of nodes) takeLocks('git', node);
+}
+
+function useTarball(): void {
+  // The lines of README.md create the project first-lock, and install from a tarball.
+  requireQuietInstall('first-lock', run('clone', 'sh', '-ec', firstLock.install));
+  cpSync('test/install/user', join(place, 'first-lock'), { recursive: true });
+  writeFileSync(join(place, 'first-lock', firstLock.file), programIn(join(place, 'locks')));
+  run('first-lock', process.execPath, 'no-metrics.mjs');
+  for (const node of nodes) {
+    const path = `PATH=${dirname(resolve(node))}`;
+    requireTurns(run('first-lock', 'env', path, '/bin/sh', '-c', firstLock.start));
+    takeLocks('first-lock', node);
+    run('first-lock', node, 'shared-server.mjs');
+    run('first-lock', node, 'ask-the-command.mjs');
+  }
+}
+
+function useTools(): void {
+  const { version } = JSON.parse(readFileSync(join(place, 'clone/package.json'), 'utf8'));
+  const tarball = join(place, 'first-lock', `lockmesh-${version}.tgz`);
+  runCommand('first-lock', 'demo --once', /Safe, in/);
+  createProject('tools', tools);
+  run('tools', 'npm', 'install', tarball);
+  run('tools', 'npx', 'jest', 'jest.test.cjs');
+  run('tools', 'npx', 'vitest', 'run', 'simulation.test.mts');
+  for (const [typescript, file, options] of compilations) compile(typescript, file, options);
+  runBundled('bundled.mjs');
+  useMetrics('prom-client', '@prometheus-io/client');
+  useMetrics('@prometheus-io/client', 'prom-client');
+  run('tools', 'npx', 'publint', '--strict', tarball);
+  // vitest is an ES module, and so is what meets it.
+  const exceptVitest = ['--exclude-entrypoints', 'sim/vitest'];
+  run('tools', 'npx', 'attw', tarball, '--profile', 'node16', ...exceptVitest);
+}
+
+const options = { tarball: { type: 'boolean' } } as const;
+const { positionals, values } = parseArgs({ allowPositionals: true, options });
+const nodes = positionals.length > 0 ? positionals : [process.execPath];
+run('.', 'git', 'clone', '--quiet', process.cwd(), 'clone');
+for (const use of values.tarball ? [useTarball] : [useClone, useTarball, useTools]) use();
 console.log('The package can be installed and used');

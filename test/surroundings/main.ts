@@ -4,10 +4,10 @@
  * machine, so it runs as root.
  *
  * The recipes of examples/deploy also need docker-compose (2 or newer), dnsmasq and
- * systemd-analyze. An argument selects the checks whose name contains it.
+ * systemd-analyze. Each argument selects the checks whose name contains it.
  */
 
-import assert from 'node:assert/strict';
+import { runChecks } from '../harness/run-checks.ts';
 import { withCompose } from './compose.ts';
 import { inExpress, inFastify } from './frameworks.ts';
 import { onKubernetes } from './kubernetes.ts';
@@ -18,7 +18,8 @@ import { inNext } from './next.ts';
 import { behindNginx } from './nginx.ts';
 import { pageChecks } from './page.ts';
 import { pageBehindNginx } from './page-proxy.ts';
-import { underPm2, underPm2WithFolder } from './pm2.ts';
+import { underPm2 } from './pm2.ts';
+import { reloadInFolder, scaleInFolder } from './pm2-folder.ts';
 import { underPrometheus, withPromtool } from './prometheus.ts';
 import { withS3 } from './s3.ts';
 import { withSchedulers } from './schedulers.ts';
@@ -26,13 +27,15 @@ import { underSystemd } from './systemd.ts';
 
 const checks = {
   'a proxy that cuts idle connections never cuts a link': behindNginx,
-  'PM2 reloads and scales its recipe with a folder, and restarts killed voters': underPm2WithFolder,
+  'PM2 reloads its recipe with a folder': reloadInFolder,
+  'PM2 scales that recipe, and restarts killed voters': scaleInFolder,
   'PM2 reloads a cluster, runs the voters of its recipe, and gives them a new secret': underPm2,
   'the manifests fit the schema of Kubernetes, and their pods start and update': onKubernetes,
   'Compose reads its files, and the voters survive a new secret and a lost disk': withCompose,
   'the recipe for Fastify takes locks, and finishes its requests at a stop': inFastify,
   'the recipe for Express does the same': inExpress,
-  'the recipe for NestJS does the same, runs a job once under PM2, and ends its test': inNest,
+  'the recipe for NestJS does the same, runs a job once, and ends its test': () => inNest('module'),
+  'NestJS as CommonJS does the same': () => inNest('commonjs'),
   'the recipe for Next.js does the same, and keeps one peer through a reload': inNext,
   'the snippets for schedulers run each fire once, through an update and a crash': withSchedulers,
   'the recipes for umzug, tokens, tus and verrou work, and so does migrating.md': withLibraries,
@@ -46,15 +49,4 @@ const checks = {
   'doctor finds a name that does not resolve': () => withNameServer('dead-name'),
 } as const;
 
-const [, , only = ''] = process.argv;
-const chosen = Object.entries(checks).filter(([name]) => name.includes(only));
-assert(chosen.length > 0, `No check has "${only}" in its name`);
-for (const [name, check] of chosen) {
-  try {
-    await check();
-    console.log(`ok    ${name}`);
-  } catch (error) {
-    console.log(`FAIL  ${name}: ${error instanceof Error ? error.stack : error}`);
-    process.exitCode = 1;
-  }
-}
+await runChecks(checks, process.argv.slice(2));

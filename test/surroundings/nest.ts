@@ -1,9 +1,7 @@
 /** The recipe for NestJS runs from the text of docs/frameworks.md, in both module formats. */
 
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { withCleanUp } from '../faults/clean-up.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import {
   blocksOf,
@@ -14,7 +12,8 @@ import {
   saveFiles,
   serveAndStop,
 } from './frameworks.ts';
-import { Recipes, until } from './recipes.ts';
+import { pm2, withPm2 } from './pm2.ts';
+import { type Recipes, until } from './recipes.ts';
 import { periodMs } from './scheduled-notes.ts';
 
 export const nest: readonly string[] = [
@@ -23,7 +22,6 @@ export const nest: readonly string[] = [
   '@nestjs/schedule@12.0.2',
 ];
 const packages = [...nest, '@nestjs/platform-express@12.6.3', '@nestjs/testing@12.6.3'];
-const pm2 = 'node_modules/.bin/pm2';
 
 /** The page leaves controllers to its reader. */
 const controller = `
@@ -57,17 +55,14 @@ interface Note {
   readonly pid: number;
 }
 
-export function inNest(): Promise<void> {
-  return Recipes.use([...packages, 'pm2@7.0.4'], async (recipes) => {
-    const end = () => spawnSync(pm2, ['kill'], { cwd: recipes.folder, env: recipes.env });
-    for (const type of ['module', 'commonjs']) {
-      writeProject(recipes, type);
-      console.log(`NestJS as ${type}: ${await withCleanUp(end, () => underPm2(recipes))}`);
-      // NestJS sends the signal to itself again, after its hooks.
-      await serveAndStop(recipes, { args: ['dist/main.js'], probe: '/readyz', end: 'SIGTERM' });
-      await inTestingModule(recipes);
-    }
-  });
+export function inNest(type: 'module' | 'commonjs'): Promise<void> {
+  return withPm2(async (recipes) => {
+    writeProject(recipes, type);
+    console.log(`NestJS as ${type}: ${await underPm2(recipes)}`);
+    // NestJS sends the signal to itself again, after its hooks.
+    await serveAndStop(recipes, { args: ['dist/main.js'], probe: '/readyz', end: 'SIGTERM' });
+    await inTestingModule(recipes);
+  }, packages);
 }
 
 /** `nest build` is the compiler with the options that `nest new` writes. */

@@ -6,9 +6,43 @@ import { request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { Logbook } from '../faults/discovery/logbook.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { pm2, withPm2 } from './pm2.ts';
 import type { Recipes } from './recipes.ts';
 
-export async function runInFolder(recipes: Recipes, pm2: string): Promise<void> {
+/** In each step, `count` is the number of instances afterwards. */
+interface Steps {
+  readonly logbook: Logbook;
+  orderly(count: number, ...args: readonly string[]): Promise<void>;
+  kill(which: string, count: number): Promise<void>;
+}
+
+export function reloadInFolder(): Promise<void> {
+  return withPm2((recipes) => runInFolder(recipes, reload));
+}
+
+export function scaleInFolder(): Promise<void> {
+  return withPm2((recipes) => runInFolder(recipes, scale));
+}
+
+async function reload({ logbook, orderly }: Steps): Promise<void> {
+  const before = logbook.running();
+  await orderly(4, 'reload', 'billing');
+  assert(!logbook.running().some((page) => before.includes(page)), 'An old process still runs');
+}
+
+async function scale({ orderly, kill }: Steps): Promise<void> {
+  await orderly(8, 'scale', 'billing', '8');
+  await kill('one of three voters', 8);
+  await orderly(1, 'scale', 'billing', '1');
+  await kill('the only instance', 1);
+  await orderly(2, 'scale', 'billing', '2');
+  await kill('the only voter, while the other instance holds a lock', 2);
+}
+
+async function runInFolder(
+  recipes: Recipes,
+  story: (steps: Steps) => Promise<void>,
+): Promise<void> {
   const file = 'ecosystem.config.cjs';
   const [port = 0] = await freePorts(1);
   const logbook = new Logbook(recipes.folder, 60_000);
@@ -33,15 +67,7 @@ export async function runInFolder(recipes: Recipes, pm2: string): Promise<void> 
     });
   };
   await logbook.tell('pm2 start, 4 instances', 'nothing', () => command(4, 'start', file));
-  const before = logbook.running();
-  await orderly(4, 'reload', 'billing');
-  assert(!logbook.running().some((page) => before.includes(page)), 'An old process still runs');
-  await orderly(8, 'scale', 'billing', '8');
-  await kill('one of three voters', 8);
-  await orderly(1, 'scale', 'billing', '1');
-  await kill('the only instance', 1);
-  await orderly(2, 'scale', 'billing', '2');
-  await kill('the only voter, while the other instance holds a lock', 2);
+  await story({ logbook, orderly, kill });
   await recipes.run(pm2, 'delete', 'billing');
   console.log(logbook.judge());
 }

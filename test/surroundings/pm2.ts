@@ -5,22 +5,20 @@ import { spawnSync } from 'node:child_process';
 import { createObserver } from '../../src/tools/observer/index.ts';
 import { withCleanUp } from '../faults/clean-up.ts';
 import { freePorts } from '../harness/free-ports.ts';
-import { runInFolder } from './pm2-folder.ts';
 import { answers, pay, Recipes, secret, until } from './recipes.ts';
 
-const pm2 = 'node_modules/.bin/pm2';
+export const pm2 = 'node_modules/.bin/pm2';
 const newSecret = 'the second secret';
-
-export function underPm2WithFolder(): Promise<void> {
-  return withPm2((recipes) => runInFolder(recipes, pm2));
-}
 
 export function underPm2(): Promise<void> {
   return withPm2((recipes) => reloadCluster(recipes).then(() => runEcosystem(recipes)));
 }
 
-function withPm2(check: (recipes: Recipes) => Promise<void>): Promise<void> {
-  return Recipes.use(['pm2@7.0.4'], (recipes) => {
+export function withPm2(
+  check: (recipes: Recipes) => Promise<void>,
+  packages: readonly string[] = [],
+): Promise<void> {
+  return Recipes.use([...packages, 'pm2@7.0.4'], (recipes) => {
     const end = () => spawnSync(pm2, ['kill'], { cwd: recipes.folder, env: recipes.env });
     return withCleanUp(end, () => check(recipes));
   });

@@ -41,7 +41,8 @@ export class Recipes {
       cpSync(join(projectRoot(), 'examples/deploy'), folder, { recursive: true });
       recipes.write('package.json', '{}');
       if (packages.length > 0) {
-        await recipes.run('npm', 'install', '--no-audit', '--no-fund', ...packages);
+        const quietly = ['--prefer-offline', '--no-audit', '--no-fund', '--no-update-notifier'];
+        await recipes.run('npm', 'install', ...quietly, ...packages);
       }
       mkdirSync(join(folder, 'node_modules'), { recursive: true });
       symlinkSync(projectRoot(), join(folder, 'node_modules/lockmesh'));

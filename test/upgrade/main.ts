@@ -3,8 +3,10 @@
  * all of them work. Then voters are rolled back, until the mesh has all versions. Then all are
  * killed and start again. A second mesh runs scheduled jobs through the same upgrade. The programs
  * of each release must also work with today's code. Last, options change in rolling updates.
- * With `--rollouts`, only that last part runs, in all its variants. promises.ts has the slower
- * checks, and those of the releases with `discover`.
+ * A release with `discover` makes round trips instead. promises.ts has the slower checks.
+ *
+ * Each argument selects the checks whose name contains it. With `--rollouts`, only the options
+ * change, in all variants.
  */
 
 import assert from 'node:assert/strict';
@@ -13,12 +15,14 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { newKinds } from '../faults/kinds.ts';
 import { Mesh } from '../faults/mesh.ts';
+import { type Checks, runChecks } from '../harness/run-checks.ts';
 import { requireDoctor } from './doctor.ts';
 import { requireJobs } from './jobs.ts';
-import { requirePrograms } from './programs.ts';
-import { type BuiltRelease, build, releases } from './released.ts';
+import { requirePrograms, requireTypes } from './programs.ts';
+import { type BuiltRelease, build, type Release, releases } from './released.ts';
 import { requireReports } from './reports.ts';
 import { requireRollouts } from './rollout.ts';
+import { requireRoundTrip, ways } from './round-trip.ts';
 import { requireSemaphore } from './semaphore.ts';
 
 type Version = Pick<BuiltRelease, 'canReport' | 'commit' | 'entry'>;
@@ -38,37 +42,51 @@ const today: Version = {
   entry: fileURLToPath(new URL('../../src/peer/index.js', import.meta.url)),
 };
 
-const { values } = parseArgs({ options: { rollouts: { type: 'boolean', default: false } } });
+const options = { rollouts: { type: 'boolean', default: false } } as const;
+const { positionals: words, values } = parseArgs({ allowPositionals: true, options });
 const early = releases.filter(({ canDiscover }) => !canDiscover);
-console.log(`Building the releases ${early.map(({ commit }) => commit).join(' and ')}`);
-const built = await Promise.all(early.map(build));
-if (!values.rollouts) await requireUpgrades();
-await requireRollouts(built, values.rollouts);
+const builds = new Map<Release, Promise<BuiltRelease>>();
+const checks: Checks = {};
+if (!values.rollouts) for (const release of releases) addChecks(release);
+checks['options change in rolling updates'] = async () => {
+  await requireRollouts(await Promise.all(early.map(built)), values.rollouts);
+};
+await runChecks(checks, words);
 
-async function requireUpgrades(): Promise<void> {
-  // These meshes are nearly idle, so they run beside the others.
-  const jobs = built.map(async (release) => {
-    const summary = await requireJobs(startOf(release).lockmesh, startOf(today).lockmesh);
-    console.log(`ok: from ${release.commit}, ${summary}`);
-  });
-  for (const release of built) {
-    console.log(`All start as ${release.commit}`);
-    const start = () => startOf(release);
-    console.log(`ok: ${await Mesh.run({ ...plan, start }, (mesh) => upgrade(mesh, release))}`);
-    if (release.canReport) continue;
-    await requireDoctor(release.entry);
-    console.log(`ok: doctor says that a voter of ${release.commit} cannot report`);
+function addChecks(release: Release): void {
+  const add = (name: string, check: (old: BuiltRelease) => Promise<unknown>): void => {
+    checks[`${release.commit}: ${name}`] = async () => void (await check(await built(release)));
+  };
+  if (release.canDiscover) {
+    for (const [title, way] of Object.entries(ways)) {
+      add(`a round trip with ${title}`, async (old) => requireRoundTrip(old, await way()));
+    }
+    add("its programs fit today's types", requireTypes);
+    return;
   }
-  await Promise.all(jobs);
-  await Promise.all(built.map(requirePrograms));
-  console.log("ok: the programs of each release work with today's code");
+  add('its peers are replaced while they work', async (old) => {
+    const start = () => startOf(old);
+    const others = await Promise.all(early.filter((other) => other !== release).map(built));
+    console.log(await Mesh.run({ ...plan, start }, (mesh) => upgrade(mesh, old, others)));
+  });
+  add('jobs run through an upgrade', async (old) => {
+    console.log(await requireJobs(startOf(old).lockmesh, startOf(today).lockmesh));
+  });
+  if (!release.canReport) add('doctor says it cannot report', ({ entry }) => requireDoctor(entry));
+  add("its programs work with today's code", requirePrograms);
+}
+
+function built(release: Release): Promise<BuiltRelease> {
+  const building = builds.get(release) ?? build(release);
+  builds.set(release, building);
+  return building;
 }
 
 function startOf({ entry }: Version): { lockmesh: string } {
   return { lockmesh: pathToFileURL(entry).href };
 }
 
-async function upgrade(mesh: Mesh, release: Version): Promise<void> {
+async function upgrade(mesh: Mesh, release: Version, others: readonly Version[]): Promise<void> {
   const running = new Map<string, Version>();
   const replace = async (name: string, version: Version): Promise<void> => {
     console.log(`${name} restarts as ${version.commit}`);
@@ -87,7 +105,7 @@ async function upgrade(mesh: Mesh, release: Version): Promise<void> {
   await replace('b', release);
   await requireSemaphore(mesh, 'b', 'a');
   console.log(`ok: peers of ${release.commit} and of today share a semaphore`);
-  for (const other of built) if (other !== release) await replace('c', other);
+  for (const other of others) await replace('c', other);
 
   // Only the state files keep the tokens rising.
   console.log('All are killed, and start as today with clocks set back by 10 minutes');

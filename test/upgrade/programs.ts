@@ -53,6 +53,7 @@ export async function requireTypes(release: BuiltRelease): Promise<string> {
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ type: 'module' }));
   writeExports(folder);
   writeComparison(folder);
+  await writeTypes(released);
   shareTypes(release);
   writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify(configOfPrograms));
   await run(process.execPath, [compilerFile, '-p', folder], folder);
@@ -70,6 +71,15 @@ const configOfPrograms = {
   },
   include: ['examples', 'exports'],
 };
+
+/** Writes the types of the release to its `dist/src/peer`. */
+async function writeTypes(released: string): Promise<void> {
+  const config = join(released, 'tsconfig.released.json');
+  const compilerOptions = { emitDeclarationOnly: true, noCheck: true, types: [] };
+  const own = { extends: './tsconfig.json', compilerOptions, include: ['src/peer'] };
+  writeFileSync(config, JSON.stringify(own));
+  await run(process.execPath, [compilerFile, '-p', config], released);
+}
 
 /** Links the packages of the project, and the folder `lockmesh` under that name. */
 export function linkPackages(folder: string, lockmesh: string): void {

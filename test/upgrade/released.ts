@@ -4,10 +4,11 @@
  */
 
 import { execFile } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { build as bundle } from 'rolldown';
 import { projectRoot } from '../project-root.ts';
 
 export interface Release {
@@ -25,7 +26,7 @@ export interface Release {
 }
 
 export interface BuiltRelease extends Release {
-  /** Has the sources, and the built `dist/src/peer`. */
+  /** Has the sources, and their dependencies. */
   readonly folder: string;
   readonly entry: string;
 }
@@ -109,11 +110,15 @@ export async function build(release: Release): Promise<BuiltRelease> {
   // A release that bundles msgpackr has it among its development dependencies.
   const codec = 'node_modules/msgpackr';
   if (!existsSync(join(folder, codec))) symlinkSync(join(root, codec), join(folder, codec));
-  const config = join(folder, 'tsconfig.released.json');
-  const own = { extends: './tsconfig.json', compilerOptions: { types: [] }, include: ['src/peer'] };
-  writeFileSync(config, JSON.stringify(own));
-  await run(process.execPath, [compilerFile, '-p', config, '--noCheck'], folder);
-  return { ...release, folder, entry: join(folder, 'dist/src/peer/index.js') };
+  await bundle({
+    cwd: folder,
+    input: './src/peer/index.ts',
+    platform: 'node',
+    external: /^(?!@oxc-project)[@a-z]/,
+    transform: { target: 'node20.19' },
+    output: { dir: 'dist/peer' },
+  });
+  return { ...release, folder, entry: join(folder, 'dist/peer/index.js') };
 }
 
 async function requireHistory(root: string, commit: string): Promise<void> {

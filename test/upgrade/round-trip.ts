@@ -15,65 +15,49 @@ import { type BuiltRelease, temporaryFolder } from './released.ts';
 
 /** Three vote, and one is a member. */
 const names = ['a', 'b', 'c', 'd'];
-/** Twelve processes share the machine, and no call may fail. */
-const lease = 8_000;
+const lease = 10_000;
 const callers = 2;
 const jobs = 5;
 const today = new URL('../../package/index.cjs', import.meta.url).href;
 
 /** How the processes find each other. */
 interface Way {
-  readonly title: string;
   readonly plan: Partial<Plan>;
   start(name: string, library: string): Start;
 }
 
-export async function requireRoundTrips(release: BuiltRelease): Promise<void> {
-  const old = pathToFileURL(release.entry).href;
-  const runs = (await ways()).map(async (way) => {
-    const title = `from ${release.commit} to today and back, with ${way.title}`;
-    const plan = { ...way.plan, options: { lease }, start: (name: string) => way.start(name, old) };
-    try {
-      console.log(`ok: ${title} (${await Mesh.run(plan, (mesh) => roundTrip(mesh, way, old))})`);
-    } catch (cause) {
-      throw new Error(`The update ${title}, has failed`, { cause });
-    }
-  });
-  await Promise.all(runs);
-}
+const allMembers = { voters: [], members: names };
+const unset = { id: undefined, members: undefined, voters: undefined };
 
-async function ways(): Promise<Way[]> {
-  const folder = temporaryFolder();
-  const list = join(folder, 'list.json');
-  const ports = await freePorts(names.length);
-  writeFileSync(list, JSON.stringify(ports.map((port) => `127.0.0.1:${port}`)));
-  const plan = { voters: [], members: names };
-  const unset = { id: undefined, members: undefined, voters: undefined };
-  return [
-    {
-      title: 'fixed voters',
-      plan: { members: ['d'], hasStateFiles: true, isDirect: true },
-      start: (_, lockmesh) => ({ lockmesh }),
-    },
-    {
-      title: 'a folder',
-      plan,
-      start: (_, lockmesh) => {
-        const discover = join(folder, 'locks');
-        return { lockmesh, options: { ...unset, discover, secret: undefined } };
-      },
-    },
-    {
-      title: 'a function',
-      plan,
+export const ways: Readonly<Record<string, () => Promise<Way>>> = {
+  'fixed voters': async () => ({
+    plan: { members: ['d'], hasStateFiles: true, isDirect: true },
+    start: (_, lockmesh) => ({ lockmesh }),
+  }),
+  'a folder': async () => {
+    const options = { ...unset, discover: join(temporaryFolder(), 'locks'), secret: undefined };
+    return { plan: allMembers, start: (_, lockmesh) => ({ lockmesh, options }) };
+  },
+  'a function': async () => {
+    const list = join(temporaryFolder(), 'list.json');
+    const ports = await freePorts(names.length);
+    writeFileSync(list, JSON.stringify(ports.map((port) => `127.0.0.1:${port}`)));
+    return {
+      plan: allMembers,
       start: (name, library) => {
         const module = `./listed-peer.js?${new URLSearchParams({ library, list })}`;
         const listen = { host: '127.0.0.1', port: ports[names.indexOf(name)] ?? 0 };
         const options = { ...unset, discoveryDelay: 1_000, listen };
         return { lockmesh: new URL(module, import.meta.url).href, options };
       },
-    },
-  ];
+    };
+  },
+};
+
+export async function requireRoundTrip(release: BuiltRelease, way: Way): Promise<void> {
+  const old = pathToFileURL(release.entry).href;
+  const plan = { ...way.plan, options: { lease }, start: (name: string) => way.start(name, old) };
+  console.log(await Mesh.run(plan, (mesh) => roundTrip(mesh, way, old)));
 }
 
 async function roundTrip(mesh: Mesh, way: Way, old: string): Promise<void> {
