@@ -23,7 +23,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     await ward.finds();
     for (const id of ['a', 'b', 'c', 'member']) {
       await ward.restart(id);
-      await ward.order(id, { type: 'ready' });
+      await ward.processOf(id).tell('ready');
     }
     await ward.finds();
     const { stdout } = await ward.doctor();
@@ -128,7 +128,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     await ward.start('c', { options: { listen: { host: '127.0.0.1', port: ward.sparePort } } });
     await ward.finds(['✕ duplicate-id c', 'what', /127\.0\.0\.1:\d+ and 127\.0\.0\.1:\d+/]);
     await ward.crash('c');
-    first.kill();
+    await first.kill();
     await ward.start('c');
     await ward.finds();
   });
@@ -180,8 +180,8 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
 
   test('finds an event loop that was blocked', async ({ ward }) => {
     await ward.startReady('a', 'b', 'c');
-    await ward.order('b', { type: 'acquire' });
-    await ward.order('b', { type: 'block', ms: 1.5 * leaseMs });
+    await ward.processOf('b').tell('acquire');
+    await ward.processOf('b').tell('block', 1.5 * leaseMs);
     await ward.finds(['! stall b', 'why', 'lost 1 lock']);
     await ward.restart('b');
     await ward.finds();
@@ -189,7 +189,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
 
   test('finds an event loop that is still blocked', async ({ ward }) => {
     await ward.startReady('a', 'b', 'c');
-    ward.processOf('b').send({ type: 'block', ms: 120_000 });
+    ward.processOf('b').post('block', 120_000);
     await ward.finds(['✕ unreachable b', 'mend', 'event loop']);
   });
 
@@ -202,7 +202,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     // A file takes the place of the folder: even the superuser cannot write into it.
     rmSync(place, { recursive: true });
     writeFileSync(place, '');
-    await ward.order('a', { type: 'acquire' });
+    await ward.processOf('a').tell('acquire');
     await ward.finds(['✕ state-file c', 'what', stateFile]);
     rmSync(place);
     await ward.finds();

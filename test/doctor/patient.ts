@@ -2,6 +2,7 @@
 
 import { createRequire } from 'node:module';
 import type * as lockmesh from '../../src/peer/index.ts';
+import { takeOrders } from '../faults/parent.ts';
 
 export interface Patient {
   readonly options: lockmesh.PeerOptions;
@@ -10,26 +11,24 @@ export interface Patient {
   readonly clockAheadMs: number;
 }
 
-/** The process answers each order with one message. */
-export type Order =
-  | { readonly type: 'acquire' }
-  | { readonly type: 'block'; readonly ms: number }
-  | { readonly type: 'close' }
-  | { readonly type: 'ready' };
+export interface Orders {
+  started(): void;
+  ready(): Promise<void>;
+  acquire(): Promise<void>;
+  block(ms: number): void;
+  close(): Promise<void>;
+}
 
 const { options, library, clockAheadMs }: Patient = JSON.parse(process.argv[2] ?? '');
 const realNow = Date.now;
 Date.now = () => realNow() + clockAheadMs;
 const { createPeer }: typeof lockmesh = createRequire(import.meta.url)(library);
 
-process.on('disconnect', () => process.exit());
 const peer = await createPeer(options);
-process.on('message', async (order: Order) => {
-  if (order.type === 'acquire') await peer.acquire(peer.id);
-  if (order.type === 'block')
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, order.ms);
-  if (order.type === 'close') await peer.close();
-  if (order.type === 'ready') await peer.ready();
-  process.send?.('done');
-});
-process.send?.('started');
+takeOrders({
+  started: () => {},
+  ready: () => peer.ready(),
+  acquire: async () => void (await peer.acquire(peer.id)),
+  block: (ms) => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms),
+  close: () => peer.close(),
+} satisfies Orders);

@@ -1,8 +1,7 @@
 /** A mesh of real processes on loopback, and the built command that examines it. */
 
 import assert from 'node:assert/strict';
-import { type ChildProcess, execFile, fork } from 'node:child_process';
-import { once } from 'node:events';
+import { execFile } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,9 +9,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import type { PeerOptions } from '../../src/peer/index.ts';
 import type { Fault } from '../../src/tools/report/faults.ts';
+import { Child } from '../faults/child.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { projectRoot } from '../project-root.ts';
-import type { Order, Patient } from './patient.ts';
+import type { Orders, Patient } from './patient.ts';
 
 export const leaseMs = 4_000;
 
@@ -37,8 +37,8 @@ export class Ward {
   readonly sparePort: number;
   /** The options of all peers that start from now on. */
   options: PeerOptions = {};
-  readonly #latest = new Map<string, ChildProcess>();
-  readonly #all: ChildProcess[] = [];
+  readonly #latest = new Map<string, Child<Orders>>();
+  readonly #all: Child<Orders>[] = [];
 
   static async create(ids: readonly string[] = ['a', 'b', 'c']): Promise<Ward> {
     return new Ward(ids, await freePorts(ids.length + 1));
@@ -64,35 +64,30 @@ export class Ward {
       options: { ...usual, ...this.options, ...fault.options },
     };
     const program = join(root, 'dist/test/doctor/patient.js');
-    const child = fork(program, [JSON.stringify(patient)], { execArgv: [] });
+    // A failure is an uncaught error, which fails the run.
+    const options = { name: id, setup: patient, patienceMs: waitMsMax, fail: assert.ifError };
+    const child = new Child<Orders>(program, options);
     this.#latest.set(id, child);
     this.#all.push(child);
-    await once(child, 'message', { signal: AbortSignal.timeout(waitMsMax) });
+    await child.tell('started');
   }
 
   /** Starts sound peers, and waits until they are ready. */
   async startReady(...ids: readonly string[]): Promise<void> {
     await Promise.all(ids.map((id) => this.start(id)));
-    await Promise.all(ids.map((id) => this.order(id, { type: 'ready' })));
+    await Promise.all(ids.map((id) => this.processOf(id).tell('ready')));
   }
 
-  async order(id: string, order: Order): Promise<void> {
-    const child = this.processOf(id);
-    child.send(order);
-    await once(child, 'message', { signal: AbortSignal.timeout(waitMsMax) });
-  }
-
-  processOf(id: string): ChildProcess {
+  processOf(id: string): Child<Orders> {
     return this.#latest.get(id) ?? assert.fail(`${id} has not started`);
   }
 
   async crash(id: string): Promise<void> {
-    await kill(this.processOf(id));
+    await this.processOf(id).kill();
   }
 
   async restart(id: string, fault: Partial<Patient> = {}): Promise<void> {
-    await this.order(id, { type: 'close' });
-    await this.crash(id);
+    await this.processOf(id).close();
     await this.start(id, fault);
   }
 
@@ -141,7 +136,7 @@ export class Ward {
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.#all.map(kill));
+    await Promise.all(this.#all.map((child) => child.kill()));
     rmSync(this.folder, { recursive: true, force: true });
   }
 }
@@ -156,8 +151,4 @@ function fits(fault: Fault | undefined, wanted: Wanted): boolean {
   const [summary, part, text] = wanted;
   const hasText = typeof text === 'string' ? fault[part].includes(text) : text.test(fault[part]);
   return summaryOf(fault) === summary && hasText;
-}
-
-async function kill(child: ChildProcess): Promise<void> {
-  if (child.kill('SIGKILL')) await once(child, 'exit');
 }

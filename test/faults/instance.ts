@@ -4,47 +4,35 @@ import type * as Lockmesh from '../../src/peer/index.ts';
 import type { Runtime } from '../../src/peer/runtime/runtime.ts';
 import { Stream } from '../../src/sim/world/random.ts';
 import { Application } from './application.ts';
-import type { Parent, Setup, ToParent, ToProcess } from './messages.ts';
+import type { Parent, Setup, ToParent, Writer } from './messages.ts';
+import { report, takeOrders } from './parent.ts';
 
 const setup: Setup = JSON.parse(process.argv[2] ?? '');
 if (setup.clockOffsetMs !== 0) shiftWallClock(setup.clockOffsetMs);
 if (setup.hasUniqueIds) await declareUniqueIds();
 
-const outbox: ToParent[] = [];
 const writes = new Map<number, (isAccepted: boolean) => void>();
 let lastWrite = 0;
 const parent: Parent = {
-  report: send,
+  report,
   write: (name, token) => {
     const id = ++lastWrite;
-    send({ type: 'write', id, name, token });
+    report({ type: 'write', id, name, token } satisfies ToParent);
     return new Promise((resolve) => writes.set(id, resolve));
   },
 };
-process.on('disconnect', () => process.exit(1));
+const writer: Writer = {
+  written: (id, isAccepted) => {
+    writes.get(id)?.(isAccepted);
+    writes.delete(id);
+  },
+};
 
 const random = new Stream(setup.seed);
 const { createPeer }: typeof Lockmesh = await import(setup.lockmesh);
 const peers = await Promise.all(setup.peers.map((options) => createPeer(options)));
 const applications = peers.map((peer) => new Application({ peer, parent, random, setup }));
-
-process.on('message', async (message: ToProcess) => {
-  if (message.type === 'written') {
-    writes.get(message.id)?.(message.isAccepted);
-    writes.delete(message.id);
-    return;
-  }
-  const { id, order, args } = message;
-  const answers = applications.map((each) => Reflect.apply(Reflect.get(each, order), each, args));
-  send({ type: 'done', id, answers: await Promise.all(answers) });
-  // The process now ends by itself, unless a closed peer has left a timer or a socket.
-  if (order === 'close') process.channel?.unref();
-});
-
-/** The messages of one turn of the event loop leave together. */
-function send(message: ToParent): void {
-  if (outbox.push(message) === 1) setImmediate(() => process.send?.(outbox.splice(0)));
-}
+takeOrders(writer, ...applications);
 
 /** `createPeer` has no option for this. */
 async function declareUniqueIds(): Promise<void> {

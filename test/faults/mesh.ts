@@ -1,8 +1,6 @@
 /** A mesh of real processes, seen from their parent. */
 
 import assert from 'node:assert/strict';
-import { type ChildProcess, fork } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,8 +10,9 @@ import { Stream } from '../../src/sim/world/random.ts';
 import { exposedHost } from '../harness/exposed-host.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import type { Application } from './application.ts';
+import { Child } from './child.ts';
 import { withCleanUp } from './clean-up.ts';
-import { now, type Setup, type ToParent, type ToProcess, watchStalls } from './messages.ts';
+import { now, type Setup, type ToParent, type Writer, watchStalls } from './messages.ts';
 import { Network } from './network.ts';
 import { RunRecord } from './run-record.ts';
 
@@ -49,8 +48,10 @@ export interface Start extends Partial<Pick<Setup, 'clockOffsetMs' | 'hasUniqueI
   readonly options?: PeerOptions;
 }
 
+type Orders = Application & Writer;
 type Order = keyof Application;
-type Answer<O extends Order> = Awaited<ReturnType<Application[O]>>;
+type Answer<O extends Order> = Awaited<ReturnType<Orders[O]>>;
+type Instance = Child<Orders, ToParent>;
 
 export class Mesh {
   readonly network: Network = new Network((what, directions) => {
@@ -71,13 +72,11 @@ export class Mesh {
   readonly #seeds: Stream;
   readonly #folder = mkdtempSync(join(tmpdir(), 'lockmesh-faults-'));
   readonly #options = new Map<string, PeerOptions[]>();
-  readonly #processes = new Map<string, ChildProcess>();
+  readonly #processes = new Map<string, Instance>();
   /** The processes that were told to end, and are not ready again. The value ends that fault. */
   readonly #away = new Map<string, () => void>();
-  /** When each process last sent a message. */
+  /** When each process last reported news. */
   readonly #heardAt = new Map<string, number>();
-  readonly #orders = new Map<number, (answers: unknown[]) => void>();
-  #lastOrder = 0;
   #isOver = false;
   #fail: (error: unknown) => void = () => {};
 
@@ -136,21 +135,17 @@ export class Mesh {
       patienceMs: this.#patienceMs,
       ...given,
     };
-    const child = fork(new URL('./instance.js', import.meta.url), [JSON.stringify(setup)], {
+    const child: Instance = new Child(new URL('./instance.js', import.meta.url), {
+      name,
+      setup,
+      patienceMs: this.#patienceMs,
+      hear: (message) => this.#receive(name, child, message),
+      fail: this.#fail,
       execArgv: ['--expose-gc'],
       execPath: nodes[this.names.indexOf(name) % nodes.length] ?? process.execPath,
     });
     this.#processes.set(name, child);
     for (const voter of this.voters) this.record.see(name, { voter, isVoting: false, at: now() });
-    child.on('message', (messages: ToParent[]) => {
-      this.#heardAt.set(name, now());
-      for (const message of messages) this.#receive(name, child, message);
-    });
-    child.on('error', this.#fail);
-    child.on('exit', (code, signal) => {
-      if (this.#away.has(name) && (code === 0 || signal === 'SIGKILL')) return;
-      this.#fail(new Error(`Process ${name} ended with ${signal ?? `code ${code}`}`));
-    });
     await this.tell(name, 'ready');
     this.#away.get(name)?.();
     this.#away.delete(name);
@@ -167,23 +162,21 @@ export class Mesh {
     this.#away.set(name, this.record.beginFault('kill', [name]));
     // A killed process cannot report its last stall.
     this.record.stalls.push({ process: name, from: this.#heardAt.get(name) ?? now(), to: now() });
-    this.#process(name).kill('SIGKILL');
-    await once(this.#process(name), 'exit');
+    await this.#process(name).kill();
   }
 
   /** Closes the peers of a process. The process must then end by itself. */
   async close(name: string, drainMs = 0): Promise<void> {
     this.#away.set(name, this.record.beginFault('close', [name]));
-    await this.tell(name, 'close', drainMs);
-    await this.until(`${name} ends by itself`, () => this.#process(name).exitCode !== null);
+    await this.#process(name).close(drainMs);
   }
 
   /** Stops a process by SIGSTOP. @returns a function that lets it continue */
   stop(name: string): () => void {
     const end = this.record.beginFault('SIGSTOP', [name]);
-    this.#process(name).kill('SIGSTOP');
+    this.#process(name).process.kill('SIGSTOP');
     return () => {
-      this.#process(name).kill('SIGCONT');
+      this.#process(name).process.kill('SIGCONT');
       end();
     };
   }
@@ -198,28 +191,18 @@ export class Mesh {
   tell<O extends Order>(
     name: string,
     order: O,
-    ...args: Parameters<Application[O]>
+    ...args: Parameters<Orders[O]>
   ): Promise<Answer<O>> {
-    const id = ++this.#lastOrder;
-    const late = new Error(`Process ${name} has not done "${order}" after ${this.#patienceMs} ms`);
-    const watchdog = setTimeout(this.#fail, this.#patienceMs, late).unref();
-    send(this.#process(name), { type: 'order', id, order, args });
-    return new Promise((resolve) => {
-      this.#orders.set(id, ([answer]) => {
-        clearTimeout(watchdog);
-        this.#orders.delete(id);
-        resolve(answer as Answer<O>);
-      });
-    });
+    return this.#process(name).tell(order, ...args);
   }
 
-  tellAll<O extends Order>(order: O, ...args: Parameters<Application[O]>): Promise<Answer<O>[]> {
+  tellAll<O extends Order>(order: O, ...args: Parameters<Orders[O]>): Promise<Answer<O>[]> {
     return Promise.all(this.names.map((name) => this.tell(name, order, ...args)));
   }
 
   /** Gives an order that needs no answer. So the process may be stopped or dead. */
-  post<O extends Order>(name: string, order: O, ...args: Parameters<Application[O]>): void {
-    send(this.#process(name), { type: 'order', id: 0, order, args });
+  post<O extends Order>(name: string, order: O, ...args: Parameters<Orders[O]>): void {
+    this.#process(name).post(order, ...args);
   }
 
   async until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
@@ -285,8 +268,7 @@ export class Mesh {
 
   #end(): void {
     this.#isOver = true;
-    // SIGKILL ends a stopped process, too.
-    for (const child of this.#processes.values()) child.kill('SIGKILL');
+    for (const child of this.#processes.values()) void child.kill();
     this.network.close();
     rmSync(this.#folder, { recursive: true, force: true, maxRetries: 3 });
   }
@@ -296,13 +278,13 @@ export class Mesh {
     return length === undefined ? [name] : Array.from({ length }, (_, at) => `${name}${at}`);
   }
 
-  #process(name: string): ChildProcess {
+  #process(name: string): Instance {
     return this.#processes.get(name) ?? assert.fail(`The mesh has no process ${name}`);
   }
 
-  #receive(name: string, child: ChildProcess, message: ToParent): void {
+  #receive(name: string, child: Instance, message: ToParent): void {
     const { record } = this;
-    if (message.type === 'done') this.#orders.get(message.id)?.(message.answers);
+    this.#heardAt.set(name, now());
     if (message.type === 'operation') record.operations.push(message.operation);
     if (message.type === 'call') record.count(message.kind, message.outcome, message.waitedMs);
     if (message.type === 'fire') record.fires.push(message.key);
@@ -314,12 +296,7 @@ export class Mesh {
       record.incidents.push(`${name}: lost its link to ${message.voter}`);
     }
     if (message.type === 'write') {
-      const isAccepted = record.write(message.name, message.token);
-      send(child, { type: 'written', id: message.id, isAccepted });
+      child.post('written', message.id, record.write(message.name, message.token));
     }
   }
-}
-
-function send(child: ChildProcess, message: ToProcess): void {
-  child.send(message, () => {}); // the process may have been killed just now
 }

@@ -31,14 +31,12 @@ export type News =
   /** An event that is correct only after a fault. */
   | { type: 'incident'; what: string };
 
-export type ToParent =
-  | News
-  | { type: 'write'; id: number; name: string; token: number }
-  | { type: 'done'; id: number; answers: unknown[] };
+export type ToParent = News | { type: 'write'; id: number; name: string; token: number };
 
-export type ToProcess =
-  | { type: 'order'; id: number; order: string; args: unknown[] }
-  | { type: 'written'; id: number; isAccepted: boolean };
+/** The order that answers a `write`. */
+export interface Writer {
+  written(id: number, isAccepted: boolean): void;
+}
 
 /** The parent, as the code in a process sees it. */
 export interface Parent {

@@ -6,7 +6,8 @@ import { getHeapCodeStatistics, writeHeapSnapshot } from 'node:v8';
 import { createPeer, type PeerOptions } from 'lockmesh';
 import { registerMetrics } from 'lockmesh/metrics';
 import { Registry } from 'prom-client';
-import { Callers, type News } from './callers.ts';
+import { report, takeOrders } from '../parent.ts';
+import { Callers } from './callers.ts';
 import type { Sample } from './flatness.ts';
 
 /** The argument of the process. */
@@ -18,15 +19,13 @@ export interface Setup {
 }
 
 export type Orders = typeof orders;
-export type ToParent = News | { readonly type: 'done'; readonly id: number; answer: unknown };
 
 const { options, namesPerSecond, snapshotFile }: Setup = JSON.parse(process.argv[2] ?? '');
-const outbox: ToParent[] = [];
 const registry = new Registry();
 const peer = await createPeer(options);
 registerMetrics(peer, registry);
 peer.on('close', (error) => assert.ifError(error));
-const callers = new Callers(peer, send);
+const callers = new Callers(peer, report);
 
 const orders = {
   async work(): Promise<string> {
@@ -72,20 +71,10 @@ const orders = {
     callers.stop();
   },
 
-  /** The process then ends by itself, unless the closed peer has left a timer or a socket. */
   async close(): Promise<void> {
     callers.stop();
     await peer.close({ drain: 10_000 });
-    process.channel?.unref();
   },
 };
 
-process.on('disconnect', () => process.exit(1));
-process.on('message', async ({ id, order }: { id: number; order: keyof Orders }) => {
-  send({ type: 'done', id, answer: await orders[order]() });
-});
-
-/** The messages of one turn of the event loop leave together. */
-function send(message: ToParent): void {
-  if (outbox.push(message) === 1) setImmediate(() => process.send?.(outbox.splice(0)));
-}
+takeOrders(orders);

@@ -6,14 +6,20 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Stream } from '../../../src/sim/world/random.ts';
+import { Child } from '../child.ts';
 import { withCleanUp } from '../clean-up.ts';
 import { now } from '../messages.ts';
 import { RunRecord } from '../run-record.ts';
 import type { Run } from '../scale-simulated.ts';
 import { type News, successes } from './callers.ts';
-import { Child, patienceMs } from './child.ts';
 import { leakedIds, type Sample, trendsOf } from './flatness.ts';
+import type { Orders, Setup } from './instance.ts';
 
+type Instance = Child<Orders, News>;
+
+/** V8's optimisers keep adding data that its statistics of code leave out, as a leak would. */
+const execArgv = ['--expose-gc', '--no-opt', '--no-maglev'];
+const patienceMs = 120_000;
 const lease = 5_000;
 /** A member would need longer than the warm-up to fill the default of this cache. */
 const limits = { endingsMax: 500 };
@@ -24,7 +30,7 @@ const namesPerSecond = { resident: 600, guest: 100 };
 /** An instance that lives for the whole run. */
 interface Resident {
   readonly role: 'voter' | 'member';
-  readonly child: Child;
+  readonly child: Instance;
   readonly samples: Sample[];
   /** At how many samples it was a voter. */
   votes: number;
@@ -43,7 +49,7 @@ class Soak {
   readonly #folder = mkdtempSync(join(tmpdir(), 'lockmesh-soak-'));
   readonly #record = new RunRecord();
   readonly #counts = new Map<string, number>();
-  readonly #running = new Set<Child>();
+  readonly #running = new Set<Instance>();
   /** The ids of the guests that have ended, oldest first. */
   readonly #departed: string[] = [];
   readonly #meshes = new Set<number>();
@@ -72,7 +78,7 @@ class Soak {
   async #soak(): Promise<string> {
     // The residents share a zone, so the mesh prefers the guests to the younger one as voters.
     const voter = await this.#start('resident');
-    const guests: Child[] = [];
+    const guests: Instance[] = [];
     while (guests.length < guestCount) guests.push(await this.#start('guest'));
     const member = await this.#start('resident');
     const residents: Resident[] = [
@@ -96,22 +102,29 @@ class Soak {
     return summary;
   }
 
-  async #start(kind: 'resident' | 'guest'): Promise<Child> {
+  async #start(kind: 'resident' | 'guest'): Promise<Instance> {
     const zone = kind === 'resident' ? 'home' : `zone-${++this.#lastZone}`;
     const discover = join(this.#folder, 'mesh');
-    const setup = {
-      options: { discover, lease, limits, logger: false as const, zone },
+    const setup: Setup = {
+      options: { discover, lease, limits, logger: false, zone },
       namesPerSecond: namesPerSecond[kind],
       snapshotFile: join(this.#folder, 'heap'),
     };
-    const child = new Child(setup, { hear: (news) => this.#hear(news), fail: this.#fail });
+    const child: Instance = new Child(new URL('./instance.js', import.meta.url), {
+      name: kind,
+      setup,
+      execArgv,
+      patienceMs,
+      hear: (news) => this.#hear(news),
+      fail: this.#fail,
+    });
     this.#running.add(child);
-    child.id = await child.tell('work');
+    child.name = await child.tell('work'); // the id of its peer
     return child;
   }
 
   /** Every second guest is killed. One fault at a time leaves a quorum, so the mesh goes on. */
-  async #replaceGuests(guests: Child[], witness: Child): Promise<void> {
+  async #replaceGuests(guests: Instance[], witness: Instance): Promise<void> {
     while (this.#isSampling || this.#departed.length < 2) {
       const pause = sleep(departureEveryMs);
       guests.push(await this.#start('guest'));
@@ -121,15 +134,15 @@ class Soak {
       const isKilled = this.#departed.length % 2 === 1;
       await (isKilled ? guest.kill() : guest.close());
       this.#running.delete(guest);
-      this.#departed.push(guest.id);
-      const role = voters.includes(guest.id) ? 'voters' : 'members';
+      this.#departed.push(guest.name);
+      const role = voters.includes(guest.name) ? 'voters' : 'members';
       this.#count(`${role} ${isKilled ? 'killed' : 'stopped'}`, 1);
       await pause;
     }
   }
 
   /** Waits until three running instances vote. @returns their ids */
-  async #settle(witness: Child): Promise<string[]> {
+  async #settle(witness: Instance): Promise<string[]> {
     let voters: string[] = [];
     await until('three instances vote', async () => {
       const view = await witness.tell('view');
@@ -149,7 +162,7 @@ class Soak {
       for (const resident of residents) {
         const { child, samples } = resident;
         samples.push(await child.tell('sample'));
-        if ((await child.tell('view')).voters.includes(child.id)) resident.votes += 1;
+        if ((await child.tell('view')).voters.includes(child.name)) resident.votes += 1;
       }
       if (taken % 12 !== 0) continue;
       const heaps = residents.map(({ samples }) => {
