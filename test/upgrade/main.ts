@@ -61,6 +61,9 @@ function addChecks(release: Release): void {
     for (const [title, way] of Object.entries(ways)) {
       add(`a round trip with ${title}`, async (old) => requireRoundTrip(old, await way()));
     }
+    add('half of its peers are upgraded and rolled back', async (old) => {
+      await requireRoundTrip(old, await ways['a folder'](), ['a', 'b']);
+    });
     add("its programs fit today's types", requireTypes);
     return;
   }

@@ -29,7 +29,9 @@ interface Way {
 const allMembers = { voters: [], members: names };
 const unset = { id: undefined, members: undefined, voters: undefined };
 
-export const ways: Readonly<Record<string, () => Promise<Way>>> = {
+export const ways: Readonly<
+  Record<'fixed voters' | 'a folder' | 'a function', () => Promise<Way>>
+> = {
   'fixed voters': async () => ({
     plan: { members: ['d'], hasStateFiles: true, isDirect: true },
     start: (_, lockmesh) => ({ lockmesh }),
@@ -54,19 +56,29 @@ export const ways: Readonly<Record<string, () => Promise<Way>>> = {
   },
 };
 
-export async function requireRoundTrip(release: BuiltRelease, way: Way): Promise<void> {
+/** @param replaced the processes that are upgraded and rolled back */
+export async function requireRoundTrip(
+  release: BuiltRelease,
+  way: Way,
+  replaced: readonly string[] = names,
+): Promise<void> {
   const old = pathToFileURL(release.entry).href;
   const plan = { ...way.plan, options: { lease }, start: (name: string) => way.start(name, old) };
-  console.log(await Mesh.run(plan, (mesh) => roundTrip(mesh, way, old)));
+  console.log(await Mesh.run(plan, (mesh) => roundTrip(mesh, way, old, replaced)));
 }
 
-async function roundTrip(mesh: Mesh, way: Way, old: string): Promise<void> {
+async function roundTrip(
+  mesh: Mesh,
+  way: Way,
+  old: string,
+  replaced: readonly string[],
+): Promise<void> {
   const foundedAt = await settle(mesh);
   const dues: number[] = [];
   for (const name of names) await work(mesh, name);
   await requireRecords(mesh, dues);
   for (const library of [today, old]) {
-    for (const name of names) {
+    for (const name of replaced) {
       await mesh.tell(name, 'release');
       await mesh.tell(name, 'releasePermits');
       await mesh.close(name, lease);
