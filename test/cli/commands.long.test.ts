@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { packageVersion } from '../../src/tools/observer/own-report.ts';
-import { run } from './command.ts';
+import { eventually, run } from './command.ts';
 import { startMesh, waitFor } from './mesh.ts';
 
 test('status says whether locks are granted, as voters stop', async () => {
@@ -38,7 +38,7 @@ test('locks names the holder and the waiter, and steal hands the lock over', asy
   expect(JSON.parse(stolen.stdout)).toMatchObject({ name: 'stuck', from: ['b'], next: 'c' });
   expect(stolen.code).toBe(0);
   expect(lock.held).toBe(false);
-  expect(c.status().held).toBe(1);
+  await eventually(() => expect(c.status().held).toBe(1));
 });
 
 test('keygen prints only a new secret to stdout, and peers accept that secret', async () => {

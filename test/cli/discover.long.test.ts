@@ -8,7 +8,7 @@ import { run, start } from './command.ts';
 
 test('each command finds the mesh in a folder', async () => {
   const discover = newFolder();
-  const options = { discover, allowSteal: true, lease: 4_000 };
+  const options = { discover, allowSteal: true, lease: 10_000 };
   const [holder, other] = [await startPeer(options), await startPeer(options)];
   await untilSettled([holder, other]);
   await holder.acquire('invoice');
@@ -50,7 +50,7 @@ test('an empty folder is no answer', async () => {
 });
 
 test('watch goes on through a rolling update, and through a new founding', async () => {
-  const options = { discover: newFolder(), lease: 2_000 };
+  const options = { discover: newFolder() };
   const old = await Promise.all([1, 2, 3].map(() => startPeer(options)));
   await untilSettled(old);
   const watch = start(['watch', '--discover', options.discover]);
@@ -78,7 +78,7 @@ test('trace checks and draws two meshes, one after the other', async () => {
     const starting = Array.from({ length: count }, () => {
       const trace = join(out, `${files.length}.ndjson`);
       files.push(trace);
-      return startPeer({ discover, trace, lease: 2_000 });
+      return startPeer({ discover, trace });
     });
     const peers = await Promise.all(starting);
     // These calls wait in cores without voters.

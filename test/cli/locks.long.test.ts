@@ -161,7 +161,7 @@ test('watch prints each change once, and outlives the voter that it asks', async
 });
 
 test('status says that only some locks are granted, if a group has no quorum', async () => {
-  const { c, env } = await startMesh({ replicas: 1, lease: 4_000 });
+  const { c, env } = await startMesh({ replicas: 1 });
   await c.close();
   const stdout = expect.stringMatching(/^Only some locks can be granted/);
   expect(await run(['status'], env)).toMatchObject({ code: 1, stdout });

@@ -3,6 +3,7 @@
 import { onTestFinished } from 'vitest';
 import { createPeer, type Peer, type PeerOptions } from '../../src/peer/index.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { untilSettled } from '../observer/instances.ts';
 
 type Id = 'a' | 'b' | 'c';
 
@@ -27,6 +28,7 @@ export async function startMesh(options: PeerOptions = {}): Promise<Mesh> {
     return peer;
   }
   const [a, b, c] = await Promise.all([start('a'), start('b'), start('c')]);
+  await untilSettled([a, b, c]); // a peer is ready before its third voter votes
   return { a, b, c, urls, env: { LOCKMESH_URL: urls.a, LOCKMESH_SECRET: secret }, start };
 }
 

@@ -197,9 +197,8 @@ test.each([
     const jobs = [1, 2].map(() => startJob('echo runs; read line', env, ['--shared', ...flags]));
     await Promise.all(jobs.map((job) => job.until('runs')));
     await eventually(() => {
-      expect(peer.status()).toMatchObject({ change: null, voters: [{}, {}, {}] });
+      expect(peer.status()).toMatchObject({ change: null, lease, voters: [{}, {}, {}] });
     });
-    expect(peer.status().lease).toBe(lease);
     expect(await peer.acquire('other', { steal: true })).toMatchObject({ held: true });
   },
 );

@@ -103,7 +103,7 @@ test('a nested call is refused the same lock through a link to a new folder', as
 });
 
 test('with the variables of a fixed voter, it is a member without its id and files', async () => {
-  const { a, urls, env } = await startMesh({ members: true, lease: 2_000, mesh: 'billing' });
+  const { a, urls, env } = await startMesh({ members: true, lease: 5_000, mesh: 'billing' });
   const file = join(newFolder(), 'of-a');
   const job = startJob('echo "ran as $LOCKMESH_ID"; read line', {
     ...env,
@@ -154,7 +154,7 @@ test('its peer gets a vote only at a listed address', async () => {
   const service = new Service();
   const [first] = await service.startSettled(1);
   async function joinAt(port: number) {
-    const own = { listen: { host: '127.0.0.1', port }, lease: 1_000, logger: false } as const;
+    const own = { listen: { host: '127.0.0.1', port }, lease: 4_000, logger: false } as const;
     const peer = await joinMesh({ discover: service.discover, secret, ...own });
     onTestFinished(() => peer.close());
     await peer.ready();

@@ -5,17 +5,12 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { freePorts } from '../harness/free-ports.ts';
-import {
-  eventually,
-  expectOneMesh,
-  foundedAt,
-  lease,
-  listOf,
-  onPort,
-  start,
-} from './real-peers.ts';
+import { eventually, expectOneMesh, foundedAt, listOf, onPort, start } from './real-peers.ts';
 import { temporaryFolder } from './real-sources.ts';
 import { RealWorker } from './real-workers.ts';
+
+/** These tests wait for a lease: at a founding on ports, for a third voter, and after a kill. */
+const lease = 4_000;
 
 function times<T>(count: number, make: () => T): T[] {
   return Array.from({ length: count }, make);
@@ -23,7 +18,7 @@ function times<T>(count: number, make: () => T): T[] {
 
 test('peers on ports that the system picks form a mesh with three voters', async () => {
   const ports: number[] = [];
-  const all = await Promise.all(times(4, () => start(onPort(0, listOf(ports)))));
+  const all = await Promise.all(times(4, () => start({ ...onPort(0, listOf(ports)), lease })));
   ports.push(...all.map(({ peer }) => Number(new URL(peer.url ?? '').port)));
   await expectOneMesh(all);
   await eventually(() => expect(all[0]?.peer.status().voters).toHaveLength(3));
@@ -33,7 +28,8 @@ test('peers form a mesh over TLS, without a secret', async () => {
   const pem = (file: string): Buffer => readFileSync(`test/peer/certificates/${file}.pem`);
   const tls = { cert: pem('cert'), key: pem('key'), ca: pem('cert') };
   const ports = await freePorts(3);
-  const options = ports.map((port) => ({ ...onPort(port, listOf(ports)), secret: undefined, tls }));
+  const own = { lease, secret: undefined, tls };
+  const options = ports.map((port) => ({ ...onPort(port, listOf(ports)), ...own }));
   const all = await Promise.all(options.map(start));
   await expectOneMesh(all);
   await eventually(() => expect(all[0]?.peer.status().voters).toHaveLength(3));
@@ -89,7 +85,7 @@ interface Seen {
 
 test.each(['cluster', 'thread'] as const)('%s: a lock passes on after each kill', async (kind) => {
   const discover = temporaryFolder();
-  const workers = times(4, () => new RealWorker(kind, { discover, lease: 2 * lease }));
+  const workers = times(4, () => new RealWorker(kind, { discover, lease }));
   await Promise.all(workers.map((worker) => worker.next('open')));
   await Promise.all(workers.map((worker) => worker.ask('lock')));
   const seen = await Promise.all(workers.map((worker) => worker.ask<Seen>('status')));

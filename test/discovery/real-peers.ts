@@ -8,6 +8,7 @@ import type { Peer } from '../../src/peer/api/peer.ts';
 import { createPeer } from '../../src/peer/create-peer.ts';
 import { warningsOf } from '../harness/waiting.ts';
 
+/** Only for meshes with one voter, which keeps its own locks through any pause. */
 export const lease = 1_000;
 
 export interface Started {
@@ -47,7 +48,9 @@ export async function expectOneMesh(all: readonly Started[]): Promise<void> {
   expect(new Set(all.map(foundedAt)).size).toBe(1);
   const [first, ...others] = all;
   await using lock = await first?.peer.acquire('one mesh');
-  for (const { peer } of others) expect(await peer.tryAcquire('one mesh')).toBeNull();
+  // Only a call without an answer is repeated.
+  for (const { peer } of others)
+    expect(await eventually(() => peer.tryAcquire('one mesh'))).toBeNull();
   expect(lock?.held).toBe(true);
 }
 
@@ -57,5 +60,5 @@ export async function expectNoMesh(started: Started, type: string, words: string
   await eventually(() => expect(started.warnings).toContainEqual(warning));
   await sleep(3 * lease);
   expect(foundedAt(started)).toBeNull();
-  expect(started.peer.status().discovery?.waiting?.code).toBe(type);
+  await eventually(() => expect(started.peer.status().discovery?.waiting?.code).toBe(type));
 }

@@ -14,9 +14,6 @@ import {
   untilSettled,
 } from '../observer/instances.ts';
 
-/** The doctor reports a pause of half a lease, which a busy machine must not reach. */
-const calm = { lease: 4_000 };
-
 async function examine(discover: PeerOptions['discover'], options: object = { secret }) {
   const setup = setupOf({ discover, timeout: 2_000, ...options });
   if (!('source' in setup)) throw new Error('no source');
@@ -43,7 +40,7 @@ function finds(discover: PeerOptions['discover'], wanted: string[], words: strin
 
 describe('a healthy mesh', { timeout: 120_000 }, () => {
   test.each([1, 2, 3, 30])('of %i peers has no fault and no doubt', async (count) => {
-    const service = new Service(calm);
+    const service = new Service();
     await service.startSettled(count, count > 3 ? { lease: 10_000 } : {});
     const { codes, text } = await examine(service.discover, { secret, timeout: 40_000 });
     expect(codes, text).toEqual([]);
@@ -53,24 +50,23 @@ describe('a healthy mesh', { timeout: 120_000 }, () => {
 
   test('in a folder has no fault, although it has one zone', async () => {
     const discover = newFolder();
-    await untilSettled(await Promise.all([1, 2, 3].map(() => startPeer({ ...calm, discover }))));
-    expect(await examine(discover, {})).toMatchObject({ codes: [], exitCode: 0 });
+    await untilSettled(await Promise.all([1, 2, 3].map(() => startPeer({ discover }))));
+    expect(await examine(discover, { timeout: 40_000 })).toMatchObject({ codes: [], exitCode: 0 });
   });
 
   test('has no fault after a scale-down, while the list still has an ended instance', async () => {
-    const service = new Service(calm);
+    const service = new Service();
     const [first, ...others] = await service.startSettled(4);
     await first?.close();
     await untilSettled(others);
-    const { codes, text } = await examine(service.discover);
-    expect(codes, text).toEqual([]);
-    expect(text).toContain(`? Nothing listens here, as while an instance starts or ends`);
+    const words = '? Nothing listens here, as while an instance starts or ends';
+    await finds(service.discover, [], words);
   });
 });
 
 describe('without a mesh, doctor reports', () => {
   test('what a forming mesh waits for', async () => {
-    const service = new Service(calm);
+    const service = new Service();
     await service.start({ discoveryDelay: 60_000 });
     await service.start({ discoveryDelay: 60_000 });
     const words = /2 of 2 peers answered.*\(discoveryDelay\).*Wait, and run this/s;
@@ -78,13 +74,13 @@ describe('without a mesh, doctor reports', () => {
   });
 
   test('a list without the instance', async () => {
-    const service = new Service(calm);
+    const service = new Service();
     await service.start({ discover: () => [] });
     await finds(service.discover, ['✕ no-quorum', '✕ not-listed'], 'List every instance');
   });
 
   test('a silent address', async () => {
-    const service = new Service(calm);
+    const service = new Service();
     const port = await service.addSilent();
     await service.start();
     const words = `No peer answers at 127.0.0.1:${port}`;
@@ -92,7 +88,7 @@ describe('without a mesh, doctor reports', () => {
   });
 
   test('addresses that refuse', async () => {
-    const service = new Service(calm);
+    const service = new Service();
     await service.addPort();
     await service.addPort();
     expect(await examine(service.discover)).toMatchObject({
@@ -105,7 +101,7 @@ describe('without a mesh, doctor reports', () => {
   });
 
   test('a source that fails, for the peers or for the command', async () => {
-    const service = new Service(calm);
+    const service = new Service();
     const discover = () => Promise.reject(new Error('the registry is down'));
     await service.start({ discover });
     await finds(service.discover, ['✕ no-quorum', '✕ no-list'], 'registry is down');
@@ -113,7 +109,7 @@ describe('without a mesh, doctor reports', () => {
   });
 
   test('a peer with fixed voters, and does not call it silent', async () => {
-    const service = new Service(calm);
+    const service = new Service();
     const listen = { host: '127.0.0.1', port: await service.addPort() };
     await startPeer({ id: 'old', voters: { old: `ws://${service.list[0]}` }, listen, secret });
     const peer = await service.start();
@@ -125,36 +121,36 @@ describe('without a mesh, doctor reports', () => {
 
 describe('beside a running mesh, doctor reports', () => {
   test('a wrong secret on one instance, but fails if its own secret is wrong', async () => {
-    const service = new Service(calm);
+    const service = new Service();
     await service.startSettled(2);
     const { id } = await service.start({ secret: 'a wrong secret' });
     await finds(service.discover, ['✕ secret'], `${id} at ${service.list[2]} has`);
-    const asking = examine(service.discover, { secret: 'a third secret' });
+    const asking = examine(service.discover, { secret: 'a third secret', timeout: 40_000 });
     await expect(asking).rejects.toMatchObject({ code: 'secret' });
   });
 
   test('an instance of another service', async () => {
-    const service = new Service(calm);
+    const service = new Service();
     await service.startSettled(2);
     await service.start({ mesh: 'shop' });
     await finds(service.discover, ['✕ options'], 'mesh shop');
   });
 
   test('a silent address as a later harm', async () => {
-    const service = new Service(calm);
+    const service = new Service();
     await service.startSettled(1);
     await service.addSilent();
     await finds(service.discover, ['! silent-address']);
   });
 
   test('voters in one zone', async () => {
-    const service = new Service(calm);
+    const service = new Service();
     await service.startSettled(3, { zone: 'rack 1' });
     await finds(service.discover, ['! one-zone'], '3 of 3 voters');
   });
 
   test('an instance whose port is in use', async () => {
-    const service = new Service(calm);
+    const service = new Service();
     const [first] = await service.startSettled(1);
     const listen = { host: '127.0.0.1', port: Number(new URL(first?.url ?? '').port) };
     const second = await service.start({ listen });
@@ -163,7 +159,7 @@ describe('beside a running mesh, doctor reports', () => {
   });
 
   test('two meshes while they run, and after they have met', async () => {
-    const [one, other] = [new Service(calm), new Service(calm)];
+    const [one, other] = [new Service(), new Service()];
     const peers = [...(await one.startSettled(1)), ...(await other.startSettled(1))];
     const all = [...one.list, ...other.list];
     await finds(() => all, ['✕ two-meshes'], '2 meshes grant locks');

@@ -14,7 +14,8 @@ import { freePorts } from '../harness/free-ports.ts';
 import { projectRoot } from '../project-root.ts';
 import type { Orders, Patient } from './patient.ts';
 
-export const leaseMs = 4_000;
+/** A pause of half a lease is a finding for 15 minutes, so a busy machine must not reach it. */
+export const leaseMs = 10_000;
 
 const root = projectRoot();
 const secret = 'the secret of the ward';

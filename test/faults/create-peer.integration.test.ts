@@ -22,7 +22,7 @@ async function open(id: string, options: PeerOptions = {}): Promise<Peer> {
   const urls = ids.map((id, at) => [id, `${options.tls ? 'wss' : 'ws'}://${host}:${ports[at]}`]);
   const listen = { host, port: ports[ids.indexOf(id)] ?? 0 };
   const own = { id, listen, voters: Object.fromEntries(urls) };
-  const peer = await createPeer({ ...own, lease: 4_000, logger: false, secret, ...options });
+  const peer = await createPeer({ ...own, logger: false, secret, ...options });
   onTestFinished(() => peer.close());
   return peer;
 }

@@ -29,7 +29,7 @@ test('it passes dead addresses and a peer without a mesh, and waits for none', a
   await lost.addSilent();
   await lost.addPort();
   await lost.start();
-  const [peer] = await service.startSettled(1, { lease: 200 });
+  const [peer] = await service.startSettled(1);
   const discover = () => [...lost.list, ...service.list];
   const observer = await observe({ discover, secret, timeout: 3_600_000 });
   expect((await observer.report()).from).toBe(peer?.id);
@@ -78,7 +78,7 @@ test('after a steal has failed for lack of a quorum, it asks another peer', asyn
   await a.ready();
   const discover = () => [`127.0.0.1:${ports.a}`, ...service.list];
   const observer = await observe({ discover, secret });
-  await service.startSettled(1, { allowSteal: true, lease: 200 });
+  await service.startSettled(1, { allowSteal: true });
   await b.close();
   await until(() => expect(a.status().state).toBe('unready'));
   expect((await observer.steal('x')).outcome).toBe('failed');

@@ -16,8 +16,11 @@ export function newFolder(): string {
   return folder;
 }
 
+/** A third voter, and a founding on ports, each wait for one lease. */
+const times = { lease: 4_000, prepareTimeout: 1_900 };
+
 export async function startPeer(options: PeerOptions): Promise<Peer> {
-  const peer = await createPeer({ lease: 1_000, logger: false, ...options });
+  const peer = await createPeer({ ...times, logger: false, ...options });
   onTestFinished(() => peer.close());
   return peer;
 }

@@ -1,7 +1,7 @@
 /** Real peers and an observer, with a relay on the path that reads and changes their messages. */
 
 import { once } from 'node:events';
-import { afterEach, expect, test, vi } from 'vitest';
+import { afterAll, expect, test, vi } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
 import { createPeer, type Peer, type PeerOptions } from '../../src/peer/index.ts';
 import { doctor } from '../../src/tools/cli/doctor.ts';
@@ -13,7 +13,7 @@ import { warningsOf } from '../harness/waiting.ts';
 const secret = 'a secret for the seal';
 const cleanups = new Cleanups();
 
-afterEach(() => cleanups.run());
+afterAll(() => cleanups.run());
 
 interface Relay {
   readonly port: number;
@@ -46,12 +46,12 @@ async function relayTo(url: string): Promise<Relay> {
   return relay;
 }
 
-/** The voter a, and a member that reaches it through a relay at `host`. */
+/** The voter a, and a member that reaches it through a relay at `host`. Takes one lease. */
 async function meshThrough(
   host: string,
   access: PeerOptions = { secret },
 ): Promise<{ voter: Peer; member: Peer; relay: Relay; url: string }> {
-  const common = { members: true, lease: 500, logger: false, ...access } as const;
+  const common = { members: true, lease: 4_000, logger: false, ...access } as const;
   const voter = await createPeer({ ...common, id: 'a', voters: { a: '' }, listen: loopback });
   const relay = await relayTo(voter.url ?? '');
   const url = `ws://${host}:${relay.port}`;
@@ -61,7 +61,7 @@ async function meshThrough(
   return { voter, member, relay, url };
 }
 
-test.each([
+test.concurrent.each([
   ['cannot be read on a network', exposedHost, false],
   ['travel as they are on loopback', loopback.host, true],
 ] as const)('the names of locks %s', async (_, host, isReadable) => {
@@ -72,7 +72,7 @@ test.each([
   expect(Buffer.concat(relay.seen).includes('invoice')).toBe(isReadable);
 });
 
-test('a changed, repeated or reordered frame closes the link, which then opens again', async () => {
+test.concurrent('a changed, repeated or reordered frame closes the link, which reopens', async () => {
   const { voter, member, relay } = await meshThrough(exposedHost);
   const warnings = warningsOf(voter);
   const pass = relay.change;
@@ -99,7 +99,7 @@ test('a changed, repeated or reordered frame closes the link, which then opens a
   expect(warnings[0]?.message).toContain('A sealed message was changed, repeated or dropped');
 });
 
-test.each([
+test.concurrent.each([
   ['names a link without a seal', {}, [['a', 'm']], '? These links are not sealed: a ↔ m.'],
   ['passes a sealed link', { secret }, [], '✓ Each link is sealed, or uses TLS or loopback.'],
 ])('doctor %s', async (_, access, exposed, line) => {

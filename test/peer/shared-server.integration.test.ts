@@ -126,7 +126,7 @@ describe('a shared HTTP server', () => {
     await once(first ?? server, 'close');
     expect(lock?.held).toBe(true);
     await lock?.release();
-    await using next = await b?.acquire('x', { timeout: 5_000 });
+    await using next = await b?.acquire('x');
     expect(next?.held).toBe(true);
   });
 

@@ -38,9 +38,6 @@ interface Pod extends Declared {
   readonly readyPath: string;
 }
 
-/** With members, each start of a voter takes a lease. */
-const shortLease = { LOCKMESH_LEASE: '2000' };
-
 export function onKubernetes(): Promise<void> {
   return Recipes.use(['kubernetes-models@5.1.0', 'yaml@2.9.1'], async (recipes) => {
     const yaml = createRequire(join(recipes.folder, 'package.json'))('yaml');
@@ -116,7 +113,7 @@ async function startAndUpdate(recipes: Recipes, manifests: readonly Manifest[]):
   );
   const voters = pods.slice(-set.spec.replicas);
   for (const pod of pods) {
-    pod.start(shortLease);
+    pod.start();
     await answers(pod.origin + pod.livePath);
     // Members start first, so they have no quorum yet.
     if (!voters.includes(pod)) await answers(pod.origin + pod.readyPath, 503);
@@ -125,7 +122,7 @@ async function startAndUpdate(recipes: Recipes, manifests: readonly Manifest[]):
   for (const pod of pods) await answers(pod.origin + pod.readyPath);
   for (const voter of voters.toReversed()) {
     await voter.stop();
-    voter.start(shortLease);
+    voter.start();
     for (const pod of pods) if (pod !== voter) await pay(pod.origin);
     await answers(voter.origin + voter.readyPath);
   }

@@ -22,7 +22,7 @@ export function runReplicas(recipes: Recipes, { name, count, env }: Replicas): P
     recipes.write('probed.mjs', recipes.read('server.mjs') + logbook.snippet);
     const hosts = await Promise.all(Array.from({ length: count }, () => site.addHost()));
     dns.list(...hosts.map(({ address }) => address));
-    const quick = { LOCKMESH_DISCOVERY_DELAY: '0', LOCKMESH_LEASE: '2000' };
+    const quick = { LOCKMESH_DISCOVERY_DELAY: '0' };
     const children = hosts.map((host) => {
       return site.start(host, [process.execPath, join(recipes.folder, 'probed.mjs')], {
         env: { PATH: process.env.PATH, ...quick, ...env },

@@ -32,7 +32,7 @@ const workMs = 1_000;
 const callers = 6;
 const plan = {
   members: ['member'],
-  options: { lease: 3_000 },
+  options: { lease: 10_000 },
   hasStateFiles: true,
   isDirect: true,
 };

@@ -17,7 +17,7 @@ import { requireSingleFires } from '../faults/scenarios.ts';
 import type { BuiltRelease } from './released.ts';
 
 /** Longer than the pauses of a busy machine. */
-const lease = 3_000;
+const lease = 5_000;
 const callers = 2;
 const pulseMs = 50;
 /** How long all work together between two restarts. */

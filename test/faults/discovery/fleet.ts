@@ -17,7 +17,7 @@ export interface Times {
 }
 
 export const times: Readonly<Record<'short' | 'defaults', Times>> = {
-  short: { lease: 4_000, discoveryDelay: 2_000, cacheSeconds: 1 },
+  short: { lease: 5_000, discoveryDelay: 2_000, cacheSeconds: 1 },
   defaults: { lease: 10_000, discoveryDelay: 30_000, cacheSeconds: 30 },
 };
 
@@ -81,7 +81,9 @@ export class Fleet {
       site.folder,
       (plan.isIdle ? 120_000 : 30_000) + 3 * (discoveryDelay + lease),
     );
-    this.options = { discover: 'billing-peers:7400', discoveryDelay, lease, secret: randomUUID() };
+    // The default follows the lease. But a try must outlast the dials to new voters (rule 12.4).
+    const waits = { discoveryDelay, lease, prepareTimeout: 2_000 };
+    this.options = { discover: 'billing-peers:7400', ...waits, secret: randomUUID() };
   }
 
   /** A time in which a peer that could found a mesh would have done so. */

@@ -35,8 +35,6 @@ export function stories(plan: Plan): Run[] {
 
 async function scaling(fleet: Fleet): Promise<void> {
   const { logbook } = fleet;
-  // All instances dial two new voters at once, and tryAcquire waits only for a fifth of a lease.
-  fleet.options = { ...fleet.options, lease: undefined };
   await fleet.coldStart(1);
   await logbook.tell('1 → 2 instances', 'nothing', () => fleet.grow(1));
   await logbook.tell('2 → 12 instances', 'nothing', () => fleet.grow(10));

@@ -23,7 +23,6 @@ beforeAll(async () => {
       id,
       voters,
       listen: { host: '127.0.0.1', port: ports[ids.indexOf(id)] ?? 0 },
-      lease: 1_000,
       logger: false,
       trace: (record: TraceRecord) => lines.push(`${JSON.stringify(record)}\n`),
     });

@@ -5,9 +5,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { type Recipes, until } from '../recipes.ts';
-import { type Files, type Service, snippet } from './service.ts';
+import { type Files, type Instance, type Service, snippet } from './service.ts';
 
 /** As docs/recipes.md advises. A file stands for the database. */
 const refresh = `
@@ -21,15 +20,22 @@ export async function refreshToken(signal: AbortSignal): Promise<string> {
   return tokens.access;
 }`;
 
-/** A result outlives its `keep` by its time in transit, and by the drift of a wait (rule 15.9). */
-const expiryMs = 1_000;
-
 export function tokenFiles(): Files {
   const code = snippet('leaders-and-jobs.md', '## Work that is done once');
   const token = `import { refreshToken } from './refresh.js';\n${code}`;
   // For a caller with a short `keep`, the token has expired.
   const expired = token.replace(/keep: [^}]+/, 'keep: 1');
   return { 'refresh.ts': refresh, 'token.ts': token, 'expired.ts': expired };
+}
+
+/** A result outlives its `keep` by its time in transit, and by the drift of a wait (rule 15.9). */
+async function tokenAfter(old: string, instance: Instance): Promise<string> {
+  let token = old;
+  await until(`${old} has expired`, async () => {
+    token = await instance.call<string>('expired/accessToken');
+    return token !== old;
+  });
+  return token;
 }
 
 export async function refreshTokens(recipes: Recipes, service: Service): Promise<void> {
@@ -60,14 +66,12 @@ export async function refreshTokens(recipes: Recipes, service: Service): Promise
   await allGet('access 1');
   beforeAnswer = async () => {};
   for (const [index, instance] of service.entries()) {
-    await sleep(expiryMs);
-    assert.equal(await instance.call('expired/accessToken'), `access ${index + 2}`);
+    assert.equal(await tokenAfter(`access ${index + 1}`, instance), `access ${index + 2}`);
   }
 
   // The page admits this: a crash before the save loses the next refresh token.
   beforeAnswer = () => Promise.all([once(a.child, 'exit'), a.child.kill('SIGKILL')]);
-  await sleep(expiryMs);
-  await assert.rejects(a.call('expired/accessToken'), { message: 'fetch failed' });
-  await assert.rejects(b.call('expired/accessToken'), { message: 'invalid_grant' });
+  await assert.rejects(tokenAfter('access 4', a), { message: 'fetch failed' });
+  await assert.rejects(tokenAfter('access 4', b), { message: 'invalid_grant' });
   server.close();
 }
