@@ -74,10 +74,12 @@ async function inAnIncident(page: Page, site: Site): Promise<void> {
   await a.locks.request('import:catalog', { steal: true }, () => {});
   await see(page, 'Hand-overs', /import:catalog\S+ → cron-1/);
   await see(page, 'Losses and warnings', 'import-1 lost import:catalog');
-  await Promise.all([b.close(), c.close()]);
+  // Without a quorum, the lost locks would soon push this line out of the list.
+  await c.close();
+  await see(page, 'Losses and warnings', 'orders-3 became unreachable');
+  await b.close();
   await page.getByRole('status').getByRole('heading', { name: 'No lock can be granted' }).waitFor();
   await see(page, 'Faults', 'orders-3');
-  await see(page, 'Losses and warnings', 'orders-3 became unreachable');
   await inspect(page, 'no-quorum');
   assert.equal(await page.title(), '✕ shop · lockmesh');
   await inspectVariants(page, 'no-quorum');
