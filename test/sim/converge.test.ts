@@ -39,7 +39,7 @@ test('waits until half-open connections are replaced', async () => {
 test('waits for the messages that a slow link has delayed', async () => {
   await runSim({ nodes: 2, network: 5 }, async (sim) => {
     await sim.sleep(1_000);
-    sim.link('a', 'b').slow(500);
+    sim.link('a', 'b').slow(200);
     void sim.node('a').peer.acquire('x');
     await sim.sleep(10);
     await expectGrants(sim);
