@@ -81,7 +81,7 @@ function passing(name: string, budgets: Scope['budgets']): Scope {
 
 const groups = { voters: 4, replicas: 3 } as const;
 
-/** CI searches each of these completely. */
+/** `.ci/run --all` searches each of these completely. */
 export const releaseScopes: readonly Scope[] = [
   scope('pair', { voters: 2, quorum: 2 }),
   ...bothWays('plain', {}),
