@@ -37,3 +37,12 @@ test.each([
 ] as const)('%s refuses %o', async (name, options, message) => {
   await expect(async () => calls[name](options as never)).rejects.toThrow(message);
 });
+
+test('a process serves as the options of a sleep, and as the clock of a recorder', async () => {
+  await inRun(async (run) => {
+    await run.node(0).run(async (process) => {
+      await expect(process.sleep(1, process)).resolves.toBeUndefined();
+      expect(new sim.HistoryRecorder(process).operations).toEqual([]);
+    });
+  });
+});

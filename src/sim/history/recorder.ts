@@ -57,8 +57,8 @@ export class HistoryRecorder {
       const mend = 'Pass { now: () => Number(process.hrtime.bigint()) }';
       throw new HistoryError(`Cannot record history: ${what}. ${mend}`);
     }
-    // A clock with a method `now`, such as `performance`, may have other members.
-    const isPlain = Object.hasOwn(options, 'now');
+    // A clock with a method `now`, such as `performance` or a `SimProcess`, may have other members.
+    const isPlain = Object.hasOwn(options, 'now') && !('wall' in options);
     if (isPlain) knownOptions('record history', options, ['error', 'now', 'onOperation']);
     const { error = 0 } = options;
     if (!Number.isFinite(error) || error < 0) {

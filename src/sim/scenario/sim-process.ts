@@ -84,7 +84,8 @@ export function createSimProcess(
     random: () => chance.next() / 0x1_0000_0000,
     request: (act) => callOutside(runState, process, functionOf('call', act, 'the request')),
     sleep: (ms, options = {}) => {
-      knownOptions('sleep', options, ['signal']);
+      // The owner of a signal, such as a lock or this process, has other members.
+      if (!('signal' in Object(options))) knownOptions('sleep', options, ['signal']);
       return sleepOn(runState, process, { ms, ...options });
     },
     wall: () => process.wall(),
