@@ -73,3 +73,25 @@ test('a stop may end the waits of a listener', async () => {
   };
   await expect(play(place, throwCause)).resolves.toMatchObject({ seeds: 1 });
 });
+
+test.each(['lock', 'stop', 'timeout', 'async', 'microtask'] as const)(
+  'an error that Node would not catch fails the run: %s',
+  async (place) => {
+    const cause = new Error('Wrong');
+    const fail = (): never => {
+      throw cause;
+    };
+    const run = runSim({ seeds: 1, nodes: 1 }, async (sim) => {
+      await sim.node('a').run(async ({ peer, signal }) => {
+        if (place === 'lock') (await peer.acquire('x')).signal.addEventListener('abort', fail);
+        if (place === 'stop') signal.addEventListener('abort', fail);
+        if (place === 'timeout') AbortSignal.timeout(5).addEventListener('abort', fail);
+        if (place === 'async') signal.addEventListener('abort', async () => fail());
+        if (place === 'microtask') queueMicrotask(fail);
+      });
+      await sim.sleep(10);
+      await sim.node('a').stop();
+    });
+    await expect(run).rejects.toMatchObject({ source: 'node a', cause });
+  },
+);

@@ -28,6 +28,8 @@ interface Patch {
 
 /** The time as simulated code sees it, in milliseconds. */
 export interface Clock {
+  /** The node that reads this clock. The scenario has no name. */
+  readonly name?: string;
   wall(): number;
   monotonic(): number;
   sleep(ms: number, callback: () => void): void;
@@ -36,6 +38,7 @@ export interface Clock {
 interface Run {
   readonly clock?: Clock;
   readonly onViolation: ViolationListener | undefined;
+  readonly onUncaught: ((error: unknown, node: string | undefined) => void) | undefined;
 }
 
 /** The run that the running code belongs to; `undefined` outside of a run. */
@@ -68,17 +71,22 @@ export function installGuards(): () => void {
  * Runs `body` with the guards on, also for the promises, microtasks and timers that it starts.
  *
  * @param onViolation defaults to the listener of the enclosing run
+ * @param onUncaught receives the errors that would end a real process
  * @throws {Error} if the guards are not installed
  */
-export function runGuarded<T>(body: () => T, onViolation?: ViolationListener): T {
+export function runGuarded<T>(
+  body: () => T,
+  onViolation?: ViolationListener,
+  onUncaught?: Run['onUncaught'],
+): T {
   if (installations.size === 0) throw new Error('Cannot run guarded: no guards are installed');
-  return runs.run({ onViolation: onViolation ?? runs.getStore()?.onViolation }, body);
+  return runs.run({ onViolation: onViolation ?? runs.getStore()?.onViolation, onUncaught }, body);
 }
 
 /** Runs `body`, and all that it starts, on `clock`. Outside of a run, it only calls `body`. */
 export function runOn<T>(clock: Clock, body: () => T): T {
   const run = runs.getStore();
-  return run === undefined ? body() : runs.run({ clock, onViolation: run.onViolation }, body);
+  return run === undefined ? body() : runs.run({ ...run, clock }, body);
 }
 
 function patchAll(): readonly Patch[] {
@@ -91,6 +99,8 @@ function patchAll(): readonly Patch[] {
   const now = simulated(performance.now, (clock) => clock.monotonic());
   const timeout = simulated(AbortSignal.timeout, timeoutOn);
   made.push(patch(performance, 'now', now), patch(AbortSignal, 'timeout', timeout));
+  made.push(patch(process, 'nextTick', catching(process.nextTick)));
+  made.push(patch(globalThis, 'queueMicrotask', catching(queueMicrotask)));
   // Named imports of Node's modules are copies. This call updates them.
   syncBuiltinESMExports();
   return made;
@@ -144,6 +154,27 @@ function guardOf(original: Callable, call: RefusedCall): Callable {
     construct: function construct(target, args, newTarget): object {
       refuseInRun(call, construct);
       return Reflect.construct(target, args, unguarded(newTarget, target));
+    },
+  });
+}
+
+/**
+ * Creates a guard that reports the error of its callback to the run. Node throws the error of an
+ * `EventTarget`'s listener, such as one for `abort`, in a callback of `process.nextTick`.
+ */
+function catching(original: Callable): Callable {
+  return guardWith(original, {
+    apply: (target, self, args) => {
+      const { clock, onUncaught } = runs.getStore() ?? {};
+      if (!onUncaught || !isCallable(args[0])) return Reflect.apply(target, self, args);
+      const call = (): void => {
+        try {
+          Reflect.apply(args[0], undefined, args.slice(1));
+        } catch (error) {
+          onUncaught(error, clock?.name);
+        }
+      };
+      return Reflect.apply(target, self, [call]);
     },
   });
 }

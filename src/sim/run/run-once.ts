@@ -82,7 +82,13 @@ export async function runOnce(setup: RunSetup, scenario: Scenario): Promise<OneR
     sleep: (ms, callback) => runState.later(ms, callback),
   };
   const onViolation = (error: Error): void => runState.fail('real world', error);
-  const halt = await runGuarded(() => runOn(trueTime, play), onViolation);
+  let hasEnded = false;
+  const onUncaught = (error: unknown, node: string | undefined): void => {
+    if (hasEnded && runState.failure === null) throw error;
+    runState.fail(node === undefined ? 'scenario' : `node ${node}`, error);
+  };
+  const halt = await runGuarded(() => runOn(trueTime, play), onViolation, onUncaught);
+  hasEnded = true;
   if (halt !== null) runState.fail('hang', hangError(runState, whyHalted(runState, halt)));
   runState.end();
   return reportOf(runState, setup);
