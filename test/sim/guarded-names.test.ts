@@ -26,7 +26,7 @@ import { refusal } from '../harness/refusals.ts';
 /** As a test runner has it, that prints the time in a run too. */
 const EarlierDate = Date;
 
-const clock = { wall: () => 7, monotonic: () => 0, sleep: () => {} };
+const clock = { timeOrigin: 7, wall: () => 7, monotonic: () => 0, sleep: () => {} };
 const atSeven = <T>(call: () => T): T => runGuarded(() => runOn(clock, call));
 
 let undo = () => {};

@@ -54,6 +54,21 @@ describe('the clock', () => {
     expect(places).toEqual(Object.fromEntries(all.split(' ').map((place) => [place, true])));
   });
 
+  test('has a timeOrigin that follows a jump only after a restart', async () => {
+    const real = performance.timeOrigin;
+    const lags: number[] = [];
+    const look = () => lags.push(Date.now() - performance.timeOrigin - performance.now());
+    await runSim({ seeds: 1, nodes: 1 }, async (sim) => {
+      look();
+      sim.node('a').clock.jump(hour);
+      await sim.node('a').run(look);
+      await sim.node('a').restart();
+      await sim.sleep(1);
+    });
+    expect(lags).toEqual([0, hour, 0].map((ms) => expect.closeTo(ms, -1)));
+    expect(performance.timeOrigin).toBe(real);
+  });
+
   test('of a program agrees with the deadline of its lock', async () => {
     await runSim({ seeds: 1, peer: { lease: 10_000 } }, async (sim) => {
       sim.node('a').clock.jump(-hour);

@@ -30,6 +30,8 @@ interface Patch {
 export interface Clock {
   /** The node that reads this clock. The scenario has no name. */
   readonly name?: string;
+  /** `wall() - monotonic()` at the start. As in Node, it ignores later jumps. */
+  readonly timeOrigin: number;
   wall(): number;
   monotonic(): number;
   sleep(ms: number, callback: () => void): void;
@@ -99,6 +101,7 @@ function patchAll(): readonly Patch[] {
   const now = simulated(performance.now, (clock) => clock.monotonic());
   const timeout = simulated(AbortSignal.timeout, timeoutOn);
   made.push(patch(performance, 'now', now), patch(AbortSignal, 'timeout', timeout));
+  made.push(...patchTimeOrigin());
   made.push(patch(process, 'nextTick', catching(process.nextTick)));
   made.push(patch(globalThis, 'queueMicrotask', catching(queueMicrotask)));
   // Named imports of Node's modules are copies. This call updates them.
@@ -109,8 +112,8 @@ function patchAll(): readonly Patch[] {
 function unpatchAll(): void {
   for (const { owner, property, before, guard } of patches.toReversed()) {
     // Keep a function that has replaced the guard since, such as the fake of a test.
-    const isOurs = Object.getOwnPropertyDescriptor(owner, property)?.value === guard;
-    if (isOurs) Object.defineProperty(owner, property, before);
+    const found = Object.getOwnPropertyDescriptor(owner, property);
+    if ((found?.get ?? found?.value) === guard) Object.defineProperty(owner, property, before);
   }
   patches = [];
   syncBuiltinESMExports();
@@ -130,6 +133,17 @@ function patch(object: object, property: string, guard: Callable): Patch {
     configurable: true,
   });
   return { owner, property, before, guard };
+}
+
+/** A fake `performance` may lack the getter. */
+function patchTimeOrigin(): readonly Patch[] {
+  const property = 'timeOrigin';
+  if (!Reflect.has(performance, property)) return [];
+  const [owner, before] = ownPropertyOf(performance, property);
+  if (before.get === undefined) return [];
+  const guard = simulated(before.get, (clock) => clock.timeOrigin);
+  Object.defineProperty(owner, property, { get: guard });
+  return [{ owner, property, before, guard }];
 }
 
 function ownPropertyOf(object: object, property: string): readonly [object, PropertyDescriptor] {

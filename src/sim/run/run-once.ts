@@ -77,6 +77,7 @@ export async function runOnce(setup: RunSetup, scenario: Scenario): Promise<OneR
     return kernel.run(() => isOver || runState.failure !== null, sim.timeoutMs * 1_000);
   };
   const trueTime: Clock = {
+    timeOrigin: wallAtZeroMs,
     wall: () => wallAtZeroMs + runState.nowMs,
     monotonic: () => runState.nowMs,
     sleep: (ms, callback) => runState.later(ms, callback),

@@ -58,7 +58,7 @@ const shrinkRunsMax = 120;
  * `AbortSignal.timeout` follow the simulated clocks: a program's node, or true time in the
  * scenario. Other timers, sockets and random generators throw, and fail the run, so that the same
  * seed gives the same run. The run does not notice rare clocks, such as `Intl`, `os.uptime` and
- * `performance.timeOrigin`, or a reference that was taken before it.
+ * `performance.mark`, or a reference that was taken before it.
  *
  * Waiting takes no real time. Several simulations can run at the same time in one process.
  *

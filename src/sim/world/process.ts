@@ -36,6 +36,7 @@ export class Process implements Runtime, Actor {
   readonly storage: Storage | null;
   readonly watcher: StepWatcher;
   readonly hasUniqueIds: boolean;
+  readonly timeOrigin: number;
   /** No collector, because garbage collection differs from run to run. */
   readonly collector = null;
   readonly lonePeers = null;
@@ -47,6 +48,7 @@ export class Process implements Runtime, Actor {
 
   constructor(setup: ProcessSetup) {
     this.machine = setup.machine;
+    this.timeOrigin = this.wall() - this.monotonic();
     this.hasUniqueIds = setup.hasUniqueIds ?? false;
     this.watcher = {
       onStep: (core, step) => {
