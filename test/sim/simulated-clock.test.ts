@@ -2,8 +2,9 @@
 
 import { once } from 'node:events';
 import fs from 'node:fs';
+import { tmpdir } from 'node:os';
 import pino from 'pino';
-import { afterEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { runSim, type Sim, type SimNode } from '../../src/sim/index.ts';
 
 const zero = Date.UTC(2026, 0, 1);
@@ -182,6 +183,18 @@ describe('pino', () => {
       expect(times).toEqual(await logTwice(() => early ?? pino()));
     },
   );
+
+  test('writes to a file that was opened before the run', async () => {
+    const folder = fs.mkdtempSync(`${tmpdir()}/lockmesh-`);
+    onTestFinished(() => fs.rmSync(folder, { recursive: true }));
+    const file = pino.destination(`${folder}/log`);
+    await once(file, 'ready');
+    const times = await logTwice(() => pino(file));
+    file.end();
+    await once(file, 'close');
+    const lines = fs.readFileSync(`${folder}/log`, 'utf8').trim().split('\n');
+    expect(lines.map((line) => JSON.parse(line).time)).toEqual(times);
+  });
 
   test('writes isoTime to a stream', async () => {
     const times: number[] = [];

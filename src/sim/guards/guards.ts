@@ -160,7 +160,7 @@ function ownPropertyOf(object: object, property: string): readonly [object, Prop
 function guardOf(original: Callable, call: RefusedCall): Callable {
   return guardWith(original, {
     apply: function apply(target, self, args): unknown {
-      const isLog = call.label === 'fs.write' && (args[0] === 1 || args[0] === 2);
+      const isLog = call.label === 'fs.write' && isCallable(args.at(-1));
       if (isLog && runs.getStore() !== undefined) return writeAtOnce(args);
       refuseInRun(call, apply);
       return Reflect.apply(target, self, args);

@@ -13,7 +13,7 @@ export interface RefusedCall {
 /**
  * Simulated code used `process.hrtime`, or a real timer, random generator, socket, process or file.
  * The call is refused, because two runs of the same seed could differ. `Sync` calls for files are
- * allowed, and so are writes to stdout and stderr.
+ * allowed, and so is `fs.write`, which loggers use.
  */
 export class RealWorldError extends Error {
   override readonly name = 'RealWorldError';
