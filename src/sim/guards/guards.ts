@@ -101,8 +101,7 @@ function patchAll(): readonly Patch[] {
   const now = simulated(performance.now, (clock) => clock.monotonic());
   const timeout = simulated(AbortSignal.timeout, timeoutOn);
   made.push(patch(performance, 'now', now), patch(AbortSignal, 'timeout', timeout));
-  made.push(...patchTimeOrigin());
-  made.push(patch(process, 'nextTick', catching(process.nextTick)));
+  made.push(...patchTimeOrigin(), patchNextTick());
   made.push(patch(globalThis, 'queueMicrotask', catching(queueMicrotask)));
   // Named imports of Node's modules are copies. This call updates them.
   syncBuiltinESMExports();
@@ -133,6 +132,17 @@ function patch(object: object, property: string, guard: Callable): Patch {
     configurable: true,
   });
   return { owner, property, before, guard };
+}
+
+/** vitest swaps `nextTick` for each of its reports, so this guard outlives an assignment. */
+function patchNextTick(): Patch {
+  const made = patch(process, 'nextTick', catching(process.nextTick));
+  const get = (): Callable => catching(made.before.value);
+  const set = (value: Callable): void => {
+    made.before.value = originals.get(value) ?? value;
+  };
+  Object.defineProperty(process, 'nextTick', { get, set });
+  return { ...made, guard: get };
 }
 
 /** A fake `performance` may lack the getter. */
