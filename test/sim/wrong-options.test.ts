@@ -30,7 +30,7 @@ test.each([
   ['checkHistory', { budget: Number.NaN }, 'budget must be a number'],
   ['checkTrace', { clockSkew: '5' }, 'clockSkew must be 0 or more ms'],
   ['checkTrace', { without: 'tokens' }, 'without must be a list'],
-  ['checkTrace', { without: ['exclusive'] }, 'must be one of exclusion, tokens'],
+  ['checkTrace', { without: ['exclusive'] }, 'must be one of exclusion, told-first'],
   ['partition', { breaks: 'no' }, 'breaks must be true or false'],
   ['toJepsen', { model: 'mutx' }, 'model must be one of mutex, cas-register'],
   ['traceToMermaid', { last: 'all' }, 'last must be a number'],
