@@ -150,12 +150,12 @@ function keeps(what: string, [holder, waiter]: [string, string], fault: Row['run
     options,
     run: async (mesh) => {
       await mesh.tell(holder, 'take', 'x');
-      const waiting = mesh.tell(waiter, 'take', 'x');
+      mesh.post(waiter, 'take', 'x');
       await fault(mesh);
       await sleep(1.2 * mesh.lease);
       assert.deepEqual(await mesh.tell(holder, 'look'), { held: 1, aborted: 0 });
       await mesh.tell(holder, 'release');
-      await waiting;
+      await mesh.until(`${waiter} holds`, async () => (await mesh.tell(waiter, 'look')).held === 1);
     },
   };
 }
