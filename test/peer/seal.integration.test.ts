@@ -72,7 +72,7 @@ test.concurrent.each([
   expect(Buffer.concat(relay.seen).includes('invoice')).toBe(isReadable);
 });
 
-test.concurrent('a changed, repeated or reordered frame closes the link, which reopens', async () => {
+test.concurrent('a changed, repeated or reordered frame closes and reopens the link', async () => {
   const { voter, member, relay } = await meshThrough(exposedHost);
   const warnings = warningsOf(voter);
   const pass = relay.change;
