@@ -5,7 +5,10 @@ import { discoverySeeds, runSeed, storyOf, titleOf } from './scenario.ts';
 import { storiesOfDiscovery } from './stories-of-discovery.ts';
 
 const ofFixedVoters = Array.from({ length: 2_200 }, (_, at) => at + 1);
-const ofDiscovery = Array.from({ length: discoverySeeds.slots }, (_, at) => discoverySeeds.from + at);
+const ofDiscovery = Array.from(
+  { length: discoverySeeds.slots },
+  (_, at) => discoverySeeds.from + at,
+);
 const seeds = [...ofFixedVoters, ...ofDiscovery];
 
 const stories = [

@@ -158,7 +158,9 @@ class Replay {
     this.#model.granted.push(() => {
       this.#counts.grants += 1;
     });
-    const waived = ['exclusion', 'tokens'].filter((check) => options.without?.includes(check));
+    const waived = (['exclusion', 'tokens'] as const).filter((check) =>
+      options.without?.includes(check),
+    );
     this.#notReplayed = this.#events.filter(startsOtherCore).map(({ process }) => process);
     this.#startCheckers(waived, moreChecksOf(options));
   }
