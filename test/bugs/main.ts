@@ -99,8 +99,8 @@ function record(bug: Bug, seed: number): void {
   writeFileSync(seedsFile, `${JSON.stringify({ ...readSeeds(), [bug.name]: seed }, known, 2)}\n`);
 }
 
-function describe({ seed, others }: Finding): string {
-  if (seed === allTraces) return 'found';
+function describe({ seed, message, others }: Finding): string {
+  if (seed === allTraces) return `trace ${message}`;
   const lines = [seed === null ? 'NOT FOUND' : `seed ${seed}`];
   for (const other of others) {
     const alike = others.filter(({ check }) => check === other.check);

@@ -12,6 +12,8 @@ export type Run = (seed: number) => Promise<Failure | null>;
 export interface Finding {
   /** The seed that finds the bug, if one does. */
   readonly seed: number | null;
+  /** What the declared check said at that seed. */
+  readonly message?: string;
   /** The failures on the way that do not count. */
   readonly others: readonly (Failure & { readonly seed: number })[];
 }
@@ -34,7 +36,7 @@ export async function search(
     else if (failure.check !== check) others.push({ ...failure, seed });
     else {
       const anyway = await runs.withoutBug(seed).catch(noVerdict);
-      if (anyway === null) return { seed, others };
+      if (anyway === null) return { seed, message: failure.message, others };
       others.push({ ...anyway, seed, check: `${anyway.check} without the bug` });
     }
     if (others.length === othersMax) break;
