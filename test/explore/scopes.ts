@@ -259,7 +259,7 @@ export const releaseScopes: readonly Scope[] = [
   ...recordScopes,
 ];
 
-/** Too large for CI. Search them by name, as far as time and memory allow. */
+/** Too large for `.ci/run --all`. Search them by name, as far as time and memory allow. */
 export const largeScopes: readonly Scope[] = [
   scope('restart-voter-majority', { ...restart, victims: 'c' }),
   scope('lingering-restart', {

@@ -1,6 +1,6 @@
 /**
  * `main.js [--tarball] [NODE…]`: installs the package as users do, in a folder of its own
- * outside of this one, and uses it there, with the given Nodes or else with this. Takes what is
+ * outside of this one, and uses it there, with the given Nodes or the running one. Takes what is
  * committed, needs Git and the npm registry, and ends at the first thing that fails, with what it
  * printed. versions.ts tries other package managers, and other versions of the optional peers.
  *
