@@ -38,8 +38,8 @@ test('the lock stays held while a child outlives the command, and signals reach 
 });
 
 test('a message to a full stderr does not cost the lock', async () => {
-  const { env } = await startService(3_000);
-  const child = `trap 'echo ends early' TERM; sleep 5 && echo ends`;
+  const { env } = await startService(4_000);
+  const child = `trap 'echo ends early' TERM; sleep 6 && echo ends`;
   const line = `head -c 3000000 /dev/zero >&2 & (${child}) 2>&- &`;
   // Node gives its children sockets, which keep room for a short message. A shell makes a pipe.
   const script = '{ "$@" 2>&1 >&3 | cat >&2; } 3>&1';
