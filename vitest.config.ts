@@ -6,11 +6,12 @@ import { defineConfig, type ViteUserConfig } from 'vitest/config';
 const projects = Object.entries({
   // `.ci/run --all`: long searches, limits at their real size, and earlier releases.
   slow: /\.slow\.test/,
-  // `.ci/run`: whole programs, and the tests of the simulator itself and of the benchmark.
-  long: /\.long\.test|^test\/(bench\/|sim\/(?!schedules\/))/,
+  // `.ci/run`: whole programs, real sockets, the simulator itself and the benchmark.
+  long: /(\.long|(?<!create-peer)\.integration)\.test|^test\/(bench\/|sim\/(?!schedules\/))/,
   // `npm run check`: the docs, the lists of exports and the planted bugs fit the code.
   tidy: /^test\/(tidy|bugs)\b/,
   // `npm test`: the protocol, the peer, the tools, and the simulator's scenarios of the mesh.
+  // With create-peer, it also runs a mesh on real sockets.
   quick: /./,
 });
 
