@@ -1,5 +1,5 @@
 /**
- * Simulations in Node's own test runner; sim-vitest.long.test.ts runs it.
+ * Simulations in Node's own test runner; sim-vitest.slow.test.ts runs it.
  */
 
 import assert from 'node:assert/strict';
