@@ -36,7 +36,7 @@ A voter revokes a lock after half a lease, although the stealing peer would repo
   },
   {
     wrong: /^run 1100\n----\n\(nothing\)/m,
-    ...parseBug(`minority-of-votes-is-kept: check minority-of-votes-is-given-back, rules 13.21
+    ...parseBug(`minority-of-votes-is-kept: check minority-of-votes-is-given-back, rules 13.15
 A round that reaches too few voters keeps their votes, so two such rounds block a free lock.
 @ src/protocol/coordinator/coordinator.ts
 - aheadAt(reply) === 0
@@ -55,7 +55,7 @@ A vote that was lost with its link is not repeated if the round has been granted
 export const ofDiscovery: readonly TraceBug[] = [
   {
     wrong: /b founds/,
-    ...parseBug(`extra-addresses-are-not-asked: check extra-addresses, rules 13.5
+    ...parseBug(`extra-addresses-are-not-asked: check extra-addresses, rules 13.3
 One IPv4 record hides all IPv6 records, so a new instance founds a second mesh.
 @ src/protocol/discovery/discovery.ts
 - this.contacts.setExtra(input.extra ?? []);
@@ -63,7 +63,7 @@ One IPv4 record hides all IPv6 records, so a new instance founds a second mesh.
   },
   {
     wrong: /b founds/,
-    ...parseBug(`founder-ignores-an-obstacle: check obstacle, rules 13.6
+    ...parseBug(`founder-ignores-an-obstacle: check obstacle, rules 13.4
 A peer founds a mesh although other instances see another list.
 @ src/protocol/discovery/discovery.ts
 - address === undefined || this.#obstacle !== null
@@ -71,7 +71,7 @@ A peer founds a mesh although other instances see another list.
   },
   {
     wrong: /^hide a\nrun 1000\n----\n\(nothing\)/m,
-    ...parseBug(`hidden-voter-stays: check hidden-peer, rules 13.18
+    ...parseBug(`hidden-voter-stays: check hidden-peer, rules 13.13
 A voter that cannot restore its socket file goes on granting.
 @ src/protocol/discovery/discovery.ts
 - if (own.isHidden) this.#move
@@ -79,7 +79,7 @@ A voter that cannot restore its socket file goes on granting.
   },
   {
     wrong: /a joins[\s\S]*^show a/m,
-    ...parseBug(`hidden-peer-joins: check hidden-peer, rules 13.18
+    ...parseBug(`hidden-peer-joins: check hidden-peer, rules 13.13
 A peer without a socket file joins a mesh, and can hold locks that no founder waits for.
 @ src/protocol/discovery/discovery.ts
 - || this.#own.isHidden) return;

@@ -39,7 +39,7 @@ export const jobsWithoutVoter: DeployedStory = refounding(async (run, jobs) => {
   await run.pass(15);
 });
 
-/** The pause is so long that the voter resigns (rule 13.11). Either instance may found the mesh. */
+/** The pause is so long that the voter resigns (rule 13.9). Either instance may found the mesh. */
 export const jobsAfterPause: DeployedStory = refounding(async (run, jobs) => {
   const voter = run.pick('voter');
   await jobs.fire(voter, 1);

@@ -93,7 +93,7 @@ function clockAhead(isFounderCut: boolean): DeployedStory {
     const { deployment, service } = run;
     const [voter, founder] = [run.pick('voter'), run.pick('member')];
     if (isFounderCut) deployment.isolate([founder.id]);
-    // A single jump would count as a pause (rule 13.11).
+    // A single jump would count as a pause (rule 13.9).
     for (let count = 0; count < 15; count += 1) {
       await run.pass(2);
       voter.clock.jump(20_000);
@@ -113,7 +113,7 @@ function clockAhead(isFounderCut: boolean): DeployedStory {
   return { warm: 2, play };
 }
 
-/** A member keeps its links, but its votes are never fresh (rules 5.10, 13.21). */
+/** A member keeps its links, but its votes are never fresh (rules 5.10, 13.15). */
 async function slowMember(run: DeployedRun): Promise<void> {
   const { deployment, sim } = run;
   const slow = run.pick('member');

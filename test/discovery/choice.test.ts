@@ -1,4 +1,4 @@
-/** The choice of voters (rules 13.13 to 13.15, 13.20), and the wait of a closing peer (13.16). */
+/** The choice of voters (rules 13.10, 13.14), and the wait of a closing peer (13.12). */
 
 import { describe, expect, test } from 'vitest';
 import { chooseTarget, dependsOnOneZone } from '../../src/protocol/discovery/choice.ts';

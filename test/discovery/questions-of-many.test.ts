@@ -1,4 +1,4 @@
-/** Many peers without a quorum open few connections, also if none can found (rule 13.19). */
+/** Many peers without a quorum open few connections, also if none can found (rule 13.4). */
 
 import { expect, test } from 'vitest';
 import { Discovery } from '../../src/protocol/discovery/discovery.ts';

@@ -49,7 +49,7 @@ test.each(['files', 'folder'])('a lock stays held if a cleaner deletes the %s', 
   await expectOneMesh([holder, other, late]);
   expect(await late.peer.tryAcquire('x')).toBeNull();
   expect([lock.held, foundedAt(late)]).toEqual([true, founded]);
-  // A member restores its file only once a second (rule 13.18).
+  // A member restores its file only once a second (rule 13.13).
   const missing = () => names.filter((name) => !existsSync(join(discover, name)));
   await expect.poll(missing, { timeout: 10_000 }).toEqual([]);
 });

@@ -1,4 +1,4 @@
-/** The socket files of a folder (rule 13.18), below the peer. */
+/** The socket files of a folder (rule 13.13), below the peer. */
 
 import fs, {
   chmodSync,

@@ -56,7 +56,7 @@ export interface Setting {
   readonly isDurable: boolean;
   /** Whether the options of each peer are its wish (section 16). */
   readonly hasFixedIds: boolean;
-  /** Whether waiting claims outlast a missing quorum (rule 13.21). */
+  /** Whether waiting claims outlast a missing quorum (rule 13.15). */
   readonly hasDiscovery: boolean;
   /** The number given to a name, or the other one. */
   readonly count: (name: string, otherwise: number) => number;

@@ -114,7 +114,7 @@ function checkMembership(identity: PeerIdentity, admission: Admission): Objectio
   const { id: peer, wantsToVote } = identity;
   const { voters } = mesh;
   const { members } = mesh.options;
-  // Two founded meshes may have the same voters and options (rule 13.12).
+  // Two founded meshes may have the same voters and options (rule 13.9).
   if (identity.founded !== mesh.founded || mesh.founded === 0) {
     const hasFixed = identity.founded === undefined || mesh.founded === undefined;
     const why = hasFixed ? 'only one of them has the option discover' : 'a new mesh is forming';

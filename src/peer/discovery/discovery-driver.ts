@@ -161,7 +161,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
     this.onNews();
   }
 
-  /** Resolves once the mesh needs this peer no more, or has had its time (rule 13.16). */
+  /** Resolves once the mesh needs this peer no more, or has had its time (rule 13.12). */
   handOver(): Promise<void> {
     if (this.#state === 'new' || this.#state === 'closed') return Promise.resolve();
     this.#phase = 'leaving';
@@ -274,7 +274,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
     }
   }
 
-  /** The clock of the new core passes all tokens that this peer has heard of (rule 13.10). */
+  /** The clock of the new core passes all tokens that this peer has heard of (rule 13.7). */
   #moveTo(mesh: FoundedMesh | null, clock: Stamp, survivors?: readonly PeerId[]): void {
     const core = this.#setup.core();
     this.#foundedAt = mesh?.foundedAt ?? null;

@@ -1,6 +1,6 @@
 /**
  * Carries the reports of founding. They have their own connections, because peers of different
- * meshes do not link (rule 13.12). A connection stays open while questions come.
+ * meshes do not link (rule 13.9). A connection stays open while questions come.
  */
 
 import type { Report, Result } from '../../protocol/discovery/report.ts';

@@ -1,6 +1,6 @@
 /**
  * Knows the linked peers by their notes. It proposes the voters that the core's policy chooses,
- * and holds a closing peer back until its vote has moved (rules 13.13 to 13.16).
+ * and holds a closing peer back until its vote has moved (rules 13.10, 13.12).
  */
 
 import {
@@ -164,7 +164,7 @@ export class Roster {
     return { self: own.id, configuration, voters, members };
   }
 
-  /** Rule 13.15. What is known from before the epoch may be from a time when both were members. */
+  /** Rule 13.10. What is known from before the epoch may be from a time when both were members. */
   #linkOf(link: LinkStatus | undefined, now: number): Voter['link'] {
     if (link?.state !== 'down') return link?.state ?? 'down';
     const { atMs } = this.#epoch;

@@ -104,7 +104,7 @@ export class DriverSupervisor implements Core {
     const isFounder = state?.configuration.voters.includes(this.#context.options.id) ?? false;
     const kept = state === null ? undefined : { state, promised: 0, isBound: false };
     this.#restart(this.driver.incarnation, null, { kept, entry: { clock, isFounder, survivors } });
-    // A founder must report its quorum before it answers another founder (rule 13.9).
+    // A founder must report its quorum before it answers another founder (rule 13.4).
     this.driver.tell({ type: 'wake' });
   }
 

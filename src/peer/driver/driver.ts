@@ -458,7 +458,7 @@ export class Driver implements WatchedCore {
     return !this.#hasEnded && this.#context.discovery?.hasSlept() !== true;
   }
 
-  /** After a long pause, discovery ends this driver before it can grant a lock (rule 13.11). */
+  /** After a long pause, discovery ends this driver before it can grant a lock (rule 13.9). */
   #isRunning(): boolean {
     if (!this.#hasEnded) this.#context.discovery?.checkPause();
     return !this.#hasEnded;

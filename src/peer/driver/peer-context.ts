@@ -47,7 +47,7 @@ export interface DiscoveryHooks {
   onNews(): void;
   /** Whether the next `checkPause` replaces the core. */
   hasSlept(): boolean;
-  /** Comes before each use of the core, and replaces the core after a long pause (rule 13.11). */
+  /** Comes before each use of the core, and replaces the core after a long pause (rule 13.9). */
   checkPause(): void;
 }
 

@@ -78,7 +78,7 @@ export class Proposals {
    */
   async propose(change: MeshChange): Promise<MeshState> {
     const { life, mesh, options } = this.#context;
-    // With discovery, a closing voter proposes its successor (rule 13.16).
+    // With discovery, a closing voter proposes its successor (rule 13.12).
     const isOpen = life.state === 'open' || (options.discovery !== null && life.state !== 'closed');
     if (!isOpen) throw life.closedError('Cannot change the mesh');
     const configuration = resolveChange(change, mesh.options, options);

@@ -28,7 +28,7 @@ export interface Greeting {
   readonly role?: Role | undefined;
   /** Whether the sender sees neither TLS nor loopback. Absent in version 2, which cannot seal. */
   readonly isExposed?: boolean | undefined;
-  /** Only with `discover`: the origin of the sender's mesh, or 0 without a mesh (rule 13.12). */
+  /** Only with `discover`: the origin of the sender's mesh, or 0 without a mesh (rule 13.9). */
   readonly founded?: number | undefined;
 }
 

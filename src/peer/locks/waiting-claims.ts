@@ -99,7 +99,7 @@ export class WaitingClaims implements Asker {
     const { core, options } = this.#setup;
     const claim = this.all.get(id);
     const goesOn = options.discovery !== null && claim?.call.request.patience === 'wait';
-    // The new round waits behind the claims of other peers (rule 13.21).
+    // The new round waits behind the claims of other peers (rule 13.15).
     if (goesOn && failure.reason === 'no-quorum') {
       return this.#ask(id, claim, core.driver.time.now - claim.askedAt);
     }
@@ -164,7 +164,7 @@ export class WaitingClaims implements Asker {
     const { now } = core.driver.time;
     for (const [id, claim] of [...this.all]) {
       const { call, askedAt } = claim;
-      // A peer with discover learns the options in force only when it joins (rule 13.20).
+      // A peer with discover learns the options in force only when it joins (rule 13.14).
       const isSteal = call.request.patience === 'steal';
       const why = isSteal ? whyNotStolen(call.request, mesh.allowsSteal) : null;
       if (why !== null) call.abort(new TypeError(`Cannot acquire: ${why}`));

@@ -16,7 +16,7 @@ export interface ResolvedDiscovery {
   readonly source: Source;
   readonly delayMs: number;
   readonly zone: string;
-  /** The mesh options for which the peer asks for the value in force (rule 13.20). */
+  /** The mesh options for which the peer asks for the value in force (rule 13.14). */
   readonly keeps?: Readonly<Record<'allowSteal' | 'lease' | 'maxClockDrift', boolean>>;
 }
 
@@ -29,7 +29,7 @@ export interface Identity {
 /** CoreDNS and NodeLocal DNS may cache for as long, so the lease is the only margin. */
 const defaultDelayMs = 30_000;
 
-/** A running peer restores its deleted socket file within this time (rule 13.18). */
+/** A running peer restores its deleted socket file within this time (rule 13.13). */
 const folderDelayMs = 250;
 
 /** Why `discover` excludes each of these options. */

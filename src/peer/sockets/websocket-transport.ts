@@ -42,7 +42,7 @@ export interface WebSocketTransportOptions {
   readonly limits?: Partial<WebSocketLimits>;
 }
 
-/** The socket files of a folder (rule 13.18). */
+/** The socket files of a folder (rule 13.13). */
 export interface SocketFiles {
   /** @param open starts a listener at a path */
   listen(open: (path: string) => Promise<Listener>): Promise<Listener>;

@@ -1,4 +1,4 @@
-/** Lists the instances behind a DNS name (rules 13.3 and 13.6). */
+/** Lists the instances behind a DNS name (rules 13.3, 13.4). */
 
 import type { LookupAddress } from 'node:dns';
 import { readFileSync } from 'node:fs';
@@ -47,7 +47,7 @@ export async function checkName({ name, port }: DnsName): Promise<void> {
   if (fault) throw new ConfigError(`Cannot create peer: ${fault}`, { field: 'discover' });
 }
 
-/** musl returns at most 48 addresses, and Route 53 returns 8. So peers share lists (rule 13.5). */
+/** musl returns at most 48 addresses, and Route 53 returns 8. So peers share lists (rule 13.3). */
 export async function listName({ name, port }: DnsName): Promise<SourceAnswer> {
   const answer = await within(answerMsMax, lookUp(name));
   if (answer === late) {

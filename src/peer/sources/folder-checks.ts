@@ -1,4 +1,4 @@
-/** Decides whether a folder can hold the socket files of a mesh (rule 13.18). */
+/** Decides whether a folder can hold the socket files of a mesh (rule 13.13). */
 
 import { mkdirSync, statfsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';

@@ -1,6 +1,6 @@
 /**
  * Notices that one path stands for several folders, each of which would get its own mesh (rule
- * 13.18). Only Linux shows this, in /proc.
+ * 13.13). Only Linux shows this, in /proc.
  */
 
 import { readFileSync, realpathSync } from 'node:fs';

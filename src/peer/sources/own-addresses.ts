@@ -1,6 +1,6 @@
 /**
  * Finds a peer in a list. A listed address proves that others can find the peer only if no other
- * machine has that address too (rule 13.6).
+ * machine has that address too (rule 13.4).
  */
 
 import { isIPv4 } from 'node:net';

@@ -1,5 +1,5 @@
 /**
- * A folder in which each peer listens on its own socket file (rule 13.18). A peer's address is the
+ * A folder in which each peer listens on its own socket file (rule 13.13). A peer's address is the
  * name of its file. All file calls are synchronous: they are short on a local disk, and a busy
  * thread pool must not delay the return of a deleted file.
  */

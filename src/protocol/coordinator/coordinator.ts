@@ -266,7 +266,7 @@ export class Coordinator {
       const number = this.rounds.unanswered.firstOverdue(this.#context.at.listened);
       const round = number === undefined ? undefined : this.rounds.get(number);
       if (round === undefined) break;
-      // Discovery brings a quorum back. Until then, no vote may block others (rule 13.21).
+      // Discovery brings a quorum back. Until then, no vote may block others (rule 13.15).
       if (this.#context.options.discovery && round.patience !== 'try') {
         this.rounds.unanswered.delete(round.number);
         if (this.#wastesVotes(round)) stuck.push(this.claims.of(round));

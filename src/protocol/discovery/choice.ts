@@ -1,4 +1,4 @@
-/** Chooses the voters of a mesh with `discover`, and its options (rules 13.13 to 13.15, 13.20). */
+/** Chooses the voters of a mesh with `discover`, and its options (rules 13.10, 13.14). */
 
 import type { Configuration } from '../model/configuration.ts';
 import type { PeerId } from '../model/ids.ts';
@@ -7,7 +7,7 @@ import { byAge, type Note, type Wish } from './report.ts';
 /** A voter in force, as one voter sees it. */
 export interface Voter {
   readonly id: PeerId;
-  /** `gone`: it has been silent for a lease, or has ended, or has left this mesh (rule 13.15). */
+  /** `gone`: it has been silent for a lease, or has ended, or has left this mesh (rule 13.10). */
   readonly link: 'up' | 'down' | 'gone';
   /** Its latest note; `null` if none has come. */
   readonly note: Note | null;

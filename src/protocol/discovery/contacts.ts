@@ -1,4 +1,4 @@
-/** The addresses that a peer knows, with the latest result of each (rule 13.5). */
+/** The addresses that a peer knows, with the latest result of each (rule 13.3). */
 
 import type { Report, Result } from './report.ts';
 

@@ -1,5 +1,5 @@
 /**
- * Limits the new connections of a peer that looks for a mesh (rule 13.19). Hundreds of peers may
+ * Limits the new connections of a peer that looks for a mesh (rule 13.4). Hundreds of peers may
  * start at once on one machine. If each dialled several addresses, all dials would time out.
  */
 

@@ -18,7 +18,7 @@ import { Membership } from './membership.ts';
 import { byAge, type Report, type Result, votersIn, type Wait } from './report.ts';
 import type { DiscoveryInput, DiscoveryOptions, DiscoveryOutput, Standing } from './standing.ts';
 
-/** From one look-up or question to the next (rules 13.3, 13.4). */
+/** From one look-up or question to the next (rule 13.3). */
 const pollMs = 1_000;
 
 /** The same in a folder without a quorum, and for a peer that a founder waits for. */
@@ -27,7 +27,7 @@ const quickPollMs = 100;
 /** The peers of a folder share their processors, so each of them slows the poll down. */
 const pollMsPerPeer = 20;
 
-/** For how long discovery may fail before the wait of rule 13.7 begins again: one slow look-up. */
+/** For how long discovery may fail before the wait of rule 13.5 begins again: one slow look-up. */
 const blindMs = 8_000;
 
 export class Discovery {
@@ -77,7 +77,7 @@ export class Discovery {
     this.#outputs = [];
     this.#meshLeaseMs = this.#meshLeaseOf(own);
     if (hasSlept) this.#move(this.#membership.resign(own, 'pause'));
-    // No founder can find a hidden peer, so none would wait for its locks (rule 13.18).
+    // No founder can find a hidden peer, so none would wait for its locks (rule 13.13).
     if (own.isHidden) this.#move(this.#membership.resign(this.#own, 'hidden'));
     if (before.hasQuorum || own.hasQuorum || own.now - before.now > freshMs) this.#restartWait();
     if (this.#isPolling && !wasPolling) this.#forgetAll();
@@ -89,7 +89,7 @@ export class Discovery {
     return this.#outputs;
   }
 
-  /** Whether the platform may have replaced this peer since its last step (rule 13.11). */
+  /** Whether the platform may have replaced this peer since its last step (rule 13.9). */
   hasSlept(now: number, wall: number): boolean {
     const own = this.#own;
     // The state of a mesh that the last step has founded comes only with the next step.
@@ -157,7 +157,7 @@ export class Discovery {
     contact.report = null;
     contact.result = { ...result, serial: question.serial, since };
     if (result.kind === 'answers') this.#hear(result.report, contact.address);
-    // The address may have left the list since. Its peer may have passed a vote on (rule 13.7).
+    // The address may have left the list since. Its peer may have passed a vote on (rule 13.5).
     if (result.kind === 'silent' && question.wasListed) this.#restartWait();
   }
 
@@ -181,7 +181,7 @@ export class Discovery {
     if (this.contacts.forgetOld(now, addresses)) this.#restartWait();
     const others = this.contacts.all.filter(({ address }) => !addresses.includes(address));
     if (hasQuorum) this.wait = this.#listFault ?? this.#obstacle;
-    // A voter asks each address outside its mesh (rule 13.4).
+    // A voter asks each address outside its mesh (rule 13.3).
     const unlinked = (): Contact[] => others.filter((contact) => !this.#isLinked(contact));
     this.#ask(hasQuorum ? unlinked() : this.#seek(others));
     if (this.#isDue(this.#lookUp.askedAt + this.#lookUpMs)) this.#lookUpList();
@@ -194,7 +194,7 @@ export class Discovery {
     return this.contacts.isExtra(contact, now) && linkedIds.has(contact.report?.id ?? '');
   }
 
-  /** Follows another peer, or tries to found (rule 13.19). @returns whom to ask */
+  /** Follows another peer, or tries to found (rule 13.4). @returns whom to ask */
   #seek(contacts: readonly Contact[]): readonly Contact[] {
     if (this.#own.isHidden) {
       this.wait = this.#listFault ?? { code: 'asking' };
@@ -221,13 +221,13 @@ export class Discovery {
     return this.#isDue(only.heardAt + 1.5 * this.#pollMs) ? [only] : [];
   }
 
-  /** A firewall may drop all IPv6, so a founder awaits an extra address only once (rule 13.5). */
+  /** A firewall may drop all IPv6, so a founder awaits an extra address only once (rule 13.3). */
   #isVacant(contact: Contact): boolean {
     const hasNoPeer = contact.result !== null && contact.report === null;
     return hasNoPeer && this.contacts.isExtra(contact, this.#own.now);
   }
 
-  /** A peer that has announced a founding comes first, then the oldest (rule 13.9). */
+  /** A peer that has announced a founding comes first, then the oldest (rule 13.4). */
   #firstInLine(contacts: readonly Contact[]): Contact | undefined {
     let best: Pick<Report, 'id' | 'startedAt' | 'isFounding'> = {
       ...this.#options,
@@ -250,7 +250,7 @@ export class Discovery {
     const address = this.#listedAddress;
     // One failed look-up must not end a founding, or a source that fails often would allow none.
     const isStale = this.#listFault !== null && now - this.#answeredAt > freshMs;
-    // Other founders must be able to find this mesh (rule 13.6).
+    // Other founders must be able to find this mesh (rule 13.4).
     if (address === undefined || this.#obstacle !== null || this.#listSerial === 0 || isStale) {
       this.#founding.withdraw();
       return this.#whyUnlisted();
@@ -395,7 +395,7 @@ function survivorsAmong(contacts: readonly Contact[], now: number): PeerId[] {
   return [...new Set(reports.filter(({ clock }) => clock !== noStamp).map(({ id }) => id))];
 }
 
-/** A silent peer may still grant locks (rule 13.7). */
+/** A silent peer may still grant locks (rule 13.5). */
 function silenceAmong(contacts: readonly Contact[], now: number): Wait | null {
   for (const contact of contacts) {
     const { address, result } = contact;

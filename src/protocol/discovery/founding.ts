@@ -1,5 +1,5 @@
 /**
- * Decides when a peer may open a new mesh (rules 13.7 to 13.10).
+ * Decides when a peer may open a new mesh (rules 13.5, 13.7).
  *
  *     waits for discoveryDelay ─▶ announces ─▶ all have resigned ─▶ waits for a lease ─▶ opens
  *        ▲──────── a silent address, a quorum, a pause, or an older founder ────────┘
@@ -58,7 +58,7 @@ export class Founding {
     return this.#attempt !== null;
   }
 
-  /** Begins the wait for `discoveryDelay` again (rule 13.7). */
+  /** Begins the wait for `discoveryDelay` again (rule 13.5). */
   restart(now: number, serial: number): void {
     this.#calmAt = now;
     this.#sinceSerial = serial;
@@ -112,7 +112,7 @@ export class Founding {
     const haveResigned = contacts.every((it) => this.hasResigned(it));
     if (haveResigned) attempt.resignedAt ??= now;
     if (attempt.resignedAt === null) return waitUntil('old-locks', now + attempt.leaseMs, now);
-    // A peer that is not listed may hold locks until its lease ends (rule 13.8).
+    // A peer that is not listed may hold locks until its lease ends (rule 13.7).
     const opensAt = attempt.resignedAt + (this.#options.isExact ? 0 : attempt.leaseMs);
     if (now < opensAt) return waitUntil('old-locks', opensAt, now);
     if (!haveResigned || contacts.some(this.#isRival)) return asking;
@@ -122,7 +122,7 @@ export class Founding {
     return { step: 'open', clock: attempt.clock };
   }
 
-  /** A firewall may refuse connections to running peers. A socket file cannot (rule 13.7). */
+  /** A firewall may refuse connections to running peers. A socket file cannot (rule 13.8). */
   #refusalIn({ contacts, now }: Survey): Wait | null {
     if (this.#options.isExact) return null;
     const others = contacts.filter((it) => isListed(it, now));
@@ -131,7 +131,7 @@ export class Founding {
     return 2 * refusing < listed ? null : { code: 'refusing-addresses', refusing, listed };
   }
 
-  /** Each founder announces before it asks, so one of two founders sees the other (rule 13.9). */
+  /** Each founder announces before it asks, so one of two founders sees the other (rule 13.4). */
   readonly #isRival = ({ result }: Contact): boolean =>
     result?.kind === 'answers' && result.report.isFounding && result.report.id !== this.#options.id;
 }

@@ -1,4 +1,4 @@
-/** Decides when a closing peer may end its links (rule 13.16). */
+/** Decides when a closing peer may end its links (rule 13.12). */
 
 import type { Configuration, MeshState } from '../model/configuration.ts';
 import type { PeerId } from '../model/ids.ts';

@@ -1,4 +1,4 @@
-/** Decides when a peer leaves its mesh, and which mesh it joins (rules 13.1, 13.3, 13.8, 13.12). */
+/** Decides when a peer leaves its mesh, and which mesh it joins (rules 13.1, 13.3, 13.7, 13.9). */
 
 import { compareStates, type MeshState } from '../model/configuration.ts';
 import type { PeerId } from '../model/ids.ts';
@@ -19,7 +19,7 @@ export class Membership {
 
   /** What the peer must do about the report of another peer. */
   hear({ clock, hasQuorum, isFounding, mesh }: Report, own: Standing): DiscoveryOutput[] {
-    // A holder keeps its locks until their deadlines. The founder waits for that (rule 13.8).
+    // A holder keeps its locks until their deadlines. The founder waits for that (rule 13.7).
     const isFree = !own.hasQuorum && !own.holdsLocks;
     if (isFounding && isFree) return this.resign(own, 'founding');
     if (!hasQuorum || mesh === null) return [];

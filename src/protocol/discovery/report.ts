@@ -20,7 +20,7 @@ export interface Note extends Instance {
   readonly wish: Wish;
   /** A peer drains from the call of `close()`, and leaves once its work has ended. */
   readonly phase: 'open' | 'draining' | 'leaving';
-  /** Whether the sender knows that the receiver closes, and has no vote for it (rule 13.16). */
+  /** Whether the sender knows that the receiver closes, and has no vote for it (rule 13.12). */
   readonly dismisses: boolean;
 }
 
@@ -34,16 +34,16 @@ export interface FoundedMesh {
 export interface Report extends Instance {
   readonly mesh: FoundedMesh | null;
   readonly hasQuorum: boolean;
-  /** At least every token that this peer knows (rule 13.10). */
+  /** At least every token that this peer knows (rule 13.7). */
   readonly clock: Stamp;
   /** The longest lease of its options and of its last mesh. */
   readonly leaseMs: number;
-  /** Whether younger peers may leave the founding to this peer (rule 13.19). */
+  /** Whether younger peers may leave the founding to this peer (rule 13.4). */
   readonly leads: boolean;
-  /** Whether it has announced a founding (rule 13.9). */
+  /** Whether it has announced a founding (rule 13.4). */
   readonly isFounding: boolean;
   readonly wait: Wait | null;
-  /** Its latest answer from discovery, while it has no quorum (rule 13.5). */
+  /** Its latest answer from discovery, while it has no quorum (rule 13.3). */
   readonly list: readonly string[];
 }
 

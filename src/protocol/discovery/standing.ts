@@ -9,7 +9,7 @@ export interface DiscoveryOptions {
   readonly delayMs: number;
   /** The option `lease`. */
   readonly leaseMs: number;
-  /** Whether the list has every peer at once, as a folder has (rule 13.18). */
+  /** Whether the list has every peer at once, as a folder has (rule 13.13). */
   readonly isExact: boolean;
 }
 
@@ -20,7 +20,7 @@ export interface Standing {
   readonly wall: number;
   /** Where the peer accepts connections. Empty while its port is in use. */
   readonly addresses: readonly string[];
-  /** Whether its socket file is gone, and cannot be restored (rule 13.18). */
+  /** Whether its socket file is gone, and cannot be restored (rule 13.13). */
   readonly isHidden: boolean;
   readonly mesh: FoundedMesh | null;
   readonly hasQuorum: boolean;
@@ -35,9 +35,9 @@ export interface Standing {
 /** One answer of discovery. */
 export interface Answer {
   readonly list: readonly string[];
-  /** These addresses are asked too, but count only if a peer answers there (rule 13.5). */
+  /** These addresses are asked too, but count only if a peer answers there (rule 13.3). */
   readonly extra?: readonly string[] | undefined;
-  /** Why this peer must not found a mesh from this list, and the cure (rule 13.6). */
+  /** Why this peer must not found a mesh from this list, and the cure (rule 13.4). */
   readonly obstacle?: string | undefined;
 }
 

@@ -24,7 +24,7 @@ export interface NodeOptions extends MeshOptions {
   readonly fixedIds?: FixedIdsOptions;
   /** What the last core of this process knew, or what its state file has (rules 12.16, 16.9). */
   readonly kept?: AgreementState;
-  /** Set with `discover`. Repeat a `wait` claim if it fails with `no-quorum` (rule 13.21). */
+  /** Set with `discover`. Repeat a `wait` claim if it fails with `no-quorum` (rule 13.15). */
   readonly discovery?: DiscoveryStart;
   readonly limits: Limits;
 }
@@ -38,7 +38,7 @@ export interface FixedIdsOptions {
 
 /** How a core enters the mesh of `kept`. */
 export interface DiscoveryStart {
-  /** The hybrid clock starts at least here (rule 13.10). */
+  /** The hybrid clock starts at least here (rule 13.7). */
   readonly clock: Stamp;
   /** Whether this core opens the mesh. It has forgotten no vote, so it needs no recovery. */
   readonly isFounder: boolean;

@@ -21,14 +21,14 @@ export class ToldFirst extends Checker {
    * because the application sees no claim id.
    */
   readonly #pending = new Map<Host, Map<Stamp, Claim>>();
-  /** Losses of this turn that a resigning peer has reported before its core (rule 13.11). */
+  /** Losses of this turn that a resigning peer has reported before its core (rule 13.9). */
   readonly #notifiedEarly = new Set<Stamp>();
 
   watch(model: MeshModel): void {
     model.granted.push((claim) => this.#onGranted(claim));
     model.lost.push((claim) => {
       const { peer } = claim.core.host;
-      // A peer that waits for its hand-over has taken all locks back already (rule 13.16).
+      // A peer that waits for its hand-over has taken all locks back already (rule 13.12).
       const handsOver =
         claim.core.origin !== null && peer && peerParts.get(peer)?.life.state === 'closing';
       if (peer !== null && !handsOver) this.#expect(claim);

@@ -123,7 +123,7 @@ export class Discovery {
       },
       dial: (url) => {
         const to = url.slice('ws://'.length);
-        // A file that refuses is deleted (rule 13.18).
+        // A file that refuses is deleted (rule 13.13).
         if (this.#files.get(to)?.isAlive === false) this.#files.delete(to);
         // The worst cluster IP has session affinity, and leads each peer to itself.
         return inner.dial(to === clusterAddress ? `ws://${address}` : url);

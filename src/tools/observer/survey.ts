@@ -56,7 +56,7 @@ export class Survey {
     return error ?? sightings.sort((one, other) => one.address.localeCompare(other.address));
   }
 
-  /** An extra address counts only if a peer answers there that the list lacks (rule 13.5). */
+  /** An extra address counts only if a peer answers there that the list lacks (rule 13.3). */
   #counts({ address, answer }: Sighting): boolean {
     const { list } = this.answer;
     if (list.includes(address)) return true;

@@ -21,7 +21,7 @@ import {
 } from './recovery-facts.ts';
 
 export class RecoveryWait extends Checker {
-  /** The first core of each founded mesh. It has forgotten no vote (rule 13.8). */
+  /** The first core of each founded mesh. It has forgotten no vote (rule 13.7). */
   readonly #founders = new Map<number, CoreView>();
   /** The last step in which a core could leave recovery. A member leaves unseen: Infinity. */
   readonly #mayLeaveIn = new WeakMap<CoreView, number>();

@@ -1,4 +1,4 @@
-/** Peers with `discover` whose rounds have only a minority of votes (rule 13.21). */
+/** Peers with `discover` whose rounds have only a minority of votes (rule 13.15). */
 
 import { expect, test } from 'vitest';
 import type { Sim, SimNode } from '../../../src/sim/index.ts';

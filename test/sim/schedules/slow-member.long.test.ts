@@ -1,4 +1,4 @@
-/** A member with `discover` whose round trips are too slow for fresh votes (rules 5.10, 13.21). */
+/** A member with `discover` whose round trips are too slow for fresh votes (rules 5.10, 13.15). */
 
 import { expect, test } from 'vitest';
 import type { Sim, SimNode } from '../../../src/sim/index.ts';
