@@ -91,6 +91,9 @@ function parse<T extends Instance & Sender>(
   return { ...message, address: `${remote.replace(/:\d+$/, '')}:${message.port}` };
 }
 
+/** For a field that older peers do not send. */
+const optional = <T>(shape: Shape<T>) => anyOf<T | undefined>(oneOf(undefined), shape);
+
 const isCount = (value: unknown): value is number => isAmount(value) && Number.isInteger(value);
 const isStamp = (value: unknown): value is Stamp => isCount(value);
 const isLease = (value: unknown): value is number => isCount(value) && within(100, 3.6e6)(value);
@@ -140,11 +143,26 @@ const isState = objectOf<Omit<MeshState, 'foundedAt' | 'decidedAt'>>({
 
 const isWait = anyOf<Wait>(
   objectOf({ code: oneOf('asking', 'port-in-use') }),
-  objectOf({ code: oneOf('not-listed'), obstacle: anyOf(oneOf(undefined), isText) }),
+  objectOf({
+    code: oneOf('not-listed'),
+    obstacle: optional(isText),
+    twin: optional(objectOf({ id: isPeerId, address: isAddress })),
+  }),
   objectOf({ code: oneOf('no-list', 'joining'), detail: isText }),
   objectOf({ code: oneOf('discovery-delay', 'old-locks'), leftMs: isAmount }),
-  objectOf({ code: oneOf('refusing-addresses'), refusing: isCount, listed: isCount }),
-  objectOf({ code: oneOf('silent-address'), address: isAddress, forMs: isAmount, detail: isText }),
+  objectOf({
+    code: oneOf('refusing-addresses'),
+    refusing: isCount,
+    listed: isCount,
+    addresses: optional(listOf(isAddress)),
+  }),
+  objectOf({
+    code: oneOf('silent-address'),
+    address: isAddress,
+    forMs: isAmount,
+    detail: isText,
+    cause: optional(isText),
+  }),
 );
 
 const isReport = objectOf<SentReport>({

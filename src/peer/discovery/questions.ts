@@ -58,7 +58,7 @@ export class Questions {
           this.#host.onMismatch(address, error.message);
         }
         const isFinal = error.code !== 'closed' || dials === dialsMax || this.#isClosed;
-        if (isFinal) return { kind: 'silent', detail: error.message };
+        if (isFinal) return { kind: 'silent', detail: error.message, cause: error.code };
       }
     }
   }

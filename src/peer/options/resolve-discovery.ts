@@ -16,6 +16,8 @@ export interface ResolvedDiscovery {
   readonly source: Source;
   readonly delayMs: number;
   readonly zone: string;
+  /** Where other peers reach this peer, if no interface has that address (rule 13.2). */
+  readonly advertise?: string | undefined;
   /** The mesh options for which the peer asks for the value in force (rule 13.14). */
   readonly keeps?: Readonly<Record<'allowSteal' | 'lease' | 'maxClockDrift', boolean>>;
 }

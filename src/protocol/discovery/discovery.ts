@@ -401,7 +401,7 @@ function silenceAmong(contacts: readonly Contact[], now: number): Wait | null {
     const { address, result } = contact;
     if (result?.kind !== 'silent' || !isListed(contact, now)) continue;
     const forMs = Math.round(now - result.since);
-    return { code: 'silent-address', address, forMs, detail: result.detail };
+    return { code: 'silent-address', address, forMs, detail: result.detail, cause: result.cause };
   }
   return null;
 }

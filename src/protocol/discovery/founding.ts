@@ -128,7 +128,12 @@ export class Founding {
     const others = contacts.filter((it) => isListed(it, now));
     const refusing = others.filter(({ result }) => result?.kind === 'refuses').length;
     const listed = others.length + 1;
-    return 2 * refusing < listed ? null : { code: 'refusing-addresses', refusing, listed };
+    const addresses = others
+      .flatMap((it) => (it.result?.kind === 'refuses' ? it.address : []))
+      .slice(0, 3);
+    return 2 * refusing < listed
+      ? null
+      : { code: 'refusing-addresses', refusing, listed, addresses };
   }
 
   /** Each founder announces before it asks, so one of two founders sees the other (rule 13.4). */

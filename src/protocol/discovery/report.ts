@@ -47,25 +47,39 @@ export interface Report extends Instance {
   readonly list: readonly string[];
 }
 
-/** Why a peer has no quorum yet. */
+/** Why a peer has no quorum yet. Older peers know only these codes, and omit optional fields. */
 export type Wait =
   | { readonly code: 'asking' | 'port-in-use' }
-  | { readonly code: 'not-listed'; readonly obstacle?: string | undefined }
+  | {
+      readonly code: 'not-listed';
+      readonly obstacle?: string | undefined;
+      /** Another peer that answers at the address in `advertise`. */
+      readonly twin?: { readonly id: string; readonly address: string } | undefined;
+    }
   | { readonly code: 'no-list' | 'joining'; readonly detail: string }
   | { readonly code: 'discovery-delay' | 'old-locks'; readonly leftMs: number }
-  | { readonly code: 'refusing-addresses'; readonly refusing: number; readonly listed: number }
+  | {
+      readonly code: 'refusing-addresses';
+      readonly refusing: number;
+      readonly listed: number;
+      /** The first few that refuse. */
+      readonly addresses?: readonly string[] | undefined;
+    }
   | {
       readonly code: 'silent-address';
       readonly address: string;
       readonly forMs: number;
       readonly detail: string;
+      /** As in `Result`. */
+      readonly cause?: string | undefined;
     };
 
 /** The result of one question. */
 export type Result =
   | { readonly kind: 'answers'; readonly report: Report }
   | { readonly kind: 'refuses' }
-  | { readonly kind: 'silent'; readonly detail: string };
+  /** `cause` is the code of the fault, such as `timeout` or `secret`. Only messages depend on it. */
+  | { readonly kind: 'silent'; readonly detail: string; readonly cause?: string | undefined };
 
 /** Sorts the oldest peer first. */
 export function byAge(one: Omit<Instance, 'address'>, other: Omit<Instance, 'address'>): number {
