@@ -149,6 +149,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     this.#core = new DriverSupervisor(ofCore, this.#coreEvents());
     // The state file may show other voters than the options.
     this.#readiness.set({ ownVote: !mesh.voters.includes(options.id) });
+    this.#readiness.set({ settled: !this.#discovery?.awaitsSettling });
     const manager = new LockManager({
       ...context,
       core: this.#core,
@@ -179,6 +180,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
       core: () => this.#core,
       proposals: () => this.#proposals,
       holdsLocks: () => this.#manager.held.size > 0,
+      onSettled: () => this.#setReady({ settled: true }),
       onCrash: (error) => this.#fail(crashError(error)),
     });
   }
@@ -304,7 +306,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
 
   health(): PeerHealth {
     return this.#life.failure === undefined
-      ? describeHealth(this.#state, this.#viewSources(), this.#readiness.isCopying)
+      ? describeHealth(this.#state, this.#viewSources(), this.#readiness)
       : { live: false, ready: false, message: 'a fault closed the peer' };
   }
 

@@ -1,7 +1,7 @@
 /** The choice of voters (rules 13.10, 13.14), and the wait of a closing peer (13.12). */
 
 import { describe, expect, test } from 'vitest';
-import { chooseTarget, dependsOnOneZone } from '../../src/protocol/discovery/choice.ts';
+import { chooseTarget, dependsOnOneZone, isSettled } from '../../src/protocol/discovery/choice.ts';
 import { leavesAt } from '../../src/protocol/discovery/hand-over.ts';
 import type { Note } from '../../src/protocol/discovery/report.ts';
 import { peerId } from '../../src/protocol/model/ids.ts';
@@ -21,7 +21,8 @@ function peerOf(text: string) {
     dismisses: marks.includes('dismisses'),
   };
   const link = (['down', 'gone'] as const).find((it) => marks.includes(it)) ?? ('up' as const);
-  return { id, note, link, linkedMs: marks.includes('new') ? leaseMs - 1 : leaseMs };
+  const [hasMoved, isUnreachable] = [marks.includes('moved'), marks.includes('busy')];
+  return { id, note, link, hasMoved, isUnreachable, isProven: !marks.includes('new') };
 }
 
 function peersOf(text: string) {
@@ -43,12 +44,17 @@ describe('the first linked voter proposes', () => {
   test.each([
     ['nothing for two peers', 'a', 'b', null],
     ['three voters for three peers', 'a', 'b c d', 'a b c'],
-    ['nothing while the third peer is new', 'a', 'b c:new', null],
+    ['nothing while both other peers are new', 'a', 'b:new c:new', null],
+    ['three voters once one other peer is proven', 'a', 'b:new c:new d', 'a b d'],
+    ['no peer whose address fails the test', 'a:leaving', 'b:busy c', 'c'],
+    ['the same voters if one has another address', 'a b:moved c', 'd', 'a b c'],
     ['nothing for a peer without a port', 'a', 'b c:portless', null],
     ['peers of unused zones first', 'a', 'b:zone=a c d:zone=c e', 'a c e'],
     ['a new peer as its own successor', 'a:leaving', 'b:new', 'b'],
     ['no closing peer', 'a:leaving', 'b:draining c', 'c'],
-    ['nothing if all peers close', 'a:leaving', 'b:draining', null],
+    ['one draining peer if all close', 'a:leaving', 'b:draining c:draining d:draining', 'b'],
+    ['nothing while the only voter drains too', 'a:draining', 'b:draining', null],
+    ['nothing if all work has ended', 'a:leaving', 'b:leaving', null],
     ['a proven successor before an older new one', 'a b c:gone', 'd:new e', 'a b e'],
     ['nothing for a voter whose link has just broken', 'a b c:down', 'd', null],
     ['one voter if no successor exists', 'a b c:gone', '', 'a'],
@@ -84,6 +90,18 @@ test.each([
 });
 
 test.each([
+  ['a', 'b', true],
+  ['a', 'b c:portless d:draining', true],
+  ['a', 'b:new c:new', false],
+  ['a', 'b:busy c', false],
+  ['a:draining', 'b', false],
+  ['a b c', 'd:busy', true],
+  ['a b c:down', 'd', false],
+])('the voters %s with the members %j are settled: %s', (voters, members, expected) => {
+  expect(isSettled(electorateOf(voters, members))).toBe(expected);
+});
+
+test.each([
   ['a member that was dismissed', 'b', 'b:dismisses', 0, 0],
   ['a member that was not', 'b', 'b', 0, 1_000],
   ['one of three voters', 'a b c', 'b c', 0, 1_000],
@@ -102,6 +120,6 @@ test.each([
     target: null,
   };
   const linked = new Map(peersOf(others).map(({ id, note }) => [id, note]));
-  const own = { self: peerId('a'), hasQuorum: true, closedAt: 0 };
+  const own = { self: peerId('a'), hasQuorum: true, endedAt: 0, successor: 'none' } as const;
   expect(leavesAt({ ...own, state, linked, epochAt })).toBe(expected);
 });

@@ -55,7 +55,8 @@ describe('a change of voters', () => {
     c.on('configuration', ({ epoch }) => epoch === first + 6 && service.crash('a'));
     world.network.cut('a', 'b');
     await world.advance(lease / 2);
-    expect(c.status().epoch).toBe(first + 1);
+    // The mesh goes to one voter and back, and then waits a lease for the missing link.
+    expect(c.status().epoch).toBe(first + 2);
   });
 });
 

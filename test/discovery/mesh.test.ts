@@ -52,7 +52,7 @@ describe('a cold start', () => {
     const service = new Service(folder);
     const peers = await Promise.all(['a', 'b', 'c', 'd'].map((name) => service.start(name)));
     await service.world.run(Promise.all(peers.map((peer) => peer.ready())), 300);
-    expect(new Set(peers.flatMap(votersOf)).size).toBe(1);
+    expect(new Set(peers.flatMap(votersOf)).size).toBe(3);
   });
 
   test('of many peers needs few connections, because only the oldest asks all', async () => {
@@ -99,6 +99,7 @@ describe('no mesh forms', () => {
   test.each([
     ['secret', { secret: 'another secret' }, /a1 has another secret/],
     ['source', { discover: 'others:7400' }, /a1 belongs to mesh lockmesh of peers:7400/],
+    ['first label', { discover: 'peers-old:7400' }, /a1 belongs to mesh lockmesh of peers:7400/],
     ['mesh name', { mesh: 'other' }, /and this peer to mesh other/],
   ])('beside a peer with another %s', async (_what, options, why) => {
     const service = new Service();
@@ -111,10 +112,11 @@ describe('no mesh forms', () => {
 });
 
 describe('the voters', () => {
-  test('become three once two more peers have been linked for a lease', async () => {
+  test('become three once one of two more peers has run for a lease', async () => {
     const service = new Service();
-    const [a] = await service.form('a', 'b');
+    const [a] = await service.form('a');
     const lock = await service.world.run(a.acquire('x'));
+    await service.start('b');
     await service.start('c');
     await service.world.advance(lease - 100);
     expect(votersOf(a)).toEqual(['a1']);
@@ -125,7 +127,8 @@ describe('the voters', () => {
 
   test('replace a crashed voter at once, and a silent one after a lease', async () => {
     const service = new Service();
-    const [a] = await service.form('a', 'b', 'c', 'd', 'e');
+    const [a] = await service.form('a', 'b', 'c');
+    await service.form('d', 'e');
     service.crash('b');
     await service.world.advance(100);
     expect(votersOf(a)).toEqual(['a1', 'c3', 'd4']);
@@ -176,17 +179,114 @@ describe('close()', () => {
     expect([service.world.timers.size, service.world.network.openCount]).toEqual([0, 0]);
   });
 
-  test('of the only voter waits for a member that drains', async () => {
+  test('of the only voter gives the vote to a member that drains', async () => {
     const service = new Service();
     const [a, b] = await service.form('a', 'b');
     const lock = await service.world.run(b.acquire('x'));
     void b.close({ drain: 10 * lease });
     await service.world.settle();
+    await service.world.run(a.close(), 10);
+    await service.world.advance(5 * lease);
+    expect([votersOf(b), lock.held]).toEqual([['b2'], true]);
+  });
+
+  test('waits for a listed successor that has not linked yet', async () => {
+    const service = new Service();
+    const { world } = service;
+    const [a] = await service.form('a');
+    world.network.silence('a', 'b');
+    const b = await service.start('b');
     const closed = a.close();
-    await service.world.advance(lease);
-    expect([a.status().state, lock.held]).toEqual(['closing', true]);
-    await lock.release();
-    await service.world.run(closed);
+    await world.advance(500);
+    world.network.mend('a', 'b');
+    await world.run(closed, 200);
+    expect([votersOf(b), b.status().epoch]).toEqual([['b2'], 2]);
+  });
+
+  test('waits 5 s for a silent address, and not at all for one that refuses', async () => {
+    for (const isSilent of [true, false]) {
+      const service = new Service({ lease: 10_000 });
+      const { world } = service;
+      const a = await service.start('a');
+      await world.run(a.ready(), 15_000);
+      service.listed.add('b');
+      if (isSilent) world.network.silence('a', 'b');
+      const closedAt = world.now;
+      await world.run(a.close(), 6_000);
+      expect(world.now - closedAt).toBe(isSilent ? 5_000 : 0);
+    }
+  });
+
+  test('gives the vote to a successor that was too busy for the first test of its address', async () => {
+    const service = new Service({ lease: 10_000 });
+    const { world } = service;
+    const [a, b] = [await service.start('a'), await service.start('b')];
+    const lock = await world.run(b.acquire('x'), 15_000);
+    world.network.silence('a', 'b');
+    const closed = a.close();
+    await world.advance(6_000);
+    world.network.mend('a', 'b');
+    await world.run(closed, 100);
+    expect([votersOf(b), lock.held]).toEqual([['b2'], true]);
+  });
+});
+
+describe('a third peer', () => {
+  async function startThird() {
+    const service = new Service();
+    await service.form('a');
+    await service.start('b');
+    return { service, world: service.world, c: await service.start('c') };
+  }
+
+  test('takes locks at once, and is ready when the mesh survives a crash', async () => {
+    const { c, service, world } = await startThird();
+    const lock = await world.run(c.acquire('x'));
+    expect(c.health()).toMatchObject({
+      ready: false,
+      message: 'the mesh still chooses its voters',
+    });
+    await world.run(c.ready(), lease + 1_000);
+    service.crash('a');
+    await world.advance(2 * lease);
+    expect([lock.held, c.status().state, service.warnings]).toEqual([true, 'ready', []]);
+  });
+
+  test('warns, and is ready after two leases, if the mesh does not settle', async () => {
+    const { c, service, world } = await startThird();
+    world.network.silence('b', 'c');
+    await world.advance(2 * lease - 100);
+    expect(c.status().state).toBe('starting');
+    await world.run(c.ready(), 100);
+    expect(service.warningTypes).toContain('unsettled');
+  });
+
+  test('has a quorum, so neither a signal nor close() makes ready() fail', async () => {
+    const { c, world } = await startThird();
+    const stop = new AbortController();
+    const [first, second] = [c.ready({ signal: stop.signal }), c.ready()];
+    stop.abort();
+    await world.run(first);
+    expect(await isSettled(world, second)).toBe(false);
+    void c.close();
+    await world.run(second);
+  });
+});
+
+describe('one service', () => {
+  test.each(['peers.:7400', 'peers.prod.svc:7400'])('may write peers:7400 as %s', async (name) => {
+    const service = new Service();
+    await service.form('a');
+    const b = await service.start('b', { discover: name });
+    expect([votersOf(b), b.status().state]).toEqual([['a1'], 'ready']);
+  });
+
+  test('forms beside an address that now has another mesh name and another source', async () => {
+    const service = new Service();
+    const other = await service.start('x', { discover: 'others:7400', mesh: 'other' });
+    const lock = await service.world.run(other.acquire('x'), foundingMs);
+    const [a] = await service.form('a', 'b');
+    expect([votersOf(a), votersOf(other), lock.held]).toEqual([['a2'], ['x1'], true]);
   });
 });
 

@@ -23,6 +23,7 @@ function pairsAfter(later: DiscoveryInput): number {
       hasQuorum: false,
       holdsLocks: false,
       isHidden: false,
+      phase: 'open',
       linkedIds: new Set<string>(),
       linked: new Set(),
     },
@@ -40,8 +41,12 @@ function pairsAfter(later: DiscoveryInput): number {
         const { address } = output;
         const report = peerAt(address).report(standing(address));
         pairs.add(`${from} ${address}`);
-        inputs.push([address, { type: 'asked', report: peerAt(from).report(standing(from)) }]);
-        inputs.push([from, { type: 'result', address, result: { kind: 'answers', report } }]);
+        const question = peerAt(from).report(standing(from));
+        inputs.push([address, { type: 'asked', report: question }]);
+        inputs.push([
+          from,
+          { type: 'result', address, result: { kind: 'answers', report, question } },
+        ]);
       }
     }
   }

@@ -163,8 +163,9 @@ class Player {
     if (other === undefined) return { kind: 'refuses' };
     if (!this.#reaches(peer, other)) return { kind: 'silent', detail: '' };
     const report = other.discovery.report(this.#standingOf(other));
-    this.#tell(other, { type: 'asked', report: peer.discovery.report(this.#standingOf(peer)) });
-    return { kind: 'answers', report };
+    const question = peer.discovery.report(this.#standingOf(peer));
+    this.#tell(other, { type: 'asked', report: question });
+    return { kind: 'answers', report, question };
   }
 
   #reaches(peer: Peer, other: Peer): boolean {
@@ -180,7 +181,7 @@ class Player {
     const times = { now: this.#now, wall: this.#now, clock: stamp(peer.clock) };
     const own = { addresses: [id], mesh, hasQuorum, holdsLocks, isHidden };
     const ids = new Set(linked.map((it) => it.id));
-    return { ...times, ...own, linked: ids, linkedIds: ids };
+    return { ...times, ...own, phase: 'open', linked: ids, linkedIds: ids };
   }
 
   #print({ id }: Peer, what: string): void {

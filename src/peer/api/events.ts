@@ -95,6 +95,7 @@ export type WarningType =
   | 'two-meshes'
   | 'two-voters'
   | 'unreleased'
+  | 'unsettled'
   | 'weak-secret';
 
 /** What an operator should know. The peer continues to run. */

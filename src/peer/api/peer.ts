@@ -261,6 +261,9 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * restarts: then held locks and the runs of jobs are kept. Calls that wait for a lock do not need
    * it. With `discover` and a DNS name, a cold start takes `discoveryDelay` and one lease.
    *
+   * With `discover`, a new peer also waits until the mesh has all its voters, for at most two
+   * leases. It can take locks meanwhile, so the signal or `close()` ends that wait without an error.
+   *
    * @throws {PeerClosedError} if the peer is closed, before or during the call
    * @throws {ConfigError} if another running process has this peer's id
    * @throws the reason of `options.signal`, if it aborts. If the platform has made the reason, as

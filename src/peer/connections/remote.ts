@@ -32,6 +32,8 @@ export type LinkStatus =
       readonly state: 'down';
       readonly peer: PeerId;
       readonly sinceMs: number;
+      /** When the last message came on a link; -Infinity if none has. */
+      readonly heardAtMs: number;
       /** `null` if the peer is never dialled. */
       readonly address: string | null;
       /** Consecutive failed dials and short-lived links. */
@@ -250,6 +252,7 @@ export class Remote {
       state: 'down',
       peer,
       sinceMs: this.#downSinceMs,
+      heardAtMs: this.#heardAtMs,
       address: this.address,
       attempts: this.#failures,
       lastError: this.#lastError,

@@ -17,17 +17,20 @@ import type { DiscoveryStatus } from '../api/status.ts';
 import type { DriverSupervisor } from '../driver/driver-supervisor.ts';
 import type { DiscoveryHooks, PeerContext } from '../driver/peer-context.ts';
 import type { Proposals } from '../driver/proposals.ts';
+import { unsettledWarning } from '../events/warnings.ts';
 import { isRecord, messageOf } from '../options/option-checks.ts';
 import type { ResolvedDiscovery } from '../options/resolve-discovery.ts';
 import { Alarm } from '../runtime/alarm.ts';
 import type { DiscoverySource } from '../runtime/discovery-source.ts';
 import type { Connection } from '../runtime/transport.ts';
+import { ipOf } from '../sources/ip-addresses.ts';
 import { DiscoveryLog } from './discovery-log.ts';
 import { describeDiscovery } from './discovery-status.ts';
 import { LastingTransport } from './lasting-transport.ts';
 import type { Sender } from './messages.ts';
 import { Questions } from './questions.ts';
 import { Roster } from './roster.ts';
+import { serviceOf } from './service.ts';
 
 export interface DiscoverySetup extends PeerContext {
   readonly settings: ResolvedDiscovery;
@@ -36,6 +39,8 @@ export interface DiscoverySetup extends PeerContext {
   core(): DriverSupervisor;
   proposals(): Proposals;
   holdsLocks(): boolean;
+  /** Comes once, when the peer may become ready (rule 13.11). */
+  onSettled(): void;
   /** A bug in lockmesh. */
   onCrash(error: unknown): void;
 }
@@ -51,14 +56,19 @@ export class DiscoveryDriver implements DiscoveryHooks {
   readonly #roster: Roster;
   readonly #log: DiscoveryLog;
   readonly #alarm: Alarm;
+  /** By the wall clock, and by the monotonic clock. */
   readonly #startedAt: number;
+  readonly #startedAtMs: number;
   #addresses: readonly string[] = [];
   /** `null` without a mesh. */
   #foundedAt: number | null = null;
   /** Of the voters in force. */
   #reachesVoters = false;
   #phase: Note['phase'] = 'open';
-  #closedAt = 0;
+  /** When the work of a closing peer ended. */
+  #endedAt = 0;
+  /** Since when the peer has a quorum, and waits for a settled mesh; `null` after that wait. */
+  #unsettledAt: number | null = Infinity;
   /** Set while `close()` waits for the hand-over. */
   #onLeft: (() => void) | null = null;
   #choresAt = 0;
@@ -70,13 +80,15 @@ export class DiscoveryDriver implements DiscoveryHooks {
     this.#setup = setup;
     this.transport = new LastingTransport(runtime.transport);
     this.#startedAt = Math.floor(runtime.wall());
+    this.#startedAtMs = runtime.monotonic();
+    if (settings.keeps) this.#unsettledAt = null;
     this.#alarm = new Alarm(runtime, () => this.#wake());
     this.#log = new DiscoveryLog(setup, settings.source);
     const urlOf = (address: string): string => this.#urlOf(address);
     this.#roster = new Roster(setup, {
       ...{ core, proposals, urlOf },
       note: () => this.#note(),
-      onProposed: () => this.onNews(),
+      onNews: () => this.onNews(),
       onOneZone: () => this.#log.onOneZone(),
     });
     this.#questions = new Questions(setup, {
@@ -88,10 +100,10 @@ export class DiscoveryDriver implements DiscoveryHooks {
       onAsked: (report) => this.#tell({ type: 'asked', report }),
       onMismatch: (address, detail) => this.#hasQuorum && this.#log.onMismatch(address, detail),
     });
-    const { delayMs, source } = settings;
+    const { advertise, delayMs, source } = settings;
     const own = { id: options.id, startedAt: this.#startedAt, leaseMs: options.mesh.leaseMs };
     const isExact = source.kind === 'folder';
-    this.#discovery = new Discovery({ ...own, delayMs, isExact }, runtime.monotonic());
+    this.#discovery = new Discovery({ ...own, advertise, delayMs, isExact }, this.#startedAtMs);
   }
 
   /** @throws {ConfigError} if the peer cannot listen, unless its port is in use */
@@ -100,6 +112,11 @@ export class DiscoveryDriver implements DiscoveryHooks {
     if (this.#state !== 'new') return;
     this.#state = 'idle';
     this.#wake();
+  }
+
+  /** `lockmesh run` does not, because no platform stops an instance when it is ready. */
+  get awaitsSettling(): boolean {
+    return this.#unsettledAt !== null;
   }
 
   status(): DiscoveryStatus {
@@ -157,7 +174,6 @@ export class DiscoveryDriver implements DiscoveryHooks {
   /** The peer begins to close. Its vote moves while its work ends. */
   onClosing(): void {
     this.#phase = 'draining';
-    this.#closedAt = this.#setup.runtime.monotonic();
     this.onNews();
   }
 
@@ -165,6 +181,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
   handOver(): Promise<void> {
     if (this.#state === 'new' || this.#state === 'closed') return Promise.resolve();
     this.#phase = 'leaving';
+    this.#endedAt = this.#setup.runtime.monotonic();
     this.onNews();
     return new Promise((resolve) => {
       this.#onLeft = resolve;
@@ -176,6 +193,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
     this.#state = 'closed';
     this.#alarm.cancel();
     this.#questions.close();
+    this.#roster.close();
     this.#onLeft?.();
   }
 
@@ -186,17 +204,40 @@ export class DiscoveryDriver implements DiscoveryHooks {
       this.#step({ type: 'wake' });
       this.#roster.review(this.#hasQuorum);
       this.#alarm.set(Math.min(this.#discovery.wakeAt, this.#roster.wakeAt));
-      if (this.#onLeft === null) return;
-      const leavesAt = this.#roster.leavesAt(this.#closedAt, this.#hasQuorum);
-      if (leavesAt <= this.#setup.runtime.monotonic()) this.stop();
-      else this.#alarm.set(leavesAt);
+      if (this.#phase === 'open') this.#settle();
+      else if (this.#phase === 'leaving') this.#leave();
     });
+  }
+
+  /** A platform stops the next instance when this one is ready (rule 13.11). */
+  #settle(): void {
+    if (this.#unsettledAt === null) return;
+    const { mesh, onSettled, runtime, warner } = this.#setup;
+    const now = runtime.monotonic();
+    this.#unsettledAt = this.#hasQuorum ? Math.min(this.#unsettledAt, now) : Infinity;
+    if (!this.#hasQuorum) return;
+    if (!this.#roster.isSettled) {
+      // This wait must not block a rollout.
+      const endsAt = this.#unsettledAt + 2 * mesh.options.leaseMs;
+      if (now < endsAt) return this.#alarm.set(endsAt);
+      warner.warn(unsettledWarning(mesh.options.voters));
+    }
+    this.#unsettledAt = null;
+    onSettled();
+  }
+
+  #leave(): void {
+    const own = { endedAt: this.#endedAt, hasQuorum: this.#hasQuorum };
+    const leavesAt = this.#roster.leavesAt({ ...own, successor: this.#discovery.successor });
+    if (leavesAt <= this.#setup.runtime.monotonic()) this.stop();
+    else this.#alarm.set(leavesAt);
   }
 
   #tell(input: DiscoveryInput): void {
     this.#guard(() => {
       this.#step(input);
       this.#alarm.set(this.#discovery.wakeAt);
+      if (this.#phase === 'leaving') this.onNews();
     });
   }
 
@@ -304,6 +345,9 @@ export class DiscoveryDriver implements DiscoveryHooks {
       now: runtime.monotonic(),
       wall: runtime.wall(),
       addresses: this.#addresses,
+      isPortInUse: this.transport.url === null,
+      dialsFrom: this.#addresses.find((address) => ipOf(address) === runtime.transport.localIp),
+      phase: this.#phase,
       isHidden: source.isHidden === true,
       mesh: foundedAt === null ? null : { foundedAt, state: mesh.state },
       hasQuorum: this.#hasQuorum,
@@ -325,16 +369,14 @@ export class DiscoveryDriver implements DiscoveryHooks {
       wish: this.#wish,
       phase: this.#phase,
       dismisses: false,
+      ageMs: this.#setup.runtime.monotonic() - this.#startedAtMs,
     };
   }
 
   #sender(): Sender {
     const { options, settings } = this.#setup;
-    const { source } = settings;
-    // Containers may mount one folder at different paths.
-    const where = source.kind === 'name' ? `${source.name}:${source.port}` : `a ${source.kind}`;
     const [, port] = /:(\d+)$/.exec(this.#addresses[0] ?? '') ?? [];
-    return { service: `mesh ${options.mesh.name} of ${where}`, port: port ? Number(port) : null };
+    return { ...serviceOf(options.mesh.name, settings.source), port: port ? Number(port) : null };
   }
 
   #urlOf(address: string): string {

@@ -34,11 +34,10 @@ import {
   type Shape,
   within,
 } from '../options/shapes.ts';
+import type { Service } from './service.ts';
 
 /** What every message says about its sender. */
-export interface Sender {
-  /** The mesh name and the source. Peers with different values are different services. */
-  readonly service: string;
+export interface Sender extends Service {
   /** Set if the sender listens, and does not know its address. */
   readonly port: number | null;
 }
@@ -78,7 +77,7 @@ export function parseNote(bytes: Uint8Array, remote: string): (Note & Sender) | 
   return parse(bytes, remote, isNote);
 }
 
-/** A peer that discovery does not list yet has the address of its connection (rule 13.2). */
+/** A peer that offers no address yet has the address of its connection (rule 13.2). */
 function parse<T extends Instance & Sender>(
   bytes: Uint8Array,
   remote: string,
@@ -108,6 +107,7 @@ const sender: Fields<Instance & Sender> = {
   startedAt: isTime,
   address: orNull(isAddress),
   service: isText,
+  serviceParts: optional(objectOf({ mesh: isText, source: isText })),
   port: orNull(isCount),
 };
 
@@ -169,6 +169,8 @@ const isReport = objectOf<SentReport>({
   ...sender,
   mesh: orNull(objectOf<FoundedMesh>({ foundedAt: isTime, state: isState })),
   hasQuorum: isFlag,
+  lastQuorum: optional(orNull(objectOf({ at: within(-Infinity, Infinity), agoMs: isAmount }))),
+  isClosing: optional(isFlag),
   clock: isStamp,
   leaseMs: isLease,
   leads: isFlag,
@@ -183,4 +185,6 @@ const isNote = objectOf<Note & Sender>({
   wish: objectOf(wish),
   phase: oneOf('open', 'draining', 'leaving'),
   dismisses: isFlag,
+  ageMs: optional(isAmount),
+  settledEpoch: optional(isCount),
 });

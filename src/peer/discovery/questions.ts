@@ -9,6 +9,7 @@ import type { PeerContext } from '../driver/peer-context.ts';
 import { readCause } from '../runtime/foreign-text.ts';
 import type { Connection } from '../runtime/transport.ts';
 import { ReportCodec, type Sender } from './messages.ts';
+import { compareServices } from './service.ts';
 
 export interface QuestionsHost {
   urlOf(address: string): string;
@@ -48,7 +49,7 @@ export class Questions {
   async ask(address: string): Promise<Result> {
     for (let dials = 1; ; dials++) {
       try {
-        return { kind: 'answers', report: await this.#exchange(address) };
+        return await this.#exchange(address);
       } catch (error) {
         if (!(error instanceof DialError)) throw error;
         this.#hangUp(address);
@@ -81,7 +82,7 @@ export class Questions {
         this.#expiries.set(asker, runtime.monotonic() + 2 * idleMs);
         const own = this.#host.report();
         connection.send(reports.encode(own));
-        if (theirs.service === own.service) this.#host.onAsked(theirs);
+        if (compareServices(own, theirs) === 'same') this.#host.onAsked(theirs);
       },
       onClose: () => this.#expiries.delete(asker),
     });
@@ -106,7 +107,7 @@ export class Questions {
     this.#dials.clear();
   }
 
-  async #exchange(address: string): Promise<Report> {
+  async #exchange(address: string): Promise<Result> {
     const { runtime } = this.#context;
     const dial = this.#dials.get(address) ?? (await this.#dial(address));
     this.#expiries.set(dial, Infinity);
@@ -117,7 +118,10 @@ export class Questions {
     this.#expiries.set(dial, runtime.monotonic() + idleMs);
     const theirs = reports.parse(bytes);
     if (theirs === undefined) throw new DialError({ code: 'other-service', detail: unreadable });
-    if (theirs.service === own.service) return theirs;
+    const service = compareServices(own, theirs);
+    if (service === 'same') return { kind: 'answers', report: theirs, question: own };
+    // Another service has the address now, so no instance of this service runs there.
+    if (service === 'other') return { kind: 'refuses' };
     const detail = `${theirs.id} belongs to ${theirs.service}, and this peer to ${own.service}`;
     throw new DialError({ code: 'mesh', detail });
   }

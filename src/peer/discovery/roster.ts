@@ -1,6 +1,6 @@
 /**
  * Knows the linked peers by their notes. It proposes the voters that the core's policy chooses,
- * and holds a closing peer back until its vote has moved (rules 13.10, 13.12).
+ * and holds a closing peer back until its vote has moved (rules 13.10 to 13.12).
  */
 
 import {
@@ -8,9 +8,10 @@ import {
   chooseTarget,
   dependsOnOneZone,
   type Electorate,
+  isSettled,
   type Voter,
 } from '../../protocol/discovery/choice.ts';
-import { leavesAt } from '../../protocol/discovery/hand-over.ts';
+import { type Departure, leavesAt } from '../../protocol/discovery/hand-over.ts';
 import type { Note } from '../../protocol/discovery/report.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { LinkStatus } from '../connections/remote.ts';
@@ -18,6 +19,7 @@ import type { Driver } from '../driver/driver.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import { ChangeError, type Proposals } from '../driver/proposals.ts';
 import { messageOf } from '../options/option-checks.ts';
+import { AddressTests } from './address-tests.ts';
 import { encodeMessage, parseNote, type Sender } from './messages.ts';
 
 export interface RosterHost {
@@ -25,13 +27,14 @@ export interface RosterHost {
   proposals(): Proposals;
   note(): Note & Sender;
   urlOf(address: string): string;
-  /** A proposal has ended, so `review` has work. */
-  onProposed(): void;
+  /** A proposal or a test has ended, so `review` has work. */
+  onNews(): void;
   onOneZone(): void;
 }
 
 interface Linked {
-  readonly sinceMs: number;
+  /** When the peer started at the latest, by the monotonic clock of this peer. */
+  startedAtMs: number;
   note: Note | null;
   /** The changing fields of the last note that was sent. */
   sent: string;
@@ -40,8 +43,8 @@ interface Linked {
 /** From a failed proposal to the next one. */
 const retryMs = 100;
 
-/** The address refuses, another process has it, the voter has resigned, or it is silent. */
-const endings: readonly string[] = ['connection-refused', 'wrong-peer', 'mesh', 'timeout'];
+/** The address refuses, another process has it, or the voter has resigned. */
+const endings: readonly string[] = ['connection-refused', 'wrong-peer', 'mesh'];
 
 export class Roster {
   /** The ids and the addresses of the linked peers. */
@@ -54,8 +57,9 @@ export class Roster {
   readonly #linked = new Map<PeerId, Linked>();
   /** The last notes of the voters, which outlast their links. */
   #voterNotes = new Map<PeerId, Note | null>();
-  /** Until when a member gets no vote, because it does not answer at its address. */
-  readonly #shunned = new Map<PeerId, number>();
+  readonly #tests: AddressTests;
+  /** The epoch that this voter finds settled; else 0. */
+  #settledEpoch = 0;
   #proposal: Choice | null = null;
   #retryAt = 0;
   #epoch = { key: '', atMs: 0 };
@@ -66,6 +70,7 @@ export class Roster {
   constructor(context: PeerContext, host: RosterHost) {
     this.#context = context;
     this.#host = host;
+    this.#tests = new AddressTests(context, () => host.onNews());
   }
 
   /** The ids of the linked peers, by address. */
@@ -80,9 +85,21 @@ export class Roster {
     return mesh.state.target !== null && blockedMs >= mesh.options.leaseMs;
   }
 
+  /** Each voter must say so, because it knows only its own links (rule 13.11). */
+  get isSettled(): boolean {
+    const { mesh, options } = this.#context;
+    const { epoch } = mesh.state;
+    return mesh.voters.every((id) => {
+      if (id === options.id) return this.#settledEpoch === epoch;
+      const note = this.#linked.get(id)?.note;
+      // An older voter does not say it.
+      return note && (note.settledEpoch ?? epoch) === epoch;
+    });
+  }
+
   onLinkUp(peer: PeerId): void {
-    const sinceMs = this.#context.runtime.monotonic();
-    this.#linked.set(peer, { sinceMs, note: null, sent: '' });
+    const startedAtMs = this.#context.runtime.monotonic();
+    this.#linked.set(peer, { startedAtMs, note: null, sent: '' });
   }
 
   /** @returns whether the note is valid */
@@ -91,6 +108,8 @@ export class Roster {
     const note = parseNote(bytes, remote);
     if (linked === undefined || note?.id !== peer) return false;
     linked.note = note;
+    const startedAtMs = this.#context.runtime.monotonic() - (note.ageMs ?? 0);
+    linked.startedAtMs = Math.min(linked.startedAtMs, startedAtMs);
     return true;
   }
 
@@ -107,7 +126,6 @@ export class Roster {
     this.#voterNotes = new Map(mesh.voters.map((id) => [id, noteOf(id)]));
     for (const id of this.#linked.keys())
       if (links.get(id)?.state !== 'up') this.#linked.delete(id);
-    for (const [id, until] of this.#shunned) if (until <= now) this.#shunned.delete(id);
     this.ids = new Set(this.#linked.keys());
     this.addresses = new Set([...this.#linked.values()].flatMap(({ note }) => note?.address ?? []));
     const key = `${mesh.state.origin} ${mesh.state.epoch}`;
@@ -118,77 +136,97 @@ export class Roster {
     this.#blockedAtMs = isBlocked ? Math.min(this.#blockedAtMs, now) : Infinity;
     const own = this.#host.note();
     this.wakeAt = this.#retryAt > now ? this.#retryAt : Infinity;
-    const isFree = this.#proposal === null && target === null && this.#retryAt <= now;
-    if (hasQuorum && isFree && mesh.voters.includes(options.id)) {
-      this.#choose(this.#electorate(own, links));
-    }
+    const isVoter = hasQuorum && mesh.voters.includes(options.id);
+    this.#tests.review((id) => (isVoter ? this.#offeredUrl(id) : null));
+    const electorate = isVoter && target === null ? this.#electorate(own, links) : null;
+    this.#settledEpoch = electorate && isSettled(electorate) ? mesh.state.epoch : 0;
+    if (electorate && this.#proposal === null && this.#retryAt <= now) this.#choose(electorate);
     this.#sendNotes(own);
   }
 
   /** Call `review` first. */
-  leavesAt(closedAt: number, hasQuorum: boolean): number {
+  leavesAt(own: Pick<Departure, 'endedAt' | 'hasQuorum' | 'successor'>): number {
     const { mesh, options } = this.#context;
     const linked = new Map([...this.#linked].map(([id, { note }]) => [id, note]));
-    const times = { closedAt, epochAt: this.#epoch.atMs };
-    return leavesAt({ ...times, self: options.id, state: mesh.state, hasQuorum, linked });
+    const epochAt = this.#epoch.atMs;
+    return leavesAt({ ...own, self: options.id, state: mesh.state, epochAt, linked });
+  }
+
+  close(): void {
+    this.#tests.review(() => null);
   }
 
   #sendNotes(own: Note & Sender): void {
     const { voters } = this.#context.mesh;
-    const wish = Object.values(own.wish).join();
+    const common = [own.address, own.port, own.phase, ...Object.values(own.wish)].join();
     for (const [peer, linked] of this.#linked) {
-      const isClosing = linked.note !== null && linked.note.phase !== 'open';
-      const dismisses =
-        isClosing && !voters.includes(peer) && !this.#proposal?.voters.includes(peer);
-      const fields = `${own.address} ${own.port} ${own.phase} ${wish} ${dismisses}`;
+      const mayVote = voters.includes(peer) || this.#proposal?.voters.includes(peer);
+      const dismisses = linked.note?.phase === 'leaving' && !mayVote;
+      const settledEpoch = linked.note === null ? 0 : this.#settledEpoch;
+      const fields = `${common} ${dismisses} ${settledEpoch}`;
       if (fields === linked.sent) continue;
       linked.sent = fields;
-      this.#host.core().driver.parts.links.send(peer, encodeMessage({ ...own, dismisses }));
+      const note = encodeMessage({ ...own, dismisses, settledEpoch });
+      this.#host.core().driver.parts.links.send(peer, note);
     }
   }
 
   #electorate(own: Note, links: ReadonlyMap<PeerId, LinkStatus>): Electorate {
-    const { mesh, runtime } = this.#context;
+    const { mesh, options, runtime } = this.#context;
     const { configuration } = mesh.state;
     const now = runtime.monotonic();
-    const voters = configuration.voters.map((id): Voter => {
-      if (id === own.id) return { id, link: 'up', note: own };
-      return { id, link: this.#linkOf(links.get(id), now), note: this.#voterNotes.get(id) ?? null };
+    const voters = configuration.voters.map((id, at): Voter => {
+      const hasMoved = this.#urlOf(id) !== configuration.addresses[at];
+      if (id === own.id) return { id, link: 'up', note: own, hasMoved };
+      const note = this.#voterNotes.get(id) ?? null;
+      return { id, link: this.#linkOf(links.get(id), note !== null, now), note, hasMoved };
     });
-    // Two peers that cannot reach each other would otherwise get and lose their votes without end.
-    const fromMs = voters.length === 1 ? this.#epoch.atMs : 0;
-    const members = [...this.#linked].flatMap(([id, { note, sinceMs }]) => {
-      if (note === null || configuration.voters.includes(id) || this.#shunned.has(id)) return [];
-      return { id, note, linkedMs: now - Math.max(sinceMs, fromMs) };
+    // In a folder, a lost quorum costs only a moment.
+    const trialMs = options.discovery?.source.kind === 'folder' ? 0 : configuration.leaseMs;
+    const members = [...this.#linked].flatMap(([id, { note, startedAtMs }]) => {
+      if (note === null || configuration.voters.includes(id)) return [];
+      const isProven = now - startedAtMs >= trialMs;
+      return { id, note, isProven, isUnreachable: this.#tests.hasFailed(id) };
     });
     return { self: own.id, configuration, voters, members };
   }
 
-  /** Rule 13.10. What is known from before the epoch may be from a time when both were members. */
-  #linkOf(link: LinkStatus | undefined, now: number): Voter['link'] {
+  /**
+   * A voter that this peer has never linked gets a whole lease. Two peers that cannot reach each
+   * other would otherwise get and lose their votes without a pause (rule 13.10).
+   */
+  #linkOf(link: LinkStatus | undefined, wasLinked: boolean, now: number): Voter['link'] {
     if (link?.state !== 'down') return link?.state ?? 'down';
-    const { atMs } = this.#epoch;
-    const isNews = link.attempts > 0 || link.sinceMs >= atMs;
-    if (isNews && endings.includes(link.cause?.code ?? '')) return 'gone';
-    const downMs = now - Math.max(link.sinceMs, atMs);
-    return downMs >= this.#context.mesh.options.leaseMs ? 'gone' : 'down';
+    if (wasLinked && endings.includes(link.cause?.code ?? '')) return 'gone';
+    const quietMs = now - (wasLinked ? link.heardAtMs : this.#epoch.atMs);
+    return quietMs >= this.#context.mesh.options.leaseMs ? 'gone' : 'down';
+  }
+
+  #offeredUrl(id: PeerId): string | null {
+    const note = id === this.#context.options.id ? this.#host.note() : this.#linked.get(id)?.note;
+    return note?.address ? this.#host.urlOf(note.address) : null;
+  }
+
+  /** A voter keeps its url while a new one fails the test. */
+  #urlOf(id: PeerId): string {
+    const { addresses, voters } = this.#context.mesh.state.configuration;
+    const offered = this.#tests.hasFailed(id) ? null : this.#offeredUrl(id);
+    return offered ?? addresses[voters.indexOf(id)] ?? '';
   }
 
   #choose(electorate: Electorate): void {
     const choice = chooseTarget(electorate);
-    if (choice !== null) return void this.#propose(choice, electorate);
+    if (choice !== null) return void this.#propose(choice);
     const isOneZone = dependsOnOneZone(electorate);
     if (isOneZone && !this.#isOneZone) this.#host.onOneZone();
     this.#isOneZone = isOneZone;
   }
 
-  async #propose(choice: Choice, { configuration, members }: Electorate): Promise<void> {
+  async #propose(choice: Choice): Promise<void> {
     const { log, runtime } = this.#context;
-    const urlOf = (id: PeerId): string =>
-      configuration.addresses[configuration.voters.indexOf(id)] ??
-      this.#host.urlOf(members.find((member) => member.id === id)?.note.address ?? '');
+    const beganAt = runtime.monotonic();
     const { allowSteal, leaseMs: lease, maxClockDrift } = choice;
-    const voters = Object.fromEntries(choice.voters.map((id) => [id, urlOf(id)]));
+    const voters = Object.fromEntries(choice.voters.map((id) => [id, this.#urlOf(id)]));
     this.#proposal = choice;
     try {
       await this.#host.proposals().propose({ allowSteal, lease, maxClockDrift, voters });
@@ -197,11 +235,11 @@ export class Roster {
       this.#retryAt = runtime.monotonic() + retryMs;
       const absent =
         error instanceof ChangeError && error.reason === 'unreachable' ? error.peers : [];
-      for (const { id } of members) {
-        if (absent.includes(id)) this.#shunned.set(id, runtime.monotonic() + configuration.leaseMs);
+      for (const id of choice.voters) {
+        if (absent.includes(id)) this.#tests.onFailed(id, voters[id] ?? '', beganAt);
       }
     }
     this.#proposal = null;
-    this.#host.onProposed();
+    this.#host.onNews();
   }
 }

@@ -84,14 +84,16 @@ export function describeChange({ driver, mesh, options }: ViewSources): ChangeSt
 export function describeHealth(
   state: PeerStatus['state'],
   sources: ViewSources,
-  isCopying: boolean,
+  waits: Waits,
 ): PeerHealth {
-  const message =
-    state === 'starting' || state === 'unready' ? whyUnready(sources, isCopying) : state;
+  const message = state === 'starting' || state === 'unready' ? whyUnready(sources, waits) : state;
   return { live: true, ready: state === 'ready', message };
 }
 
-function whyUnready(sources: ViewSources, isCopying: boolean): string {
+type Waits = Readonly<Record<'isCopying' | 'isSettling', boolean>>;
+
+function whyUnready(sources: ViewSources, { isCopying, isSettling }: Waits): string {
+  if (isSettling) return 'the mesh still chooses its voters';
   const mesh = sources.mesh.options;
   if (mesh.voters.length === 0) return 'this peer has no mesh yet';
   const voting = mesh.voters.filter((id) => stateOf(id, sources) === 'voting').length;

@@ -32,6 +32,8 @@ interface Needs {
   readonly stateFile: boolean;
   /** This peer has copied the records that it forgot, so the next voter may restart (14.5). */
   readonly records: boolean;
+  /** With `discover`: the mesh has had all its voters since this peer came (rule 13.11). */
+  readonly settled: boolean;
 }
 
 export interface ReadinessSetup {
@@ -64,6 +66,7 @@ export class Readiness {
       ownVote: !options.mesh.voters.includes(options.id),
       stateFile: true,
       records: true,
+      settled: true,
     };
     this.#watch = new QuorumWatch(runtime, {
       onMissing: () => {
@@ -93,12 +96,18 @@ export class Readiness {
     return !this.#needs.records;
   }
 
+  /** Whether the peer takes locks, and only waits for a settled mesh. `ready()` then never fails. */
+  get isSettling(): boolean {
+    const { ownVote, quorum, records, settled } = this.#needs;
+    return quorum && ownVote && records && !settled;
+  }
+
   /** Returns whether the readiness changed. */
   set(changed: Partial<Needs>): boolean {
     this.#needs = { ...this.#needs, ...changed };
     this.#watch.set(this.#needs.quorum);
-    const { ownVote, quorum, records, stateFile } = this.#needs;
-    const isReady = quorum && ownVote && stateFile && records;
+    const { ownVote, quorum, records, settled, stateFile } = this.#needs;
+    const isReady = quorum && ownVote && stateFile && records && settled;
     if (isReady === this.#isReady) return false;
     this.#isReady = isReady;
     this.#wasReady ||= isReady;
@@ -106,10 +115,10 @@ export class Readiness {
     return true;
   }
 
-  /** Rejects all waiters, because the peer will never be ready again. */
+  /** Ends all waiters, because the peer will never be ready again. */
   fail(error: unknown): void {
     this.#watch.close();
-    this.#endWaiters((waiter) => waiter.reject(error));
+    this.#endWaiters((waiter) => (this.isSettling ? waiter.resolve() : waiter.reject(error)));
   }
 
   /**
@@ -124,8 +133,9 @@ export class Readiness {
     return new Promise((resolve, reject) => {
       const stopListening = listen(signal, (reason) => {
         this.#waiters.delete(waiter);
-        this.#explain(reason);
         stopListening?.();
+        if (this.isSettling) return resolve();
+        this.#explain(reason);
         reject(reason);
       });
       const waiter: Waiter = { resolve, reject, stopListening };

@@ -223,6 +223,14 @@ export function certificateWarning(): PeerWarning {
   return { type: 'certificate', message };
 }
 
+export function unsettledWarning(voters: readonly string[]): PeerWarning {
+  const message =
+    'This peer is ready, but the next crash may end its mesh: for two leases, the mesh has ' +
+    `lacked a voter, or a link to one. Its voters are ${voters.join(', ')}. Check that all ` +
+    'instances reach the ports of each other: npx lockmesh doctor';
+  return { type: 'unsettled', message };
+}
+
 export function twoVotersWarning(): PeerWarning {
   const message =
     'With two voters, no lock is granted while one voter is down. Use three voters, or one.';

@@ -17,6 +17,8 @@ export interface Transport {
   listen(onConnection: (connection: Connection) => void, onRefused?: OnRefused): Promise<Listener>;
   /** The result arrives as `onOpen` or `onClose`, never synchronously. */
   dial(url: string): Connection;
+  /** The local IP address of the latest dial that has opened, if the transport knows it. */
+  readonly localIp?: string | undefined;
   /**
    * Sets the certificates for new connections. Absent if the transport has no TLS.
    *

@@ -99,6 +99,7 @@ type OtherEnd = Pick<Connection, 'remote' | 'isExposed' | 'isTls'>;
 type OnConnection = (connection: Connection) => void;
 
 export class WebSocketTransport implements Transport {
+  localIp: string | undefined;
   readonly #listen: WebSocketTransportOptions['listen'];
   readonly #servername: string | undefined;
   readonly #files: SocketFiles | undefined;
@@ -205,7 +206,10 @@ export class WebSocketTransport implements Transport {
       if (files) options.createConnection = () => files.connect(host);
       const isTls = protocol === 'wss:';
       const end = { remote: host, isExposed: !files && !isTls && !isLoopback(hostname), isTls };
-      return new WebSocketConnection(new WebSocket(url, options), end, certificate);
+      const webSocket = new WebSocket(url, options).once('upgrade', ({ socket }) => {
+        this.localIp = socket.localAddress;
+      });
+      return new WebSocketConnection(webSocket, end, certificate);
     } catch (error) {
       const shown = redactUrl(url);
       return new FailedConnection(shown, `Cannot dial ${shown}: ${reasonOf(error)}`);

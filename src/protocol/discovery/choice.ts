@@ -11,12 +11,17 @@ export interface Voter {
   readonly link: 'up' | 'down' | 'gone';
   /** Its latest note; `null` if none has come. */
   readonly note: Note | null;
+  /** Whether it offers another address than the configuration has (rule 13.2). */
+  readonly hasMoved: boolean;
 }
 
 /** A linked peer that does not vote. */
 export interface Member {
   readonly id: PeerId;
-  readonly linkedMs: number;
+  /** Whether it has run for a lease, or runs in a folder. */
+  readonly isProven: boolean;
+  /** Whether its address has failed the latest test. */
+  readonly isUnreachable: boolean;
   readonly note: Note;
 }
 
@@ -41,12 +46,25 @@ const manyVoters = 3;
 export function chooseTarget(electorate: Electorate): Choice | null {
   const { configuration, self, voters } = electorate;
   if (voters.find(({ link }) => link === 'up')?.id !== self) return null;
-  const chosen = chooseVoters(electorate);
+  const open = chooseVoters(electorate, 'open');
+  // The locks of a draining peer need a voter (rule 13.12).
+  const chosen = open.length > 0 ? open : chooseVoters(electorate, 'draining');
   if (chosen.length === 0) return null;
   const wish = commonWish(chosen) ?? configuration;
-  if (isSame(chosen, voters) && isSameWish(wish, configuration)) return null;
+  const hasMoved = voters.some((voter) => voter.hasMoved);
+  if (isSame(chosen, voters) && isSameWish(wish, configuration) && !hasMoved) return null;
   const { allowSteal, leaseMs, maxClockDrift } = wish;
   return { allowSteal, leaseMs, maxClockDrift, voters: chosen.map(({ id }) => id).sort() };
+}
+
+/**
+ * Whether the mesh has as many voters as it can get, and all are linked (rule 13.11). A peer that
+ * is too young or too busy for a vote counts too, because the mesh may still need it.
+ */
+export function isSettled({ members, voters }: Electorate): boolean {
+  const spare = members.filter(({ note }) => isCandidate(note, 'open'));
+  const isComplete = voters.length >= manyVoters || voters.length + spare.length < manyVoters;
+  return isComplete && voters.every(({ link, note }) => link === 'up' && note?.phase === 'open');
 }
 
 /** Whether one zone has a quorum of the voters, and no other zone can help. */
@@ -55,16 +73,15 @@ export function dependsOnOneZone({ members, voters }: Electorate): boolean {
   return isCrowded && members.every((member) => sharesZone(member, voters));
 }
 
-function chooseVoters({ configuration, members, voters }: Electorate): readonly Chosen[] {
-  const staying = voters.filter(({ link, note }) => link !== 'gone' && !isClosing(note));
-  const spare = members.filter(({ note }) => !isClosing(note) && note.address !== null);
-  // A release that crashes early must get no vote, unless a voter needs a successor.
-  const isProven = ({ linkedMs }: Member): boolean => linkedMs >= configuration.leaseMs;
-  const usable = voters.length > 1 ? spare : spare.filter(isProven);
-  const size = staying.length + usable.length >= manyVoters ? manyVoters : 1;
+function chooseVoters({ members, voters }: Electorate, phase: Note['phase']): readonly Chosen[] {
+  const staying = voters.filter((it) => it.link !== 'gone' && (it.note?.phase ?? 'open') === phase);
+  const spare = members.filter((it) => isCandidate(it.note, phase) && !it.isUnreachable);
+  // Two instances of a release that crashes early must not be a quorum.
+  const mayBeMany = phase === 'open' && (voters.length > 1 || spare.some((it) => it.isProven));
+  const size = mayBeMany && staying.length + spare.length >= manyVoters ? manyVoters : 1;
   const linked = staying.filter(({ link }) => link === 'up').sort(byNote);
   const chosen: Chosen[] = size === 1 ? linked.slice(0, 1) : staying;
-  const rank = (it: Member): number => 2 * Number(!isProven(it)) + Number(sharesZone(it, chosen));
+  const rank = (it: Member): number => 2 * Number(!it.isProven) + Number(sharesZone(it, chosen));
   const takeBest = (): Member | undefined =>
     spare.sort((one, other) => rank(one) - rank(other) || byNote(one, other)).shift();
   while (chosen.length < size) {
@@ -102,8 +119,8 @@ function sharesZone(peer: Chosen, others: readonly Chosen[]): boolean {
   return zone !== undefined && others.some((it) => it !== peer && it.note?.zone === zone);
 }
 
-function isClosing(note: Note | null): boolean {
-  return note !== null && note.phase !== 'open';
+function isCandidate(note: Note, phase: Note['phase']): boolean {
+  return note.phase === phase && note.address !== null;
 }
 
 function byNote(one: Chosen, other: Chosen): number {

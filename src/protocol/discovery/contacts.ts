@@ -8,6 +8,11 @@ export const freshMs = 3_000;
 /** Before every time of a peer. Unlike `-Infinity`, it can be subtracted from itself. */
 export const longAgo: number = Number.MIN_SAFE_INTEGER;
 
+export interface Question {
+  readonly serial: number;
+  readonly wasListed: boolean;
+}
+
 export interface Contact {
   readonly address: string;
   /** When an answer of discovery last had it; Infinity while this peer's latest answer has it. */
@@ -17,7 +22,7 @@ export interface Contact {
   report: Report | null;
   askedAt: number;
   /** The question that is under way. */
-  question: { readonly serial: number; readonly wasListed: boolean } | null;
+  question: Question | null;
   result: (Result & { readonly serial: number; readonly since: number }) | null;
 }
 
@@ -80,17 +85,17 @@ export class Contacts {
     }
   }
 
-  /** @returns whether a listed address of another peer is gone that was never asked */
-  forgetOld(now: number, own: readonly string[]): boolean {
-    let hasMissed = false;
+  /** @returns those of other peers that have left the list, and were not asked since */
+  forgetOld(now: number, own: readonly string[]): readonly Contact[] {
+    const missed: Contact[] = [];
     for (const contact of this.#byAddress.values()) {
       if (isListed(contact, now) || isHeard(contact, now) || contact.question !== null) continue;
       if (this.#extra.has(contact.address)) continue;
       this.#byAddress.delete(contact.address);
-      if (own.includes(contact.address)) continue;
-      hasMissed ||= contact.listedAt > longAgo && contact.askedAt === longAgo;
+      if (!own.includes(contact.address) && contact.askedAt < contact.listedAt)
+        missed.push(contact);
     }
-    return hasMissed;
+    return missed;
   }
 
   /** Keeps only the questions that are under way. */

@@ -11,24 +11,33 @@ import { unreachable } from '../model/assert.ts';
 import { noStamp } from '../model/clock.ts';
 import { hashOfText } from '../model/hash.ts';
 import type { PeerId } from '../model/ids.ts';
-import { type Contact, Contacts, freshMs, isHeard, isListed, longAgo } from './contacts.ts';
+import { type Contact, Contacts, freshMs, isHeard, isListed } from './contacts.ts';
 import { byUrgency, dialMs, freeDials, needsDial } from './dials.ts';
 import { Founding } from './founding.ts';
+import type { Successor } from './hand-over.ts';
+import { blindMs, LookUps } from './look-ups.ts';
 import { Membership } from './membership.ts';
-import { byAge, type Report, type Result, votersIn, type Wait } from './report.ts';
+import {
+  byPlaceInLine,
+  type Place,
+  type Report,
+  type Result,
+  votersIn,
+  type Wait,
+} from './report.ts';
 import type { DiscoveryInput, DiscoveryOptions, DiscoveryOutput, Standing } from './standing.ts';
 
 /** From one look-up or question to the next (rule 13.3). */
 const pollMs = 1_000;
 
-/** The same in a folder without a quorum, and for a peer that a founder waits for. */
+/** The same in a folder without a quorum, and where a founder or a closing voter waits. */
 const quickPollMs = 100;
 
 /** The peers of a folder share their processors, so each of them slows the poll down. */
 const pollMsPerPeer = 20;
 
-/** For how long discovery may fail before the wait of rule 13.5 begins again: one slow look-up. */
-const blindMs = 8_000;
+/** From one look-up to the next, at most, for a member that is not listed (rule 13.2). */
+const memberPollMsMax = 60_000;
 
 export class Discovery {
   readonly contacts: Contacts = new Contacts();
@@ -36,23 +45,26 @@ export class Discovery {
   wait: Wait | null = { code: 'asking' };
   /** When the next step is due, by the monotonic clock. */
   wakeAt = 0;
+  /** Where this peer offers to vote (rule 13.2). */
+  address: string | null = null;
   readonly #options: DiscoveryOptions;
   readonly #membership: Membership;
-  readonly #founding: Founding;
+  readonly #lookUps = new LookUps();
+  #founding: Founding;
   readonly #createdAt: number;
   /** The peer at the latest step, after that step's outputs. */
   #own: Standing;
   #outputs: DiscoveryOutput[] = [];
   #serial = 0;
-  /** The latest look-up. */
-  #lookUp = { askedAt: longAgo, serial: 0, isPending: false };
-  /** The serial of the look-up that gave the list; 0 without a list. */
-  #listSerial = 0;
-  #listFault: Wait | null = null;
-  /** Of the latest list. */
-  #obstacle: Wait | null = null;
-  /** When discovery last answered, with a list or without. */
-  #answeredAt = longAgo;
+  /** The serial at which the work of a closing peer had ended. */
+  #leavingSerial = Infinity;
+  /** Whether a list has had `address`, or the peer has no other. */
+  #knowsAddress = false;
+  /** Another peer that has the address in `advertise`. */
+  #twin: { readonly wait: Wait; readonly heardAt: number } | null = null;
+  #quorumAt: number | null = null;
+  /** The last quorum of each other peer, as far as it has been judged. */
+  readonly #judged = new Map<PeerId, number>();
   #leads = false;
   /** The longest lease of the last mesh; 0 until this peer may know a token. */
   #meshLeaseMs = 0;
@@ -60,11 +72,11 @@ export class Discovery {
   constructor(options: DiscoveryOptions, now: number) {
     this.#options = options;
     this.#membership = new Membership(options.id);
-    this.#founding = new Founding(options, now);
+    this.#founding = new Founding(options, 0);
     this.#createdAt = now;
     this.#own = {
       ...{ now, wall: options.startedAt, addresses: [], mesh: null, clock: noStamp },
-      ...{ isHidden: false, hasQuorum: false, holdsLocks: false },
+      ...{ isHidden: false, hasQuorum: false, holdsLocks: false, phase: 'open' },
       ...{ linked: new Set(), linkedIds: new Set() },
     };
   }
@@ -79,12 +91,13 @@ export class Discovery {
     if (hasSlept) this.#move(this.#membership.resign(own, 'pause'));
     // No founder can find a hidden peer, so none would wait for its locks (rule 13.13).
     if (own.isHidden) this.#move(this.#membership.resign(this.#own, 'hidden'));
-    if (before.hasQuorum || own.hasQuorum || own.now - before.now > freshMs) this.#restartWait();
+    if (before.hasQuorum || own.hasQuorum) this.#onOwnQuorum();
     if (this.#isPolling && !wasPolling) this.#forgetAll();
-    // A peer without a list cannot see a silent address, so its wait begins with an answer.
-    if (own.now - this.#answeredAt > blindMs) this.#restartWait();
+    if (this.#lookUps.isBlind(own.now)) this.#restartWait();
+    if (own.phase === 'leaving' && before.phase !== 'leaving') this.#leavingSerial = this.#serial;
     this.wakeAt = own.now + Math.min(pollMs, this.#pauseMsMax / 4);
     this.#take(input);
+    this.#findAddress();
     this.#review();
     return this.#outputs;
   }
@@ -97,19 +110,25 @@ export class Discovery {
     return hasMesh && Math.max(now - own.now, wall - own.wall) > this.#pauseMsMax;
   }
 
-  /** The own address that discovery lists, or the only own address. */
-  get address(): string | null {
-    const { addresses } = this.#own;
-    return this.#listedAddress ?? (addresses.length === 1 ? addresses[0] : null) ?? null;
+  /** Whether an unlinked peer may take the vote of this peer, which leaves (rule 13.12). */
+  get successor(): Successor {
+    const unlinked = this.#others.filter((it) => !this.#isLinked(it) && !this.#isVacant(it));
+    const asked = unlinked.filter(({ result }) => (result?.serial ?? 0) > this.#leavingSerial);
+    if (asked.some(({ report }) => report !== null && !report.isClosing)) return 'answers';
+    const hasList = this.#lookUps.endedSerial > this.#leavingSerial;
+    return hasList && asked.length === unlinked.length ? 'none' : 'unknown';
   }
 
   report(own: Standing): Report {
     const { id, leaseMs, startedAt } = this.#options;
     const { hasQuorum, mesh } = own;
     const meshLeaseMs = this.#meshLeaseOf(own);
-    const hasList = !hasQuorum && this.#listFault === null && !this.#options.isExact;
+    const hasList = !hasQuorum && this.#lookUps.fault === null && !this.#options.isExact;
+    const at = hasQuorum || this.#own.hasQuorum ? own.now : this.#quorumAt;
     return {
       ...{ id, startedAt, address: this.address, mesh, hasQuorum },
+      lastQuorum: at === null ? null : { at, agoMs: own.now - at },
+      isClosing: own.phase !== 'open',
       // A peer that never had a quorum or a vote knows no token.
       clock: meshLeaseMs > 0 ? own.clock : noStamp,
       leaseMs: Math.max(leaseMs, meshLeaseMs),
@@ -125,20 +144,11 @@ export class Discovery {
       case 'wake':
         return;
       case 'listed':
-        this.#lookUp.isPending = false;
-        this.#listSerial = this.#lookUp.serial;
-        this.#listFault = null;
-        this.#answeredAt = this.#own.now;
-        this.#obstacle = input.obstacle ? { code: 'not-listed', obstacle: input.obstacle } : null;
+        this.#lookUps.onList(this.#own.now, input.obstacle);
         this.contacts.setList(input.list, hashOfText(this.#options.id) >>> 0, this.#own.now);
         return this.contacts.setExtra(input.extra ?? []);
       case 'list-failed':
-        this.#lookUp.isPending = false;
-        this.#listFault = { code: 'no-list', detail: input.detail };
-        if (!input.isEmpty) return;
-        this.#answeredAt = this.#own.now;
-        this.#listSerial = 0;
-        return;
+        return this.#lookUps.onFailure(this.#own.now, input.detail, input.isEmpty);
       case 'result':
         return this.#onResult(this.contacts.get(input.address), input.result);
       case 'asked':
@@ -152,13 +162,13 @@ export class Discovery {
     const { question } = contact;
     if (question === null) return;
     const since = contact.result?.kind === result.kind ? contact.result.since : contact.askedAt;
-    this.#founding.onResult(contact, this.#serial);
+    // The address may have left the list since the question.
+    if (question.wasListed && this.#founding.isDisturbedBy(contact, result)) this.#restartWait();
+    this.#founding.onResult(contact, question, result);
     contact.question = null;
     contact.report = null;
     contact.result = { ...result, serial: question.serial, since };
     if (result.kind === 'answers') this.#hear(result.report, contact.address);
-    // The address may have left the list since. Its peer may have passed a vote on (rule 13.5).
-    if (result.kind === 'silent' && question.wasListed) this.#restartWait();
   }
 
   #hear(report: Report, address: string | null): void {
@@ -167,24 +177,56 @@ export class Discovery {
     if (address !== null && this.#isPolling) {
       Object.assign(this.contacts.get(address), { report, heardAt: now });
     }
+    if (address === this.#options.advertise && address === this.address) {
+      this.#twin = { wait: { code: 'not-listed', twin: { id: report.id, address } }, heardAt: now };
+    }
     if (!hasQuorum) this.contacts.addList(report.list, now);
-    if (report.hasQuorum) this.#restartWait();
-    this.#founding.hear(report);
+    if (report.hasQuorum || this.#hadQuorumInWait(report)) this.#restartWait();
+    else this.#founding.hear(report);
     this.#move(this.#membership.hear(report, this.#own));
   }
 
+  /** A vote can move between two questions (rule 13.5). */
+  #hadQuorumInWait({ clock, id, lastQuorum }: Report): boolean {
+    // An older peer shows only by its clock that it has had a quorum, at any time.
+    const last = lastQuorum === undefined && clock !== noStamp ? { at: 0, agoMs: 0 } : lastQuorum;
+    // A report that is read late makes its quorum seem recent. So each quorum is judged once.
+    if (!last || this.#judged.get(id) === last.at) return false;
+    this.#judged.set(id, last.at);
+    return this.#own.now - last.agoMs > this.#founding.begunAt;
+  }
+
+  #onOwnQuorum(): void {
+    this.#quorumAt = this.#own.now;
+    this.#judged.clear();
+    this.#restartWait();
+  }
+
+  /** A voter's new address changes the mesh. So one list that lacks the peer changes nothing. */
+  #findAddress(): void {
+    const { addresses, dialsFrom } = this.#own;
+    const kept = addresses.find((address) => address === this.address);
+    const known = addresses.length === 1 ? addresses[0] : this.#listedAddress;
+    this.#knowsAddress = known !== undefined || (this.#knowsAddress && kept !== undefined);
+    this.address = known ?? kept ?? dialsFrom ?? null;
+  }
+
   #review(): void {
+    const { addresses, hasQuorum, now, phase } = this.#own;
+    const lookUps = this.#lookUps;
     this.#leads = false;
     this.wait = null;
-    if (!this.#isPolling) return;
-    const { addresses, hasQuorum, now } = this.#own;
-    if (this.contacts.forgetOld(now, addresses)) this.#restartWait();
-    const others = this.contacts.all.filter(({ address }) => !addresses.includes(address));
-    if (hasQuorum) this.wait = this.#listFault ?? this.#obstacle;
-    // A voter asks each address outside its mesh (rule 13.3).
-    const unlinked = (): Contact[] => others.filter((contact) => !this.#isLinked(contact));
-    this.#ask(hasQuorum ? unlinked() : this.#seek(others));
-    if (this.#isDue(this.#lookUp.askedAt + this.#lookUpMs)) this.#lookUpList();
+    if (!this.#isPolling && (this.#knowsAddress || addresses.length === 0)) return;
+    const missed = this.contacts.forgetOld(now, addresses);
+    if (missed.some((contact) => !this.#founding.isClear(contact))) this.#restartWait();
+    if (!hasQuorum) this.#ask(this.#seek(this.#others));
+    else if (this.#isPolling) {
+      this.wait = lookUps.fault ?? lookUps.obstacle;
+      // A new instance then joins, even if its own list has no other address (rule 13.3).
+      this.#ask(this.#others.filter((contact) => !this.#isLinked(contact)));
+    }
+    const needsLastList = phase === 'leaving' && lookUps.endedSerial <= this.#leavingSerial;
+    if (needsLastList || this.#isDue(lookUps.nextAt(this.#lookUpMs))) this.#lookUpList();
   }
 
   /** An extra address is usually the second address of a peer, so only the id shows its link. */
@@ -197,7 +239,7 @@ export class Discovery {
   /** Follows another peer, or tries to found (rule 13.4). @returns whom to ask */
   #seek(contacts: readonly Contact[]): readonly Contact[] {
     if (this.#own.isHidden) {
-      this.wait = this.#listFault ?? { code: 'asking' };
+      this.wait = this.#lookUps.fault ?? { code: 'asking' };
       this.#restartWait();
       return [];
     }
@@ -214,9 +256,11 @@ export class Discovery {
     } else this.wait = this.#tryToFound(contacts.filter((it) => !this.#isVacant(it)));
     // If no peer can found, only the oldest asks all.
     const only = guide ?? (this.#leads ? undefined : this.#firstInLine(heard));
-    if (only === undefined) return contacts;
+    if (only === undefined) return [...contacts, ...this.#advertised];
     // This peer does not watch all addresses now, so its wait does not count.
     this.#restartWait();
+    // The founder cannot ask a peer without a port, but needs its clock and records (rule 13.7).
+    if (this.#own.addresses.length === 0 && this.#quorumAt !== null) return contacts;
     // The oldest peer asks this peer anyway, and its question tells as much as its answer.
     return this.#isDue(only.heardAt + 1.5 * this.#pollMs) ? [only] : [];
   }
@@ -227,39 +271,34 @@ export class Discovery {
     return hasNoPeer && this.contacts.isExtra(contact, this.#own.now);
   }
 
-  /** A peer that has announced a founding comes first, then the oldest (rule 13.4). */
+  /** @returns `undefined` if this peer is first */
   #firstInLine(contacts: readonly Contact[]): Contact | undefined {
-    let best: Pick<Report, 'id' | 'startedAt' | 'isFounding'> = {
-      ...this.#options,
-      isFounding: this.#founding.isAnnounced,
-    };
+    let best: Place = { ...this.#options, isFounding: this.#founding.isAnnounced };
     let first: Contact | undefined;
     for (const contact of contacts) {
       const { report } = contact;
-      if (report === null) continue;
-      const order = Number(best.isFounding) - Number(report.isFounding) || byAge(report, best);
-      if (order < 0) [best, first] = [report, contact];
+      if (report !== null && byPlaceInLine(report, best) < 0) [best, first] = [report, contact];
     }
     return first;
   }
 
   #tryToFound(contacts: readonly Contact[]): Wait | null {
     const { holdsLocks, now } = this.#own;
-    const silence = silenceAmong(contacts, now);
+    const leaseMs = Math.max(this.#options.leaseMs, this.#meshLeaseMs);
+    const { listSerial } = this.#lookUps;
+    const survey = { contacts, holdsLocks, leaseMs, listSerial, now, serial: this.#serial };
+    const silence = this.#founding.watch(survey);
     if (silence !== null) this.#restartWait();
     const address = this.#listedAddress;
-    // One failed look-up must not end a founding, or a source that fails often would allow none.
-    const isStale = this.#listFault !== null && now - this.#answeredAt > freshMs;
+    const twin = this.#twin && now - this.#twin.heardAt <= freshMs ? this.#twin.wait : null;
     // Other founders must be able to find this mesh (rule 13.4).
-    if (address === undefined || this.#obstacle !== null || this.#listSerial === 0 || isStale) {
+    if (address === undefined || twin !== null || !this.#lookUps.allowsFounding(now)) {
       this.#founding.withdraw();
-      return this.#whyUnlisted();
+      return twin ?? this.#whyUnlisted();
     }
     this.#leads = true;
     if (silence !== null) return silence;
-    const leaseMs = Math.max(this.#options.leaseMs, this.#meshLeaseMs);
-    const serials = { serial: this.#serial, listSerial: this.#listSerial };
-    const progress = this.#founding.review({ ...serials, contacts, holdsLocks, leaseMs, now });
+    const progress = this.#founding.review(survey);
     switch (progress.step) {
       case 'wait':
         this.wakeAt = Math.min(this.wakeAt, progress.until);
@@ -269,17 +308,10 @@ export class Discovery {
         return this.#tryToFound(contacts);
       case 'list':
         // After a failure, the next look-up comes at its usual time.
-        if (this.#listFault === null) this.#lookUpList();
-        return this.#listFault ?? { code: 'asking' };
+        if (this.#lookUps.fault === null) this.#lookUpList();
+        return this.#lookUps.fault ?? { code: 'asking' };
       case 'open':
-        this.#move([
-          {
-            type: 'found',
-            address,
-            clock: progress.clock,
-            survivors: survivorsAmong(contacts, now),
-          },
-        ]);
+        this.#move([{ type: 'found', address, ...progress.legacy }]);
         // All peers hear of the new mesh at once.
         for (const contact of contacts) contact.askedAt = now - pollMs;
         return null;
@@ -289,11 +321,11 @@ export class Discovery {
   }
 
   #whyUnlisted(): Wait {
-    const { addresses, now } = this.#own;
-    if (this.#listFault !== null) return this.#listFault;
-    if (this.#obstacle !== null) return this.#obstacle;
-    if (addresses.length === 0) return { code: 'port-in-use' };
-    if (this.#listSerial === 0) return { code: 'asking' };
+    const { isPortInUse, now } = this.#own;
+    if (this.#lookUps.fault !== null) return this.#lookUps.fault;
+    if (this.#lookUps.obstacle !== null) return this.#lookUps.obstacle;
+    if (isPortInUse) return { code: 'port-in-use' };
+    if (this.#lookUps.listSerial === 0) return { code: 'asking' };
     const leftMs = Math.ceil(this.#createdAt + this.#options.delayMs - now);
     return leftMs > 0 ? { code: 'discovery-delay', leftMs } : { code: 'not-listed' };
   }
@@ -305,7 +337,8 @@ export class Discovery {
     for (const contact of due.sort(byUrgency)) {
       if (needsDial(contact) && dials-- <= 0) continue;
       contact.askedAt = now;
-      contact.question = { serial: ++this.#serial, wasListed: isListed(contact, now) };
+      const wasListed = isListed(contact, now) && !this.#own.addresses.includes(contact.address);
+      contact.question = { serial: ++this.#serial, wasListed };
       this.#outputs.push({ type: 'ask', address: contact.address });
     }
     // A dial that becomes slow may let a waiting one begin.
@@ -314,14 +347,17 @@ export class Discovery {
 
   #nextQuestionAt(contact: Contact): number {
     const founding = this.#founding;
-    if (!founding.isAnnounced || founding.hasResigned(contact))
-      return contact.askedAt + this.#pollMs;
-    return contact.askedAt + (founding.isCurrent(contact) ? quickPollMs : 0);
+    const { askedAt, result } = contact;
+    if (this.#own.phase === 'leaving') {
+      return askedAt + ((result?.serial ?? 0) > this.#leavingSerial ? quickPollMs : 0);
+    }
+    if (!founding.isAnnounced || founding.hasResigned(contact)) return askedAt + this.#pollMs;
+    return askedAt + (founding.isCurrent(contact) ? quickPollMs : 0);
   }
 
   #lookUpList(): void {
-    if (this.#lookUp.isPending) return;
-    this.#lookUp = { askedAt: this.#own.now, serial: ++this.#serial, isPending: true };
+    if (this.#lookUps.isPending) return;
+    this.#lookUps.begin(this.#own.now, ++this.#serial);
     this.#outputs.push({ type: 'list' });
   }
 
@@ -338,15 +374,11 @@ export class Discovery {
   /** A member has not looked for a long time, so its addresses may belong to others now. */
   #forgetAll(): void {
     this.contacts.clear();
-    this.#lookUp.askedAt = longAgo;
-    this.#listSerial = 0;
-    this.#listFault = null;
-    this.#obstacle = null;
-    this.#answeredAt = longAgo;
+    this.#lookUps.clear();
   }
 
   #restartWait(): void {
-    this.#founding.restart(this.#own.now, this.#serial);
+    this.#founding = new Founding(this.#options, this.#serial);
   }
 
   /** Asks for a step at that time, unless it has come. */
@@ -363,10 +395,21 @@ export class Discovery {
 
   get #listedAddress(): string | undefined {
     const { addresses, now } = this.#own;
-    return addresses.find((address) => this.contacts.lists(address, now));
+    const listed = addresses.filter((address) => this.contacts.lists(address, now));
+    return listed.find((address) => address === this.address) ?? listed[0];
   }
 
-  /** A member with a quorum asks nothing, so that it costs the others nothing. */
+  get #others(): readonly Contact[] {
+    return this.contacts.all.filter(({ address }) => !this.#own.addresses.includes(address));
+  }
+
+  /** Only the answer of another peer counts there: many networks let no host dial itself. */
+  get #advertised(): readonly Contact[] {
+    const { advertise } = this.#options;
+    return advertise && this.#listedAddress ? [this.contacts.get(advertise)] : [];
+  }
+
+  /** A member with a quorum asks no peer, so that it costs the others nothing. */
   get #isPolling(): boolean {
     const { hasQuorum, mesh } = this.#own;
     return !hasQuorum || (mesh !== null && votersIn(mesh.state).includes(this.#options.id));
@@ -377,6 +420,8 @@ export class Discovery {
   }
 
   get #lookUpMs(): number {
+    const ageMs = this.#own.now - this.#createdAt;
+    if (!this.#isPolling) return Math.min(memberPollMsMax, pollMs + Math.floor(ageMs / 8));
     if (!this.#options.isExact) return pollMs;
     const crowdMs = pollMsPerPeer * this.contacts.list.length;
     return Math.min(blindMs / 2, Math.max(this.#own.hasQuorum ? pollMs : quickPollMs, crowdMs));
@@ -387,21 +432,4 @@ export class Discovery {
     const inForceMs = this.#own.mesh?.state.configuration.leaseMs ?? leaseMs;
     return isExact ? Infinity : Math.max(delayMs, inForceMs);
   }
-}
-
-/** Only a peer that has had a quorum or a vote reports its clock. */
-function survivorsAmong(contacts: readonly Contact[], now: number): PeerId[] {
-  const reports = contacts.flatMap((it) => (isHeard(it, now) && it.report) || []);
-  return [...new Set(reports.filter(({ clock }) => clock !== noStamp).map(({ id }) => id))];
-}
-
-/** A silent peer may still grant locks (rule 13.5). */
-function silenceAmong(contacts: readonly Contact[], now: number): Wait | null {
-  for (const contact of contacts) {
-    const { address, result } = contact;
-    if (result?.kind !== 'silent' || !isListed(contact, now)) continue;
-    const forMs = Math.round(now - result.since);
-    return { code: 'silent-address', address, forMs, detail: result.detail, cause: result.cause };
-  }
-  return null;
 }

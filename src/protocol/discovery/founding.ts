@@ -1,25 +1,26 @@
 /**
- * Decides when a peer may open a new mesh (rules 13.5, 13.7).
+ * Decides when a peer may open a new mesh (rules 13.5 to 13.8).
  *
- *     waits for discoveryDelay ─▶ announces ─▶ all have resigned ─▶ waits for a lease ─▶ opens
- *        ▲──────── a silent address, a quorum, a pause, or an older founder ────────┘
+ *     asks all ─▶ waits for discoveryDelay ─▶ announces ─▶ all resign ─▶ waits a lease ─▶ opens
+ *        ▲─────────── a sign that a vote may have moved, or another founder ───────────┘
+ *
+ * The danger is a voter that is too young to be listed. So the founder finds one moment at which no
+ * listed peer has a quorum, and watches until all instances of that moment are listed.
  *
  * Questions and look-ups have serial numbers. They show which answers were asked for after a step.
  */
 
 import { greater, noStamp } from '../model/clock.ts';
-import type { Stamp } from '../model/ids.ts';
-import { type Contact, isListed } from './contacts.ts';
-import type { Report, Wait } from './report.ts';
+import type { PeerId, Stamp } from '../model/ids.ts';
+import { type Contact, isListed, type Question } from './contacts.ts';
+import { byPlaceInLine, type Report, type Result, type Wait } from './report.ts';
 import type { DiscoveryOptions } from './standing.ts';
 
-interface Attempt {
+interface Announcement {
   /** Since when no peer has reported a mesh; `null` while one does. */
   resignedAt: number | null;
-  /** The serial at which the latest peer was first seen without a mesh, or was seen to be gone. */
-  newsSerial: number;
-  clock: Stamp;
-  leaseMs: number;
+  /** The last list must come from a later look-up; `null` until all else is done. */
+  doneSerial: number | null;
 }
 
 /** What one review knows. */
@@ -35,110 +36,177 @@ export interface Survey {
   readonly leaseMs: number;
 }
 
+/** What a new mesh takes over from the earlier ones. */
+interface Legacy {
+  readonly clock: Stamp;
+  readonly survivors: readonly PeerId[];
+}
+
 export type Progress =
   | { readonly step: 'wait'; readonly wait: Wait; readonly until: number }
   | { readonly step: 'announce' | 'list' }
-  | { readonly step: 'open'; readonly clock: Stamp };
+  | { readonly step: 'open'; readonly legacy: Legacy };
 
 const asking: Progress = { step: 'wait', wait: { code: 'asking' }, until: Infinity };
 
+/** How many of the refusing addresses a message names. */
+const namedMax = 3;
+
+/** One wait. A restart replaces the whole object, and so forgets all that it has learned. */
 export class Founding {
   readonly #options: DiscoveryOptions;
-  #calmAt: number;
   /** Only the results of later questions count. */
-  #sinceSerial = 0;
-  #attempt: Attempt | null = null;
+  #sinceSerial: number;
+  /** The moment at which no listed peer had a quorum. */
+  #begun: { readonly at: number; readonly serial: number } | null = null;
+  #announcement: Announcement | null = null;
+  /** No process at these addresses has an old vote, or can found without this peer (rule 13.6). */
+  readonly #clear = new Map<string, 'refused' | 'followed'>();
+  /** The peers that may bring records. Some have no address, so they are kept by id. */
+  readonly #survivors = new Set<PeerId>();
+  #clock: Stamp = noStamp;
+  #leaseMs = 0;
 
-  constructor(options: DiscoveryOptions, now: number) {
+  constructor(options: DiscoveryOptions, serial: number) {
     this.#options = options;
-    this.#calmAt = now;
+    this.#sinceSerial = serial;
   }
 
   get isAnnounced(): boolean {
-    return this.#attempt !== null;
+    return this.#announcement !== null;
   }
 
-  /** Begins the wait for `discoveryDelay` again (rule 13.5). */
-  restart(now: number, serial: number): void {
-    this.#calmAt = now;
-    this.#sinceSerial = serial;
-    this.#attempt = null;
+  get begunAt(): number {
+    return this.#begun?.at ?? Infinity;
   }
 
   /** Takes back the announcement. The time that has been waited still counts. */
   withdraw(): void {
-    this.#attempt = null;
+    this.#announcement = null;
+  }
+
+  isClear({ address }: Contact): boolean {
+    return this.#clear.has(address);
   }
 
   isCurrent({ result }: Contact): boolean {
     return result !== null && result.serial > this.#sinceSerial;
   }
 
-  /** Whether the contact was asked in this attempt, and reports no mesh or gives no answer. */
+  /** Whether the contact is clear, or has shown no mesh when it was asked after the announcement. */
   hasResigned(contact: Contact): boolean {
     const { result } = contact;
+    if (this.isClear(contact)) return true;
     return this.isCurrent(contact) && (result?.kind !== 'answers' || result.report.mesh === null);
   }
 
+  /** Whether the peer there may have passed a vote to an unlisted instance (rule 13.5). */
+  isDisturbedBy(contact: Contact, next: Result): boolean {
+    if (this.isClear(contact)) return false;
+    if (next.kind === 'silent') return true;
+    const { result } = contact;
+    if (this.#begun === null || result?.kind !== 'answers' || !result.report.mesh) return false;
+    // That peer has ended, so it cannot say whether it had a quorum in its last second.
+    return next.kind === 'refuses' || next.report.id !== result.report.id;
+  }
+
   /** Call this before the contact gets its new result. */
-  onResult(contact: Contact, serial: number): void {
-    if (this.#attempt !== null && !this.hasResigned(contact)) this.#attempt.newsSerial = serial;
+  onResult({ address, report }: Contact, { serial, wasListed }: Question, result: Result): void {
+    // The new mesh would wait a lease for the records of a peer that has ended.
+    if (result.kind === 'refuses' && wasListed && report) this.#survivors.delete(report.id);
+    if (this.#begun === null || serial <= this.#begun.serial || result.kind === 'silent') return;
+    if (result.kind === 'refuses') {
+      // A deleted socket file refuses too, and its peer may restore it.
+      if (!this.#options.isExact) this.#clear.set(address, this.#clear.get(address) ?? 'refused');
+      return;
+    }
+    const { question, report: answer } = result;
+    const follows = question.leads && !answer.isFounding && byPlaceInLine(question, answer) < 0;
+    if (follows && answer.mesh === null) this.#clear.set(address, 'followed');
+    else this.#clear.delete(address);
   }
 
-  hear({ clock, leaseMs, mesh }: Report): void {
-    const attempt = this.#attempt;
-    if (attempt === null) return;
-    attempt.clock = greater(attempt.clock, clock);
-    attempt.leaseMs = Math.max(attempt.leaseMs, leaseMs);
-    if (mesh !== null) attempt.resignedAt = null;
+  hear({ clock, id, leaseMs, mesh }: Report): void {
+    this.#clock = greater(this.#clock, clock);
+    this.#leaseMs = Math.max(this.#leaseMs, leaseMs);
+    // Only a peer that has had a quorum or a vote reports its clock.
+    if (clock !== noStamp) this.#survivors.add(id);
+    if (mesh !== null && this.#announcement !== null) this.#announcement.resignedAt = null;
   }
 
-  /** The caller has checked that this peer is listed, and that no listed address is silent. */
+  /**
+   * Begins the wait if it can. This peer need not be listed yet.
+   *
+   * @returns a silent address, whose peer may still grant locks (rule 13.5)
+   */
+  watch({ contacts, now, serial }: Survey): Wait | null {
+    const open = contacts.filter((it) => isListed(it, now) && !this.isClear(it));
+    for (const { address, result } of open) {
+      if (result?.kind !== 'silent') continue;
+      const { cause, detail, since } = result;
+      return { code: 'silent-address', address, forMs: Math.round(now - since), detail, cause };
+    }
+    if (open.every((it) => this.isCurrent(it))) this.#begun ??= { at: now, serial };
+    return null;
+  }
+
+  /** The caller has checked that this peer is listed, and that `watch` has no objection. */
   review(survey: Survey): Progress {
     const { contacts, holdsLocks, leaseMs, now, serial } = survey;
-    const calmUntil = this.#calmAt + this.#options.delayMs;
+    if (this.#begun === null) return asking;
+    const calmUntil = this.#begun.at + this.#options.delayMs;
     if (now < calmUntil) return waitUntil('discovery-delay', calmUntil, now);
-    const refusal = this.#refusalIn(survey);
-    if (refusal !== null) return { step: 'wait', wait: refusal, until: Infinity };
-    if (this.#attempt !== null) return this.#continue(this.#attempt, survey);
-    if (!contacts.every((it) => this.isCurrent(it)) || contacts.some(this.#isRival)) return asking;
+    if (this.#announcement !== null) return this.#continue(this.#announcement, survey);
+    const isKnown = (it: Contact): boolean => this.isClear(it) || this.isCurrent(it);
+    const objection = contacts.every(isKnown) ? this.#objectionIn(survey) : asking;
+    if (objection !== null) return objection;
     if (holdsLocks) return waitUntil('old-locks', now + leaseMs, now);
     this.#sinceSerial = serial;
-    this.#attempt = { resignedAt: null, newsSerial: serial, clock: noStamp, leaseMs };
+    this.#announcement = { resignedAt: null, doneSerial: null };
     return { step: 'announce' };
   }
 
-  #continue(attempt: Attempt, { contacts, listSerial, now }: Survey): Progress {
-    const haveResigned = contacts.every((it) => this.hasResigned(it));
-    if (haveResigned) attempt.resignedAt ??= now;
-    if (attempt.resignedAt === null) return waitUntil('old-locks', now + attempt.leaseMs, now);
-    // A peer that is not listed may hold locks until its lease ends (rule 13.7).
-    const opensAt = attempt.resignedAt + (this.#options.isExact ? 0 : attempt.leaseMs);
-    if (now < opensAt) return waitUntil('old-locks', opensAt, now);
-    if (!haveResigned || contacts.some(this.#isRival)) return asking;
+  #continue(announcement: Announcement, survey: Survey): Progress {
+    const objection = this.#oldLocksIn(announcement, survey) ?? this.#objectionIn(survey);
+    if (objection !== null) {
+      announcement.doneSerial = null;
+      return objection;
+    }
     // A peer that has ended may have given its vote to a peer that the last list lacks.
-    if (listSerial <= attempt.newsSerial) return { step: 'list' };
-    this.#attempt = null;
-    return { step: 'open', clock: attempt.clock };
+    announcement.doneSerial ??= survey.serial;
+    if (survey.listSerial <= announcement.doneSerial) return { step: 'list' };
+    this.#announcement = null;
+    return { step: 'open', legacy: { clock: this.#clock, survivors: [...this.#survivors] } };
   }
 
-  /** A firewall may refuse connections to running peers. A socket file cannot (rule 13.8). */
-  #refusalIn({ contacts, now }: Survey): Wait | null {
+  #oldLocksIn(announcement: Announcement, survey: Survey): Progress | null {
+    const { contacts, now } = survey;
+    const leaseMs = Math.max(this.#leaseMs, survey.leaseMs);
+    const haveResigned = contacts.every((it) => this.hasResigned(it));
+    if (haveResigned) announcement.resignedAt ??= now;
+    if (announcement.resignedAt === null) return waitUntil('old-locks', now + leaseMs, now);
+    // A peer that is not listed may hold locks until its lease ends (rule 13.7).
+    const opensAt = announcement.resignedAt + (this.#options.isExact ? 0 : leaseMs);
+    if (now < opensAt) return waitUntil('old-locks', opensAt, now);
+    return haveResigned ? null : asking;
+  }
+
+  #objectionIn({ contacts, now }: Survey): Progress | null {
+    // Each founder announces before it asks, so one of two founders sees the other (rule 13.4).
+    if (contacts.some(({ report }) => report?.isFounding)) return asking;
+    // A firewall may refuse connections to running peers. A socket file cannot (rule 13.8).
     if (this.#options.isExact) return null;
-    const others = contacts.filter((it) => isListed(it, now));
-    const refusing = others.filter(({ result }) => result?.kind === 'refuses').length;
-    const listed = others.length + 1;
-    const addresses = others
-      .flatMap((it) => (it.result?.kind === 'refuses' ? it.address : []))
-      .slice(0, 3);
-    return 2 * refusing < listed
-      ? null
-      : { code: 'refusing-addresses', refusing, listed, addresses };
+    const listed = contacts.filter((it) => isListed(it, now));
+    const answering = listed.filter(({ report, result }) => report && result?.kind === 'answers');
+    const refusing = listed.filter(({ address, result }) => {
+      const mark = this.#clear.get(address);
+      return mark === undefined ? result?.kind === 'refuses' : mark === 'refused';
+    });
+    if (refusing.length <= answering.length) return null;
+    const addresses = refusing.slice(0, namedMax).map(({ address }) => address);
+    const counts = { refusing: refusing.length, listed: listed.length + 1, addresses };
+    return { step: 'wait', wait: { code: 'refusing-addresses', ...counts }, until: Infinity };
   }
-
-  /** Each founder announces before it asks, so one of two founders sees the other (rule 13.4). */
-  readonly #isRival = ({ result }: Contact): boolean =>
-    result?.kind === 'answers' && result.report.isFounding && result.report.id !== this.#options.id;
 }
 
 function waitUntil(code: 'discovery-delay' | 'old-locks', until: number, now: number): Progress {

@@ -4,14 +4,18 @@ import type { Configuration, MeshState } from '../model/configuration.ts';
 import type { PeerId } from '../model/ids.ts';
 import { type Note, votersIn } from './report.ts';
 
+/** What the last look of a leaving voter has found at the unlinked addresses. */
+export type Successor = 'unknown' | 'answers' | 'none';
+
 export interface Departure {
   readonly self: PeerId;
   readonly state: MeshState;
   readonly hasQuorum: boolean;
   /** The linked peers, each with its note; `null` until the note has come. */
   readonly linked: ReadonlyMap<PeerId, Note | null>;
-  /** When `close()` was called. */
-  readonly closedAt: number;
+  readonly successor: Successor;
+  /** When the work of this peer ended. */
+  readonly endedAt: number;
   /** When this peer adopted the epoch of `state`. */
   readonly epochAt: number;
 }
@@ -19,35 +23,40 @@ export interface Departure {
 /** How long a peer waits if the mesh can go on without it. */
 const graceMs = 1_000;
 
+/** How long a voter without a successor waits for a silent address, or for its list. */
+const searchMs = 5_000;
+
 /** A vote may reach a peer as that peer begins to close, so a second change may be needed. */
 const changesMax = 2;
 
 /** @returns when the peer leaves unless something happens; a time in the past for at once */
 export function leavesAt(departure: Departure): number {
-  const { closedAt, epochAt, hasQuorum, linked, self, state } = departure;
-  if (!hasQuorum) return closedAt;
+  const { endedAt, epochAt, hasQuorum, linked, self, state, successor } = departure;
+  if (!hasQuorum) return endedAt;
   const voters = votersIn(state);
   const until = (ms: number): number =>
-    Math.min(Math.max(closedAt, epochAt) + ms, closedAt + changesMax * ms);
+    Math.min(Math.max(endedAt, epochAt) + ms, endedAt + changesMax * ms);
   if (!voters.includes(self)) {
     // Until then, a voter may propose this peer, or may not know that its vote has moved.
     const isDismissed = voters.every((it) => !linked.has(it) || linked.get(it)?.dismisses);
-    return isDismissed ? closedAt : until(graceMs);
+    return isDismissed ? endedAt : until(graceMs);
   }
-  if (![...linked.values()].some(needsVoters)) {
+  const { configuration } = state;
+  const target = state.target ?? configuration;
+  // A silent peer with entries delays a change by one lease (rule 12.11).
+  const changeMs = Math.max(configuration.leaseMs, target.leaseMs) + graceMs;
+  if (![...linked.values()].some(needsVoters) && successor !== 'answers') {
+    // A new peer needs a moment to link.
+    if (successor === 'unknown') return until(Math.min(searchMs, changeMs));
     // The members dial a voter only when they hear of it, so a new voter cannot know them yet.
     if (state.target !== null) return until(graceMs);
     // A founder that has never shared its vote knows all members.
-    return state.epoch === 1 ? closedAt : Math.min(epochAt + graceMs, until(graceMs));
+    return state.epoch === 1 ? endedAt : Math.min(epochAt + graceMs, until(graceMs));
   }
   const stays = (voter: PeerId): boolean => linked.get(voter)?.phase === 'open';
   const goesOn = ({ quorum, voters }: Configuration): boolean =>
     voters.filter(stays).length >= quorum;
-  const { configuration } = state;
-  const target = state.target ?? configuration;
-  if (goesOn(configuration) && goesOn(target)) return until(graceMs);
-  // A silent peer with entries delays a change by one lease (rule 12.11).
-  return until(Math.max(configuration.leaseMs, target.leaseMs) + graceMs);
+  return until(goesOn(configuration) && goesOn(target) ? graceMs : changeMs);
 }
 
 /** Whether a peer can take a vote, or still finishes its work. */

@@ -20,8 +20,12 @@ export interface Note extends Instance {
   readonly wish: Wish;
   /** A peer drains from the call of `close()`, and leaves once its work has ended. */
   readonly phase: 'open' | 'draining' | 'leaving';
-  /** Whether the sender knows that the receiver closes, and has no vote for it (rule 13.12). */
+  /** Whether the sender knows that the receiver leaves, and has no vote for it (rule 13.12). */
   readonly dismisses: boolean;
+  /** For how long the sender has run. Older peers omit this field and the next. */
+  readonly ageMs?: number | undefined;
+  /** The epoch that a voter finds settled, with the receiver counted; else 0 (rule 13.11). */
+  readonly settledEpoch?: number | undefined;
 }
 
 export interface FoundedMesh {
@@ -30,10 +34,20 @@ export interface FoundedMesh {
   readonly state: MeshState;
 }
 
+/** When a peer last had a quorum (rule 13.5). */
+export interface LastQuorum {
+  /** By its own monotonic clock. Other peers only notice whether this value is new. */
+  readonly at: number;
+  readonly agoMs: number;
+}
+
 /** The question of a peer that looks for a mesh, and also the answer. */
 export interface Report extends Instance {
   readonly mesh: FoundedMesh | null;
   readonly hasQuorum: boolean;
+  /** `null` if it never had one. Older peers omit this field and the next. */
+  readonly lastQuorum?: LastQuorum | null | undefined;
+  readonly isClosing?: boolean | undefined;
   /** At least every token that this peer knows (rule 13.7). */
   readonly clock: Stamp;
   /** The longest lease of its options and of its last mesh. */
@@ -76,7 +90,7 @@ export type Wait =
 
 /** The result of one question. */
 export type Result =
-  | { readonly kind: 'answers'; readonly report: Report }
+  | { readonly kind: 'answers'; readonly report: Report; readonly question: Report }
   | { readonly kind: 'refuses' }
   /** `cause` is the code of the fault, such as `timeout` or `secret`. Only messages depend on it. */
   | { readonly kind: 'silent'; readonly detail: string; readonly cause?: string | undefined };
@@ -84,6 +98,13 @@ export type Result =
 /** Sorts the oldest peer first. */
 export function byAge(one: Omit<Instance, 'address'>, other: Omit<Instance, 'address'>): number {
   return one.startedAt - other.startedAt || Number(one.id > other.id) - Number(one.id < other.id);
+}
+
+export type Place = Pick<Report, 'id' | 'startedAt' | 'isFounding'>;
+
+/** Sorts a peer first that has announced a founding, then the oldest (rule 13.4). */
+export function byPlaceInLine(one: Place, other: Place): number {
+  return Number(other.isFounding) - Number(one.isFounding) || byAge(one, other);
 }
 
 /** The voters in force, and those of the target. */

@@ -1,7 +1,7 @@
 /** The inputs and outputs of `Discovery`, and what each step knows of its own peer. */
 
 import type { PeerId, Stamp } from '../model/ids.ts';
-import type { FoundedMesh, Report, Result } from './report.ts';
+import type { FoundedMesh, Note, Report, Result } from './report.ts';
 
 export interface DiscoveryOptions {
   readonly id: PeerId;
@@ -11,6 +11,8 @@ export interface DiscoveryOptions {
   readonly leaseMs: number;
   /** Whether the list has every peer at once, as a folder has (rule 13.13). */
   readonly isExact: boolean;
+  /** The option `advertise`. No interface shows that it leads to this peer (rule 13.2). */
+  readonly advertise?: string | undefined;
 }
 
 /** The peer at the time of a step. */
@@ -20,6 +22,10 @@ export interface Standing {
   readonly wall: number;
   /** Where the peer accepts connections. Empty while its port is in use. */
   readonly addresses: readonly string[];
+  readonly isPortInUse?: boolean;
+  /** The address from which it has last dialled another peer. */
+  readonly dialsFrom?: string | undefined;
+  readonly phase: Note['phase'];
   /** Whether its socket file is gone, and cannot be restored (rule 13.13). */
   readonly isHidden: boolean;
   readonly mesh: FoundedMesh | null;
