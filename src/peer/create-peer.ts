@@ -93,7 +93,8 @@ export async function openDiscovery(source: Source, options: ResolvedOptions): P
   if (source.kind === 'name') await checkName(source);
   const { limits, ...access } = transportOptionsOf(options);
   // A peer whose port is in use starts without it (rule 13.2).
-  return openSource(source, { ...access, limits: { ...limits, portTimeoutMs: 0 } });
+  const transport = { ...access, limits: { ...limits, portTimeoutMs: 0 } };
+  return openSource(source, transport, options.discovery?.advertise);
 }
 
 function transportOptionsOf(options: ResolvedOptions): WebSocketTransportOptions {

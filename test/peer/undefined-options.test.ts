@@ -81,6 +81,7 @@ const peerOptions: Absent<PeerOptions> = {
   trace: undefined,
   voters: undefined,
   zone: undefined,
+  advertise: undefined,
 };
 
 function resolve(options: PeerOptions): unknown {

@@ -167,6 +167,14 @@ export interface PeerLimits {
  */
 export interface PeerOptions {
   /**
+   * The `ip:port` at which `discover` lists this instance, behind NAT or a mapped port. It must
+   * reach this instance alone: the address of a load balancer can give two meshes. If `discover` is
+   * a DNS name, use its port here. `listen.port` may then differ. A folder excludes this option.
+   *
+   * @default the listed address of one of the network interfaces
+   */
+  readonly advertise?: string | undefined;
+  /**
    * *Mesh.* Whether a claim may take a lock from its holder (`steal`). The holder's `signal` aborts
    * first, unless its process is paused. The protected work must be safe to stop at any time.
    *

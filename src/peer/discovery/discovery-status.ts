@@ -43,7 +43,8 @@ export function describeDiscovery(discovery: Discovery, view: DiscoveryView): Di
 }
 
 function isAboutList(wait: Wait | null): boolean {
-  return wait?.code === 'no-list' || (wait?.code === 'not-listed' && wait.obstacle !== undefined);
+  if (wait?.code === 'not-listed') return (wait.obstacle ?? wait.twin) !== undefined;
+  return wait?.code === 'no-list';
 }
 
 function describeAddress(contact: Contact, view: DiscoveryView): AddressStatus {

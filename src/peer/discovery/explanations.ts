@@ -44,6 +44,13 @@ export function describeWait(wait: Wait, setting: Setting): string {
     case 'port-in-use':
       return `${start}: the port of this peer is in use, and no other peer can found. ${portCure}`;
     case 'not-listed':
+      if (wait.twin) {
+        return describeObstacle(
+          `another peer (${wait.twin.id}) answers at ${wait.twin.address}, the address in ` +
+            'advertise. Give each instance its own address there, and not that of a load balancer',
+          hasQuorum,
+        );
+      }
       if (wait.obstacle) return describeObstacle(wait.obstacle, hasQuorum);
       return (
         `${start}: ${source} lists ${fewOf(list)}, but not this peer ` +

@@ -4,6 +4,7 @@ import { isIP } from 'node:net';
 import { resolve } from 'node:path';
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { ListAddresses } from '../api/options.ts';
+import { parseAddress } from '../sources/ip-addresses.ts';
 import { describeValue, numberOf, type RawOptions, refuse } from './option-checks.ts';
 import { listenOf, type ResolvedListen } from './resolve-access.ts';
 
@@ -43,6 +44,8 @@ const excluded = {
   stateFile: 'no process starts twice with one id',
 } as const;
 
+const notInFolder = 'left out if discover is a folder, because the peers use socket files there';
+
 /** @throws {ConfigError} for the first invalid option */
 export function discoveryOf(raw: RawOptions, zone: string): ResolvedDiscovery {
   const source = sourceOf(raw.discover);
@@ -58,7 +61,29 @@ export function discoveryOf(raw: RawOptions, zone: string): ResolvedDiscovery {
     // A voter needs that time to replace a deleted socket file, or a second mesh could open.
     delayMs: source.kind === 'folder' ? Math.max(delayMs, folderDelayMs) : delayMs,
     zone: zoneOf(raw.zone ?? zone),
+    advertise: advertiseOf(raw.advertise, source),
   };
+}
+
+function advertiseOf(value: unknown, source: Source): string | undefined {
+  if (value === undefined) return undefined;
+  const received = describeAddress(value);
+  if (source.kind === 'folder') return refuse('advertise', notInFolder, received);
+  const address = typeof value === 'string' ? parseAddress(value) : null;
+  if (address === null) {
+    const wanted =
+      'the IP address and port at which discover lists this instance, such as 10.0.0.1:7400 or ' +
+      '[fd00::1]:7400';
+    return refuse('advertise', wanted, received);
+  }
+  if (source.kind === 'function' || address.endsWith(`:${source.port}`)) return address;
+  const wanted = `an address with the port ${source.port}, as in discover`;
+  return refuse('advertise', wanted, `${received}. For different ports, list them in a function`);
+}
+
+/** A url may contain a password. */
+export function describeAddress(value: unknown): string {
+  return typeof value === 'string' && /:\/\/|@/.test(value) ? 'a url' : describeValue(value);
 }
 
 /** @throws {ConfigError} unless the value is a DNS name with a port, a folder or a function */
@@ -111,9 +136,8 @@ function zoneOf(value: unknown): string {
 /** The peer's own port (rule 13.2); `null` in a folder, where it has a socket file. */
 export function listenFor(source: Source, raw: RawOptions): ResolvedListen | null {
   if (source.kind === 'folder') {
-    const wanted = 'left out if discover is a folder, because the peers use socket files there';
     for (const name of ['listen', 'tls']) {
-      if (raw[name] !== undefined) refuse(name, wanted, 'an object');
+      if (raw[name] !== undefined) refuse(name, notInFolder, 'an object');
     }
     return null;
   }
@@ -126,12 +150,14 @@ export function listenFor(source: Source, raw: RawOptions): ResolvedListen | nul
     return refuse('listen.server', wanted, 'a server');
   }
   if (source.kind === 'function' || listen.port === source.port) return listen;
+  // The platform maps the advertised port to this one.
+  if (raw.advertise !== undefined) return listen;
   return refuse('listen.port', `${source.port}, as in discover`, String(listen.port));
 }
 
 /** These options would do nothing, so they are probably a mistake. */
 export function requireNoDiscovery(raw: RawOptions): void {
-  for (const name of ['discoveryDelay', 'zone']) {
+  for (const name of ['advertise', 'discoveryDelay', 'zone']) {
     if (raw[name] !== undefined) refuse(name, 'set together with discover only', 'no discover');
   }
 }

@@ -73,6 +73,7 @@ export interface ResolvedOptions extends ResolvedLimits {
 
 /** The type makes the compiler reject a missing or misspelled name. */
 const optionNames: Readonly<Record<keyof PeerOptions, true>> = Object.freeze({
+  advertise: true,
   allowSteal: true,
   deadlockProbeAfter: true,
   discover: true,

@@ -2,7 +2,8 @@
 
 import type { ListAddresses } from '../api/options.ts';
 import { printable } from '../api/printable.ts';
-import { describeValue, messageOf } from '../options/option-checks.ts';
+import { messageOf } from '../options/option-checks.ts';
+import { describeAddress } from '../options/resolve-discovery.ts';
 import type { SourceAnswer } from '../runtime/discovery-source.ts';
 import { parseAddress } from './ip-addresses.ts';
 import { answerMsMax, late, within } from './time-limit.ts';
@@ -18,7 +19,7 @@ export async function callList(list: ListAddresses): Promise<SourceAnswer> {
     const what = `did not answer within ${answerMsMax / 1_000} s`;
     throw fault(what, 'Check the service that it asks, and give its request a timeout.');
   }
-  if (!Array.isArray(answer)) throw fault(`returned ${describeAnswer(answer)}`, cure);
+  if (!Array.isArray(answer)) throw fault(`returned ${describeAddress(answer)}`, cure);
   if (answer.length > addressesMax) {
     const what = `returned ${answer.length} addresses, and the limit is ${addressesMax}`;
     throw fault(what, 'List only the instances of this service.');
@@ -38,13 +39,8 @@ async function call(list: ListAddresses): Promise<unknown> {
 function addressIn(entry: unknown, index: number): string {
   const address = typeof entry === 'string' ? parseAddress(entry) : null;
   if (address !== null) return address;
-  const what = `returned ${describeAnswer(entry)} at index ${index}`;
+  const what = `returned ${describeAddress(entry)} at index ${index}`;
   throw fault(what, `${cure} Resolve host names first, and write IPv6 as '[fd00::1]:7400'.`);
-}
-
-/** A url may contain a password. */
-function describeAnswer(value: unknown): string {
-  return typeof value === 'string' && /:\/\/|@/.test(value) ? 'a url' : describeValue(value);
 }
 
 function fault(what: string, advice: string): Error {

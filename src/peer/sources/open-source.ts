@@ -22,6 +22,7 @@ export interface OpenSource {
 export function openSource(
   source: Source,
   options: Pick<WebSocketTransportOptions, 'limits' | 'listen' | 'tls'> = {},
+  advertise?: string,
 ): OpenSource {
   if (source.kind === 'folder') {
     const files = new SocketFolder(source.path);
@@ -42,7 +43,7 @@ export function openSource(
     ...(address?.host === 'localhost' && { listen: { ...address, host: '127.0.0.1' } }),
     ...(source.kind === 'name' && { servername: source.name.replace(/\.$/, '') }),
   });
-  const own = new OwnAddresses(address?.host);
+  const own = new OwnAddresses(address?.host, advertise);
   const ask = () =>
     source.kind === 'name' ? listName(source) : nextTurn().then(() => callList(source.list));
   const discovery: DiscoverySource = {

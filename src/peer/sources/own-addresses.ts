@@ -39,13 +39,15 @@ export function machineIps(): readonly MachineIp[] {
 
 export class OwnAddresses {
   readonly #host: string | undefined;
+  readonly #advertise: string | undefined;
   #own: readonly string[] = [];
   /** The interfaces of a listener on all addresses, by address. Otherwise, it is empty. */
   readonly #interfaces = new Map<string, MachineIp>();
 
   /** @param host the option `listen.host` */
-  constructor(host: string | undefined) {
+  constructor(host: string | undefined, advertise?: string) {
     this.#host = host;
+    this.#advertise = advertise;
   }
 
   /**
@@ -62,7 +64,8 @@ export class OwnAddresses {
       if (address && (this.#host !== '0.0.0.0' || isIPv4(it.ip))) this.#interfaces.set(address, it);
     }
     const unique = [...this.#interfaces].flatMap(([address, it]) => (it.isCommon ? [] : address));
-    this.#own = only === null ? unique : [only];
+    const named = this.#advertise ?? only;
+    this.#own = named === null ? unique : [named];
     return this.#own;
   }
 
@@ -80,7 +83,7 @@ export class OwnAddresses {
 
   #whyMissing({ extra = [], list }: SourceAnswer): string | undefined {
     const [common] = list.flatMap((address) => this.#interfaces.get(address) ?? []);
-    if (common !== undefined) {
+    if (common !== undefined && this.#advertise === undefined) {
       return (
         `lists this peer at ${common.ip}, on the interface ${common.name}. Many machines ` +
         'can have that address. List each instance at an address of its own. If no other ' +

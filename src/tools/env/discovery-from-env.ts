@@ -26,6 +26,7 @@ const excluded: Exclusion = {
 const excludedByFolder: Exclusion = {
   why: 'In a folder, the peers use socket files',
   patterns: {
+    advertise: /^LOCKMESH_ADVERTISE$/,
     listen: /^LOCKMESH_LISTEN_(HOST|PORT)$/,
     tls: /^LOCKMESH_TLS_(CA|CERT|KEY)_FILE$/,
   },

@@ -27,6 +27,7 @@ const prefix = 'LOCKMESH_';
 
 /** The type makes the compiler ask for a variable when an option is added. */
 export const plainOptions: Readonly<Record<PlainOption, Parser>> = {
+  advertise: String,
   allowSteal: parseSwitch,
   deadlockProbeAfter: parseTime,
   discover: parseSource,

@@ -25,7 +25,7 @@ const flagsWithVariables = [
 ];
 
 /** These belong to one process of the service. A second user would take its vote or its files. */
-const ofService = /^LOCKMESH_(ID|STATE_FILE|TRACE|LINGER|MEMBERS)$/;
+const ofService = /^LOCKMESH_(ADVERTISE|ID|STATE_FILE|TRACE|LINGER|MEMBERS)$/;
 const ofFixedVoters = /^LOCKMESH_(VOTERS|STATEFULSET_\w+|QUORUM|REPLICAS)$/;
 const ofDiscovery = /^LOCKMESH_(DISCOVER|DISCOVERY_DELAY|ZONE)$/;
 const ofListener = /^LOCKMESH_LISTEN_/;
@@ -36,7 +36,10 @@ export function readOptions(flags: RunFlags): PeerOptions {
   );
   try {
     requireIntactNames(process.env);
-    const env = { ...without(process.env, [ofService, ...outrankedBy(flags)]), ...ofFlags };
+    // A mapped port belongs to the instance that advertises it.
+    const mapped = process.env.LOCKMESH_ADVERTISE === undefined ? [] : [/^LOCKMESH_LISTEN_PORT$/];
+    const ignored = [ofService, ...mapped, ...outrankedBy(flags)];
+    const env = { ...without(process.env, ignored), ...ofFlags };
     // `--secret` is taken as it is, as in the other commands.
     const own = { secret: flags.secret, logger: false } as const;
     if (env.LOCKMESH_DISCOVER !== undefined) return optionsFromEnv(own, env);
