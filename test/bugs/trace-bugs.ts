@@ -65,9 +65,9 @@ One IPv4 record hides all IPv6 records, so a new instance founds a second mesh.
     wrong: /b founds/,
     ...parseBug(`founder-ignores-an-obstacle: check obstacle, rules 13.4
 A peer founds a mesh although other instances see another list.
-@ src/protocol/discovery/discovery.ts
-- address === undefined || this.#obstacle !== null
-+ address === undefined`),
+@ src/protocol/discovery/look-ups.ts
+- this.obstacle === null && this.listSerial > 0
++ this.listSerial > 0`),
   },
   {
     wrong: /^hide a\nrun 1000\n----\n\(nothing\)/m,
@@ -84,5 +84,53 @@ A peer without a socket file joins a mesh, and can hold locks that no founder wa
 @ src/protocol/discovery/discovery.ts
 - || this.#own.isHidden) return;
 + ) return;`),
+  },
+  {
+    wrong: /b founds/,
+    ...parseBug(`deleted-file-is-clear: check restored-file, rules 13.6
+A founder takes a deleted socket file for an ended peer, also after the file is back.
+@ src/protocol/discovery/founding.ts
+- if (!this.#options.isExact) this.#clear.set
++ this.#clear.set`),
+  },
+  {
+    wrong: /b founds/,
+    ...parseBug(`twins-found: check own-address, rules 13.2
+Each of two instances that advertise one address founds a mesh.
+@ src/protocol/discovery/discovery.ts
+- return [...contacts, ...this.#advertised];
++ return contacts;`),
+  },
+  {
+    wrong: /none; address: null/,
+    ...parseBug(`member-never-learns-its-address: check own-address, rules 13.2
+A member looks up no more, so it never offers its listed address.
+@ src/protocol/discovery/discovery.ts
+- (this.#knowsAddress || addresses.length === 0)
++ hasQuorum`),
+  },
+  {
+    wrong: /look-ups: 31 32 33 34/,
+    ...parseBug(`failing-source-gets-no-rest: check blind-founder, rules 13.3
+A peer asks a failing source every second, and so keeps it throttled.
+@ src/protocol/discovery/look-ups.ts
+- ? 0 : blindMs / 2;
++ ? 0 : 1;`),
+  },
+  {
+    wrong: /c founds mesh 2, clock 7\n(?!.*records)/,
+    ...parseBug(`founder-forgets-a-survivor: check survivors-without-a-port, rules 13.7
+A founder does not wait for the records of a peer, so a fire can run again.
+@ src/protocol/discovery/founding.ts
+- if (clock !== noStamp) this.#survivors.add(id);
++ this.#survivors.delete(id);`),
+  },
+  {
+    wrong: /^32.00 s: c founds/m,
+    ...parseBug(`older-peer-never-had-a-quorum: check survivors-without-a-port, rules 13.5
+A founder trusts an older peer, which does not report its last quorum.
+@ src/protocol/discovery/discovery.ts
+- ? { at: 0, agoMs: 0 } : lastQuorum
++ ? null : lastQuorum`),
   },
 ];

@@ -212,8 +212,8 @@ describe('close()', () => {
       service.listed.add('b');
       if (isSilent) world.network.silence('a', 'b');
       const closedAt = world.now;
-      await world.run(a.close(), 6_000);
-      expect(world.now - closedAt).toBe(isSilent ? 5_000 : 0);
+      const took = a.close().then(() => world.now - closedAt);
+      expect(await world.run(took, 6_000)).toBe(isSilent ? 5_000 : 0);
     }
   });
 

@@ -10,11 +10,15 @@
  *     cut a · mend a                      a cut peer is silent for all others
  *     pause a 60000 · hold a · release a  a holds a lock, or ends it
  *     extra a6                            a6 is a second address of a
+ *     start a portless · start a old      a has no address; a does not report its last quorum
+ *     start a advertise=b · start a two   a names the address of b; a has the addresses a and a6
+ *     fail a · lookups a                  a's look-ups fail; prints their times, and a's address
+ *     unlink a · relink a                 the socket file of a is deleted, so it refuses; it is back
  *     run 1000 · questions                the latter prints who has asked whom since its last use
  */
 
 import { Discovery } from '../../src/protocol/discovery/discovery.ts';
-import type { FoundedMesh, Result } from '../../src/protocol/discovery/report.ts';
+import type { FoundedMesh, Report, Result } from '../../src/protocol/discovery/report.ts';
 import type {
   DiscoveryInput,
   DiscoveryOutput,
@@ -25,6 +29,11 @@ import { peerId, stamp } from '../../src/protocol/model/ids.ts';
 interface Peer {
   readonly id: string;
   readonly discovery: Discovery;
+  readonly addresses: readonly string[];
+  readonly isOld: boolean;
+  readonly lookUps: number[];
+  fails?: boolean;
+  refuses?: boolean;
   mesh: FoundedMesh | null;
   clock: number;
   list: readonly string[] | null;
@@ -38,6 +47,7 @@ interface Peer {
 
 const leaseMs = 10_000;
 const stepMs = 50;
+const failure = { type: 'list-failed', detail: 'no answer' } as const;
 
 export function playTrace(text: string): string {
   const player = new Player();
@@ -71,7 +81,10 @@ class Player {
     this.#lines = [];
     if (command === 'source') {
       this.#source = { isExact: words.includes('folder'), delayMs: option('delay', 30_000) };
-    } else if (command === 'start') this.#start(id, option('clock', 0));
+    } else if (command === 'start') this.#start(id, option('clock', 0), words);
+    else if (command === 'fail') set({ fails: true });
+    else if (command === 'unlink' || command === 'relink') set({ refuses: command === 'unlink' });
+    else if (command === 'lookups') this.#printLookUps(id);
     else if (command === 'crash') this.#peers.delete(id);
     else if (command === 'list' && !words.includes('for')) this.#list = words;
     else if (command === 'list') set({ list: words.slice(0, -2) }, words.at(-1));
@@ -91,10 +104,15 @@ class Player {
     return this.#lines;
   }
 
-  #start(id: string, clock: number): void {
-    const own = { id: peerId(id), startedAt: this.#now, leaseMs };
+  #start(id: string, clock: number, marks: readonly string[]): void {
+    const advertise = marks.find((mark) => mark.startsWith('advertise='))?.split('=')[1];
+    const all = marks.includes('two') ? [id, `${id}6`] : [advertise ?? id];
+    const own = { id: peerId(id), startedAt: this.#now, leaseMs, advertise };
     const discovery = new Discovery({ ...own, ...this.#source }, this.#now);
     const state = {
+      addresses: marks.includes('portless') ? [] : all,
+      isOld: marks.includes('old'),
+      lookUps: [],
       mesh: null,
       list: null,
       isCut: false,
@@ -123,7 +141,10 @@ class Player {
     }
     const answer = { list: peer.list ?? this.#list, extra: this.#extra, obstacle: peer.obstacle };
     for (const output of outputs) {
-      if (output.type === 'list') this.#tell(peer, { type: 'listed', ...answer });
+      if (output.type === 'list') {
+        peer.lookUps.push(this.#now / 1_000);
+        this.#tell(peer, peer.fails ? failure : { type: 'listed', ...answer });
+      }
       if (output.type !== 'ask') continue;
       const { address } = output;
       this.#tell(peer, { type: 'result', address, result: this.#ask(peer, address) });
@@ -142,6 +163,9 @@ class Player {
     peer.mesh = output.type === 'join' ? output.mesh : this.#newMesh(peer);
     peer.clock = Math.max(peer.clock, output.clock);
     this.#print(peer, `${output.type}s mesh ${peer.mesh.state.origin}, clock ${peer.clock}`);
+    if (output.type === 'found' && output.survivors.length > 0) {
+      this.#print(peer, `awaits the records of ${output.survivors.join(' ')}`);
+    }
   }
 
   #newMesh({ id }: Peer): FoundedMesh {
@@ -160,12 +184,23 @@ class Player {
   #ask(peer: Peer, address: string): Result {
     const other = this.#peers.get(address.replace(/6$/, ''));
     this.#questions.add(`${peer.id}→${address}`);
-    if (other === undefined) return { kind: 'refuses' };
+    if (other === undefined || other.refuses) return { kind: 'refuses' };
     if (!this.#reaches(peer, other)) return { kind: 'silent', detail: '' };
-    const report = other.discovery.report(this.#standingOf(other));
-    const question = peer.discovery.report(this.#standingOf(peer));
+    const report = this.#reportOf(other);
+    const question = this.#reportOf(peer);
     this.#tell(other, { type: 'asked', report: question });
     return { kind: 'answers', report, question };
+  }
+
+  #reportOf(peer: Peer): Report {
+    const report = peer.discovery.report(this.#standingOf(peer));
+    return peer.isOld ? { ...report, lastQuorum: undefined } : report;
+  }
+
+  #printLookUps(id: string): void {
+    const peer = this.#peers.get(id);
+    const times = peer?.lookUps.splice(0).join(' ') || 'none';
+    this.#lines.push(`look-ups: ${times}; address: ${peer?.discovery.address}`);
   }
 
   #reaches(peer: Peer, other: Peer): boolean {
@@ -173,13 +208,13 @@ class Player {
   }
 
   #standingOf(peer: Peer): Standing {
-    const { holdsLocks, id, isHidden = false, mesh } = peer;
+    const { addresses, holdsLocks, isHidden = false, mesh } = peer;
     const linked = [...this.#peers.values()].filter((it) => {
       return it.mesh?.state.origin === mesh?.state.origin && this.#reaches(peer, it);
     });
     const hasQuorum = linked.some((it) => it.id === mesh?.state.configuration.voters[0]);
     const times = { now: this.#now, wall: this.#now, clock: stamp(peer.clock) };
-    const own = { addresses: [id], mesh, hasQuorum, holdsLocks, isHidden };
+    const own = { addresses, mesh, hasQuorum, holdsLocks, isHidden };
     const ids = new Set(linked.map((it) => it.id));
     return { ...times, ...own, phase: 'open', linked: ids, linkedIds: ids };
   }
