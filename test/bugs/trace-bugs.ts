@@ -126,7 +126,7 @@ A founder does not wait for the records of a peer, so a fire can run again.
 + this.#survivors.delete(id);`),
   },
   {
-    wrong: /^32.00 s: c founds/m,
+    wrong: /^33.00 s: c founds/m,
     ...parseBug(`older-peer-never-had-a-quorum: check survivors-without-a-port, rules 13.5
 A founder trusts an older peer, which does not report its last quorum.
 @ src/protocol/discovery/discovery.ts

@@ -116,7 +116,10 @@ test('if its records need many copies', async () => {
 test('if only a survivor knows it, and another peer founds the next mesh', async () => {
   const service = new Service(folder);
   const job = new JobWorld(service.world);
-  const [a, b, c, d, e] = await service.form('a', 'b', 'c', 'd', 'e');
+  const [a, b, c, d, e] = [
+    ...(await service.form('a', 'b', 'c')),
+    ...(await service.form('d', 'e')),
+  ];
   expect(votersOf(d)).toEqual([a.id, b.id, c.id]);
   await job.fire([e], due);
   for (const machine of 'abc') {
