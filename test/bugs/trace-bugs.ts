@@ -90,8 +90,8 @@ A peer without a socket file joins a mesh, and can hold locks that no founder wa
     ...parseBug(`deleted-file-is-clear: check restored-file, rules 13.6
 A founder takes a deleted socket file for an ended peer, also after the file is back.
 @ src/protocol/discovery/founding.ts
-- if (!this.#options.isExact) this.#clear.set
-+ this.#clear.set`),
+- if (this.#options.isExact) return;
++ if (this.#options.isExact && result.kind === 'answers') return;`),
   },
   {
     wrong: /b founds/,

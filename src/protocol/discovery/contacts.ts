@@ -92,8 +92,7 @@ export class Contacts {
       if (isListed(contact, now) || isHeard(contact, now) || contact.question !== null) continue;
       if (this.#extra.has(contact.address)) continue;
       this.#byAddress.delete(contact.address);
-      if (!own.includes(contact.address) && contact.askedAt < contact.listedAt)
-        missed.push(contact);
+      if (!own.includes(contact.address) && isUnasked(contact)) missed.push(contact);
     }
     return missed;
   }
@@ -111,6 +110,11 @@ export class Contacts {
 
 export function isListed({ listedAt }: Contact, now: number): boolean {
   return now - listedAt <= freshMs;
+}
+
+/** Whether it was listed after its last question. Only the next one shows how its peer has ended. */
+export function isUnasked({ askedAt, listedAt }: Contact): boolean {
+  return askedAt < listedAt;
 }
 
 export function isHeard({ heardAt }: Contact, now: number): boolean {

@@ -11,7 +11,7 @@ import { unreachable } from '../model/assert.ts';
 import { noStamp } from '../model/clock.ts';
 import { hashOfText } from '../model/hash.ts';
 import type { PeerId } from '../model/ids.ts';
-import { type Contact, Contacts, freshMs, isHeard, isListed } from './contacts.ts';
+import { type Contact, Contacts, freshMs, isHeard, isListed, isUnasked } from './contacts.ts';
 import { byUrgency, dialMs, freeDials, needsDial } from './dials.ts';
 import { Founding } from './founding.ts';
 import type { Successor } from './hand-over.ts';
@@ -336,8 +336,9 @@ export class Discovery {
     let dials = freeDials(contacts, now, this.#options.isExact);
     for (const contact of due.sort(byUrgency)) {
       if (needsDial(contact) && dials-- <= 0) continue;
+      const isOwn = this.#own.addresses.includes(contact.address);
+      const wasListed = !isOwn && (isListed(contact, now) || isUnasked(contact));
       contact.askedAt = now;
-      const wasListed = isListed(contact, now) && !this.#own.addresses.includes(contact.address);
       contact.question = { serial: ++this.#serial, wasListed };
       this.#outputs.push({ type: 'ask', address: contact.address });
     }

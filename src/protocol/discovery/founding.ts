@@ -114,10 +114,11 @@ export class Founding {
   onResult({ address, report }: Contact, { serial, wasListed }: Question, result: Result): void {
     // The new mesh would wait a lease for the records of a peer that has ended.
     if (result.kind === 'refuses' && wasListed && report) this.#survivors.delete(report.id);
+    // A deleted socket file may return. And a wait of 250 ms needs no such shortcut (rule 13.13).
+    if (this.#options.isExact) return;
     if (this.#begun === null || serial <= this.#begun.serial || result.kind === 'silent') return;
     if (result.kind === 'refuses') {
-      // A deleted socket file refuses too, and its peer may restore it.
-      if (!this.#options.isExact) this.#clear.set(address, this.#clear.get(address) ?? 'refused');
+      this.#clear.set(address, this.#clear.get(address) ?? 'refused');
       return;
     }
     const { question, report: answer } = result;

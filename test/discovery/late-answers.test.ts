@@ -1,0 +1,65 @@
+/** Answers that reach a founder seconds after they were given (rule 13.5). */
+
+import { expect, test } from 'vitest';
+import { Discovery } from '../../src/protocol/discovery/discovery.ts';
+import type { Report, Result } from '../../src/protocol/discovery/report.ts';
+import type { DiscoveryInput, Standing } from '../../src/protocol/discovery/standing.ts';
+import { noStamp } from '../../src/protocol/model/clock.ts';
+import { peerId } from '../../src/protocol/model/ids.ts';
+
+const wish = { allowSteal: false, leaseMs: 10_000, maxClockDrift: 0 };
+const voters = { voters: [peerId('x')], addresses: ['x'], quorum: 1, replicas: 1, members: true };
+const state = {
+  origin: 1,
+  epoch: 1,
+  configuration: { ...wish, ...voters },
+  ballot: 0,
+  target: null,
+};
+
+function standingAt(now: number): Standing {
+  const flags = { hasQuorum: false, holdsLocks: false, isHidden: false };
+  const links = { linked: new Set<string>(), linkedIds: new Set<string>() };
+  return {
+    now,
+    wall: now,
+    addresses: ['a'],
+    mesh: null,
+    clock: noStamp,
+    phase: 'open',
+    ...flags,
+    ...links,
+  };
+}
+
+/** b has lost its quorum just before the wait of a. Its answer of second 20 takes 4.5 s. */
+function secondOfAnnouncement(endOfB: number): number {
+  const options = { id: peerId('a'), startedAt: 0, delayMs: 30_000, leaseMs: 10_000 };
+  const a = new Discovery({ ...options, isExact: false }, 0);
+  const late: DiscoveryInput[] = [];
+  for (let now = 0; now < 100_000; now += 100) {
+    const own = standingAt(now);
+    const question = a.report(own);
+    if (question.isFounding) return Math.floor(now / 1_000);
+    const past = { mesh: { foundedAt: 0, state }, lastQuorum: { at: 7, agoMs: now + 1 } };
+    const report: Report = { ...question, ...past, id: peerId('b'), address: 'b', list: [] };
+    const runs = now < endOfB;
+    const result: Result = runs ? { kind: 'answers', question, report } : { kind: 'refuses' };
+    const inputs: DiscoveryInput[] = now === 24_500 ? late : [{ type: 'wake' }];
+    for (const input of inputs) {
+      for (const { type } of a.step(input, own)) {
+        if (type === 'list') inputs.push({ type: 'listed', list: runs ? ['a', 'b'] : ['a'] });
+        else (now === 20_000 ? late : inputs).push({ type: 'result', address: 'b', result });
+      }
+    }
+  }
+  return Infinity;
+}
+
+test('a late answer does not make an old quorum seem new', () => {
+  expect(secondOfAnnouncement(Infinity)).toBe(30);
+});
+
+test('a late answer does not hide that a peer of the old mesh has ended', () => {
+  expect(secondOfAnnouncement(20_500)).toBe(54);
+});
