@@ -25,6 +25,7 @@ test.each([
   ['status extra', 'Too many arguments'],
   ['steal', "argument 'name'"],
   ['status', 'Set LOCKMESH_URL'],
+  ['doctor', 'missing. Set LOCKMESH_DISCOVER'],
   ['status --url nonsense', 'ws://'],
   ['status --url ftp://me:hunter2@', 'ws://'],
   ['status --url ws://127.0.0.1:1,', 'Check --url: the list ends with a comma'],

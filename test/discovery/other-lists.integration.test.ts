@@ -53,6 +53,21 @@ test.each([
   expect(await answerOf(() => list, { host })).toEqual({ list: [...new Set(list)], ...faults });
 });
 
+test.each([
+  ['localhost', undefined, words('cannot read its network interfaces')],
+  ['10.0.0.2', undefined, undefined],
+  ['localhost', '10.0.0.2:7400', undefined],
+])('unreadable interfaces, a listener on %s, advertise %s', async (host, advertise, obstacle) => {
+  vi.spyOn(os, 'networkInterfaces').mockImplementation(() => {
+    throw new Error('EAFNOSUPPORT');
+  });
+  syncBuiltinESMExports();
+  const list = ['10.0.0.2:7400'];
+  const { discovery } = openSource({ kind: 'function', list: () => list }, {}, advertise);
+  discovery.addressesOf(`ws://${host}:7400`);
+  expect(await discovery.list()).toEqual({ list, obstacle });
+});
+
 test('IPv6 records beside an IPv4 record are extra addresses', async () => {
   answerLookUps(() => ['fd00::2', '10.0.0.3']);
   expect(await answerOf('peers.test:7400')).toEqual({

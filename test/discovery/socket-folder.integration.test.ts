@@ -140,7 +140,7 @@ describe('createPeer rejects', () => {
   test.each([
     [0o500, /is read-only or unreadable \(mode 500\)\. Run chmod 700/],
     [0o770, /can be written by other users \(mode 770\)\. Run chmod 700/],
-    [0o1777, /can be written by other users \(mode 777\)/],
+    [0o1777, /can be written by other users \(mode 777\)\. Choose a new folder/],
   ])('a folder with the mode %d, and leaves it unchanged', async (mode, message) => {
     const folder = temporaryFolder();
     chmodSync(folder, mode);
@@ -158,6 +158,9 @@ describe('createPeer rejects', () => {
     const folder = temporaryFolder();
     chownSync(folder, 65_534, 65_534);
     await expectRefusal(folder, /belongs to user 65534, and this process runs as user 0\. Run/);
+    await expectRefusal(folder, /under sudo.*chown/);
+    writeFileSync(join(folder, 'of another program'), '');
+    await expectRefusal(folder, /user 0\. Choose a new folder[^.]*\.$/);
   });
 
   test('a folder whose socket paths have over 100 bytes', async () => {

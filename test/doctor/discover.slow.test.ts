@@ -125,6 +125,9 @@ describe('beside a running mesh, doctor reports', () => {
     await service.startSettled(2);
     const { id } = await service.start({ secret: 'a wrong secret' });
     await finds(service.discover, ['✕ secret'], `${id} at ${service.list[2]} has`);
+    const { text } = await examine(service.discover, { secret: 'a wrong secret', timeout: 40_000 });
+    expect(text).toMatch(`(${id}) grants no locks, and may be the wrong one`);
+    expect(text).not.toMatch(/restart/i);
     const asking = examine(service.discover, { secret: 'a third secret', timeout: 40_000 });
     await expect(asking).rejects.toMatchObject({ code: 'secret' });
   });

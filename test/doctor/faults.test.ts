@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { doctor } from '../../src/tools/cli/doctor.ts';
 import type * as reports from '../../src/tools/observer/report.ts';
 import { findFaults } from '../../src/tools/report/faults.ts';
+import { findAddressFaults, findingsOf } from '../../src/tools/report/faults-addresses.ts';
 import { faultKinds } from '../../src/tools/report/faults-model.ts';
 import { textOf } from '../tidy/sources.ts';
 import { summaryOf } from './ward.ts';
@@ -157,6 +158,30 @@ test.each<[string, string, Changes, string[]]>([
   ['two meshes last week', 'abc', { b: twoMeshes(7 * 86_400_000) }, []],
 ])('with discover, the faults of %s', (_, list, changes, wanted) => {
   expect(findFaults(discovered([...list], changes)).map(summaryOf)).toEqual(wanted);
+});
+
+test('a second mesh counts before it is settled', () => {
+  const report = discovered(voters);
+  const status = report.peers[2]?.report?.status;
+  const discovery = { ...status?.discovery, foundedAt: 2 };
+  Object.assign(status ?? {}, { state: 'starting', discovery });
+  expect(findFaults(report).map(summaryOf)).toEqual(['✕ two-meshes']);
+});
+
+test.each([
+  ['pay.prod.svc.:7400', {}, []],
+  ['shop:7400', {}, ['✕ options a']],
+  ['shop:7400', { mesh: 'shop' }, ['! refusing-addresses']],
+  ['pay:7400', { mesh: 'shop', state: 'unready' }, ['✕ options a']],
+])('two of three listed peers have the source %s and %j', (source, more, wanted) => {
+  const sightings = discovered(voters).peers.flatMap(({ id, report: answer }) => {
+    if (answer === null) return [];
+    const discovery = { ...answer.status.discovery, source };
+    if (id !== 'c') Object.assign(answer.status, more, { discovery });
+    return { address: `${id}:7400`, answer };
+  });
+  const listing = { source: 'pay:7400', findings: findingsOf(sightings, 'pay:7400') };
+  expect(findAddressFaults(listing).map(summaryOf)).toEqual(wanted);
 });
 
 test('with discover, no cure speaks of fixed voters', () => {

@@ -317,3 +317,7 @@ test('docs/options.md has every variable', () => {
   const page = readFileSync('docs/options.md', 'utf8');
   expect(variables.filter((variable) => !page.includes(`\`${variable}\``))).toEqual([]);
 });
+
+test('without any variable, the first advice is discover', () => {
+  expect(() => optionsFromEnv({}, {})).toThrow(/^Set LOCKMESH_DISCOVER/);
+});

@@ -39,13 +39,15 @@ export interface AddressStatus {
   readonly address: string;
   /**
    * - `answers`: a peer of this service runs there.
-   * - `refuses`: nothing listens there.
+   * - `refuses`: nothing listens there, or a peer with another `mesh` and another `discover`.
    * - `silent`: any other result, also a wrong secret.
    * - `unasked`: this peer has no recent result. While a mesh forms, only its oldest peer asks all.
    */
   readonly result: 'answers' | 'refuses' | 'silent' | 'unasked';
   /** The id of the peer that answers, or why the address is silent; otherwise `null`. */
   readonly detail: string | null;
+  /** For programs: why the address is silent, such as `timeout` or `secret`, if that is known. */
+  readonly cause?: string | undefined;
 }
 
 /**
@@ -148,7 +150,8 @@ export interface PeerStatus {
   readonly incarnation: number;
   /**
    * - `starting`: the peer has not been ready yet. A restarted voter may take one lease. With
-   *   `discover`, `discovery.waiting` says what the peer waits for.
+   *   `discover`, `discovery.waiting` says what the peer waits for. A peer with a quorum takes
+   *   locks, but stays `starting` for up to two leases, until the mesh has chosen its voters.
    * - `ready`: a quorum of voters votes, for every name, and this peer too if it is a voter. A
    *   voter must also have copied the records of jobs.
    * - `unready`: the peer was ready before, and is not now. `voters` says which voters are missing,

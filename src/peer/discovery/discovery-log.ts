@@ -22,7 +22,9 @@ export class DiscoveryLog {
   readonly #context: PeerContext;
   readonly #source: Source;
   readonly #limit = new RateLimit(60_000);
-  #wait: { readonly code: Wait['code']; readonly sinceMs: number; isTold: boolean } | null = null;
+  #wait: { readonly code: Wait['code']; readonly sinceMs: number } | null = null;
+  /** The causes of this wait that the log has. Another cause has another cure. */
+  readonly #told = new Set<string | undefined>();
   #hasToldPort = false;
   #hasToldDoubt = false;
 
@@ -35,14 +37,16 @@ export class DiscoveryLog {
     const { log, runtime, warner } = this.#context;
     const now = runtime.monotonic();
     if (wait?.code !== this.#wait?.code) {
-      this.#wait = wait && { code: wait.code, sinceMs: now, isTold: false };
+      this.#wait = wait && { code: wait.code, sinceMs: now };
+      this.#told.clear();
     }
-    if (wait === null || this.#wait?.isTold !== false) return;
+    const cause = wait?.code === 'silent-address' ? wait.cause : undefined;
+    if (wait === null || this.#wait === null || this.#told.has(cause)) return;
     const type = warningTypeOf(wait);
     if (now - this.#wait.sinceMs < (type === null ? faultMsMin / 3 : faultMsMin)) return;
-    this.#wait.isTold = true;
+    this.#told.add(cause);
     if (type === null) log.write('info', describe());
-    else if (this.#passes(type)) warner.warn({ type, message: describe() });
+    else if (this.#passes(`${type} ${cause}`)) warner.warn({ type, message: describe() });
   }
 
   onPortInUse(): void {

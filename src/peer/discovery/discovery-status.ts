@@ -8,7 +8,7 @@ import type { AddressStatus, DiscoveryStatus } from '../api/status.ts';
 import { describeSource } from '../options/resolve-discovery.ts';
 import { describeWait, type Setting } from './explanations.ts';
 
-export interface DiscoveryView extends Omit<Setting, 'list'> {
+export interface DiscoveryView extends Omit<Setting, 'list' | 'unanswered'> {
   readonly id: string;
   readonly nowMs: number;
   readonly zone: string;
@@ -25,9 +25,15 @@ export function describeDiscovery(discovery: Discovery, view: DiscoveryView): Di
   // Discovery learns of a quorum only at the end of the turn.
   const wait = view.hasQuorum && !isAboutList(discovery.wait) ? null : discovery.wait;
   const list = [...contacts.list];
+  const unanswered: string[] = [];
   const addresses = contacts.all
     .filter((contact) => contact.report !== null || !contacts.isExtra(contact, view.nowMs))
-    .map((contact) => describeAddress(contact, view));
+    .map((contact) => {
+      const status = describeAddress(contact, wait, view);
+      const isAwaited = status.result === 'unasked' && contact.question !== null;
+      if (isAwaited || status.result === 'refuses') unanswered.push(status.address);
+      return status;
+    });
   return {
     source: describeSource(view.source),
     address,
@@ -37,7 +43,7 @@ export function describeDiscovery(discovery: Discovery, view: DiscoveryView): Di
     foundedAt: view.foundedAt,
     waiting: wait && {
       code: wait.code,
-      message: `${printable(describeWait(wait, { ...view, list }))}.`,
+      message: `${printable(describeWait(wait, { ...view, list, unanswered }))}.`,
     },
   };
 }
@@ -47,7 +53,7 @@ function isAboutList(wait: Wait | null): boolean {
   return wait?.code === 'no-list';
 }
 
-function describeAddress(contact: Contact, view: DiscoveryView): AddressStatus {
+function describeAddress(contact: Contact, wait: Wait | null, view: DiscoveryView): AddressStatus {
   const { address, report, result } = contact;
   // A peer that has asked since its last result is running, too.
   const known = view.addresses.includes(address)
@@ -55,6 +61,11 @@ function describeAddress(contact: Contact, view: DiscoveryView): AddressStatus {
     : (view.peers.get(address) ?? report?.id);
   if (known !== undefined) return { address, result: 'answers', detail: known };
   const isOld = view.nowMs - contact.askedAt > oldMs;
-  if (result === null || isOld) return { address, result: 'unasked', detail: null };
-  return { address, result: result.kind, detail: result.kind === 'silent' ? result.detail : null };
+  const own = isOld ? null : result;
+  // A follower asks only its founder, which names the address that blocks it.
+  const told = wait?.code === 'silent-address' && wait.address === address ? wait : null;
+  const silence = own?.kind === 'silent' ? own : told;
+  if (silence === null) return { address, result: own?.kind ?? 'unasked', detail: null };
+  const { cause, detail } = silence;
+  return { address, result: 'silent', detail, ...(cause && { cause }) };
 }

@@ -1,4 +1,4 @@
-/** Says what discovery waits for. The log, `status()` and the errors of calls use this text. */
+/** Says what discovery waits for. The log, the errors of calls and all tools use this text. */
 
 import type { Wait } from '../../protocol/discovery/report.ts';
 import { unreachable } from '../../protocol/model/assert.ts';
@@ -13,17 +13,25 @@ export interface Setting {
   readonly list: readonly string[];
   /** Where this peer accepts connections. */
   readonly addresses: readonly string[];
+  readonly advertise?: string | undefined;
+  /** The listed addresses that refuse, or whose first answer is missing. */
+  readonly unanswered: readonly string[];
   readonly hasQuorum: boolean;
 }
 
 /** One or more sentences, the last without its full stop. */
 export function describeWait(wait: Wait, setting: Setting): string {
-  const { addresses, hasQuorum, list } = setting;
+  const { addresses, hasQuorum } = setting;
   const source = describeSource(setting.source);
   const start = hasQuorum ? 'Cannot find new instances' : 'Cannot form a mesh';
+  // A follower repeats the wait of its founder, which may be unable to reach that follower.
+  const named = (it: string): string => (addresses.includes(it) ? `${it} (this peer)` : it);
   switch (wait.code) {
     case 'asking':
-      return `Forming a mesh: waiting for the answers of ${source} and of the other peers`;
+      return (
+        `Forming a mesh: waiting for the answers of ${source} and of the other peers` +
+        describeMissing(setting)
+      );
     case 'joining':
       return (
         `Joining the mesh of ${wait.detail}: this peer has not reached its voters yet. If this ` +
@@ -32,7 +40,8 @@ export function describeWait(wait: Wait, setting: Setting): string {
     case 'discovery-delay':
       return (
         `Forming a mesh: waiting ${describeMs(wait.leftMs)} more, until ${source} has had time ` +
-        `to list every instance (discoveryDelay)${isFolder(setting) ? '' : ', and then one lease'}`
+        `to list every instance (discoveryDelay)${isFolder(setting) ? '' : ', and then one lease'}` +
+        describeMissing(setting)
       );
     case 'old-locks':
       return (
@@ -51,24 +60,55 @@ export function describeWait(wait: Wait, setting: Setting): string {
           hasQuorum,
         );
       }
-      if (wait.obstacle) return describeObstacle(wait.obstacle, hasQuorum);
+      if (!wait.obstacle) return `${start}: ${describeUnlisted(setting)}`;
+      if (hasQuorum && addresses.length === 0) return `This peer cannot vote: ${wait.obstacle}`;
+      return describeObstacle(wait.obstacle, hasQuorum);
+    case 'refusing-addresses': {
+      const which = wait.addresses ? `: ${fewOf(wait.addresses.map(named), wait.refusing)}` : '';
       return (
-        `${start}: ${source} lists ${fewOf(list)}, but not this peer ` +
-        `(${fewOf(addresses.toSorted(loopbackLast))}). ${listingCures[setting.source.kind]}`
-      );
-    case 'refusing-addresses':
-      return (
-        `${start}: ${wait.refusing} of ${wait.listed} addresses refuse the connection. ` +
+        `${start}: ${wait.refusing} of ${wait.listed} addresses refuse the connection${which}. ` +
         refusingCure
       );
-    case 'silent-address':
+    }
+    case 'silent-address': {
+      const { address, cause, detail, forMs } = wait;
+      const what = isMismatch(cause)
+        ? 'does not accept this peer'
+        : `is silent for ${describeMs(forMs)}`;
       return (
-        `${start}: ${wait.address} is silent for ${describeMs(wait.forMs)} (${wait.detail}), and ` +
-        `may still grant locks. ${silentCure(isFolder(setting))}`
+        `${start}: ${named(address)} ${what} (${detail}), and may still grant locks. ` +
+        silentCure(cause, isFolder(setting))
       );
+    }
     default:
       return unreachable(wait);
   }
+}
+
+/** This is normal at a start. But the first warning must not promise a mesh that will not come. */
+function describeMissing({ addresses, list, unanswered }: Setting): string {
+  if (list.length > 0 && addresses.length > 0 && !addresses.some((it) => list.includes(it))) {
+    return `. So far, the list has ${fewOf(list)}, but not this peer`;
+  }
+  return unanswered.length === 0 ? '' : `. So far, no peer answers at ${fewOf(unanswered)}`;
+}
+
+function describeUnlisted({ addresses, advertise, list, source }: Setting): string {
+  const lists = `${describeSource(source)} lists ${fewOf(list)}, but not this`;
+  // `lockmesh run` has an address only if it is listed.
+  if (addresses.length === 0) {
+    return `${lists} process. It can only join a running mesh. Start the listed instances`;
+  }
+  const what = `${lists} peer (${fewOf(addresses.toSorted(loopbackLast))})`;
+  if (advertise !== undefined) return `${what}. Set advertise to this instance's listed address`;
+  const isV6 = (address: string): boolean => address.startsWith('[');
+  if (list.length === 0 || list.some((it) => addresses.some((own) => isV6(own) === isV6(it)))) {
+    return `${what}. ${listingCures[source.kind]}`;
+  }
+  return (
+    `${what}. The list has only IPv${list.some(isV6) ? 6 : 4} addresses, and this peer listens ` +
+    "on none. Leave out listen.host, or set it to this instance's listed address"
+  );
 }
 
 export function describeObstacle(obstacle: string, hasQuorum: boolean): string {
@@ -81,30 +121,62 @@ export function warningTypeOf({ code }: Wait): WarningType | null {
   return isStep || code === 'old-locks' ? null : code;
 }
 
-const listingCures: Readonly<Record<Source['kind'], string>> = {
+// The faults of `lockmesh doctor` and of the page give these cures, too.
+
+const natCure = 'Behind NAT or a mapped port, set advertise to the address of this instance alone';
+
+export const listingCures: Readonly<Record<Source['kind'], string>> = {
   name:
-    'Use a name that lists every instance: in Kubernetes, a headless Service with ' +
-    'publishNotReadyAddresses',
-  function: 'List every instance at an address of its own network interface, with its listen.port',
+    'Use a name that lists every instance, and no load balancer: in Kubernetes, a headless ' +
+    `Service with publishNotReadyAddresses. Check listen.host. ${natCure}`,
+  function: `List every instance at its own address, with its listen.port. ${natCure}`,
   folder: 'Check that this process can write to the folder',
 };
 
-// The faults of `lockmesh doctor` and of the page give these cures, too.
-
 export const portCure: string =
-  'End the other program on that port, give each instance its own address, or use a folder for ' +
-  'processes on one machine';
+  'If an old instance still has the port, wait for its end. Otherwise, give each instance its ' +
+  'own address or port, or use a folder for processes on one machine';
 
-export const refusingCure =
-  'Restart the instances that have ended, or check the firewall and the port';
+export const refusingCure: string =
+  'If instances have ended there, start them. Remove other addresses from the list, such as the ' +
+  'pods of a job or of another service: in Kubernetes, narrow the selector. If an instance runs ' +
+  'there, check its port and the firewall';
 
 export const zoneCure = 'Spread the instances over three hosts, or set the option zone';
 
-export function silentCure(isInFolder: boolean): string {
-  if (isInFolder) return 'Resume or correct that process, or end it';
+const eitherSide = 'Either side may be wrong. If one side grants locks, correct the other';
+
+/** By the code of the fault. A peer cannot tell which side has the intended options. */
+const mismatchCures: ReadonlyMap<unknown, string> = new Map([
+  ['secret', `Compare the secret on both sides. ${eitherSide}`],
+  ['mesh', `Compare the options mesh and discover on both sides. ${eitherSide}`],
+  ['tls', 'Compare the option tls on both sides. Each certificate needs the name in discover'],
+  ['version', 'Upgrade lockmesh on the older side'],
+]);
+
+/** Whether a process answers, but does not accept this peer until an operator acts. */
+export function isMismatch(cause: string | undefined): boolean {
+  return mismatchCures.has(cause);
+}
+
+/** @param cause the code of the fault. An older founder does not report it */
+export function silentCure(cause: string | undefined, isInFolder: boolean): string {
+  const cure = mismatchCures.get(cause);
+  if (cure !== undefined) return cure;
+  if (cause === 'crowded') return 'Look for a flood of connections, or raise limits.strangersMax';
+  const isMute = cause === 'timeout' || cause === 'no-route';
+  const isHangUp = cause === 'closed' || cause === 'other-service';
+  if (!isMute && !isHangUp) return 'Check the log and the options of the process there';
+  if (isInFolder) return 'That process may be busy or paused. If this lasts, resume or end it';
+  if (isMute) {
+    return (
+      'Open the port in the firewall or network policy, and check that the process is not ' +
+      'paused. Only if its machine is off, remove the address from the list'
+    );
+  }
   return (
-    'Correct that instance or its firewall, or end it. If its machine is off, remove it from the ' +
-    'list: in Kubernetes, delete its node'
+    'A proxy, a sidecar or another program may answer there, or only one side has tls. Exclude ' +
+    'the port from the sidecar. If no instance runs there, remove the address from the list'
   );
 }
 
@@ -161,7 +233,7 @@ function loopbackLast(one: string, other: string): number {
   return rank(one) - rank(other);
 }
 
-function fewOf(addresses: readonly string[]): string {
-  const more = addresses.length > 3 ? ` and ${addresses.length - 3} more` : '';
+function fewOf(addresses: readonly string[], count = addresses.length): string {
+  const more = count > 3 ? ` and ${count - 3} more` : '';
   return addresses.slice(0, 3).join(', ') + more || 'no address';
 }

@@ -1,6 +1,6 @@
 /** Decides whether a folder can hold the socket files of a mesh (rule 13.13). */
 
-import { mkdirSync, statfsSync, statSync } from 'node:fs';
+import { mkdirSync, readdirSync, statfsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { printable } from '../api/printable.ts';
 import { messageOf } from '../options/option-checks.ts';
@@ -84,18 +84,33 @@ export function codeOf(error: unknown): unknown {
   return error instanceof Error && 'code' in error ? error.code : undefined;
 }
 
+const ownerCure =
+  'Run all instances and commands as the user of the service. If a peer of another user made the ' +
+  'folder, as under sudo, and has ended, chown or remove it. Or choose a new folder.';
+
+/** Whether the folder has the sticky bit, or files of other programs. */
+function isShared(folder: string, mode: number): boolean {
+  try {
+    return (mode & 0o1000) !== 0 || readdirSync(folder).some((it) => !/\.(sock|temp)$/.test(it));
+  } catch {
+    return false; // a peer of another user makes its folder unreadable
+  }
+}
+
 function faultOf(folder: string): string | null {
   const { mode, uid } = statSync(folder);
   const user = process.geteuid?.();
+  // Other programs may need the owner and the mode, as those of /tmp and /run.
+  const cure = (own: string): string =>
+    isShared(folder, mode) ? 'Choose a new folder for lockmesh alone, such as one inside it.' : own;
   if (uid !== user) {
-    return (
-      `belongs to user ${uid}, and this process runs as user ${user}. Run all instances as the ` +
-      'owner, or choose a new folder, which the peer creates.'
-    );
+    return `belongs to user ${uid}, and this process runs as user ${user}. ${cure(ownerCure)}`;
   }
-  const chmod = `(mode ${(mode & 0o777).toString(8)}). Run chmod 700 on it, or choose a new folder`;
-  if ((mode & 0o022) !== 0) return `can be written by other users ${chmod} inside it.`;
-  if ((mode & 0o700) !== 0o700) return `is read-only or unreadable ${chmod}.`;
+  if ((mode & 0o722) !== 0o700) {
+    const what = mode & 0o022 ? 'can be written by other users' : 'is read-only or unreadable';
+    const chmod = 'Run chmod 700 on it if only lockmesh uses it, or choose a new folder.';
+    return `${what} (mode ${(mode & 0o777).toString(8)}). ${cure(chmod)}`;
+  }
   // The type is signed on some machines.
   const type = process.platform === 'linux' ? statfsSync(folder).type >>> 0 : 0;
   const system = networkFileSystems.get(type);
@@ -125,7 +140,8 @@ function explain(code: unknown, message: string): string {
     case 'EPERM':
       return (
         `is not accessible to user ${process.geteuid?.()} (${message}). Run as its owner, create ` +
-        'it for this user, or choose another folder.'
+        'it for this user, or choose another folder. If a peer under sudo made a folder above ' +
+        'it, chown that folder.'
       );
     default:
       return `cannot be used (${message}). Check the disk, or choose another folder.`;

@@ -32,7 +32,7 @@ export function machineIps(): readonly MachineIp[] {
       }),
     );
   } catch {
-    // A sandbox may deny this call. The peer then reports that it is not listed.
+    // A sandbox may deny this call. `judge` then reports an obstacle.
     return [];
   }
 }
@@ -40,6 +40,7 @@ export function machineIps(): readonly MachineIp[] {
 export class OwnAddresses {
   readonly #host: string | undefined;
   readonly #advertise: string | undefined;
+  #isUnreadable = false;
   #own: readonly string[] = [];
   /** The interfaces of a listener on all addresses, by address. Otherwise, it is empty. */
   readonly #interfaces = new Map<string, MachineIp>();
@@ -59,13 +60,15 @@ export class OwnAddresses {
     const only = parseAddress(url.replace(/^wss?:\/\//, ''));
     const port = Number(url.split(':').at(-1));
     this.#interfaces.clear();
-    for (const it of only === null ? machineIps() : []) {
+    const ips = only === null ? machineIps() : [];
+    for (const it of ips) {
       const address = addressOf(it.ip, port);
       if (address && (this.#host !== '0.0.0.0' || isIPv4(it.ip))) this.#interfaces.set(address, it);
     }
     const unique = [...this.#interfaces].flatMap(([address, it]) => (it.isCommon ? [] : address));
     const named = this.#advertise ?? only;
     this.#own = named === null ? unique : [named];
+    this.#isUnreadable = named === null && ips.length === 0;
     return this.#own;
   }
 
@@ -82,6 +85,12 @@ export class OwnAddresses {
   }
 
   #whyMissing({ extra = [], list }: SourceAnswer): string | undefined {
+    if (this.#isUnreadable) {
+      return (
+        'may list this peer, but the peer cannot read its network interfaces. Set listen.host or ' +
+        'advertise to its listed address. With RestrictAddressFamilies of systemd, add AF_NETLINK'
+      );
+    }
     const [common] = list.flatMap((address) => this.#interfaces.get(address) ?? []);
     if (common !== undefined && this.#advertise === undefined) {
       return (

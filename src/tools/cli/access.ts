@@ -99,9 +99,9 @@ function readUrls(env: Environment, tls: TlsOptions | undefined): readonly strin
   const urls = list === undefined ? voterUrlsFromEnv(env, tls) : parseList(list, 'LOCKMESH_URL');
   if (urls.length === 0) {
     const mend =
-      `Set LOCKMESH_URL or --url, such as ${example}, or set --discover as the peers have it. ` +
-      'Or try: npx lockmesh demo';
-    throw new Failure('usage', 'The URL of a voter is missing', mend);
+      'Set LOCKMESH_DISCOVER or --discover as the peers have it. Do they have fixed voters? ' +
+      `Set LOCKMESH_URL or --url, such as ${example}. Or try: npx lockmesh demo`;
+    throw new Failure('usage', 'The mesh is missing', mend);
   }
   const invalid = urls.find((url) => !/^wss?:\/\//i.test(url) || !URL.canParse(url) || isList(url));
   if (invalid === undefined) return urls;

@@ -1,5 +1,6 @@
 /** `lockmesh doctor --discover`: asks each listed address, and then examines the mesh. */
 
+import { hasQuorum } from '../observer/has-quorum.ts';
 import { ObserverError } from '../observer/observer.ts';
 import { RemoteObserver } from '../observer/remote-observer.ts';
 import type { PeerReport } from '../observer/report.ts';
@@ -25,7 +26,7 @@ export async function doctorOfAll(setup: SurveySetup): Promise<Answer> {
   }
   const listing: Listing = {
     source,
-    findings: findingsOf(sightings),
+    findings: findingsOf(sightings, source),
     obstacle: survey.answer.obstacle,
   };
   const answering = addressesOf(listing, 'answers');
@@ -51,8 +52,8 @@ export async function doctorOfAll(setup: SurveySetup): Promise<Answer> {
   }
 }
 
-function votes({ status: { state, voters } }: PeerReport): boolean {
-  return state === 'ready' && voters.some(({ self }) => self);
+function votes({ status }: PeerReport): boolean {
+  return hasQuorum(status) && status.voters.some(({ self }) => self);
 }
 
 function noListFault({ what, advice }: ObserverError): Fault {

@@ -1,5 +1,6 @@
 /** `lockmesh doctor`: the faults of a mesh, then what is unknown, then the checks that passed. */
 
+import { hasQuorum } from '../observer/has-quorum.ts';
 import type { MeshView } from '../observer/observer.ts';
 import type { MeshReport } from '../observer/report.ts';
 import { type Fault, findFaults, stallAgeMsMax, votingVoters } from '../report/faults.ts';
@@ -76,7 +77,7 @@ function describeListing(listing: Listing, report: MeshReport, faults: readonly 
   const { findings, source } = listing;
   const outside = reportsOf(listing)
     .map(({ status }) => status)
-    .filter(({ id, state }) => state !== 'ready' && !report.peers.some((peer) => peer.id === id));
+    .filter((status) => !hasQuorum(status) && !report.peers.some(({ id }) => id === status.id));
   const note = (names: readonly string[], text: string): string[] => {
     return names.length === 0 ? [] : [`? ${text}: ${formatPeers(names)}.`];
   };
@@ -84,6 +85,10 @@ function describeListing(listing: Listing, report: MeshReport, faults: readonly 
     ...note(
       outside.map(({ id }) => id),
       'These peers have no quorum yet',
+    ),
+    ...note(
+      addressesOf(listing, 'foreign'),
+      'Another service runs here, which counts as a refusal',
     ),
     ...note(addressesOf(listing, 'linked'), 'This command gets no answer from these linked peers'),
     ...note(

@@ -2,6 +2,7 @@
  * Reads the option `voters`: from a list, or from the description of a StatefulSet.
  */
 
+import { ConfigError } from '../../peer/api/errors.ts';
 import { describeValue, isRecord, type RawOptions } from '../../peer/options/option-checks.ts';
 import { isList } from '../../peer/options/voter-url.ts';
 import { votersMax } from '../../protocol/model/configuration.ts';
@@ -23,9 +24,12 @@ export function votersFromEnv(env: Environment, options: RawOptions): RawOptions
   if (list !== undefined) return { voters: parseVoters(list) };
   if (options.voters !== undefined) return {};
   // If the variables got lost, each instance would be a mesh of one, and grant every lock.
-  const other = 'To let the instances find each other, set LOCKMESH_DISCOVER instead';
-  const mend = `Set a list such as ${example}, or "alone" for a mesh of one process. ${other}`;
-  return refuseVariable('LOCKMESH_VOTERS', `the variable is not set. ${mend}`);
+  const message =
+    'Set LOCKMESH_DISCOVER, so that the instances find each other: to a DNS name such as ' +
+    'billing-peers:7400, or a folder such as /run/billing/locks. Do you use fixed voters? ' +
+    `Check LOCKMESH_VOTERS: the variable is not set. It takes a list such as ${example}, or ` +
+    '"alone" for a mesh of one process';
+  throw new ConfigError(message, { field: 'LOCKMESH_VOTERS' });
 }
 
 /** The URLs for a command, in the order in which it tries them. */

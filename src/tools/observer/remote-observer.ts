@@ -5,6 +5,7 @@
 import type { DialOptions } from '../../peer/connections/dial.ts';
 import { lockName, nameOf } from '../../peer/options/call-checks.ts';
 import { isAmount, type Shape } from '../../peer/options/shapes.ts';
+import { hasQuorum } from './has-quorum.ts';
 import {
   type JobsOptions,
   type LocksOptions,
@@ -55,7 +56,7 @@ export class RemoteObserver implements Observer {
   async report(options?: ReportOptions): Promise<MeshReport> {
     const report = await this.#read(meshQuestionOf(options, this.#setup.timeoutMs), isMeshReport);
     const asked = report.peers.find(({ id }) => id === report.from);
-    this.#isDoubted ||= asked?.report?.status.state !== 'ready';
+    this.#isDoubted ||= !asked?.report || !hasQuorum(asked.report.status);
     return report;
   }
 

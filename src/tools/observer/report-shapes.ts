@@ -97,6 +97,7 @@ const isDiscovery = objectOf<DiscoveryStatus>({
       address: isText,
       result: oneOf('answers', 'refuses', 'silent', 'unasked'),
       detail: isTextOrNull,
+      cause: orAbsent(isText),
     }),
   ),
   foundedAt: orNull(isTime),

@@ -11,6 +11,7 @@ import { unreachable } from '../../protocol/model/assert.ts';
 import { type PeerId, peerId } from '../../protocol/model/ids.ts';
 import type { Asker } from './asker.ts';
 import { Channel, messageBytesMax } from './channel.ts';
+import { hasQuorum } from './has-quorum.ts';
 import { reportJobs } from './jobs-report.ts';
 import { reportLocks } from './locks-report.ts';
 import { reportMesh } from './mesh-report.ts';
@@ -196,11 +197,11 @@ export class Service implements ObserverService {
     return list(this.asker(waitMs), question.selection);
   }
 
-  /** A member has no links to other members. If it is not ready, its own view explains more. */
+  /** A member has no links to other members. Without a quorum, its own view explains more. */
   #voterToAsk(): PeerId | undefined {
     const { core, mesh, options, peer } = this.#parts;
     const { voters } = mesh.options;
-    if (voters.includes(options.id) || peer.status().state !== 'ready') return undefined;
+    if (voters.includes(options.id) || !hasQuorum(peer.status())) return undefined;
     return voters.find((id) => core.driver.voterState(id) === 'voting' && this.#linkTo(id));
   }
 

@@ -7,6 +7,7 @@ import type { DialOptions } from '../../peer/connections/dial.ts';
 import { messageOf } from '../../peer/options/option-checks.ts';
 import type { Timer } from '../../peer/runtime/runtime.ts';
 import type { Answer } from '../../protocol/discovery/standing.ts';
+import { hasQuorum } from './has-quorum.ts';
 import { ObserverError } from './observer.ts';
 import { waitWithin } from './questions.ts';
 import type { FaultCode, PeerReport } from './report.ts';
@@ -74,7 +75,7 @@ export class Survey {
   async findBest(): Promise<Session | ObserverError> {
     const error = await this.#run(({ answer }) => {
       if (answer instanceof ObserverError) return;
-      if (answer.status.state === 'ready') this.#end();
+      if (hasQuorum(answer.status)) this.#end();
       else this.#after(waitWithin(this.#setup.timeoutMs), this.#end);
     });
     const [best] = this.#sightings
@@ -168,7 +169,8 @@ function idIn(answer: Sighting['answer']): string | null {
 }
 
 /** The smallest is the best. */
-function rankOf({ startedAt, status: { state } }: PeerReport): number {
-  if (state === 'ready') return 0;
+function rankOf({ startedAt, status }: PeerReport): number {
+  if (hasQuorum(status)) return 0;
+  const { state } = status;
   return state === 'starting' || state === 'unready' ? startedAt : Number.MAX_VALUE;
 }

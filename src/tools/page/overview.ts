@@ -1,6 +1,7 @@
 /** Describes the mesh for the page, in the words of the commands. */
 
 import { printable, printableName } from '../../peer/api/printable.ts';
+import { hasQuorum } from '../observer/has-quorum.ts';
 import type { EventReport, LocksReport, MeshReport, PeerEntry } from '../observer/report.ts';
 import { addressRows, describeDiscovery } from '../report/discovery.ts';
 import { findFaults } from '../report/faults.ts';
@@ -92,7 +93,8 @@ function findIncidents({ from, peers }: MeshReport): Incident[] {
   const all = peers.flatMap(({ id, report }) => {
     // Every peer sees the voters change, so the view of one peer is enough.
     const events = report?.events.filter(({ type }) => type !== 'voter' || id === from);
-    return describeEvents(id, events ?? []);
+    const isSettling = report?.status.state === 'starting' && hasQuorum(report.status);
+    return describeEvents(id, events ?? [], isSettling);
   });
   return all
     .sort((one, other) => other.at - one.at)
@@ -100,9 +102,13 @@ function findIncidents({ from, peers }: MeshReport): Incident[] {
     .map((incident) => ({ ...incident, text: printable(incident.text) }));
 }
 
-function describeEvents(peer: string, events: readonly EventReport[]): Incident[] {
+function describeEvents(
+  peer: string,
+  events: readonly EventReport[],
+  isSettling: boolean,
+): Incident[] {
   const missing = new Set<string>();
-  const lastReady = events.findLastIndex(({ type }) => type === 'ready');
+  const lastReady = isSettling ? Infinity : events.findLastIndex(({ type }) => type === 'ready');
   return events.flatMap((event, index): Incident | [] => {
     const { at, type } = event;
     // These warnings speak of the present, so they would contradict the headline.

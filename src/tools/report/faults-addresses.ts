@@ -1,10 +1,12 @@
 /** Finds the faults that show when `doctor` dials each listed address. */
 
-import { describeObstacle } from '../../peer/discovery/explanations.ts';
+import type { PeerStatus } from '../../peer/api/status.ts';
+import { describeObstacle, refusingCure, silentCure } from '../../peer/discovery/explanations.ts';
+import { hasQuorum } from '../observer/has-quorum.ts';
 import type { ObserverError } from '../observer/observer.ts';
 import type { PeerReport } from '../observer/report.ts';
 import type { Sighting } from '../observer/survey.ts';
-import { isFolder, notListedFault, refusingFault, silentFault } from './faults-discovery.ts';
+import { harms, isFolder } from './faults-discovery.ts';
 import { type Fault, formatPeers } from './faults-model.ts';
 
 /** What a listed address is to the peers of the service. */
@@ -15,10 +17,15 @@ export type Finding =
       readonly address: string;
       readonly id: string | null;
       readonly detail: string;
+      /** The code of the fault, as a peer would see it. */
+      readonly cause: string;
     };
 
-/** `linked`: the command gets no answer, but the peer at this address is in the mesh. */
-type Trouble = 'linked' | 'refuses' | 'silent' | Stranger;
+/**
+ * - `linked`: the command gets no answer, but the peer at this address is in the mesh.
+ * - `foreign`: a peer with another mesh name and another source. The peers count it as a refusal.
+ */
+type Trouble = 'linked' | 'foreign' | 'refuses' | 'silent' | Stranger;
 
 /** A peer that the service refuses. */
 type Stranger = 'secret' | 'certificate' | 'version' | 'fixed-voters' | 'other-mesh';
@@ -30,29 +37,46 @@ export interface Listing {
   readonly obstacle?: string | undefined;
 }
 
-/** The service is the one that most peers with `discover` belong to. */
-export function findingsOf(sightings: readonly Sighting[]): readonly Finding[] {
-  const services = sightings.flatMap(({ answer }) => {
-    return 'status' in answer && answer.status.discovery ? serviceOf(answer) : [];
+/** @param source that of the command */
+export function findingsOf(sightings: readonly Sighting[], source: string): readonly Finding[] {
+  const all = sightings.flatMap(({ answer }) => {
+    return 'status' in answer && answer.status.discovery ? answer.status : [];
   });
-  const countOf = (service: string): number => services.filter((each) => each === service).length;
-  const [ours] = [...new Set(services)].sort((one, other) => countOf(other) - countOf(one));
+  const ours = chooseService(all, source);
   return sightings.map(({ address, answer }): Finding => {
     if (!('status' in answer)) {
       const detail = answer.facts?.detail ?? 'it did not report';
-      return { kind: troubleOf(answer), address, id: answer.peer, detail };
+      const cause = answer.fault ?? (answer.code === 'too-old' ? 'mesh' : answer.code);
+      return { kind: troubleOf(answer), address, id: answer.peer, detail, cause };
     }
-    const detail = serviceOf(answer);
-    if (ours === undefined || detail === ours) return { kind: 'answers', address, report: answer };
-    const { discovery, id } = answer.status;
-    return { kind: discovery ? 'other-mesh' : 'fixed-voters', address, id, detail };
+    const { status } = answer;
+    const kind = ours === undefined ? 'answers' : relationOf(status, ours);
+    if (kind === 'answers') return { kind, address, report: answer };
+    const detail = `mesh ${status.mesh} of ${status.discovery?.source ?? 'fixed voters'}`;
+    return { kind, address, id: status.id, detail, cause: 'mesh' };
   });
 }
 
+/** Prefers the source of the command, then a running mesh, then the most peers. */
+function chooseService(all: readonly PeerStatus[], source: string): PeerStatus | undefined {
+  const ranked = all.map((status) => {
+    const rank = 2 * Number(hasSource(status, source)) + Number(hasQuorum(status));
+    return { status, rank, count: all.filter((it) => relationOf(it, status) === 'answers').length };
+  });
+  return ranked.sort((one, other) => other.rank - one.rank || other.count - one.count)[0]?.status;
+}
+
+function relationOf(status: PeerStatus, ours: PeerStatus): Finding['kind'] {
+  if (status.discovery === null) return 'fixed-voters';
+  const isSameMesh = status.mesh === ours.mesh;
+  if (isSameMesh !== hasSource(ours, status.discovery.source)) return 'other-mesh';
+  return isSameMesh ? 'answers' : 'foreign';
+}
+
 /** Containers may mount one folder at different paths. */
-function serviceOf({ status }: PeerReport): string {
-  const source = status.discovery?.source ?? 'fixed voters';
-  return `mesh ${status.mesh} of ${isFolder(source) ? 'a folder' : source}`;
+function hasSource({ discovery }: PeerStatus, source: string): boolean {
+  const own = discovery?.source ?? '';
+  return (isFolder(own) && isFolder(source)) || own === source;
 }
 
 function troubleOf({ code, fault }: ObserverError): Trouble {
@@ -79,62 +103,61 @@ export function reportsOf({ findings }: Listing): readonly PeerReport[] {
   return findings.flatMap((finding) => (finding.kind === 'answers' ? finding.report : []));
 }
 
-/** The code of the fault, what is wrong, and how to mend it. */
+/** The code of the fault, and what is wrong. */
 const strangers = {
-  secret: ['secret', 'has another secret', 'Restart it with the secret of the other peers.'],
-  certificate: [
-    'certificate',
-    'fails the TLS handshake',
-    'Check its option tls. Its certificate needs the name in discover.',
-  ],
-  version: [
-    'version',
-    'has no protocol version in common with this command',
-    'Upgrade lockmesh on the older side.',
-  ],
-  'fixed-voters': [
-    'fixed-voters',
-    'has fixed voters, or a lockmesh without discover',
-    'Stop it, or start it with discover. See docs/discovery.md.',
-  ],
-  'other-mesh': [
-    'options',
-    'belongs to another service',
-    'Give it the mesh and discover of the others, or remove it from the list.',
-  ],
+  secret: ['secret', 'has another secret than this command'],
+  certificate: ['certificate', 'fails the TLS handshake'],
+  version: ['version', 'has no protocol version in common with this command'],
+  'fixed-voters': ['fixed-voters', 'has fixed voters, or a lockmesh without discover'],
+  'other-mesh': ['options', 'belongs to another service'],
 } as const;
 
 export const strangerKinds = Object.keys(strangers) as readonly Stranger[];
 
 export function findAddressFaults(listing: Listing): Fault[] {
-  const { findings, source } = listing;
-  const isDown = !reportsOf(listing).some(({ status }) => status.state === 'ready');
-  const faults: Fault[] = strangerKinds.flatMap((kind) => findStrangers(listing, kind));
-  if (listing.obstacle)
-    faults.push(notListedFault(source, `${describeObstacle(listing.obstacle, !isDown)}.`, isDown));
+  const { findings, obstacle, source } = listing;
+  const isDown = !reportsOf(listing).some(({ status }) => hasQuorum(status));
+  const faults: Fault[] = strangerKinds.flatMap((kind) => findStrangers(listing, kind, isDown));
+  const add = (code: keyof typeof harms, what: string, cure: string): void => {
+    faults.push({ code, peer: null, urgent: isDown, what, why: harms[code], mend: `${cure}.` });
+  };
+  if (obstacle) {
+    const what = `The instances may not find each other by ${source}.`;
+    add('not-listed', what, describeObstacle(obstacle, !isDown));
+  }
   const silent = findings.flatMap((finding) => (finding.kind === 'silent' ? finding : []));
   if (silent[0] !== undefined) {
-    const what = `No peer answers at ${formatPeers(addressesOf(listing, 'silent'))}`;
-    faults.push(silentFault(`${what}: ${silent[0].detail}.`, source, isDown));
+    const { cause, detail } = silent[0];
+    const what = `No peer answers at ${formatPeers(addressesOf(listing, 'silent'))}: ${detail}.`;
+    add('silent-address', what, silentCure(cause, isFolder(source)));
   }
   // A socket file that refuses is left from an ended process, and the peers delete it.
-  const refusing = isFolder(source) ? [] : addressesOf(listing, 'refuses');
+  const refusing = isFolder(source) ? [] : addressesOf(listing, 'refuses', 'foreign');
   if (refusing.length >= Math.max(1, findings.length - refusing.length - silent.length)) {
-    faults.push(refusingFault(refusing, findings.length, isDown));
+    const count = `${refusing.length} of ${findings.length} listed addresses`;
+    const what = `Connections are refused at ${count}: ${formatPeers(refusing)}.`;
+    add('refusing-addresses', what, refusingCure);
   }
   return faults;
 }
 
-function findStrangers(listing: Listing, kind: Stranger): Fault[] {
+/** @param isDown whether no peer on the side of the command has a quorum */
+function findStrangers(listing: Listing, kind: Stranger, isDown: boolean): Fault[] {
   const [first, ...others] = listing.findings.flatMap((each) => (each.kind === kind ? each : []));
   if (first === undefined) return [];
-  const [code, wrong, mend] = strangers[kind];
+  const [code, wrong] = strangers[kind];
   const detail = kind === 'secret' || kind === 'fixed-voters' ? '' : `: ${first.detail}`;
   const more =
     others.length === 0
       ? ''
       : ` The same holds at ${formatPeers(others.map(({ address }) => address))}.`;
   const what = `${first.id ?? 'The peer'} at ${first.address} ${wrong}${detail}.${more}`;
-  const why = 'It shares no locks with the other peers. No new mesh forms while it is listed.';
-  return [{ code, peer: first.id, urgent: true, what, why, mend }];
+  const ours = formatPeers(reportsOf(listing).map(({ status }) => status.id));
+  // The command may run in the shell of the one wrong instance.
+  const why = isDown
+    ? `The other side (${ours || 'this command'}) grants no locks, and may be the wrong one.`
+    : `The other side (${ours}) grants locks. No new mesh forms while both sides are listed.`;
+  const mend = `${silentCure(first.cause, isFolder(listing.source))}.`;
+  const peer = isDown && kind !== 'fixed-voters' ? null : first.id;
+  return [{ code, peer, urgent: true, what, why, mend }];
 }

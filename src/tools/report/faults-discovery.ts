@@ -1,7 +1,8 @@
 /** Finds the faults that peers with `discover` know of, or that their reports show together. */
 
-import type { DiscoveryStatus, WaitCode } from '../../peer/api/status.ts';
-import { portCure, refusingCure, silentCure, zoneCure } from '../../peer/discovery/explanations.ts';
+import type { DiscoveryStatus } from '../../peer/api/status.ts';
+import { listingCures, portCure, zoneCure } from '../../peer/discovery/explanations.ts';
+import { hasQuorum } from '../observer/has-quorum.ts';
 import type { PeerReport } from '../observer/report.ts';
 import { type Fault, formatPeers } from './faults-model.ts';
 import { formatDuration, formatList } from './text.ts';
@@ -9,7 +10,7 @@ import { formatDuration, formatList } from './text.ts';
 /** The report of a peer with `discover`. */
 export interface Seeker extends DiscoveryStatus {
   readonly id: string;
-  readonly isReady: boolean;
+  readonly isQuorate: boolean;
   readonly isVoter: boolean;
   readonly report: PeerReport;
 }
@@ -29,9 +30,11 @@ export function seekersOf(reports: readonly PeerReport[]): readonly Seeker[] {
   return [...byId.values()]
     .sort((one, other) => one.startedAt - other.startedAt)
     .flatMap((report) => {
-      const { discovery, id, state, voters } = report.status;
+      const { discovery, id, voters } = report.status;
       const isVoter = voters.some(({ self }) => self);
-      return discovery ? { ...discovery, id, isReady: state === 'ready', isVoter, report } : [];
+      return discovery
+        ? { ...discovery, id, isQuorate: hasQuorum(report.status), isVoter, report }
+        : [];
     });
 }
 
@@ -44,25 +47,26 @@ export function findDiscoveryFaults(
   seekers: readonly Seeker[],
   explained: readonly string[],
 ): Fault[] {
-  const waitingFor = (code: WaitCode) => seekers.filter(({ waiting }) => waiting?.code === code);
+  const unexplained = seekers.filter(({ addresses }) => {
+    const silent = addresses.filter(({ result }) => result === 'silent');
+    return silent.length === 0 || silent.some(({ address }) => !explained.includes(address));
+  });
   return [
     ...findTwoMeshes(seekers),
-    ...findNoList(waitingFor('no-list')),
-    ...waitingFor('not-listed').slice(0, 1).map(describeNotListed),
+    ...findWait('no-list', seekers),
+    ...findWait('not-listed', seekers),
     ...findUnlisted(seekers),
-    ...waitingFor('silent-address')
-      .slice(0, 1)
-      .flatMap((seeker) => findSilent(seeker, explained)),
-    ...waitingFor('refusing-addresses').slice(0, 1).map(describeRefusing),
+    ...findWait('silent-address', unexplained),
+    ...findWait('refusing-addresses', seekers),
     ...findPortsInUse(seekers),
     ...findOneZone(seekers),
   ];
 }
 
 function findTwoMeshes(seekers: readonly Seeker[]): Fault[] {
-  const ready = seekers.filter(({ isReady }) => isReady);
-  const meshes = [...new Set(ready.map(({ foundedAt }) => foundedAt))].map((at) => {
-    const ids = ready.flatMap(({ foundedAt, id }) => (foundedAt === at ? id : []));
+  const quorate = seekers.filter(({ isQuorate }) => isQuorate);
+  const meshes = [...new Set(quorate.map(({ foundedAt }) => foundedAt))].map((at) => {
+    const ids = quorate.flatMap(({ foundedAt, id }) => (foundedAt === at ? id : []));
     return `one with ${formatPeers(ids)}`;
   });
   const fault = { code: 'two-meshes', peer: null } as const;
@@ -88,85 +92,49 @@ function warningAges({ at, events }: PeerReport, warning: string): readonly numb
   });
 }
 
-function findNoList(seekers: readonly Seeker[]): Fault[] {
-  const [first] = seekers;
-  if (first === undefined) return [];
-  const who = formatPeers(seekers.map(({ id }) => id));
-  return [
-    {
-      code: 'no-list',
-      peer: first.id,
-      urgent: seekers.some(({ isReady }) => !isReady),
-      what: `No list comes from ${first.source} to ${who}.`,
-      why: 'No mesh can form, and new instances may not join.',
-      mend: first.waiting?.message ?? '',
-    },
-  ];
-}
+/** Why each fault of the list does harm. */
+export const harms = {
+  'no-list': 'Without a list, no mesh can form, and new instances may not join.',
+  'not-listed': 'A peer forms a mesh only if all other instances can find it.',
+  'silent-address':
+    'No new mesh forms while an address is silent, because a peer there may grant locks.',
+  'refusing-addresses': 'A new mesh forms only if more addresses answer than refuse.',
+} as const;
 
-const listAll =
-  'List the address of each instance, and no load balancer. In Kubernetes, use a headless ' +
-  'Service with publishNotReadyAddresses.';
-
-function describeNotListed({ isReady, source, waiting }: Seeker): Fault {
-  return notListedFault(source, waiting?.message ?? '', !isReady);
-}
-
-/** @param mend the words of a peer */
-export function notListedFault(source: string, mend: string, urgent: boolean): Fault {
-  const what = `The instances may not find each other by ${source}.`;
-  const why = 'A peer forms a mesh only if all other instances can find it.';
-  return { code: 'not-listed', peer: null, urgent, what, why, mend };
+/** Repeats the words of the oldest peer with this wait, which its log has too. */
+function findWait(code: keyof typeof harms, seekers: readonly Seeker[]): Fault[] {
+  const all = seekers.filter(({ waiting }) => waiting?.code === code);
+  const [first] = all;
+  if (!first?.waiting) return [];
+  const what = `Discovery by ${first.source} fails on ${formatPeers(all.map(({ id }) => id))}.`;
+  const peer = code === 'no-list' ? first.id : null;
+  const urgent = all.some(({ isQuorate }) => !isQuorate);
+  return [{ code, peer, urgent, what, why: harms[code], mend: first.waiting.message }];
 }
 
 /** A mesh runs on without the list, so no peer complains. Only voters have a fresh list. */
 function findUnlisted(seekers: readonly Seeker[]): Fault[] {
-  const voters = seekers.filter(({ isReady, isVoter, waiting }) => isReady && isVoter && !waiting);
+  const voters = seekers.filter(
+    ({ isQuorate, isVoter, waiting }) => isQuorate && isVoter && !waiting,
+  );
   const [voter] = voters;
   if (voter === undefined || voters.some(({ list }) => cutListLengths.includes(list.length)))
     return [];
   const listed = new Set(voters.flatMap(({ list }) => list));
-  const unlisted = seekers.filter(({ address, isReady, report }) => {
+  const unlisted = seekers.filter(({ address, isQuorate, report }) => {
     const isOld = report.at - report.startedAt > unlistedMsMax;
-    return isReady && isOld && address !== null && !listed.has(address);
+    return isQuorate && isOld && address !== null && !listed.has(address);
   });
   if (unlisted.length === 0) return [];
   const what = `The list of ${voter.source} lacks ${formatPeers(unlisted.map(({ id }) => id))}.`;
   const why = 'In a partition, a second mesh can form beside an unlisted voter.';
-  return [{ code: 'not-listed', peer: null, urgent: false, what, why, mend: listAll }];
+  const mend = `${listingCures[kindOfSource(voter.source)]}.`;
+  return [{ code: 'not-listed', peer: null, urgent: false, what, why, mend }];
 }
 
-function findSilent({ addresses, id, source }: Seeker, explained: readonly string[]): Fault[] {
-  const silent = addresses.filter(({ result }) => result === 'silent');
-  const open = silent.filter(({ address }) => !explained.includes(address));
-  if (silent.length > 0 && open.length === 0) return [];
-  const which = formatPeers(open.map(({ address }) => address)) || 'a listed address';
-  const detail = open[0]?.detail ? `: ${open[0].detail}` : '';
-  return [silentFault(`${id} gets no answer from ${which}${detail}.`, source, true)];
-}
-
-export function silentFault(what: string, source: string, urgent: boolean): Fault {
-  const why = 'No new mesh forms while an address is silent, because a peer there may grant locks.';
-  const mend = `${silentCure(isFolder(source))}.`;
-  return { code: 'silent-address', peer: null, urgent, what, why, mend };
-}
-
-function describeRefusing({ addresses }: Seeker): Fault {
-  const refusing = addresses.flatMap(({ address, result }) =>
-    result === 'refuses' ? address : [],
-  );
-  return refusingFault(refusing, addresses.length, true);
-}
-
-export function refusingFault(refusing: readonly string[], count: number, urgent: boolean): Fault {
-  const what =
-    refusing.length === 0
-      ? 'Too many listed addresses refuse connections.'
-      : `Connections are refused at ${refusing.length} of ${count} listed addresses: ` +
-        `${formatPeers(refusing)}.`;
-  const why = 'A new mesh forms only if more addresses answer than refuse.';
-  const mend = `${refusingCure}.`;
-  return { code: 'refusing-addresses', peer: null, urgent, what, why, mend };
+function kindOfSource(source: string): keyof typeof listingCures {
+  if (isFolder(source)) return 'folder';
+  return source.includes(':') ? 'name' : 'function';
 }
 
 function findPortsInUse(seekers: readonly Seeker[]): Fault[] {
@@ -177,7 +145,7 @@ function findPortsInUse(seekers: readonly Seeker[]): Fault[] {
     {
       code: 'port-in-use',
       peer: first.id,
-      urgent: !first.isReady,
+      urgent: !first.isQuorate,
       what: `The port of ${formatPeers(portless.map(({ id }) => id))} is in use.`,
       why: 'A peer without a port takes locks, but cannot vote or form a mesh.',
       mend: `${portCure}.`,
@@ -186,7 +154,7 @@ function findPortsInUse(seekers: readonly Seeker[]): Fault[] {
 }
 
 function findOneZone(seekers: readonly Seeker[]): Fault[] {
-  const voters = seekers.filter(({ isReady, isVoter }) => isReady && isVoter);
+  const voters = seekers.filter(({ isQuorate, isVoter }) => isQuorate && isVoter);
   const count = voters[0]?.report.status.voters.length ?? 0;
   const together = voters.filter((voter) => {
     const isBeside = ({ id, zone, foundedAt }: Seeker): boolean => {

@@ -27,7 +27,7 @@ export type WorkerOrder =
 /** Worker → main. */
 export type WorkerNews =
   | RegisterRequest
-  /** A quorum votes. */
+  /** The peer is ready. */
   | { readonly type: 'ready'; readonly id: string }
   /** The ids of the voters in force. */
   | { readonly type: 'voters'; readonly epoch: number; readonly ids: readonly string[] }
