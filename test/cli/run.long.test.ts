@@ -1,5 +1,6 @@
 /** `lockmesh run` takes its call, joins a mesh, and runs a command under a lock. */
 
+import { once } from 'node:events';
 import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -135,19 +136,52 @@ test('without --timeout, it waits two minutes for a mesh, and longer for a holde
   const discover = newFolder();
   const member = await startPeer({ discover, lease: 10_000 });
   const lock = await member.acquire('job');
-  const stranger = await startPeer({ discover, mesh: 'billing' });
-  await until(() => expect(stranger.status().discovery?.waiting?.code).toBe('silent-address'));
+  const service = new Service();
+  await service.addPort();
+  const stranger = await service.start();
+  await until(() => expect(stranger.status().discovery?.waiting?.code).toBe('refusing-addresses'));
   const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   vi.useFakeTimers(); // peers keep the real timers
   onTestFinished(() => void vi.useRealTimers().restoreAllMocks());
   const wanted = { name: 'job', signal: new AbortController().signal };
   const [waiting, lonely] = [takeLock(member, wanted), takeLock(stranger, wanted)];
   vi.advanceTimersByTime(120_000);
-  const why = /belongs to mesh lockmesh/;
+  const why = /1 of 2 addresses refuse/;
   await expect(lonely).rejects.toThrow(why);
   expect(stderr.mock.calls).toEqual([[expect.stringMatching(why)]]);
   await lock.release();
   expect((await waiting).held).toBe(true);
+});
+
+test.each([
+  [1, ['--secret', 'another secret of some length'], /Compare the secret/],
+  [2, ['--mesh', 'shop'], /belongs to mesh lockmesh.*Compare the options mesh/],
+])('%i calls with %j end, because they would block a founding', async (count, flags, why) => {
+  const env = inFolder();
+  await (await startPeer({ discover: env.LOCKMESH_DISCOVER })).ready();
+  const jobs = Array.from({ length: count }, () => startJob('echo ran', env, flags));
+  await until(() => expect(jobs.map(({ child }) => child.exitCode)).not.toContain(null));
+  for (const { ended } of jobs) {
+    expect(await ended).toEqual({ code: 69, stdout: '', stderr: expect.stringMatching(why) });
+  }
+});
+
+test('a call that an instance accepts outlasts a wrong process', async () => {
+  const env = inFolder();
+  const wrong = await startPeer({ discover: env.LOCKMESH_DISCOVER, mesh: 'shop' });
+  await startPeer({ discover: env.LOCKMESH_DISCOVER });
+  const job = startJob('echo ran', env);
+  await once(job.child.stderr, 'data');
+  await wrong.close();
+  const stderr = expect.stringMatching(/^Waiting for the mesh/);
+  expect(await job.ended).toEqual({ code: 0, stdout: 'ran\n', stderr });
+});
+
+test('its peer, if unlisted, does not blame its port', async () => {
+  const own = { listen: { host: '127.0.0.1', port: 0 }, logger: false } as const;
+  const peer = await joinMesh({ discover: () => [], discoveryDelay: 0, ...own });
+  onTestFinished(() => peer.close());
+  await until(() => expect(peer.status().discovery?.waiting?.message).toMatch('can only join'));
 });
 
 test('its peer gets a vote only at a listed address', async () => {

@@ -5,11 +5,13 @@ import { NoQuorumError } from '../../../peer/api/errors.ts';
 import type { PeerWarning } from '../../../peer/api/events.ts';
 import type { Lock } from '../../../peer/api/lock.ts';
 import type { Peer } from '../../../peer/api/peer.ts';
-import { printableName } from '../../../peer/api/printable.ts';
+import { printable, printableName } from '../../../peer/api/printable.ts';
+import { silentCure } from '../../../peer/discovery/explanations.ts';
 import { commandFor } from '../../report/text.ts';
 import { Failure } from '../failure.ts';
 import { print } from '../output.ts';
 import { printNotice } from './notice.ts';
+import { rejectionOf } from './rejection.ts';
 import type { RunFlags } from './run-options.ts';
 
 export interface Wanted extends RunFlags {
@@ -24,6 +26,7 @@ const answerMsMax = 15_000;
 /** How long a mesh may be missing, without `--timeout`. A founding by DNS can take a minute. */
 const meshMsMax = 120_000;
 const retryMs = 100;
+const checkMs = 500;
 
 /** @throws the reason of `wanted.signal`, if it aborts */
 export async function takeLock(peer: Peer, wanted: Wanted): Promise<Lock> {
@@ -41,6 +44,7 @@ export async function takeLock(peer: Peer, wanted: Wanted): Promise<Lock> {
   signal.addEventListener('abort', abort);
   const timeout = ifAvailable ? answerMsMax : wanted.timeout;
   const timers = [
+    watchRejection(peer, abort),
     afterMissing(quietMs, () => print([`Waiting for the mesh. ${explain()}`], process.stderr)),
     timeout === undefined ? afterMissing(meshMsMax, abort) : setTimeout(abort, timeout),
   ];
@@ -76,8 +80,17 @@ async function claim(peer: Peer, wanted: Wanted): Promise<Lock | null> {
   }
 }
 
+function watchRejection(peer: Peer, giveUp: () => void): NodeJS.Timeout {
+  let forMs = 0;
+  return setInterval(() => {
+    const rejection = rejectionOf(peer.status());
+    forMs = rejection === null ? 0 : forMs + checkMs;
+    if (rejection !== null && forMs >= rejection.patienceMs) giveUp();
+  }, checkMs);
+}
+
 /**
- * @param giveUp is called if a refusal leaves no quorum, because time does not mend that
+ * @param giveUp is called if fixed voters refuse the peer, because time does not mend that
  * @returns says why the peer has no mesh
  */
 function watchMesh(peer: Peer, giveUp: () => void): () => string {
@@ -91,10 +104,18 @@ function watchMesh(peer: Peer, giveUp: () => void): () => string {
     if (type === 'isolated' || type === 'weak-secret') printNotice(message);
     if (type === 'refused') refusal = message;
     if (type === 'no-quorum') noQuorum = message;
-    if (refusal !== undefined && noQuorum !== undefined) giveUp();
+    // With `discover`, the refusal may concern one wrong process beside the service.
+    if (refusal && noQuorum && peer.status().discovery === null) giveUp();
   });
   return () => {
-    const waiting = peer.status().discovery?.waiting?.message;
-    return refusal ?? waiting ?? noQuorum ?? 'Too few voters have answered';
+    const status = peer.status();
+    const by = rejectionOf(status)?.by;
+    if (by !== undefined) {
+      const what = `No instance accepts this call (at ${by.address}, ${by.detail})`;
+      return `${printable(what)}. ${silentCure(by.cause, false)}`;
+    }
+    const waiting = status.discovery?.waiting;
+    if (waiting && waiting.code !== 'joining') return waiting.message;
+    return refusal ?? waiting?.message ?? noQuorum ?? 'Too few voters have answered';
   };
 }
