@@ -2,6 +2,7 @@
 
 import type { PeerStatus } from '../../peer/api/status.ts';
 import { describeObstacle, refusingCure, silentCure } from '../../peer/discovery/explanations.ts';
+import { isSameSource } from '../../peer/discovery/service.ts';
 import { hasQuorum } from '../observer/has-quorum.ts';
 import type { ObserverError } from '../observer/observer.ts';
 import type { PeerReport } from '../observer/report.ts';
@@ -76,7 +77,7 @@ function relationOf(status: PeerStatus, ours: PeerStatus): Finding['kind'] {
 /** Containers may mount one folder at different paths. */
 function hasSource({ discovery }: PeerStatus, source: string): boolean {
   const own = discovery?.source ?? '';
-  return (isFolder(own) && isFolder(source)) || own === source;
+  return isFolder(own) ? isFolder(source) : isSameSource(own, source);
 }
 
 function troubleOf({ code, fault }: ObserverError): Trouble {

@@ -5,11 +5,11 @@ import type { Peer } from '../../../peer/api/peer.ts';
 import { createPeer, openDiscovery, startPeer } from '../../../peer/create-peer.ts';
 import { resolveOptions } from '../../../peer/options/resolve-options.ts';
 import type { DiscoverySource } from '../../../peer/runtime/discovery-source.ts';
-import { newIdentity } from '../../../peer/runtime/identity.ts';
 import { NodeRuntime } from '../../../peer/runtime/node-runtime.ts';
+import { newRunIdentity } from './run-options.ts';
 
 export async function joinMesh(options: PeerOptions): Promise<Peer> {
-  const given = resolveOptions(options, newIdentity);
+  const given = resolveOptions(options, newRunIdentity);
   if (given.discovery === null) return createPeer(options);
   // Two calls can be most of the voters. Their defaults must not replace the service's options.
   const keeps = {

@@ -2,6 +2,7 @@
 
 import type { AddressStatus, PeerStatus } from '../../../peer/api/status.ts';
 import { isMismatch } from '../../../peer/discovery/explanations.ts';
+import { idPrefix } from './run-options.ts';
 
 export interface Rejection {
   readonly by: AddressStatus;
@@ -26,5 +27,5 @@ export function rejectionOf({ discovery, id, state }: PeerStatus): Rejection | n
 
 /** A silent instance may only be busy. Other calls do not count: they may have the same mistake. */
 function mayAccept({ detail, result }: AddressStatus): boolean {
-  return result === 'silent' || (result === 'answers' && !detail?.startsWith('run-'));
+  return result === 'silent' || (result === 'answers' && !detail?.startsWith(idPrefix));
 }

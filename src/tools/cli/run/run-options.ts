@@ -1,7 +1,9 @@
 /** Makes the options of the peer of `lockmesh run` from flags and the variables of a service. */
 
 import type { PeerOptions } from '../../../peer/api/options.ts';
+import type { Identity } from '../../../peer/options/resolve-discovery.ts';
 import { newIdentity } from '../../../peer/runtime/identity.ts';
+import { peerId } from '../../../protocol/model/ids.ts';
 import { optionsFromEnv } from '../../env/options-from-env.ts';
 import type { Environment } from '../../env/values.ts';
 import { requireIntactNames, variableOf } from '../../env/variables.ts';
@@ -29,6 +31,14 @@ const ofService = /^LOCKMESH_(ADVERTISE|ID|STATE_FILE|TRACE|LINGER|MEMBERS)$/;
 const ofFixedVoters = /^LOCKMESH_(VOTERS|STATEFULSET_\w+|QUORUM|REPLICAS)$/;
 const ofDiscovery = /^LOCKMESH_(DISCOVER|DISCOVERY_DELAY|ZONE)$/;
 const ofListener = /^LOCKMESH_LISTEN_/;
+
+/** Tells a call from an instance of the service. */
+export const idPrefix = 'run-';
+
+export function newRunIdentity(): Identity {
+  const { id, zone } = newIdentity();
+  return { id: peerId(idPrefix + id), zone };
+}
 
 export function readOptions(flags: RunFlags): PeerOptions {
   const ofFlags: Environment = Object.fromEntries(
@@ -74,7 +84,7 @@ function memberOptions(own: PeerOptions, env: Environment): PeerOptions {
     throw new Failure('usage', 'The mesh is missing', mend);
   }
   const port = isOfSet ? (env.LOCKMESH_STATEFULSET_PORT ?? env.LOCKMESH_LISTEN_PORT) : undefined;
-  const member = { ...own, id: `run-${newIdentity().id}`, members: true };
+  const member = { ...own, id: newRunIdentity().id, members: true };
   const ofVoters = without(env, [ofListener]);
   return optionsFromEnv(member, { ...ofVoters, ...(port && { LOCKMESH_STATEFULSET_PORT: port }) });
 }
