@@ -40,7 +40,8 @@ export function describeWait(wait: Wait, setting: Setting): string {
     case 'discovery-delay':
       return (
         `Forming a mesh: waiting ${describeMs(wait.leftMs)} more, until ${source} has had time ` +
-        `to list every instance (discoveryDelay)${isFolder(setting) ? '' : ', and then one lease'}` +
+        'to list every instance (discoveryDelay)' +
+        (isFolder(setting) ? '' : ', and then one lease') +
         describeMissing(setting)
       );
     case 'old-locks':

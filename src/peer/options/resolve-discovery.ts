@@ -4,7 +4,7 @@ import { isIP } from 'node:net';
 import { resolve } from 'node:path';
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { ListAddresses } from '../api/options.ts';
-import { parseAddress } from '../sources/ip-addresses.ts';
+import { parseAddress } from './ip-addresses.ts';
 import { describeValue, numberOf, type RawOptions, refuse } from './option-checks.ts';
 import { listenOf, type ResolvedListen } from './resolve-access.ts';
 

@@ -4,12 +4,12 @@ import type { LookupAddress } from 'node:dns';
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { ConfigError } from '../api/errors.ts';
+import { addressOf } from '../options/ip-addresses.ts';
 import { describeValue, refuse } from '../options/option-checks.ts';
 import { isLoopback } from '../options/resolve-access.ts';
 import type { SourceAnswer } from '../runtime/discovery-source.ts';
 import { isPoolFull, probePool } from '../runtime/thread-pool.ts';
 import { hostLookups } from '../sockets/websocket-transport.ts';
-import { addressOf } from './ip-addresses.ts';
 import { machineIps } from './own-addresses.ts';
 import { answerMsMax, late, within } from './time-limit.ts';
 

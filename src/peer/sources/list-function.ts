@@ -2,10 +2,10 @@
 
 import type { ListAddresses } from '../api/options.ts';
 import { printable } from '../api/printable.ts';
+import { parseAddress } from '../options/ip-addresses.ts';
 import { messageOf } from '../options/option-checks.ts';
 import { describeAddress } from '../options/resolve-discovery.ts';
 import type { SourceAnswer } from '../runtime/discovery-source.ts';
-import { parseAddress } from './ip-addresses.ts';
 import { answerMsMax, late, within } from './time-limit.ts';
 
 const addressesMax = 10_000;
