@@ -214,7 +214,7 @@ describe('refused', () => {
     ['prepareTimeoutMs', /perhaps prepareTimeout was meant$/],
     ['ttl', /ttl is an unknown option, it should be one of/],
     ['peers', /peers is an unknown option, it should be one of/],
-    ['zzzzzzzzzzzz', /it should be one of allowSteal, deadlockProbeAfter, discover, /],
+    ['zzzzzzzzzzzz', /it should be one of advertise, allowSteal, deadlockProbeAfter, discover, /],
   ])('an option by the name of %s, with the name that may be meant', (name, message) => {
     const error = refusalOf({ [name]: 1 });
     expect(error.field).toBe(name);

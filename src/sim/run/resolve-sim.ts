@@ -237,7 +237,17 @@ function requireFaultsOfInstances(faults: Swarm | Plan | null, nodes: readonly u
 /** @throws `TypeError` for an option that the simulation sets by itself */
 export function peerOptionsOf(act: string, own: SimPeerOptions = {}): SimPeerOptions {
   if (typeof own !== 'object' || own === null) refuse(act, 'peer must be an object', own);
-  const set = ['id', 'insecure', 'listen', 'members', 'stateFile', 'tls', 'trace', 'voters'];
+  const set = [
+    'advertise',
+    'id',
+    'insecure',
+    'listen',
+    'members',
+    'stateFile',
+    'tls',
+    'trace',
+    'voters',
+  ];
   if ('discover' in own) {
     refuse(act, 'peer must omit discover. Set the option discovery: {} instead', own.discover);
   }

@@ -57,7 +57,16 @@ export interface SimNodeOptions {
 /** The options of `createPeer` that a simulation does not set by itself. */
 export type SimPeerOptions = Omit<
   PeerOptions,
-  'discover' | 'id' | 'insecure' | 'listen' | 'members' | 'stateFile' | 'tls' | 'trace' | 'voters'
+  | 'advertise'
+  | 'discover'
+  | 'id'
+  | 'insecure'
+  | 'listen'
+  | 'members'
+  | 'stateFile'
+  | 'tls'
+  | 'trace'
+  | 'voters'
 >;
 
 /** The peer options that a restart can change. With `discovery`, omit `voters` and `members`. */
