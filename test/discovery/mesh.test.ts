@@ -217,7 +217,7 @@ describe('close()', () => {
     }
   });
 
-  test('gives the vote to a successor that was too busy for the first test of its address', async () => {
+  test('gives the vote to a successor that was too busy for its first test', async () => {
     const service = new Service({ lease: 10_000 });
     const { world } = service;
     const [a, b] = [await service.start('a'), await service.start('b')];

@@ -13,7 +13,7 @@
  *     start a portless · start a old      a has no address; a does not report its last quorum
  *     start a advertise=b · start a two   a names the address of b; a has the addresses a and a6
  *     fail a · lookups a                  a's look-ups fail; prints their times, and a's address
- *     unlink a · relink a                 the socket file of a is deleted, so it refuses; it is back
+ *     unlink a · relink a                 a's socket file is deleted, and refuses; or it is back
  *     run 1000 · questions                the latter prints who has asked whom since its last use
  */
 

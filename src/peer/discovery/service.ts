@@ -1,4 +1,4 @@
-/** Tells whether two peers belong to one service. A reused address must not merge two (rule 13.3). */
+/** Compares the services of two peers. A reused address must not merge two (rule 13.3). */
 
 import type { Source } from '../options/resolve-discovery.ts';
 
@@ -14,7 +14,7 @@ export function serviceOf(mesh: string, from: Source): Service {
   return { service: `mesh ${mesh} of ${source}`, serviceParts: { mesh, source } };
 }
 
-/** `unclear`: only one part differs. That may be a slip in an instance that grants the same locks. */
+/** `unclear`: only one part differs. That may be a slip in an instance of this service. */
 export function compareServices(one: Service, other: Service): 'same' | 'other' | 'unclear' {
   if (one.service === other.service) return 'same';
   if (!one.serviceParts || !other.serviceParts) return 'unclear';

@@ -96,7 +96,7 @@ export class Readiness {
     return !this.#needs.records;
   }
 
-  /** Whether the peer takes locks, and only waits for a settled mesh. `ready()` then never fails. */
+  /** Whether the peer only waits for a settled mesh. `ready()` then never fails. */
   get isSettling(): boolean {
     const { ownVote, quorum, records, settled } = this.#needs;
     return quorum && ownVote && records && !settled;

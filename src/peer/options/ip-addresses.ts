@@ -19,3 +19,8 @@ export function parseAddress(text: string): string | null {
   const [, v4, v6, port] = /^(?:([\d.]{7,15})|\[([\da-f:.]{2,45})\]):(\d{1,5})$/i.exec(text) ?? [];
   return addressOf(v4 ?? v6 ?? '', Number(port));
 }
+
+/** The IP address in an address, without brackets. */
+export function ipOf(address: string): string {
+  return address.replace(/^\[|\]?:\d+$/g, '');
+}

@@ -5,10 +5,9 @@
 
 import { isIPv4 } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { addressOf, parseAddress } from '../options/ip-addresses.ts';
+import { addressOf, ipOf, parseAddress } from '../options/ip-addresses.ts';
 import { isLoopback } from '../options/resolve-access.ts';
 import type { SourceAnswer } from '../runtime/discovery-source.ts';
-import { ipOf } from './ip-addresses.ts';
 
 /** Docker, Podman, libvirt, LXC and kube-proxy give these the same address on each machine. */
 const commonInterface =

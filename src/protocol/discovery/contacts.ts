@@ -112,7 +112,7 @@ export function isListed({ listedAt }: Contact, now: number): boolean {
   return now - listedAt <= freshMs;
 }
 
-/** Whether it was listed after its last question. Only the next one shows how its peer has ended. */
+/** Whether it was listed after its last question. Only the next shows if its peer has ended. */
 export function isUnasked({ askedAt, listedAt }: Contact): boolean {
   return askedAt < listedAt;
 }

@@ -93,7 +93,7 @@ export class Founding {
     return result !== null && result.serial > this.#sinceSerial;
   }
 
-  /** Whether the contact is clear, or has shown no mesh when it was asked after the announcement. */
+  /** Whether the contact is clear, or showed no mesh at a question after the announcement. */
   hasResigned(contact: Contact): boolean {
     const { result } = contact;
     if (this.isClear(contact)) return true;

@@ -6,7 +6,7 @@ import type { Wait } from './report.ts';
 /** For how long a founder may have no list before its wait begins again: one slow look-up. */
 export const blindMs = 8_000;
 
-/** A source may fail because all instances share its quota. After so many failures, it gets rest. */
+/** A source may fail because all instances share its quota. So look-ups then slow down. */
 const quickFailuresMax = 3;
 
 export class LookUps {

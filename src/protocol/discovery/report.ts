@@ -92,7 +92,7 @@ export type Wait =
 export type Result =
   | { readonly kind: 'answers'; readonly report: Report; readonly question: Report }
   | { readonly kind: 'refuses' }
-  /** `cause` is the code of the fault, such as `timeout` or `secret`. Only messages depend on it. */
+  /** `cause` is the code of the fault, such as `timeout` or `secret`. Only messages use it. */
   | { readonly kind: 'silent'; readonly detail: string; readonly cause?: string | undefined };
 
 /** Sorts the oldest peer first. */
