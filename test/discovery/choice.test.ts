@@ -97,6 +97,7 @@ test.each([
   ['a:draining', 'b', false],
   ['a b c', 'd:busy', true],
   ['a b c:down', 'd', false],
+  ['a b:zone=a c', 'd', false],
 ])('the voters %s with the members %j are settled: %s', (voters, members, expected) => {
   expect(isSettled(electorateOf(voters, members))).toBe(expected);
 });

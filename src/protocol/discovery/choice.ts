@@ -58,10 +58,12 @@ export function chooseTarget(electorate: Electorate): Choice | null {
 }
 
 /**
- * Whether the mesh has as many voters as it can get, and all are linked (rule 13.11). A peer that
+ * Whether the mesh has the voters that it should have, and all are linked (rule 13.11). A peer that
  * is too young or too busy for a vote counts too, because the mesh may still need it.
  */
-export function isSettled({ members, voters }: Electorate): boolean {
+export function isSettled(electorate: Electorate): boolean {
+  const { members, voters } = electorate;
+  if (!isSame(chooseVoters(electorate, 'open'), voters)) return false;
   const spare = members.filter(({ note }) => isCandidate(note, 'open'));
   const isComplete = voters.length >= manyVoters || voters.length + spare.length < manyVoters;
   return isComplete && voters.every(({ link, note }) => link === 'up' && note?.phase === 'open');
