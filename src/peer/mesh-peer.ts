@@ -148,8 +148,10 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     const ofCore = { ...context, journal, observers, discovery: this.#discovery };
     this.#core = new DriverSupervisor(ofCore, this.#coreEvents());
     // The state file may show other voters than the options.
-    this.#readiness.set({ ownVote: !mesh.voters.includes(options.id) });
-    this.#readiness.set({ settled: !this.#discovery?.awaitsSettling });
+    this.#readiness.set({
+      ownVote: !mesh.voters.includes(options.id),
+      settled: this.#discovery?.isSettled ?? true,
+    });
     const manager = new LockManager({
       ...context,
       core: this.#core,

@@ -122,7 +122,7 @@ A peer asks a failing source every second, and so keeps it throttled.
     ...parseBug(`founder-forgets-a-survivor: check survivors-without-a-port, rules 13.7
 A founder does not wait for the records of a peer, so a fire can run again.
 @ src/protocol/discovery/founding.ts
-- if (clock !== noStamp) this.#survivors.add(id);
+- if (clock !== noStamp) this.#survivors.set(id, address);
 + this.#survivors.delete(id);`),
   },
   {
@@ -130,7 +130,7 @@ A founder does not wait for the records of a peer, so a fire can run again.
     ...parseBug(`older-peer-never-had-a-quorum: check survivors-without-a-port, rules 13.5
 A founder trusts an older peer, which does not report its last quorum.
 @ src/protocol/discovery/discovery.ts
-- ? { at: 0, agoMs: 0 } : lastQuorum
+- ? guess : lastQuorum
 + ? null : lastQuorum`),
   },
 ];

@@ -1,11 +1,11 @@
-/** Answers that reach a founder seconds after they were given (rule 13.5). */
+/** What a founder learns from answers that come late, or that differ from the last (rule 13.5). */
 
 import { expect, test } from 'vitest';
 import { Discovery } from '../../src/protocol/discovery/discovery.ts';
 import type { Report, Result } from '../../src/protocol/discovery/report.ts';
 import type { DiscoveryInput, Standing } from '../../src/protocol/discovery/standing.ts';
 import { noStamp } from '../../src/protocol/model/clock.ts';
-import { peerId } from '../../src/protocol/model/ids.ts';
+import { peerId, stamp } from '../../src/protocol/model/ids.ts';
 
 const wish = { allowSteal: false, leaseMs: 10_000, maxClockDrift: 0 };
 const voters = { voters: [peerId('x')], addresses: ['x'], quorum: 1, replicas: 1, members: true };
@@ -33,7 +33,10 @@ function standingAt(now: number): Standing {
 }
 
 /** b has lost its quorum just before the wait of a. Its answer of second 20 takes 4.5 s. */
-function secondOfAnnouncement(endOfB: number): number {
+function secondOfAnnouncement(
+  endOfB: number,
+  more = (_now: number): Partial<Report> => ({}),
+): number {
   const options = { id: peerId('a'), startedAt: 0, delayMs: 30_000, leaseMs: 10_000 };
   const a = new Discovery({ ...options, isExact: false }, 0);
   const late: DiscoveryInput[] = [];
@@ -42,7 +45,14 @@ function secondOfAnnouncement(endOfB: number): number {
     const question = a.report(own);
     if (question.isFounding) return Math.floor(now / 1_000);
     const past = { mesh: { foundedAt: 0, state }, lastQuorum: { at: 7, agoMs: now + 1 } };
-    const report: Report = { ...question, ...past, id: peerId('b'), address: 'b', list: [] };
+    const report: Report = {
+      ...question,
+      ...past,
+      id: peerId('b'),
+      address: 'b',
+      list: [],
+      ...more(now),
+    };
     const runs = now < endOfB;
     const result: Result = runs ? { kind: 'answers', question, report } : { kind: 'refuses' };
     const inputs: DiscoveryInput[] = now === 24_500 ? late : [{ type: 'wake' }];
@@ -62,4 +72,17 @@ test('a late answer does not make an old quorum seem new', () => {
 
 test('a late answer does not hide that a peer of the old mesh has ended', () => {
   expect(secondOfAnnouncement(20_500)).toBe(54);
+});
+
+test('the wait begins again if another process answers for a peer of the old mesh', () => {
+  const restarted = { id: peerId('c'), mesh: null, lastQuorum: null };
+  expect(secondOfAnnouncement(Infinity, (now) => (now < 10_000 ? {} : restarted))).toBe(41);
+});
+
+test('the wait begins again if an older peer shows a new epoch', () => {
+  const older = (now: number) => {
+    const mesh = { foundedAt: 0, state: { ...state, epoch: now < 10_000 ? 1 : 2 } };
+    return { mesh, clock: stamp(7), lastQuorum: undefined };
+  };
+  expect(secondOfAnnouncement(Infinity, older)).toBe(41);
 });

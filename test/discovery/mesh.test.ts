@@ -261,7 +261,7 @@ describe('a third peer', () => {
     expect(service.warningTypes).toContain('unsettled');
   });
 
-  test('has a quorum, so neither a signal nor close() makes ready() fail', async () => {
+  test('has a quorum, so a signal does not make ready() fail, but close() does', async () => {
     const { c, world } = await startThird();
     const stop = new AbortController();
     const [first, second] = [c.ready({ signal: stop.signal }), c.ready()];
@@ -269,7 +269,7 @@ describe('a third peer', () => {
     await world.run(first);
     expect(await isSettled(world, second)).toBe(false);
     void c.close();
-    await world.run(second);
+    await expect(world.run(second)).rejects.toMatchObject({ name: 'PeerClosedError' });
   });
 });
 

@@ -262,7 +262,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * it. With `discover` and a DNS name, a cold start takes `discoveryDelay` and one lease.
    *
    * With `discover`, a new peer also waits until the mesh has all its voters, for at most two
-   * leases. It takes locks meanwhile, so the signal or `close()` ends that wait with no error.
+   * leases. It takes locks meanwhile, so the signal ends that wait without an error.
    *
    * @throws {PeerClosedError} if the peer is closed, before or during the call
    * @throws {ConfigError} if another running process has this peer's id

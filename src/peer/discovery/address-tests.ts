@@ -51,6 +51,10 @@ export class AddressTests {
     }
   }
 
+  close(): void {
+    for (const { test } of this.#failures.values()) test?.cancel();
+  }
+
   async #repeat(id: PeerId, failure: Failure): Promise<void> {
     failure.test = probe(this.#context, id, failure.url);
     const fault = await failure.test.fault;

@@ -50,6 +50,8 @@ const choresMs = 1_000;
 
 export class DiscoveryDriver implements DiscoveryHooks {
   readonly transport: LastingTransport;
+  /** Whether the wait of rule 13.11 has ended. */
+  isSettled: boolean;
   readonly #setup: DiscoverySetup;
   readonly #discovery: Discovery;
   readonly #questions: Questions;
@@ -67,8 +69,8 @@ export class DiscoveryDriver implements DiscoveryHooks {
   #phase: Note['phase'] = 'open';
   /** When the work of a closing peer ended. */
   #endedAt = 0;
-  /** Since when the peer has a quorum, and waits for a settled mesh; `null` after that wait. */
-  #unsettledAt: number | null = Infinity;
+  /** When the peer first had a quorum in this mesh. */
+  #joinedAt = Infinity;
   /** Set while `close()` waits for the hand-over. */
   #onLeft: (() => void) | null = null;
   #choresAt = 0;
@@ -81,7 +83,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
     this.transport = new LastingTransport(runtime.transport);
     this.#startedAt = Math.floor(runtime.wall());
     this.#startedAtMs = runtime.monotonic();
-    if (settings.keeps) this.#unsettledAt = null;
+    this.isSettled = settings.skipsSettling === true;
     this.#alarm = new Alarm(runtime, () => this.#wake());
     this.#log = new DiscoveryLog(setup, settings.source);
     const urlOf = (address: string): string => this.#urlOf(address);
@@ -112,11 +114,6 @@ export class DiscoveryDriver implements DiscoveryHooks {
     if (this.#state !== 'new') return;
     this.#state = 'idle';
     this.#wake();
-  }
-
-  /** `lockmesh run` does not, because no platform stops an instance when it is ready. */
-  get awaitsSettling(): boolean {
-    return this.#unsettledAt !== null;
   }
 
   status(): DiscoveryStatus {
@@ -211,18 +208,17 @@ export class DiscoveryDriver implements DiscoveryHooks {
 
   /** A platform stops the next instance when this one is ready (rule 13.11). */
   #settle(): void {
-    if (this.#unsettledAt === null) return;
+    if (this.isSettled || !this.#hasQuorum) return;
     const { mesh, onSettled, runtime, warner } = this.#setup;
     const now = runtime.monotonic();
-    this.#unsettledAt = this.#hasQuorum ? Math.min(this.#unsettledAt, now) : Infinity;
-    if (!this.#hasQuorum) return;
+    this.#joinedAt = Math.min(this.#joinedAt, now);
     if (!this.#roster.isSettled) {
       // This wait must not block a rollout.
-      const endsAt = this.#unsettledAt + 2 * mesh.options.leaseMs;
+      const endsAt = this.#joinedAt + 2 * mesh.options.leaseMs;
       if (now < endsAt) return this.#alarm.set(endsAt);
       warner.warn(unsettledWarning(mesh.options.voters));
     }
-    this.#unsettledAt = null;
+    this.isSettled = true;
     onSettled();
   }
 
@@ -318,6 +314,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
   /** The clock of the new core passes all tokens that this peer has heard of (rule 13.7). */
   #moveTo(mesh: FoundedMesh | null, clock: Stamp, survivors?: readonly PeerId[]): void {
     const core = this.#setup.core();
+    if (mesh?.foundedAt !== this.#foundedAt) this.#joinedAt = Infinity;
     this.#foundedAt = mesh?.foundedAt ?? null;
     core.moveTo(mesh?.state ?? null, greater(clock, core.driver.parts.node.clock), survivors);
     this.onNews();

@@ -153,7 +153,7 @@ export class Roster {
   }
 
   close(): void {
-    this.#tests.review(() => null);
+    this.#tests.close();
   }
 
   #sendNotes(own: Note & Sender): void {

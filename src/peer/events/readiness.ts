@@ -96,7 +96,7 @@ export class Readiness {
     return !this.#needs.records;
   }
 
-  /** Whether the peer only waits for a settled mesh. `ready()` then never fails. */
+  /** Whether the peer only waits for a settled mesh. */
   get isSettling(): boolean {
     const { ownVote, quorum, records, settled } = this.#needs;
     return quorum && ownVote && records && !settled;
@@ -115,10 +115,10 @@ export class Readiness {
     return true;
   }
 
-  /** Ends all waiters, because the peer will never be ready again. */
+  /** Rejects all waiters, because the peer will never be ready again. */
   fail(error: unknown): void {
     this.#watch.close();
-    this.#endWaiters((waiter) => (this.isSettling ? waiter.resolve() : waiter.reject(error)));
+    this.#endWaiters((waiter) => waiter.reject(error));
   }
 
   /**
@@ -134,6 +134,7 @@ export class Readiness {
       const stopListening = listen(signal, (reason) => {
         this.#waiters.delete(waiter);
         stopListening?.();
+        // The peer takes locks, so a timeout that suffices for that must not fail.
         if (this.isSettling) return resolve();
         this.#explain(reason);
         reject(reason);

@@ -182,14 +182,15 @@ export class Discovery {
     }
     if (!hasQuorum) this.contacts.addList(report.list, now);
     if (report.hasQuorum || this.#hadQuorumInWait(report)) this.#restartWait();
-    else this.#founding.hear(report);
+    if (!report.hasQuorum) this.#founding.hear(report, address);
     this.#move(this.#membership.hear(report, this.#own));
   }
 
   /** A vote can move between two questions (rule 13.5). */
-  #hadQuorumInWait({ clock, id, lastQuorum }: Report): boolean {
-    // An older peer shows only by its clock that it has had a quorum, at any time.
-    const last = lastQuorum === undefined && clock !== noStamp ? { at: 0, agoMs: 0 } : lastQuorum;
+  #hadQuorumInWait({ clock, id, lastQuorum, mesh }: Report): boolean {
+    // An older peer shows by its clock that it has had a quorum, and by its epoch that votes moved.
+    const guess = { at: mesh?.state.epoch ?? this.#judged.get(id) ?? 0, agoMs: 0 };
+    const last = lastQuorum === undefined && clock !== noStamp ? guess : lastQuorum;
     // A report that is read late makes its quorum seem recent. So each quorum is judged once.
     if (!last || this.#judged.get(id) === last.at) return false;
     this.#judged.set(id, last.at);
@@ -343,14 +344,15 @@ export class Discovery {
       this.#outputs.push({ type: 'ask', address: contact.address });
     }
     // A dial that becomes slow may let a waiting one begin.
-    if (dials < 0) for (const it of contacts) if (it.question) this.#isDue(it.askedAt + dialMs);
+    if (dials < 0) for (const it of contacts) if (it.question) this.#wakeBy(it.askedAt + dialMs);
   }
 
   #nextQuestionAt(contact: Contact): number {
     const founding = this.#founding;
     const { askedAt, result } = contact;
     if (this.#own.phase === 'leaving') {
-      return askedAt + ((result?.serial ?? 0) > this.#leavingSerial ? quickPollMs : 0);
+      if ((result?.serial ?? 0) <= this.#leavingSerial) return askedAt;
+      if (contact.report !== null) return askedAt + quickPollMs;
     }
     if (!founding.isAnnounced || founding.hasResigned(contact)) return askedAt + this.#pollMs;
     return askedAt + (founding.isCurrent(contact) ? quickPollMs : 0);
@@ -384,8 +386,12 @@ export class Discovery {
 
   /** Asks for a step at that time, unless it has come. */
   #isDue(at: number): boolean {
-    if (at > this.#own.now) this.wakeAt = Math.min(this.wakeAt, at);
+    this.#wakeBy(at);
     return at <= this.#own.now;
+  }
+
+  #wakeBy(at: number): void {
+    if (at > this.#own.now) this.wakeAt = Math.min(this.wakeAt, at);
   }
 
   #meshLeaseOf({ hasQuorum, mesh }: Standing): number {

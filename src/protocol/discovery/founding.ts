@@ -55,15 +55,15 @@ const namedMax = 3;
 /** One wait. A restart replaces the whole object, and so forgets all that it has learned. */
 export class Founding {
   readonly #options: DiscoveryOptions;
-  /** Only the results of later questions count. */
+  /** Of the restart, and later of the announcement. Only the results of later questions count. */
   #sinceSerial: number;
   /** The moment at which no listed peer had a quorum. */
   #begun: { readonly at: number; readonly serial: number } | null = null;
   #announcement: Announcement | null = null;
   /** No process at these addresses has an old vote, or can found without this peer (rule 13.6). */
   readonly #clear = new Map<string, 'refused' | 'followed'>();
-  /** The peers that may bring records. Some have no address, so they are kept by id. */
-  readonly #survivors = new Set<PeerId>();
+  /** The peers that may bring records, with their addresses. Some have none. */
+  readonly #survivors = new Map<PeerId, string | null>();
   #clock: Stamp = noStamp;
   #leaseMs = 0;
 
@@ -104,16 +104,18 @@ export class Founding {
   isDisturbedBy(contact: Contact, next: Result): boolean {
     if (this.isClear(contact)) return false;
     if (next.kind === 'silent') return true;
-    const { result } = contact;
-    if (this.#begun === null || result?.kind !== 'answers' || !result.report.mesh) return false;
-    // That peer has ended, so it cannot say whether it had a quorum in its last second.
-    return next.kind === 'refuses' || next.report.id !== result.report.id;
+    const { report, result } = contact;
+    const latest = [report, result?.kind === 'answers' ? result.report : null];
+    // A peer that has ended cannot say whether it had a quorum in its last second.
+    return this.#begun !== null && latest.some((it) => it?.mesh && showsEnd(next, it.id));
   }
 
-  /** Call this before the contact gets its new result. */
-  onResult({ address, report }: Contact, { serial, wasListed }: Question, result: Result): void {
+  /** `hear` must follow for an answer. */
+  onResult({ address }: Contact, { serial, wasListed }: Question, result: Result): void {
     // The new mesh would wait a lease for the records of a peer that has ended.
-    if (result.kind === 'refuses' && wasListed && report) this.#survivors.delete(report.id);
+    for (const [id, at] of this.#survivors) {
+      if (at === address && wasListed && showsEnd(result, id)) this.#survivors.delete(id);
+    }
     // A deleted socket file may return. And a wait of 250 ms needs no such shortcut (rule 13.13).
     if (this.#options.isExact) return;
     if (this.#begun === null || serial <= this.#begun.serial || result.kind === 'silent') return;
@@ -123,15 +125,17 @@ export class Founding {
     }
     const { question, report: answer } = result;
     const follows = question.leads && !answer.isFounding && byPlaceInLine(question, answer) < 0;
-    if (follows && answer.mesh === null) this.#clear.set(address, 'followed');
+    if (follows) this.#clear.set(address, 'followed');
     else this.#clear.delete(address);
   }
 
-  hear({ clock, id, leaseMs, mesh }: Report): void {
+  hear({ clock, id, leaseMs, mesh }: Report, address: string | null): void {
     this.#clock = greater(this.#clock, clock);
     this.#leaseMs = Math.max(this.#leaseMs, leaseMs);
     // Only a peer that has had a quorum or a vote reports its clock.
-    if (clock !== noStamp) this.#survivors.add(id);
+    if (clock !== noStamp) this.#survivors.set(id, address);
+    // A peer with a mesh may have a vote, or get one (rule 13.6).
+    if (mesh !== null && address !== null) this.#clear.delete(address);
     if (mesh !== null && this.#announcement !== null) this.#announcement.resignedAt = null;
   }
 
@@ -177,7 +181,7 @@ export class Founding {
     announcement.doneSerial ??= survey.serial;
     if (survey.listSerial <= announcement.doneSerial) return { step: 'list' };
     this.#announcement = null;
-    return { step: 'open', legacy: { clock: this.#clock, survivors: [...this.#survivors] } };
+    return { step: 'open', legacy: { clock: this.#clock, survivors: [...this.#survivors.keys()] } };
   }
 
   #oldLocksIn(announcement: Announcement, survey: Survey): Progress | null {
@@ -208,6 +212,10 @@ export class Founding {
     const counts = { refusing: refusing.length, listed: listed.length + 1, addresses };
     return { step: 'wait', wait: { code: 'refusing-addresses', ...counts }, until: Infinity };
   }
+}
+
+function showsEnd(result: Result, of: PeerId): boolean {
+  return result.kind === 'answers' ? result.report.id !== of : result.kind === 'refuses';
 }
 
 function waitUntil(code: 'discovery-delay' | 'old-locks', until: number, now: number): Progress {
