@@ -8,6 +8,7 @@ import { changes } from './changes.ts';
 import { crowds } from './discovery/crowds.ts';
 import { times } from './discovery/fleet.ts';
 import { deployment } from './discovery/kubernetes.ts';
+import { ordinaryDay } from './discovery/ordinary-day.ts';
 import { setUps } from './discovery/set-ups.ts';
 import { stories } from './discovery/stories.ts';
 import { manyJobs } from './many-jobs.ts';
@@ -28,6 +29,7 @@ Usage: npm run faults -- [FLAG…] [NODE…]
                   jobs: 5,000 jobs that are due at once, through a restart
                   scale: large meshes, simulated and real
                   discovery: instances that come and go, behind a real DNS server
+                  ordinary-day: deploys, pauses and NAT, which must not stop the mesh
                   set-ups: mounts, addresses and names that could give a second mesh
                   kubernetes: the Deployment of examples/deploy, with a real control plane
                   crowd: 200 instances with discover, which start at once
@@ -37,7 +39,7 @@ Usage: npm run faults -- [FLAG…] [NODE…]
   --only TEXT     runs the rows whose name contains the text
   --little        runs changes, scale and crowd in sizes that take seconds
   --defaults      runs discovery with the default lease and discoveryDelay
-  --verbose       prints the log of each peer of discovery and crowd
+  --verbose       prints the log of each peer of discovery, ordinary-day and crowd
   --trace FOLDER  where real peers without discover record their steps, for npm run trace
   NODE            up to five Node programs, which the processes take in turn`;
 
@@ -57,7 +59,7 @@ try {
   const { runs, seed, suite } = readFlags();
   console.log(`Suite ${suite}, seed ${seed}`);
   // These suites mostly wait for leases, so several rows run at a time.
-  const length = ['scenarios', 'discovery', 'set-ups'].includes(suite) ? 4 : 1;
+  const length = { scenarios: 4, discovery: 4, 'ordinary-day': 5, 'set-ups': 4 }[suite] ?? 1;
   const light = runs.filter(({ isHeavy }) => !isHeavy);
   const lanes = Array.from({ length }, async () => {
     for (let run = light.shift(); run !== undefined; run = light.shift()) await perform(run);
@@ -85,7 +87,7 @@ function readFlags(): { runs: Run[]; seed: number; suite: string } {
     const { stdout } = spawnSync(node, ['--version'], { encoding: 'utf8' });
     assert(/^v\d/.test(stdout), `"${node}" is not a Node program`);
   }
-  const discovers = ['discovery', 'set-ups', 'kubernetes', 'crowd', 'soak'].includes(suite);
+  const discovers = /^(discovery|ordinary-day|set-ups|kubernetes|crowd|soak)$/.test(suite);
   assert(trace === undefined || !discovers, `The suite ${suite} records no trace. Remove --trace`);
   const real = (row: Row): Run => {
     return { name: row.name, run: () => Mesh.run({ ...row, nodes, seed, trace }, row.run) };
@@ -100,6 +102,7 @@ function readFlags(): { runs: Run[]; seed: number; suite: string } {
     ['jobs', [real(manyJobs)]],
     ['scale', [...simulatedScale(size), ...realScale(size).map(real)]],
     ['discovery', stories(plan)],
+    ['ordinary-day', ordinaryDay(plan)],
     ['set-ups', [...setUps]],
     ['kubernetes', [deployment]],
     ['crowd', crowds({ ...plan, times: little ? times.short : times.defaults }, little ? 20 : 200)],

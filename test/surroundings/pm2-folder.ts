@@ -48,7 +48,7 @@ async function runInFolder(
   const logbook = new Logbook(recipes.folder, 60_000);
   const config = recipes.read(file).replace('PORT: 3000', `PORT: ${port}`);
   recipes.write(file, config.replace('homedir()', '__dirname').replace('server.', 'probed.'));
-  recipes.write('probed.mjs', recipes.read('server.mjs') + logbook.snippet);
+  recipes.write('probed.mjs', recipes.read('server.mjs') + logbook.snippet());
 
   const command = async (count: number, ...args: readonly string[]): Promise<void> => {
     await recipes.run(pm2, ...args);

@@ -19,7 +19,7 @@ export function runReplicas(recipes: Recipes, { name, count, env }: Replicas): P
   return Site.use({ search: domain }, async (site) => {
     const dns = await NameServer.start(site, name, 0);
     const logbook = new Logbook(site.folder, 30_000);
-    recipes.write('probed.mjs', recipes.read('server.mjs') + logbook.snippet);
+    recipes.write('probed.mjs', recipes.read('server.mjs') + logbook.snippet());
     const hosts = await Promise.all(Array.from({ length: count }, () => site.addHost()));
     dns.list(...hosts.map(({ address }) => address));
     const quick = { LOCKMESH_DISCOVERY_DELAY: '0' };

@@ -11,7 +11,7 @@ import { count, type Page, seconds } from './logbook.ts';
 export function crowds(plan: Plan, size: number): Run[] {
   const row = (where: string, start: (fleet: Fleet) => Promise<unknown>): Run => ({
     name: `${size} instances ${where}`,
-    run: () => Fleet.run({ ...plan, isIdle: true }, (fleet) => measure(fleet, size, start)),
+    run: () => Fleet.run({ ...plan, load: 'idle' }, (fleet) => measure(fleet, size, start)),
   });
   return [
     row('in a folder', async (fleet) => {

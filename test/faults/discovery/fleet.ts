@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { PeerOptions } from '../../../src/peer/api/options.ts';
 import type { Setup } from './instance.ts';
@@ -26,8 +27,9 @@ export interface Plan {
   readonly isIpv6?: boolean | undefined;
   /** The Node programs, which the instances take in turn. */
   readonly nodes?: readonly string[];
-  /** Each instance takes one lock, and then makes no call. */
-  readonly isIdle?: boolean | undefined;
+  readonly load?: Setup['load'];
+  /** All instances run on one host, and meet in a folder with its default `discoveryDelay`. */
+  readonly isInFolder?: boolean;
   /** Prints the log of each peer. */
   readonly isVerbose?: boolean | undefined;
 }
@@ -54,6 +56,8 @@ export class Fleet {
   /** What new instances start with. */
   options: PeerOptions;
   listFile: Setup['listFile'] = null;
+  library = 'lockmesh';
+  drainMs = 0;
   readonly #plan: Plan;
   readonly #instances = new Map<number, Instance>();
 
@@ -79,11 +83,13 @@ export class Fleet {
     this.times = plan.times;
     this.logbook = new Logbook(
       site.folder,
-      (plan.isIdle ? 120_000 : 30_000) + 3 * (discoveryDelay + lease),
+      (plan.load === 'idle' ? 120_000 : 30_000) + 3 * (discoveryDelay + lease),
     );
     // The default follows the lease. But a try must outlast the dials to new voters (rule 12.4).
     const waits = { discoveryDelay, lease, prepareTimeout: 2_000 };
-    this.options = { discover: 'billing-peers:7400', ...waits, secret: randomUUID() };
+    this.options = plan.isInFolder
+      ? { discover: join(site.folder, 'locks'), lease, zone: undefined }
+      : { discover: 'billing-peers:7400', ...waits, secret: randomUUID() };
   }
 
   /** A time in which a peer that could found a mesh would have done so. */
@@ -104,26 +110,58 @@ export class Fleet {
 
   /** Starts instances at once, on new hosts. */
   async add(count: number, options: PeerOptions = {}): Promise<Instance[]> {
+    if (this.#plan.isInFolder) {
+      return Array.from({ length: count }, () => this.start(this.site.hub, options));
+    }
     const hosts = await Promise.all(Array.from({ length: count }, () => this.site.addHost()));
     this.dns.list(...hosts.map(({ address }) => address));
     return hosts.map((host) => this.start(host, options));
   }
 
+  /** Adds an instance, and waits until its peer exists. */
+  async addOne(): Promise<Page> {
+    return this.started(first(await this.add(1)));
+  }
+
+  async started({ pid }: Which): Promise<Page> {
+    await this.logbook.until(`${pid} has its peer`, () => this.logbook.page(pid));
+    return this.logbook.page(pid) ?? assert.fail();
+  }
+
+  /** As a Deployment does: an old instance ends as soon as a new one is ready. */
+  async roll(signal: 'SIGTERM' | 'SIGKILL' = 'SIGTERM'): Promise<void> {
+    const old = this.logbook.running();
+    for (const page of old) {
+      await this.logbook.ready(await this.addOne());
+      if (signal === 'SIGTERM') await this.stop(page);
+      else this.discard(await this.end(page, signal));
+    }
+    await this.logbook.settled(old.length);
+  }
+
+  /** Kills a voter, and starts an instance on its host. */
+  async restartVoter(): Promise<Page> {
+    const { host } = await this.end(first(this.logbook.voters()), 'SIGKILL');
+    return this.started(this.start(host));
+  }
+
   /** Starts an instance, and leaves the DNS as it is. */
   start(host: Host, changed: PeerOptions = {}): Instance {
-    const { nodes = [], isIdle = false, isVerbose = false } = this.#plan;
+    const { nodes = [], load = 'work', isVerbose = false } = this.#plan;
     const options = { zone: host.address, ...this.options, ...changed };
     const setup: Setup = {
       options,
       listFile: this.listFile,
       logbook: this.logbook.folder,
-      isIdle,
+      library: this.library,
+      load,
+      drainMs: this.drainMs,
       isVerbose,
     };
     const node = nodes[this.#instances.size % nodes.length] ?? process.execPath;
     const child = this.site.start(host, [node, program, JSON.stringify(setup)], {
       stdio: ['ignore', 'inherit', 'pipe'],
-      detached: !isIdle, // a crowd would leave no share of the processor to other programs
+      detached: load !== 'idle', // a crowd would leave no share of the processor to other programs
     });
     const instance = { pid: child.pid ?? 0, host, child, errors: '', mayEnd: false };
     this.#instances.set(instance.pid, instance);
@@ -162,6 +200,7 @@ export class Fleet {
 
   /** Removes the host of an ended instance, and its record. The cache has the record for a time. */
   discard(which: Which): void {
+    if (this.#plan.isInFolder) return;
     const { host } = this.instance(which);
     this.site.removeHost(host);
     this.dns.unlist(host.address);
@@ -177,4 +216,8 @@ export class Fleet {
   instance({ pid }: Which): Instance {
     return this.#instances.get(pid) ?? assert.fail(`The fleet has no process ${pid}`);
   }
+}
+
+export function first<T>(items: readonly T[]): T {
+  return items[0] ?? assert.fail('No such instance runs');
 }

@@ -17,7 +17,7 @@ export const deployment: Run = {
 
 async function run(recipes: Recipes, site: Site): Promise<string> {
   const logbook = new Logbook(site.folder, 300_000);
-  recipes.write('server.mjs', recipes.read('server.mjs') + logbook.snippet);
+  recipes.write('server.mjs', recipes.read('server.mjs') + logbook.snippet());
   const kubectl = await startControlPlane(site, logbook);
   const program = join(recipes.folder, 'server.mjs');
   const kubelet = new Kubelet({ site, logbook, kubectl, program });

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { now } from '../messages.ts';
 import { RunRecord } from '../run-record.ts';
-import type { Entry, Incident, View } from './probe.ts';
+import type { Entry, Incident, Load, View } from './probe.ts';
 
 /** What one process has reported. */
 export interface Page {
@@ -15,15 +15,19 @@ export interface Page {
   view: View | null;
   /** When the process last saw that it held its home lock, and for how much longer. */
   home: { readonly at: number; readonly leftMs: number };
+  /** When `peer.ready()` resolved. */
   readyAt: number;
+  /** When its last call of the job `once` ended. */
+  calledAt: number;
+  readonly grants: number[];
 }
 
 /**
- * What a story may cost. A waiting call never fails.
+ * What a story may cost. A waiting call never fails, and no fire runs twice.
  *
  * - `nothing`: no lock is lost, no call fails, and no peer warns.
  * - `some locks`: the mesh stays, and so do the locks of all instances but the `losers`.
- * - `the mesh`: the peers may lose all locks, and found one new mesh.
+ * - `the mesh`: the peers may lose all locks, and found one new mesh. It may miss the latest runs.
  */
 export type Cost = 'nothing' | 'some locks' | 'the mesh';
 
@@ -38,7 +42,7 @@ export class Logbook {
   readonly #patienceMs: number;
   readonly #record = new RunRecord();
   readonly #files = new Map<number, { descriptor: number; rest: string; page: Page }>();
-  readonly #grants: number[] = [];
+  readonly #fires = new Set<string>();
   readonly #meshes = new Set<number>();
   #failure: unknown;
 
@@ -49,9 +53,9 @@ export class Logbook {
   }
 
   /** The code that lets `peer` of another program work for this logbook. */
-  get snippet(): string {
+  snippet(load: Load = 'work'): string {
     const probe = JSON.stringify(new URL('./probe.js', import.meta.url));
-    return `new (await import(${probe})).Probe(peer, ${JSON.stringify(this.folder)}).work();\n`;
+    return `new (await import(${probe})).Probe(peer, ${JSON.stringify(this.folder)}).${load}();\n`;
   }
 
   /** The processes that run, and whose peers are open. */
@@ -89,6 +93,19 @@ export class Logbook {
     }
   }
 
+  ready(page: Page): Promise<void> {
+    return this.until(`${page.pid} is ready`, () => page.readyAt < Infinity);
+  }
+
+  /** Waits until each process with a light load holds its home lock, and has called its job. */
+  working(): Promise<void> {
+    const since = now();
+    return this.until('each instance holds its home lock, and has called its job', () => {
+      const works = ({ home, calledAt }: Page) => Math.min(home.at, calledAt) > since;
+      return this.#fires.size > 0 && this.running().every(works);
+    });
+  }
+
   /** Waits until `count` processes, all but `absent`, form one mesh with the right voters. */
   formed(count: number, absent: readonly Page[] = []): Promise<void> {
     return this.until(`${count} instances form a mesh`, () => {
@@ -115,26 +132,37 @@ export class Logbook {
     });
   }
 
-  /** Runs and judges a story, and prints its longest time without a grant. */
+  /**
+   * Runs and judges a story, and prints its longest time without a grant.
+   *
+   * @param gapMsMax bounds that time, which then also counts for each instance alone
+   */
   async tell(
     name: string,
     costs: Cost,
     story: () => Promise<Excuses> | Promise<void>,
+    gapMsMax?: number,
   ): Promise<void> {
     const from = now();
     this.#read();
     const meshes = this.#meshes.size;
-    const { losers = [], warnings = [] } = (await story()) ?? {};
+    const [outcome] = await Promise.allSettled([story()]); // a failed story has figures, too
     const to = now();
     const incidents = this.#read().flatMap((page) => {
       return page.incidents.filter(({ at }) => at >= from).map((each) => ({ ...each, page }));
     });
     const founded = this.#meshes.size - meshes;
     const counts = count(incidents.map(({ type, code }) => `${type} ${code}`));
-    const facts = [`${founded} founded`, ...counts].join(', ');
-    console.log(`${seconds(this.#longestGap(from, to))} without a grant: ${name} (${facts})`);
+    const total = (type: Incident['type']) => incidents.filter((it) => it.type === type).length;
+    const repeated = this.#fires.size > 0 ? [`${total('repeated fire')} fires repeated`] : [];
+    const facts = [`${total('loss')} locks lost`, ...repeated, `${founded} founded`, ...counts];
+    const gapMs = this.#longestGap(from, to, gapMsMax !== undefined);
+    console.log(`${seconds(gapMs)} without a grant: ${name} (${facts.join(', ')})`);
+    if (outcome.status === 'rejected') throw outcome.reason;
+    const { losers = [], warnings = [] } = outcome.value ?? {};
     const wrong = incidents.filter(({ at, code, page, type }) => {
       if (type === 'acquire' || code === 'two-meshes') return true;
+      if (type === 'repeated fire') return costs !== 'the mesh' || code === 'once';
       if (code === 'no-quorum' && at < page.readyAt) return false; // a slow start
       if (costs === 'nothing') return type !== 'warning' || !warnings.includes(code);
       if (type === 'tryAcquire') return code !== 'ERR_NO_QUORUM' && code !== 'busy';
@@ -146,12 +174,12 @@ export class Logbook {
     assert(wrong.length === 0, `"${name}" had ${wrong.length} incidents:\n${lines.join('\n')}`);
     const foundedMax = costs === 'the mesh' || meshes === 0 ? 1 : 0;
     assert(founded <= foundedMax, `"${name}" founded ${founded} meshes`);
+    assert(gapMs < (gapMsMax ?? Infinity), `"${name}" must grant within ${gapMsMax} ms`);
   }
 
   /** `Infinity` before the first grant. */
   firstGrantAt(): number {
-    this.#read();
-    return this.#grants.reduce((first, at) => Math.min(first, at), Infinity);
+    return Math.min(...this.#read().map(({ grants }) => grants[0] ?? Infinity));
   }
 
   /** @returns a summary @throws {Error} unless `checkHistory` proves the history legal */
@@ -165,10 +193,16 @@ export class Logbook {
     for (const { descriptor } of this.#files.values()) closeSync(descriptor);
   }
 
-  #longestGap(from: number, to: number): number {
-    const within = this.#grants.filter((at) => at > from && at < to);
-    const moments = [...within.sort((one, other) => one - other), to];
-    return moments.reduce((max, at, index) => Math.max(max, at - (moments[index - 1] ?? from)), 0);
+  /** For one instance, the time counts from its first grant. */
+  #longestGap(from: number, to: number, isForEach: boolean): number {
+    const [pages, running] = [this.#read(), this.running()];
+    const longest = (all: number[]): number => {
+      const moments = all.map((at) => Math.min(Math.max(at, from), to)).sort((a, b) => a - b);
+      return moments.reduce((max, at, index) => Math.max(max, at - (moments[index - 1] ?? at)), 0);
+    };
+    const ofPage = (page: Page) => longest(page.grants.concat(running.includes(page) ? to : []));
+    const ofAll = longest([from, to, ...pages.flatMap(({ grants }) => grants)]);
+    return Math.max(ofAll, ...(isForEach ? pages.map(ofPage) : []));
   }
 
   #describe(): string {
@@ -187,7 +221,15 @@ export class Logbook {
       const file = this.#files.get(pid) ?? {
         descriptor: openSync(join(this.folder, name), 'r'),
         rest: '',
-        page: { pid, incidents: [], view: null, home: { at: 0, leftMs: 0 }, readyAt: Infinity },
+        page: {
+          pid,
+          incidents: [],
+          view: null,
+          home: { at: 0, leftMs: 0 },
+          readyAt: Infinity,
+          calledAt: 0,
+          grants: [],
+        },
       };
       this.#files.set(pid, file);
       const lines = (file.rest + readFileSync(file.descriptor, 'utf8')).split('\n');
@@ -200,14 +242,20 @@ export class Logbook {
   #enter(page: Page, entry: Entry): void {
     if (entry.type === 'operation') {
       this.#record.operations.push(entry.operation);
-      if (entry.operation.op === 'acquire') this.#grants.push(entry.at);
+      if (entry.operation.op === 'acquire') page.grants.push(entry.at);
     } else if (entry.type === 'view') {
-      const { id, state, foundedAt } = entry.view;
+      const { id, foundedAt } = entry.view;
       assert.equal(id, page.view?.id ?? id, 'A peer has changed its id');
       page.view = entry.view;
-      if (state === 'ready') page.readyAt = Math.min(page.readyAt, entry.at);
       if (foundedAt !== null) this.#meshes.add(foundedAt);
+    } else if (entry.type === 'run') {
+      const message = `The job "${entry.job}" ran again for ${entry.due}`;
+      const incident = { type: 'repeated fire', code: entry.job, message, at: entry.at } as const;
+      if (this.#fires.has(message)) page.incidents.push(incident);
+      this.#fires.add(message);
     } else if (entry.type === 'home') page.home = entry;
+    else if (entry.type === 'ready') page.readyAt = entry.at;
+    else if (entry.type === 'called') page.calledAt = entry.at;
     else page.incidents.push(entry);
   }
 }

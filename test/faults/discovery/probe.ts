@@ -24,7 +24,7 @@ export interface View extends Pick<PeerStatus, 'id' | 'state' | 'epoch'> {
 
 /** An event that orderly scaling must not cause. */
 export interface Incident {
-  readonly type: 'warning' | 'loss' | 'acquire' | 'tryAcquire';
+  readonly type: 'warning' | 'loss' | 'acquire' | 'tryAcquire' | 'repeated fire';
   readonly code: string;
   readonly message: string;
 }
@@ -33,10 +33,18 @@ export type News =
   | Incident
   | { readonly type: 'operation'; readonly operation: HistoryOperation }
   | { readonly type: 'view'; readonly view: View }
+  /** `peer.ready()` has resolved. */
+  | { readonly type: 'ready' }
+  | { readonly type: 'run'; readonly job: string; readonly due: number | string }
+  /** A call of the job `once` has ended. */
+  | { readonly type: 'called' }
   /** How long the home lock would last without a renewal. It shows the lease in force. */
   | { readonly type: 'home'; readonly leftMs: number };
 
 export type Entry = News & { readonly at: number };
+
+/** The method of the probe that an instance calls. */
+export type Load = 'idle' | 'light' | 'work';
 
 export class Probe {
   readonly #peer: Peer;
@@ -44,7 +52,7 @@ export class Probe {
   readonly #file: number;
   #lastHold = 0;
   #lastView = '';
-  #isWorking = true;
+  #stoppedAt = Infinity;
 
   constructor(peer: Peer, folder: string) {
     this.#peer = peer;
@@ -55,10 +63,14 @@ export class Probe {
       this.#note({ type: 'loss', code: reason, message }),
     );
     for (const event of ['ready', 'unready', 'close'] as const) peer.on(event, () => this.#look());
+    peer.ready().then(
+      () => this.#note({ type: 'ready' }),
+      () => {}, // it has closed
+    );
     // Before the application closes its peer.
     for (const signal of ['SIGINT', 'SIGTERM'] as const) {
       process.prependOnceListener(signal, () => {
-        this.#isWorking = false;
+        this.#stoppedAt = now();
       });
     }
   }
@@ -72,15 +84,7 @@ export class Probe {
   /** Works until SIGINT or SIGTERM. Waiting calls begin before the peer is ready. */
   async work(): Promise<void> {
     const peer = this.#peer;
-    setInterval(() => this.#look(), 100).unref();
-    this.#repeat('acquire', 200, async () => {
-      const lock = await peer.acquire(`home of ${process.pid}`);
-      await this.#hold(lock, () => {
-        const leftMs = Math.min(lock.deadline - Date.now(), Number.MAX_SAFE_INTEGER);
-        if (lock.held) this.#note({ type: 'home', leftMs });
-        return this.#isWorking;
-      });
-    });
+    this.#keepHome(0);
     this.#repeat('acquire', 200, async () => {
       const lock = await peer.acquire('crowded');
       const until = now() + 5;
@@ -92,11 +96,51 @@ export class Probe {
       if (lock === null) throw Object.assign(new Error('A free lock was busy'), { code: 'busy' });
       await this.#hold(lock, () => false);
     });
-    // So each home lock has rivals, and a second mesh would grant it twice.
+    this.#tryHomes(200);
+  }
+
+  /**
+   * Waits only for free locks, so each wait is a fault of the mesh. Calls two jobs.
+   *
+   * @param drainMs how long it needs its home lock after the signal
+   */
+  light(drainMs = 0): void {
+    this.#keepHome(drainMs);
+    this.#tryHomes(1_000);
+    this.#repeat('acquire', 100, async () => {
+      await this.#hold(await this.#peer.acquire(`only for ${process.pid}`), () => false);
+    });
+    this.#schedule('once', () => 'the only fire');
+    this.#schedule('each second', () => Math.floor(Date.now() / 1_000) * 1_000);
+  }
+
+  #schedule(job: string, dueNow: () => number | string): void {
+    this.#repeat('tryAcquire', 1_000, async () => {
+      const due = dueNow();
+      const run = () => this.#note({ type: 'run', job, due });
+      await this.#peer.singleton(job, run, { per: 'fire', remember: 3_600_000 })(due);
+      if (job === 'once') this.#note({ type: 'called' });
+    });
+  }
+
+  #keepHome(drainMs: number): void {
+    setInterval(() => this.#look(), 100).unref();
+    this.#repeat('acquire', 200, async () => {
+      const lock = await this.#peer.acquire(`home of ${process.pid}`);
+      await this.#hold(lock, () => {
+        const leftMs = Math.min(lock.deadline - Date.now(), Number.MAX_SAFE_INTEGER);
+        if (lock.held) this.#note({ type: 'home', leftMs });
+        return now() < this.#stoppedAt + drainMs;
+      });
+    });
+  }
+
+  /** So each home lock has rivals, and a second mesh would grant it twice. */
+  #tryHomes(pauseMs: number): void {
     let turn = 0;
-    this.#repeat('tryAcquire', 200, async () => {
+    this.#repeat('tryAcquire', pauseMs, async () => {
       const pids = readdirSync(this.#folder);
-      const lock = await peer.tryAcquire(`home of ${pids[turn++ % pids.length]}`);
+      const lock = await this.#peer.tryAcquire(`home of ${pids[turn++ % pids.length]}`);
       if (lock !== null) await this.#hold(lock, () => false);
     });
   }
@@ -106,7 +150,7 @@ export class Probe {
     pauseMs: number,
     call: () => Promise<void>,
   ): Promise<void> {
-    for (; this.#isWorking; await sleep(pauseMs)) {
+    for (; now() < this.#stoppedAt; await sleep(pauseMs)) {
       await call().catch(({ code, message }) => this.#note({ type, code, message }));
     }
   }

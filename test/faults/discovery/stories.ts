@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Run } from '../scale-simulated.ts';
-import { Fleet, type Plan } from './fleet.ts';
+import { Fleet, first, type Plan } from './fleet.ts';
 import type { Page } from './logbook.ts';
 import { mistakes } from './mistakes.ts';
 
@@ -47,30 +47,18 @@ async function scaling(fleet: Fleet): Promise<void> {
 async function rollingUpdates(fleet: Fleet): Promise<void> {
   const { logbook, times } = fleet;
   await fleet.coldStart(3);
-  await logbook.tell('an update of 3 instances', 'nothing', () => roll(fleet));
+  await logbook.tell('an update of 3 instances', 'nothing', () => fleet.roll());
   await logbook.tell('an update of 3 instances to a longer lease', 'nothing', async () => {
     fleet.options = { ...fleet.options, lease: 2 * times.lease };
-    await roll(fleet);
+    await fleet.roll();
     await logbook.until('each lock lasts longer than the old lease', () => {
       return logbook.running().every(({ home }) => home.leftMs > times.lease);
     });
   });
   await logbook.tell('3 → 1 instances, and an update of the last', 'nothing', async () => {
     await fleet.stop(...logbook.running().slice(1));
-    await roll(fleet);
+    await fleet.roll();
   });
-}
-
-/** As a Deployment does: an old instance stops as soon as a new one is ready. */
-async function roll(fleet: Fleet): Promise<void> {
-  const { logbook } = fleet;
-  const old = logbook.running();
-  for (const page of old) {
-    const { pid } = first(await fleet.add(1));
-    await logbook.until('it is ready', () => logbook.page(pid)?.view?.state === 'ready');
-    await fleet.stop(page);
-  }
-  await logbook.settled(old.length);
 }
 
 async function kills(fleet: Fleet): Promise<void> {
@@ -89,7 +77,7 @@ async function kills(fleet: Fleet): Promise<void> {
     fleet.discard(killed);
   });
   await logbook.tell('the only voter is killed, and restarts', 'the mesh', async () => {
-    fleet.start((await fleet.end(first(logbook.voters()), 'SIGKILL')).host);
+    await fleet.restartVoter();
     await logbook.settled(2);
   });
 }
@@ -164,7 +152,7 @@ async function dnsDown(fleet: Fleet): Promise<void> {
 
 async function ipv6(fleet: Fleet): Promise<void> {
   await fleet.coldStart(2);
-  await fleet.logbook.tell('an update of 2 instances over IPv6', 'nothing', () => roll(fleet));
+  await fleet.logbook.tell('an update of 2 instances over IPv6', 'nothing', () => fleet.roll());
 }
 
 /** The assumption of discovery is false here. So this row also shows that the checks can fail. */
@@ -196,8 +184,4 @@ async function staysBlocked(fleet: Fleet, pages: readonly Page[], extraMs = 0): 
     assert(isBlocked(), 'An instance is ready without its voters');
     return pages.every(({ view }) => /^(silent|refusing)-address/.test(view?.waiting ?? ''));
   });
-}
-
-function first<T>(items: readonly T[]): T {
-  return items[0] ?? assert.fail('No such instance runs');
 }
