@@ -126,12 +126,9 @@ async function reloads(fleet: Fleet, name: string): Promise<void> {
   await logbook.tell(name, 'some locks', async () => {
     for (let reload = 0; reload < 3; reload++) {
       const old = first(logbook.running());
-      // The pause lets the signal arrive before the new peer has linked.
-      const { stopped } = await whilePaused(fleet, [old], async () => {
-        await fleet.addOne();
-        return { stopped: fleet.stop(old) };
-      });
-      await stopped;
+      // The pauses let close() begin before the new peer has linked.
+      const fresh = await whilePaused(fleet, [old], () => fleet.addOne());
+      await Promise.all([whilePaused(fleet, [fresh], () => sleep(500)), fleet.stop(old)]);
       await logbook.working();
     }
   });
@@ -308,5 +305,5 @@ async function whilePaused<T>(
 
 function addChain({ site }: Fleet, host: Host, type: string, rule: string): Promise<string> {
   const [name] = type.split(' ');
-  return site.run(host, ['nft', `table ip day { chain ${name} { type ${type}; ${rule}; }; }`]);
+  return site.run(host, ['nft', `table ip platform { chain ${name} { type ${type}; ${rule}; }; }`]);
 }
