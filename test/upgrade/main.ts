@@ -3,7 +3,8 @@
  * all of them work. Then voters are rolled back, until the mesh has all versions. Then all are
  * killed and start again. A second mesh runs scheduled jobs through the same upgrade. The programs
  * of each release must also work with today's code. Last, options change in rolling updates.
- * A release with `discover` makes round trips instead. promises.ts has the slower checks.
+ * A release with `discover` makes round trips instead, and its small fleets need root and dnsmasq.
+ * promises.ts has the slower checks.
  *
  * Each argument selects the checks whose name contains it. With `--rollouts`, only the options
  * change, in all variants.
@@ -17,6 +18,7 @@ import { newKinds } from '../faults/kinds.ts';
 import { Mesh } from '../faults/mesh.ts';
 import { type Checks, runChecks } from '../harness/run-checks.ts';
 import { requireDoctor } from './doctor.ts';
+import { requireFleets } from './fleets.ts';
 import { requireJobs } from './jobs.ts';
 import { requirePrograms, requireTypes } from './programs.ts';
 import { type BuiltRelease, build, type Release, releases } from './released.ts';
@@ -64,6 +66,8 @@ function addChecks(release: Release): void {
     add('half of its peers are upgraded and rolled back', async (old) => {
       await requireRoundTrip(old, await ways['a folder'](), ['a', 'b']);
     });
+    add('small fleets by DNS', (old) => requireFleets(old, false));
+    add('small fleets in a folder', (old) => requireFleets(old, true));
     add("its programs fit today's types", requireTypes);
     return;
   }
