@@ -43,3 +43,8 @@ function stop() {
   setTimeout(() => server.closeAllConnections(), 10_000).unref();
 }
 process.once('SIGTERM', stop).once('SIGINT', stop);
+
+peer.ready().then(
+  () => process.send?.('ready'), // in a reload, PM2 now stops the old process
+  () => {}, // the peer has closed
+);

@@ -19,7 +19,7 @@ import { behindNginx } from './nginx.ts';
 import { pageChecks } from './page.ts';
 import { pageBehindNginx } from './page-proxy.ts';
 import { underPm2 } from './pm2.ts';
-import { reloadInFolder, scaleInFolder } from './pm2-folder.ts';
+import { keepRunsInFolder, reloadInFolder, scaleInFolder } from './pm2-folder.ts';
 import { underPrometheus, withPromtool } from './prometheus.ts';
 import { withS3 } from './s3.ts';
 import { withSchedulers } from './schedulers.ts';
@@ -28,6 +28,7 @@ import { underSystemd } from './systemd.ts';
 const checks = {
   'a proxy that cuts idle connections never cuts a link': behindNginx,
   'PM2 reloads its recipe with a folder': reloadInFolder,
+  'PM2 forgets no run in a reload of one instance, or of slow ones': keepRunsInFolder,
   'PM2 scales that recipe, and restarts killed voters': scaleInFolder,
   'PM2 reloads a cluster, runs the voters of its recipe, and gives them a new secret': underPm2,
   'the manifests fit the schema of Kubernetes, and their pods start and update': onKubernetes,

@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { Logbook } from '../faults/discovery/logbook.ts';
+import type { Load } from '../faults/discovery/probe.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { pm2, withPm2 } from './pm2.ts';
 import type { Recipes } from './recipes.ts';
@@ -22,6 +23,32 @@ export function reloadInFolder(): Promise<void> {
 
 export function scaleInFolder(): Promise<void> {
   return withPm2((recipes) => runInFolder(recipes, scale));
+}
+
+export function keepRunsInFolder(): Promise<void> {
+  return withPm2((recipes) => runInFolder(recipes, (steps) => keepRuns(recipes, steps), 'light'));
+}
+
+/** Each new process calls a fire that has run. PM2 reloads two processes at a time. */
+async function keepRuns(recipes: Recipes, { logbook, orderly }: Steps): Promise<void> {
+  const server = recipes.read('probed.mjs');
+  const reloadWith = async (count: number, startMs: number): Promise<void> => {
+    await orderly(count, 'scale', 'billing', `${count}`);
+    await logbook.working();
+    recipes.write('probed.mjs', `await sleep(${startMs});\n${server}`);
+    await logbook.tell(`pm2 reload of ${count}, ${startMs} ms to start`, 'nothing', async () => {
+      const { pid } = logbook.running()[0] ?? assert.fail('No process runs');
+      await recipes.run(pm2, 'reload', 'billing');
+      await logbook.settled(count);
+      await logbook.working();
+      assert(
+        logbook.running().every((page) => page.pid !== pid),
+        'An old process still runs',
+      );
+    });
+  };
+  await reloadWith(2, 8_000);
+  await reloadWith(1, 0);
 }
 
 async function reload({ logbook, orderly }: Steps): Promise<void> {
@@ -42,13 +69,14 @@ async function scale({ orderly, kill }: Steps): Promise<void> {
 async function runInFolder(
   recipes: Recipes,
   story: (steps: Steps) => Promise<void>,
+  load: Load = 'work',
 ): Promise<void> {
   const file = 'ecosystem.config.cjs';
   const [port = 0] = await freePorts(1);
   const logbook = new Logbook(recipes.folder, 60_000);
   const config = recipes.read(file).replace('PORT: 3000', `PORT: ${port}`);
   recipes.write(file, config.replace('homedir()', '__dirname').replace('server.', 'probed.'));
-  recipes.write('probed.mjs', recipes.read('server.mjs') + logbook.snippet());
+  recipes.write('probed.mjs', recipes.read('server.mjs') + logbook.snippet(load));
 
   const command = async (count: number, ...args: readonly string[]): Promise<void> => {
     await recipes.run(pm2, ...args);
