@@ -97,11 +97,11 @@ export class Logbook {
     return this.until(`${page.pid} is ready`, () => page.readyAt < Infinity);
   }
 
-  /** Waits until each process with a light load holds its home lock, and has called its job. */
+  /** Waits until each process with a light load holds its home lock, and its calls succeed. */
   working(): Promise<void> {
     const since = now();
-    return this.until('each instance holds its home lock, and has called its job', () => {
-      const works = ({ home, calledAt }: Page) => Math.min(home.at, calledAt) > since;
+    return this.until('each instance holds its home lock, and its calls succeed', () => {
+      const works = (it: Page) => Math.min(it.home.at, it.calledAt, it.grants.at(-1) ?? 0) > since;
       return this.#fires.size > 0 && this.running().every(works);
     });
   }

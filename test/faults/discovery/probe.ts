@@ -168,6 +168,11 @@ export class Probe {
     record({ op: 'acquire', result: 'ok', token: lock.token });
     while (goesOn() && record({ op: 'look', result: 'held' })) await sleep(stepMs);
     record({ op: 'release', result: 'ok' });
+    try {
+      lock.throwIfLost(); // a release would hide a loss that no timer has seen yet
+    } catch {
+      return; // the event 'lost' has noted it
+    }
     await lock.release();
   }
 
