@@ -77,9 +77,9 @@ describe('a search', () => {
   }
 
   test('goes on until the declared check fails', async () => {
-    const withBug: Run = (seed) => fails(seed < 2 ? 'tokens' : 'crash')(seed);
-    const finding = await search('crash', [1, 2, 3], { withBug, withoutBug: passes });
-    expect(finding).toMatchObject({ seed: 2, others: [{ seed: 1, check: 'tokens' }] });
+    const withBug: Run = (seed) => fails(seed === 'a/1' ? 'tokens' : 'crash')(seed);
+    const finding = await search('crash', ['a/1', 'a/2', 'a/3'], { withBug, withoutBug: passes });
+    expect(finding).toMatchObject({ seed: 'a/2', others: [{ seed: 'a/1', check: 'tokens' }] });
   });
 
   test.each<[string, string, Run, Run]>([
@@ -90,7 +90,7 @@ describe('a search', () => {
     ['crash', 'stale code', fails('crash', 'Closed this peer: x is not defined'), passes],
     ['crash', 'no verdict', () => Promise.reject(new Error('did not end')), passes],
   ])('for %s gives up after 20 failures of %s', async (check, other, withBug, withoutBug) => {
-    const { seed, others } = await search(check, Array(30).keys(), { withBug, withoutBug });
+    const { seed, others } = await search(check, Array(30).fill('a/1'), { withBug, withoutBug });
     expect(seed).toBeNull();
     expect(others.map((failure) => failure.check)).toEqual(Array(20).fill(other));
   });

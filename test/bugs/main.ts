@@ -3,7 +3,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { discoverySeeds, titleOf } from '../campaign/scenario.ts';
+import { ofDiscovery, ofFixedVoters, runsOf } from '../campaign/stories.ts';
 import { projectRoot } from '../project-root.ts';
 import { type Bug, bugNamed, bugs } from './bugs.ts';
 import { plant } from './plant.ts';
@@ -32,9 +32,9 @@ const chosen = names.length > 0 ? names.map(bugNamed) : bugs.filter(isPlayedHere
 const queue = chosen.values();
 const found: Bug[] = [];
 /** Many bugs share a seed, which runs without a bug only once. */
-const soundRuns = new Map<number, ReturnType<Run>>();
+const soundRuns = new Map<string, ReturnType<Run>>();
 /** The traces have no chance in them. This seed stands for playing them all. */
-const allTraces = 0;
+const allTraces = 'traces';
 
 await Promise.all(Array.from({ length: countOf('workers') }, work));
 printTable();
@@ -72,12 +72,10 @@ async function tryBug(bug: Bug, withoutBug: Run): Promise<string> {
   return describe(finding);
 }
 
-function seedsOf(bug: Bug): readonly number[] {
+function seedsOf(bug: Bug): readonly string[] {
   const recorded = readSeeds()[bug.name];
   const isOfDiscovery = bug.rules.some((rule) => rule.startsWith('13') || rule === '14.7');
-  const from = isOfDiscovery ? discoverySeeds.from : 1;
-  const range = Array.from({ length: searchedCount }, (_, at) => from + at);
-  const searched = range.filter((seed) => titleOf(seed).includes(flags.story));
+  const searched = runsOf(isOfDiscovery ? ofDiscovery : ofFixedVoters, flags.story, searchedCount);
   return recorded === undefined ? searched : [recorded, ...searched];
 }
 
@@ -90,11 +88,11 @@ function runIn(thread: Thread): Run {
   return (seed) => thread.call('failureOf', [seed]);
 }
 
-function readSeeds(): Record<string, number> {
+function readSeeds(): Record<string, string> {
   return JSON.parse(readFileSync(seedsFile, 'utf8'));
 }
 
-function record(bug: Bug, seed: number): void {
+function record(bug: Bug, seed: string): void {
   const known = bugs.map(({ name }) => name).sort();
   writeFileSync(seedsFile, `${JSON.stringify({ ...readSeeds(), [bug.name]: seed }, known, 2)}\n`);
 }

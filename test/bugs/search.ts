@@ -7,15 +7,16 @@ export interface Failure {
   readonly message: string;
 }
 
-export type Run = (seed: number) => Promise<Failure | null>;
+/** A seed is named with its story, as in `cold-3/17`. */
+export type Run = (seed: string) => Promise<Failure | null>;
 
 export interface Finding {
   /** The seed that finds the bug, if one does. */
-  readonly seed: number | null;
+  readonly seed: string | null;
   /** What the declared check said at that seed. */
   readonly message?: string;
   /** The failures on the way that do not count. */
-  readonly others: readonly (Failure & { readonly seed: number })[];
+  readonly others: readonly (Failure & { readonly seed: string })[];
 }
 
 const othersMax = 20;
@@ -25,7 +26,7 @@ const stale = /TypeError|ReferenceError|is not (a function|defined|iterable)|Can
 
 export async function search(
   check: string,
-  seeds: Iterable<number>,
+  seeds: Iterable<string>,
   runs: { readonly withBug: Run; readonly withoutBug: Run },
 ): Promise<Finding> {
   const others = [];

@@ -2,7 +2,7 @@
  * A worker thread that runs one module of the project, with a planted bug or without.
  *
  *     const thread = new Thread('test/campaign/failure-of.ts', plant(bugNamed('once-around')));
- *     const failure = await thread.call('failureOf', [431]);
+ *     const failure = await thread.call('failureOf', ['random calls/431']);
  *     await thread.close();
  */
 

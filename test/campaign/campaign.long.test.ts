@@ -3,38 +3,39 @@
 import { expect, test } from 'vitest';
 import { runSim, type Scenario, swarm } from '../../src/sim/index.ts';
 import { failureOf } from './failure-of.ts';
-import { discoverySeeds, slots, storyOf, titleOf } from './scenario.ts';
-import { storiesOfChange } from './stories-of-change.ts';
-import { storiesOfDiscovery } from './stories-of-discovery.ts';
-import { storiesOfFaults } from './stories-of-faults.ts';
-import { storiesOfJobs } from './stories-of-jobs.ts';
-import { storiesOfPermits } from './stories-of-permits.ts';
-import { storiesOfRollouts } from './stories-of-rollouts.ts';
-import { storiesOfUse } from './stories-of-use.ts';
+import { gather, ofDiscovery, ofFixedVoters, parseRun, runsOf } from './stories.ts';
 
-const titles = Array.from({ length: 20 * slots }, (_, seed) => storyOf(seed)[0]);
-
-const stories = Object.entries({ ...storiesOfUse, ...storiesOfFaults, ...storiesOfPermits });
-
-test('each story has a slot, and some slots are left for random calls', () => {
-  const others = Object.keys({ ...storiesOfChange, ...storiesOfJobs, ...storiesOfRollouts });
-  const told = [...stories.map(([title]) => title), ...others];
-  expect(new Set(titles)).toEqual(new Set(['random calls', ...told]));
+test('the first round plays each story', () => {
+  const names = [...runsOf(ofFixedVoters, ''), ...runsOf(ofDiscovery, '')];
+  const titles = new Set(names.map((name) => parseRun(name).title));
+  expect([...titles]).toEqual([...ofFixedVoters.keys(), ...ofDiscovery.keys()]);
 });
 
-test('each story of discovery has a slot', () => {
-  const { from, slots: length } = discoverySeeds;
-  const played = Array.from({ length }, (_, at) => titleOf(from + at));
-  expect(new Set(played)).toEqual(new Set(Object.keys(storiesOfDiscovery)));
+test('a new story changes no other run', () => {
+  const before = runsOf(gather([[1, { old: {} }]]), '', 4);
+  const after = runsOf(gather([[1, { added: { share: 1 / 2 }, old: {} }]]), '', 6);
+  expect(after.filter((name) => name.startsWith('old'))).toEqual(before);
 });
 
 test.each([
-  { seed: 430, claim: 'a full link may send an empty frame before its answers' },
-  { seed: 1602, claim: 'a query may omit a claim that the voter refuses in the same turn' },
-  { seed: 3163, claim: 'a late branch of a probe does not make a deadlock a false one' },
-  { seed: 4947, claim: 'a vote that has waited on a full link may have an older floor' },
-])('$claim', async ({ seed }) => {
-  expect(await failureOf(seed)).toBe(null);
+  [
+    'a full link may send an empty frame before its answers',
+    'busy processes take many locks that are mostly free/430',
+  ],
+  [
+    'a query may omit a claim that the voter refuses in the same turn',
+    'processes make bursts of calls in one turn/1602',
+  ],
+  [
+    'a late branch of a probe does not make a deadlock a false one',
+    'callers wait for each other across groups of voters/3163',
+  ],
+  [
+    'a vote that has waited on a full link may have an older floor',
+    'jobs run while all voters are replaced/4947',
+  ],
+])('%s', async (_, name) => {
+  expect(await failureOf(name)).toBe(null);
 });
 
 test('healOnly() ends the faults of some nodes, and the others last until heal()', async () => {

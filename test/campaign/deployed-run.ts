@@ -33,6 +33,8 @@ export interface DeployedStory
   readonly holdsNothing?: true;
   /** No mesh forms, and the peers give this warning. */
   readonly isBlockedBy?: WarningType;
+  /** Its number of runs in each round of a search. A costly story has less than 1. */
+  readonly share?: number;
   /** What some seeds of the story must reach. A test checks that. */
   readonly goal?: JobGoal;
   play(run: DeployedRun): unknown;

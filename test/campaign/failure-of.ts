@@ -1,15 +1,15 @@
-/** Which check a seed fails, if any. */
+/** Which check a run fails, if any. */
 
 import { SimFailure, Violation } from '../../src/sim/index.ts';
-import { runSeed } from './scenario.ts';
+import { playRun } from './scenario.ts';
 
 export interface Failure {
   readonly check: string;
   readonly message: string;
 }
 
-export function failureOf(seed: number): Promise<Failure | null> {
-  return runSeed(seed, { shrink: false }).then(() => null, asFailure);
+export function failureOf(name: string): Promise<Failure | null> {
+  return playRun(name, { shrink: false }).then(() => null, asFailure);
 }
 
 /** @throws the error, unless it is the failure of a run */

@@ -1,25 +1,15 @@
-/** Each story reaches its situation, within the first seeds of the campaign. */
+/** Each story reaches its situation, within its first runs. */
 
 import { expect, test } from 'vitest';
-import { discoverySeeds, runSeed, storyOf, titleOf } from './scenario.ts';
-import { storiesOfDiscovery } from './stories-of-discovery.ts';
+import { playRun } from './scenario.ts';
+import { ofDiscovery, ofFixedVoters, runsOf } from './stories.ts';
 
-const ofFixedVoters = Array.from({ length: 2_200 }, (_, at) => at + 1);
-const ofDiscovery = Array.from(
-  { length: discoverySeeds.slots },
-  (_, at) => discoverySeeds.from + at,
-);
-const seeds = [...ofFixedVoters, ...ofDiscovery];
+const stories = [...ofFixedVoters, ...ofDiscovery].filter(([, { goal }]) => goal !== undefined);
 
-const stories = [
-  ...new Map(ofFixedVoters.map(storyOf)),
-  ...Object.entries(storiesOfDiscovery).filter(([title]) => title.startsWith('jobs')),
-].filter(([, { goal }]) => goal !== undefined);
-
-test.each(stories)('a story reaches its goal: %s', async (title, { goal = '' }) => {
+test.each(stories)('a story reaches its goal: %s', async (title, { goal = '', share }) => {
   const reached: string[] = [];
-  for (const seed of seeds.filter((each) => titleOf(each) === title)) {
-    if (!reached.includes(goal)) reached.push(...(await runSeed(seed)).witnessed);
+  for (const name of runsOf(new Map([[title, { share }]]), '', 28 * share)) {
+    if (!reached.includes(goal)) reached.push(...(await playRun(name)).witnessed);
   }
   expect(reached).toContain(goal);
 });

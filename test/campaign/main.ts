@@ -16,11 +16,12 @@ import {
 import { rolloutGoals } from './operator.ts';
 import { permitGoals } from './permits.ts';
 import { readerGoal } from './readers.ts';
-import { discoverySeeds, runSeed, titleOf } from './scenario.ts';
+import { playRun } from './scenario.ts';
+import { ofDiscovery, ofFixedVoters, parseRun, runsOf } from './stories.ts';
 import type { Outcome } from './worker.ts';
 
-const usage = `Usage: npm run sim -- [--seeds N] [--from SEED|--discovery] [--story TEXT] [--twice]
-       npm run sim -- --seed SEED [--twice] [--trace FILE] [--html FILE]`;
+const usage = `Usage: npm run sim -- [--seeds N] [--from N] [--discovery] [--story TEXT] [--twice]
+       npm run sim -- --seed STORY/SEED [--twice] [--trace FILE] [--html FILE]`;
 
 /** From so many seeds on, the campaign must reach every goal, and grant enough under faults. */
 const goalSeeds = 2_000;
@@ -28,51 +29,50 @@ const underFaultMin = 0.2;
 const goals = [...goalNames, ...permitGoals, ...rolloutGoals, readerGoal];
 
 const flags = readFlags();
-const problems = flags.seed === undefined ? await campaign() : await explain(countOf('seed'));
+const problems = flags.seed === undefined ? await campaign() : await explain(flags.seed);
 for (const problem of problems) console.log(problem);
 process.exitCode = problems.length > 0 ? 1 : 0;
 
 /** Runs one seed. A failure shows the fewest random faults that cause it. */
-async function explain(seed: number): Promise<readonly string[]> {
+async function explain(name: string): Promise<readonly string[]> {
   if (flags.discovery || flags.from || flags.seeds || flags.story)
     refuse('--seed runs one seed: remove --discovery, --from, --seeds and --story');
-  const title = `Seed ${seed}: ${titleOf(seed)}`;
   const trace = (events: Trace): void => {
     if (flags.trace) writeFileSync(flags.trace, formatTrace(events));
-    if (flags.html) writeFileSync(flags.html, traceToHtml(events, { title }));
+    if (flags.html) writeFileSync(flags.html, traceToHtml(events, { title: name }));
   };
-  console.log(title);
   try {
-    return summarize([await runSeed(seed, { trace, twice: flags.twice })]);
+    return summarize([await playRun(name, { trace, twice: flags.twice })]);
   } catch (error) {
     if (!(error instanceof SimFailure)) return [String(error)];
-    return [error.message.replace(error.repeat, `npm run sim -- --seed ${seed}`)];
+    return [error.message.replace(error.repeat, `npm run sim -- --seed "${name}"`)];
   }
 }
 
 async function campaign(): Promise<readonly string[]> {
   if (flags.trace || flags.html) refuse('--trace and --html record one run: add --seed');
-  if (flags.discovery && flags.from) refuse('--discovery sets the first seed: remove --from');
-  const from = flags.discovery ? discoverySeeds.from : countOf('from', '1');
-  const all = Array.from({ length: countOf('seeds', '500') }, (_, at) => from + at);
-  const chosen = all.filter((seed) => titleOf(seed).includes(flags.story));
-  if (chosen.length === 0) refuse(`No story of these seeds has "${flags.story}" in its title`);
-  const seeds = chosen.values();
+  const skipped = flags.from === undefined ? 0 : countOf('from') - 1;
+  const count = flags.seeds === undefined ? undefined : skipped + countOf('seeds');
+  const stories = flags.discovery ? ofDiscovery : ofFixedVoters;
+  const chosen = runsOf(stories, flags.story, count);
+  if (chosen.length === 0) refuse(`No story has "${flags.story}" in its title`);
+  if (chosen.length <= skipped) refuse(`One round has only ${chosen.length} runs: add --seeds`);
+  const names = chosen.slice(skipped).values();
   const reports: SimReport[] = [];
-  const failed: number[] = [];
+  const failed: string[] = [];
   const gaps = new Map<string, number>();
   const work = async (): Promise<void> => {
     const worker = new Worker(new URL('./worker.js', import.meta.url), { workerData: flags });
-    for (const seed of seeds) {
-      worker.postMessage(seed);
+    for (const name of names) {
+      worker.postMessage(name);
       const outcome: Outcome = (await once(worker, 'message'))[0];
       if ('check' in outcome) {
-        failed.push(seed);
-        console.log(`Seed ${seed} (${titleOf(seed)}) fails ${outcome.check}: ${outcome.message}`);
+        failed.push(name);
+        console.log(`${name} fails ${outcome.check}: ${outcome.message}`);
         continue;
       }
       reports.push(outcome);
-      const [title, { gapMs }] = [titleOf(seed), outcome];
+      const [{ title }, { gapMs }] = [parseRun(name), outcome];
       if (gapMs !== undefined) gaps.set(title, Math.max(gaps.get(title) ?? 0, gapMs));
     }
     await worker.terminate();
@@ -81,10 +81,10 @@ async function campaign(): Promise<readonly string[]> {
   for (const [title, ms] of [...gaps].sort()) {
     console.log(`  ${title}: at most ${(ms / 1_000).toFixed(1)} s without a grant`);
   }
-  const needsGoals = flags.story === '' && from < discoverySeeds.from;
+  const needsGoals = flags.story === '' && !flags.discovery;
   const missed = summarize(reports, needsGoals);
   console.log(`seeds: ${reports.length} passed, ${failed.length} failed`);
-  return failed.length === 0 ? missed : [`To see why: npm run sim -- --seed ${failed[0]}`];
+  return failed.length === 0 ? missed : [`To see why: npm run sim -- --seed "${failed[0]}"`];
 }
 
 /** Prints what happened. @returns what so many seeds should have reached, and have not */
@@ -127,8 +127,8 @@ function readFlags() {
   }
 }
 
-function countOf(flag: 'from' | 'seed' | 'seeds', usual = ''): number {
-  const text = flags[flag] ?? usual;
+function countOf(flag: 'from' | 'seeds'): number {
+  const text = flags[flag] ?? '';
   if (/^[1-9]\d{0,7}$/.test(text)) return Number(text);
   return refuse(`--${flag} must be a whole number from 1 to 99999999, received ${text}`);
 }

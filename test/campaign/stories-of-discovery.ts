@@ -1,6 +1,6 @@
 /**
  * Stories of meshes with `discover`, with the default lease and `discoveryDelay`. Times are in
- * seconds. A new story goes to the end, so that the other seeds keep their stories.
+ * seconds.
  */
 
 import { type SimNode, type SimPeerOptions, swarm } from '../../src/sim/index.ts';

@@ -39,7 +39,6 @@ interface Setting {
 /** The nodes are a to f, and f is the member. */
 const anyVoters = ['a', 'abc', 'abc', 'abd', 'abcd', 'abcde', 'abcde', 'bcd', 'ab'];
 
-/** A new story goes to the end. The seeds of all these stories change then. */
 export const storiesOfRollouts: Readonly<Record<string, Story>> = {
   'rollout: from three voters to five': to(
     { voters: 'abcde' },
