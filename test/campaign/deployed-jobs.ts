@@ -6,10 +6,9 @@ import { reach, type Terms } from './job-terms.ts';
 import { named, Schedulers, unnamed } from './schedulers.ts';
 
 export const jobsInDeploys: DeployedStory = {
-  gap: 0,
   goal: 'a fire was known after all its callers had ended',
   holdsNothing: true,
-  isOrderly: true,
+  severity: 'orderly',
   async play(run) {
     const { deployment, sim } = run;
     await run.warm(sim.random.pick([1, 2, 3, 4]));

@@ -1,55 +1,68 @@
 /**
- * One run of a story of discovery. All instances run service.ts. The run measures the time without
- * a grant, and ends with one mesh that has the right number of voters.
+ * One run of a story of discovery. All instances run service.ts. Each time without a grant must
+ * keep its budget. The run ends with one mesh that has the right number of voters.
  */
 
-import type { WarningType } from '../../src/peer/index.ts';
+import type { Peer, WarningType } from '../../src/peer/index.ts';
 import { peerParts } from '../../src/peer/peer-parts.ts';
-import {
-  type Sim,
-  type SimAddOptions,
-  type SimDeployment,
-  type SimNode,
-  type SimOptions,
-  type SimPeerOptions,
-  type SimReport,
-  Violation,
+import type {
+  Sim,
+  SimAddOptions,
+  SimDeployment,
+  SimNode,
+  SimOptions,
+  SimPeerOptions,
 } from '../../src/sim/index.ts';
 import { Stream } from '../../src/sim/world/random.ts';
-import { runSim } from './checks/with-rules.ts';
+import { Budget, lookMs } from './budget.ts';
 import type { JobGoal } from './job-terms.ts';
-import { Service, tryMs } from './service.ts';
+import { JudgedRun } from './judged-run.ts';
+import { Service } from './service.ts';
+import { Surroundings } from './surroundings.ts';
+
+/**
+ * What the faults of a story may cost. Each level also keeps the promises of those below it.
+ *
+ * - `orderly`: no call fails, and no job runs twice.
+ * - `mild`: no lock is lost, and each free lock takes at most the pauses and a second.
+ * - `minor`: no second mesh is founded.
+ * - `any`: each time without a grant keeps its budget.
+ */
+export type Severity = 'orderly' | 'mild' | 'minor' | 'any';
 
 /** Times are in seconds. */
 export interface DeployedStory
   extends Pick<SimOptions, 'discovery' | 'faults' | 'network' | 'nodes' | 'peer'> {
-  /** The longest time without a grant, while any instance runs. By default, it has no bound. */
-  readonly gap?: number;
-  /** No lock is lost, no call fails, and no job runs twice. */
-  readonly isOrderly?: true;
-  /** The instances of a mesh that has settled before the story: their number, or their zones. */
+  /** By default, `any`. */
+  readonly severity?: Severity;
+  /** The run ends as soon as a mesh runs. Otherwise, the last faults first get 90 s to do harm. */
+  readonly isBrief?: true;
+  /** The story begins at the moment at which these instances are ready: a number, or zones. */
   readonly warm?: number | readonly number[];
   /** The instances release each lock at once, so a founder need not wait for a holder. */
   readonly holdsNothing?: true;
   /** No mesh forms, and the peers give this warning. */
   readonly isBlockedBy?: WarningType;
-  /** Its number of runs in each round of a search. A costly story has less than 1. */
+  /** Its number of runs in each round of a search. By default, that of its file in stories.ts. */
   readonly share?: number;
   /** What some seeds of the story must reach. A test checks that. */
   readonly goal?: JobGoal;
   play(run: DeployedRun): unknown;
 }
 
-export interface DeployedReport extends SimReport {
-  readonly gapMs: number;
+export interface Measures {
+  /** The longest time without a grant, except in `warm`. */
+  gapMs: number;
+  instancesMax: number;
 }
 
-/** @throws {SimFailure} */
-export async function runDeployed(
+export function deployedSetup(
   story: DeployedStory,
   seed: number,
-  more: SimOptions,
-): Promise<DeployedReport> {
+): {
+  options: SimOptions;
+  play(sim: Sim, fail: (error: unknown) => void): Promise<Measures>;
+} {
   const { discovery = {}, faults, nodes = 0, peer } = story;
   const networks = ['local', 'local', 'region', 'jittery'] as const;
   const network =
@@ -60,83 +73,90 @@ export async function runDeployed(
     network: story.network ?? network,
     nodes,
     peer,
-    seeds: [seed],
     timeout: 3_600_000,
   };
-  let gapMs = 0;
-  const report = await runSim({ ...options, ...more }, (sim) => {
-    return new Promise((resolve, reject) => {
-      const run = new DeployedRun(sim, story, reject);
-      run.play().then(() => {
-        gapMs = run.gapMs;
-        resolve();
-      }, reject);
-    });
-  });
-  return { ...report, gapMs };
+  return { options, play: (sim, fail) => new DeployedRun(sim, story, fail).play() };
 }
 
-export class DeployedRun {
-  readonly sim: Sim;
+export class DeployedRun extends JudgedRun {
   readonly story: DeployedStory;
   readonly deployment: SimDeployment;
+  readonly isFolder: boolean;
   readonly service: Service = new Service(this);
-  isOrderly = false;
+  readonly surroundings: Surroundings;
+  severity: Severity;
   hasOneMesh = true;
-  gapMs = 0;
-  readonly #fail: (error: unknown) => void;
-  #measures = true;
-  /** When the first free lock since the last grant was asked for. */
-  #demandAtMs: number | null = null;
+  readonly #measures: Measures = { gapMs: 0, instancesMax: 0 };
+  /** Begins when the first free lock since the last grant is asked for. */
+  #budget: Budget | null = null;
+  /** Of the first mesh. */
+  #foundedAt: number | undefined;
 
   constructor(sim: Sim, story: DeployedStory, fail: (error: unknown) => void) {
-    this.sim = sim;
+    super(sim, fail);
     this.story = story;
     this.deployment = sim.deployment;
-    this.#fail = fail;
+    this.isFolder = story.discovery?.source === 'folder';
+    this.surroundings = new Surroundings(sim);
+    this.severity = story.severity ?? 'any';
   }
 
-  /** Fails the run in the name of `check`, unless `isTrue`. */
-  check(check: string, isTrue: boolean, message: string): void {
-    if (!isTrue)
-      this.#fail(new Violation(check, `At ${this.sim.now} ms: ${message}`, this.sim.now));
+  get isOrderly(): boolean {
+    return this.severity === 'orderly';
+  }
+
+  get isMild(): boolean {
+    return this.severity === 'mild' || this.isOrderly;
+  }
+
+  get mayFound(): boolean {
+    return this.severity === 'any' || this.#foundedAt === undefined;
   }
 
   /** A try starts a gap. Without a try, a gap starts only if no running instance is ready. */
   onDemand(isTry: boolean): void {
     const serves = (node: SimNode): boolean => isReady(node) && !node.isPaused;
-    if (isTry || !this.deployment.instances.some(serves)) this.#demandAtMs ??= this.sim.now;
+    if (isTry || !this.deployment.instances.some(serves)) this.#budget ??= new Budget(this);
   }
 
   onGrant(): void {
-    this.#measure();
-    this.#demandAtMs = null;
+    const gapMs = this.sim.now - (this.#budget?.sinceMs ?? this.sim.now);
+    this.#measures.gapMs = Math.max(this.#measures.gapMs, gapMs);
+    this.#budget = null;
   }
 
-  async play(): Promise<void> {
+  /** A peer has got a quorum. */
+  onMesh(peer: Peer): void {
+    const foundedAt = peer.status().discovery?.foundedAt ?? this.#foundedAt;
+    this.#foundedAt ??= foundedAt;
+    const isAllowed = this.mayFound || foundedAt === this.#foundedAt;
+    this.check('kept', isAllowed, `${peer.id} is in a second mesh`);
+  }
+
+  async play(): Promise<Measures> {
     const { deployment, service, story } = this;
     deployment.run((process) => service.serve(process));
+    this.#watch().catch(this.fail);
     if (story.warm !== undefined) await this.warm(story.warm);
-    this.isOrderly = story.isOrderly ?? false;
-    void this.#watch();
     await story.play(this);
-    await this.pass(90);
+    const hasMesh = (): boolean => deployment.instances.some(isReady);
+    await (story.isBrief ? this.until(hasMesh, 90) : this.pass(90));
     const blocked = story.isBlockedBy;
-    const hasMesh = deployment.instances.some(isReady);
-    this.check('liveness', hasMesh === (blocked === undefined), this.#describe());
+    this.check('liveness', hasMesh() === (blocked === undefined), this.#describe());
     if (blocked === undefined) await this.#end();
     else this.check('warnings', service.warnings.has(blocked), `No peer warns of ${blocked}`);
+    return this.#measures;
   }
 
-  /** Starts instances, and waits until their mesh has settled. No gap is measured meanwhile. */
+  /** Starts instances, and returns at the moment at which the last is ready. */
   async warm(instances: number | readonly number[]): Promise<void> {
-    const { isOrderly } = this;
-    [this.#measures, this.isOrderly] = [false, false];
-    if (typeof instances === 'number') await this.deployment.scale(instances);
+    const { deployment } = this;
+    if (typeof instances === 'number') await deployment.scale(instances);
     else for (const zone of instances) this.add(zone);
-    await this.until(() => this.deployment.instances.every(isReady), 60);
-    await this.pass(25, 40);
-    [this.#measures, this.isOrderly] = [true, isOrderly];
+    // The budget judges the founding. The others then wait for at most two leases (rule 13.11).
+    await this.at(() => this.#foundedAt !== undefined, 600);
+    for (const node of deployment.instances) await this.at(() => isReady(node), 25);
+    this.#measures.gapMs = 0;
   }
 
   /** Lets `least` to `most` seconds pass. */
@@ -152,11 +172,13 @@ export class DeployedRun {
   async until(condition: () => boolean, seconds: number): Promise<void> {
     const deadline = this.sim.now + seconds * 1_000;
     while (!condition() && this.sim.now < deadline) await this.sim.sleep(250);
-    this.check(
-      'liveness',
-      condition(),
-      `Not within ${seconds} s: ${condition}. ${this.#describe()}`,
-    );
+    if (!condition()) this.#miss(condition, seconds);
+  }
+
+  /** As `until`, but returns in the very turn in which the condition holds. That costs more. */
+  async at(condition: () => boolean, seconds: number): Promise<void> {
+    const reached = this.sim.until(condition, { timeout: seconds * 1_000 });
+    await reached.catch(() => this.#miss(condition, seconds));
   }
 
   add(zone: number, options: SimAddOptions = {}): SimNode {
@@ -188,7 +210,7 @@ export class DeployedRun {
 
   /** The machine of a zone fails. The platform lists its instances for `lag` ms more. */
   killZone(zone: string, lag: number): void {
-    const network = this.story.discovery?.source === 'folder' ? 'reset' : 'silent';
+    const network = this.isFolder ? 'reset' : 'silent';
     for (const node of this.deployment.instances) {
       if (node.zone === zone) this.deployment.kill(node.id, { lag, network });
     }
@@ -209,23 +231,26 @@ export class DeployedRun {
     this.check('warnings', isLogged, 'Two meshes ran, and no peer warns of two-meshes');
   }
 
-  async #watch(): Promise<void> {
-    for (;;) {
-      await this.pass(1);
-      if (this.deployment.instances.some(({ isUp }) => isUp)) this.onDemand(false);
-      else this.#demandAtMs = null;
-      this.#measure();
-    }
+  #miss(condition: () => boolean, seconds: number): void {
+    this.check('liveness', false, `Not within ${seconds} s: ${condition}. ${this.#describe()}`);
   }
 
-  #measure(): void {
-    if (!this.#measures || this.#demandAtMs === null) return;
-    this.gapMs = Math.max(this.gapMs, this.sim.now - this.#demandAtMs);
-    // If a peer without a quorum asks first, a peer with one may ask only at its next try.
-    const { gap = Infinity, isOrderly } = this.story;
-    const leastMs = isOrderly ? 1_000 : 1.5 * tryMs + 500;
-    if (this.gapMs <= (gap * 1_000 || leastMs)) return;
-    this.check('gap', false, `No grant for ${Math.round(this.gapMs)} ms. ${this.#describe()}`);
+  async #watch(): Promise<void> {
+    const { deployment, service, sim, surroundings } = this;
+    while (!service.hasEnded) {
+      const { length } = deployment.instances;
+      this.#measures.instancesMax = Math.max(this.#measures.instancesMax, length);
+      if (surroundings.lives.some(({ host }) => !host.isStopping)) this.onDemand(false);
+      else this.#budget = null;
+      this.#budget?.look();
+      if (this.#budget !== null && sim.now > this.#budget.dueAtMs) {
+        const { reason, sinceMs } = this.#budget;
+        const what = `No grant for ${Math.round(sim.now - sinceMs)} ms (last excuse: ${reason})`;
+        this.check('gap', false, `${what}. ${this.#describe()}`);
+      }
+      service.checkFreeLocks();
+      await sim.sleep(lookMs);
+    }
   }
 
   /** All faults end. Then the mesh must settle, and keep nothing once the calls have ended. */
@@ -246,11 +271,10 @@ export class DeployedRun {
       observers.map(({ peer }) => service.leaders.get(peer)?.());
     const hasOneLeader = (): boolean => new Set(seen()).size === 1 && seen()[0] !== undefined;
     if (observers.length > 0) await this.until(hasOneLeader, 25);
-    this.#measures = false;
     service.end();
     await this.pass(30);
     sim.checkAtRest();
-    const isFalse = this.story.isOrderly && service.warnings.has('two-meshes');
+    const isFalse = this.isMild && service.warnings.has('two-meshes');
     this.check('warnings', !isFalse, 'One mesh ran, but a peer warns of two-meshes');
   }
 

@@ -16,7 +16,7 @@ import {
 import { rolloutGoals } from './operator.ts';
 import { permitGoals } from './permits.ts';
 import { readerGoal } from './readers.ts';
-import { playRun } from './scenario.ts';
+import { playRun, type SeedReport } from './scenario.ts';
 import { ofDiscovery, ofFixedVoters, parseRun, runsOf } from './stories.ts';
 import type { Outcome } from './worker.ts';
 
@@ -58,7 +58,7 @@ async function campaign(): Promise<readonly string[]> {
   if (chosen.length === 0) refuse(`No story has "${flags.story}" in its title`);
   if (chosen.length <= skipped) refuse(`One round has only ${chosen.length} runs: add --seeds`);
   const names = chosen.slice(skipped).values();
-  const reports: SimReport[] = [];
+  const reports: SeedReport[] = [];
   const failed: string[] = [];
   const gaps = new Map<string, number>();
   const work = async (): Promise<void> => {
@@ -81,6 +81,8 @@ async function campaign(): Promise<readonly string[]> {
   for (const [title, ms] of [...gaps].sort()) {
     console.log(`  ${title}: at most ${(ms / 1_000).toFixed(1)} s without a grant`);
   }
+  const small = reports.filter(({ instancesMax = Infinity }) => instancesMax <= 3);
+  if (flags.discovery) console.log(`${small.length} runs passed with 1 to 3 instances`);
   const needsGoals = flags.story === '' && !flags.discovery;
   const missed = summarize(reports, needsGoals);
   console.log(`seeds: ${reports.length} passed, ${failed.length} failed`);

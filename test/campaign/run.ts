@@ -1,16 +1,10 @@
 /** One run of the campaign: makes calls on its nodes, and knows which of them are still open. */
 
 import { LockLostError, LockmeshError, type Peer } from '../../src/peer/index.ts';
-import {
-  type PlanMesh,
-  type Sim,
-  type SimNode,
-  type SimProcess,
-  type SimRandom,
-  Violation,
-} from '../../src/sim/index.ts';
+import type { PlanMesh, Sim, SimNode, SimProcess, SimRandom } from '../../src/sim/index.ts';
 import { type Call, kinds, type Wish } from './calls.ts';
 import { Changes } from './changes.ts';
+import { JudgedRun } from './judged-run.ts';
 import { Leaders } from './leaders.ts';
 import { Permits } from './permits.ts';
 import { Readers } from './readers.ts';
@@ -29,8 +23,7 @@ interface Instance {
   roundsMax: number;
 }
 
-export class Run {
-  readonly sim: Sim;
+export class Run extends JudgedRun {
   readonly mesh: PlanMesh;
   readonly random: SimRandom;
   readonly leaders: Leaders = new Leaders(this);
@@ -39,26 +32,19 @@ export class Run {
   readonly changes: Changes;
   /** How many rounds a peer may have for the story's own programs. */
   otherRounds = 0;
-  readonly #fail: (error: unknown) => void;
   readonly #instances = new Map<SimNode, Instance>();
 
   constructor(sim: Sim, mesh: PlanMesh, fail: (error: unknown) => void) {
-    this.sim = sim;
+    super(sim, fail);
     this.mesh = mesh;
     this.random = sim.random;
     this.changes = new Changes(this);
     this.permits = new Permits({ sim, check: this.check.bind(this) });
-    this.#fail = fail;
     for (const node of sim.nodes) {
       void node.run((process) =>
         this.#instances.set(node, { process, open: new Set(), roundsMax: 0 }),
       );
     }
-  }
-
-  /** Fails the run in the name of `check`, unless `isTrue`. */
-  check(check: string, isTrue: boolean, message: string): void {
-    if (!isTrue) this.#fail(new Violation(check, message, this.sim.now));
   }
 
   /** A random time from `least` to `most` leases, in milliseconds. */
@@ -96,7 +82,7 @@ export class Run {
     const turn = instance.process.sleep(0);
     for (const wish of wishes) {
       instance.open.add(wish);
-      turn.then(() => this.#perform(instance, wish)).catch(this.#fail);
+      turn.then(() => this.#perform(instance, wish)).catch(this.fail);
     }
   }
 

@@ -7,6 +7,7 @@ import type { Election } from '../../src/peer/index.ts';
 import { drawMesh } from '../../src/sim/faults/draw-mesh.ts';
 import {
   type PlanMesh,
+  type Sim,
   type SimNode,
   type SimOptions,
   type SimReport,
@@ -15,23 +16,36 @@ import {
 import { proposes, withoutTls } from '../../src/sim/run/resolve-sim.ts';
 import { Stream } from '../../src/sim/world/random.ts';
 import { runSim } from './checks/with-rules.ts';
-import { runDeployed } from './deployed-run.ts';
+import { deployedSetup, type Measures } from './deployed-run.ts';
 import { end } from './ending.ts';
 import { Run } from './run.ts';
 import { faultyLeases, ofDiscovery, ofFixedVoters, parseRun } from './stories.ts';
 import { faultsOfChange, storiesOfChange } from './stories-of-change.ts';
 import type { Story } from './story.ts';
 
-/** A story of discovery also reports its longest time without a grant. */
-export type SeedReport = SimReport & { readonly gapMs?: number };
+export type SeedReport = SimReport & Partial<Measures>;
+
+/** A story with the options that its seed has drawn. */
+interface Setup {
+  readonly options: SimOptions;
+  play(sim: Sim, fail: (error: unknown) => void): Promise<Measures | undefined>;
+}
 
 /** @throws {SimFailure} */
-export function playRun(name: string, given: SimOptions = {}): Promise<SeedReport> {
+export async function playRun(name: string, given: SimOptions = {}): Promise<SeedReport> {
   const { seed, title } = parseRun(name);
+  const deployed = ofDiscovery.get(title);
+  const setup: Setup = deployed ? deployedSetup(deployed, seed) : fixedSetup(title, seed);
   // Half of the seeds send early frames.
   const more = seed % 100 >= 50 ? { ...given, [withoutTls]: true } : given;
-  const deployed = ofDiscovery.get(title);
-  if (deployed !== undefined) return runDeployed(deployed, seed, more);
+  let measures: Measures | undefined;
+  const report = await runSim({ ...setup.options, seeds: [seed], ...more }, async (sim) => {
+    measures = await new Promise((resolve, fail) => void setup.play(sim, fail).then(resolve, fail));
+  });
+  return { ...report, ...measures };
+}
+
+function fixedSetup(title: string, seed: number): Setup {
   const story = ofFixedVoters.get(title);
   if (story === undefined) throw new Error(`No story has the title ${title}`);
   const chance = Stream.of(seed, 'campaign');
@@ -42,14 +56,13 @@ export function playRun(name: string, given: SimOptions = {}): Promise<SeedRepor
   const [share, all] = isChange ? [1 / 2, faultsOfChange] : [1 / 3, {}];
   const kinds = story.faults ?? (chance.chance(share) ? all : { kinds: [] });
   const faults = swarm({ for: faultyLeases * mesh.leaseMs, ...kinds });
-  return runSim({ ...optionsOf(mesh, story, isChange), faults, seeds: [seed], ...more }, (sim) => {
-    return new Promise((resolve, reject) => {
-      play(new Run(sim, mesh, reject), story).then(resolve, reject);
-    });
-  });
+  return {
+    options: { ...optionsOf(mesh, story, isChange), faults },
+    play: (sim, fail) => play(new Run(sim, mesh, fail), story),
+  };
 }
 
-async function play(run: Run, story: Story): Promise<void> {
+async function play(run: Run, story: Story): Promise<undefined> {
   const { random, sim } = run;
   const observers = new Map<SimNode, Election>();
   for (const node of random.chance(0.3) ? sim.nodes : []) {

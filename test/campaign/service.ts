@@ -3,6 +3,7 @@
 import { setMaxListeners } from 'node:events';
 import { type Lock, LockLostError, LockmeshError, type Peer } from '../../src/peer/index.ts';
 import type { SimProcess } from '../../src/sim/index.ts';
+import { promptMs, tryMs } from './budget.ts';
 import type { DeployedRun } from './deployed-run.ts';
 import { hasLostRecords } from './job-terms.ts';
 
@@ -16,9 +17,6 @@ interface Holding {
 
 /** Each instance fires the job at these multiples of its wall clock. */
 const fireMs = 10_000;
-
-/** From one try of an instance to its next. With more than four instances, it is longer. */
-export const tryMs = 3_000;
 
 /** More steps of changes than a second of scaling needs. */
 const changesMax = 60;
@@ -34,11 +32,33 @@ export class Service {
   readonly #holdings = new Map<string, Holding>();
   readonly #fires = new Set<number>();
   readonly #ending = new AbortController();
+  /** The open probes under mild faults, each with its beginning by a clock that stops in pauses. */
+  readonly #timed = new Set<{ readonly peer: Peer; readonly id: string; readonly atMs: number }>();
+  /** The peers that have had their first lock. */
+  readonly #served = new WeakSet<Peer>();
   #probes = 0;
 
   constructor(run: DeployedRun) {
     this.#run = run;
     setMaxListeners(0, this.#ending.signal);
+  }
+
+  get hasEnded(): boolean {
+    return this.#ending.signal.aborted;
+  }
+
+  /** Under mild faults, each instance gets a free lock within the pauses and a second. */
+  checkFreeLocks(): void {
+    const run = this.#run;
+    for (const { atMs, id, peer } of this.#timed) {
+      const [node, ms] = [run.sim.node(id), Math.round(this.#unpausedMs - atMs)];
+      if (ms <= promptMs || !node.isUp || node.peer !== peer) continue;
+      run.check('gap', !run.isMild, `${id} waits ${ms} ms for a free lock, beside the pauses`);
+    }
+  }
+
+  get #unpausedMs(): number {
+    return this.#run.sim.now - this.#run.surroundings.pausedMs;
   }
 
   /** Ends all calls, and leaves the peers open. */
@@ -51,7 +71,10 @@ export class Service {
     const { id, peer } = given;
     const process = { ...given, signal: AbortSignal.any([given.signal, this.#ending.signal]) };
     peer.on('warning', ({ type }) => this.warnings.add(type));
-    peer.on('lost', (_, error) => run.check('orderly', !run.isOrderly, `${id}: ${error.message}`));
+    peer.on('lost', (_, error) => {
+      run.check(run.isOrderly ? 'orderly' : 'kept', !run.isMild, `${id}: ${error.message}`);
+    });
+    peer.on('ready', () => run.onMesh(peer));
     peer.on('unready', () => {
       for (const holding of this.#holdings.values()) {
         if (holding.process === process) holding.deadline = holding.lock.deadline;
@@ -66,6 +89,7 @@ export class Service {
       this.#elect(process);
     }
     await this.#probe(process, 'waits');
+    this.#served.add(peer);
     peer.on('unready', () => void this.#probe(process, 'waits'));
     peer.on('ready', () => void this.#probe(process, 'tries'));
     const changedAt: number[] = [];
@@ -150,8 +174,11 @@ export class Service {
     const [run, name] = [this.#run, `free ${this.#probes++}`];
     if (signal.aborted) return;
     run.onDemand(kind === 'tries');
+    const call = { atMs: this.#unpausedMs, id, peer };
+    if (run.isMild && this.#served.has(peer)) this.#timed.add(call);
     try {
-      const lock = await (kind === 'waits'
+      // A try would fail in a pause of the only voter, and not show how long the lock takes.
+      const lock = await (kind === 'waits' || run.severity === 'mild'
         ? peer.acquire(name, { signal })
         : peer.tryAcquire(name));
       run.check('orderly', lock !== null || !run.isOrderly, `${id} does not get a free lock`);
@@ -161,6 +188,7 @@ export class Service {
       this.#onError(process, kind, error);
       if (signal.aborted && run.isOrderly) run.onGrant();
     }
+    this.#timed.delete(call);
   }
 
   #elect(process: SimProcess): void {

@@ -13,7 +13,7 @@ type Play = DeployedStory['play'];
 
 const noCache = { discovery: { cache: 0 }, peer: { discoveryDelay: 0 } };
 const folder = { discovery: { source: 'folder' } } as const;
-const orderly = { gap: 0, isOrderly: true } as const;
+const orderly = { severity: 'orderly' } as const;
 
 const roll: Play = (run) => run.deployment.roll(drainOf(run));
 
@@ -138,20 +138,18 @@ async function slowMember(run: DeployedRun): Promise<void> {
 }
 
 export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
-  'cold-1': { gap: 45, play: scale(1) },
-  'cold-3': { gap: 50, play: scale(3) },
-  'cold-30': { gap: 50, play: scale(30) },
-  'cold-3-no-cache': { ...noCache, gap: 20, play: scale(3) },
-  'cold-folder': { ...folder, gap: 1, holdsNothing: true, play: scale(4) },
+  'cold-1': { play: scale(1) },
+  'cold-3': { play: scale(3) },
+  'cold-30': { play: scale(30) },
+  'cold-3-no-cache': { ...noCache, play: scale(3) },
+  'cold-folder': { ...folder, holdsNothing: true, play: scale(4) },
   'cold-growing': {
-    gap: 55,
     async play(run) {
       for (let count = 0; count < 10; count += 1)
         await run.pass(20).then(() => run.deployment.add());
     },
   },
   'cold-one-broken': {
-    gap: 50,
     async play({ deployment }) {
       await deployment.scale(2);
       deployment.add().crash();
@@ -159,7 +157,6 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
   },
   'scale-1-2-30-1': { ...orderly, warm: 1, play: scale(2, 30, 1) },
   'scale-3-0-3': {
-    gap: 80,
     warm: 3,
     async play(run) {
       void run.deployment.scale(0, drainOf(run));
@@ -181,7 +178,6 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
   'roll-30': { ...orderly, warm: 30, play: roll },
   'roll-folder': { ...orderly, ...folder, warm: 4, play: roll },
   'roll-1-killed': {
-    gap: 80,
     warm: 1,
     async play(run) {
       run.deployment.add();
@@ -189,21 +185,21 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
       run.deployment.kill('a');
     },
   },
-  'crash-1-of-1': { gap: 45, warm: 1, play: crashVoters(1) },
-  'crash-voter-of-2': { gap: 50, warm: 2, play: crashVoters(1) },
-  'crash-2-of-3': { gap: 50, warm: 3, play: crashVoters(2) },
+  'crash-1-of-1': { warm: 1, play: crashVoters(1) },
+  'crash-voter-of-2': { warm: 2, play: crashVoters(1) },
+  'crash-2-of-3': { warm: 3, play: crashVoters(2) },
   // The founder waits until the locks of the last voter have expired.
-  'crash-folder': { ...folder, gap: 11, warm: 4, play: crashVoters(2) },
+  'crash-folder': { ...folder, warm: 4, play: crashVoters(2) },
   'crash-one-by-one': {
-    gap: 0,
+    severity: 'minor',
     warm: 3,
     async play(run) {
       for (let count = 0; count < 5; count += 1) await run.pass(30).then(() => crashVoters(1)(run));
     },
   },
-  'crash-with-sidecar': { gap: 55, warm: 2, play: crashVoters(1, 'silent') },
+  'crash-with-sidecar': { warm: 2, play: crashVoters(1, 'silent') },
   'crashing-release': {
-    gap: 0,
+    severity: 'minor',
     warm: 1,
     async play(run) {
       const untilMs = run.sim.now + 120_000;
@@ -218,7 +214,7 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
     },
   },
   'host-dies-spread': {
-    gap: 0,
+    severity: 'minor',
     warm: [1, 1, 1, 1, 2, 3],
     play(run) {
       run.killZone('zone-1', 120_000);
@@ -226,7 +222,6 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
     },
   },
   'host-dies-1-of-1': {
-    gap: 195,
     warm: [1],
     play(run) {
       run.killZone('zone-1', 120_000);
@@ -234,17 +229,16 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
       return run.pass(120);
     },
   },
-  'partition-1-of-3': { gap: 0, warm: 3, play: isolateVoter },
-  'partition-1-of-2': { gap: 0, warm: 2, play: isolateVoter },
+  'partition-1-of-3': { severity: 'minor', warm: 3, play: isolateVoter },
+  'partition-1-of-2': { severity: 'minor', warm: 2, play: isolateVoter },
   'pause-1-of-1': {
-    gap: 105,
     warm: 1,
     play(run) {
       run.pick('voter').pause(60_000);
       return run.pass(60);
     },
   },
-  'slow-member': { gap: 0, network: 1, warm: 4, play: slowMember },
+  'slow-member': { severity: 'minor', network: 1, warm: 4, play: slowMember },
   'dns-frozen': {
     async play(run) {
       run.deployment.freezeAnswers({ zone: 'zone-2' });
@@ -252,12 +246,12 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
       run.deployment.freezeAnswers({ zone: 'zone-1' });
       run.add(2);
     },
-    gap: 0,
+    severity: 'minor',
   },
   // After a hand-over, a new instance gets the old address, behind a partition.
   'address-reused': {
     discovery: { cachePerZone: true, reuse: 1 },
-    gap: 0,
+    severity: 'minor',
     warm: [1],
     async play(run) {
       await replaceVoter(run, 2);
@@ -269,7 +263,7 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
   // Behind a partition, the vote moves to an instance that is not listed yet.
   'listed-late': {
     discovery: { cache: 5_000, cachePerZone: true },
-    gap: 0,
+    severity: 'minor',
     warm: 2,
     async play(run) {
       const { zone } = run.pick('voter');
@@ -280,7 +274,6 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
   },
   'holder-unlisted': {
     ...noCache,
-    gap: 25,
     warm: 2,
     async play(run) {
       const { id } = run.pick('member');
@@ -291,7 +284,7 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
     },
   },
   'voter-unlisted': {
-    gap: 0,
+    severity: 'minor',
     warm: 1,
     async play(run) {
       run.deployment.unlist('a');
@@ -300,7 +293,6 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
     },
   },
   'wakes-unlisted': {
-    gap: 90,
     warm: 1,
     play(run) {
       run.pick('voter').pause(120_000);
@@ -311,7 +303,6 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
   },
   'eight-records': {
     discovery: { cachePerZone: true, records: 8, zones: 10 },
-    gap: 50,
     play: scale(30),
   },
   'cluster-ip': { discovery: { source: 'cluster-ip' }, isBlockedBy: 'not-listed', play: scale(3) },
@@ -345,7 +336,6 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
     ),
   },
   'all-close-at-once': {
-    gap: 50,
     warm: 5,
     async play(run) {
       const [{ instances }, sinceMs] = [run.deployment, run.sim.now];
@@ -367,7 +357,6 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
   },
   'crash-folder-without-holders': {
     ...folder,
-    gap: 1,
     holdsNothing: true,
     warm: 2,
     play: crashVoters(1),
@@ -388,10 +377,13 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
     play: (run) => withPermits(run, () => orderlyChaos(run)),
   },
   // The jump counts as a pause, so the voter resigns while the others still count on its vote.
-  'voter-resigns': { gap: 0, warm: 3, play: (run) => run.pick('voter').clock.jump(31_000) },
+  'voter-resigns': {
+    severity: 'minor',
+    warm: 3,
+    play: (run) => run.pick('voter').clock.jump(31_000),
+  },
   // Both meshes of the voter have the same configuration. The member knows only the first.
   'founds-twice': {
-    gap: 85,
     warm: 2,
     async play(run) {
       const [voter, { id }] = [run.pick('voter'), run.pick('member')];
@@ -404,7 +396,7 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
   'clock-ahead': clockAhead(false),
   // A partition hides the voter. The founder's answer omits it, but a younger peer's answer has it.
   'voter-in-one-answer': {
-    gap: 0,
+    severity: 'minor',
     warm: [3],
     async play(run) {
       const founder = run.add(2, { boot: 70_000, lag: 0 });

@@ -20,7 +20,6 @@ const near: Partial<PlanMesh> = {
 const ofThree = { faults: calm, mesh: { ...three, ...near } };
 const ofFive = { faults: calm, mesh: { ...five, ...near, members: 0 } };
 
-/** A new story goes to the end. The seeds of all these stories change then. */
 export const storiesOfJobs: Readonly<Record<string, Story>> = {
   'jobs of every kind run on clocks that differ': {
     ...ofThree,

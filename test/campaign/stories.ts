@@ -10,6 +10,7 @@ import { storiesOfDiscovery } from './stories-of-discovery.ts';
 import { storiesOfFaults } from './stories-of-faults.ts';
 import { storiesOfFounding } from './stories-of-founding.ts';
 import { storiesOfJobs } from './stories-of-jobs.ts';
+import { storiesOfOrdinaryDays } from './stories-of-ordinary-days.ts';
 import { storiesOfPermits } from './stories-of-permits.ts';
 import { storiesOfRollouts } from './stories-of-rollouts.ts';
 import { storiesOfUse } from './stories-of-use.ts';
@@ -38,8 +39,9 @@ export const ofFixedVoters: Stories<Story> = gather<Story>([
 ]);
 
 export const ofDiscovery: Stories<DeployedStory> = gather<DeployedStory>([
-  [1, storiesOfDiscovery],
-  [1, storiesOfFounding],
+  [1 / 4, storiesOfDiscovery],
+  [1 / 4, storiesOfFounding],
+  [7, storiesOfOrdinaryDays],
 ]);
 
 export function gather<S>(groups: readonly [number, Record<string, S>][]): Stories<S> {

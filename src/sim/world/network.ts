@@ -83,6 +83,14 @@ export class Network {
     this.#routes.set(hostname, machine);
   }
 
+  machineAt(hostname: string): string {
+    return this.#routes.get(hostname) ?? hostname;
+  }
+
+  isDark(machine: string): boolean {
+    return this.#dark.has(machine);
+  }
+
   /** All links that have been created so far. */
   links(): Iterable<Link> {
     return this.#links.values();
@@ -188,8 +196,7 @@ export class Network {
   }
 
   #dial(from: Actor, url: string, isProgram: boolean): Connection {
-    const { hostname } = new URL(url);
-    const to = this.#routes.get(hostname) ?? hostname;
+    const to = this.machineAt(new URL(url).hostname);
     const dial = { from, url, there: this.link(from.name, to), back: this.link(to, from.name) };
     const wire = this.#wire(from.name, isProgram, () => this.#forget(end));
     const end = new End(wire, from, { link: dial.there, remote: `${to}:7400` });

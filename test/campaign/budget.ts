@@ -1,0 +1,190 @@
+/**
+ * By when a run of discovery must grant a lock again. That follows from the faults that happen, and
+ * from the times in docs/discovery.md. The budget never asks a peer what it waits for.
+ */
+
+import type { Host } from '../../src/sim/world/host.ts';
+import type { DeployedRun } from './deployed-run.ts';
+import { isStalled, type Life, type Surroundings } from './surroundings.ts';
+
+/** The time between two looks at the faults. */
+export const lookMs = 250;
+
+/** What a free lock may take, beside pauses. It is also the time between two questions. */
+export const promptMs = 1_000;
+
+/** From one try of an instance to its next. With more than four instances, it is longer. */
+export const tryMs = 3_000;
+
+/** A dial or a question without an answer ends after this time. */
+const silenceMs = 5_000;
+
+/** A founder without a list for so long begins again (rule 13.5). */
+const blindMs = 8_000;
+
+/** The time between two look-ups while they fail (rule 13.3). */
+const retryMs = 4_000;
+
+/** A new peer needs a look-up and two questions to follow a founder, and to say so (rule 13.6). */
+const followMs = 3 * promptMs;
+
+/** The budget of one time without a grant. */
+export class Budget {
+  readonly sinceMs: number;
+  dueAtMs: number;
+  /** The fault that has last moved `dueAtMs`. */
+  reason = 'no fault';
+  readonly #run: DeployedRun;
+  readonly #around: Surroundings;
+  #pausedMs: number;
+  /** When the wait for `discoveryDelay` may last have begun; `null` while the mesh lives. */
+  #waitAtMs: number | null = null;
+  #founder: Life | undefined;
+  /** The processes that were in a mesh at the last look. */
+  #inMesh: readonly Life[] = [];
+  readonly #soundSince = new Map<Host, number>();
+  readonly #silentSince = new Map<Host, number>();
+  readonly #clear = new Set<Host>();
+
+  constructor(run: DeployedRun) {
+    this.#run = run;
+    this.#around = run.surroundings;
+    this.#pausedMs = run.surroundings.pausedMs;
+    this.sinceMs = run.sim.now;
+    this.dueAtMs = run.sim.now + promptMs;
+  }
+
+  /** Adds what the present faults may cost. Call it every `lookMs`. */
+  look(): void {
+    const { lives, pausedMs } = this.#around;
+    const views = lives.flatMap(viewOf);
+    if (this.#waitAtMs !== null) this.dueAtMs += pausedMs - this.#pausedMs;
+    this.#pausedMs = pausedMs;
+    if (hasQuorum(views, () => true)) this.#lookAtMesh(views);
+    else if (this.#run.mayFound) this.#lookAtFounding(views);
+  }
+
+  /** Enough voters run. Only a fault that keeps each caller from them costs time. */
+  #lookAtMesh(views: readonly View[]): void {
+    const [around, { now }] = [this.#around, this.#run.sim];
+    const isServed = views.some(({ life: { host } }) => {
+      const isReached = (voter: Host): boolean => !isStalled(voter) && !around.isCut(host, voter);
+      return !host.isStopping && !isStalled(host) && hasQuorum(views, isReached);
+    });
+    if (this.#run.severity === 'orderly') return;
+    // If a peer without a quorum asks first, a peer with one may ask only at its next try.
+    if (this.#waitAtMs === null) this.#allow(this.sinceMs + 1.5 * tryMs + 500, 'the next try');
+    if (!isServed) this.#allow(now + silenceMs + promptMs, 'no caller reaches a quorum');
+    this.#allow(around.shakenAt + around.leaseMs, 'broken connections');
+    // Voters that are hidden from the others are as good as ended.
+    if (!isServed && this.#run.mayFound && views.some(({ life }) => !around.listed.has(life.host)))
+      this.#lookAtFounding(views);
+  }
+
+  #lookAtFounding(views: readonly View[]): void {
+    const [around, { sim, story }] = [this.#around, this.#run];
+    const { leaseMs, listed, lives } = around;
+    if (this.#waitAtMs === null) {
+      this.#restart(0, 'no quorum is left');
+      if (!story.holdsNothing && views.length > 0) this.#hold(leaseMs, 'the old locks');
+    }
+    if (this.#inMesh.some((life) => !lives.includes(life)))
+      this.#restart(promptMs, 'a peer of the old mesh has ended');
+    this.#inMesh = views.map(({ life }) => life);
+    if (sim.now - around.shakenAt <= lookMs) this.#restart(silenceMs, 'broken connections');
+    this.#lookAtFounder(lives.find(({ host }) => listed.has(host) && !host.isStopping));
+    for (const host of listed) this.#lookAtAddress(host);
+    const refusing = [...listed].filter((host) => !host.isUp).length;
+    if (!this.#run.isFolder && 2 * refusing >= listed.size) this.#hold(promptMs, 'half refuse');
+  }
+
+  /** The oldest listed peer founds. The younger ones follow it, so their waits do not count. */
+  #lookAtFounder(founder: Life | undefined): void {
+    const [before, { now }] = [this.#founder, this.#run.sim];
+    this.#founder = founder;
+    if (before !== undefined && (founder?.startedAt ?? Infinity) > before.startedAt)
+      this.#restart(promptMs, `${before.host.name} has ended, or has left the list`);
+    if (founder !== before || founder === undefined) this.#hold(promptMs, 'no founder was listed');
+    for (const { answeredAt, failedAt, startedAt } of founder ? [founder] : this.#around.lives) {
+      this.#restart(startedAt - now, 'the founder has started');
+      if (failedAt > answeredAt) this.#hold(retryMs, 'discovery fails');
+      if (now + lookMs - answeredAt > blindMs) this.#restart(0, 'the founder has no list');
+    }
+  }
+
+  /** A silent address restarts the wait, unless it is clear (rules 13.5, 13.6). */
+  #lookAtAddress(host: Host): void {
+    const [around, { now }] = [this.#around, this.#run.sim];
+    if (around.lives.some((life) => around.isCut(life.host, host)))
+      this.#restart(silenceMs, `${host.name} is cut off`);
+    else if (around.isSilent(host)) {
+      const since = this.#silentSince.get(host) ?? now;
+      this.#silentSince.set(host, since);
+      this.#soundSince.delete(host);
+      // A paused process answers late. A machine that is off swallows the question.
+      const isShort = host.isUp && now - since + 2 * lookMs < silenceMs;
+      if (isShort || this.#clear.has(host) || host === this.#founder?.host) return;
+      this.#restart(host.isUp ? promptMs : silenceMs, `${host.name} is silent`);
+    } else {
+      this.#silentSince.delete(host);
+      const isAsked = this.#founder !== undefined && !isStalled(this.#founder.host);
+      const mayClear = isAsked && !this.#inMesh.some((life) => life.host === host);
+      const since = mayClear ? (this.#soundSince.get(host) ?? now) : now;
+      this.#soundSince.set(host, since);
+      if (now - Math.max(since, this.#waitAtMs ?? now) >= followMs) this.#clear.add(host);
+    }
+  }
+
+  /** Both waits of a founding may begin again, `afterMs` from now. */
+  #restart(afterMs: number, reason: string): void {
+    const { isFolder, sim, story } = this.#run;
+    if (sim.now + afterMs <= (this.#waitAtMs ?? -Infinity)) return;
+    this.#waitAtMs = sim.now + afterMs;
+    this.#clear.clear();
+    this.#hold(afterMs + (story.peer?.discoveryDelay ?? (isFolder ? 250 : 30_000)), reason);
+  }
+
+  /** The founder may announce itself only `afterMs` from now. */
+  #hold(afterMs: number, reason: string): void {
+    const { isFolder, sim } = this.#run;
+    const openingMs = isFolder ? promptMs / 2 : this.#around.leaseMs + promptMs + lookMs;
+    this.#allow(sim.now + afterMs + openingMs, reason);
+  }
+
+  #allow(untilMs: number, reason: string): void {
+    if (untilMs > this.dueAtMs) [this.dueAtMs, this.reason] = [untilMs, reason];
+  }
+}
+
+/** The mesh that a running peer is in. */
+interface View {
+  readonly life: Life;
+  readonly id: string;
+  readonly foundedAt: number;
+  readonly epoch: number;
+  /** The voters in force, and those of a change. */
+  readonly groups: readonly (readonly string[])[];
+}
+
+function viewOf(life: Life): readonly View[] {
+  const { peer } = life.host;
+  const status = peer?.status();
+  const foundedAt = status?.discovery?.foundedAt;
+  if (!peer || !status || !foundedAt) return [];
+  const { change, epoch, voters } = status;
+  const groups = [voters.map(({ id }) => id), ...(change === null ? [] : [change.voters])];
+  return [{ life, id: peer.id, foundedAt, epoch, groups }];
+}
+
+/** Whether most voters of the newest mesh run in it, and pass the test. */
+function hasQuorum(views: readonly View[], test: (voter: Host) => boolean): boolean {
+  const foundedAt = Math.max(...views.map((view) => view.foundedAt));
+  const peers = views.filter((view) => view.foundedAt === foundedAt);
+  const epoch = Math.max(...peers.map((view) => view.epoch));
+  const groups = peers.flatMap((view) => (view.epoch === epoch ? view.groups : []));
+  const fit = peers.filter(({ life }) => test(life.host)).map(({ id }) => id);
+  const hasMost = (ids: readonly string[]): boolean => {
+    return 2 * ids.filter((id) => fit.includes(id)).length > ids.length;
+  };
+  return groups.length > 0 && groups.every(hasMost);
+}

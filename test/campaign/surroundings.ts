@@ -1,0 +1,108 @@
+/** What the platform really does to the instances of a run, whichever story or swarm causes it. */
+
+import type { Sim } from '../../src/sim/index.ts';
+import { runStateOfSim } from '../../src/sim/scenario/sim.ts';
+import type { Host } from '../../src/sim/world/host.ts';
+import type { World } from '../../src/sim/world/world.ts';
+
+/** For how long an answer of discovery counts (rule 13.3). */
+const freshMs = 3_000;
+
+/** The process of an instance. */
+export interface Life {
+  readonly host: Host;
+  readonly startedAt: number;
+  /** When discovery last answered it, and when it last failed. */
+  answeredAt: number;
+  failedAt: number;
+}
+
+export class Surroundings {
+  /** The total time in which any process was paused. */
+  pausedMs = 0;
+  /** When connections last broke or a clock jumped. Such a fault has no duration. */
+  shakenAt: number = -Infinity;
+  readonly #world: World;
+  /** Oldest first. */
+  readonly #lives = new Map<Host, Life>();
+  readonly #listedAt = new Map<string, number>();
+
+  constructor(sim: Sim) {
+    const world = runStateOfSim.get(sim)?.world;
+    if (world === undefined) throw new Error('The simulation has no world');
+    this.#world = world;
+    sim.deployment.run(({ id }) => this.#onStart(id));
+    let pausedAt: number | null = null;
+    world.watch({
+      onStep: () => {},
+      onTurn: () => {
+        if (pausedAt !== null) this.pausedMs += sim.now - pausedAt;
+        pausedAt = null;
+        for (const host of this.#lives.keys()) {
+          if (!host.isUp) this.#lives.delete(host);
+          else if (host.machine.isPaused) pausedAt = sim.now;
+        }
+      },
+      onFault: ({ lasts }) => {
+        if (!lasts) this.shakenAt = sim.now;
+        return () => {};
+      },
+    });
+  }
+
+  /** The running processes, oldest first. */
+  get lives(): readonly Life[] {
+    return [...this.#lives.values()].filter(({ host }) => host.isUp);
+  }
+
+  /** The machines behind the addresses in the latest answers, also those that have ended. */
+  get listed(): ReadonlySet<Host> {
+    const { hosts, network, nowMs } = this.#world;
+    const fresh = [...this.#listedAt].filter(([, at]) => nowMs - at <= freshMs);
+    return new Set(fresh.flatMap(([name]) => hosts.get(network.machineAt(name)) ?? []));
+  }
+
+  /** The longest lease that any instance has had. */
+  get leaseMs(): number {
+    return Math.max(...[...this.#world.hosts.values()].map((it) => it.options.lease ?? 10_000));
+  }
+
+  /** Whether the machine neither answers nor refuses. */
+  isSilent(host: Host): boolean {
+    return host.isUp ? isStalled(host) : this.#world.network.isDark(host.name);
+  }
+
+  isCut({ name: one }: Host, { name: other }: Host): boolean {
+    if (one === other) return false;
+    const { network } = this.#world;
+    return [network.link(one, other), network.link(other, one)].some((link) => {
+      const isSlow = link.slowness > 1 || link.extraUs > 0;
+      return link.isHeld || link.refusesDials || link.hostility !== null || isSlow;
+    });
+  }
+
+  #onStart(id: string): void {
+    const world = this.#world;
+    const host = world.hosts.get(id);
+    const source = host?.process.discovery;
+    if (host === undefined || source === undefined) return;
+    const life = { host, startedAt: world.nowMs, answeredAt: world.nowMs, failedAt: -Infinity };
+    this.#lives.delete(host);
+    this.#lives.set(host, life);
+    const lookUp = source.list.bind(source);
+    source.list = async (...given) => {
+      const answer = await lookUp(...given).catch((error: unknown) => {
+        life.failedAt = world.nowMs;
+        throw error;
+      });
+      life.answeredAt = world.nowMs;
+      for (const address of answer.list)
+        this.#listedAt.set(address.replace(/:\d+$/, ''), world.nowMs);
+      return answer;
+    };
+  }
+}
+
+export function isStalled({ machine }: Host): boolean {
+  return machine.isPaused || machine.turnCostUs > 0;
+}
