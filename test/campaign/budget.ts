@@ -13,9 +13,6 @@ export const lookMs = 250;
 /** What a free lock may take, beside pauses. It is also the time between two questions. */
 export const promptMs = 1_000;
 
-/** From one try of an instance to its next. With more than four instances, it is longer. */
-export const tryMs = 3_000;
-
 /** A dial or a question without an answer ends after this time. */
 const silenceMs = 5_000;
 
@@ -73,7 +70,7 @@ export class Budget {
     });
     if (this.#run.severity === 'orderly') return;
     // If a peer without a quorum asks first, a peer with one may ask only at its next try.
-    if (this.#waitAtMs === null) this.#allow(this.sinceMs + 1.5 * tryMs + 500, 'the next try');
+    if (this.#waitAtMs === null) this.#allow(this.sinceMs + this.#run.service.tryMs + promptMs, 'the next try');
     if (!isServed) this.#allow(now + silenceMs + promptMs, 'no caller reaches a quorum');
     this.#allow(around.shakenAt + around.leaseMs, 'broken connections');
     // Voters that are hidden from the others are as good as ended.

@@ -3,7 +3,7 @@
 import { setMaxListeners } from 'node:events';
 import { type Lock, LockLostError, LockmeshError, type Peer } from '../../src/peer/index.ts';
 import type { SimProcess } from '../../src/sim/index.ts';
-import { promptMs, tryMs } from './budget.ts';
+import { promptMs } from './budget.ts';
 import type { DeployedRun } from './deployed-run.ts';
 import { hasLostRecords } from './job-terms.ts';
 
@@ -33,7 +33,7 @@ export class Service {
   readonly #fires = new Set<number>();
   readonly #ending = new AbortController();
   /** The open probes under mild faults, each with its beginning by a clock that stops in pauses. */
-  readonly #timed = new Set<{ readonly peer: Peer; readonly id: string; readonly atMs: number }>();
+  readonly #timed = new Set<{ readonly process: SimProcess; readonly atMs: number }>();
   /** The peers that have had their first lock. */
   readonly #served = new WeakSet<Peer>();
   #probes = 0;
@@ -43,6 +43,11 @@ export class Service {
     setMaxListeners(0, this.#ending.signal);
   }
 
+  /** From one try of an instance to its next. With more than four instances, it is longer. */
+  get tryMs(): number {
+    return 3_000 * Math.max(1, this.#run.deployment.instances.length / 4);
+  }
+
   get hasEnded(): boolean {
     return this.#ending.signal.aborted;
   }
@@ -50,9 +55,9 @@ export class Service {
   /** Under mild faults, each instance gets a free lock within the pauses and a second. */
   checkFreeLocks(): void {
     const run = this.#run;
-    for (const { atMs, id, peer } of this.#timed) {
-      const [node, ms] = [run.sim.node(id), Math.round(this.#unpausedMs - atMs)];
-      if (ms <= promptMs || !node.isUp || node.peer !== peer) continue;
+    for (const { atMs, process } of this.#timed) {
+      const [{ id }, ms] = [process, Math.round(this.#unpausedMs - atMs)];
+      if (ms <= promptMs || !this.#runs(process)) continue;
       run.check('gap', !run.isMild, `${id} waits ${ms} ms for a free lock, beside the pauses`);
     }
   }
@@ -72,6 +77,8 @@ export class Service {
     const process = { ...given, signal: AbortSignal.any([given.signal, this.#ending.signal]) };
     peer.on('warning', ({ type }) => this.warnings.add(type));
     peer.on('lost', (_, error) => {
+      // The end of the service also wakes the peers of killed processes.
+      if (!this.#runs(process)) return;
       run.check(run.isOrderly ? 'orderly' : 'kept', !run.isMild, `${id}: ${error.message}`);
     });
     peer.on('ready', () => run.onMesh(peer));
@@ -100,11 +107,15 @@ export class Service {
       void this.#probe(process, 'tries');
     });
     this.#repeat(process, 'tries', async () => {
-      const crowd = Math.max(1, run.deployment.instances.length / 4);
-      await process.sleep(tryMs * crowd, { signal: process.signal });
+      await process.sleep(this.tryMs, { signal: process.signal });
       await this.#probe(process, 'tries');
     });
     if (isBusy) this.#schedule(process);
+  }
+
+  #runs({ id, peer }: SimProcess): boolean {
+    const node = this.#run.sim.node(id);
+    return node.isUp && node.peer === peer;
   }
 
   #repeat(process: SimProcess, kind: 'waits' | 'tries', call: () => Promise<unknown>): void {
@@ -157,7 +168,7 @@ export class Service {
   #compare(before: Holding, { process }: Holding, name: string): void {
     const run = this.#run;
     const node = run.sim.node(before.process.id);
-    if (!node.isUp || node.peer !== before.process.peer) return;
+    if (!this.#runs(before.process)) return;
     const what = `${process.id} gets ${name}, but ${node.id}`;
     run.check('exclusion', !before.lock.held, `${what} still holds it`);
     const isTold = before.lock.signal.aborted || node.isPaused;
@@ -174,7 +185,7 @@ export class Service {
     const [run, name] = [this.#run, `free ${this.#probes++}`];
     if (signal.aborted) return;
     run.onDemand(kind === 'tries');
-    const call = { atMs: this.#unpausedMs, id, peer };
+    const call = { atMs: this.#unpausedMs, process };
     if (run.isMild && this.#served.has(peer)) this.#timed.add(call);
     try {
       // A try would fail in a pause of the only voter, and not show how long the lock takes.

@@ -11,6 +11,7 @@ const freshMs = 3_000;
 /** The process of an instance. */
 export interface Life {
   readonly host: Host;
+  readonly process: Host['process'];
   readonly startedAt: number;
   /** When discovery last answered it, and when it last failed. */
   answeredAt: number;
@@ -31,15 +32,16 @@ export class Surroundings {
     const world = runStateOfSim.get(sim)?.world;
     if (world === undefined) throw new Error('The simulation has no world');
     this.#world = world;
-    sim.deployment.run(({ id }) => this.#onStart(id));
+    for (const host of world.hosts.values()) if (host.isUp) this.#onStart(host);
     let pausedAt: number | null = null;
     world.watch({
+      onStart: (host) => this.#onStart(host),
       onStep: () => {},
       onTurn: () => {
         if (pausedAt !== null) this.pausedMs += sim.now - pausedAt;
         pausedAt = null;
         for (const host of this.#lives.keys()) {
-          if (!host.isUp) this.#lives.delete(host);
+          if (!host.process.isAlive) this.#lives.delete(host);
           else if (host.machine.isPaused) pausedAt = sim.now;
         }
       },
@@ -81,12 +83,11 @@ export class Surroundings {
     });
   }
 
-  #onStart(id: string): void {
-    const world = this.#world;
-    const host = world.hosts.get(id);
-    const source = host?.process.discovery;
-    if (host === undefined || source === undefined) return;
-    const life = { host, startedAt: world.nowMs, answeredAt: world.nowMs, failedAt: -Infinity };
+  #onStart(host: Host): void {
+    const [world, { process }] = [this.#world, host];
+    const source = process.discovery;
+    if (source === undefined || this.#lives.get(host)?.process === process) return;
+    const life = { host, process, startedAt: world.nowMs, answeredAt: world.nowMs, failedAt: 0 };
     this.#lives.delete(host);
     this.#lives.set(host, life);
     const lookUp = source.list.bind(source);
