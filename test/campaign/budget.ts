@@ -16,6 +16,9 @@ export const promptMs = 1_000;
 /** A dial or a question without an answer ends after this time. */
 const silenceMs = 5_000;
 
+/** From the end of a silence until the address is asked again. */
+const askAgainMs = silenceMs + promptMs;
+
 /** A founder without a list for so long begins again (rule 13.5). */
 const blindMs = 8_000;
 
@@ -37,6 +40,8 @@ export class Budget {
   /** When the wait for `discoveryDelay` may last have begun; `null` while the mesh lives. */
   #waitAtMs: number | null = null;
   #founder: Life | undefined;
+  /** Each peer that was first in line. One that has announced itself stays before an older one. */
+  readonly #founders = new Set<Life>();
   /** The processes that were in a mesh at the last look. */
   #inMesh: readonly Life[] = [];
   readonly #soundSince = new Map<Host, number>();
@@ -70,8 +75,9 @@ export class Budget {
     });
     if (this.#run.severity === 'orderly') return;
     // If a peer without a quorum asks first, a peer with one may ask only at its next try.
-    if (this.#waitAtMs === null) this.#allow(this.sinceMs + this.#run.service.tryMs + promptMs, 'the next try');
-    if (!isServed) this.#allow(now + silenceMs + promptMs, 'no caller reaches a quorum');
+    if (this.#waitAtMs === null)
+      this.#allow(this.sinceMs + this.#run.service.tryMsMax + promptMs, 'the next try');
+    if (!isServed) this.#allow(now + askAgainMs, 'no caller reaches a quorum');
     this.#allow(around.shakenAt + around.leaseMs, 'broken connections');
     // Voters that are hidden from the others are as good as ended.
     if (!isServed && this.#run.mayFound && views.some(({ life }) => !around.listed.has(life.host)))
@@ -88,19 +94,26 @@ export class Budget {
     if (this.#inMesh.some((life) => !lives.includes(life)))
       this.#restart(promptMs, 'a peer of the old mesh has ended');
     this.#inMesh = views.map(({ life }) => life);
-    if (sim.now - around.shakenAt <= lookMs) this.#restart(silenceMs, 'broken connections');
-    this.#lookAtFounder(lives.find(({ host }) => listed.has(host) && !host.isStopping));
+    if (sim.now - around.shakenAt <= lookMs) this.#restart(askAgainMs, 'broken connections');
+    this.#lookAtFounder(lives.filter(({ host }) => listed.has(host) && !host.isStopping));
     for (const host of listed) this.#lookAtAddress(host);
     const refusing = [...listed].filter((host) => !host.isUp).length;
     if (!this.#run.isFolder && 2 * refusing >= listed.size) this.#hold(promptMs, 'half refuse');
   }
 
   /** The oldest listed peer founds. The younger ones follow it, so their waits do not count. */
-  #lookAtFounder(founder: Life | undefined): void {
+  #lookAtFounder(line: readonly Life[]): void {
+    const [founder] = line;
     const [before, { now }] = [this.#founder, this.#run.sim];
     this.#founder = founder;
-    if (before !== undefined && (founder?.startedAt ?? Infinity) > before.startedAt)
-      this.#restart(promptMs, `${before.host.name} has ended, or has left the list`);
+    for (const life of [...this.#founders].filter((each) => !line.includes(each))) {
+      this.#founders.delete(life);
+      this.#restart(
+        this.#run.isFolder ? promptMs : followMs,
+        `${life.host.name} has ended, or has left the list`,
+      );
+    }
+    if (founder !== undefined) this.#founders.add(founder);
     if (founder !== before || founder === undefined) this.#hold(promptMs, 'no founder was listed');
     for (const { answeredAt, failedAt, startedAt } of founder ? [founder] : this.#around.lives) {
       this.#restart(startedAt - now, 'the founder has started');
@@ -113,7 +126,7 @@ export class Budget {
   #lookAtAddress(host: Host): void {
     const [around, { now }] = [this.#around, this.#run.sim];
     if (around.lives.some((life) => around.isCut(life.host, host)))
-      this.#restart(silenceMs, `${host.name} is cut off`);
+      this.#restart(askAgainMs, `${host.name} is cut off`);
     else if (around.isSilent(host)) {
       const since = this.#silentSince.get(host) ?? now;
       this.#silentSince.set(host, since);
@@ -121,7 +134,7 @@ export class Budget {
       // A paused process answers late. A machine that is off swallows the question.
       const isShort = host.isUp && now - since + 2 * lookMs < silenceMs;
       if (isShort || this.#clear.has(host) || host === this.#founder?.host) return;
-      this.#restart(host.isUp ? promptMs : silenceMs, `${host.name} is silent`);
+      this.#restart(host.isUp ? promptMs : askAgainMs, `${host.name} is silent`);
     } else {
       this.#silentSince.delete(host);
       const isAsked = this.#founder !== undefined && !isStalled(this.#founder.host);

@@ -115,8 +115,7 @@ export class DeployedRun extends JudgedRun {
 
   /** A try starts a gap. Without a try, a gap starts only if no running instance is ready. */
   onDemand(isTry: boolean): void {
-    const serves = (node: SimNode): boolean => isReady(node) && !node.isPaused;
-    if (isTry || !this.deployment.instances.some(serves)) this.#budget ??= new Budget(this);
+    if (isTry || !this.#serves) this.#budget ??= new Budget(this);
   }
 
   onGrant(): void {
@@ -231,6 +230,10 @@ export class DeployedRun extends JudgedRun {
     this.check('warnings', isLogged, 'Two meshes ran, and no peer warns of two-meshes');
   }
 
+  get #serves(): boolean {
+    return this.deployment.instances.some((node) => isReady(node) && !node.isPaused);
+  }
+
   #miss(condition: () => boolean, seconds: number): void {
     this.check('liveness', false, `Not within ${seconds} s: ${condition}. ${this.#describe()}`);
   }
@@ -240,6 +243,8 @@ export class DeployedRun extends JudgedRun {
     while (!service.hasEnded) {
       const { length } = deployment.instances;
       this.#measures.instancesMax = Math.max(this.#measures.instancesMax, length);
+      // The try that has begun the gap may have ended with its process.
+      if (this.isMild && this.#serves && !service.isWaiting) this.#budget = null;
       if (surroundings.lives.some(({ host }) => !host.isStopping)) this.onDemand(false);
       else this.#budget = null;
       this.#budget?.look();

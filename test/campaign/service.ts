@@ -18,6 +18,9 @@ interface Holding {
 /** Each instance fires the job at these multiples of its wall clock. */
 const fireMs = 10_000;
 
+/** From one try of an instance to its next. With more than four instances, it is longer. */
+const tryMs = 3_000;
+
 /** More steps of changes than a second of scaling needs. */
 const changesMax = 60;
 
@@ -28,6 +31,8 @@ export class Service {
   readonly tokens: Map<string, number> = new Map();
   /** The leader that each peer sees. */
   readonly leaders: Map<Peer, () => string | undefined> = new Map();
+  /** The longest time between two tries of an instance so far. */
+  tryMsMax: number = tryMs;
   readonly #run: DeployedRun;
   readonly #holdings = new Map<string, Holding>();
   readonly #fires = new Set<number>();
@@ -43,9 +48,9 @@ export class Service {
     setMaxListeners(0, this.#ending.signal);
   }
 
-  /** From one try of an instance to its next. With more than four instances, it is longer. */
-  get tryMs(): number {
-    return 3_000 * Math.max(1, this.#run.deployment.instances.length / 4);
+  /** Whether a running instance waits for a free lock under mild faults. */
+  get isWaiting(): boolean {
+    return [...this.#timed].some(({ process }) => this.#runs(process));
   }
 
   get hasEnded(): boolean {
@@ -107,7 +112,9 @@ export class Service {
       void this.#probe(process, 'tries');
     });
     this.#repeat(process, 'tries', async () => {
-      await process.sleep(this.tryMs, { signal: process.signal });
+      const ms = tryMs * Math.max(1, run.deployment.instances.length / 4);
+      this.tryMsMax = Math.max(this.tryMsMax, ms);
+      await process.sleep(ms, { signal: process.signal });
       await this.#probe(process, 'tries');
     });
     if (isBusy) this.#schedule(process);
@@ -197,7 +204,6 @@ export class Service {
       await lock?.release();
     } catch (error) {
       this.#onError(process, kind, error);
-      if (signal.aborted && run.isOrderly) run.onGrant();
     }
     this.#timed.delete(call);
   }

@@ -13,6 +13,10 @@ type Play = DeployedStory['play'];
 
 const noCache = { discovery: { cache: 0 }, peer: { discoveryDelay: 0 } };
 const folder = { discovery: { source: 'folder' } } as const;
+/** Thirty instances cost as much as fifty small runs. */
+const rare = { share: 1 / 8 };
+/** Each seed of these stories has other faults. */
+const often = { share: 1 };
 const orderly = { severity: 'orderly' } as const;
 
 const roll: Play = (run) => run.deployment.roll(drainOf(run));
@@ -140,7 +144,7 @@ async function slowMember(run: DeployedRun): Promise<void> {
 export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
   'cold-1': { play: scale(1) },
   'cold-3': { play: scale(3) },
-  'cold-30': { play: scale(30) },
+  'cold-30': { ...rare, play: scale(30) },
   'cold-3-no-cache': { ...noCache, play: scale(3) },
   'cold-folder': { ...folder, holdsNothing: true, play: scale(4) },
   'cold-growing': {
@@ -155,7 +159,7 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
       deployment.add().crash();
     },
   },
-  'scale-1-2-30-1': { ...orderly, warm: 1, play: scale(2, 30, 1) },
+  'scale-1-2-30-1': { ...rare, ...orderly, warm: 1, play: scale(2, 30, 1) },
   'scale-3-0-3': {
     warm: 3,
     async play(run) {
@@ -175,7 +179,7 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
       run.deployment.failAnswers({ for: 120_000 });
     },
   },
-  'roll-30': { ...orderly, warm: 30, play: roll },
+  'roll-30': { ...rare, ...orderly, warm: 30, play: roll },
   'roll-folder': { ...orderly, ...folder, warm: 4, play: roll },
   'roll-1-killed': {
     warm: 1,
@@ -301,9 +305,14 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
       return run.pass(120);
     },
   },
+  // Each time that the answers drop the founder, the next peer begins its own wait (rule 13.4).
   'eight-records': {
+    ...rare,
     discovery: { cachePerZone: true, records: 8, zones: 10 },
-    play: scale(30),
+    async play(run) {
+      await run.deployment.scale(30);
+      await run.until(() => run.deployment.instances.some(isReady), 600);
+    },
   },
   'cluster-ip': { discovery: { source: 'cluster-ip' }, isBlockedBy: 'not-listed', play: scale(3) },
   'firewall-rejects': {
@@ -313,12 +322,17 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
       for (const { id } of deployment.instances) deployment.isolate([id], { refuses: true });
     },
   },
-  chaos: { discovery: { reuse: 0.5 }, play: chaos },
-  'chaos-folder': { ...folder, play: chaos },
-  'chaos-cache-per-zone': { discovery: { cachePerZone: true, reuse: 0.5 }, play: chaos },
-  'chaos-listed-late': { discovery: { cache: 5_000, lag: 25_000 }, play: chaos },
-  'chaos-no-cache': { ...noCache, discovery: { cache: 0, reuse: 0.5 }, play: chaos },
-  'eight-records-cut': { discovery: { records: 8 }, warm: 30, play: hideTwoVoters(false, 200) },
+  chaos: { ...often, discovery: { reuse: 0.5 }, play: chaos },
+  'chaos-folder': { ...often, ...folder, play: chaos },
+  'chaos-cache-per-zone': { ...often, discovery: { cachePerZone: true, reuse: 0.5 }, play: chaos },
+  'chaos-listed-late': { ...often, discovery: { cache: 5_000, lag: 25_000 }, play: chaos },
+  'chaos-no-cache': { ...often, ...noCache, discovery: { cache: 0, reuse: 0.5 }, play: chaos },
+  'eight-records-cut': {
+    ...rare,
+    discovery: { records: 8 },
+    warm: 30,
+    play: hideTwoVoters(false, 200),
+  },
   'partition-refuses': { warm: 5, play: hideTwoVoters(true, 100) },
   'evicted-fresh-dns': evict(),
   'evicted-no-dns': evict('failAnswers'),
@@ -363,15 +377,18 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
   },
   'clock-ahead-of-founder': clockAhead(true),
   'chaos-of-machines': {
+    ...often,
     play: (run) => withPermits(run, () => chaos(run, [...ofPlatforms, ...ofMachines])),
   },
   'chaos-in-bursts': {
+    ...often,
     ...noCache,
     discovery: { cache: 0, lag: 0 },
     play: (run) => chaos(run, [...ofPlatforms, ...ofMachines], [0.002, 0.02, 0.5, 15, 30]),
   },
-  swarm: { nodes: 4, faults: swarm({ for: 100_000 }), play: (run) => run.pass(200) },
+  swarm: { ...often, nodes: 4, faults: swarm({ for: 100_000 }), play: (run) => run.pass(200) },
   'chaos-in-order': {
+    ...often,
     ...orderly,
     warm: 2,
     play: (run) => withPermits(run, () => orderlyChaos(run)),

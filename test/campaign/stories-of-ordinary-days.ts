@@ -189,7 +189,9 @@ async function startWithPauses(run: DeployedRun): Promise<void> {
 /** One of three instances crashes in every 12 s. */
 async function startBesideCrashLoop(run: DeployedRun): Promise<void> {
   const { deployment, sim } = run;
-  const network = run.isFolder ? undefined : sim.random.pick([undefined, 'silent', 'silent'] as const);
+  const network = run.isFolder
+    ? undefined
+    : sim.random.pick([undefined, 'silent', 'silent'] as const);
   // A folder has its mesh at once, so the instances must start together.
   const add = (): SimNode => deployment.add(run.isFolder ? { boot: run.ms(0.25, 0.35) } : {});
   const looping = sim.random.pick([add(), add(), add()]);

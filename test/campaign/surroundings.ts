@@ -90,6 +90,7 @@ export class Surroundings {
     const life = { host, process, startedAt: world.nowMs, answeredAt: world.nowMs, failedAt: 0 };
     this.#lives.delete(host);
     this.#lives.set(host, life);
+    let last: readonly string[] = [];
     const lookUp = source.list.bind(source);
     source.list = async (...given) => {
       const answer = await lookUp(...given).catch((error: unknown) => {
@@ -97,8 +98,11 @@ export class Surroundings {
         throw error;
       });
       life.answeredAt = world.nowMs;
-      for (const address of answer.list)
+      // A peer keeps a list until the next one comes, also through a pause or an outage.
+      for (const address of [...last, ...answer.list]) {
         this.#listedAt.set(address.replace(/:\d+$/, ''), world.nowMs);
+      }
+      last = answer.list;
       return answer;
     };
   }
