@@ -88,7 +88,9 @@ export class Budget {
     const [around, { sim, story }] = [this.#around, this.#run];
     const { leaseMs, listed, lives } = around;
     if (this.#waitAtMs === null) {
-      this.#restart(0, 'no quorum is left');
+      // A survivor gives a new voter a second to link, and then asks all again (rule 13.5).
+      const hasSurvivor = views.length > 0 && !this.#run.isFolder;
+      this.#restart(hasSurvivor ? 2 * promptMs : 0, 'no quorum is left');
       if (!story.holdsNothing && views.length > 0) this.#hold(leaseMs, 'the old locks');
     }
     if (this.#inMesh.some((life) => !lives.includes(life)))
