@@ -36,7 +36,8 @@ export class Budget {
   reason = 'no fault';
   readonly #run: DeployedRun;
   readonly #around: Surroundings;
-  #pausedMs: number;
+  /** The pauses so far and the longest lease. A founding takes longer if either grows. */
+  #extraMs = 0;
   /** When the wait for `discoveryDelay` may last have begun; `null` while the mesh lives. */
   #waitAtMs: number | null = null;
   #founder: Life | undefined;
@@ -51,17 +52,16 @@ export class Budget {
   constructor(run: DeployedRun) {
     this.#run = run;
     this.#around = run.surroundings;
-    this.#pausedMs = run.surroundings.pausedMs;
     this.sinceMs = run.sim.now;
     this.dueAtMs = run.sim.now + promptMs;
   }
 
   /** Adds what the present faults may cost. Call it every `lookMs`. */
   look(): void {
-    const { lives, pausedMs } = this.#around;
+    const { leaseMs, lives, pausedMs } = this.#around;
     const views = lives.flatMap(viewOf);
-    if (this.#waitAtMs !== null) this.dueAtMs += pausedMs - this.#pausedMs;
-    this.#pausedMs = pausedMs;
+    if (this.#waitAtMs !== null) this.dueAtMs += pausedMs + leaseMs - this.#extraMs;
+    this.#extraMs = pausedMs + leaseMs;
     if (hasQuorum(views, () => true)) this.#lookAtMesh(views);
     else if (this.#run.mayFound) this.#lookAtFounding(views);
   }
