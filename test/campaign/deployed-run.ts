@@ -32,7 +32,8 @@ export type Severity = 'orderly' | 'mild' | 'minor' | 'any';
 
 /** Times are in seconds. */
 export interface DeployedStory
-  extends Pick<SimOptions, 'discovery' | 'faults' | 'network' | 'nodes' | 'peer'> {
+  extends Pick<SimOptions, 'discovery' | 'faults' | 'network' | 'nodes'> {
+  readonly peer?: SimPeerOptions;
   /** By default, `any`. */
   readonly severity?: Severity;
   /** The run ends as soon as a mesh runs. Otherwise, the last faults first get 90 s to do harm. */
