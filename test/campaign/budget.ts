@@ -135,7 +135,8 @@ export class Budget {
       this.#soundSince.delete(host);
       // A paused process answers late. A machine that is off swallows the question.
       const isShort = host.isUp && now - since + 2 * lookMs < silenceMs;
-      if (isShort || this.#clear.has(host) || host === this.#founder?.host) return;
+      const isOnlyFounder = host === this.#founder?.host && this.#founders.size === 1;
+      if (isShort || isOnlyFounder || this.#clear.has(host)) return;
       this.#restart(host.isUp ? promptMs : askAgainMs, `${host.name} is silent`);
     } else {
       this.#silentSince.delete(host);

@@ -14,7 +14,7 @@ import type {
   SimPeerOptions,
 } from '../../src/sim/index.ts';
 import { Stream } from '../../src/sim/world/random.ts';
-import { Budget, lookMs } from './budget.ts';
+import { Budget, lookMs, promptMs } from './budget.ts';
 import type { JobGoal } from './job-terms.ts';
 import { JudgedRun } from './judged-run.ts';
 import { Service } from './service.ts';
@@ -90,6 +90,7 @@ export class DeployedRun extends JudgedRun {
   readonly #measures: Measures = { gapMs: 0, instancesMax: 0 };
   /** Begins when the first free lock since the last grant is asked for. */
   #budget: Budget | null = null;
+  #grantedAtMs = 0;
   /** Of the first mesh. */
   #foundedAt: number | undefined;
 
@@ -122,6 +123,7 @@ export class DeployedRun extends JudgedRun {
   onGrant(): void {
     const gapMs = this.sim.now - (this.#budget?.sinceMs ?? this.sim.now);
     this.#measures.gapMs = Math.max(this.#measures.gapMs, gapMs);
+    this.#grantedAtMs = this.sim.now;
     this.#budget = null;
   }
 
@@ -140,7 +142,10 @@ export class DeployedRun extends JudgedRun {
     if (story.warm !== undefined) await this.warm(story.warm);
     await story.play(this);
     const hasMesh = (): boolean => deployment.instances.some(isReady);
-    await (story.isBrief ? this.until(hasMesh, 90) : this.pass(90));
+    // A peer that has just woken may still be ready in a mesh that has ended.
+    const afterMs = this.sim.now + promptMs;
+    const grants = (): boolean => hasMesh() && this.#grantedAtMs > afterMs;
+    await (story.isBrief ? this.until(grants, 90) : this.pass(90));
     const blocked = story.isBlockedBy;
     this.check('liveness', hasMesh() === (blocked === undefined), this.#describe());
     if (blocked === undefined) await this.#end();

@@ -1,13 +1,13 @@
 /**
  * What happens to a small service on an ordinary day. The faults aim at the moments and the
- * timeouts of discovery, and go on while the run is judged. Each story plays by DNS and in a folder.
+ * timeouts of discovery, and go on while the run is judged. All play by DNS and in a folder.
  */
 
 import type { SimNode } from '../../src/sim/index.ts';
 import { drainOf } from './chaos.ts';
 import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
 
-/** Just below and above the constants of discovery, in milliseconds. A mild pause is under 7.5 s. */
+/** Just below and above the constants of discovery. A mild pause is under 7.5 s. */
 const mildMs = [900, 1_100, 2_900, 3_100, 4_900, 5_100, 6_500, 7_400];
 const anyMs = [...mildMs, 7_900, 8_100, 29_000, 31_000];
 
@@ -199,7 +199,7 @@ async function startBesideCrashLoop(run: DeployedRun): Promise<void> {
   await whileCold(run, [looping], { every: 12, fault });
 }
 
-/** Repeats a fault on these nodes until a mesh runs. The budget alone might grow with each fault. */
+/** Repeats a fault until a mesh runs. The budget alone might grow with each fault. */
 async function whileCold(
   run: DeployedRun,
   nodes: readonly SimNode[],
