@@ -9,6 +9,9 @@ import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts
 /** The story decides when each instance is listed. No holder delays a founder. */
 const exact = { discovery: { cache: 0, lag: 0, zones: 5 }, holdsNothing: true } as const;
 
+/** A folder has no partitions. There, a cut link stands for a process that is slow to read. */
+const folder = { discovery: { source: 'folder' }, holdsNothing: true, warm: 1 } as const;
+
 /** An instance that is listed this late still keeps the assumption. */
 const lateMs = 29_000;
 
@@ -197,21 +200,25 @@ async function foundersPart(run: DeployedRun): Promise<void> {
   await outlast(run, early, 50);
 }
 
-/** A founder follows a peer that its own list lacks. After a pause, it has forgotten that peer. */
+/** A founder follows a peer that its own list lacks. They part before it is listed. */
 async function foundersPartUnseen(run: DeployedRun): Promise<void> {
   const early = start(run, 1);
   await run.pass(18);
   run.deployment.freezeAnswers({ zone: 'zone-1', for: lateMs });
   const late = startFirstInLine(run, 2);
-  await run.pass(4, 8);
-  confirmDelay(run, early);
+  const reach = cut(run, early, [late]);
+  await run.pass(0.5);
+  // After a failed look-up, a peer shares no list, and leads for 2 s more.
+  run.deployment.failAnswers({ zone: 'zone-2', for: 2_400 });
+  await run.pass(0.8);
+  reach();
+  await run.pass(1.5);
   cut(run, early, [late]);
-  early.pause(5_000);
   await outlast(run, late, 45);
 }
 
 /** The vote moves between a founder's look-up and its question. The next look-ups fail. */
-async function quickHandOver(run: DeployedRun): Promise<void> {
+async function quickHandOver(run: DeployedRun) {
   const voter = run.pick('voter');
   const founder = start(run, 2);
   const reach = cut(run, founder, [voter]);
@@ -221,7 +228,18 @@ async function quickHandOver(run: DeployedRun): Promise<void> {
   cut(run, founder, [next]);
   await handOver(run, voter, next);
   reach();
-  await outlast(run, next, 4);
+  return { founder, next };
+}
+
+/** The vote then moves on to a peer that has just followed the founder, and is now busy. */
+async function followerGetsVote(run: DeployedRun): Promise<void> {
+  const { founder, next } = await quickHandOver(run);
+  const follower = start(run, 1);
+  const reach = cut(run, follower, [next]);
+  await run.pass(0.5);
+  cut(run, follower, [founder]);
+  reach();
+  await outlast(run, await handOver(run, next, follower), 6);
 }
 
 /** Two instances must found within so many seconds, while others come and go without end. */
@@ -318,11 +336,10 @@ export const storiesOfFounding: Readonly<Record<string, DeployedStory>> = {
     },
   },
   'folder-quick-hand-over': {
-    ...exact,
-    discovery: { source: 'folder' },
-    warm: 1,
-    play: quickHandOver,
+    ...folder,
+    play: async (run) => outlast(run, (await quickHandOver(run)).next, 4),
   },
+  'folder-follower-gets-vote': { ...folder, play: followerGetsVote },
   'followers-vanish': { ...exact, play: foundBeside(45, followAndVanish) },
   'followers-refuse': { ...exact, play: foundBeside(45, followAndRefuse) },
   'close-at-start': { ...exact, warm: 1, play: closeAtStart },
