@@ -7,10 +7,19 @@ import type { SimNode } from '../../src/sim/index.ts';
 import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
 
 /** The story decides when each instance is listed. No holder delays a founder. */
-const exact = { discovery: { cache: 0, lag: 0, zones: 5 }, holdsNothing: true } as const;
+const exact = {
+  discovery: { cache: 0, lag: 0, zones: 5 },
+  holdsNothing: true,
+  isBrief: true,
+} as const;
 
 /** A folder has no partitions. There, a cut link stands for a process that is slow to read. */
-const folder = { discovery: { source: 'folder' }, holdsNothing: true, warm: 1 } as const;
+const folder = {
+  discovery: { source: 'folder' },
+  holdsNothing: true,
+  isBrief: true,
+  warm: 1,
+} as const;
 
 /** An instance that is listed this late still keeps the assumption. */
 const lateMs = 29_000;
@@ -325,6 +334,7 @@ export const storiesOfFounding: Readonly<Record<string, DeployedStory>> = {
   'two-start-apart': {
     discovery: { cache: 28_000, cachePerZone: true },
     holdsNothing: true,
+    isBrief: true,
     async play(run) {
       run.deployment.isolate('zone-1');
       const one = start(run, 1);
