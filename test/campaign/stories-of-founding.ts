@@ -48,6 +48,7 @@ function votes(node: SimNode): boolean {
   return change === null && voters.some(({ id }) => id === node.peer.id);
 }
 
+/** After a change, a peer reports the loss of its quorum up to a second late. This shows when. */
 function waitOf(node: SimNode): string | undefined {
   return node.peer.status().discovery?.waiting?.code;
 }
@@ -95,7 +96,7 @@ function hideVoter(run: DeployedRun, voter = run.pick('voter'), lag = lateMs): P
 async function divideVoters(run: DeployedRun, seconds: number) {
   const { voters } = run.deployment;
   const ends = voters.map((voter, at) => cut(run, voter, voters.slice(at + 1)));
-  await run.until(() => !voters.some(hasQuorum), 15);
+  await run.until(() => voters.every(waitOf), 15);
   const founder = startFirstInLine(run, 4);
   await run.pass(seconds);
   confirmDelay(run, founder);
@@ -154,6 +155,15 @@ async function voterEndsBetweenQuestions(run: DeployedRun): Promise<void> {
   await outlast(run, next, 25);
 }
 
+/** A voter is silent for longer than the wait. It then passes its vote on, and leaves the list. */
+async function voteMovesWhileSilent(run: DeployedRun): Promise<void> {
+  run.deployment.isolate('zone-2');
+  const founder = start(run, 2);
+  await run.pass(35, 40);
+  confirm(run, () => waitOf(founder) === 'silent-address');
+  await outlast(run, await hideVoter(run), 30);
+}
+
 /** A voter is listed, passes its vote on, and leaves the list, while the founder gets no list. */
 async function voteMovesWhileBlind(run: DeployedRun): Promise<void> {
   const first = await hideVoter(run);
@@ -198,7 +208,7 @@ async function votersMeetLate(run: DeployedRun): Promise<void> {
   await outlast(run, founder, 20);
 }
 
-/** Two founders meet and part. The first in line is not listed yet, so the other does not follow. */
+/** Two founders meet and part. The first in line is unlisted, so the other does not follow. */
 async function foundersPart(run: DeployedRun): Promise<void> {
   const early = start(run, 1);
   await run.pass(15);
@@ -246,6 +256,7 @@ async function followerGetsVote(run: DeployedRun): Promise<void> {
   const follower = start(run, 1);
   const reach = cut(run, follower, [next]);
   await run.pass(0.5);
+  confirm(run, () => meshOf(follower) === null);
   cut(run, follower, [founder]);
   reach();
   await outlast(run, await handOver(run, next, follower), 6);
@@ -325,6 +336,7 @@ async function killWhenReady(run: DeployedRun): Promise<void> {
 export const storiesOfFounding: Readonly<Record<string, DeployedStory>> = {
   'former-voter-is-listed': { ...exact, warm: [1], play: formerVoterIsListed },
   'voter-ends-between-questions': { ...exact, warm: 3, play: voterEndsBetweenQuestions },
+  'vote-to-unlisted-while-silent': { ...exact, warm: [1], play: voteMovesWhileSilent },
   'vote-to-unlisted-while-blind': { ...exact, warm: [1], play: voteMovesWhileBlind },
   'member-returns': { ...exact, warm: [1], play: memberReturns },
   'voters-meet-again': { ...exact, warm: 3, play: votersMeetAgain },
@@ -354,6 +366,6 @@ export const storiesOfFounding: Readonly<Record<string, DeployedStory>> = {
   'followers-refuse': { ...exact, play: foundBeside(45, followAndRefuse) },
   'close-at-start': { ...exact, warm: 1, play: closeAtStart },
   'close-busy-successor': { ...exact, warm: 2, play: closeWhileBusy },
-  'all-close-one-drains': { ...exact, warm: 4, play: oneDrains },
+  'member-drains-alone': { ...exact, warm: 4, play: oneDrains },
   'three-ready-then-kill': { ...exact, warm: 1, play: killWhenReady },
 };
