@@ -86,3 +86,16 @@ test('the wait begins again if an older peer shows a new epoch', () => {
   };
   expect(secondOfAnnouncement(Infinity, older)).toBe(41);
 });
+
+test('the wait begins again if an address leaves the list before its question', () => {
+  const options = { id: peerId('a'), startedAt: 0, delayMs: 30_000, leaseMs: 10_000 };
+  const a = new Discovery({ ...options, isExact: false }, 0);
+  // One address takes the only dial, and a is paused before it can dial the other.
+  for (const [second, list] of [['a'], ['a', 'b', 'c']].entries()) {
+    a.step({ type: 'wake' }, standingAt(second * 1_000));
+    a.step({ type: 'listed', list }, standingAt(second * 1_000));
+  }
+  a.step({ type: 'listed', list: ['a'] }, standingAt(1_100));
+  a.step({ type: 'wake' }, standingAt(5_000));
+  expect(a.wait).toEqual({ code: 'discovery-delay', leftMs: 30_000 });
+});
