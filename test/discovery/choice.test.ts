@@ -18,6 +18,7 @@ function peerOf(text: string) {
     address: marks.includes('portless') ? null : name,
     wish: { allowSteal: false, leaseMs: Number(mark('lease') ?? leaseMs), maxClockDrift: 0 },
     phase: (['draining', 'leaving'] as const).find((it) => marks.includes(it)) ?? 'open',
+    isCommand: marks.includes('run'),
     dismisses: marks.includes('dismisses'),
   };
   const link = (['down', 'gone'] as const).find((it) => marks.includes(it)) ?? ('up' as const);
@@ -46,6 +47,9 @@ describe('the first linked voter proposes', () => {
     ['three voters for three peers', 'a', 'b c d', 'a b c'],
     ['nothing while both other peers are new', 'a', 'b:new c:new', null],
     ['three voters once one other peer is proven', 'a', 'b:new c:new d', 'a b d'],
+    ['nothing for a new command', 'a', 'b c:run:new', null],
+    ['three voters with commands that have run for a lease', 'a', 'b:run c:run', 'a b c'],
+    ['a new command if no other successor exists', 'a:leaving', 'b:run:new', 'b'],
     ['no peer whose address fails the test', 'a:leaving', 'b:busy c', 'c'],
     ['the same voters if one has another address', 'a b:moved c', 'd', 'a b c'],
     ['nothing for a peer without a port', 'a', 'b c:portless', null],
@@ -93,6 +97,7 @@ test.each([
   ['a', 'b', true],
   ['a', 'b c:portless d:draining', true],
   ['a', 'b:new c:new', false],
+  ['a', 'b c:run:new', true],
   ['a', 'b:busy c', false],
   ['a:draining', 'b', false],
   ['a b c', 'd:busy', true],
@@ -121,6 +126,12 @@ test.each([
     target: null,
   };
   const linked = new Map(peersOf(others).map(({ id, note }) => [id, note]));
-  const own = { self: peerId('a'), hasQuorum: true, endedAt: 0, successor: 'none' } as const;
+  const own = {
+    self: peerId('a'),
+    hasQuorum: true,
+    endedAt: 0,
+    voteAt: -Infinity,
+    successor: 'none',
+  } as const;
   expect(leavesAt({ ...own, state, linked, epochAt })).toBe(expected);
 });

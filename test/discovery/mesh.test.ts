@@ -179,6 +179,13 @@ describe('close()', () => {
     expect([service.world.timers.size, service.world.network.openCount]).toEqual([0, 0]);
   });
 
+  test.each([{}, folder])('of one peer after the other takes no time, with %j', async (options) => {
+    const service = new Service(options);
+    const [a, b, c] = await service.form('a', 'b', 'c');
+    for (const peer of [a, c, b]) await service.world.run(peer.close(), 10);
+    expect(service.world.network.openCount).toBe(0);
+  });
+
   test('of the only voter gives the vote to a member that drains', async () => {
     const service = new Service();
     const [a, b] = await service.form('a', 'b');

@@ -83,7 +83,8 @@ export class DiscoveryDriver implements DiscoveryHooks {
     this.transport = new LastingTransport(runtime.transport);
     this.#startedAt = Math.floor(runtime.wall());
     this.#startedAtMs = runtime.monotonic();
-    this.isSettled = settings.skipsSettling === true;
+    // No platform stops an instance when a command is ready.
+    this.isSettled = settings.isCommand === true;
     this.#alarm = new Alarm(runtime, () => this.#wake());
     this.#log = new DiscoveryLog(setup, settings.source);
     const urlOf = (address: string): string => this.#urlOf(address);
@@ -366,6 +367,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
       wish: this.#wish,
       phase: this.#phase,
       dismisses: false,
+      isCommand: settings.isCommand === true,
       ageMs: this.#setup.runtime.monotonic() - this.#startedAtMs,
     };
   }

@@ -57,7 +57,8 @@ export function describeWait(wait: Wait, setting: Setting): string {
       if (wait.twin) {
         return describeObstacle(
           `another peer (${wait.twin.id}) answers at ${wait.twin.address}, the address in ` +
-            'advertise. Give each instance its own address there, and not that of a load balancer',
+            'advertise, or advertises it too. Give each instance its own address there, and not ' +
+            'that of a load balancer',
           hasQuorum,
         );
       }
@@ -68,7 +69,7 @@ export function describeWait(wait: Wait, setting: Setting): string {
       const which = wait.addresses ? `: ${fewOf(wait.addresses.map(named), wait.refusing)}` : '';
       return (
         `${start}: ${wait.refusing} of ${wait.listed} addresses refuse the connection${which}. ` +
-        refusingCure
+        (wait.addresses?.includes(setting.advertise ?? '') ? advertiseCure : refusingCure)
       );
     }
     case 'silent-address': {
@@ -125,6 +126,8 @@ export function warningTypeOf({ code }: Wait): WarningType | null {
 // The faults of `lockmesh doctor` and of the page give these cures, too.
 
 const natCure = 'Behind NAT or a mapped port, set advertise to the address of this instance alone';
+
+const advertiseCure = 'Check that the address in advertise leads to the port of this instance';
 
 export const listingCures: Readonly<Record<Source['kind'], string>> = {
   name:

@@ -170,7 +170,7 @@ const isReport = objectOf<SentReport>({
   mesh: orNull(objectOf<FoundedMesh>({ foundedAt: isTime, state: isState })),
   hasQuorum: isFlag,
   lastQuorum: optional(orNull(objectOf({ at: within(-Infinity, Infinity), agoMs: isAmount }))),
-  isClosing: optional(isFlag),
+  isLeaving: optional(isFlag),
   clock: isStamp,
   leaseMs: isLease,
   leads: isFlag,
@@ -185,6 +185,7 @@ const isNote = objectOf<Note & Sender>({
   wish: objectOf(wish),
   phase: oneOf('open', 'draining', 'leaving'),
   dismisses: isFlag,
+  isCommand: optional(isFlag),
   ageMs: optional(isAmount),
   settledEpoch: optional(isCount),
 });

@@ -63,6 +63,8 @@ export class Roster {
   #proposal: Choice | null = null;
   #retryAt = 0;
   #epoch = { key: '', atMs: 0 };
+  /** Since when this peer is a voter in force, without a break. */
+  #votesSinceMs = Infinity;
   #isOneZone = false;
   /** Since when too few voters of the target have a link. */
   #blockedAtMs = Infinity;
@@ -130,7 +132,10 @@ export class Roster {
     this.addresses = new Set([...this.#linked.values()].flatMap(({ note }) => note?.address ?? []));
     const key = `${mesh.state.origin} ${mesh.state.epoch}`;
     if (key !== this.#epoch.key) this.#epoch = { key, atMs: now };
-    const { target } = mesh.state;
+    const { configuration, epoch, target } = mesh.state;
+    // A founder knows all members, and a folder lists them all.
+    const sinceMs = epoch === 1 || this.#isFolder ? -Infinity : Math.min(this.#votesSinceMs, now);
+    this.#votesSinceMs = configuration.voters.includes(options.id) ? sinceMs : Infinity;
     const isThere = (id: PeerId): boolean => id === options.id || this.#linked.has(id);
     const isBlocked = target !== null && target.voters.filter(isThere).length < target.quorum;
     this.#blockedAtMs = isBlocked ? Math.min(this.#blockedAtMs, now) : Infinity;
@@ -139,7 +144,7 @@ export class Roster {
     const isVoter = hasQuorum && mesh.voters.includes(options.id);
     this.#tests.review((id) => (isVoter ? this.#offeredUrl(id) : null));
     const electorate = isVoter && target === null ? this.#electorate(own, links) : null;
-    this.#settledEpoch = electorate && isSettled(electorate) ? mesh.state.epoch : 0;
+    this.#settledEpoch = electorate && isSettled(electorate) ? epoch : 0;
     if (electorate && this.#proposal === null && this.#retryAt <= now) this.#choose(electorate);
     this.#sendNotes(own);
   }
@@ -148,8 +153,8 @@ export class Roster {
   leavesAt(own: Pick<Departure, 'endedAt' | 'hasQuorum' | 'successor'>): number {
     const { mesh, options } = this.#context;
     const linked = new Map([...this.#linked].map(([id, { note }]) => [id, note]));
-    const epochAt = this.#epoch.atMs;
-    return leavesAt({ ...own, self: options.id, state: mesh.state, epochAt, linked });
+    const times = { epochAt: this.#epoch.atMs, voteAt: this.#votesSinceMs };
+    return leavesAt({ ...own, ...times, self: options.id, state: mesh.state, linked });
   }
 
   close(): void {
@@ -172,7 +177,7 @@ export class Roster {
   }
 
   #electorate(own: Note, links: ReadonlyMap<PeerId, LinkStatus>): Electorate {
-    const { mesh, options, runtime } = this.#context;
+    const { mesh, runtime } = this.#context;
     const { configuration } = mesh.state;
     const now = runtime.monotonic();
     const voters = configuration.voters.map((id, at): Voter => {
@@ -181,11 +186,11 @@ export class Roster {
       const note = this.#voterNotes.get(id) ?? null;
       return { id, link: this.#linkOf(links.get(id), note !== null, now), note, hasMoved };
     });
-    // In a folder, a lost quorum costs only a moment.
-    const trialMs = options.discovery?.source.kind === 'folder' ? 0 : configuration.leaseMs;
     const members = [...this.#linked].flatMap(([id, { note, startedAtMs }]) => {
       if (note === null || configuration.voters.includes(id)) return [];
-      const isProven = now - startedAtMs >= trialMs;
+      // A third instance in a folder must not wait a lease to be ready.
+      const isTrusted = this.#isFolder && !note.isCommand;
+      const isProven = isTrusted || now - startedAtMs >= configuration.leaseMs;
       return { id, note, isProven, isUnreachable: this.#tests.hasFailed(id) };
     });
     return { self: own.id, configuration, voters, members };
@@ -200,6 +205,10 @@ export class Roster {
     if (wasLinked && endings.includes(link.cause?.code ?? '')) return 'gone';
     const quietMs = now - (wasLinked ? link.heardAtMs : this.#epoch.atMs);
     return quietMs >= this.#context.mesh.options.leaseMs ? 'gone' : 'down';
+  }
+
+  get #isFolder(): boolean {
+    return this.#context.options.discovery?.source.kind === 'folder';
   }
 
   #offeredUrl(id: PeerId): string | null {

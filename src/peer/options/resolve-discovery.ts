@@ -19,8 +19,8 @@ export interface ResolvedDiscovery {
   readonly zone: string;
   /** Where other peers reach this peer, if no interface has that address (rule 13.2). */
   readonly advertise?: string | undefined;
-  /** For `lockmesh run`: no platform stops an instance when it is ready (rule 13.11). */
-  readonly skipsSettling?: boolean;
+  /** Whether this is the peer of `lockmesh run`, and no instance of the service. */
+  readonly isCommand?: boolean;
   /** The mesh options for which the peer asks for the value in force (rule 13.14). */
   readonly keeps?: Readonly<Record<'allowSteal' | 'lease' | 'maxClockDrift', boolean>>;
 }

@@ -18,7 +18,7 @@ export interface Voter {
 /** A linked peer that does not vote. */
 export interface Member {
   readonly id: PeerId;
-  /** Whether it has run for a lease, or runs in a folder. */
+  /** Whether it has run for a lease, or is an instance in a folder. */
   readonly isProven: boolean;
   /** Whether its address has failed the latest test. */
   readonly isUnreachable: boolean;
@@ -64,7 +64,7 @@ export function chooseTarget(electorate: Electorate): Choice | null {
 export function isSettled(electorate: Electorate): boolean {
   const { members, voters } = electorate;
   if (!isSame(chooseVoters(electorate, 'open'), voters)) return false;
-  const spare = members.filter(({ note }) => isCandidate(note, 'open'));
+  const spare = members.filter((it) => isCandidate(it.note, 'open') && !isBrief(it));
   const isComplete = voters.length >= manyVoters || voters.length + spare.length < manyVoters;
   return isComplete && voters.every(({ link, note }) => link === 'up' && note?.phase === 'open');
 }
@@ -80,7 +80,8 @@ function chooseVoters({ members, voters }: Electorate, phase: Note['phase']): re
   const spare = members.filter((it) => isCandidate(it.note, phase) && !it.isUnreachable);
   // Two instances of a release that crashes early must not be a quorum.
   const mayBeMany = phase === 'open' && (voters.length > 1 || spare.some((it) => it.isProven));
-  const size = mayBeMany && staying.length + spare.length >= manyVoters ? manyVoters : 1;
+  const lasting = spare.filter((it) => !isBrief(it));
+  const size = mayBeMany && staying.length + lasting.length >= manyVoters ? manyVoters : 1;
   const linked = staying.filter(({ link }) => link === 'up').sort(byNote);
   const chosen: Chosen[] = size === 1 ? linked.slice(0, 1) : staying;
   const rank = (it: Member): number => 2 * Number(!it.isProven) + Number(sharesZone(it, chosen));
@@ -119,6 +120,11 @@ function isSame(chosen: readonly Chosen[], voters: readonly Voter[]): boolean {
 function sharesZone(peer: Chosen, others: readonly Chosen[]): boolean {
   const zone = peer.note?.zone;
   return zone !== undefined && others.some((it) => it !== peer && it.note?.zone === zone);
+}
+
+/** Most commands end within seconds, and some are killed. So the mesh does not grow for them. */
+function isBrief({ isProven, note }: Member): boolean {
+  return note.isCommand === true && !isProven;
 }
 
 function isCandidate(note: Note, phase: Note['phase']): boolean {

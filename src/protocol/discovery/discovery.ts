@@ -114,7 +114,7 @@ export class Discovery {
   get successor(): Successor {
     const unlinked = this.#others.filter((it) => !this.#isLinked(it) && !this.#isVacant(it));
     const asked = unlinked.filter(({ result }) => (result?.serial ?? 0) > this.#leavingSerial);
-    if (asked.some(({ report }) => report !== null && !report.isClosing)) return 'answers';
+    if (asked.some(({ report }) => report !== null && !report.isLeaving)) return 'answers';
     const hasList = this.#lookUps.endedSerial > this.#leavingSerial;
     return hasList && asked.length === unlinked.length ? 'none' : 'unknown';
   }
@@ -128,7 +128,7 @@ export class Discovery {
     return {
       ...{ id, startedAt, address: this.address, mesh, hasQuorum },
       lastQuorum: at === null ? null : { at, agoMs: own.now - at },
-      isClosing: own.phase !== 'open',
+      isLeaving: own.phase === 'leaving',
       // A peer that never had a quorum or a vote knows no token.
       clock: meshLeaseMs > 0 ? own.clock : noStamp,
       leaseMs: Math.max(leaseMs, meshLeaseMs),
@@ -291,11 +291,11 @@ export class Discovery {
     const silence = this.#founding.watch(survey);
     if (silence !== null) this.#restartWait();
     const address = this.#listedAddress;
-    const twin = this.#twin && now - this.#twin.heardAt <= freshMs ? this.#twin.wait : null;
+    const doubt = this.#doubtOfAdvertise(contacts);
     // Other founders must be able to find this mesh (rule 13.4).
-    if (address === undefined || twin !== null || !this.#lookUps.allowsFounding(now)) {
+    if (address === undefined || doubt !== null || !this.#lookUps.allowsFounding(now)) {
       this.#founding.withdraw();
-      return twin ?? this.#whyUnlisted();
+      return doubt ?? this.#whyUnlisted();
     }
     this.#leads = true;
     if (silence !== null) return silence;
@@ -319,6 +319,16 @@ export class Discovery {
       default:
         return unreachable(progress);
     }
+  }
+
+  /** Instances that share one address would each take a list with only that for complete. */
+  #doubtOfAdvertise(contacts: readonly Contact[]): Wait | null {
+    if (this.#twin && this.#own.now - this.#twin.heardAt <= freshMs) return this.#twin.wait;
+    const [own] = this.#advertised;
+    // Some routers refuse only the dials of a host to itself. So this refusal can be outnumbered.
+    if (own?.result?.kind !== 'refuses' || contacts.some(({ report }) => report)) return null;
+    const listed = contacts.length + 1;
+    return { code: 'refusing-addresses', refusing: 1, listed, addresses: [own.address] };
   }
 
   #whyUnlisted(): Wait {
@@ -410,7 +420,7 @@ export class Discovery {
     return this.contacts.all.filter(({ address }) => !this.#own.addresses.includes(address));
   }
 
-  /** Only the answer of another peer counts there: many networks let no host dial itself. */
+  /** Silence does not count there, because many networks let no host dial itself. */
   get #advertised(): readonly Contact[] {
     const { advertise } = this.#options;
     return advertise && this.#listedAddress ? [this.contacts.get(advertise)] : [];

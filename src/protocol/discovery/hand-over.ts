@@ -18,6 +18,8 @@ export interface Departure {
   readonly endedAt: number;
   /** When this peer adopted the epoch of `state`. */
   readonly epochAt: number;
+  /** When this peer got its vote; -Infinity if no member can be unknown to it. */
+  readonly voteAt: number;
 }
 
 /** How long a peer waits if the mesh can go on without it. */
@@ -31,7 +33,7 @@ const changesMax = 2;
 
 /** @returns when the peer leaves unless something happens; a time in the past for at once */
 export function leavesAt(departure: Departure): number {
-  const { endedAt, epochAt, hasQuorum, linked, self, state, successor } = departure;
+  const { endedAt, epochAt, hasQuorum, linked, self, state, successor, voteAt } = departure;
   if (!hasQuorum) return endedAt;
   const voters = votersIn(state);
   const until = (ms: number): number =>
@@ -50,8 +52,7 @@ export function leavesAt(departure: Departure): number {
     if (successor === 'unknown') return until(Math.min(searchMs, changeMs));
     // The members dial a voter only when they hear of it, so a new voter cannot know them yet.
     if (state.target !== null) return until(graceMs);
-    // A founder that has never shared its vote knows all members.
-    return state.epoch === 1 ? endedAt : Math.min(epochAt + graceMs, until(graceMs));
+    return Math.min(Math.max(endedAt, voteAt + graceMs), until(graceMs));
   }
   const stays = (voter: PeerId): boolean => linked.get(voter)?.phase === 'open';
   const goesOn = ({ quorum, voters }: Configuration): boolean =>

@@ -22,8 +22,10 @@ export interface Note extends Instance {
   readonly phase: 'open' | 'draining' | 'leaving';
   /** Whether the sender knows that the receiver leaves, and has no vote for it (rule 13.12). */
   readonly dismisses: boolean;
-  /** For how long the sender has run. Older peers omit this field and the next. */
+  /** For how long the sender has run. Older peers omit the optional fields. */
   readonly ageMs?: number | undefined;
+  /** Whether the sender is `lockmesh run`. */
+  readonly isCommand?: boolean | undefined;
   /** The epoch that a voter finds settled, with the receiver counted; else 0 (rule 13.11). */
   readonly settledEpoch?: number | undefined;
 }
@@ -47,7 +49,7 @@ export interface Report extends Instance {
   readonly hasQuorum: boolean;
   /** `null` if it never had one. Older peers omit this field and the next. */
   readonly lastQuorum?: LastQuorum | null | undefined;
-  readonly isClosing?: boolean | undefined;
+  readonly isLeaving?: boolean | undefined;
   /** At least every token that this peer knows (rule 13.7). */
   readonly clock: Stamp;
   /** The longest lease of its options and of its last mesh. */

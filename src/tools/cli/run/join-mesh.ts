@@ -17,7 +17,7 @@ export async function joinMesh(options: PeerOptions): Promise<Peer> {
     lease: options.lease === undefined,
     maxClockDrift: options.maxClockDrift === undefined,
   };
-  const resolved = { ...given, discovery: { ...given.discovery, keeps, skipsSettling: true } };
+  const resolved = { ...given, discovery: { ...given.discovery, keeps, isCommand: true } };
   const { source } = given.discovery;
   const { discovery: all, transport } = await openDiscovery(source, resolved);
   const discovery = source.kind === 'folder' ? all : offerOnlyListed(all);

@@ -27,5 +27,8 @@ export function rejectionOf({ discovery, id, state }: PeerStatus): Rejection | n
 
 /** A silent instance may only be busy. Other calls do not count: they may have the same mistake. */
 function mayAccept({ detail, result }: AddressStatus): boolean {
-  return result === 'silent' || (result === 'answers' && !detail?.startsWith(idPrefix));
+  if (result !== 'answers') return result === 'silent';
+  // For an address that answers, this field is no sentence.
+  const id = detail ?? '';
+  return !id.startsWith(idPrefix);
 }
