@@ -133,4 +133,12 @@ A founder trusts an older peer, which does not report its last quorum.
 - ? guess : lastQuorum
 + ? null : lastQuorum`),
   },
+  {
+    wrong: /d founds/,
+    ...parseBug(`dead-advertise-founds: check own-address, rules 13.2
+A peer founds although its advertised address refuses, so no other instance can find its mesh.
+@ src/protocol/discovery/discovery.ts
+- own?.result?.kind !== 'refuses'
++ own?.result?.kind !== 'silent'`),
+  },
 ];
