@@ -131,7 +131,10 @@ export class Operator {
       await this.replace(node, release);
       await this.run.pass(0, random.pick([0, 0.05, 0.8]));
     }
-    if (needsRemoved || keepsRemoved || random.chance(0.5)) {
+    // A mesh can stay in joint until each voter of the target runs (rule 16.4).
+    const targets = voters.flatMap((node) => stateOf(node)?.target?.voters ?? []);
+    const isNeeded = leaving.some(({ id }) => targets.some((voter) => voter === id));
+    if (needsRemoved || keepsRemoved || random.chance(0.5) || isNeeded) {
       await this.#poll(() => (isGivenUp() ? '' : this.#lateVoters(release)));
     }
     for (const node of keepsRemoved || isGivenUp() ? [] : leaving) await this.remove(node);
