@@ -133,6 +133,7 @@ export const listingCures: Readonly<Record<Source['kind'], string>> = {
   name:
     'Use a name that lists every instance, and no load balancer: in Kubernetes, a headless ' +
     `Service with publishNotReadyAddresses. Check listen.host. ${natCure}`,
+  kubernetes: 'Check that the selector matches this pod, and that the pod declares the port',
   function: `List every instance at its own address, with its listen.port. ${natCure}`,
   folder: 'Check that this process can write to the folder',
 };

@@ -8,7 +8,14 @@ import { parseAddress } from './ip-addresses.ts';
 import { describeValue, numberOf, type RawOptions, refuse } from './option-checks.ts';
 import { listenOf, type ResolvedListen } from './resolve-access.ts';
 
+export interface KubernetesSource {
+  readonly kind: 'kubernetes';
+  readonly selector: string;
+  readonly port: number;
+}
+
 export type Source =
+  | KubernetesSource
   | { readonly kind: 'name'; readonly name: string; readonly port: number }
   | { readonly kind: 'folder'; readonly path: string }
   | { readonly kind: 'function'; readonly list: ListAddresses };
@@ -31,11 +38,17 @@ export interface Identity {
   readonly zone: string;
 }
 
-/** CoreDNS and NodeLocal DNS may cache for as long, so the lease is the only margin. */
-const defaultDelayMs = 30_000;
-
 /** A running peer restores its deleted socket file within this time (rule 13.13). */
 const folderDelayMs = 250;
+
+const defaultDelaysMs: Readonly<Record<Source['kind'], number>> = {
+  // CoreDNS and NodeLocal DNS may cache for as long, so the lease is the only margin.
+  name: 30_000,
+  function: 30_000,
+  // No cache hides a pod, and only a listed peer votes.
+  kubernetes: 2_000,
+  folder: folderDelayMs,
+};
 
 /** Why `discover` excludes each of these options. */
 const excluded = {
@@ -56,7 +69,7 @@ export function discoveryOf(raw: RawOptions, zone: string): ResolvedDiscovery {
     refuse(name, `left out if discover is set, because ${why}`, describeValue(raw[name]));
   }
   if (raw.members === false) refuse('members', 'true or left out if discover is set', 'false');
-  const delay = raw.discoveryDelay ?? (source.kind === 'folder' ? folderDelayMs : defaultDelayMs);
+  const delay = raw.discoveryDelay ?? defaultDelaysMs[source.kind];
   const delayMs = Math.ceil(numberOf('discoveryDelay', delay, { min: 0, max: 3_600_000 }));
   return {
     source,
@@ -88,11 +101,13 @@ export function describeAddress(value: unknown): string {
   return typeof value === 'string' && /:\/\/|@/.test(value) ? 'a url' : describeValue(value);
 }
 
-/** @throws {ConfigError} unless the value is a DNS name with a port, a folder or a function */
+/** @throws {ConfigError} unless the value names pods, a DNS name, a folder or a function */
 export function sourceOf(value: unknown): Source {
   if (isFunction(value)) return { kind: 'function', list: value };
   const text = typeof value === 'string' ? value : '';
   if (/^(\/|\\\\|[a-z]:[\\/])/i.test(text)) return { kind: 'folder', path: folderOf(text) };
+  // `kubernetes:7400` is a DNS name with its port.
+  if (/^kubernetes:(?!\d+$)/i.test(text)) return podsOf(text);
   const [, name = '', digits] = /^([\w-][\w.-]{0,252}):(\d{1,5})$/.exec(text) ?? [];
   const port = Number(digits);
   if (isIP(name) !== 0) {
@@ -104,6 +119,15 @@ export function sourceOf(value: unknown): Source {
     'a DNS name with a port, such as billing-peers:7400, the absolute path of a folder, such as ' +
     '/run/billing/locks, or a function that lists addresses';
   return refuse('discover', wanted, describeValue(value));
+}
+
+/** The API server checks the grammar of the selector. An empty selector would match all pods. */
+function podsOf(text: string): KubernetesSource {
+  const [, terms = '', digits] = /^kubernetes:([\w ./=!,()<>-]{1,900}):(\d{1,5})$/.exec(text) ?? [];
+  const [selector, port] = [terms.trim(), Number(digits)];
+  if (selector !== '' && port >= 1 && port <= 65_535) return { kind: 'kubernetes', selector, port };
+  const wanted = 'a label selector and a port, in the form kubernetes:app=billing:7400';
+  return refuse('discover', wanted, describeValue(text));
 }
 
 /** Each of these slips names another folder than was meant, and so gives a second mesh. */
@@ -127,6 +151,7 @@ function isFunction(value: unknown): value is ListAddresses {
 /** For messages, and for `status()`. */
 export function describeSource(source: Source): string {
   if (source.kind === 'function') return 'the discover function';
+  if (source.kind === 'kubernetes') return `kubernetes:${source.selector}:${source.port}`;
   return source.kind === 'name' ? `${source.name}:${source.port}` : source.path;
 }
 
@@ -143,7 +168,7 @@ export function listenFor(source: Source, raw: RawOptions): ResolvedListen | nul
     }
     return null;
   }
-  const listen = listenOf(raw.listen) ?? (source.kind === 'name' ? { port: source.port } : null);
+  const listen = listenOf(raw.listen) ?? ('port' in source ? { port: source.port } : null);
   if (listen === null) {
     return refuse('listen', 'set if discover is a function, as in { port: 7400 }', 'none');
   }

@@ -43,6 +43,7 @@ export function openSource(
     ...(address?.host === 'localhost' && { listen: { ...address, host: '127.0.0.1' } }),
     ...(source.kind === 'name' && { servername: source.name.replace(/\.$/, '') }),
   });
+  if (source.kind === 'kubernetes') throw new Error('Cannot list pods yet');
   const own = new OwnAddresses(address?.host, advertise);
   const ask = () =>
     source.kind === 'name' ? listName(source) : nextTurn().then(() => callList(source.list));

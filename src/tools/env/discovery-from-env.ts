@@ -42,7 +42,7 @@ export function discoveryFromEnv(env: Environment, options: RawOptions): RawOpti
   refuseConflicts(env, options, excluded);
   if (source.kind === 'folder') refuseConflicts(env, options, excludedByFolder);
   const { listen } = options;
-  if (source.kind !== 'name' || !isRecord(listen) || listen.server !== undefined) return {};
+  if (!('port' in source) || !isRecord(listen) || listen.server !== undefined) return {};
   return { listen: { ...listen, port: listen.port ?? source.port } };
 }
 
