@@ -29,7 +29,7 @@ import {
   type TimeMs,
   timeMs,
 } from './model/ids.ts';
-import type { FrameArrived, Input, Time } from './model/input.ts';
+import type { Carry, FrameArrived, Input, Time } from './model/input.ts';
 import { type LeaseClock, leaseNow, startLeaseClock, stepLeaseClock } from './model/lease-clock.ts';
 import { ListeningClock } from './model/listening-clock.ts';
 import { isRecordMessage, type Message } from './model/message.ts';
@@ -255,6 +255,16 @@ export class Node {
     return this.#changes.kept;
   }
 
+  /** @internal The first input for the next node, as of the latest step (rule 13.17). */
+  get carry(): Carry {
+    return { type: 'carry', locks: this.#coordinator.heldLocks(), serial: this.#records.serial };
+  }
+
+  /** @internal Whether this voter keeps a round of that peer. */
+  hasEntriesOf(peer: PeerId): boolean {
+    return this.#voter.sessions.withEntries().some((sender) => sender.peer === peer);
+  }
+
   /** How many things the node keeps. */
   get sizes(): NodeSizes {
     const { claims, leaders, rounds } = this.#coordinator;
@@ -302,6 +312,11 @@ export class Node {
         return this.#changes.propose(input.configuration);
       case 'link-down':
         return this.#links.remove(input.peer);
+      case 'peer-ended':
+        return this.#voter.endSessions(input.peer, this.#at.now);
+      case 'carry':
+        this.#records.serial = input.serial;
+        return this.#coordinator.claims.carry(input.locks);
       case 'options-differ':
         return this.#roles.onOptionsDiffer(input);
       case 'persisted':

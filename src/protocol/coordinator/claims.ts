@@ -7,7 +7,7 @@ import { Deadlines } from '../collections/deadlines.ts';
 import { Table } from '../collections/table.ts';
 import { assert } from '../model/assert.ts';
 import { type ClaimId, later, type RoundNumber, type TimeMs, timeMs } from '../model/ids.ts';
-import type { Acquire } from '../model/input.ts';
+import type { Acquire, CarriedLock } from '../model/input.ts';
 import type { Now } from '../model/now.ts';
 import type { Failure, Lost, WaitReport } from '../model/output.ts';
 import { isExclusive } from '../model/resources.ts';
@@ -137,6 +137,22 @@ export class Claims {
     const claim = this.#create(request, this.#rounds.reserveNumber());
     this.#startTimers(claim);
     this.admit(claim, cached?.round?.span);
+  }
+
+  /** Holds the locks of the last core again, with their tokens. None is cached (rule 13.17). */
+  carry(locks: readonly CarriedLock[]): void {
+    const { at, options } = this.#context;
+    assert(options.discovery?.isFounder === true && this.size === 0, 'a new founder carries locks');
+    const fixed = { type: 'acquire', patience: 'wait', timeoutMs: Infinity, lingerMs: 0 } as const;
+    for (const { isWatched, maxHoldUntil, token, ...lock } of locks) {
+      const maxHoldMs = Math.max(0, maxHoldUntil - at.now);
+      const claim = this.#create({ ...fixed, ...lock, maxHoldMs }, this.#rounds.reserveNumber());
+      this.#queues.add(claim);
+      claim.round = this.#rounds.carry(claim, token);
+      claim.state = 'held';
+      this.#queues.rank(claim);
+      if (isWatched) this.watchContended(lock.claim);
+    }
   }
 
   #create(request: Acquire, number: RoundNumber): Claim {

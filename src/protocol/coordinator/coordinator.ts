@@ -9,8 +9,15 @@
 
 import { unreachable } from '../model/assert.ts';
 import { noStamp } from '../model/clock.ts';
-import { type ClaimId, type PeerId, type RoundNumber, roundId, type Stamp } from '../model/ids.ts';
-import type { Call, LinkUp } from '../model/input.ts';
+import {
+  type ClaimId,
+  later,
+  type PeerId,
+  type RoundNumber,
+  roundId,
+  type Stamp,
+} from '../model/ids.ts';
+import type { Call, CarriedLock, LinkUp } from '../model/input.ts';
 import type { Abort, Chase, Release, Resource, VoterMessage } from '../model/message.ts';
 import type { Now } from '../model/now.ts';
 import { type Claim, isWaiting, roundOf } from './claim.ts';
@@ -307,6 +314,21 @@ export class Coordinator {
         resources,
         state: state === 'held' ? state : 'waiting',
         token,
+      };
+    });
+  }
+
+  heldLocks(): CarriedLock[] {
+    const { lease, now } = this.#context.at;
+    return this.claims.all().flatMap(({ contended, request, resources, round, state }) => {
+      if (state !== 'held' || round?.phase.state !== 'committed') return [];
+      return {
+        claim: request.claim,
+        resources,
+        token: grantedToken(round),
+        value: request.value,
+        maxHoldUntil: later(now, round.phase.maxHoldUntil - lease),
+        isWatched: contended === 'watched',
       };
     });
   }

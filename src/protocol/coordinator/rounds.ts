@@ -99,18 +99,38 @@ export class Rounds {
 
   /** Rule 5.1. A batch, and a lock that may be cached, get several tokens (rules 5.9, 8.1). */
   begin(claim: Claim, usedSpan: number): Round {
-    const { request, number, lingerMs } = claim;
+    const { number, lingerMs } = claim;
     const { at, clock } = this.#context;
-    const voters = this.#context.voters.groupsOf(request.resources);
     const span = lingerMs > 0 || claim.batchUntil > at.now ? spanAfter(usedSpan, this.#context) : 1;
     const isNext = span === 1 && mayTakeNextStamp(claim, this.#tickets, this.#context);
     const ticket = isNext ? clock.tick(at.wall) : clock.takeTicket(at.wall, this.#tickets);
+    const round = this.#create(claim, ticket, span);
+    this.unanswered.add(number);
+    this.prepare(round);
+    return round;
+  }
+
+  /** Begins a round that is committed already. Its votes make it valid (rule 13.17). */
+  carry(claim: Claim, token: Stamp): Round {
+    const round = this.#create(claim, token, 1);
+    round.given = 1;
+    round.phase = this.#committed(round);
+    if (round.maxHoldMs !== Infinity) this.#maxHolds.add(round.phase.maxHoldUntil, round);
+    this.prepare(round);
+    return round;
+  }
+
+  #committed({ maxHoldMs }: Round): Extract<Phase, { state: 'committed' }> {
+    return { state: 'committed', maxHoldUntil: later(this.#context.at.lease, maxHoldMs) };
+  }
+
+  #create({ lingerMs, number, request }: Claim, ticket: Stamp, span: number): Round {
     const round: Round = {
       number,
       claim: request.claim,
       phase: undecided,
       resources: request.resources,
-      voters,
+      voters: this.#context.voters.groupsOf(request.resources),
       patience: request.patience,
       maxHoldMs: request.maxHoldMs,
       value: request.value,
@@ -124,10 +144,8 @@ export class Rounds {
       replies: new Array(this.#context.voters.slots.length),
       watchers: none,
     };
-    clock.merge(round.token);
+    this.#context.clock.merge(round.token);
     this.#byNumber.set(number, round);
-    this.unanswered.add(number);
-    this.prepare(round);
     return round;
   }
 
@@ -150,10 +168,7 @@ export class Rounds {
 
   /** Announces a grant to all voters, because each further vote helps to keep the lock. */
   commit(round: Round): void {
-    round.phase = {
-      state: 'committed',
-      maxHoldUntil: later(this.#context.at.lease, round.maxHoldMs),
-    };
+    round.phase = this.#committed(round);
     this.unanswered.delete(round.number);
     this.#scheduleLoss(round);
     const commit: Message = { type: 'commit', round: round.number, token: round.token };

@@ -102,6 +102,22 @@ export interface InheritRecords {
 
 export type RecordCall = ReadRecord | WriteRecord | InheritRecords;
 
+/** The first input of a founder: the locks that the last node of its process held (rule 13.17). */
+export interface Carry {
+  readonly type: 'carry';
+  readonly locks: readonly CarriedLock[];
+  /** At least the serial of each record that the last node wrote (rule 14.1). */
+  readonly serial: number;
+}
+
+export interface CarriedLock extends Pick<Acquire, 'claim' | 'resources' | 'value'> {
+  readonly token: Stamp;
+  /** By the monotonic clock; Infinity for no limit. */
+  readonly maxHoldUntil: TimeMs;
+  /** Whether the holder still waits for the output `wanted`. */
+  readonly isWatched: boolean;
+}
+
 /**
  * Asks the mesh to change to this configuration. The node answers once, with `proposed`. Each
  * process of such a mesh needs an id that no earlier process had (section 12).
@@ -124,6 +140,12 @@ export interface LinkUp {
 /** A link has closed. Its frames in transit are lost. */
 export interface LinkDown {
   readonly type: 'link-down';
+  readonly peer: PeerId;
+}
+
+/** A process has provably ended. This voter frees its locks at the next `wake` (rule 13.16). */
+export interface PeerEnded {
+  readonly type: 'peer-ended';
   readonly peer: PeerId;
 }
 
@@ -193,6 +215,8 @@ export type Input =
   | Propose
   | LinkUp
   | LinkDown
+  | PeerEnded
+  | Carry
   | OptionsDiffer
   | FrameArrived
   | Flush

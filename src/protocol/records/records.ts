@@ -56,6 +56,15 @@ export class Records {
     return this.isInUse ? (this.#restoration?.dueAt ?? Infinity) : Infinity;
   }
 
+  /** A carried lock keeps its token, so only the serial puts its writes in order (rule 13.17). */
+  get serial(): number {
+    return this.#requests.lastNumber;
+  }
+
+  set serial(last: number) {
+    this.#requests.lastNumber = last;
+  }
+
   get hasOldPeer(): boolean {
     return this.#parts.oldPeers.isAny;
   }

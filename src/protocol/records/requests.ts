@@ -49,12 +49,13 @@ export interface RequestsSnapshot {
 }
 
 export class Requests {
+  /** A write takes the number of its request as its serial. */
+  lastNumber = 0;
   readonly #parts: RecordParts;
   readonly #byClaim = new Table<ClaimId, Request>();
   readonly #byNumber = new Table<number, Request>();
   /** The requests with an answer that is too old. The next echo may let it count (rule 14.4). */
   readonly #stalled = new Set<Request>();
-  #lastNumber = 0;
 
   constructor(parts: RecordParts) {
     this.#parts = parts;
@@ -129,13 +130,13 @@ export class Requests {
 
   #write(request: Request, content: Omit<DatedRecord, keyof RecordVersion>): void {
     request.phase = 'write';
-    request.record = { ...content, token: request.token, serial: this.#lastNumber + 1 };
+    request.record = { ...content, token: request.token, serial: this.lastNumber + 1 };
     this.#start(request);
   }
 
   #start(request: Request): void {
     this.#byNumber.delete(request.number);
-    request.number = ++this.#lastNumber;
+    request.number = ++this.lastNumber;
     request.answers = [];
     this.#byNumber.set(request.number, request);
     for (const voter of this.#parts.context.voters.votersOf(request.name))
@@ -212,11 +213,11 @@ export class Requests {
     const open = [...this.#byClaim.values()].map(({ record, ...request }) => {
       return { ...request, record: record && aged(record, now) };
     });
-    return { lastNumber: this.#lastNumber, open };
+    return { lastNumber: this.lastNumber, open };
   }
 
   restore({ lastNumber, open }: RequestsSnapshot): void {
-    this.#lastNumber = lastNumber;
+    this.lastNumber = lastNumber;
     for (const { record, ...saved } of open) {
       const request = { ...saved, record: record && dated(record, this.#parts.context.at.now) };
       this.#byClaim.set(request.claim, request);

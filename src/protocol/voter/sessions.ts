@@ -109,6 +109,10 @@ export class Sessions {
     if (session !== undefined) this.#renew(session, now);
   }
 
+  expireAt(peer: PeerId, at: TimeMs): void {
+    for (const session of this.#sessions.get(peer) ?? []) session.expiresAt = at;
+  }
+
   #renew(session: Session, heardAt: TimeMs): void {
     if (session.expiresAt === Infinity) return;
     session.leaseMs = Math.max(this.#leaseMs, session.expiresAt - heardAt);

@@ -12,7 +12,14 @@
 
 import { assert } from '../model/assert.ts';
 import { greater, noStamp } from '../model/clock.ts';
-import { later, type SessionNumber, type Stamp, type TimeMs, timeMs } from '../model/ids.ts';
+import {
+  later,
+  type PeerId,
+  type SessionNumber,
+  type Stamp,
+  type TimeMs,
+  timeMs,
+} from '../model/ids.ts';
 import { leadSlackMs } from '../model/lease-clock.ts';
 import type {
   Abort,
@@ -125,6 +132,12 @@ export class Voter {
   openSession(from: Linked, expiresAt: TimeMs): SessionNumber {
     this.#expireBy(expiresAt);
     return this.sessions.open(from, expiresAt);
+  }
+
+  /** An ended process holds no lock, so its sessions need not last their lease (rule 13.16). */
+  endSessions(peer: PeerId, now: TimeMs): void {
+    this.sessions.expireAt(peer, now);
+    this.#expireBy(now);
   }
 
   /** Ends the expired sessions and holds. Returns the peers of those sessions (rules 4.6, 6.3). */
