@@ -73,6 +73,7 @@ import { CurrentMesh } from './options/current-mesh.ts';
 import type { ResolvedOptions } from './options/resolve-options.ts';
 import { peerMethods, peerParts } from './peer-parts.ts';
 import { bindMethods } from './runtime/bind-methods.ts';
+import type { Exit } from './runtime/process-exit.ts';
 import type { Runtime } from './runtime/runtime.ts';
 import { isForServersOnly } from './sockets/secure-options.ts';
 
@@ -211,7 +212,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     peer.#leaveLonePeers = runtime.lonePeers?.join(options.mesh.name, (other) => {
       peer.#warner.warn(lonePeersWarning(other));
     });
-    peer.#stopExitHook = runtime.atExit?.((hasWorkEnded) => peer.#onExit(hasWorkEnded));
+    peer.#stopExitHook = runtime.atExit?.((exit) => peer.#onExit(exit));
     // The caller gets the peer within this turn, and can listen from then on.
     runtime.endOfTurn(() => peer.#emitter.open());
     return peer;
@@ -352,20 +353,21 @@ export class MeshPeer extends CheckedEmitter implements Peer {
       onClaimOutput: (output) => this.#manager.onOutput(output),
       onMeshOutput: (output) => this.#onMeshOutput(output),
       onTurnEnding: () => this.#manager.onTurnEnding(),
-      onRestarting: () => {
-        this.#manager.loseAll('restarted');
-        this.#elections.onRestarting();
+      onRestarting: (keepsLocks) => {
+        if (!keepsLocks) this.#manager.loseAll('restarted');
+        this.#elections.onRestarting(keepsLocks);
         this.#proposals.reject(new ChangeError('restarted'));
         this.#onQuorum(false);
         this.#setReady({ records: true });
       },
       // A listener may make a call, which the next of these lines would give to the core again.
-      onRestarted: () =>
+      onRestarted: (legacy) =>
         this.#emitter.defer(() => {
           // Discovery may have made a member of a voter that was in recovery.
           if (!this.#mesh.voters.includes(this.#options.id)) this.#setReady({ ownVote: true });
           this.#changes.onRestarted();
-          this.#manager.onRestarted();
+          this.#manager.onRestarted(legacy);
+          this.#jobs.onRestarted();
           this.#queries.onRestarted();
           this.#elections.onRestarted();
         }),
@@ -477,9 +479,10 @@ export class MeshPeer extends CheckedEmitter implements Peer {
   }
 
   /** No turn follows, so only what a socket takes at once reaches the other peers. */
-  #onExit(hasWorkEnded: boolean): void {
+  #onExit({ isCrashing, isLast, isQuiet }: Exit): void {
+    if (isCrashing) return;
     this.#life.state = 'closing';
-    this.#manager.onExit(hasWorkEnded);
+    this.#manager.onExit(isLast && isQuiet);
     this.#core.driver.retire();
   }
 

@@ -105,8 +105,8 @@ export class DiscoveryDriver implements DiscoveryHooks {
     });
     const { advertise, delayMs, source } = settings;
     const own = { id: options.id, startedAt: this.#startedAt, leaseMs: options.mesh.leaseMs };
-    const isExact = source.kind === 'folder';
-    this.#discovery = new Discovery({ ...own, advertise, delayMs, isExact }, this.#startedAtMs);
+    const kind = { isExact: source.kind === 'folder', isKubernetes: source.kind === 'kubernetes' };
+    this.#discovery = new Discovery({ ...own, ...kind, advertise, delayMs }, this.#startedAtMs);
   }
 
   /** @throws {ConfigError} if the peer cannot listen, unless its port is in use */
@@ -232,9 +232,10 @@ export class DiscoveryDriver implements DiscoveryHooks {
 
   #tell(input: DiscoveryInput): void {
     this.#guard(() => {
+      const { address } = this.#discovery;
       this.#step(input);
       this.#alarm.set(this.#discovery.wakeAt);
-      if (this.#phase === 'leaving') this.onNews();
+      if (this.#phase === 'leaving' || address !== this.#discovery.address) this.onNews();
     });
   }
 
@@ -257,12 +258,14 @@ export class DiscoveryDriver implements DiscoveryHooks {
   }
 
   #doChores(): void {
-    const { runtime, source } = this.#setup;
+    const { mesh, runtime, source } = this.#setup;
     const { url } = this.transport;
     const now = runtime.monotonic();
     if (now < this.#choresAt && (this.#addresses.length > 0 || url === null)) return;
     this.#choresAt = now + choresMs;
     this.#questions.closeUnused();
+    // After a lease, no voter needs the proof of an end (rule 13.16).
+    source.removeRefusing?.(mesh.options.leaseMs);
     const isMember = this.#hasQuorum && !this.#isVoter;
     if (url === null) this.#retryPort();
     else if (!isMember || this.#addresses.length === 0) this.#addresses = source.addressesOf(url);
@@ -304,6 +307,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
         return this.#moveTo(output.mesh, output.clock);
       case 'found':
         this.#log.onFound();
+        source.removeRefusing?.(0);
         return this.#moveTo(this.#newMesh(output.address), output.clock, output.survivors);
       case 'two-meshes':
         return this.#log.onTwoMeshes(output.since);
@@ -357,7 +361,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
   }
 
   #note(): Note & Sender {
-    const { options, settings } = this.#setup;
+    const { options, settings, source } = this.#setup;
     const own = { id: options.id, startedAt: this.#startedAt, address: this.#discovery.address };
     const { zone } = settings;
     return {
@@ -368,14 +372,19 @@ export class DiscoveryDriver implements DiscoveryHooks {
       phase: this.#phase,
       dismisses: false,
       isCommand: settings.isCommand === true,
+      // The command of `lockmesh run` may outlast its peer (rule 13.16).
+      ...(source.showsOwnEnd && !settings.isCommand && { takeoverMs: settings.delayMs }),
       ageMs: this.#setup.runtime.monotonic() - this.#startedAtMs,
     };
   }
 
   #sender(): Sender {
-    const { options, settings } = this.#setup;
+    const { options, settings, source } = this.#setup;
+    const service = serviceOf(options.mesh.name, settings.source, source.namespace);
+    // From the port, a voter would make an address for a pod that is not listed (rule 13.18).
+    if (settings.source.kind === 'kubernetes') return { ...service, port: null };
     const [, port] = /:(\d+)$/.exec(this.#addresses[0] ?? '') ?? [];
-    return { ...serviceOf(options.mesh.name, settings.source), port: port ? Number(port) : null };
+    return { ...service, port: port ? Number(port) : null };
   }
 
   #urlOf(address: string): string {

@@ -187,5 +187,6 @@ const isNote = objectOf<Note & Sender>({
   dismisses: isFlag,
   isCommand: optional(isFlag),
   ageMs: optional(isAmount),
+  takeoverMs: optional(within(0, 3.6e6)),
   settledEpoch: optional(isCount),
 });

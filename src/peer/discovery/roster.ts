@@ -21,9 +21,10 @@ import { ChangeError, type Proposals } from '../driver/proposals.ts';
 import { messageOf } from '../options/option-checks.ts';
 import { AddressTests } from './address-tests.ts';
 import { encodeMessage, parseNote, type Sender } from './messages.ts';
+import { Takeovers } from './takeovers.ts';
 
 export interface RosterHost {
-  core(): { readonly driver: Pick<Driver, 'linkStatus' | 'parts'> };
+  core(): { readonly driver: Pick<Driver, 'linkStatus' | 'parts' | 'tell'> };
   proposals(): Proposals;
   note(): Note & Sender;
   urlOf(address: string): string;
@@ -43,6 +44,9 @@ interface Linked {
 /** From a failed proposal to the next one. */
 const retryMs = 100;
 
+/** From the listing of a peer to its next look-up. */
+const listingMs = 1_000;
+
 /** The address refuses, another process has it, or the voter has resigned. */
 const endings: readonly string[] = ['connection-refused', 'wrong-peer', 'mesh'];
 
@@ -58,6 +62,7 @@ export class Roster {
   /** The last notes of the voters, which outlast their links. */
   #voterNotes = new Map<PeerId, Note | null>();
   readonly #tests: AddressTests;
+  readonly #takeovers: Takeovers;
   /** The epoch that this voter finds settled; else 0. */
   #settledEpoch = 0;
   #proposal: Choice | null = null;
@@ -73,6 +78,7 @@ export class Roster {
     this.#context = context;
     this.#host = host;
     this.#tests = new AddressTests(context, () => host.onNews());
+    this.#takeovers = new Takeovers(context.runtime, () => host.core().driver);
   }
 
   /** The ids of the linked peers, by address. */
@@ -102,6 +108,7 @@ export class Roster {
   onLinkUp(peer: PeerId): void {
     const startedAtMs = this.#context.runtime.monotonic();
     this.#linked.set(peer, { startedAtMs, note: null, sent: '' });
+    this.#takeovers.forget(peer);
   }
 
   /** @returns whether the note is valid */
@@ -126,8 +133,11 @@ export class Roster {
     );
     const noteOf = (id: PeerId) => this.#linked.get(id)?.note ?? this.#voterNotes.get(id) ?? null;
     this.#voterNotes = new Map(mesh.voters.map((id) => [id, noteOf(id)]));
-    for (const id of this.#linked.keys())
-      if (links.get(id)?.state !== 'up') this.#linked.delete(id);
+    for (const [id, { note }] of this.#linked) {
+      if (links.get(id)?.state === 'up') continue;
+      this.#linked.delete(id);
+      if (note !== null) this.#takeovers.onLinkDown(note);
+    }
     this.ids = new Set(this.#linked.keys());
     this.addresses = new Set([...this.#linked.values()].flatMap(({ note }) => note?.address ?? []));
     const key = `${mesh.state.origin} ${mesh.state.epoch}`;
@@ -146,7 +156,8 @@ export class Roster {
     const electorate = isVoter && target === null ? this.#electorate(own, links) : null;
     this.#settledEpoch = electorate && isSettled(electorate) ? epoch : 0;
     if (electorate && this.#proposal === null && this.#retryAt <= now) this.#choose(electorate);
-    this.#sendNotes(own);
+    // A voter counts a peer from its first note, so this also delays `ready()` (rule 13.18).
+    if (!this.#awaitsListing(own)) this.#sendNotes(own);
   }
 
   /** Call `review` first. */
@@ -159,11 +170,19 @@ export class Roster {
 
   close(): void {
     this.#tests.close();
+    this.#takeovers.close();
+  }
+
+  #awaitsListing({ address, ageMs = 0, phase }: Note): boolean {
+    const { discovery } = this.#context.options;
+    if (discovery?.source.kind !== 'kubernetes' || address !== null) return false;
+    return phase === 'open' && ageMs < discovery.delayMs + listingMs;
   }
 
   #sendNotes(own: Note & Sender): void {
     const { voters } = this.#context.mesh;
-    const common = [own.address, own.port, own.phase, ...Object.values(own.wish)].join();
+    const { address, phase, port, takeoverMs, wish } = own;
+    const common = [address, port, phase, takeoverMs, ...Object.values(wish)].join();
     for (const [peer, linked] of this.#linked) {
       const mayVote = voters.includes(peer) || this.#proposal?.voters.includes(peer);
       const dismisses = linked.note?.phase === 'leaving' && !mayVote;

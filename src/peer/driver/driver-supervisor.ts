@@ -13,6 +13,7 @@ import {
   type Stamp,
   wallMs,
 } from '../../protocol/model/ids.ts';
+import type { Input } from '../../protocol/model/input.ts';
 import type { RecordSlot } from '../../protocol/model/record.ts';
 import { ConfigError, InternalError, type LockmeshError } from '../api/errors.ts';
 import type { PeerWarning } from '../api/events.ts';
@@ -43,10 +44,10 @@ export interface Core {
 
 export interface SupervisorEvents
   extends Pick<DriverEvents, 'onClaimOutput' | 'onMeshOutput' | 'onTurnEnding'> {
-  /** The running core ends, and all its locks are lost. */
-  onRestarting(): void;
-  /** A new core runs, and has no claims. */
-  onRestarted(): void;
+  /** The running core ends. Only a founder keeps its locks (rule 13.17). */
+  onRestarting(keepsLocks: boolean): void;
+  /** A new core runs, and has no claims. The listener must first give it these inputs. */
+  onRestarted(legacy: readonly Input[]): void;
   /** The peer cannot continue. */
   onFatal(error: LockmeshError): void;
 }
@@ -170,22 +171,25 @@ export class DriverSupervisor implements Core {
     if (this.#closing !== undefined) return;
     const old = this.driver;
     if (warning !== null) this.#context.warner.warn(warning);
-    this.#events.onRestarting();
+    const keepsLocks = start?.entry?.isFounder === true;
+    this.#events.onRestarting(keepsLocks);
+    // The last step of the old core reports the locks that are no longer valid.
+    const closed = old.close();
+    const { carry } = old.parts.node;
+    const legacy: Input[] = keepsLocks && carry.locks.length > 0 ? [carry] : [];
     this.driver = this.#createDriver(
       incarnation(newest + 1),
       start ?? { kept: old.parts.node.kept },
     );
     // This process may be the only one that still has a record (rule 14.7).
     const slots = recordsOf(old, this.driver.time.now);
-    this.#starting = this.#replaceDriver(old, this.driver);
-    this.#events.onRestarted();
-    // The first step of a core emits events, so it must follow the repeated claims.
-    if (slots.length > 0) this.driver.tell({ type: 'inherit', slots });
+    if (slots.length > 0) legacy.push({ type: 'inherit', slots });
+    this.#starting = this.#replaceDriver(closed, this.driver);
+    this.#events.onRestarted(legacy);
   }
 
   /** The old driver has the port that the new one will listen on, unless discovery has it. */
-  async #replaceDriver(old: Driver, next: Driver): Promise<void> {
-    const closed = old.close();
+  async #replaceDriver(closed: Promise<void>, next: Driver): Promise<void> {
     if (this.#context.discovery === null) await closed;
     else this.#ending = Promise.all([this.#ending, closed]).then(() => {});
     try {

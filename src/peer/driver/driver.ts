@@ -206,7 +206,8 @@ export class Driver implements WatchedCore {
   get parts(): {
     node: Pick<
       Node,
-      'tables' | 'awaited' | 'kept' | 'clock' | 'records' | 'hasOldPeer' | 'wishView'
+      | ('tables' | 'awaited' | 'kept' | 'clock' | 'records' | 'hasOldPeer' | 'wishView')
+      | ('carry' | 'hasEntriesOf')
     >;
     links: Pick<Connections, 'toReporter' | 'write' | 'send'>;
   } {

@@ -59,22 +59,28 @@ export class Elections {
   onLeader(name: string, leader: Leader | null): void {
     const observed = this.#byName.get(name);
     if (observed === undefined) return;
+    const isCarried = leader !== null && leader.token === observed.current?.token;
     observed.current = leader;
+    if (isCarried) return;
     if (leader !== null) observed.floor = leader.token;
     for (const election of [...observed.objects]) election.onLeader(leader);
   }
 
-  /** The core ends, so no leader is known. */
-  onRestarting(): void {
+  /** The core ends, so no leader is known, except this peer if it keeps its locks. */
+  onRestarting(keepsLocks: boolean): void {
     for (const [name, { current }] of [...this.#byName]) {
-      if (current !== null) this.onLeader(name, null);
+      const isKept = keepsLocks && current?.peer === this.#host.options.id;
+      if (current !== null && !isKept) this.onLeader(name, null);
     }
   }
 
   /** Makes the new core observe the open elections. */
   onRestarted(): void {
-    for (const [name, { floor }] of this.#byName) {
+    for (const [name, observed] of this.#byName) {
+      const { current: kept, floor } = observed;
       this.#host.manager.core.driver.tell({ type: 'observe', name, floor: stamp(floor) });
+      // A founder reports its own term within that call, unless the term has just ended.
+      if (kept !== null && observed.current === kept) this.onLeader(name, null);
     }
   }
 

@@ -14,6 +14,7 @@ export interface PeerJobs {
   readonly runOnce: RunOnce;
   runCoordinator(options: RunCoordinatorOptions | undefined): RunCoordinator;
   onRecorded(result: Recorded): void;
+  onRestarted(): void;
 }
 
 export function createJobs(ofPeer: RecordHost, pauses: Pauses): PeerJobs {
@@ -25,5 +26,6 @@ export function createJobs(ofPeer: RecordHost, pauses: Pauses): PeerJobs {
     runOnce: new RunOnce(host),
     runCoordinator: (options) => createRunCoordinator(host, jobs, options),
     onRecorded: (result) => records.onRecorded(result),
+    onRestarted: () => records.askAgain(),
   };
 }

@@ -41,6 +41,11 @@ export interface CallStart {
   readonly hasOldPeer: boolean;
 }
 
+interface OpenCall {
+  readonly call: ReadRecord | WriteRecord;
+  resolve(result: Recorded): void;
+}
+
 /** A voter may need a lease to recover, and another lease to copy its records (rule 14.5). */
 const leasesMax = 3;
 
@@ -54,7 +59,7 @@ export function claimOn(name: string, shownAs: string): ClaimRequest {
 
 export class RecordAccess {
   readonly #host: RecordHost;
-  readonly #waiting = new Map<ClaimId, (result: Recorded) => void>();
+  readonly #waiting = new Map<ClaimId, OpenCall>();
 
   constructor(host: RecordHost) {
     this.#host = host;
@@ -100,7 +105,14 @@ export class RecordAccess {
   }
 
   onRecorded(result: Recorded): void {
-    this.#waiting.get(result.claim)?.(result);
+    this.#waiting.get(result.claim)?.resolve(result);
+    this.#waiting.delete(result.claim);
+  }
+
+  /** A new core holds the carried locks, but knows none of their calls (rule 13.17). */
+  askAgain(): void {
+    const { driver } = this.#host.core;
+    for (const { call } of this.#waiting.values()) if (driver.holds(call.claim)) driver.tell(call);
   }
 
   noQuorumError(lock: HeldLock, why: string): NoQuorumError {
@@ -115,7 +127,7 @@ export class RecordAccess {
     const why = `too few voters answered for ${waitMs} ms. Check status(), and the network`;
     let giveUp = (_error: unknown): void => {};
     const answer = new Promise<Recorded>((resolve, reject) => {
-      this.#waiting.set(call.claim, resolve);
+      this.#waiting.set(call.claim, { call, resolve });
       giveUp = reject;
     });
     const alarm = new Alarm(runtime, () => giveUp(this.noQuorumError(lock, why)));

@@ -9,6 +9,7 @@
 import { Table } from '../../protocol/collections/table.ts';
 import { unreachable } from '../../protocol/model/assert.ts';
 import type { ClaimId } from '../../protocol/model/ids.ts';
+import type { Input } from '../../protocol/model/input.ts';
 import type { LockLostError, LockmeshError, LostReason } from '../api/errors.ts';
 import type { AcquireAnyOptions, AcquireOptions } from '../api/lock.ts';
 import type { ClaimOutput } from '../driver/driver-events.ts';
@@ -329,11 +330,14 @@ export class LockManager implements LockKeeper {
     if (this.#unfinished.delete(lock.id)) this.release(lock);
   }
 
-  onRestarted(): void {
+  /** @param legacy the inputs that the new core needs before any claim */
+  onRestarted(legacy: readonly Input[] = []): void {
+    if (this.#isCoreEnding) {
+      this.#unfinished.clear();
+      this.#shared.clear();
+    }
     this.#isCoreEnding = false;
-    this.#unfinished.clear();
-    this.#shared.clear();
-    this.#claims.askAgain();
+    this.#claims.askAgain(legacy);
   }
 
   rejectWaiting(error: LockmeshError): void {

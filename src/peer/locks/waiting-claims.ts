@@ -5,6 +5,7 @@
 
 import { Table } from '../../protocol/collections/table.ts';
 import { type ClaimId, claimId } from '../../protocol/model/ids.ts';
+import type { Input } from '../../protocol/model/input.ts';
 import type { Resource } from '../../protocol/model/message.ts';
 import type { Failure, WaitReport } from '../../protocol/model/output.ts';
 import type { Core } from '../driver/driver-supervisor.ts';
@@ -158,11 +159,14 @@ export class WaitingClaims implements Asker {
     this.#onChange();
   }
 
-  /** Gives the claims to a new core, in their order. */
-  askAgain(): void {
+  /** Gives the claims to a new core, in their order, after the inputs in `first`. */
+  askAgain(first: readonly Input[]): void {
     const { core, mesh } = this.#setup;
     const { now } = core.driver.time;
-    for (const [id, claim] of [...this.all]) {
+    // A carried lock may end in any step. Its listener may then make a claim in the new core.
+    const claims = [...this.all];
+    for (const input of first) core.driver.tell(input);
+    for (const [id, claim] of claims) {
       const { call, askedAt } = claim;
       // A peer with discover learns the options in force only when it joins (rule 13.14).
       const isSteal = call.request.patience === 'steal';

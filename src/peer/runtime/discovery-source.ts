@@ -23,6 +23,14 @@ export interface DiscoverySource {
    * @param onHidden is called when `isHidden` becomes true, before the listener closes
    */
   stayListed?(isVoter: boolean, onHidden: () => void): void;
+  /** Of this pod, in Kubernetes. */
+  readonly namespace?: string;
   /** Whether the own file is gone, and cannot be restored. */
   readonly isHidden?: boolean;
+  /** Whether `showsEndOf` can be true for this peer only after its process has ended. */
+  readonly showsOwnEnd?: boolean;
+  /** Whether that socket file refuses, and its owner has left no work running. Never rejects. */
+  showsEndOf?(address: string): Promise<boolean>;
+  /** Deletes the socket files that have refused for so long. */
+  removeRefusing?(ageMs: number): void;
 }

@@ -13,6 +13,8 @@ import type { Collector, LonePeers, Runtime, StepWatcher, Storage, Timer } from 
 import { StateFile } from './state-file.ts';
 import type { Transport } from './transport.ts';
 
+export { isMainThread } from 'node:worker_threads';
+
 export interface NodeRuntimeOptions {
   /** The path of the state file; `null` for none. */
   readonly stateFile: string | null;
@@ -27,7 +29,7 @@ export interface NodeRuntimeOptions {
 const { clearImmediate, clearInterval, clearTimeout, setImmediate, setInterval, setTimeout } =
   nodeTimers;
 /** Captured at load, like the timers, so that mocks do not affect a peer. */
-const monotonicNow = performance.now.bind(performance);
+export const monotonicNow: () => number = performance.now.bind(performance);
 export const wallNow: () => number = Date.now;
 export const parseDate: (text: string) => number = Date.parse;
 const { random } = Math;

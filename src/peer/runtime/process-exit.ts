@@ -1,9 +1,18 @@
 /**
  * Tells the peers of a process that it exits, and whether all its work has ended by then. Only then
- * may they release their locks. Otherwise the locks expire with their lease, as after a crash.
+ * may they release their locks.
  */
 
 import { nodeTimers } from './node-timers.ts';
+
+export interface Exit {
+  /** Whether an uncaught exception ends the process. */
+  readonly isCrashing: boolean;
+  /** Whether no listener of the application runs after this one. */
+  readonly isLast: boolean;
+  /** Whether no file operation, child process or thread runs. */
+  readonly isQuiet: boolean;
+}
 
 /** File operations, child processes and threads outlast the listeners of `exit`. */
 const outlasting = /^(FSReq|FileHandle|ProcessWrap|MessagePort)/;
@@ -11,7 +20,7 @@ const outlasting = /^(FSReq|FileHandle|ProcessWrap|MessagePort)/;
 /** Marks the listener, because a process may have several copies of this module. */
 const mark = Symbol.for('lockmesh.exit');
 
-const callbacks = new Set<(hasWorkEnded: boolean) => void>();
+const callbacks = new Set<(exit: Exit) => void>();
 let isCrashing = false;
 
 function onUncaught(): void {
@@ -23,12 +32,11 @@ function onUncaught(): void {
 }
 
 function onExit(): void {
-  if (isCrashing) return;
   // The package signal-exit replaces this function, and runs its handlers after all listeners.
   const isNative = String(Reflect.get(process, 'reallyExit')).includes('[native code]');
   const isLast = isNative && mark in (process.listeners('exit').at(-1) ?? {});
   const isQuiet = !process.getActiveResourcesInfo().some((kind) => outlasting.test(kind));
-  for (const callback of callbacks) callback(isLast && isQuiet);
+  for (const callback of callbacks) callback({ isCrashing, isLast, isQuiet });
 }
 Object.assign(onExit, { [mark]: true });
 
@@ -47,7 +55,7 @@ function listenToProcess(how: 'on' | 'off'): void {
 }
 
 /** All peers share one listener, because Node warns of the eleventh. @returns stops listening */
-export function atExit(callback: (hasWorkEnded: boolean) => void): () => void {
+export function atExit(callback: (exit: Exit) => void): () => void {
   if (callbacks.size === 0) listenToProcess('on');
   callbacks.add(callback);
   return () => {

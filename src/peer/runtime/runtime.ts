@@ -10,6 +10,7 @@ import type { Output } from '../../protocol/model/output.ts';
 import type { NodeSizes } from '../../protocol/node.ts';
 import type { VersionRange } from '../../protocol/wire/version.ts';
 import type { DiscoverySource } from './discovery-source.ts';
+import type { Exit } from './process-exit.ts';
 import type { Transport } from './transport.ts';
 
 export interface Runtime {
@@ -45,7 +46,7 @@ export interface Runtime {
   /** Sets a timer of a test that mocks the timers, if one does. @returns cancels the timer */
   setMockedTimer?(ms: number, callback: () => void): (() => void) | null;
   /** Calls back when the process exits in order. No turn follows. @returns stops listening */
-  atExit?(callback: (hasWorkEnded: boolean) => void): () => void;
+  atExit?(callback: (exit: Exit) => void): () => void;
   /** Calls back after the current turn of the event loop, including its microtasks. */
   endOfTurn(callback: () => void): void;
 }

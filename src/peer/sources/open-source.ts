@@ -30,8 +30,13 @@ export function openSource(
       list: (hasQuorum) => nextTurn().then(() => files.list(hasQuorum)),
       addressesOf: (url) => [url.slice('ws://'.length)],
       stayListed: (isVoter, onHidden) => files.stayListed(isVoter, onHidden),
+      showsEndOf: (name) => files.showsEndOf(name),
+      removeRefusing: (ageMs) => files.removeRefusing(ageMs),
       get isHidden() {
         return files.isHidden;
+      },
+      get showsOwnEnd() {
+        return files.showsOwnEnd;
       },
     };
     return { discovery, transport: new WebSocketTransport({ ...options, files }) };

@@ -4,13 +4,22 @@
  * thread pool must not delay the return of a deleted file.
  */
 
-import { chmodSync, existsSync, lstatSync, readdirSync, renameSync, unlinkSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  lstatSync,
+  readdirSync,
+  renameSync,
+  type Stats,
+  unlinkSync,
+} from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { ConfigError } from '../api/errors.ts';
 import type { SourceAnswer } from '../runtime/discovery-source.ts';
-import { randomHex } from '../runtime/node-runtime.ts';
+import { isMainThread, monotonicNow, randomHex } from '../runtime/node-runtime.ts';
 import { nodeTimers } from '../runtime/node-timers.ts';
+import { atExit } from '../runtime/process-exit.ts';
 import type { Listener } from '../runtime/transport.ts';
 import type { SocketFiles } from '../sockets/websocket-transport.ts';
 import {
@@ -34,6 +43,11 @@ const temporaryMsMax = 60_000;
 /** One try can fail because a script is just deleting the folder. */
 const triesMax = 3;
 
+const fileMode = 0o600;
+
+/** The mode of a file whose process has exited, while its work may go on (rule 13.16). */
+const busyMode = 0o700;
+
 type Open = (path: string) => Promise<Listener>;
 
 export class SocketFolder implements SocketFiles {
@@ -44,6 +58,8 @@ export class SocketFolder implements SocketFiles {
   /** Runs only in a voter. Hundreds of members would keep the machine busy. */
   #timer: NodeJS.Timeout | undefined;
   #doubt: string | undefined;
+  /** The files that have refused this process. They stay a while, as a proof for other voters. */
+  readonly #refusing = new Map<string, { readonly identity: string; readonly since: number }>();
 
   constructor(path: string) {
     this.#path = path;
@@ -51,6 +67,34 @@ export class SocketFolder implements SocketFiles {
 
   get isHidden(): boolean {
     return this.#own?.isPlaced === false;
+  }
+
+  /**
+   * The listener of a thread ends before its process. On macOS, a full backlog refuses. A process
+   * that has given up root can neither mark nor delete its file.
+   */
+  get showsOwnEnd(): boolean {
+    return isMainThread && process.platform === 'linux' && this.#own?.isOwner === true;
+  }
+
+  /** A missing file and a full backlog give other errors, and a paused process accepts. */
+  async showsEndOf(name: string): Promise<boolean> {
+    if (!socketName.test(name)) return false;
+    const socket = this.connect(name);
+    const code = await new Promise((resolve) => {
+      socket.once('connect', resolve).on('error', (error) => resolve(codeOf(error)));
+    });
+    socket.destroy();
+    const mode = (statsOf(join(this.#path, name))?.mode ?? 0) & 0o777;
+    return code === 'ECONNREFUSED' && mode === fileMode;
+  }
+
+  removeRefusing(ageMs: number): void {
+    for (const [name, { since }] of this.#refusing) {
+      if (monotonicNow() - since < ageMs) continue;
+      if (this.#hasRefused(name)) removeSocket(join(this.#path, name));
+      this.#refusing.delete(name);
+    }
   }
 
   /** Also rejects if this peer cannot restore its own file, so that the log has the reason. */
@@ -73,7 +117,7 @@ export class SocketFolder implements SocketFiles {
     if (before.length > 0 && !existsSync(this.#path)) return { list: [], obstacle };
     const files = this.#sockets(/./);
     const list = files.filter((name) => socketName.test(name));
-    // The file of an ended peer also counts. But a founder deletes it, and then lists again.
+    // The file of an ended peer also counts. But a founder dials it, and then lists again.
     if (before.length <= list.length) return { list };
     // A peer that is just starting or closing is not hidden.
     const lasting = listenersUnder(this.#path).filter(
@@ -108,11 +152,13 @@ export class SocketFolder implements SocketFiles {
       throw new ConfigError(`Cannot create peer: ${message}`, { field: 'discover', cause });
     }
     this.#own = own;
+    const stopExitHook = atExit(({ isQuiet }) => isQuiet || own.markBusy());
     return {
       url: `ws://${this.#name}`,
       close: () => {
         this.#own = null;
         this.stayListed(false);
+        stopExitHook();
         return own.close();
       },
     };
@@ -122,15 +168,27 @@ export class SocketFolder implements SocketFiles {
   connect(name: string): Socket {
     if (!socketName.test(name)) throw new Error('the address is not the name of a socket file');
     const path = join(this.#path, name);
+    const identity = identityOf(path);
     return connect(path).once('error', (error: NodeJS.ErrnoException) => {
-      // A file gets its name only after `listen`, so its process has ended. No name is used twice.
-      if (error.code === 'ECONNREFUSED') removeSocket(path);
+      // A file gets its name only after `listen`, so its listener has ended.
+      if (error.code !== 'ECONNREFUSED' || this.#hasRefused(name)) return;
+      // On other systems, the owner may only be busy. It then restores its file.
+      if (process.platform !== 'linux') removeSocket(path);
+      else this.#refusing.set(name, { identity, since: monotonicNow() });
     });
+  }
+
+  /** A running peer may have put a new file under the same name. */
+  #hasRefused(name: string): boolean {
+    const known = this.#refusing.get(name);
+    return known !== undefined && known.identity === identityOf(join(this.#path, name));
   }
 
   #sockets(pattern: RegExp): readonly string[] {
     return readdirSync(this.#path, { withFileTypes: true })
-      .filter((entry) => entry.isSocket() && pattern.test(entry.name))
+      .filter(
+        (entry) => entry.isSocket() && pattern.test(entry.name) && !this.#hasRefused(entry.name),
+      )
       .map(({ name }) => name);
   }
 
@@ -167,6 +225,19 @@ class OwnFile {
     return this.#placed !== null;
   }
 
+  get isOwner(): boolean {
+    return process.geteuid?.() === this.#user;
+  }
+
+  /** The file stays, so that a founder still waits for the end of this process. */
+  markBusy(): void {
+    try {
+      chmodSync(this.#path, busyMode);
+    } catch {
+      // The file is gone, and so proves nothing.
+    }
+  }
+
   /** Resolves once the file is in its place. */
   async keep(): Promise<void> {
     if (this.#isThere()) return;
@@ -181,7 +252,7 @@ class OwnFile {
       return lstatSync(this.#path).ino === this.#placed?.inode;
     } catch (error) {
       // A process that has given up root cannot see its file, but the next instance can.
-      return this.isPlaced && codeOf(error) === 'EACCES' && process.geteuid?.() !== this.#user;
+      return this.isPlaced && codeOf(error) === 'EACCES' && !this.isOwner;
     }
   }
 
@@ -210,12 +281,12 @@ class OwnFile {
 
   async #place(): Promise<void> {
     prepareFolder(this.#folder);
-    // Between `bind` and `listen`, a file refuses. Under its final name, a peer would delete it.
+    // Between `bind` and `listen`, a file refuses. Under its final name, that shows an end.
     const temporary = join(this.#folder, `${randomHex(5)}.temp`);
     const listener = await this.#open(temporary);
     let unused: Listener | undefined = listener;
     try {
-      chmodSync(temporary, 0o600);
+      chmodSync(temporary, fileMode);
       const inode = lstatSync(temporary).ino;
       renameSync(temporary, this.#path);
       unused = this.#placed?.listener;
@@ -230,6 +301,20 @@ class OwnFile {
     removeSocket(this.#path);
     await this.#placed?.listener.close();
   }
+}
+
+function statsOf(path: string): Stats | undefined {
+  try {
+    return lstatSync(path);
+  } catch {
+    return undefined;
+  }
+}
+
+/** A new file may reuse the inode of a deleted file. */
+function identityOf(path: string): string {
+  const stats = statsOf(path);
+  return `${stats?.ino} ${stats?.mtimeMs}`;
 }
 
 function removeSocket(path: string): void {

@@ -39,6 +39,9 @@ const pollMsPerPeer = 20;
 /** From one look-up to the next, at most, for a member that is not listed (rule 13.2). */
 const memberPollMsMax = 60_000;
 
+/** From one look-up to the next in Kubernetes, unless the peer waits for the list (rule 13.18). */
+const calmPollMs = 5_000;
+
 export class Discovery {
   readonly contacts: Contacts = new Contacts();
   /** Why the peer has no quorum, or what is wrong with the list of a voter. */
@@ -66,6 +69,8 @@ export class Discovery {
   /** The last quorum of each other peer, as far as it has been judged. */
   readonly #judged = new Map<PeerId, number>();
   #leads = false;
+  /** Whether this peer has no quorum, and no other peer to follow. */
+  #asksAll = false;
   /** The longest lease of the last mesh; 0 until this peer may know a token. */
   #meshLeaseMs = 0;
 
@@ -120,10 +125,10 @@ export class Discovery {
   }
 
   report(own: Standing): Report {
-    const { id, leaseMs, startedAt } = this.#options;
+    const { id, isExact, isKubernetes, leaseMs, startedAt } = this.#options;
     const { hasQuorum, mesh } = own;
     const meshLeaseMs = this.#meshLeaseOf(own);
-    const hasList = !hasQuorum && this.#lookUps.fault === null && !this.#options.isExact;
+    const hasList = !hasQuorum && this.#lookUps.fault === null && !isExact && !isKubernetes;
     const at = hasQuorum || this.#own.hasQuorum ? own.now : this.#quorumAt;
     return {
       ...{ id, startedAt, address: this.address, mesh, hasQuorum },
@@ -146,6 +151,7 @@ export class Discovery {
       case 'listed':
         this.#lookUps.onList(this.#own.now, input.obstacle);
         this.contacts.setList(input.list, hashOfText(this.#options.id) >>> 0, this.#own.now);
+        this.contacts.stopped = input.stopped ?? [];
         return this.contacts.setExtra(input.extra ?? []);
       case 'list-failed':
         return this.#lookUps.onFailure(this.#own.now, input.detail, input.isEmpty);
@@ -207,15 +213,18 @@ export class Discovery {
   #findAddress(): void {
     const { addresses, dialsFrom } = this.#own;
     const kept = addresses.find((address) => address === this.address);
-    const known = addresses.length === 1 ? addresses[0] : this.#listedAddress;
+    // A pod may run long before it is listed. Without an address, it gets no vote (rule 13.18).
+    const mayGuess = !this.#options.isKubernetes;
+    const known = mayGuess && addresses.length === 1 ? addresses[0] : this.#listedAddress;
     this.#knowsAddress = known !== undefined || (this.#knowsAddress && kept !== undefined);
-    this.address = known ?? kept ?? dialsFrom ?? null;
+    this.address = known ?? kept ?? (mayGuess ? dialsFrom : null) ?? null;
   }
 
   #review(): void {
     const { addresses, hasQuorum, now, phase } = this.#own;
     const lookUps = this.#lookUps;
     this.#leads = false;
+    this.#asksAll = false;
     this.wait = null;
     if (!this.#isPolling && (this.#knowsAddress || addresses.length === 0)) return;
     const missed = this.contacts.forgetOld(now, addresses);
@@ -257,11 +266,12 @@ export class Discovery {
     } else this.wait = this.#tryToFound(contacts.filter((it) => !this.#isVacant(it)));
     // If no peer can found, only the oldest asks all.
     const only = guide ?? (this.#leads ? undefined : this.#firstInLine(heard));
+    this.#asksAll = only === undefined;
     if (only === undefined) return [...contacts, ...this.#advertised];
     // This peer does not watch all addresses now, so its wait does not count.
     this.#restartWait();
-    // The founder cannot ask a peer without a port, but needs its clock and records (rule 13.7).
-    if (this.#own.addresses.length === 0 && this.#quorumAt !== null) return contacts;
+    // The founder cannot ask a peer without an address, but needs its clock and records (13.7).
+    if (this.address === null && this.#quorumAt !== null) return contacts;
     // The oldest peer asks this peer anyway, and its question tells as much as its answer.
     return this.#isDue(only.heardAt + 1.5 * this.#pollMs) ? [only] : [];
   }
@@ -287,7 +297,8 @@ export class Discovery {
     const { holdsLocks, now } = this.#own;
     const leaseMs = Math.max(this.#options.leaseMs, this.#meshLeaseMs);
     const { listSerial } = this.#lookUps;
-    const survey = { contacts, holdsLocks, leaseMs, listSerial, now, serial: this.#serial };
+    const [serial, { stopped }] = [this.#serial, this.contacts];
+    const survey = { contacts, holdsLocks, leaseMs, listSerial, now, serial, stopped };
     const silence = this.#founding.watch(survey);
     if (silence !== null) this.#restartWait();
     const address = this.#listedAddress;
@@ -305,7 +316,8 @@ export class Discovery {
         this.wakeAt = Math.min(this.wakeAt, progress.until);
         return progress.wait;
       case 'announce':
-        this.#move(this.#membership.resign(this.#own, 'founding'));
+        // A holder stays in its old mesh, where its locks are still valid (rule 13.17).
+        if (!holdsLocks) this.#move(this.#membership.resign(this.#own, 'founding'));
         return this.#tryToFound(contacts);
       case 'list':
         // After a failure, the next look-up comes at its usual time.
@@ -438,8 +450,12 @@ export class Discovery {
 
   get #lookUpMs(): number {
     const ageMs = this.#own.now - this.#createdAt;
-    if (!this.#isPolling) return Math.min(memberPollMsMax, pollMs + Math.floor(ageMs / 8));
-    if (!this.#options.isExact) return pollMs;
+    const { isExact, isKubernetes } = this.#options;
+    // In Kubernetes, a closing voter may wait until this member has seen its own address.
+    const memberMsMax = isKubernetes ? calmPollMs : memberPollMsMax;
+    if (!this.#isPolling) return Math.min(memberMsMax, pollMs + Math.floor(ageMs / 8));
+    const awaitsList = this.#asksAll || !this.#knowsAddress || this.#own.phase !== 'open';
+    if (!isExact) return isKubernetes && !awaitsList ? calmPollMs : pollMs;
     const crowdMs = pollMsPerPeer * this.contacts.list.length;
     return Math.min(blindMs / 2, Math.max(this.#own.hasQuorum ? pollMs : quickPollMs, crowdMs));
   }

@@ -32,6 +32,7 @@ export interface Survey {
   readonly listSerial: number;
   /** All contacts, except this peer. */
   readonly contacts: readonly Contact[];
+  readonly stopped: readonly string[];
   readonly holdsLocks: boolean;
   readonly leaseMs: number;
 }
@@ -165,7 +166,8 @@ export class Founding {
     const isKnown = (it: Contact): boolean => this.isClear(it) || this.isCurrent(it);
     const objection = contacts.every(isKnown) ? this.#objectionIn(survey) : asking;
     if (objection !== null) return objection;
-    if (holdsLocks) return waitUntil('old-locks', now + leaseMs, now);
+    // Only in a folder does the mesh open soon enough to carry the locks (rule 13.17).
+    if (holdsLocks && !this.#options.isExact) return waitUntil('old-locks', now + leaseMs, now);
     this.#sinceSerial = serial;
     this.#announcement = { resignedAt: null, doneSerial: null };
     return { step: 'announce' };
@@ -196,7 +198,7 @@ export class Founding {
     return haveResigned ? null : asking;
   }
 
-  #objectionIn({ contacts, now }: Survey): Progress | null {
+  #objectionIn({ contacts, now, stopped }: Survey): Progress | null {
     // Each founder announces before it asks, so one of two founders sees the other (rule 13.4).
     if (contacts.some(({ report }) => report?.isFounding)) return asking;
     // A firewall may refuse connections to running peers. A socket file cannot (rule 13.8).
@@ -204,6 +206,8 @@ export class Founding {
     const listed = contacts.filter((it) => isListed(it, now));
     const answering = listed.filter(({ report, result }) => report && result?.kind === 'answers');
     const refusing = listed.filter(({ address, result }) => {
+      // The platform explains this refusal, so it is no sign of a firewall (rule 13.18).
+      if (stopped.includes(address)) return false;
       const mark = this.#clear.get(address);
       return mark === undefined ? result?.kind === 'refuses' : mark === 'refused';
     });

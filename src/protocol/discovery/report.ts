@@ -26,6 +26,8 @@ export interface Note extends Instance {
   readonly ageMs?: number | undefined;
   /** Whether the sender is `lockmesh run`. */
   readonly isCommand?: boolean | undefined;
+  /** How long the sender's locks must outlast its process. Absent: for a lease (rule 13.16). */
+  readonly takeoverMs?: number | undefined;
   /** The epoch that a voter finds settled, with the receiver counted; else 0 (rule 13.11). */
   readonly settledEpoch?: number | undefined;
 }

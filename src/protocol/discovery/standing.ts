@@ -11,6 +11,8 @@ export interface DiscoveryOptions {
   readonly leaseMs: number;
   /** Whether the list has every peer at once, as a folder has (rule 13.13). */
   readonly isExact: boolean;
+  /** Whether the list comes from the API of Kubernetes (rule 13.18). */
+  readonly isKubernetes?: boolean;
   /** The option `advertise`. No interface shows that it leads to this peer (rule 13.2). */
   readonly advertise?: string | undefined;
 }
@@ -43,6 +45,8 @@ export interface Answer {
   readonly list: readonly string[];
   /** These addresses are asked too, but count only if a peer answers there (rule 13.3). */
   readonly extra?: readonly string[] | undefined;
+  /** The listed addresses at which the platform runs no process now (rule 13.18). */
+  readonly stopped?: readonly string[] | undefined;
   /** Why this peer must not found a mesh from this list, and the cure (rule 13.4). */
   readonly obstacle?: string | undefined;
 }
@@ -58,7 +62,7 @@ export type DiscoveryInput =
   /** Another peer has asked. Its answer is the report from before this step. */
   | { readonly type: 'asked'; readonly report: Report };
 
-/** `resign`, `join` and `found` replace the core, so all its locks are lost. */
+/** `resign`, `join` and `found` replace the core. Only `found` keeps its locks (rule 13.17). */
 export type DiscoveryOutput =
   | { readonly type: 'list' }
   | { readonly type: 'ask'; readonly address: string }

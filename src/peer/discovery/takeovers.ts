@@ -1,0 +1,64 @@
+/**
+ * Frees the locks of a process in a folder that has ended, before their lease ends (rule 13.16).
+ *
+ *     its link ends ─▶ its file refuses ─▶ its `takeoverMs` pass ─▶ its file refuses ─▶ ended
+ *
+ * The time between the two refusals lets the last writes of the process arrive.
+ */
+
+import type { Note } from '../../protocol/discovery/report.ts';
+import type { PeerId } from '../../protocol/model/ids.ts';
+import type { Driver } from '../driver/driver.ts';
+import type { Runtime, Timer } from '../runtime/runtime.ts';
+
+interface Suspect {
+  readonly id: PeerId;
+  readonly address: string;
+  readonly takeoverMs: number;
+  timer?: Timer;
+}
+
+/** The link of a process may end before its listener does. */
+const retryMs = 100;
+
+export class Takeovers {
+  readonly #runtime: Runtime;
+  readonly #driver: () => Pick<Driver, 'parts' | 'tell'>;
+  readonly #suspects = new Map<PeerId, Suspect>();
+
+  constructor(runtime: Runtime, driver: () => Pick<Driver, 'parts' | 'tell'>) {
+    this.#runtime = runtime;
+    this.#driver = driver;
+  }
+
+  /** @param note the last note on the link */
+  onLinkDown({ address, id, takeoverMs }: Note): void {
+    if (address === null || takeoverMs === undefined) return;
+    const suspect = { id, address, takeoverMs };
+    this.#suspects.set(id, suspect);
+    void this.#test(suspect, false);
+  }
+
+  forget(id: PeerId): void {
+    this.#suspects.get(id)?.timer?.cancel();
+    this.#suspects.delete(id);
+  }
+
+  close(): void {
+    for (const id of this.#suspects.keys()) this.forget(id);
+  }
+
+  /** The tests end with the peer's session, so they last a lease at most. */
+  async #test(suspect: Suspect, hasRefused: boolean): Promise<void> {
+    const { address, id, takeoverMs } = suspect;
+    if (!this.#driver().parts.node.hasEntriesOf(id)) return this.forget(id);
+    const refuses = (await this.#runtime.discovery?.showsEndOf?.(address)) === true;
+    if (this.#suspects.get(id) !== suspect) return;
+    if (refuses && hasRefused) {
+      this.forget(id);
+      return this.#driver().tell({ type: 'peer-ended', peer: id });
+    }
+    const again = (): void => void this.#test(suspect, refuses);
+    suspect.timer = this.#runtime.setTimer(refuses ? takeoverMs : retryMs, again);
+  }
+}
