@@ -4,6 +4,7 @@ import type { MeshModel } from '../model/mesh-model.ts';
 import { Answers } from './answers.ts';
 import { AtRest } from './at-rest.ts';
 import { Bounds } from './bounds.ts';
+import { Carry } from './carry.ts';
 import type { OnViolation } from './checker.ts';
 import { Crash } from './crash.ts';
 import { Deadlocks } from './deadlocks.ts';
@@ -12,6 +13,7 @@ import { LostIsFinal } from './lost-is-final.ts';
 import { OneMesh } from './one-mesh.ts';
 import { Records } from './records.ts';
 import { Survival } from './survival.ts';
+import { Takeover } from './takeover.ts';
 import { Tokens } from './tokens.ts';
 import { ToldFirst } from './told-first.ts';
 
@@ -29,6 +31,8 @@ const checkers = {
   bounds: Bounds,
   rest: AtRest,
   crash: Crash,
+  takeover: Takeover,
+  carry: Carry,
 };
 
 /** Starts all checkers, except the skipped ones. */

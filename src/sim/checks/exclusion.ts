@@ -11,6 +11,7 @@ import { describeClaim, describeClocks } from './wording.ts';
 export class Exclusion extends Checker {
   watch(model: MeshModel): void {
     model.granted.push((claim) => this.#check(claim));
+    model.carried.push((claim) => this.#check(claim));
   }
 
   #check(claim: Claim): void {

@@ -27,9 +27,11 @@ export class Tokens extends Checker {
 
   watch(model: MeshModel): void {
     model.granted.push((claim, { token }) => this.#check(claim, token));
+    model.carried.push((claim, token) => this.#check(claim, token, true));
   }
 
-  #check(claim: Claim, token: Stamp): void {
+  /** A carried lock repeats its own token, but must not follow a greater token. */
+  #check(claim: Claim, token: Stamp, isCarried = false): void {
     const { core, asked, grant } = claim;
     const granted = { token, core, claim: asked.claim, atUs: grant?.atUs ?? 0 };
     for (const { name, mode } of asked.resources) {
@@ -39,7 +41,7 @@ export class Tokens extends Checker {
         continue;
       }
       const before = mode === 'exclusive' ? on.any : on.exclusive;
-      if (before !== null && token <= before.token) {
+      if (before !== null && (isCarried ? token < before.token : token <= before.token)) {
         const now = describeClaim(claim);
         this.violate(
           `tokens of ${name} do not increase: ${now}; before it, ${describeGrant(name, before)}`,

@@ -26,13 +26,12 @@ export class ToldFirst extends Checker {
 
   watch(model: MeshModel): void {
     model.granted.push((claim) => this.#onGranted(claim));
-    model.lost.push((claim) => {
-      const { peer } = claim.core.host;
-      // A peer that waits for its hand-over has taken all locks back already (rule 13.12).
-      const handsOver =
-        claim.core.origin !== null && peer && peerParts.get(peer)?.life.state === 'closing';
-      if (peer !== null && !handsOver) this.#expect(claim);
+    model.lost.push((claim) => this.#expect(claim));
+    // A peer that leaves its mesh loses each lock that it does not carry (rule 13.17).
+    model.gone.push(({ held, origin }) => {
+      if (origin !== null) for (const claim of held) this.#expect(claim);
     });
+    model.carried.push(({ core }, token) => this.#pending.get(core.host)?.delete(token));
     model.stepped.push((_core, seen) => this.#onStepped(seen));
     model.turned.push(() => this.#onTurn());
   }
@@ -95,7 +94,10 @@ export class ToldFirst extends Checker {
 
   #expect(claim: Claim): void {
     const { core, grant } = claim;
-    if (grant === null || this.#notifiedEarly.has(grant.token)) return;
+    const { peer } = core.host;
+    if (peer === null || grant === null || this.#notifiedEarly.has(grant.token)) return;
+    // A peer that waits for its hand-over has taken all locks back already (rule 13.12).
+    if (core.origin !== null && peerParts.get(peer)?.life.state === 'closing') return;
     const pending = this.#pending.get(core.host) ?? new Map();
     this.#pending.set(core.host, pending.set(grant.token, claim));
   }

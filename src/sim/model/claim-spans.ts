@@ -51,12 +51,8 @@ export class ClaimSpans {
       const span = claim === undefined ? undefined : this.of(claim);
       if (span?.claim.number === message.round) span.ticket ??= message.ticket;
     });
-    model.granted.push((claim) => {
-      const span = this.of(claim);
-      if (span === undefined) return;
-      span.grantedAt = this.#now;
-      this.bound.delete(span);
-    });
+    model.granted.push((claim) => this.#onHeld(claim));
+    model.carried.push((claim) => this.#onHeld(claim));
     model.failed.push((claim) => this.#onEnded(claim));
     model.lost.push((claim) => this.#onEnded(claim));
     model.released.push((claim) => this.#onEnded(claim));
@@ -88,6 +84,13 @@ export class ClaimSpans {
     this.#byClaim.set(claim, span);
     this.all.add(span);
     if (asked.holding !== undefined && asked.holding.length > 0) this.bound.add(span);
+  }
+
+  #onHeld(claim: Claim): void {
+    const span = this.of(claim);
+    if (span === undefined) return;
+    span.grantedAt = this.#now;
+    this.bound.delete(span);
   }
 
   #onShared(claim: Claim | undefined): void {

@@ -6,7 +6,7 @@
  * committed in recovery stand ahead of all others (rule 7.2).
  */
 
-import { roundId, type TimeMs } from '../../protocol/model/ids.ts';
+import { type PeerId, roundId, type TimeMs } from '../../protocol/model/ids.ts';
 import type { LinkUp } from '../../protocol/model/input.ts';
 import type {
   Abort,
@@ -83,6 +83,12 @@ export class EntriesKept {
   renew(session: KeptSession, now: number): void {
     session.receivedAt = now;
     session.expiresAt = Math.max(session.expiresAt, now + this.#leaseMs);
+  }
+
+  /** Lets the sessions of an ended process expire now (rule 13.16). */
+  cutShort(peer: PeerId, now: TimeMs): void {
+    for (const session of this.#sessions) if (session.peer === peer) session.expiresAt = now;
+    this.#expiryAt = now;
   }
 
   /** Ends the expired sessions. Returns them with their entries. */

@@ -7,8 +7,14 @@
  */
 
 import type { CoreStart, WatchedCore } from '../../peer/runtime/runtime.ts';
-import { sessionNumber, type TimeMs } from '../../protocol/model/ids.ts';
-import type { Acquire, FrameArrived, Input, LinkUp } from '../../protocol/model/input.ts';
+import { type Stamp, sessionNumber, type TimeMs } from '../../protocol/model/ids.ts';
+import type {
+  Acquire,
+  CarriedLock,
+  FrameArrived,
+  Input,
+  LinkUp,
+} from '../../protocol/model/input.ts';
 import type { Message, State } from '../../protocol/model/message.ts';
 import type { Failed, Granted, Lost, Output, SendFrame } from '../../protocol/model/output.ts';
 import type { Host } from '../world/host.ts';
@@ -62,7 +68,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
     this.#consider(core);
     for (const output of outputs) {
       if (output.type === 'configuration') this.#adopt(core, output);
-      this.#carry(core, output);
+      this.#apply(core, output);
       if (output.type === 'configuration' || output.type === 'unlink') this.#consider(core);
     }
     core.steppedUs = this.world.kernel.nowUs;
@@ -158,7 +164,12 @@ export class MeshModel extends ModelEvents implements WorldListener {
   #take(core: CoreView, input: Exclude<Input, FrameArrived>, outputs: readonly Output[]): void {
     switch (input.type) {
       case 'acquire':
-        return this.#ask(core, input, roundAgainOf(core, input, outputs));
+        return void this.#ask(core, input, roundAgainOf(core, input, outputs));
+      case 'carry':
+        for (const lock of input.locks) this.#carry(core, lock);
+        return;
+      case 'peer-ended':
+        return core.entries.cutShort(input.peer, core.time.now);
       case 'release': {
         const claim = core.claims.get(input.claim);
         if (claim === undefined) return;
@@ -188,7 +199,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
   }
 
   /** @param before the claim whose cached round this claim reuses at once, if any (rule 8.2) */
-  #ask(core: CoreView, asked: Acquire, before: Claim | null): void {
+  #ask(core: CoreView, asked: Acquire, before: Claim | null): Claim {
     const claim: Claim = {
       core,
       asked,
@@ -206,6 +217,24 @@ export class MeshModel extends ModelEvents implements WorldListener {
     core.open(claim);
     this.claims.add(claim);
     for (const notify of this.asked) notify(claim);
+    return claim;
+  }
+
+  #carry(core: CoreView, { maxHoldUntil, token, ...lock }: CarriedLock): void {
+    const times = { lingerMs: 0, maxHoldMs: maxHoldUntil - core.time.now, timeoutMs: Infinity };
+    const claim = this.#ask(core, { type: 'acquire', patience: 'wait', ...lock, ...times }, null);
+    this.#hold(claim, token);
+    for (const notify of this.carried) notify(claim, token);
+  }
+
+  #hold(claim: Claim, token: Stamp): void {
+    const { core } = claim;
+    this.claims.grant(claim);
+    claim.state = 'held';
+    claim.grant = { token, atUs: this.world.kernel.nowUs, time: core.time };
+    core.held.add(claim);
+    core.looks.add(claim);
+    this.holders.add(core);
   }
 
   #end(claim: Claim, lingers: boolean = false): void {
@@ -265,7 +294,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
     }
   }
 
-  #carry(core: CoreView, output: Output): void {
+  #apply(core: CoreView, output: Output): void {
     switch (output.type) {
       case 'frame':
         return this.#send(core, output);
@@ -294,12 +323,7 @@ export class MeshModel extends ModelEvents implements WorldListener {
     }
     if (output.type === 'granted') {
       core.giveRound(claim, output.round);
-      this.claims.grant(claim);
-      claim.state = 'held';
-      claim.grant = { token: output.token, atUs: this.world.kernel.nowUs, time: core.time };
-      core.held.add(claim);
-      core.looks.add(claim);
-      this.holders.add(core);
+      this.#hold(claim, output.token);
       for (const notify of this.granted) notify(claim, output);
       for (const other of othersThan(claim)) {
         this.#end(other);

@@ -1,5 +1,6 @@
 /** The events of the model. They are sent in order, before the outputs of a step take effect. */
 
+import type { Stamp } from '../../protocol/model/ids.ts';
 import type { Input, ReadRecord, WriteRecord } from '../../protocol/model/input.ts';
 import type { Frame, Message } from '../../protocol/model/message.ts';
 import type { Failed, Granted, Lost, Output, Unlink } from '../../protocol/model/output.ts';
@@ -21,6 +22,8 @@ export abstract class ModelEvents {
   /** An application has made a claim. */
   readonly asked: Listeners<[claim: Claim]> = [];
   readonly granted: Listeners<[claim: Claim, output: Granted]> = [];
+  /** A founder holds a claim of its previous core, without a grant (rule 13.17). */
+  readonly carried: Listeners<[claim: Claim, token: Stamp]> = [];
   readonly failed: Listeners<[claim: Claim, output: Failed]> = [];
   readonly lost: Listeners<[claim: Claim, output: Lost]> = [];
   /** An application has downgraded a claim. */

@@ -6,17 +6,21 @@ import type { DiscoverySetting } from '../world/discovery.ts';
 import type { SimDiscoveryOptions } from './sim-options.ts';
 
 const act = 'simulate discovery';
-const ofNames = ['cache', 'cachePerZone', 'lag', 'records', 'reuse', 'zones'] as const;
+const ofDns = ['cache', 'cachePerZone', 'records'] as const;
+const ofNames = [...ofDns, 'lag', 'reuse', 'zones'] as const;
 
 /** @throws `TypeError` for invalid options */
 export function discoveryOf(options: SimDiscoveryOptions): DiscoverySetting {
   knownOptions(act, options, [...ofNames, 'source']);
-  const sources = { what: 'source', of: ['dns', 'cluster-ip', 'folder'] } as const;
+  const sources = { what: 'source', of: ['dns', 'cluster-ip', 'folder', 'kubernetes'] } as const;
   const source = wordOf(act, options.source ?? 'dns', sources);
   const isFolder = source === 'folder';
   const misplaced = ofNames.find((name) => isFolder && options[name] !== undefined);
   if (misplaced !== undefined) refuse(act, 'a folder takes no other option', misplaced);
-  const { cache = isFolder ? 0 : 30_000, cachePerZone = false, lag = 2_000, reuse = 0 } = options;
+  const isExact = isFolder || source === 'kubernetes';
+  const unused = ofDns.find((name) => isExact && options[name] !== undefined);
+  if (unused !== undefined) refuse(act, 'kubernetes takes only lag, reuse and zones', unused);
+  const { cache = isExact ? 0 : 30_000, cachePerZone = false, lag = 2_000, reuse = 0 } = options;
   if (typeof cachePerZone !== 'boolean') {
     refuse(act, 'cachePerZone must be true or false', cachePerZone);
   }

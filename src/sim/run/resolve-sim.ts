@@ -183,6 +183,13 @@ function nodesOf({ nodes = 3, peer = {} }: SimOptions): readonly ResolvedNode[] 
   });
 }
 
+const discoverBySource = {
+  'cluster-ip': 'service-peers:7400',
+  dns: 'service-peers:7400',
+  folder: '/run/service/locks',
+  kubernetes: 'kubernetes:app=service:7400',
+};
+
 type InstanceSim = Pick<ResolvedSim, 'discovery' | 'peer'>;
 
 function instancesOf({ nodes = 3 }: SimOptions, sim: InstanceSim): readonly ResolvedNode[] {
@@ -217,7 +224,7 @@ export function instanceOf(
   };
   const options: PeerOptions = {
     ...own,
-    discover: discovery?.source === 'folder' ? '/run/service/locks' : 'service-peers:7400',
+    discover: discoverBySource[discovery?.source ?? 'dns'],
     insecure: true,
     logger: own.logger ?? false,
     zone: own.zone ?? `zone-${(index % (discovery?.zones ?? 1)) + 1}`,

@@ -102,7 +102,8 @@ export interface SimDiscoveryOptions {
   readonly cachePerZone?: boolean | undefined;
   /**
    * The longest time until the platform lists a new instance, or stops listing a removed one. The
-   * seed draws each time.
+   * seed draws each time. With `kubernetes`, the `podIP` and each status of a container are this
+   * late, and the time may exceed `discoveryDelay`.
    *
    * @default 2_000
    */
@@ -125,10 +126,11 @@ export interface SimDiscoveryOptions {
    * - `dns`: a name that lists the instances.
    * - `cluster-ip`: a name with the one address of a load balancer. No mesh can form.
    * - `folder`: a folder on one machine. Its list is exact, so it takes none of the other options.
+   * - `kubernetes`: the pods that the API lists. It takes only `lag`, `reuse` and `zones`.
    *
    * @default 'dns'
    */
-  readonly source?: 'dns' | 'cluster-ip' | 'folder' | undefined;
+  readonly source?: 'dns' | 'cluster-ip' | 'folder' | 'kubernetes' | undefined;
   /**
    * The number of zones. Instances take `zone-1`, `zone-2` … in turn, unless `peer` sets `zone`.
    *

@@ -296,18 +296,20 @@ export class SimDeployment {
   /**
    * Takes a running instance off the list for good. This breaks the assumption of `discover`.
    *
-   * @throws `TypeError` for an unknown node, or if the `source` of `discovery` is not `dns`
+   * @throws `TypeError` for an unknown node, or a `source` other than `dns` and `kubernetes`
    */
   unlist(which: SimNodeName): void {
     const act = 'unlist an instance';
     const { instance } = this.#hostOf(this.#setup.find(act, which));
     const source = this.#runState.options.discovery?.source;
-    if (source !== 'dns') refuse(act, "the source of discovery must be 'dns'", source);
+    if (source !== 'dns' && source !== 'kubernetes') {
+      refuse(act, "the source of discovery must be 'dns' or 'kubernetes'", source);
+    }
     if (instance !== null) this.#setup.discovery.unlist(instance);
   }
 
   /**
-   * Lets discovery fail.
+   * Lets discovery fail, as in an outage of DNS or of the API server.
    *
    * @throws `TypeError` for an unknown zone, or invalid options
    * @example

@@ -114,7 +114,10 @@ interface Running {
 }
 
 /** The checks that only a running simulation makes. */
-const liveChecks = ['told-first', 'one-mesh', 'records', 'survival', 'deadlocks', 'rest', 'crash'];
+const liveChecks = [
+  ...['told-first', 'one-mesh', 'records', 'survival', 'deadlocks', 'rest', 'crash'],
+  ...['takeover', 'carry'],
+];
 
 /** The guarantees that recorded outputs can show. They are the same in every version. */
 const outputChecks = { exclusion: Exclusion, tokens: Tokens, answers: Answers };

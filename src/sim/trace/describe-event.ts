@@ -46,6 +46,8 @@ const kinds: Readonly<Record<Input['type'], EventKind>> = Object.freeze({
   read: 'call',
   write: 'call',
   inherit: 'other',
+  carry: 'life',
+  'peer-ended': 'life',
   'link-up': 'link',
   'link-down': 'link',
   'options-differ': 'link',
@@ -151,6 +153,10 @@ function actOf({ input, outputs }: PeerEvent & { readonly type: 'step' }): strin
       return `${input.type}s the record ${input.name} (claim ${input.claim})`;
     case 'inherit':
       return `takes ${input.slots.length} records from its last core`;
+    case 'carry':
+      return `keeps ${describeResources(input.locks.flatMap(({ resources }) => resources))}`;
+    case 'peer-ended':
+      return `sees that ${input.peer} has ended`;
     case 'link-up':
       return `linked with ${input.peer}`;
     case 'link-down':

@@ -138,7 +138,15 @@ export function describeInput(input: Input, show: ShowStamp = describeStamp): st
     case 'link-up':
       return `link-up peer=${input.peer} incarnation=${input.incarnation}`;
     case 'link-down':
-      return `link-down peer=${input.peer}`;
+    case 'peer-ended':
+      return `${input.type} peer=${input.peer}`;
+    case 'carry': {
+      const locks = input.locks.map(({ claim, maxHoldUntil, resources, token, value }) => {
+        const terms = `token=${show(token)}${bound('maxHoldUntil', maxHoldUntil)}${valued(value)}`;
+        return `claim=${claim} ${describeResources(resources)} ${terms}`;
+      });
+      return `carry ${locks.join('; ')}`;
+    }
     case 'options-differ':
       return `options-differ peer=${input.peer} lease=${input.leaseMs} ${input.precedence}`;
     case 'frame':

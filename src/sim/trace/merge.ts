@@ -7,7 +7,7 @@
 import type { Frame } from '../../protocol/model/message.ts';
 import { getOrCreate } from '../history/maps.ts';
 import type { RecordedEvent, RecordedStep, Trace, TraceEvent } from './trace-event.ts';
-import { claimsEndedBy, isOfPeer, isTimed } from './trace-event.ts';
+import { claimsEndedBy, claimsHeldFrom, isOfPeer, isTimed } from './trace-event.ts';
 
 /** The events of one process, by sequence. */
 type Log = [RecordedStep, ...RecordedStep[]];
@@ -206,10 +206,8 @@ class Causes {
     if (input.type === 'persisted') cause = latest.get('persist');
     if (input.type === 'release') cause = latest.get(input.claim);
     if (input.type === 'acquire') latest.set(input.claim, id);
-    for (const output of outputs) {
-      if (output.type === 'granted') latest.set(output.claim, id);
-      if (output.type === 'persist') latest.set('persist', id);
-    }
+    for (const { claim } of claimsHeldFrom(event)) latest.set(claim, id);
+    if (outputs.some(({ type }) => type === 'persist')) latest.set('persist', id);
     for (const claim of claimsEndedBy(event)) latest.delete(claim);
     return cause ?? null;
   }

@@ -17,7 +17,7 @@ import {
   type PeerId,
   type Stamp,
 } from '../../protocol/model/ids.ts';
-import type { Input } from '../../protocol/model/input.ts';
+import type { CarriedLock, Input } from '../../protocol/model/input.ts';
 import type { Frame, Hop, Resource, RoundInfo } from '../../protocol/model/message.ts';
 import {
   type DiscoveryStart,
@@ -83,6 +83,15 @@ const record = nullable(
   object<StoredRecord>({ ...content, token: stamp, serial: whole(), ageMs: whole() }),
 );
 
+const carriedLock = object<CarriedLock>({
+  claim,
+  resources,
+  token: stamp,
+  value: electionValue,
+  maxHoldUntil: ms,
+  isWatched: flag,
+});
+
 const input = union<Input, 'type'>('input', 'type', {
   acquire: {
     claim,
@@ -108,6 +117,8 @@ const input = union<Input, 'type'>('input', 'type', {
   inherit: { slots: list(object<RecordSlot>({ name, promised: stamp, record })) },
   'link-up': linkUp,
   'link-down': { peer },
+  'peer-ended': { peer },
+  carry: { locks: list(carriedLock), serial: whole() },
   'options-differ': {
     peer,
     incarnation,

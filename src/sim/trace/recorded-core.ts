@@ -5,7 +5,7 @@ import type { ClaimId, Incarnation, PeerId } from '../../protocol/model/ids.ts';
 import type { NodeOptions } from '../../protocol/model/options.ts';
 import type { NodeSizes } from '../../protocol/node.ts';
 import { type ReplayClock, type TimedEvent, untilGap } from './replayed-core.ts';
-import { claimsEndedBy } from './trace-event.ts';
+import { claimsEndedBy, claimsHeldFrom } from './trace-event.ts';
 
 export class RecordedCore implements WatchedCore {
   readonly peer: PeerId;
@@ -29,7 +29,7 @@ export class RecordedCore implements WatchedCore {
     // The missing records after a gap may have ended any claim.
     for (const event of untilGap(events.slice(1))) {
       if (event.type !== 'step') continue;
-      for (const output of event.outputs) if (output.type === 'granted') held.add(output.claim);
+      for (const { claim } of claimsHeldFrom(event)) held.add(claim);
       for (const claim of claimsEndedBy(event)) {
         if (held.delete(claim)) this.#heldUntil.set(claim, lastAt);
       }

@@ -5,7 +5,13 @@ import type { Resource } from '../../protocol/model/message.ts';
 import type { SendFrame } from '../../protocol/model/output.ts';
 import { type EventKind, isKeepAlive, kindOf, labelOf, titleOf } from './describe-event.ts';
 import { timesOf } from './merge.ts';
-import { isOfPeer, type PeerEvent, type Trace, type TraceEvent } from './trace-event.ts';
+import {
+  claimsHeldFrom,
+  isOfPeer,
+  type PeerEvent,
+  type Trace,
+  type TraceEvent,
+} from './trace-event.ts';
 
 export interface StoryEvent {
   readonly event: TraceEvent;
@@ -102,16 +108,17 @@ function holdsOf(trace: Trace, lanes: readonly string[], names: Resources): read
     }
     const { input, outputs } = event;
     if (input.type === 'release') end(`${process} ${input.claim}`, index, 'released');
-    for (const output of outputs) {
-      if (output.type === 'lost') end(`${process} ${output.claim}`, index, 'lost');
-      if (output.type !== 'granted') continue;
+    for (const { claim, token } of claimsHeldFrom(event)) {
       const lane = lanes.indexOf(event.lane);
-      const holds = names.ofClaim(event, output.claim).map(({ name, mode }): StoryHold => {
-        const what = { resource: name, mode, lane, token: output.token };
+      const holds = names.ofClaim(event, claim).map(({ name, mode }): StoryHold => {
+        const what = { resource: name, mode, lane, token };
         return { ...what, from: index, to: trace.length - 1, end: 'not known' };
       });
-      open.set(`${process} ${output.claim}`, holds);
+      open.set(`${process} ${claim}`, holds);
       all.push(...holds);
+    }
+    for (const output of outputs) {
+      if (output.type === 'lost') end(`${process} ${output.claim}`, index, 'lost');
     }
   }
   return all;
@@ -154,6 +161,9 @@ class Resources {
       const { input, outputs, peer, incarnation, process } = event;
       if (!this.#firsts.has(peer)) this.#firsts.set(peer, incarnation);
       if (input.type === 'acquire') this.#claims.set(`${process} ${input.claim}`, input.resources);
+      for (const { claim, resources } of input.type === 'carry' ? input.locks : []) {
+        this.#claims.set(`${process} ${claim}`, resources);
+      }
       const sent = outputs.flatMap((each) => (each.type === 'frame' ? each.frame.messages : []));
       for (const { round, resources } of sent.filter((each) => each.type === 'prepare')) {
         this.#rounds.set(`${peer} ${incarnation} ${round}`, resources);
@@ -173,6 +183,7 @@ class Resources {
     return [input, ...outputs].flatMap((each) => {
       if (each.type === 'heed' || each.type === 'downgrade') return [];
       if (each.type === 'frame') return this.ofFrame(event, each);
+      if (each.type === 'carry') return each.locks.flatMap(({ resources }) => resources);
       return 'claim' in each ? this.ofClaim(event, each.claim) : [];
     });
   }

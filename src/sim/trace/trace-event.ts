@@ -86,6 +86,14 @@ export function isTimed(trace: Trace): boolean {
   return trace.every(({ at }) => at !== undefined);
 }
 
+/** The claims that are granted or carried in an event. */
+export function claimsHeldFrom(event: RecordedStep): readonly { claim: number; token: number }[] {
+  if (event.type !== 'step') return [];
+  const { input, outputs } = event;
+  const granted = outputs.filter((output) => output.type === 'granted');
+  return input.type === 'carry' ? [...input.locks, ...granted] : granted;
+}
+
 /** The claims that are released, lost or failed in an event. */
 export function claimsEndedBy(event: RecordedStep): readonly number[] {
   if (event.type !== 'step') return [];

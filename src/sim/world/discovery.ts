@@ -5,13 +5,14 @@
 
 import type { DiscoverySource, SourceAnswer } from '../../peer/runtime/discovery-source.ts';
 import type { Transport } from '../../peer/runtime/transport.ts';
+import { Folder } from './folder.ts';
 import type { Kernel } from './kernel.ts';
 import type { Network } from './network.ts';
 import { Stream } from './random.ts';
 import type { Actor } from './schedule.ts';
 
 export interface DiscoverySetting {
-  readonly source: 'dns' | 'cluster-ip' | 'folder';
+  readonly source: 'dns' | 'cluster-ip' | 'folder' | 'kubernetes';
   readonly lagMs: number;
   readonly cacheMs: number;
   readonly isCachePerZone: boolean;
@@ -37,7 +38,7 @@ export interface Equipment {
 interface Disturbance {
   readonly zone: string | null;
   /** The frozen answer; `null` for an outage. */
-  readonly answer: readonly string[] | null;
+  readonly answer: SourceAnswer | null;
 }
 
 interface DiscoveryWorld {
@@ -62,7 +63,10 @@ export class Discovery {
   readonly #unlisted = new WeakSet<Instance>();
   /** The socket files of a folder, with the process that listens on each. */
   readonly #files = new Map<string, Actor>();
-  readonly #caches = new Map<string, { untilUs: number; answer: readonly string[] }>();
+  /** In Kubernetes: the latest process of each machine, and the pods that run by their status. */
+  readonly #containers = new Map<string, { instance: Instance; process: Actor }>();
+  readonly #running = new WeakSet<Instance>();
+  readonly #caches = new Map<string, { untilUs: number; answer: SourceAnswer }>();
   readonly #disturbances = new Set<Disturbance>();
   readonly #freeIps: string[] = [];
   #serial = 0;
@@ -71,6 +75,7 @@ export class Discovery {
     this.#world = world;
     this.#setting = setting;
     this.#chance = Stream.of(world.seed, 'discovery');
+    world.network.onDied = ({ name }) => this.#updateStatus(name);
   }
 
   /** Gives a machine an address, and lists it after `lagMs`. */
@@ -107,43 +112,58 @@ export class Discovery {
   }
 
   #equip(instance: Instance, process: Actor): Equipment {
+    if (this.#setting.source === 'folder') return this.#equipInFolder(instance, process);
+    const address = addressOf(instance);
+    const inner = this.#world.network.transport(process, `ws://${address}`);
+    // The worst cluster IP has session affinity, and leads each peer to itself.
+    const dial: Transport['dial'] = (url) => inner.dial(url.replace(clusterAddress, address));
+    const list = (): Promise<SourceAnswer> => this.#deliver(process, this.#answer(instance));
+    if (this.#setting.source === 'kubernetes') {
+      this.#containers.set(process.name, { instance, process });
+      this.#updateStatus(process.name);
+    }
+    return { transport: { ...inner, dial }, discovery: { list, addressesOf: () => [address] } };
+  }
+
+  #equipInFolder(instance: Instance, process: Actor): Equipment {
     const { kernel, network } = this.#world;
-    const isFolder = this.#setting.source === 'folder';
-    const address = isFolder ? this.#createFile(process) : `${instance.ip}:${port}`;
-    const inner = network.transport(process, `ws://${address}`);
-    const transport: Transport = {
-      listen: async (onConnection) => {
-        const listener = await inner.listen(onConnection);
-        if (isFolder) this.#files.set(address, process);
-        const close = (): Promise<void> => {
-          this.#files.delete(address);
-          return listener.close();
-        };
-        return { url: listener.url, close };
+    const [folder, file] = [new Folder(this.#files, kernel), this.#createFile(process)];
+    const discovery: DiscoverySource = {
+      addressesOf: () => [file],
+      list: () => {
+        const list = this.#answer(instance)?.list.filter((each) => !folder.hasRefused(each));
+        return this.#deliver(process, list ? { list } : null);
       },
-      dial: (url) => {
-        const to = url.slice('ws://'.length);
-        // A file that refuses is deleted (rule 13.13).
-        if (this.#files.get(to)?.isAlive === false) this.#files.delete(to);
-        // The worst cluster IP has session affinity, and leads each peer to itself.
-        return inner.dial(to === clusterAddress ? `ws://${address}` : url);
-      },
+      removeRefusing: (ageMs) => folder.removeRefusing(ageMs),
+      showsEndOf: (other) => this.#deliver(process, folder.refuses(other)),
+      showsOwnEnd: true,
     };
-    const list = (): Promise<SourceAnswer> => {
-      const answer = this.#answer(instance);
-      return new Promise((resolve, reject) => {
-        const run = (): void => {
-          if (answer === null) reject(new Error('getaddrinfo EAI_AGAIN'));
-          else resolve({ list: answer });
-        };
-        kernel.after(answerUs, { kind: 'timer', actor: process, detail: 'list', run });
-      });
-    };
-    return { transport, discovery: { list, addressesOf: () => [address] } };
+    const inner = network.transport(process, `ws://${file}`);
+    return { transport: folder.transportOf(process, file, inner), discovery };
+  }
+
+  /** The API learns late whether the container of a pod runs. */
+  #updateStatus(machine: string): void {
+    if (!this.#containers.has(machine)) return;
+    this.#later(this.#drawLag(), `updates the status of ${machine}`, () => {
+      const container = this.#containers.get(machine);
+      if (container?.process.isAlive) this.#running.add(container.instance);
+      else if (container) this.#running.delete(container.instance);
+    });
+  }
+
+  /** Gives a process an answer, a moment later. `null` is a failure. */
+  #deliver<Answer>(actor: Actor, answer: Answer | null): Promise<Answer> {
+    const isApi = this.#setting.source === 'kubernetes';
+    const why = isApi ? 'the API server does not answer' : 'getaddrinfo EAI_AGAIN';
+    return new Promise((resolve, reject) => {
+      const run = (): void => (answer === null ? reject(new Error(why)) : resolve(answer));
+      this.#world.kernel.after(answerUs, { kind: 'timer', actor, detail: 'list', run });
+    });
   }
 
   /** The addresses that an instance receives; `null` in an outage. */
-  #answer({ zone }: Instance): readonly string[] | null {
+  #answer({ zone }: Instance): SourceAnswer | null {
     const faults = [...this.#disturbances].filter((each) => (each.zone ?? zone) === zone);
     const fault = faults.find(({ answer }) => answer === null) ?? faults[0];
     if (fault !== undefined) return fault.answer;
@@ -157,12 +177,14 @@ export class Discovery {
     return answer;
   }
 
-  #records(): readonly string[] {
+  #records(): SourceAnswer {
     const { recordsMax, source } = this.#setting;
-    if (source === 'folder') return [...this.#files.keys()];
-    if (source === 'cluster-ip') return [clusterAddress];
-    const all = [...this.#listed].map(({ ip }) => `${ip}:${port}`);
-    return this.#chance.shuffled(all).slice(0, recordsMax);
+    if (source === 'folder') return { list: [...this.#files.keys()] };
+    if (source === 'cluster-ip') return { list: [clusterAddress] };
+    const all = [...this.#listed];
+    const list = this.#chance.shuffled(all).slice(0, recordsMax).map(addressOf);
+    if (source === 'dns') return { list };
+    return { list, stopped: all.filter((each) => !this.#running.has(each)).map(addressOf) };
   }
 
   #createIp(): string {
@@ -185,4 +207,8 @@ export class Discovery {
     const task = { kind: 'operation', actor: null, detail: `discovery ${what}`, run } as const;
     this.#world.kernel.after(Math.round(delayMs * 1_000), task);
   }
+}
+
+function addressOf({ ip }: Instance): string {
+  return `${ip}:${port}`;
 }

@@ -32,6 +32,7 @@ export class Rounds extends Checker {
 
   watch(model: MeshModel): void {
     model.granted.push((claim) => this.#onGranted(claim));
+    model.carried.push(({ core, number }) => this.#decide(core, number, 'granted'));
     model.released.push(({ core, number }) => {
       const turn = this.#turns.get(core);
       if (turn?.granted.has(number) && !core.lingering.has(number)) turn.released.add(number);

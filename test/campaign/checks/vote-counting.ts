@@ -73,6 +73,7 @@ export function countVotes(model: MeshModel): void {
     if (before === null) votesOf(core).open(number);
   });
   model.granted.push(inheritSupport, ({ core, number }) => votesOf(core).hold(number));
+  model.carried.push(({ core, number }) => votesOf(core).hold(number));
   model.shared.push(share);
   for (const ended of [model.released, model.failed, model.lost]) ended.push(end);
 }

@@ -1,0 +1,55 @@
+/** A simulated folder of socket files on Linux (rules 13.13, 13.16). */
+
+import type { Transport } from '../../peer/runtime/transport.ts';
+import type { Kernel } from './kernel.ts';
+import type { Actor } from './schedule.ts';
+
+/** The folder as one process sees it. The file of a killed process stays, and refuses. */
+export class Folder {
+  /** The process that has listened on each file. All processes share this map. */
+  readonly #files: Map<string, Actor>;
+  readonly #kernel: Kernel;
+  /** When each file first refused this process. */
+  readonly #refusedUs = new Map<string, number>();
+
+  constructor(files: Map<string, Actor>, kernel: Kernel) {
+    this.#files = files;
+    this.#kernel = kernel;
+  }
+
+  hasRefused(file: string): boolean {
+    return this.#refusedUs.has(file);
+  }
+
+  /** Whether a dial finds this file without a listener. */
+  refuses(file: string): boolean {
+    if (this.#files.get(file)?.isAlive !== false) return false;
+    if (!this.hasRefused(file)) this.#refusedUs.set(file, this.#kernel.nowUs);
+    return true;
+  }
+
+  removeRefusing(ageMs: number): void {
+    for (const [file, sinceUs] of this.#refusedUs) {
+      if (this.#kernel.nowUs - sinceUs >= ageMs * 1_000) this.#files.delete(file);
+    }
+  }
+
+  /** A transport that has this file while it listens. */
+  transportOf(process: Actor, file: string, inner: Transport): Transport {
+    return {
+      listen: async (onConnection) => {
+        const listener = await inner.listen(onConnection);
+        this.#files.set(file, process);
+        const close = (): Promise<void> => {
+          this.#files.delete(file);
+          return listener.close();
+        };
+        return { url: listener.url, close };
+      },
+      dial: (url) => {
+        this.refuses(url.slice('ws://'.length));
+        return inner.dial(url);
+      },
+    };
+  }
+}
