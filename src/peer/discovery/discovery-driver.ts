@@ -131,7 +131,6 @@ export class DiscoveryDriver implements DiscoveryHooks {
     return message ? message.charAt(0).toLowerCase() + message.slice(1, -1) : null;
   }
 
-  /** After a new epoch, the loss of the quorum comes up to a second late (change-watch.ts). */
   onQuorum(isPresent: boolean): void {
     this.#reachesVoters = isPresent;
     this.onNews();
@@ -201,6 +200,8 @@ export class DiscoveryDriver implements DiscoveryHooks {
       this.#setup.source.stayListed?.(this.#isVoter, () => this.#wake());
       this.#step({ type: 'wake' });
       this.#roster.review(this.#hasQuorum);
+      // After a new epoch, the loss of the quorum would come up to a second late (change-watch.ts).
+      if (this.#reachesVoters && this.#roster.hasLostVoters) this.onQuorum(false);
       this.#alarm.set(Math.min(this.#discovery.wakeAt, this.#roster.wakeAt));
       if (this.#phase === 'open') this.#settle();
       else if (this.#phase === 'leaving') this.#leave();

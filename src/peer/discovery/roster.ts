@@ -56,6 +56,8 @@ export class Roster {
   addresses: ReadonlySet<string> = new Set();
   /** When `review` is next due, by the monotonic clock. */
   wakeAt: number = Infinity;
+  /** Whether so many voters refuse that no dial can bring a quorum. */
+  hasLostVoters = false;
   readonly #context: PeerContext;
   readonly #host: RosterHost;
   readonly #linked = new Map<PeerId, Linked>();
@@ -149,6 +151,8 @@ export class Roster {
     const isThere = (id: PeerId): boolean => id === options.id || this.#linked.has(id);
     const isBlocked = target !== null && target.voters.filter(isThere).length < target.quorum;
     this.#blockedAtMs = isBlocked ? Math.min(this.#blockedAtMs, now) : Infinity;
+    const left = configuration.voters.filter((id) => !isRefusing(links.get(id)));
+    this.hasLostVoters = left.length < configuration.quorum;
     const own = this.#host.note();
     this.wakeAt = this.#retryAt > now ? this.#retryAt : Infinity;
     const isVoter = hasQuorum && mesh.voters.includes(options.id);
@@ -270,4 +274,8 @@ export class Roster {
     this.#proposal = null;
     this.#host.onNews();
   }
+}
+
+function isRefusing(link: LinkStatus | undefined): boolean {
+  return link?.state === 'down' && link.cause?.code === 'connection-refused';
 }
