@@ -58,6 +58,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
   readonly #roster: Roster;
   readonly #log: DiscoveryLog;
   readonly #alarm: Alarm;
+  readonly #stopped = new AbortController();
   /** By the wall clock, and by the monotonic clock. */
   readonly #startedAt: number;
   readonly #startedAtMs: number;
@@ -189,6 +190,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
   stop(): void {
     this.#state = 'closed';
     this.#alarm.cancel();
+    this.#stopped.abort();
     this.#questions.close();
     this.#roster.close();
     this.#onLeft?.();
@@ -210,7 +212,8 @@ export class DiscoveryDriver implements DiscoveryHooks {
 
   /** A platform stops the next instance when this one is ready (rule 13.11). */
   #settle(): void {
-    if (this.isSettled || !this.#hasQuorum) return;
+    // A rollout without the Role must stop, because none of its pods can vote (rule 13.18).
+    if (this.isSettled || !this.#hasQuorum || this.#discovery.lacksPods) return;
     const { mesh, onSettled, runtime, warner } = this.#setup;
     const now = runtime.monotonic();
     this.#joinedAt = Math.min(this.#joinedAt, now);
@@ -285,7 +288,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
     const { onCrash, source } = this.#setup;
     switch (output.type) {
       case 'list':
-        return void source.list(this.#hasQuorum).then(
+        return void source.list(this.#hasQuorum, this.#stopped.signal).then(
           ({ doubt, list, ...answer }) => {
             if (doubt !== undefined && this.#state === 'idle') this.#log.onDoubt(doubt);
             this.#tell({ type: 'listed', list: list.toSorted(), ...answer });

@@ -13,8 +13,9 @@ export interface DiscoverySource {
    * Lists all addresses. Settles within seconds. The message of a rejection is for the log.
    *
    * @param hasQuorum lets the source skip a costly check that only a founder needs
+   * @param signal aborts when the peer stops
    */
-  list(hasQuorum?: boolean): Promise<SourceAnswer>;
+  list(hasQuorum?: boolean, signal?: AbortSignal): Promise<SourceAnswer>;
   /** The addresses at which a listener of this process with this url accepts connections. */
   addressesOf(url: string): readonly string[];
   /**

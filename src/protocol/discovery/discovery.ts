@@ -124,6 +124,12 @@ export class Discovery {
     return hasList && asked.length === unlinked.length ? 'none' : 'unknown';
   }
 
+  /** Whether the API of Kubernetes has given this peer no list yet. */
+  get lacksPods(): boolean {
+    const hasNoList = this.#lookUps.listSerial === 0 && this.address === null;
+    return hasNoList && this.#options.isKubernetes === true;
+  }
+
   report(own: Standing): Report {
     const { id, isExact, isKubernetes, leaseMs, startedAt } = this.#options;
     const { hasQuorum, mesh } = own;
@@ -226,7 +232,8 @@ export class Discovery {
     this.#leads = false;
     this.#asksAll = false;
     this.wait = null;
-    if (!this.#isPolling && (this.#knowsAddress || addresses.length === 0)) return;
+    const needsNoList = !this.lacksPods && (this.#knowsAddress || addresses.length === 0);
+    if (!this.#isPolling && needsNoList) return;
     const missed = this.contacts.forgetOld(now, addresses);
     if (missed.some((contact) => !this.#founding.isClear(contact))) this.#restartWait();
     if (!hasQuorum) this.#ask(this.#seek(this.#others));
@@ -234,7 +241,7 @@ export class Discovery {
       this.wait = lookUps.fault ?? lookUps.obstacle;
       // A new instance then joins, even if its own list has no other address (rule 13.3).
       this.#ask(this.#others.filter((contact) => !this.#isLinked(contact)));
-    }
+    } else if (this.lacksPods) this.wait = lookUps.fault;
     const needsLastList = phase === 'leaving' && lookUps.endedSerial <= this.#leavingSerial;
     if (needsLastList || this.#isDue(lookUps.nextAt(this.#lookUpMs))) this.#lookUpList();
   }
