@@ -141,4 +141,20 @@ A peer founds although its advertised address refuses, so no other instance can 
 - own?.result?.kind !== 'refuses'
 + own?.result?.kind !== 'silent'`),
   },
+  {
+    wrong: /b loses its lock/,
+    ...parseBug(`holder-resigns-to-found: check founder-keeps-its-locks, rules 13.17
+A founder resigns when it announces itself, and so loses a valid lock.
+@ src/protocol/discovery/discovery.ts
+- if (!holdsLocks) this.#move(
++ this.#move(`),
+  },
+  {
+    wrong: /look-ups: 26 27 28/,
+    ...parseBug(`voters-strain-the-api: check kubernetes, rules 13.18
+Each voter lists the pods every second.
+@ src/protocol/discovery/discovery.ts
+- isKubernetes && !awaitsList
++ false`),
+  },
 ];

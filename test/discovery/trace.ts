@@ -3,6 +3,7 @@
  * `----` stands what the commands above it brought about. A mesh has its founder as its only voter.
  *
  *     source [folder] [delay=30000]       the first command; the lease is 10 s
+ *     source kubernetes · stopped a b     the platform reports that these containers do not run
  *     start a [clock=5] · crash a         a crashed peer's address refuses
  *     list a b · list a b for c           the answer of discovery, for all peers or for one
  *     extra a b · obstacle a · clear a    the extra addresses; a's answers get or lose an obstacle
@@ -65,9 +66,10 @@ export function playTrace(text: string): string {
 class Player {
   readonly #peers = new Map<string, Peer>();
   readonly #questions = new Set<string>();
-  #source = { isExact: false, delayMs: 30_000 };
+  #source = { isExact: false, isKubernetes: false, delayMs: 30_000 };
   #list: readonly string[] = [];
   #extra: readonly string[] = [];
+  #stopped: readonly string[] = [];
   #lines: string[] = [];
   #now = 0;
   #meshes = 0;
@@ -80,7 +82,8 @@ class Player {
       Object.assign(this.#peers.get(of) ?? {}, fields);
     this.#lines = [];
     if (command === 'source') {
-      this.#source = { isExact: words.includes('folder'), delayMs: option('delay', 30_000) };
+      const kind = { isExact: id === 'folder', isKubernetes: id === 'kubernetes' };
+      this.#source = { ...kind, delayMs: option('delay', 30_000) };
     } else if (command === 'start') this.#start(id, option('clock', 0), words);
     else if (command === 'fail') set({ fails: true });
     else if (command === 'unlink' || command === 'relink') set({ refuses: command === 'unlink' });
@@ -89,6 +92,7 @@ class Player {
     else if (command === 'list' && !words.includes('for')) this.#list = words;
     else if (command === 'list') set({ list: words.slice(0, -2) }, words.at(-1));
     else if (command === 'extra') this.#extra = words;
+    else if (command === 'stopped') this.#stopped = words;
     else if (command === 'obstacle') set({ obstacle: 'other instances see another list' });
     else if (command === 'clear') set({ obstacle: undefined });
     else if (command === 'hide' || command === 'show') set({ isHidden: command === 'hide' });
@@ -139,7 +143,8 @@ class Player {
       peer.shown = code;
       this.#print(peer, `waits: ${code}`);
     }
-    const answer = { list: peer.list ?? this.#list, extra: this.#extra, obstacle: peer.obstacle };
+    const lists = { list: peer.list ?? this.#list, extra: this.#extra, stopped: this.#stopped };
+    const answer = { ...lists, obstacle: peer.obstacle };
     for (const output of outputs) {
       if (output.type === 'list') {
         peer.lookUps.push(this.#now / 1_000);
@@ -154,7 +159,8 @@ class Player {
   #move(peer: Peer, output: DiscoveryOutput): void {
     if (output.type === 'list' || output.type === 'ask') return;
     if (output.type === 'two-meshes') return this.#print(peer, 'reports two meshes');
-    peer.holdsLocks = false;
+    if (peer.holdsLocks) this.#print(peer, `${output.type === 'found' ? 'keeps' : 'loses'} its lock`);
+    peer.holdsLocks &&= output.type === 'found';
     peer.shown = '';
     if (output.type === 'resign') {
       peer.mesh = null;
