@@ -11,8 +11,9 @@ export class Carry extends Checker {
   readonly #left = new WeakMap<CoreView['process'], Map<ClaimId, Claim>>();
 
   watch(model: MeshModel): void {
-    model.gone.push(({ core, held, process }) => {
-      const valid = [...held].filter(({ asked }) => process.isAlive && core.holds(asked.claim));
+    model.gone.push(({ held, process, steppedUs }) => {
+      // Each step ends the invalid claims. The check `lost-is-final` sees to that.
+      const valid = steppedUs === model.world.kernel.nowUs ? [...held] : [];
       this.#left.set(process, new Map(valid.map((claim) => [claim.asked.claim, claim])));
     });
     model.carried.push((claim) => {
