@@ -18,6 +18,7 @@
  *     deliver a b [3] · deliver all · hold a b · free a b        frames under way from a to b
  *     lose a b · repeat a b                                      the next of them
  *     cut a b [seen=a] · join a b · crash b · restart b [forget]
+ *     ended a b                     b has the proof that the process of a has ended
  *     upgrade b                     restarts with the latest version of the wire
  *     replace b                     a new core in the same process, which inherits the records
  *     differ a b [lease=1000]       each hears that the other has other mesh options
@@ -92,6 +93,9 @@ class Player {
         return true;
       case 'crash':
         mesh.crash(mesh.member(first));
+        return true;
+      case 'ended':
+        mesh.step(mesh.member(second), { type: 'peer-ended', peer: mesh.member(first).id });
         return true;
       case 'restart':
         mesh.restart(mesh.member(first), second === 'forget');
