@@ -39,6 +39,8 @@ const adapters = { 'fast-check': 'src/sim/fast-check.ts', vitest: 'src/sim/vites
 /** All that the ES modules are made of; the rest they import from adapter-core. */
 const ofAdapters = /^src\/sim\/(\w+\/)?(fast-check|lock-commands|plan-arbitrary|vitest)\./;
 const ofMesh = /^(src\/(peer|protocol)|node_modules\/msgpackr)\//;
+/** What only the source for Kubernetes needs, which loads it on demand. */
+const ofKubernetes = /^src\/peer\/sources\/kubernetes-/;
 /** What only the adapters need, so that `lockmesh/sim` does not load it. */
 const ofGenerators = /^src\/sim\/(commands\/|faults\/draw-mesh|deprecated\/draw-plan)/;
 const ofSimulator = /^src\/sim\/(?!(adapter-core|index)\.)/;
@@ -63,7 +65,7 @@ function parts(end = '') {
   return {
     codeSplitting: {
       groups: [
-        { name: `parts/mesh${end}`, test: (id) => isOf(ofMesh, id) },
+        { name: `parts/mesh${end}`, test: (id) => isOf(ofMesh, id) && !isOf(ofKubernetes, id) },
         {
           name: `parts/simulator${end}`,
           test: (id) => isOf(ofSimulator, id) && !isOf(ofAdapters, id) && !isOf(ofGenerators, id),

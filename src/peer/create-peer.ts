@@ -34,7 +34,7 @@ import { Tracer } from './trace/tracer.ts';
  *
  * @returns the peer, once it listens. It links with the other peers by itself (see `ready()`)
  * @throws {ConfigError} if an option is invalid, the peer cannot listen on the address, or it
- * cannot use the state file, the trace or the folder of `discover`
+ * cannot use the state file, the trace, or the folder or service account that `discover` needs
  * @example
  * ```ts
  * import { createPeer } from 'lockmesh';

@@ -168,8 +168,8 @@ export interface PeerLimits {
 export interface PeerOptions {
   /**
    * The `ip:port` at which `discover` lists this instance, behind NAT or a mapped port. It must
-   * reach this instance alone: the address of a load balancer can give two meshes. If `discover` is
-   * a DNS name, use its port here. `listen.port` may then differ. A folder excludes this option.
+   * reach this instance alone: the address of a load balancer can give two meshes. If `discover`
+   * has a port, use that port here. `listen.port` may then differ. A folder excludes this option.
    *
    * @default the listed address of one of the network interfaces
    */
@@ -195,6 +195,8 @@ export interface PeerOptions {
    * Where the instances find each other. They form a mesh by themselves, and choose its voters.
    *
    * - `'billing-peers:7400'`: a DNS name that lists every instance, and the port of the peers.
+   * - `'kubernetes:app=billing:7400'`: a label selector for pods of this namespace, and their
+   *   `containerPort`. The service account needs a Role with the verb `list` on `pods`.
    * - `'/run/billing/locks'`: a folder, for one machine. It needs no port and no secret.
    * - A function that lists the addresses. It needs `listen`.
    *
@@ -209,7 +211,10 @@ export interface PeerOptions {
    * milliseconds. A peer waits this long before it forms a new mesh. A smaller value shortens a
    * cold start. If the value is too small, two meshes can form during a partition.
    *
-   * @default 30_000; in a folder 250, and never less
+   * In a folder on Linux, it is also the time from the crash of this process to the next grant of
+   * its locks. A larger value gives its last writes and its child processes more time to end.
+   *
+   * @default 30_000; with `kubernetes:` 2_000; in a folder 250, and never less
    */
   readonly discoveryDelay?: number | undefined;
   /**
@@ -248,7 +253,7 @@ export interface PeerOptions {
    * Where this peer accepts others: its own port, or a server of the application. A fixed voter
    * needs it, unless it is the only peer. So does a function in `discover`. A folder excludes it.
    *
-   * @default with a DNS name in `discover`, its port on every address; otherwise none
+   * @default the port in `discover`, on every address; otherwise none
    */
   readonly listen?: ListenAddress | ListenServer | undefined;
   /**

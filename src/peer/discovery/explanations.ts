@@ -102,6 +102,10 @@ function describeUnlisted({ addresses, advertise, list, source }: Setting): stri
     return `${lists} process. It can only join a running mesh. Start the listed instances`;
   }
   const what = `${lists} peer (${fewOf(addresses.toSorted(loopbackLast))})`;
+  // For each other cause, this source reports an obstacle.
+  if (source.kind === 'kubernetes') {
+    return `${what}. This pod has no podIP yet. If this lasts, check its postStart hooks`;
+  }
   if (advertise !== undefined) return `${what}. Set advertise to this instance's listed address`;
   const isV6 = (address: string): boolean => address.startsWith('[');
   if (list.length === 0 || list.some((it) => addresses.some((own) => isV6(own) === isV6(it)))) {
@@ -133,7 +137,7 @@ export const listingCures: Readonly<Record<Source['kind'], string>> = {
   name:
     'Use a name that lists every instance, and no load balancer: in Kubernetes, a headless ' +
     `Service with publishNotReadyAddresses. Check listen.host. ${natCure}`,
-  kubernetes: 'Check that the selector matches this pod, and that the pod declares the port',
+  kubernetes: 'End each pod that has lost its label, or was deleted by force',
   function: `List every instance at its own address, with its listen.port. ${natCure}`,
   folder: 'Check that this process can write to the folder',
 };
@@ -155,7 +159,11 @@ const eitherSide = 'Either side may be wrong. If one side grants locks, correct 
 const mismatchCures: ReadonlyMap<unknown, string> = new Map([
   ['secret', `Compare the secret on both sides. ${eitherSide}`],
   ['mesh', `Compare the options mesh and discover on both sides. ${eitherSide}`],
-  ['tls', 'Compare the option tls on both sides. Each certificate needs the name in discover'],
+  [
+    'tls',
+    'Compare the option tls on both sides. Each certificate needs the name in discover. ' +
+      'With a selector, all need the same first DNS name',
+  ],
   ['version', 'Upgrade lockmesh on the older side'],
 ]);
 

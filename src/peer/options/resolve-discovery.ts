@@ -117,7 +117,8 @@ export function sourceOf(value: unknown): Source {
   if (port >= 1 && port <= 65_535) return { kind: 'name', name: name.toLowerCase(), port };
   const wanted =
     'a DNS name with a port, such as billing-peers:7400, the absolute path of a folder, such as ' +
-    '/run/billing/locks, or a function that lists addresses';
+    '/run/billing/locks, pods, such as kubernetes:app=billing:7400, or a function that lists ' +
+    'addresses';
   return refuse('discover', wanted, describeValue(value));
 }
 
@@ -127,7 +128,7 @@ function podsOf(text: string): KubernetesSource {
   const [selector, port] = [terms.trim(), Number(digits)];
   if (selector !== '' && port >= 1 && port <= 65_535) return { kind: 'kubernetes', selector, port };
   const wanted = 'a label selector and a port, in the form kubernetes:app=billing:7400';
-  return refuse('discover', wanted, describeValue(text));
+  return refuse('discover', wanted, describeAddress(text));
 }
 
 /** Each of these slips names another folder than was meant, and so gives a second mesh. */

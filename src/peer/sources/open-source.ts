@@ -1,8 +1,15 @@
 /** Turns the option `discover` into a list of addresses, and a transport that dials them. */
 
-import { describeSource, type Source } from '../options/resolve-discovery.ts';
+import { X509Certificate } from 'node:crypto';
+import type { TlsOptions } from '../api/options.ts';
+import {
+  describeSource,
+  type KubernetesSource,
+  type Source,
+} from '../options/resolve-discovery.ts';
 import type { DiscoverySource } from '../runtime/discovery-source.ts';
 import { nodeTimers } from '../runtime/node-timers.ts';
+import { checkTls } from '../sockets/secure-options.ts';
 import {
   WebSocketTransport,
   type WebSocketTransportOptions,
@@ -10,6 +17,7 @@ import {
 import { listName } from './dns-name.ts';
 import { callList } from './list-function.ts';
 import { OwnAddresses } from './own-addresses.ts';
+import { findServiceAccount } from './service-account.ts';
 import { SocketFolder } from './socket-folder.ts';
 
 export interface OpenSource {
@@ -42,14 +50,15 @@ export function openSource(
     return { discovery, transport: new WebSocketTransport({ ...options, files }) };
   }
   const address = options.listen && 'port' in options.listen ? options.listen : undefined;
+  const servername = servernameOf(source, options.tls);
   const transport = new WebSocketTransport({
     ...options,
     // Some machines resolve localhost to ::1. One list must be right on all machines.
     ...(address?.host === 'localhost' && { listen: { ...address, host: '127.0.0.1' } }),
-    ...(source.kind === 'name' && { servername: source.name.replace(/\.$/, '') }),
+    ...(servername && { servername }),
   });
-  if (source.kind === 'kubernetes') throw new Error('Cannot list pods yet');
   const own = new OwnAddresses(address?.host, advertise);
+  if (source.kind === 'kubernetes') return { discovery: openPods(source, own), transport };
   const ask = () =>
     source.kind === 'name' ? listName(source) : nextTurn().then(() => callList(source.list));
   const discovery: DiscoverySource = {
@@ -57,6 +66,29 @@ export function openSource(
     addressesOf: (url) => own.update(url),
   };
   return { discovery, transport };
+}
+
+function openPods(source: KubernetesSource, own: OwnAddresses): DiscoverySource {
+  const account = findServiceAccount();
+  return {
+    namespace: account.namespace,
+    async list(hasQuorum, signal) {
+      // A missing token fails within one turn.
+      const [{ listPods }] = await Promise.all([import('./kubernetes-pods.ts'), nextTurn()]);
+      return listPods(source, { account, own, hasQuorum, signal });
+    },
+    addressesOf: (url) => own.update(url),
+  };
+}
+
+/** The name that the certificate of a dialled peer needs. Without one, it needs the IP address. */
+function servernameOf(source: Source, tls: TlsOptions | undefined): string | undefined {
+  if (source.kind === 'name') return source.name.replace(/\.$/, '');
+  if (source.kind !== 'kubernetes' || tls === undefined) return undefined;
+  checkTls(tls);
+  // A certificate is older than the IP of a pod. So the own certificate names the service.
+  const names = new X509Certificate(tls.cert).subjectAltName?.split(', ');
+  return names?.find((it) => it.startsWith('DNS:') && it !== 'DNS:localhost')?.slice('DNS:'.length);
 }
 
 /**

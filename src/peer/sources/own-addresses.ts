@@ -51,6 +51,11 @@ export class OwnAddresses {
     this.#advertise = advertise;
   }
 
+  /** As of the last `update`. */
+  get all(): readonly string[] {
+    return this.#own;
+  }
+
   /**
    * Reads the addresses at which other peers reach this listener.
    *

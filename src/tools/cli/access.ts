@@ -85,10 +85,12 @@ function readDiscover({ discover, url }: MeshFlags, env: Environment): string | 
     return text;
   } catch (error) {
     // The peer's words show the value. A path has no password, but a url may have one.
-    if (/^([/\\]|[a-z]:[/\\])/i.test(text)) {
+    if (/^([/\\]|[a-z]:[/\\]|kubernetes:)/i.test(text)) {
       refuseVariable('LOCKMESH_DISCOVER', messageOf(error).replace('Cannot create peer: ', ''));
     }
-    const wanted = 'a DNS name with a port, as in billing-peers:7400, or an absolute path';
+    const wanted =
+      'a DNS name with a port, as in billing-peers:7400, or an absolute path, or pods, as in ' +
+      'kubernetes:app=billing:7400';
     const why = `the value must be ${wanted}. For one address, use --url`;
     return refuseVariable('LOCKMESH_DISCOVER', why);
   }

@@ -117,7 +117,7 @@ function addAccess(command: Command): Command {
   return command
     .option(
       '--discover <source>',
-      'NAME:PORT or a folder, as the peers have it (LOCKMESH_DISCOVER)',
+      'NAME:PORT, kubernetes:SELECTOR:PORT or a folder, as the peers have it (LOCKMESH_DISCOVER)',
     )
     .option('--secret <secret>', 'other users can see this flag: prefer LOCKMESH_SECRET')
     .option('--secret-file <file>', 'a file with the secret (LOCKMESH_SECRET_FILE)')

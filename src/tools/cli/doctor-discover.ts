@@ -28,6 +28,7 @@ export async function doctorOfAll(setup: SurveySetup): Promise<Answer> {
     source,
     findings: findingsOf(sightings, source),
     obstacle: survey.answer.obstacle,
+    stopped: survey.answer.stopped,
   };
   const answering = addressesOf(listing, 'answers');
   if (answering.length === 0) {
@@ -37,7 +38,8 @@ export async function doctorOfAll(setup: SurveySetup): Promise<Answer> {
         throw answer;
       }
     }
-    return withoutPeer(findAddressFaults(listing), listing);
+    // If no peer runs, the stopped containers are the fault.
+    return withoutPeer(findAddressFaults({ ...listing, stopped: [] }), listing);
   }
   // A member would pass the question on, and leave the peers half of the time to answer.
   const voters = listing.findings.filter((each) => each.kind === 'answers' && votes(each.report));

@@ -33,7 +33,7 @@ const excludedByFolder: Exclusion = {
 };
 
 /**
- * Returns `listen` with the port of the DNS name, if `options` have only a host.
+ * Returns `listen` with the port in `discover`, if `options` have only a host.
  *
  * @throws {ConfigError} for an invalid `discover`, and for a conflict that involves a variable
  */

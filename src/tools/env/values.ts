@@ -121,9 +121,9 @@ export function parsePath(text: string, variable: string): string {
   return text;
 }
 
-/** A DNS name with a port, or a folder. */
+/** A DNS name with a port, a folder, or pods. The key of a label may have a slash. */
 export function parseSource(text: string, variable: string): string {
-  return /[/\\]/.test(text) ? parsePath(text, variable) : text;
+  return /[/\\]/.test(text) && !text.startsWith('kubernetes:') ? parsePath(text, variable) : text;
 }
 
 /** `false` turns off a trace that the code asks for. */

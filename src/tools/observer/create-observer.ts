@@ -13,6 +13,7 @@ import type { Transport } from '../../peer/runtime/transport.ts';
 import { checkTls } from '../../peer/sockets/secure-options.ts';
 import { WebSocketTransport } from '../../peer/sockets/websocket-transport.ts';
 import { openSource } from '../../peer/sources/open-source.ts';
+import { reachCure } from '../../peer/sources/service-account.ts';
 import type { DiscoverObserverOptions, Observer, ObserverOptions } from './observer.ts';
 import { defaultTimeoutMs } from './questions.ts';
 import { type ObserverSetup, RemoteObserver } from './remote-observer.ts';
@@ -75,8 +76,10 @@ function resolve(raw: RawOptions): ObserverSetup {
   }
   const { discovery, transport } = openSource(source, access);
   const scheme = tls === null ? 'ws' : 'wss';
-  const list = () => discovery.list();
-  return { source: { name: describeSource(source), scheme, list }, ...dialling(transport) };
+  const list = (signal: AbortSignal) => discovery.list(false, signal);
+  const lateAdvice = source.kind === 'kubernetes' ? reachCure : undefined;
+  const name = describeSource(source);
+  return { source: { name, scheme, lateAdvice, list }, ...dialling(transport) };
 }
 
 function urlOf(value: unknown, hasTls: boolean): string {

@@ -34,7 +34,7 @@ export interface ObserverOptions {
 /** Options of `createObserver` for peers with `discover`. */
 export interface DiscoverObserverOptions extends Omit<ObserverOptions, 'url'> {
   /**
-   * A DNS name with a port, a folder or a function, as the peers have it. The observer asks a
+   * A DNS name, pods, a folder or a function, as the peers have it. The observer asks a
    * listed peer that has a quorum. If that peer ends, or answers without a quorum, the next call
    * finds another.
    */

@@ -6,6 +6,7 @@ import { printable } from '../../peer/api/printable.ts';
 import type { DialOptions } from '../../peer/connections/dial.ts';
 import { messageOf } from '../../peer/options/option-checks.ts';
 import type { Timer } from '../../peer/runtime/runtime.ts';
+import { KubernetesError } from '../../peer/sources/service-account.ts';
 import type { Answer } from '../../protocol/discovery/standing.ts';
 import { hasQuorum } from './has-quorum.ts';
 import { ObserverError } from './observer.ts';
@@ -19,7 +20,9 @@ export interface SurveySetup extends DialOptions {
     /** For messages. */
     readonly name: string;
     readonly scheme: 'ws' | 'wss';
-    list(): Promise<Answer>;
+    /** What to do if the list is late. */
+    readonly lateAdvice?: string | undefined;
+    list(signal: AbortSignal): Promise<Answer>;
   };
 }
 
@@ -40,6 +43,7 @@ export class Survey {
   readonly #sessions = new Map<string, Session>();
   readonly #sightings: Sighting[] = [];
   readonly #timers: Timer[] = [];
+  readonly #closing = new AbortController();
   #end: () => void = () => {};
   readonly #ended = new Promise<undefined>((resolve) => {
     this.#end = () => resolve(undefined);
@@ -91,6 +95,7 @@ export class Survey {
 
   close(): void {
     this.#end();
+    this.#closing.abort();
     for (const timer of this.#timers) timer.cancel();
     for (const session of this.#sessions.values()) session.close();
   }
@@ -112,18 +117,19 @@ export class Survey {
   async #list(): Promise<readonly string[] | ObserverError> {
     const { source, timeoutMs } = this.#setup;
     try {
-      this.answer = await new Promise<Answer>((resolve, reject) => {
-        const timer = this.#after(timeoutMs, () => {
-          reject(new Error(`it gave no list within ${timeoutMs} ms`));
-        });
+      const answer = await new Promise<Answer | null>((resolve, reject) => {
+        const timer = this.#after(timeoutMs, () => resolve(null));
         source
-          .list()
+          .list(this.#closing.signal)
           .then(resolve, reject)
           .finally(() => timer.cancel());
       });
+      if (!answer) return this.#error(`it gave no list within ${timeoutMs} ms`, source.lateAdvice);
+      this.answer = answer;
       const { extra = [], list, obstacle = 'it lists no instance' } = this.answer;
       return list.length > 0 ? [...list, ...extra] : this.#error(obstacle);
     } catch (error) {
+      if (error instanceof KubernetesError) return this.#error(error.what, error.advice);
       return this.#error(messageOf(error));
     }
   }
@@ -146,14 +152,21 @@ export class Survey {
     });
     const [first] = errors;
     const why = `no listed address answers (${first?.facts?.detail ?? 'the connection broke'})`;
-    return errors.find(isTelling) ?? this.#error(why, first?.fault ?? null);
+    return errors.find(isTelling) ?? this.#error(why, undefined, first?.fault ?? null);
   }
 
-  #error(why: string, fault: FaultCode | null = 'unresolved'): ObserverError {
+  #error(
+    why: string,
+    advice = 'Use the discover of running instances',
+    fault: FaultCode | null = 'unresolved',
+  ): ObserverError {
     const { name } = this.#setup.source;
     return new ObserverError(printable(`Cannot ask ${name}: ${why.replace(/\.$/, '')}`), {
-      ...{ code: 'unreachable', url: '', peer: null, fault },
-      advice: 'Use the discover of running instances',
+      code: 'unreachable',
+      url: '',
+      peer: null,
+      fault,
+      advice,
     });
   }
 

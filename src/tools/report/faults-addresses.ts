@@ -36,6 +36,8 @@ export interface Listing {
   readonly findings: readonly Finding[];
   /** Why a peer in the place of the command would found no mesh. */
   readonly obstacle?: string | undefined;
+  /** The addresses whose container does not run. Their refusals block no founding. */
+  readonly stopped?: readonly string[] | undefined;
 }
 
 /** @param source that of the command */
@@ -133,8 +135,9 @@ export function findAddressFaults(listing: Listing): Fault[] {
     add('silent-address', what, silentCure(cause, isFolder(source)));
   }
   // A socket file that refuses is left from an ended process, and the peers delete it.
-  const refusing = isFolder(source) ? [] : addressesOf(listing, 'refuses', 'foreign');
-  if (refusing.length >= Math.max(1, findings.length - refusing.length - silent.length)) {
+  const closed = isFolder(source) ? [] : addressesOf(listing, 'refuses', 'foreign');
+  const refusing = closed.filter((address) => !listing.stopped?.includes(address));
+  if (refusing.length >= Math.max(1, findings.length - closed.length - silent.length)) {
     const count = `${refusing.length} of ${findings.length} listed addresses`;
     const what = `Connections are refused at ${count}: ${formatPeers(refusing)}.`;
     add('refusing-addresses', what, refusingCure);

@@ -39,7 +39,7 @@ export function seekersOf(reports: readonly PeerReport[]): readonly Seeker[] {
 }
 
 export function isFolder(source: string): boolean {
-  return /[/\\]/.test(source);
+  return kindOfSource(source) === 'folder';
 }
 
 /** @param explained the silent addresses that have a fault of their own */
@@ -82,7 +82,10 @@ function findTwoMeshes(seekers: readonly Seeker[]): Fault[] {
   if (ageMs > twoMeshesAgeMsMax) return [];
   const what = `Two meshes ran at once, until ${formatDuration(ageMs)} ago.`;
   const why = 'A lock may have had two holders. Check the work of that time.';
-  const mend = `${check}, and that discoveryDelay covers all caches.`;
+  const mend =
+    kindOfSource(seekers[0]?.source ?? '') === 'kubernetes'
+      ? `${check}. A forced deletion, a deleted node or a removed label hides a running pod.`
+      : `${check}, and that discoveryDelay covers all caches.`;
   return [{ ...fault, urgent: false, what, why, mend }];
 }
 
@@ -118,8 +121,9 @@ function findUnlisted(seekers: readonly Seeker[]): Fault[] {
     ({ isQuorate, isVoter, waiting }) => isQuorate && isVoter && !waiting,
   );
   const [voter] = voters;
-  if (voter === undefined || voters.some(({ list }) => cutListLengths.includes(list.length)))
-    return [];
+  const mayBeCut = ({ list, source }: Seeker): boolean =>
+    kindOfSource(source) !== 'kubernetes' && cutListLengths.includes(list.length);
+  if (voter === undefined || voters.some(mayBeCut)) return [];
   const listed = new Set(voters.flatMap(({ list }) => list));
   const unlisted = seekers.filter(({ address, isQuorate, report }) => {
     const isOld = report.at - report.startedAt > unlistedMsMax;
@@ -133,7 +137,9 @@ function findUnlisted(seekers: readonly Seeker[]): Fault[] {
 }
 
 function kindOfSource(source: string): keyof typeof listingCures {
-  if (isFolder(source)) return 'folder';
+  // The key of a label may have a slash.
+  if (/^kubernetes:.+:/.test(source)) return 'kubernetes';
+  if (/[/\\]/.test(source)) return 'folder';
   return source.includes(':') ? 'name' : 'function';
 }
 

@@ -33,8 +33,9 @@ export async function joinMesh(options: PeerOptions): Promise<Peer> {
 function offerOnlyListed(source: DiscoverySource): DiscoverySource {
   const listed = new Set<string>();
   return {
-    async list(hasQuorum) {
-      const answer = await source.list(hasQuorum);
+    ...source,
+    async list(...asked) {
+      const answer = await source.list(...asked);
       for (const address of answer.list) listed.add(address);
       return answer;
     },

@@ -1,0 +1,60 @@
+/** What Kubernetes gives a pod to reach its API server. */
+
+import { readFileSync } from 'node:fs';
+import { ConfigError } from '../api/errors.ts';
+import { messageOf } from '../options/option-checks.ts';
+
+const folder = '/var/run/secrets/kubernetes.io/serviceaccount';
+
+export interface ServiceAccount {
+  readonly host: string;
+  readonly port: number;
+  readonly namespace: string;
+}
+
+export const reachCure = 'Check the API server, and that no network policy or sidecar blocks it';
+
+/** Has no `cause`, because a cause with ENOTFOUND would count as an empty list. */
+export class KubernetesError extends Error {
+  readonly what: string;
+  readonly advice: string;
+
+  constructor(what: string, advice: string) {
+    super(`${what}. ${advice}`);
+    this.what = what;
+    this.advice = advice;
+  }
+}
+
+/** @throws {ConfigError} outside a pod, or in a pod without the files of its service account */
+export function findServiceAccount(): ServiceAccount {
+  const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT_HTTPS: digits } = process.env;
+  const port = Number(digits);
+  try {
+    if (host && port >= 1 && port <= 65_535) {
+      return { host, port, namespace: readAccountFile('namespace') };
+    }
+    const variable = host ? 'PORT_HTTPS has no port' : 'HOST is not set';
+    throw new KubernetesError(
+      `discover asks Kubernetes, but KUBERNETES_SERVICE_${variable}`,
+      'Run this in a pod, as with kubectl exec. Elsewhere, set discover to a folder or a DNS name',
+    );
+  } catch (error) {
+    throw new ConfigError(`Cannot create peer: ${messageOf(error)}`, { field: 'discover' });
+  }
+}
+
+/** The files are in memory. An asynchronous read would wait for a full thread pool. */
+export function readAccountFile(name: 'ca.crt' | 'namespace' | 'token'): string {
+  try {
+    const text = readFileSync(`${folder}/${name}`, 'utf8').trim();
+    // With an empty `ca`, Node would trust the public authorities.
+    if (text === '') throw new Error(`${folder}/${name} is empty`);
+    return text;
+  } catch (error) {
+    throw new KubernetesError(
+      `the service account of this pod is unreadable (${messageOf(error)})`,
+      'Set automountServiceAccountToken: true in the pod, and let its user read that file',
+    );
+  }
+}
