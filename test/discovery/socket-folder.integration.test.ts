@@ -100,7 +100,7 @@ test('a listener that closes while it restores its file leaves no file', async (
   expect(readdirSync(folder)).toEqual([]);
 });
 
-test('a dial deletes the file of an ended peer, and no other file', async () => {
+test('the file of an ended peer leaves the list at once, and is deleted later', async () => {
   const folder = temporaryFolder();
   const [ended, foreign, plain] = ['0123456789.sock', 'postgres.sock', 'aaaaaaaaaa.sock'];
   await leaveSocket(folder, ended);
@@ -111,7 +111,23 @@ test('a dial deletes the file of an ended peer, and no other file', async () => 
   expect((await dial(transport, `ws://${ended}`)).result).toBe('connection-refused');
   expect((await dial(transport, `ws://${foreign}`)).result).toBe('closed');
   await dial(transport, `ws://${plain}`);
+  expect((await discovery.list()).list).toEqual([]);
+  discovery.removeRefusing?.(3_600_000);
+  expect(await discovery.showsEndOf?.(ended)).toBe(process.platform === 'linux');
+  discovery.removeRefusing?.(0);
   expect(readdirSync(folder).sort()).toEqual([plain, foreign]);
+});
+
+test('a file that its owner has replaced since a refusal is listed, and stays', async () => {
+  const folder = temporaryFolder();
+  const owner = await listenIn(folder);
+  fs.renameSync(await leaveSocket(folder, '0123456789.sock'), owner.file);
+  const { discovery, transport } = openSource({ kind: 'folder', path: folder });
+  expect((await dial(transport, owner.listener.url)).result).toBe('connection-refused');
+  await owner.discovery.list();
+  expect((await discovery.list()).list).toEqual([owner.name]);
+  discovery.removeRefusing?.(0);
+  expect(readdirSync(folder)).toEqual([owner.name]);
 });
 
 test('a new listener deletes old temporary files, but not one that may be in use', async () => {
