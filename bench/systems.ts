@@ -31,7 +31,13 @@ export interface System {
   readonly start: (children: Children) => Promise<Running>;
 }
 
-export type Need = 'redis-server' | 'ioredis' | 'proper-lockfile' | 'redis-semaphore' | 'redlock';
+export type Need =
+  | 'flock'
+  | 'redis-server'
+  | 'ioredis'
+  | 'proper-lockfile'
+  | 'redis-semaphore'
+  | 'redlock';
 
 const many = 10_000;
 
@@ -122,7 +128,7 @@ export function skippedLine(name: string, missing: readonly Need[]): string {
 }
 
 function isThere(need: Need): boolean {
-  return need === 'redis-server' ? programAt(need) !== null : isInstalled(need);
+  return need === 'flock' || need === 'redis-server' ? programAt(need) !== null : isInstalled(need);
 }
 
 export async function startClients(

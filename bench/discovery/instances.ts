@@ -9,7 +9,6 @@ import { freePorts, untilReady } from '../ports.ts';
 import type { Running } from '../running.ts';
 import { startProcess, type WorkerProcess } from '../worker-process.ts';
 
-const voterCount = 3;
 const settledWithinMs = 120_000;
 
 export interface InstancesSpec {
@@ -41,8 +40,9 @@ export async function startInstances(
   return Promise.all(starts);
 }
 
-/** Returns once all instances know three voters. A mesh can be ready with fewer. */
+/** Returns once all instances know all voters. A mesh can be ready with fewer. */
 export async function formMesh(instances: readonly WorkerProcess[]): Promise<Formed> {
+  const voterCount = instances.length < 3 ? 1 : 3;
   const startedMs = clockMs();
   const joinedMs = await Promise.all(instances.map((each) => each.call('join', null)));
   let voters: readonly WorkerProcess[] = [];
@@ -51,7 +51,7 @@ export async function formMesh(instances: readonly WorkerProcess[]): Promise<For
     voters = instances.filter((_, at) => places[at]?.votes);
     return places.every((place) => place.isSettled && place.voters === voterCount);
   };
-  await untilReady('A mesh with three voters', hasSettled, settledWithinMs);
+  await untilReady('A mesh with all its voters', hasSettled, settledWithinMs);
   const members = instances.filter((each) => !voters.includes(each));
   return { voters, members, readyMs: Math.max(...joinedMs) - startedMs };
 }

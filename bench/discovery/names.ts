@@ -2,7 +2,7 @@
  * The measures of the suite discovery by name, in the order of a round.
  */
 
-const names = ['member', 'folder', 'mesh3', 'mesh30', 'mesh100'] as const;
+const names = ['member', 'folder', 'takeover', 'mesh3', 'mesh30', 'mesh100'] as const;
 
 export type DiscoveryMeasure = (typeof names)[number];
 

@@ -10,11 +10,12 @@ import { mediansOf, type Raw } from '../scale/raw.ts';
 import { measurePaced } from '../service/paced.ts';
 import type { Stage } from '../stage.ts';
 import { type Step, takeRound } from '../steps.ts';
-import { missingFor, skippedLine, startClients } from '../systems.ts';
+import { missingFor, type Need, skippedLine, startClients } from '../systems.ts';
 import { discoveryRatios, discoveryTables } from './figures.ts';
 import { formMesh, runningOf, startInstances } from './instances.ts';
 import { type Load, measureHandOver, measureSize } from './measures.ts';
 import type { DiscoveryMeasure } from './names.ts';
+import { killFlock, killInMesh, killLockfile } from './takeovers.ts';
 
 /** The content of the line of JSON. */
 interface DiscoverySummary {
@@ -31,11 +32,19 @@ export async function runDiscovery(
   { say }: Stage,
 ): Promise<DiscoverySummary> {
   const load = { pairs, ...(quick ? quickLoad : fullLoad) };
-  const missing = measures.includes('folder') ? missingFor({ needs: ['proper-lockfile'] }) : [];
-  if (missing.length > 0) say(skippedLine('proper-lockfile', missing));
+  const ifThere = (need: Need, step: Step): readonly Step[] => {
+    if (missingFor({ needs: [need] }).length === 0) return [step];
+    if (measures.some((name) => step.name.startsWith(name))) say(skippedLine(step.name, [need]));
+    return [];
+  };
   const steps: Readonly<Record<DiscoveryMeasure, readonly Step[]>> = {
     member: [roleStep('voter', load), roleStep('member', load)],
-    folder: [folderStep(load), ...(missing.length > 0 ? [] : [lockfileStep(load)])],
+    folder: [folderStep(load), ...ifThere('proper-lockfile', lockfileStep(load))],
+    takeover: [
+      ...[2, 4].flatMap((count) => [killStep('voter', count), killStep('member', count)]),
+      ...ifThere('flock', freshStep('takeover.flock', killFlock)),
+      ...ifThere('proper-lockfile', freshStep('takeover.proper-lockfile', killLockfile)),
+    ],
     mesh3: [sizeStep(3, load)],
     mesh30: [sizeStep(30, load)],
     mesh100: [sizeStep(100, load)],
@@ -85,6 +94,10 @@ function lockfileStep(load: Load): Step {
 async function measureFolder(running: Running, load: Load): Promise<object> {
   const paced = await measurePaced(running, { pairs: load.pairs, busy: false });
   return { ...paced, ...(await measureHandOver(running, load)) };
+}
+
+function killStep(role: 'voter' | 'member', count: number): Step {
+  return freshStep(`takeover.${role}-of-${count}`, (children) => killInMesh(children, role, count));
 }
 
 function sizeStep(count: number, load: Load): Step {
