@@ -1,0 +1,80 @@
+/**
+ * Holders whose work may go on, so their locks must stay (rule 13.16). The name of each story is
+ * also the check of a planted bug.
+ */
+
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import type { HolderCalls } from './holder-program.ts';
+import { type Holder, Machine, until } from './machine.ts';
+
+/** Lets a member take the lock `x`, and then lose its link. */
+type Story = (machine: Machine) => Promise<void>;
+
+export const unprovenEnds: Readonly<Record<string, Story>> = {
+  'a paused process': paused(undefined, 'accepts'),
+  'a full backlog': paused('with a full backlog', 'EAGAIN'),
+  'a deleted file': paused('without its file', 'ENOENT'),
+  'an ended thread': async (machine) => holdAndEnd(await machine.start({}, 'thread'), 'kill'),
+  'a killed lockmesh run': async (machine) => (await machine.run('x')).end('kill'),
+  'an exit beside a child': besideChild('exit'),
+  'an exception beside a child': besideChild('crash'),
+  'close() with unfinished work': async (machine) => {
+    const holder = await machine.start();
+    await holder.ask('work', 'x');
+    await holder.ask('close');
+  },
+  'a long discoveryDelay': async (machine) => {
+    await holdAndEnd(await machine.start({ discoveryDelay: 60_000 }), 'kill');
+  },
+};
+
+/**
+ * After the story, another holder is killed. When the voter has taken over that later lock, it has
+ * had the time to take over `x`, too.
+ */
+export async function keepsLock(name: string, build?: string): Promise<boolean> {
+  await using machine = new Machine(build);
+  const voter = await machine.start();
+  await (unprovenEnds[name] ?? assert.fail(`No story is named ${name}`))(machine);
+  await until('the link has ended', async () => (await voter.ask('state')).members === 0);
+  const witness = await machine.start();
+  await witness.ask('hold', 'y');
+  await witness.end('kill');
+  await voter.ask('hold', 'y');
+  return !(await voter.ask('isFree', 'x'));
+}
+
+function paused(how: Parameters<HolderCalls['pause']>[0], expected: string): Story {
+  return async (machine) => {
+    const holder = await machine.start();
+    await holder.ask('hold', 'x');
+    const { file } = await holder.ask('state');
+    holder.tell('pause', how);
+    await until(`a dial gives ${expected}`, async () => (await dial(file)) === expected);
+  };
+}
+
+function besideChild(how: 'exit' | 'crash'): Story {
+  return async (machine) => {
+    const holder = await machine.start();
+    await holder.ask('startChild');
+    await holdAndEnd(holder, how);
+  };
+}
+
+async function holdAndEnd(holder: Holder, how: Parameters<Holder['end']>[0]): Promise<void> {
+  await holder.ask('hold', 'x');
+  await holder.end(how);
+}
+
+function dial(file: string): Promise<string> {
+  const socket = connect(file);
+  return once(socket, 'connect')
+    .then(
+      () => 'accepts',
+      ({ code }) => code,
+    )
+    .finally(() => socket.destroy());
+}
