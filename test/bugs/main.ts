@@ -1,12 +1,14 @@
-/** `npm run bugs`: shows that the campaign or a trace finds each planted bug. */
+/** `npm run bugs`: shows that the campaign, a trace or real processes find each planted bug. */
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { ofDiscovery, ofFixedVoters, runsOf } from '../campaign/stories.ts';
+import { unprovenEnds } from '../discovery/unproven-ends.ts';
 import { projectRoot } from '../project-root.ts';
 import { type Bug, bugNamed, bugs } from './bugs.ts';
 import { plant } from './plant.ts';
+import { playStory, playStoryWith } from './real-processes.ts';
 import { type Finding, type Run, search } from './search.ts';
 import { Thread } from './thread.ts';
 
@@ -59,6 +61,13 @@ async function tryBug(bug: Bug, withoutBug: Run): Promise<string> {
   const changes = plant(bug);
   // The compiler is slow, so it checks only a new bug. check-types.slow.test.ts checks them all.
   if (flags.search) (await import('./check-types.ts')).checkTypes(changes);
+  if (bug.check in unprovenEnds) {
+    const withBug: Run = (story) => playStoryWith(changes, story);
+    const finding = await search(bug.check, [bug.check], { withBug, withoutBug: playStory });
+    if (finding.seed === null) return describe(finding);
+    found.push(bug);
+    return 'with real processes';
+  }
   const isForTraces = bug.check === 'traces';
   const seeds = new Set(isForTraces ? [allTraces] : seedsOf(bug));
   if (seeds.size === 0) return 'NO SEED: run with --search';

@@ -1,0 +1,38 @@
+/** Plays a story of unproven-ends.ts, for a bug that only the kernel can show. */
+
+import { mkdtempSync, rmSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { build } from 'rolldown';
+import { keepsLock } from '../discovery/unproven-ends.ts';
+import { projectRoot } from '../project-root.ts';
+import type { Changes } from './plant.ts';
+import type { Failure } from './search.ts';
+
+export async function playStory(check: string, build?: string): Promise<Failure | null> {
+  return (await keepsLock(check, build)) ? null : { check, message: 'The lock was granted again' };
+}
+
+export async function playStoryWith(changes: Changes, check: string): Promise<Failure | null> {
+  const cwd = projectRoot();
+  // Within the project, Node finds the dependencies.
+  const dir = mkdtempSync(join(cwd, 'dist/planted-'));
+  try {
+    await build({
+      cwd,
+      input: {
+        index: './src/peer/index.ts',
+        cli: './src/tools/cli/main.ts',
+        'run-guard': './src/tools/cli/run/guard.ts',
+      },
+      platform: 'node',
+      external: ['commander', 'pino', 'ws'],
+      plugins: [{ name: 'plant', load: (id) => changes.get(relative(cwd, id)) }],
+      logLevel: 'silent',
+      transform: { target: 'node20.19' },
+      output: { dir, format: 'cjs', entryFileNames: '[name].cjs', chunkFileNames: '[name].cjs' },
+    });
+    return await playStory(check, dir);
+  } finally {
+    rmSync(dir, { recursive: true });
+  }
+}
