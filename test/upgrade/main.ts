@@ -20,6 +20,7 @@ import { type Checks, runChecks } from '../harness/run-checks.ts';
 import { requireDoctor } from './doctor.ts';
 import { requireFleets } from './fleets.ts';
 import { requireJobs } from './jobs.ts';
+import { requireKills } from './kills.ts';
 import { requirePrograms, requireTypes } from './programs.ts';
 import { type BuiltRelease, build, type Release, releases } from './released.ts';
 import { requireReports } from './reports.ts';
@@ -68,6 +69,7 @@ function addChecks(release: Release): void {
     });
     add('small fleets by DNS', (old) => requireFleets(old, false));
     add('small fleets in a folder', (old) => requireFleets(old, true));
+    add('kills of either version in a folder', requireKills);
     add("its programs fit today's types", requireTypes);
     return;
   }
