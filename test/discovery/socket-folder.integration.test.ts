@@ -103,7 +103,7 @@ test('a listener that closes while it restores its file leaves no file', async (
 test('the file of an ended peer leaves the list at once, and is deleted later', async () => {
   const folder = temporaryFolder();
   const [ended, foreign, plain] = ['0123456789.sock', 'postgres.sock', 'aaaaaaaaaa.sock'];
-  await leaveSocket(folder, ended);
+  chmodSync(await leaveSocket(folder, ended), 0o600);
   await leaveSocket(folder, foreign);
   writeFileSync(join(folder, plain), '');
   const { discovery, transport } = openSource({ kind: 'folder', path: folder });
@@ -128,6 +128,14 @@ test('a file that its owner has replaced since a refusal is listed, and stays', 
   expect((await discovery.list()).list).toEqual([owner.name]);
   discovery.removeRefusing?.(0);
   expect(readdirSync(folder)).toEqual([owner.name]);
+});
+
+test('a peer that cannot delete its file at close does not seem to have ended', async () => {
+  const { discovery, file, listener, name } = await listenIn(temporaryFolder());
+  fs.linkSync(file, `${file}.kept`);
+  await listener.close();
+  fs.renameSync(`${file}.kept`, file);
+  expect(await discovery.showsEndOf?.(name)).toBe(false);
 });
 
 test('a new listener deletes old temporary files, but not one that may be in use', async () => {

@@ -175,8 +175,8 @@ export class DriverSupervisor implements Core {
     this.#events.onRestarting(keepsLocks);
     // The last step of the old core reports the locks that are no longer valid.
     const closed = old.close();
-    const { carry } = old.parts.node;
-    const legacy: Input[] = keepsLocks && carry.locks.length > 0 ? [carry] : [];
+    const carry = keepsLocks ? old.parts.node.carry : null;
+    const legacy: Input[] = carry && carry.locks.length > 0 ? [carry] : [];
     this.driver = this.#createDriver(
       incarnation(newest + 1),
       start ?? { kept: old.parts.node.kept },

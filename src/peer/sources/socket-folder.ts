@@ -45,7 +45,7 @@ const triesMax = 3;
 
 const fileMode = 0o600;
 
-/** The mode of a file whose process has exited, while its work may go on (rule 13.16). */
+/** The mode of a file whose owner may have work that outlasts its listener (rule 13.16). */
 const busyMode = 0o700;
 
 type Open = (path: string) => Promise<Listener>;
@@ -103,6 +103,7 @@ export class SocketFolder implements SocketFiles {
       checkPath(this.#path, this.#name);
       await this.#own?.keep();
       checkNotDeleted(this.#path);
+      for (const it of this.#refusing.keys()) if (!this.#hasRefused(it)) this.#refusing.delete(it);
       const answer = hasQuorum ? { list: this.#sockets(socketName) } : this.#listForFounder();
       return { ...answer, doubt: this.#doubt };
     } catch (error) {
@@ -276,6 +277,7 @@ class OwnFile {
     this.#placed = null;
     // `keep` may run within a step of the peer, so this call comes only after an `await`.
     this.onHidden();
+    this.markBusy();
     await placed.listener.close();
   }
 
@@ -298,6 +300,8 @@ class OwnFile {
 
   async close(): Promise<void> {
     if (this.#placing !== null) await this.#placing.catch(() => {});
+    // The process goes on, and the deletion may fail.
+    this.markBusy();
     removeSocket(this.#path);
     await this.#placed?.listener.close();
   }
@@ -321,6 +325,6 @@ function removeSocket(path: string): void {
   try {
     if (lstatSync(path).isSocket()) unlinkSync(path);
   } catch {
-    // Another peer was first, or this process may only read. A file that stays does no harm.
+    // Another peer was first, or this process may only read.
   }
 }
