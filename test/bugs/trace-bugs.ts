@@ -157,4 +157,20 @@ Each voter lists the pods every second.
 - isKubernetes && !awaitsList
 + false`),
   },
+  {
+    wrong: /b founds/,
+    ...parseBug(`foreign-peer-is-vacant: check move-to-kubernetes, rules 13.3
+A pod founds a second mesh beside an old pod that declares no port, and refuses its source.
+@ src/protocol/discovery/discovery.ts
+- if (showsOtherOptions(result))
++ if (false)`),
+  },
+  {
+    wrong: /address: c/,
+    ...parseBug(`shared-list-gives-a-vote: check move-to-kubernetes, rules 13.18
+A pod that the API has not listed takes its address from the list of another peer.
+@ src/protocol/discovery/discovery.ts
+- this.contacts.list.includes(address)
++ this.contacts.lists(address, now)`),
+  },
 ];

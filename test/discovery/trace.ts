@@ -13,6 +13,7 @@
  *     extra a6                            a6 is a second address of a
  *     start a portless · start a old      a has no address; a does not report its last quorum
  *     start a advertise=b · start a two   a names the address of b; a has the addresses a and a6
+ *     start a dns · start a foreign       a has a name as its source; a also refuses other sources
  *     fail a · lookups a                  a's look-ups fail; prints their times, and a's address
  *     unlink a · relink a                 a's socket file is deleted, and refuses; or it is back
  *     run 1000 · questions                the latter prints who has asked whom since its last use
@@ -32,6 +33,7 @@ interface Peer {
   readonly discovery: Discovery;
   readonly addresses: readonly string[];
   readonly isOld: boolean;
+  readonly isForeign: boolean;
   readonly lookUps: number[];
   fails?: boolean;
   refuses?: boolean;
@@ -112,10 +114,12 @@ class Player {
     const advertise = marks.find((mark) => mark.startsWith('advertise='))?.split('=')[1];
     const all = marks.includes('two') ? [id, `${id}6`] : [advertise ?? id];
     const own = { id: peerId(id), startedAt: this.#now, leaseMs, advertise };
-    const discovery = new Discovery({ ...own, ...this.#source }, this.#now);
+    const isKubernetes = this.#source.isKubernetes && !marks.includes('dns');
+    const discovery = new Discovery({ ...own, ...this.#source, isKubernetes }, this.#now);
     const state = {
       addresses: marks.includes('portless') ? [] : all,
       isOld: marks.includes('old'),
+      isForeign: marks.includes('foreign'),
       lookUps: [],
       mesh: null,
       list: null,
@@ -159,7 +163,8 @@ class Player {
   #move(peer: Peer, output: DiscoveryOutput): void {
     if (output.type === 'list' || output.type === 'ask') return;
     if (output.type === 'two-meshes') return this.#print(peer, 'reports two meshes');
-    if (peer.holdsLocks) this.#print(peer, `${output.type === 'found' ? 'keeps' : 'loses'} its lock`);
+    if (peer.holdsLocks)
+      this.#print(peer, `${output.type === 'found' ? 'keeps' : 'loses'} its lock`);
     peer.holdsLocks &&= output.type === 'found';
     peer.shown = '';
     if (output.type === 'resign') {
@@ -192,6 +197,7 @@ class Player {
     this.#questions.add(`${peer.id}→${address}`);
     if (other === undefined || other.refuses) return { kind: 'refuses' };
     if (!this.#reaches(peer, other)) return { kind: 'silent', detail: '' };
+    if (peer.isForeign !== other.isForeign) return { kind: 'silent', detail: '', cause: 'mesh' };
     const report = this.#reportOf(other);
     const question = this.#reportOf(peer);
     this.#tell(other, { type: 'asked', report: question });

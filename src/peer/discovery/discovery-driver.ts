@@ -212,7 +212,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
 
   /** A platform stops the next instance when this one is ready (rule 13.11). */
   #settle(): void {
-    // A rollout without the Role must stop, because none of its pods can vote (rule 13.18).
+    // A rollout without the Role or the port must stop, because no pod can vote (rule 13.18).
     if (this.isSettled || !this.#hasQuorum || this.#discovery.lacksPods) return;
     const { mesh, onSettled, runtime, warner } = this.#setup;
     const now = runtime.monotonic();

@@ -80,6 +80,11 @@ export class Contacts {
     return this.#extra.has(contact.address) && !isListed(contact, now);
   }
 
+  /** Lets an extra address count as listed, for as long as the word of another peer would. */
+  listExtra({ address }: Contact, now: number): void {
+    if (this.#extra.has(address)) this.addList([address], now);
+  }
+
   /** Adds the answer that another peer got from discovery. */
   addList(list: readonly string[], now: number): void {
     for (const contact of list.map((address) => this.get(address))) {

@@ -22,6 +22,7 @@ import {
   type Place,
   type Report,
   type Result,
+  showsOtherOptions,
   votersIn,
   type Wait,
 } from './report.ts';
@@ -124,9 +125,9 @@ export class Discovery {
     return hasList && asked.length === unlinked.length ? 'none' : 'unknown';
   }
 
-  /** Whether the API of Kubernetes has given this peer no list yet. */
+  /** Whether the API of Kubernetes has shown this peer no instance yet. */
   get lacksPods(): boolean {
-    const hasNoList = this.#lookUps.listSerial === 0 && this.address === null;
+    const hasNoList = this.contacts.list.length === 0 && this.address === null;
     return hasNoList && this.#options.isKubernetes === true;
   }
 
@@ -177,6 +178,8 @@ export class Discovery {
     // The address may have left the list since the question.
     if (question.wasListed && this.#founding.isDisturbedBy(contact, result)) this.#restartWait();
     this.#founding.onResult(contact, question, result);
+    // That peer may grant the same locks, so its address must not pass as vacant (rule 13.3).
+    if (showsOtherOptions(result)) this.contacts.listExtra(contact, this.#own.now);
     contact.question = null;
     contact.report = null;
     contact.result = { ...result, serial: question.serial, since };
@@ -431,7 +434,10 @@ export class Discovery {
 
   get #listedAddress(): string | undefined {
     const { addresses, now } = this.#own;
-    const listed = addresses.filter((address) => this.contacts.lists(address, now));
+    // The list of a peer with another source says nothing about the API (rule 13.18).
+    const listed = this.#options.isKubernetes
+      ? addresses.filter((address) => this.contacts.list.includes(address))
+      : addresses.filter((address) => this.contacts.lists(address, now));
     return listed.find((address) => address === this.address) ?? listed[0];
   }
 

@@ -96,8 +96,13 @@ export type Wait =
 export type Result =
   | { readonly kind: 'answers'; readonly report: Report; readonly question: Report }
   | { readonly kind: 'refuses' }
-  /** `cause` is the code of the fault, such as `timeout` or `secret`. Only messages use it. */
+  /** `cause` is the code of the fault, such as `timeout` or `secret`. */
   | { readonly kind: 'silent'; readonly detail: string; readonly cause?: string | undefined };
+
+/** Whether a peer runs there, but the two cannot share a mesh. */
+export function showsOtherOptions(result: Result): boolean {
+  return result.kind === 'silent' && ['mesh', 'secret', 'version'].includes(result.cause ?? '');
+}
 
 /** Sorts the oldest peer first. */
 export function byAge(one: Omit<Instance, 'address'>, other: Omit<Instance, 'address'>): number {
