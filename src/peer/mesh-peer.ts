@@ -308,8 +308,10 @@ export class MeshPeer extends CheckedEmitter implements Peer {
   }
 
   health(): PeerHealth {
+    const { isCopying, isSettling } = this.#readiness;
+    const whyUnsettled = isSettling ? this.#discovery?.whyUnsettled : undefined;
     return this.#life.failure === undefined
-      ? describeHealth(this.#state, this.#viewSources(), this.#readiness)
+      ? describeHealth(this.#state, this.#viewSources(), { isCopying, whyUnsettled })
       : { live: false, ready: false, message: 'a fault closed the peer' };
   }
 

@@ -126,6 +126,12 @@ export class DiscoveryDriver implements DiscoveryHooks {
     return describeDiscovery(this.#discovery, { ...settings, ...own, ...links, id: options.id });
   }
 
+  /** Why a peer with a quorum is not ready yet. */
+  get whyUnsettled(): string {
+    if (!this.#discovery.lacksPods) return 'the mesh still chooses its voters';
+    return 'the Kubernetes API shows this peer no instance. Its log has the cause';
+  }
+
   /** What this peer waits for, as a part of a sentence; `null` if it has a quorum. */
   whyNoMesh(): string | null {
     const message = this.#hasQuorum ? undefined : this.status().waiting?.message;

@@ -90,10 +90,14 @@ export function describeHealth(
   return { live: true, ready: state === 'ready', message };
 }
 
-type Waits = Readonly<Record<'isCopying' | 'isSettling', boolean>>;
+interface Waits {
+  readonly isCopying: boolean;
+  /** Set if the peer waits only for discovery (rule 13.11). */
+  readonly whyUnsettled: string | undefined;
+}
 
-function whyUnready(sources: ViewSources, { isCopying, isSettling }: Waits): string {
-  if (isSettling) return 'the mesh still chooses its voters';
+function whyUnready(sources: ViewSources, { isCopying, whyUnsettled }: Waits): string {
+  if (whyUnsettled !== undefined) return whyUnsettled;
   const mesh = sources.mesh.options;
   if (mesh.voters.length === 0) return 'this peer has no mesh yet';
   const voting = mesh.voters.filter((id) => stateOf(id, sources) === 'voting').length;
