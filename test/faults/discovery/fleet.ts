@@ -92,6 +92,10 @@ export class Fleet {
       : { discover: 'billing-peers:7400', ...waits, secret: randomUUID() };
   }
 
+  get isInFolder(): boolean {
+    return this.#plan.isInFolder === true;
+  }
+
   /** A time in which a peer that could found a mesh would have done so. */
   get foundingMs(): number {
     return this.times.discoveryDelay + this.times.lease + 2_000;
@@ -110,7 +114,7 @@ export class Fleet {
 
   /** Starts instances at once, on new hosts. */
   async add(count: number, options: PeerOptions = {}): Promise<Instance[]> {
-    if (this.#plan.isInFolder) {
+    if (this.isInFolder) {
       return Array.from({ length: count }, () => this.start(this.site.hub, options));
     }
     const hosts = await Promise.all(Array.from({ length: count }, () => this.site.addHost()));
@@ -200,7 +204,7 @@ export class Fleet {
 
   /** Removes the host of an ended instance, and its record. The cache has the record for a time. */
   discard(which: Which): void {
-    if (this.#plan.isInFolder) return;
+    if (this.isInFolder) return;
     const { host } = this.instance(which);
     this.site.removeHost(host);
     this.dns.unlist(host.address);

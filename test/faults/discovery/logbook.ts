@@ -27,9 +27,10 @@ export interface Page {
  *
  * - `nothing`: no lock is lost, no call fails, and no peer warns.
  * - `some locks`: the mesh stays, and so do the locks of all instances but the `losers`.
- * - `the mesh`: the peers may lose all locks, and found one new mesh. It may miss the latest runs.
+ * - `a founding`: the peers may found one new mesh. It may miss the latest runs. No lock is lost.
+ * - `the mesh`: the same, but the peers may lose all locks.
  */
-export type Cost = 'nothing' | 'some locks' | 'the mesh';
+export type Cost = 'nothing' | 'some locks' | 'a founding' | 'the mesh';
 
 /** A story may return exceptions from its cost. */
 interface Excuses {
@@ -160,19 +161,20 @@ export class Logbook {
     console.log(`${seconds(gapMs)} without a grant: ${name} (${facts.join(', ')})`);
     if (outcome.status === 'rejected') throw outcome.reason;
     const { losers = [], warnings = [] } = outcome.value ?? {};
+    const mayFound = costs === 'a founding' || costs === 'the mesh';
     const wrong = incidents.filter(({ at, code, page, type }) => {
       if (type === 'acquire' || code === 'two-meshes') return true;
-      if (type === 'repeated fire') return costs !== 'the mesh' || code === 'once';
+      if (type === 'repeated fire') return !mayFound || code === 'once';
       if (code === 'no-quorum' && at < page.readyAt) return false; // a slow start
       if (costs === 'nothing') return type !== 'warning' || !warnings.includes(code);
       if (type === 'tryAcquire') return code !== 'ERR_NO_QUORUM' && code !== 'busy';
-      return type === 'loss' && costs === 'some locks' && !losers.includes(page);
+      return type === 'loss' && costs !== 'the mesh' && !losers.includes(page);
     });
     const lines = wrong.slice(0, 10).map(({ at, page, message }) => {
       return `${seconds(at - from)} into the story, ${page.view?.id}: ${message}`;
     });
     assert(wrong.length === 0, `"${name}" had ${wrong.length} incidents:\n${lines.join('\n')}`);
-    const foundedMax = costs === 'the mesh' || meshes === 0 ? 1 : 0;
+    const foundedMax = mayFound || meshes === 0 ? 1 : 0;
     assert(founded <= foundedMax, `"${name}" founded ${founded} meshes`);
     assert(gapMs < (gapMsMax ?? Infinity), `"${name}" must grant within ${gapMsMax} ms`);
   }

@@ -221,7 +221,7 @@ async function otherService(fleet: Fleet, name: string): Promise<void> {
 async function wrongRun(fleet: Fleet, name: string): Promise<void> {
   const { dns, options, site } = fleet;
   await begin(fleet, 2);
-  const host = options.secret ? await site.addHost() : site.hub;
+  const host = fleet.isInFolder ? site.hub : await site.addHost();
   dns.list(host.address);
   const cli = [process.execPath, join(projectRoot(), 'dist/package/cli.cjs')];
   const flags = ['--discover', `${options.discover}`, '--mesh', 'wrong'];
@@ -263,13 +263,19 @@ function keepsLocks(
   return fleet.logbook.tell(name, 'some locks', story, busyMs + gapMsMax);
 }
 
-/** The event ends the mesh. The next mesh forms, and knows the run of the job. */
+/**
+ * The event ends the mesh. The next mesh forms, and knows the run of the job. In a folder, it forms
+ * at once, and its founder keeps its lock (rule 13.17).
+ */
 function keepsRuns(fleet: Fleet, name: string, event: () => Promise<unknown>): Promise<void> {
+  const { isInFolder, logbook } = fleet;
   const story = async (): Promise<void> => {
     await event();
-    await fleet.logbook.working();
+    if (isInFolder) await sleep(fleet.times.lease); // a loss would show by then
+    await logbook.working();
   };
-  return fleet.logbook.tell(name, 'the mesh', story, fleet.times.lease + fleet.foundingMs);
+  if (isInFolder) return logbook.tell(name, 'a founding', story, gapMsMax);
+  return logbook.tell(name, 'the mesh', story, fleet.times.lease + fleet.foundingMs);
 }
 
 /** Starts three instances, and repeats the trouble until each has a lock, or is far too late. */
