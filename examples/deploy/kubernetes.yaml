@@ -1,14 +1,24 @@
-# Any number of identical pods. They need the Secret `billing`, with the key LOCKMESH_SECRET.
+# Any number of identical pods, which find each other through the API of Kubernetes.
+# They need the Secret `billing`, with the key LOCKMESH_SECRET.
 apiVersion: v1
-kind: Service
+kind: ServiceAccount
+metadata:
+  name: billing
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
 metadata:
   name: billing-peers
-spec:
-  clusterIP: None # the name lists the address of each pod
-  publishNotReadyAddresses: true # also while the pod starts, fails or stops
-  selector: { app: billing } # the pods of all versions
-  ports:
-    - { name: peers, port: 7400 }
+rules:
+  - { apiGroups: [''], resources: [pods], verbs: [list] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: billing-peers
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: billing-peers }
+subjects:
+  - { kind: ServiceAccount, name: billing }
 ---
 apiVersion: v1
 kind: Service
@@ -31,6 +41,7 @@ spec:
     metadata:
       labels: { app: billing }
     spec:
+      serviceAccountName: billing
       terminationGracePeriodSeconds: 60
       topologySpreadConstraints: # the failure of one node then takes only one voter
         - maxSkew: 1
@@ -42,10 +53,12 @@ spec:
       containers:
         - name: billing
           image: billing:1 # your image
+          ports:
+            - { name: peers, containerPort: 7400 }
           envFrom:
             - secretRef: { name: billing }
           env:
-            - { name: LOCKMESH_DISCOVER, value: 'billing-peers:7400' }
+            - { name: LOCKMESH_DISCOVER, value: 'kubernetes:app=billing:7400' }
           livenessProbe:
             httpGet: { path: /livez, port: 3000 }
           readinessProbe:

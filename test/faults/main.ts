@@ -7,7 +7,7 @@ import { parseArgs } from 'node:util';
 import { changes } from './changes.ts';
 import { crowds } from './discovery/crowds.ts';
 import { times } from './discovery/fleet.ts';
-import { deployment } from './discovery/kubernetes.ts';
+import { deployments } from './discovery/kubernetes.ts';
 import { ordinaryDay } from './discovery/ordinary-day.ts';
 import { setUps } from './discovery/set-ups.ts';
 import { stories } from './discovery/stories.ts';
@@ -31,7 +31,7 @@ Usage: npm run faults -- [FLAG…] [NODE…]
                   discovery: instances that come and go, behind a real DNS server
                   ordinary-day: deploys, pauses and NAT, which must not stop the mesh
                   set-ups: mounts, addresses and names that could give a second mesh
-                  kubernetes: the Deployment of examples/deploy, with a real control plane
+                  kubernetes: the Deployments of examples/deploy, with a real control plane
                   crowd: 200 instances with discover, which start at once
                   soak: instances come and go, and memory must stay flat
   --seconds N     how long the callers work (random: 60, kinds: 4, soak: 1800)
@@ -104,7 +104,7 @@ function readFlags(): { runs: Run[]; seed: number; suite: string } {
     ['discovery', stories(plan)],
     ['ordinary-day', ordinaryDay(plan)],
     ['set-ups', [...setUps]],
-    ['kubernetes', [deployment]],
+    ['kubernetes', [...deployments]],
     ['crowd', crowds({ ...plan, times: little ? times.short : times.defaults }, little ? 20 : 200)],
     ['soak', [soak(seconds, seed)]],
   ]);

@@ -55,13 +55,14 @@ export function onKubernetes(): Promise<void> {
 
     await startAndUpdate(recipes, parse(text));
 
-    const discovering = parse(recipes.read('kubernetes.yaml'));
+    assert.equal(schemaErrors(recipes, parse(recipes.read('kubernetes.yaml'))), '');
+    const discovering = parse(recipes.read('kubernetes-dns.yaml'));
     assert.equal(schemaErrors(recipes, discovering), '');
     await startDeployment(recipes, discovering);
   });
 }
 
-/** `npm run faults -- --suite kubernetes` gives the same file to a real control plane. */
+/** `npm run faults -- --suite kubernetes` gives both Deployments to a real control plane. */
 function startDeployment(recipes: Recipes, manifests: readonly Manifest[]): Promise<void> {
   const deployment = find(manifests, 'Deployment', 'billing');
   const name = 'billing-peers';
