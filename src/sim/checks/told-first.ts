@@ -27,9 +27,11 @@ export class ToldFirst extends Checker {
   watch(model: MeshModel): void {
     model.granted.push((claim) => this.#onGranted(claim));
     model.lost.push((claim) => this.#expect(claim));
-    // A peer that leaves its mesh loses each lock that it does not carry (rule 13.17).
-    model.gone.push(({ held, origin }) => {
-      if (origin !== null) for (const claim of held) this.#expect(claim);
+    // If the application still has a lock of an ended core, it must be carried (rule 13.17).
+    model.gone.push(({ held, host: { peer }, origin }) => {
+      const locks = peer && origin !== null ? peerParts.get(peer)?.manager.held.values() : null;
+      const known = new Set([...(locks ?? [])].map(({ claim }) => claim));
+      for (const claim of held) if (known.has(claim.asked.claim)) this.#expect(claim);
     });
     model.carried.push(({ core }, token) => this.#pending.get(core.host)?.delete(token));
     model.stepped.push((_core, seen) => this.#onStepped(seen));

@@ -62,6 +62,8 @@ export class Network {
   readonly #dark = new Set<string>();
   /** The machine behind each address of discovery. */
   readonly #routes = new Map<string, string>();
+  /** The address from which the peer of such a machine dials. */
+  readonly #origins = new Map<string, string>();
   #ports = 40_000;
 
   constructor(setup: NetworkSetup) {
@@ -83,6 +85,7 @@ export class Network {
   /** From now on, a dial of this host name goes to this machine. */
   route(hostname: string, machine: string): void {
     this.#routes.set(hostname, machine);
+    this.#origins.set(machine, hostname);
   }
 
   machineAt(hostname: string): string {
@@ -231,7 +234,8 @@ export class Network {
       return;
     }
     this.#ports += 1;
-    const remote = `${from.name}:${this.#ports}`;
+    const origin = wire.isProgram ? undefined : this.#origins.get(from.name);
+    const remote = `${origin ?? from.name}:${this.#ports}`;
     const acceptor = new End(wire, listening.actor, { link: back, remote });
     this.#dialling.delete(end);
     end.meet(acceptor);
