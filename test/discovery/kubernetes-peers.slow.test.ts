@@ -2,10 +2,11 @@
 
 import { rmSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { inspect } from 'node:util';
 import { expect, test, vi } from 'vitest';
 import { createObserver } from '../../src/tools/observer/create-observer.ts';
 import { Running, run } from '../cli/command.ts';
-import { deadUrl } from '../harness/sockets.ts';
+import { deadUrl, failureOf } from '../harness/sockets.ts';
 import { json, mockApi, pod, pods, type Reply } from './mock-kubernetes.ts';
 import { eventually, expectNoMesh, expectOneMesh, lease, start } from './real-peers.ts';
 
@@ -26,7 +27,8 @@ test.each<[string, string, Reply]>([
   const started = await start(at(a));
   await expectNoMesh(started, code, words);
   expect(started.peer.status().discovery?.waiting?.message).toContain(words);
-  await expect(started.peer.ready({ signal: AbortSignal.timeout(1) })).rejects.toThrow(words);
+  const error = await failureOf(started.peer.ready({ signal: AbortSignal.timeout(1) }));
+  expect(inspect(error)).toContain(words);
   await expect(started.peer.acquire('x', { timeout: 1 })).rejects.toThrow(words);
   api.reply = pods(pod(a, own));
   await started.peer.ready();
@@ -58,8 +60,10 @@ test('a job and run join quietly, and crashing pods block neither peers nor doct
 
 test('a pod without its Role joins a mesh of another source, and names the Role', async () => {
   await mockApi(json({}, 403));
-  const old = await start({ ...at(a), discover: () => [a, b].map((ip) => `${ip}:${port}`) });
+  const ips = [a];
+  const old = await start({ ...at(a), discover: () => ips.map((ip) => `${ip}:${port}`) });
   await old.peer.ready();
+  ips.push(b);
   const moved = await start(at(b));
   await moved.peer.acquire('x');
   await eventually(() => expect(moved.peer.status().discovery?.waiting?.message).toMatch(/Role/));

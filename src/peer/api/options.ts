@@ -211,8 +211,8 @@ export interface PeerOptions {
    * milliseconds. A peer waits this long before it forms a new mesh. A smaller value shortens a
    * cold start. If the value is too small, two meshes can form during a partition.
    *
-   * In a folder on Linux, it is also the time from the crash of this process to the next grant of
-   * its locks. A larger value gives its last writes and its child processes more time to end.
+   * In a folder on Linux, it is also the time from a holder's crash to the next grant. A larger
+   * value gives its last writes and its child processes more time to end. Set it in all processes.
    *
    * @default 30_000; with `kubernetes:` 2_000; in a folder 250, and never less
    */
