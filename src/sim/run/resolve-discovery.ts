@@ -7,7 +7,7 @@ import type { SimDiscoveryOptions } from './sim-options.ts';
 
 const act = 'simulate discovery';
 const ofDns = ['cache', 'cachePerZone', 'records'] as const;
-const ofNames = [...ofDns, 'lag', 'reuse', 'zones'] as const;
+const ofNames = ['cache', 'cachePerZone', 'lag', 'records', 'reuse', 'zones'] as const;
 
 /** @throws `TypeError` for invalid options */
 export function discoveryOf(options: SimDiscoveryOptions): DiscoverySetting {
