@@ -91,7 +91,9 @@ export class Budget {
       // A survivor gives a new voter a second to link, and then asks all again (rule 13.5).
       const hasSurvivor = views.length > 0 && !this.#run.isFolder;
       this.#restart(hasSurvivor ? 2 * promptMs : 0, 'no quorum is left');
-      if (!story.holdsNothing && views.length > 0) this.#hold(leaseMs, 'the old locks');
+      // In a folder, the founder does not wait for its own locks (rule 13.17).
+      const holders = views.filter(({ life }) => !this.#run.isFolder || life !== lives[0]);
+      if (!story.holdsNothing && holders.length > 0) this.#hold(leaseMs, 'the old locks');
     }
     if (this.#inMesh.some((life) => !lives.includes(life)))
       this.#restart(promptMs, 'a peer of the old mesh has ended');
@@ -150,11 +152,11 @@ export class Budget {
 
   /** Both waits of a founding may begin again, `afterMs` from now. */
   #restart(afterMs: number, reason: string): void {
-    const { isFolder, sim, story } = this.#run;
+    const { delayMs, sim } = this.#run;
     if (sim.now + afterMs <= (this.#waitAtMs ?? -Infinity)) return;
     this.#waitAtMs = sim.now + afterMs;
     this.#clear.clear();
-    this.#hold(afterMs + (story.peer?.discoveryDelay ?? (isFolder ? 250 : 30_000)), reason);
+    this.#hold(afterMs + delayMs, reason);
   }
 
   /** The founder may announce itself only `afterMs` from now. */

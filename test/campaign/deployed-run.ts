@@ -83,6 +83,7 @@ export class DeployedRun extends JudgedRun {
   readonly story: DeployedStory;
   readonly deployment: SimDeployment;
   readonly isFolder: boolean;
+  readonly delayMs: number;
   readonly service: Service = new Service(this);
   readonly surroundings: Surroundings;
   severity: Severity;
@@ -99,7 +100,10 @@ export class DeployedRun extends JudgedRun {
     this.story = story;
     this.deployment = sim.deployment;
     this.isFolder = story.discovery?.source === 'folder';
-    this.surroundings = new Surroundings(sim);
+    const isKubernetes = story.discovery?.source === 'kubernetes';
+    const usualMs = isKubernetes ? 2_000 : 30_000;
+    this.delayMs = story.peer?.discoveryDelay ?? (this.isFolder ? 250 : usualMs);
+    this.surroundings = new Surroundings(sim, isKubernetes ? 6_000 : 3_000);
     this.severity = story.severity ?? 'any';
   }
 
@@ -184,6 +188,17 @@ export class DeployedRun extends JudgedRun {
   async at(condition: () => boolean, seconds: number): Promise<void> {
     const reached = this.sim.until(condition, { timeout: seconds * 1_000 });
     await reached.catch(() => this.#miss(condition, seconds));
+  }
+
+  /** Fails the run unless this work ends within so many seconds. */
+  async within<T>(seconds: number, work: Promise<T>): Promise<T> {
+    let isDone = false;
+    void this.pass(seconds).then(() => {
+      if (!isDone) this.check('gap', false, `No grant within ${seconds} s. ${this.#describe()}`);
+    });
+    const result = await work;
+    isDone = true;
+    return result;
   }
 
   add(zone: number, options: SimAddOptions = {}): SimNode {

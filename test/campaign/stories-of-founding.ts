@@ -24,32 +24,32 @@ const folder = {
 /** An instance that is listed this late still keeps the assumption. */
 const lateMs = 29_000;
 
-function start(run: DeployedRun, zone: number, lag = 0): SimNode {
+export function start(run: DeployedRun, zone: number, lag = 0): SimNode {
   return run.add(zone, { boot: 100, lag });
 }
 
 /** The clock of this instance is behind, so it counts as the oldest (rule 13.4). */
-function startFirstInLine(run: DeployedRun, zone: number, lag = 0): SimNode {
+export function startFirstInLine(run: DeployedRun, zone: number, lag = 0): SimNode {
   const node = start(run, zone, lag);
   node.clock.jump(-run.sim.now - 1_000);
   return node;
 }
 
 /** A peer has its quorum before it is ready (rule 13.11). */
-function hasQuorum(node: SimNode): boolean {
+export function hasQuorum(node: SimNode): boolean {
   if (!node.isUp) return false;
   const { quorum, voters } = node.peer.status();
   return voters.filter(({ state }) => state === 'voting').length >= Math.max(1, quorum);
 }
 
-function votes(node: SimNode): boolean {
+export function votes(node: SimNode): boolean {
   if (!hasQuorum(node)) return false;
   const { change, voters } = node.peer.status();
   return change === null && voters.some(({ id }) => id === node.peer.id);
 }
 
 /** After a change, a peer reports the loss of its quorum up to a second late. This shows when. */
-function waitOf(node: SimNode): string | undefined {
+export function waitOf(node: SimNode): string | undefined {
   return node.peer.status().discovery?.waiting?.code;
 }
 
@@ -58,7 +58,7 @@ function meshOf(node: SimNode): number | null {
 }
 
 /** Fails the run if the story has missed its situation. */
-function confirm(run: DeployedRun, condition: () => boolean): void {
+export function confirm(run: DeployedRun, condition: () => boolean): void {
   run.check('story', condition(), `The story needs ${condition}`);
 }
 
@@ -68,7 +68,7 @@ function confirmDelay(run: DeployedRun, founder: SimNode): void {
 }
 
 /** Separates a node from others, and both sides notice at once. @returns what ends that */
-function cut({ sim }: DeployedRun, node: SimNode, others: readonly SimNode[]): () => void {
+export function cut({ sim }: DeployedRun, node: SimNode, others: readonly SimNode[]): () => void {
   const links = others.flatMap(({ id }) => [sim.link(node.id, id), sim.link(id, node.id)]);
   for (const link of links) link.hold();
   for (const link of links) link.break();

@@ -1,6 +1,6 @@
 /**
  * What happens to a small service on an ordinary day. The faults aim at the moments and the
- * timeouts of discovery, and go on while the run is judged. All play by DNS and in a folder.
+ * timeouts of discovery, and go on while the run is judged. All play with each source.
  */
 
 import type { SimNode } from '../../src/sim/index.ts';
@@ -75,8 +75,13 @@ export const storiesOfOrdinaryDays: Readonly<Record<string, DeployedStory>> = Ob
   Object.entries(stories).flatMap(([title, story]): [string, DeployedStory][] => [
     [`day-dns-${title}`, { ...story, isBrief: true }],
     [`day-folder-${title}`, { ...story, isBrief: true, discovery: { source: 'folder' } }],
+    [`day-kubernetes-${title}`, { ...story, isBrief: true, discovery: podsOf(story), share: 1 }],
   ]),
 );
+
+function podsOf({ discovery }: DeployedStory): DeployedStory['discovery'] {
+  return { source: 'kubernetes', lag: discovery?.lag };
+}
 
 /** A story that begins at the moment at which one of these numbers of instances are ready. */
 function mild(counts: readonly number[], act: DeployedStory['play']): DeployedStory {

@@ -10,9 +10,11 @@ import { storiesOfDiscovery } from './stories-of-discovery.ts';
 import { storiesOfFaults } from './stories-of-faults.ts';
 import { storiesOfFounding } from './stories-of-founding.ts';
 import { storiesOfJobs } from './stories-of-jobs.ts';
+import { storiesOfKubernetes } from './stories-of-kubernetes.ts';
 import { storiesOfOrdinaryDays } from './stories-of-ordinary-days.ts';
 import { storiesOfPermits } from './stories-of-permits.ts';
 import { storiesOfRollouts } from './stories-of-rollouts.ts';
+import { storiesOfTakeover } from './stories-of-takeover.ts';
 import { storiesOfUse } from './stories-of-use.ts';
 import type { Story } from './story.ts';
 import { traffic } from './traffic.ts';
@@ -41,6 +43,8 @@ export const ofFixedVoters: Stories<Story> = gather<Story>([
 export const ofDiscovery: Stories<DeployedStory> = gather<DeployedStory>([
   [1 / 4, storiesOfDiscovery],
   [1 / 4, storiesOfFounding],
+  [1, storiesOfKubernetes],
+  [1, storiesOfTakeover],
   [7, storiesOfOrdinaryDays],
 ]);
 

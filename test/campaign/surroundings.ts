@@ -5,9 +5,6 @@ import { runStateOfSim } from '../../src/sim/scenario/sim.ts';
 import type { Host } from '../../src/sim/world/host.ts';
 import type { World } from '../../src/sim/world/world.ts';
 
-/** For how long an answer of discovery counts (rule 13.3). */
-const freshMs = 3_000;
-
 /** The process of an instance. */
 export interface Life {
   readonly host: Host;
@@ -27,8 +24,11 @@ export class Surroundings {
   /** Oldest first. */
   readonly #lives = new Map<Host, Life>();
   readonly #listedAt = new Map<string, number>();
+  /** For how long an answer of discovery counts (rules 13.3, 13.18). */
+  readonly #freshMs: number;
 
-  constructor(sim: Sim) {
+  constructor(sim: Sim, freshMs: number) {
+    this.#freshMs = freshMs;
     const world = runStateOfSim.get(sim)?.world;
     if (world === undefined) throw new Error('The simulation has no world');
     this.#world = world;
@@ -60,7 +60,7 @@ export class Surroundings {
   /** The machines behind the addresses in the latest answers, also those that have ended. */
   get listed(): ReadonlySet<Host> {
     const { hosts, network, nowMs } = this.#world;
-    const fresh = [...this.#listedAt].filter(([, at]) => nowMs - at <= freshMs);
+    const fresh = [...this.#listedAt].filter(([, at]) => nowMs - at <= this.#freshMs);
     return new Set(fresh.flatMap(([name]) => hosts.get(network.machineAt(name)) ?? []));
   }
 

@@ -115,6 +115,7 @@ describe('invalid input', () => {
     [{ discovery: { reuse: true } }, 'reuse must be a number from 0 to 1'],
     [{ discovery: { source: 'consul' } }, 'source must be one of dns, cluster-ip, folder'],
     [{ discovery: { source: 'folder', cache: 5 } }, 'a folder takes no other option'],
+    [{ discovery: { source: 'kubernetes', cache: 5 } }, 'takes only lag, reuse and zones'],
     [{ discovery: {}, nodes: [{ id: 'a', votes: false }] }, 'must omit votes and disk'],
     [{ discovery: {}, nodes: 0, peer: { quorum: 2 } }, 'left out if discover is set'],
     [{ discovery: {}, nodes: 0, faults: swarm() }, 'nodes must be at least 1'],

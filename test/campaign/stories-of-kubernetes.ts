@@ -1,0 +1,195 @@
+/** Stories of pods that ask the API of Kubernetes (rule 13.18). Times are in seconds. */
+
+import { type SimNode, swarm } from '../../src/sim/index.ts';
+import { chaos, drainOf, ofMachines, ofPlatforms, orderlyChaos } from './chaos.ts';
+import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
+import {
+  confirm,
+  cut,
+  hasQuorum,
+  start,
+  startFirstInLine,
+  votes,
+  waitOf,
+} from './stories-of-founding.ts';
+
+/** The API learns of each `podIP`, status and deletion within so many seconds. */
+function pods(lag: number, reuse = 0): Pick<DeployedStory, 'discovery' | 'isBrief'> {
+  return { discovery: { source: 'kubernetes', lag: lag * 1_000, reuse, zones: 5 }, isBrief: true };
+}
+
+/** The story decides when each pod is listed. No holder delays a founder. */
+const exact = { ...pods(0), holdsNothing: true } as const;
+
+/** Far longer than a whole founding. */
+const lateMs = 60_000;
+
+function firstLock(run: DeployedRun, nodes: readonly SimNode[], seconds: number): Promise<void> {
+  const calls = nodes.map((node) => node.run(({ peer }) => peer.locks.request('first', () => {})));
+  return run.within(seconds, Promise.race(calls));
+}
+
+function coldStart(run: DeployedRun): Promise<void> {
+  const length = run.sim.random.pick([1, 2, 3, 5]);
+  const nodes = Array.from({ length }, () => run.deployment.add({ boot: run.ms(0.25, 1) }));
+  return firstLock(run, nodes, 15);
+}
+
+async function recreate(run: DeployedRun): Promise<void> {
+  await run.warm(run.sim.random.pick([1, 2, 3]));
+  await run.deployment.scale(0, drainOf(run));
+  // The new pods start when the API has the end of the old pods.
+  await run.pass(2);
+  await coldStart(run);
+}
+
+/** The container restarts soon, or stays down. */
+async function crashVoterOfTwo(run: DeployedRun): Promise<void> {
+  const member = run.pick('member');
+  await run.pass(0, 10);
+  run.crash(run.pick('voter'), run.sim.random.pick([run.ms(1, 20), 300_000]));
+  await firstLock(run, [member], 22);
+}
+
+/** The pods of the last release end before they listen, and wait for their next start. */
+async function startBesideCrashes(run: DeployedRun): Promise<void> {
+  const broken = [1, 2, 3].map((zone) => run.add(zone, { boot: 5_000 }));
+  await run.pass(3);
+  for (const node of broken) node.crash();
+  await run.pass(0, 10);
+  await firstLock(run, [run.add(4, { boot: 250 })], 15);
+}
+
+async function roll(run: DeployedRun): Promise<void> {
+  await run.warm(run.sim.random.pick([1, 2, 3]));
+  await run.deployment.roll(drainOf(run));
+  await run.pass(10);
+}
+
+async function outage(run: DeployedRun): Promise<void> {
+  await run.warm(run.sim.random.pick([1, 2, 3, 4]));
+  run.deployment.failAnswers({ for: 60_000 });
+  await run.pass(30);
+  if (run.deployment.instances.length > 1) await run.deployment.remove(run.pick('voter').id);
+  await run.pass(30);
+}
+
+/** The API gives a new pod no list. The pod cannot vote, so it must stop the rollout. */
+async function startWithoutRole(run: DeployedRun): Promise<void> {
+  run.deployment.failAnswers({ zone: 'zone-2' });
+  const node = start(run, 2);
+  await run.until(() => hasQuorum(node), 10);
+  await run.pass(30);
+  run.check('orderly', !isReady(node), `${node.id} is ready, but has never had a list`);
+}
+
+async function remove(run: DeployedRun, node: SimNode): Promise<void> {
+  await node.stop();
+  run.deployment.kill(node.id);
+}
+
+/** The only voter stops beside an unlisted pod. A founder cannot reach that pod. */
+async function successorIsUnlisted(run: DeployedRun): Promise<void> {
+  const [old, unlisted] = [run.pick('voter'), start(run, 1, lateMs)];
+  await run.until(() => isReady(unlisted), 10);
+  run.deployment.isolate('zone-1', { from: 'zone-2' });
+  await remove(run, old);
+  await firstLock(run, [start(run, 2)], 15);
+  run.sim.heal();
+}
+
+/** By DNS, the vote passes through a pod that is never listed, and a second mesh forms. */
+async function youngVoterEnds(run: DeployedRun): Promise<void> {
+  const [old, first] = [run.pick('voter'), start(run, 2, lateMs)];
+  await run.until(() => hasQuorum(first), 10);
+  run.deployment.isolate('zone-1', { from: 'zone-3' });
+  start(run, 3, lateMs);
+  await run.pass(4);
+  await remove(run, old);
+  const founder = start(run, 1);
+  await run.pass(0, 5);
+  await remove(run, first);
+  await firstLock(run, [founder], 15);
+  run.sim.heal();
+}
+
+/** The vote moves to a new pod while a founder gets no list. */
+async function voteMovesWhileBlind(run: DeployedRun): Promise<void> {
+  const [old, founder] = [run.pick('voter'), startFirstInLine(run, 2)];
+  const reach = cut(run, founder, [old]);
+  await run.pass(0.2, 3);
+  const ms = run.sim.random.pick([1_900, 2_900, 7_000, 9_000, 15_000]);
+  if (run.sim.random.chance(0.5)) founder.pause(ms);
+  else run.deployment.failAnswers({ zone: 'zone-2', for: ms });
+  const next = start(run, 1);
+  cut(run, founder, [next]);
+  await run.until(() => hasQuorum(next), 10);
+  await old.stop();
+  reach();
+  await run.pass(1);
+  run.deployment.kill(old.id);
+  await run.pass(35);
+  confirm(run, () => votes(next));
+  run.sim.heal();
+}
+
+/** Three voters lose each other. They meet again during a founding, out of the founder's reach. */
+async function votersMeetAgain(run: DeployedRun): Promise<void> {
+  const { voters } = run.deployment;
+  const ends = voters.map((voter, at) => cut(run, voter, voters.slice(at + 1)));
+  await run.until(() => voters.every(waitOf), 15);
+  const founder = startFirstInLine(run, 4);
+  await run.pass(0.5, run.sim.random.pick([3, 12]));
+  cut(run, founder, voters);
+  for (const end of ends) end();
+  await run.pass(25);
+  run.sim.heal();
+}
+
+/** The voter ends. The founder neither lists nor reaches the pod that holds a lock. */
+async function holderIsUnlisted(run: DeployedRun): Promise<void> {
+  const holder = start(run, 1, lateMs);
+  const lock = await holder.run(({ peer }) => peer.acquire('first'));
+  run.deployment.isolate('zone-1', { from: 'zone-2' });
+  run.deployment.kill(run.pick('voter').id);
+  await firstLock(run, [start(run, 2)], 15);
+  confirm(run, () => lock.signal.aborted);
+  run.sim.heal();
+}
+
+const anyChaos = (run: DeployedRun) => chaos(run, [...ofPlatforms, ...ofMachines]);
+
+export const storiesOfKubernetes: Readonly<Record<string, DeployedStory>> = {
+  'kubernetes-cold': { ...pods(2), play: coldStart },
+  'kubernetes-recreate': { ...pods(2), play: recreate },
+  'kubernetes-voter-of-2': { ...pods(2), warm: 2, play: crashVoterOfTwo },
+  'kubernetes-beside-crashing-release': { ...pods(2), play: startBesideCrashes },
+  'kubernetes-update': { ...pods(2), severity: 'orderly', play: roll },
+  'kubernetes-update-listed-late': { ...pods(10), severity: 'orderly', play: roll },
+  // A voter cannot wait this long for its successor, so the mesh may end.
+  'kubernetes-update-listed-too-late': { ...pods(60), play: roll },
+  'kubernetes-outage': { ...pods(2), severity: 'orderly', play: outage },
+  'kubernetes-without-role': { ...exact, severity: 'minor', warm: [1], play: startWithoutRole },
+  'kubernetes-successor-unlisted': { ...exact, warm: [1], play: successorIsUnlisted },
+  'kubernetes-young-voter-ends': { ...exact, warm: [4], play: youngVoterEnds },
+  'kubernetes-vote-moves-while-blind': { ...exact, warm: [1], play: voteMovesWhileBlind },
+  'kubernetes-voters-meet-again': { ...exact, warm: 3, play: votersMeetAgain },
+  'kubernetes-holder-unlisted': { ...exact, warm: [1], play: holderIsUnlisted },
+  'kubernetes-firewall-rejects': {
+    discovery: pods(5).discovery,
+    isBlockedBy: 'refusing-addresses',
+    async play({ deployment }) {
+      await deployment.scale(3);
+      for (const { id } of deployment.instances) deployment.isolate([id], { refuses: true });
+    },
+  },
+  'kubernetes-chaos': { ...pods(2, 0.5), play: anyChaos },
+  'kubernetes-chaos-listed-late': { ...pods(40, 0.5), play: anyChaos },
+  'kubernetes-chaos-in-order': { ...pods(2), severity: 'orderly', warm: 2, play: orderlyChaos },
+  'kubernetes-swarm': {
+    ...pods(20),
+    nodes: 4,
+    faults: swarm({ for: 100_000 }),
+    play: (run) => run.pass(200),
+  },
+};
