@@ -47,7 +47,9 @@ const stories: Readonly<Record<string, DeployedStory>> = {
     severity: 'minor',
     async play(run) {
       await run.warm(run.sim.random.pick([1, 2]));
-      const ms = run.sim.random.pick([7_900, 8_100, 28_900]);
+      // In Kubernetes, a peer already resigns after a pause of one lease (rule 13.9).
+      const longestMs = run.story.discovery?.source === 'kubernetes' ? 8_900 : 28_900;
+      const ms = run.sim.random.pick([7_900, 8_100, longestMs]);
       run.pick('voter').pause(ms);
       await run.sim.sleep(ms);
     },
