@@ -50,6 +50,7 @@ export function readAccountFile(name: 'ca.crt' | 'namespace' | 'token'): string 
     const text = readFileSync(`${folder}/${name}`, 'utf8').trim();
     // With an empty `ca`, Node would trust the public authorities.
     if (text === '') throw new Error(`${folder}/${name} is empty`);
+    if (name !== 'ca.crt' && /[^!-~]/.test(text)) throw new Error(`${folder}/${name} is damaged`);
     return text;
   } catch (error) {
     throw new KubernetesError(
