@@ -313,6 +313,7 @@ export class Node {
       case 'link-down':
         return this.#links.remove(input.peer);
       case 'peer-ended':
+        this.#changes.onPeerEnded(input.peer);
         return this.#voter.endSessions(input.peer, this.#at.now);
       case 'carry':
         this.#records.serial = input.serial;

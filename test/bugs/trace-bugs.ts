@@ -11,6 +11,14 @@ type TraceBug = Bug & { readonly wrong: RegExp };
 
 export const ofProtocol: readonly TraceBug[] = [
   {
+    wrong: /^run 10\n----\n\(nothing\)/m,
+    ...parseBug(`change-awaits-an-ended-target: check ended-target-is-abandoned, rules 13.16
+A change to an ended process blocks all grants for a third of a lease.
+@ src/protocol/node.ts
+- this.#changes.onPeerEnded(input.peer);
++ void input.peer;`),
+  },
+  {
     wrong: /^a has recovered[\s\S]*^a has recovered/m,
     ...parseBug(`lease-skipped-beside-an-old-peer: check old-peer-keeps-the-lease, rules 16.12
 A restarted voter skips the lease although a peer of version 2 is linked to it.

@@ -80,7 +80,7 @@ export class Roster {
     this.#context = context;
     this.#host = host;
     this.#tests = new AddressTests(context, () => host.onNews());
-    this.#takeovers = new Takeovers(context.runtime, () => host.core().driver);
+    this.#takeovers = new Takeovers(context, () => host.core().driver);
   }
 
   /** The ids of the linked peers, by address. */

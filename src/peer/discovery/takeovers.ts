@@ -9,7 +9,8 @@
 import type { Note } from '../../protocol/discovery/report.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { Driver } from '../driver/driver.ts';
-import type { Runtime, Timer } from '../runtime/runtime.ts';
+import type { PeerContext } from '../driver/peer-context.ts';
+import type { Timer } from '../runtime/runtime.ts';
 
 interface Suspect {
   readonly id: PeerId;
@@ -22,12 +23,12 @@ interface Suspect {
 const retryMs = 100;
 
 export class Takeovers {
-  readonly #runtime: Runtime;
+  readonly #context: PeerContext;
   readonly #driver: () => Pick<Driver, 'parts' | 'tell'>;
   readonly #suspects = new Map<PeerId, Suspect>();
 
-  constructor(runtime: Runtime, driver: () => Pick<Driver, 'parts' | 'tell'>) {
-    this.#runtime = runtime;
+  constructor(context: PeerContext, driver: () => Pick<Driver, 'parts' | 'tell'>) {
+    this.#context = context;
     this.#driver = driver;
   }
 
@@ -48,17 +49,19 @@ export class Takeovers {
     for (const id of this.#suspects.keys()) this.forget(id);
   }
 
-  /** The tests end with the peer's session, so they last a lease at most. */
   async #test(suspect: Suspect, hasRefused: boolean): Promise<void> {
     const { address, id, takeoverMs } = suspect;
-    if (!this.#driver().parts.node.hasEntriesOf(id)) return this.forget(id);
-    const refuses = (await this.#runtime.discovery?.showsEndOf?.(address)) === true;
+    const { mesh, options, runtime } = this.#context;
+    // Only its entries, or a change that names it, make this peer wait for the suspect.
+    const bothVote = mesh.voters.includes(id) && mesh.voters.includes(options.id);
+    if (!bothVote && !this.#driver().parts.node.hasEntriesOf(id)) return this.forget(id);
+    const refuses = (await runtime.discovery?.showsEndOf?.(address)) === true;
     if (this.#suspects.get(id) !== suspect) return;
     if (refuses && hasRefused) {
       this.forget(id);
       return this.#driver().tell({ type: 'peer-ended', peer: id });
     }
     const again = (): void => void this.#test(suspect, refuses);
-    suspect.timer = this.#runtime.setTimer(refuses ? takeoverMs : retryMs, again);
+    suspect.timer = runtime.setTimer(refuses ? takeoverMs : retryMs, again);
   }
 }

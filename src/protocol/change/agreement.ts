@@ -149,6 +149,12 @@ export class Agreement implements AgreementState {
     if (this.#context.at.listened >= this.dueAt && !this.#isOpen) this.open();
   }
 
+  /** A target that lacks an ended process blocks all grants, so its time is up (rule 13.16). */
+  onPeerEnded(peer: PeerId): void {
+    if (!this.state.target?.voters.includes(peer) || this.promised > this.state.ballot) return;
+    if (this.#targetHeardAt() === -Infinity) this.#movedAt -= Math.ceil(this.#silenceMs);
+  }
+
   /** The peers for which the change waits, as far as this peer knows. */
   awaited(): readonly PeerId[] {
     const { inForce, target } = this.#context.voters;

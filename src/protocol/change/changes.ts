@@ -163,6 +163,10 @@ export class Changes {
     this.fixedIds?.saved.onSaved(number);
   }
 
+  onPeerEnded(peer: PeerId): void {
+    this.#agreement.onPeerEnded(peer);
+  }
+
   propose(target: Configuration): void {
     this.#isAwake = true;
     this.#proposer.propose(target);
