@@ -181,4 +181,12 @@ A pod that the API has not listed takes its address from the list of another pee
 - this.contacts.list.includes(address)
 + this.contacts.lists(address, now)`),
   },
+  {
+    wrong: /^unknown\nunknown/m,
+    ...parseBug(`last-voter-awaits-a-deleted-pod: check kubernetes, rules 13.18
+The last voter waits for the address of a deleted pod, which delays a Recreate by 5 s.
+@ src/protocol/discovery/discovery.ts
+- it.listedAt === Infinity
++ true`),
+  },
 ];

@@ -16,6 +16,8 @@
  *     start a dns · start a foreign       a has a name as its source; a also refuses other sources
  *     fail a · lookups a                  a's look-ups fail; prints their times, and a's address
  *     unlink a · relink a                 a's socket file is deleted, and refuses; or it is back
+ *     leave a · successor a               a's work has ended; prints what it knows of a successor
+ *     mute x                              a question to x gets no result yet
  *     run 1000 · questions                the latter prints who has asked whom since its last use
  */
 
@@ -36,6 +38,7 @@ interface Peer {
   readonly isForeign: boolean;
   readonly lookUps: number[];
   fails?: boolean;
+  isLeaving?: boolean;
   refuses?: boolean;
   mesh: FoundedMesh | null;
   clock: number;
@@ -72,6 +75,7 @@ class Player {
   #list: readonly string[] = [];
   #extra: readonly string[] = [];
   #stopped: readonly string[] = [];
+  #mute = '';
   #lines: string[] = [];
   #now = 0;
   #meshes = 0;
@@ -90,6 +94,9 @@ class Player {
     else if (command === 'fail') set({ fails: true });
     else if (command === 'unlink' || command === 'relink') set({ refuses: command === 'unlink' });
     else if (command === 'lookups') this.#printLookUps(id);
+    else if (command === 'leave') set({ isLeaving: true });
+    else if (command === 'mute') this.#mute = id;
+    else if (command === 'successor') return [`${this.#peers.get(id)?.discovery.successor}`];
     else if (command === 'crash') this.#peers.delete(id);
     else if (command === 'list' && !words.includes('for')) this.#list = words;
     else if (command === 'list') set({ list: words.slice(0, -2) }, words.at(-1));
@@ -154,7 +161,7 @@ class Player {
         peer.lookUps.push(this.#now / 1_000);
         this.#tell(peer, peer.fails ? failure : { type: 'listed', ...answer });
       }
-      if (output.type !== 'ask') continue;
+      if (output.type !== 'ask' || output.address === this.#mute) continue;
       const { address } = output;
       this.#tell(peer, { type: 'result', address, result: this.#ask(peer, address) });
     }
@@ -228,7 +235,8 @@ class Player {
     const times = { now: this.#now, wall: this.#now, clock: stamp(peer.clock) };
     const own = { addresses, mesh, hasQuorum, holdsLocks, isHidden };
     const ids = new Set(linked.map((it) => it.id));
-    return { ...times, ...own, phase: 'open', linked: ids, linkedIds: ids };
+    const phase = peer.isLeaving ? 'leaving' : 'open';
+    return { ...times, ...own, phase, linked: ids, linkedIds: ids };
   }
 
   #print({ id }: Peer, what: string): void {

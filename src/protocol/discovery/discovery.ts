@@ -122,7 +122,10 @@ export class Discovery {
     const asked = unlinked.filter(({ result }) => (result?.serial ?? 0) > this.#leavingSerial);
     if (asked.some(({ report }) => report !== null && !report.isLeaving)) return 'answers';
     const hasList = this.#lookUps.endedSerial > this.#leavingSerial;
-    return hasList && asked.length === unlinked.length ? 'none' : 'unknown';
+    // Only a listed pod can vote, and a Recreate starts no pod until this peer has left.
+    const { isKubernetes } = this.#options;
+    const awaited = unlinked.filter((it) => !isKubernetes || it.listedAt === Infinity);
+    return hasList && awaited.every((it) => asked.includes(it)) ? 'none' : 'unknown';
   }
 
   /** Whether the API of Kubernetes has shown this peer no instance yet. */
