@@ -29,7 +29,7 @@ const checks = {
   'a proxy that cuts idle connections never cuts a link': behindNginx,
   'PM2 reloads its recipe with a folder': reloadInFolder,
   'PM2 forgets no run in a reload of one instance, or of slow ones': keepRunsInFolder,
-  'PM2 scales that recipe, and restarts killed voters': scaleInFolder,
+  'PM2 scales that recipe, and restarts killed instances': scaleInFolder,
   'PM2 reloads a cluster, runs the voters of its recipe, and gives them a new secret': underPm2,
   'the manifests fit the schema of Kubernetes, and their pods start and update': onKubernetes,
   'Compose reads its files, and the voters survive a new secret and a lost disk': withCompose,

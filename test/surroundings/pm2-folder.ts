@@ -4,17 +4,31 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { Logbook } from '../faults/discovery/logbook.ts';
+import { Logbook, seconds } from '../faults/discovery/logbook.ts';
 import type { Load } from '../faults/discovery/probe.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { pm2, withPm2 } from './pm2.ts';
 import type { Recipes } from './recipes.ts';
 
+type Role = 'voter' | 'member';
+
+/** The most that a kill may cost the other instances. */
+const takeoverMsMax = 1_000;
+
+/** At SIGUSR2, an instance waits for the lock that a file names, and notes when it is granted. */
+const heir = `
+const { readFileSync, writeFileSync } = await import('node:fs');
+process.on('SIGUSR2', () => {
+  peer.locks.request(readFileSync('heir', 'utf8'), () => writeFileSync('heir', String(Date.now())));
+  writeFileSync('heir', 'waits');
+});
+`;
+
 /** In each step, `count` is the number of instances afterwards. */
 interface Steps {
   readonly logbook: Logbook;
   orderly(count: number, ...args: readonly string[]): Promise<void>;
-  kill(which: string, count: number): Promise<void>;
+  kill(role: Role, count: number): Promise<void>;
 }
 
 export function reloadInFolder(): Promise<void> {
@@ -59,11 +73,12 @@ async function reload({ logbook, orderly }: Steps): Promise<void> {
 
 async function scale({ orderly, kill }: Steps): Promise<void> {
   await orderly(8, 'scale', 'billing', '8');
-  await kill('one of three voters', 8);
+  await kill('voter', 8);
   await orderly(1, 'scale', 'billing', '1');
-  await kill('the only instance', 1);
+  await kill('voter', 1);
   await orderly(2, 'scale', 'billing', '2');
-  await kill('the only voter, while the other instance holds a lock', 2);
+  await kill('voter', 2);
+  await kill('member', 2);
 }
 
 async function runInFolder(
@@ -76,7 +91,7 @@ async function runInFolder(
   const logbook = new Logbook(recipes.folder, 60_000);
   const config = recipes.read(file).replace('PORT: 3000', `PORT: ${port}`);
   recipes.write(file, config.replace('homedir()', '__dirname').replace('server.', 'probed.'));
-  recipes.write('probed.mjs', recipes.read('server.mjs') + logbook.snippet(load));
+  recipes.write('probed.mjs', recipes.read('server.mjs') + heir + logbook.snippet(load));
 
   const command = async (count: number, ...args: readonly string[]): Promise<void> => {
     await recipes.run(pm2, ...args);
@@ -87,17 +102,38 @@ async function runInFolder(
       return withPayments(port, command(count, ...args));
     });
   };
-  const kill = (which: string, count: number): Promise<void> => {
-    return logbook.tell(`kill -9 of ${which}`, count < 3 ? 'the mesh' : 'some locks', async () => {
-      const voter = logbook.voters()[0] ?? assert.fail('No voter runs');
-      process.kill(voter.pid, 'SIGKILL');
-      await logbook.settled(count, [voter]); // PM2 starts a new process
-    });
-  };
+  const kill = (role: Role, count: number) => killOne(recipes, logbook, role, count);
   await logbook.tell('pm2 start, 4 instances', 'nothing', () => command(4, 'start', file));
   await story({ logbook, orderly, kill });
   await recipes.run(pm2, 'delete', 'billing');
   console.log(logbook.judge());
+}
+
+/** Another instance, if one runs, soon gets the home lock of the killed one. No lock is lost. */
+function killOne(recipes: Recipes, logbook: Logbook, role: Role, count: number): Promise<void> {
+  const [victim] = role === 'voter' ? logbook.voters() : logbook.members();
+  assert(victim, `No ${role} runs`);
+  const others = logbook.running().filter((page) => page !== victim);
+  const [waiter] = others;
+  const story = async (): Promise<void> => {
+    if (waiter) {
+      recipes.write('heir', `home of ${victim.pid}`);
+      process.kill(waiter.pid, 'SIGUSR2');
+      await logbook.until('an instance waits', () => recipes.read('heir') === 'waits');
+    }
+    const killedAt = Date.now();
+    process.kill(victim.pid, 'SIGKILL');
+    await logbook.settled(count, [victim]); // PM2 starts a new process
+    if (!waiter) return;
+    await logbook.until('the lock is taken over', () => Number(recipes.read('heir')));
+    const tookMs = Number(recipes.read('heir')) - killedAt;
+    console.log(`${seconds(tookMs)} until the lock of the killed ${role} had a new holder`);
+    assert(tookMs > 0 && tookMs < takeoverMsMax, `The takeover took ${tookMs} ms`);
+    const losses = others.flatMap((page) => page.incidents).filter(({ type }) => type === 'loss');
+    assert.deepEqual(losses, []);
+  };
+  const costs = role === 'voter' && count < 3 ? 'the mesh' : 'some locks';
+  return logbook.tell(`kill -9 of a ${role} of ${count}`, costs, story, waiter && takeoverMsMax);
 }
 
 /** Three clients pay until `work` has ended. Each request must succeed. */
