@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { Machine, settled, until } from './machine.ts';
 import { keepsLock, unprovenEnds } from './unproven-ends.ts';
 
-describe.runIf(process.platform === 'linux').concurrent('in a folder', () => {
+describe.runIf(process.platform === 'linux')('in a folder', () => {
   test.each([
     ['kill', 'voter', 2],
     ['kill', 'member', 2],
