@@ -17,7 +17,7 @@ import type { Edit } from './edit.ts';
 
 export interface Bug {
   readonly name: string;
-  /** What finds the bug: a check of the campaign, `traces`, `explorer`, or one of `unprovenEnds`. */
+  /** What finds the bug: a check of the campaign, `traces`, `explorer`, or an unproven end. */
   readonly check: string;
   /** The rules or sections of protocol.md that the bug breaks. */
   readonly rules: readonly string[];
