@@ -189,4 +189,12 @@ The last voter waits for the address of a deleted pod, which delays a Recreate b
 - it.listedAt === Infinity
 + true`),
   },
+  {
+    wrong: /^(?![\s\S]*c keeps its lock)/,
+    ...parseBug(`newcomer-passes-a-holder: check founder-keeps-its-locks, rules 13.17
+A restarted process announces before the busy survivor, and waits until its locks are lost.
+@ src/protocol/discovery/discovery.ts
+- isExact && own.holdsLocks
++ false`),
+  },
 ];

@@ -14,7 +14,7 @@
  *     start a portless · start a old      a has no address; a does not report its last quorum
  *     start a advertise=b · start a two   a names the address of b; a has the addresses a and a6
  *     start a dns · start a foreign       a has a name as its source; a also refuses other sources
- *     fail a · lookups a                  a's look-ups fail; prints their times, and a's address
+ *     fail a [no] · lookups a             a's look-ups fail; prints their times, and a's address
  *     unlink a · relink a                 a's socket file is deleted, and refuses; or it is back
  *     leave a · successor a               a's work has ended; prints what it knows of a successor
  *     mute x                              a question to x gets no result yet
@@ -91,7 +91,7 @@ class Player {
       const kind = { isExact: id === 'folder', isKubernetes: id === 'kubernetes' };
       this.#source = { ...kind, delayMs: option('delay', 30_000) };
     } else if (command === 'start') this.#start(id, option('clock', 0), words);
-    else if (command === 'fail') set({ fails: true });
+    else if (command === 'fail') set({ fails: more !== 'no' });
     else if (command === 'unlink' || command === 'relink') set({ refuses: command === 'unlink' });
     else if (command === 'lookups') this.#printLookUps(id);
     else if (command === 'leave') set({ isLeaving: true });

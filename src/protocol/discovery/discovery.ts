@@ -147,7 +147,8 @@ export class Discovery {
       // A peer that never had a quorum or a vote knows no token.
       clock: meshLeaseMs > 0 ? own.clock : noStamp,
       leaseMs: Math.max(leaseMs, meshLeaseMs),
-      leads: this.#leads,
+      // A busy holder may have no list yet. A younger founder would wait for its locks (13.17).
+      leads: this.#leads || (isExact && own.holdsLocks && !hasQuorum),
       isFounding: this.#founding.isAnnounced,
       wait: this.wait,
       list: hasList ? this.contacts.list : [],
