@@ -91,9 +91,7 @@ export class Budget {
       // A survivor gives a new voter a second to link, and then asks all again (rule 13.5).
       const hasSurvivor = views.length > 0 && !this.#run.isFolder;
       this.#restart(hasSurvivor ? 2 * promptMs : 0, 'no quorum is left');
-      // In a folder, the founder does not wait for its own locks (rule 13.17).
-      const holders = views.filter(({ life }) => !this.#run.isFolder || life !== lives[0]);
-      if (!story.holdsNothing && holders.length > 0) this.#hold(leaseMs, 'the old locks');
+      if (!story.holdsNothing && views.length > 0) this.#hold(leaseMs, 'the old locks');
     }
     if (this.#inMesh.some((life) => !lives.includes(life)))
       this.#restart(promptMs, 'a peer of the old mesh has ended');

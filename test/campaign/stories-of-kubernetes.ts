@@ -166,8 +166,7 @@ export const storiesOfKubernetes: Readonly<Record<string, DeployedStory>> = {
   'kubernetes-beside-crashing-release': { ...pods(2), play: startBesideCrashes },
   'kubernetes-update': { ...pods(2), severity: 'orderly', play: roll },
   'kubernetes-update-listed-late': { ...pods(10), severity: 'orderly', play: roll },
-  // A voter cannot wait this long for its successor, so the mesh may end.
-  'kubernetes-update-listed-too-late': { ...pods(60), play: roll },
+  'kubernetes-update-listed-very-late': { ...pods(60), severity: 'orderly', play: roll },
   'kubernetes-outage': { ...pods(2), severity: 'orderly', play: outage },
   'kubernetes-without-role': { ...exact, severity: 'minor', warm: [1], play: startWithoutRole },
   'kubernetes-successor-unlisted': { ...exact, warm: [1], play: successorIsUnlisted },

@@ -41,7 +41,8 @@ function killHolder(role: 'voter' | 'member', warm: number): DeployedStory {
     const early = run.sim.random.chance(0.5) ? ask() : null;
     await run.pass(0, run.sim.random.pick([0, 0.01, 5]));
     kill(run, holder);
-    if (run.sim.random.chance(0.5)) run.deployment.add({ boot: run.ms(0, 0.6) });
+    // Simulated wall clocks differ a little, and the new process must not seem the oldest.
+    if (run.sim.random.chance(0.5)) run.deployment.add({ boot: run.ms(0.1, 0.6) });
     await run.within(1, early ?? ask());
     await run.pass(11);
   };

@@ -33,7 +33,7 @@ function faultOf(claim: Claim, old: Claim | undefined): string | null {
 }
 
 function termsOf({ asked, grant }: Claim): string {
-  return `on ${describeNames(asked.resources)}, with token ${grant?.token} and value ${asked.value}`;
+  return `on ${describeNames(asked.resources)}, token ${grant?.token}, value ${asked.value}`;
 }
 
 function endOf({ asked, grant }: Claim): number {

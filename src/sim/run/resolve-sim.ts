@@ -183,13 +183,6 @@ function nodesOf({ nodes = 3, peer = {} }: SimOptions): readonly ResolvedNode[] 
   });
 }
 
-const discoverBySource = {
-  'cluster-ip': 'service-peers:7400',
-  dns: 'service-peers:7400',
-  folder: '/run/service/locks',
-  kubernetes: 'kubernetes:app=service:7400',
-};
-
 type InstanceSim = Pick<ResolvedSim, 'discovery' | 'peer'>;
 
 function instancesOf({ nodes = 3 }: SimOptions, sim: InstanceSim): readonly ResolvedNode[] {
@@ -222,9 +215,10 @@ export function instanceOf(
     ...peerOptionsOf(act, typeof peer === 'function' ? peer({ id }) : peer),
     ...changed,
   };
+  const name = discovery?.source === 'kubernetes' ? 'kubernetes:app=service' : 'service-peers';
   const options: PeerOptions = {
     ...own,
-    discover: discoverBySource[discovery?.source ?? 'dns'],
+    discover: discovery?.source === 'folder' ? '/run/service/locks' : `${name}:7400`,
     insecure: true,
     logger: own.logger ?? false,
     zone: own.zone ?? `zone-${(index % (discovery?.zones ?? 1)) + 1}`,

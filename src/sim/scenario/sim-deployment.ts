@@ -9,8 +9,12 @@ import type { Discovery } from '../world/discovery.ts';
 import type { Host } from '../world/host.ts';
 import { Stream } from '../world/random.ts';
 import { isolate, type SimGroup, type SimIsolateOptions } from './sim-isolation.ts';
-import type { SimStopOptions } from './sim-node.ts';
-import { type SimCrashOptions, SimNode, type SimNodeName } from './sim-node.ts';
+import {
+  type SimCrashOptions,
+  SimNode,
+  type SimNodeName,
+  type SimStopOptions,
+} from './sim-node.ts';
 import type { SimService } from './sim-process.ts';
 import { waitUntil } from './sim-waiting.ts';
 
@@ -260,7 +264,10 @@ export class SimDeployment {
     while (old.length > 0) {
       const batch = old.splice(0, size);
       const added = batch.map(() => this.add());
-      const isDone = (node: SimNode): boolean => isReady(node) || this.#hostOf(node).isGone;
+      const isDone = (node: SimNode): boolean => {
+        const { instance, isGone } = this.#hostOf(node);
+        return isGone || (isReady(node) && !this.#setup.discovery.awaitsIp(instance));
+      };
       const what = `${added.map(({ id }) => id).join(', ')} are ready`;
       await waitUntil(this.#runState, () => added.every(isDone), { what });
       removals.push(...batch.map(({ id }) => this.remove(id, { drain })));

@@ -117,9 +117,7 @@ function holdsOf(trace: Trace, lanes: readonly string[], names: Resources): read
       open.set(`${process} ${claim}`, holds);
       all.push(...holds);
     }
-    for (const output of outputs) {
-      if (output.type === 'lost') end(`${process} ${output.claim}`, index, 'lost');
-    }
+    for (const it of outputs) if (it.type === 'lost') end(`${process} ${it.claim}`, index, 'lost');
   }
   return all;
 }

@@ -90,6 +90,12 @@ export class Discovery {
     return instance;
   }
 
+  /** Kubernetes learns that a pod is ready no earlier than it learns its `podIP`. */
+  awaitsIp(pod: Instance | null): boolean {
+    const isKnown = pod === null || this.#listed.has(pod) || this.#unlisted.has(pod);
+    return !isKnown && this.#setting.source === 'kubernetes';
+  }
+
   unlist(instance: Instance): void {
     this.#unlisted.add(instance);
     this.#listed.delete(instance);
