@@ -7,14 +7,13 @@ import { Checker } from './checker.ts';
 import { describeClaim, describeNames } from './wording.ts';
 
 export class Carry extends Checker {
-  /** The claims that were valid when the last core of each process ended. */
+  /** The claims that the last core of each process had at its end. */
   readonly #left = new WeakMap<CoreView['process'], Map<ClaimId, Claim>>();
 
   watch(model: MeshModel): void {
-    model.gone.push(({ held, process, steppedUs }) => {
+    model.gone.push(({ claims, process, steppedUs }) => {
       // Each step ends the invalid claims. The check `lost-is-final` sees to that.
-      const valid = steppedUs === model.world.kernel.nowUs ? [...held] : [];
-      this.#left.set(process, new Map(valid.map((claim) => [claim.asked.claim, claim])));
+      this.#left.set(process, new Map(steppedUs === model.world.kernel.nowUs ? claims : []));
     });
     model.carried.push((claim) => {
       const fault = faultOf(claim, this.#left.get(claim.core.process)?.get(claim.asked.claim));
@@ -26,7 +25,7 @@ export class Carry extends Checker {
 function faultOf(claim: Claim, old: Claim | undefined): string | null {
   const { start, steps } = claim.core;
   if (!start.options.discovery?.isFounder || steps > 1) return 'not in the first step of a founder';
-  if (old === undefined) return 'the previous core did not hold it';
+  if (old?.state !== 'held') return 'the previous core did not hold it';
   if (termsOf(claim) !== termsOf(old)) return `it was ${termsOf(old)}`;
   const gainMs = endOf(claim) - endOf(old);
   return gainMs > 0 ? `its maxHold ends ${gainMs} ms later` : null;
