@@ -16,6 +16,7 @@ import {
   isPeerId,
   type PeerId,
   type Stamp,
+  timeMs,
 } from '../../protocol/model/ids.ts';
 import type { CarriedLock, Input } from '../../protocol/model/input.ts';
 import type { Frame, Hop, Resource, RoundInfo } from '../../protocol/model/message.ts';
@@ -88,7 +89,7 @@ const carriedLock = object<CarriedLock>({
   resources,
   token: stamp,
   value: electionValue,
-  maxHoldUntil: ms,
+  maxHoldUntil: (value, field) => timeMs(ms(value, field)),
   isWatched: flag,
 });
 
