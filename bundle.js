@@ -125,6 +125,17 @@ async function buildPage() {
   return { PAGE_SCRIPT: literal(licence + output[0].code), PAGE_STYLE: literal(styles.join('')) };
 }
 
+/** The constant of src/tools/cli/run/guarded-command.ts. */
+async function buildGuard() {
+  const { output } = await build({
+    ...common,
+    input: 'src/tools/cli/run/guard.ts',
+    write: false,
+    output: { format: 'cjs', comments: false },
+  });
+  return { GUARD_SCRIPT: JSON.stringify(output[0].code) };
+}
+
 /** Only the entries stand at the top. `lazy` has what loads on demand, `parts` what is shared. */
 function chunkFileName({ isDynamicEntry, moduleIds, name }) {
   if (name.startsWith('parts/')) return '[name].cjs';
@@ -138,11 +149,11 @@ const commonjs = { dir, entryFileNames: '[name].cjs', chunkFileNames: chunkFileN
 await build([
   {
     ...common,
-    input: { ...entries, cli: 'src/tools/cli/main.ts', 'run-guard': 'src/tools/cli/run/guard.ts' },
+    input: { ...entries, cli: 'src/tools/cli/main.ts' },
     plugins: [notice],
     // Otherwise, code shared by the page and the commands moves into cli.cjs, which runs on load.
     experimental: { chunkOptimization: { mergeCommonChunks: false } },
-    transform: { ...common.transform, define: await buildPage() },
+    transform: { ...common.transform, define: { ...(await buildPage()), ...(await buildGuard()) } },
     // Editors read the comments from the types. Node need not parse them at each start.
     output: { ...commonjs, format: 'cjs', comments: { jsdoc: false }, ...parts() },
   },

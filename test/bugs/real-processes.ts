@@ -17,18 +17,24 @@ export async function playStoryWith(changes: Changes, check: string): Promise<Fa
   // Within the project, Node finds the dependencies.
   const dir = mkdtempSync(join(cwd, 'dist/planted-'));
   try {
+    const guard = await build({
+      cwd,
+      input: './src/tools/cli/run/guard.ts',
+      platform: 'node',
+      write: false,
+      output: { format: 'cjs' },
+    });
     await build({
       cwd,
-      input: {
-        index: './src/peer/index.ts',
-        cli: './src/tools/cli/main.ts',
-        'run-guard': './src/tools/cli/run/guard.ts',
-      },
+      input: { index: './src/peer/index.ts', cli: './src/tools/cli/main.ts' },
       platform: 'node',
       external: ['commander', 'pino', 'ws'],
       plugins: [{ name: 'plant', load: (id) => changes.get(relative(cwd, id)) }],
       logLevel: 'silent',
-      transform: { target: 'node20.19' },
+      transform: {
+        target: 'node20.19',
+        define: { GUARD_SCRIPT: JSON.stringify(guard.output[0].code) },
+      },
       output: { dir, format: 'cjs', entryFileNames: '[name].cjs', chunkFileNames: '[name].cjs' },
     });
     return await playStory(check, dir);

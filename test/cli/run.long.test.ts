@@ -1,7 +1,7 @@
 /** `lockmesh run` takes its call, joins a mesh, and runs a command under a lock. */
 
 import { once } from 'node:events';
-import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { joinMesh } from '../../src/tools/cli/run/join-mesh.ts';
@@ -24,6 +24,20 @@ test('the lines of the manual run', async () => {
     stdout: expect.stringMatching(/^token \d+\nno other backup runs\n$/),
     stderr: '',
   });
+});
+
+test('the command runs if a script loads lockmesh, and no new process can read it', async () => {
+  const folder = newFolder();
+  cpSync('dist/package', join(folder, 'package'), { recursive: true });
+  symlinkSync(resolve('node_modules'), join(folder, 'node_modules'));
+  const script = `require('./package/cli.cjs');
+    require('node:diagnostics_channel').subscribe('child_process', () => {
+      require('node:fs').rmSync(__dirname + '/package', { recursive: true });
+    });`;
+  writeFileSync(join(folder, 'manager.cjs'), script);
+  const args = [join(folder, 'manager.cjs'), 'run', 'job', '--', 'echo', 'ran'];
+  const { ended } = new Running(process.execPath, args, inFolder());
+  expect(await ended).toEqual({ code: 0, stdout: 'ran\n', stderr: '' });
 });
 
 test('calls that start at once in an empty folder take turns, with rising tokens', async () => {

@@ -1,14 +1,19 @@
 /** Runs a command through its guard, and ends it before the lock is lost. */
 
-import { type ChildProcess, fork } from 'node:child_process';
-import { realpathSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Lock } from '../../../peer/api/lock.ts';
 import type { Peer } from '../../../peer/api/peer.ts';
 import type { End, Limits, News, Order, Program } from './messages.ts';
 import { printNotice } from './notice.ts';
 import { blockUntilEnded, signalAll } from './processes.ts';
+
+/**
+ * bundle.js builds this from guard.ts. The guard receives it as its first message, because a new
+ * process may be unable to read the package: Yarn keeps it in a zip file.
+ */
+declare const GUARD_SCRIPT: string;
+const loader = "process.once('message', (script) => vm.runInThisContext(script))";
 
 /** Parts of the lease. A healthy holder has three quarters left (rule 6.2). */
 const termBefore = 1 / 4;
@@ -28,9 +33,13 @@ export class GuardedCommand {
 
   /** The guard starts at once, so that the command can start right after the grant. */
   constructor() {
-    const file = join(dirname(realpathSync(process.argv[1] ?? '')), 'run-guard.cjs');
     const env = { ...process.env, NODE_OPTIONS: undefined }; // these are for the command
-    this.#guard = fork(file, { env, execArgv: [], detached: true, stdio: 'inherit' });
+    this.#guard = spawn(process.execPath, ['-e', loader, 'lockmesh-guard'], {
+      env,
+      detached: true,
+      stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
+    });
+    this.#send(GUARD_SCRIPT);
     this.#outcome = new Promise((resolve) => {
       this.#guard.on('message', (news: News) => {
         if (news.type === 'started') this.#pid = news.pid;
@@ -90,7 +99,7 @@ export class GuardedCommand {
   }
 
   /** If the guard has ended, `#outcome` says so. */
-  #send(order: Order): void {
+  #send(order: Order | string): void {
     if (this.#guard.connected) this.#guard.send(order, () => {});
   }
 }
