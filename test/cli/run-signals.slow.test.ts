@@ -2,7 +2,7 @@
 
 import { constants } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { newFolder, startPeer } from '../observer/instances.ts';
 import { eventually, Running, startOnTerminal } from './command.ts';
 import { startMesh } from './mesh.ts';
@@ -115,6 +115,50 @@ test('a stolen lock ends the command and its children before the next grant', as
     code: 76,
     stderr: expect.stringMatching(/^Ended.*stol/),
   });
+});
+
+describe.each([
+  ['session', 'setsid'],
+  ['process group', `perl -e 'setpgrp or die; exec @ARGV'`],
+])('a command with its own %s', (_, wrapper) => {
+  /** One child stays behind in the group of the guard. */
+  async function startMoved(lease?: number) {
+    const { peer, env } = await startService(lease);
+    const line = `sleep 60 & echo $!; exec ${wrapper} sh -c "$JOB"`;
+    const job = startJob(line, { ...env, JOB: stubborn });
+    const pids = [...(await pidsOf(job)), Number.parseInt(job.stdout, 10)];
+    expect(pids.filter(isRunning)).toHaveLength(4);
+    return { peer, job, pids };
+  }
+
+  test('ends before its stolen lock is granted', async () => {
+    const { peer, job, pids } = await startMoved();
+    await peer.acquire('job', { steal: true });
+    expect(pids.filter(isRunning)).toEqual([]);
+    expect((await job.ended).code).toBe(76);
+  });
+
+  test.each(['SIGKILL', 'SIGSTOP'] as const)(
+    'ends before the next grant if run gets %s',
+    async (signal) => {
+      const { peer, job, pids } = await startMoved(4_000);
+      job.child.kill(signal);
+      await peer.acquire('job');
+      expect(pids.filter(isRunning)).toEqual([]);
+    },
+  );
+});
+
+test('a command that kills its group, and so the guard, leaves no child behind', async () => {
+  const { env } = await startService();
+  const job = startJob(
+    `timeout 60 sh -c 'echo "pids $$."; exec sleep 60' & read line; kill -9 0`,
+    env,
+  );
+  const pids = await pidsOf(job);
+  job.type('\n');
+  await untilEnded(pids);
+  expect((await job.ended).code).toBe(76);
 });
 
 test('a lock that is stolen before the start is reported waits for the guard', async () => {

@@ -71,6 +71,10 @@ test('the command gets its words and its streams unchanged, and gives its exit c
   expect([stdout.slice(0, 5), stdout.length]).toEqual(['input', 3_000_005]);
 });
 
+test('a command that starts a session gives its own exit code', async () => {
+  expect((await startJob('exec setsid sh -c "exit 5"', inFolder()).ended).code).toBe(5);
+});
+
 test('a command that cannot start has the exit code of a shell, and frees the lock', async () => {
   const env = inFolder();
   const peer = await startPeer({ discover: env.LOCKMESH_DISCOVER, lease: 10_000 });

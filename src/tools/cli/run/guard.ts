@@ -1,24 +1,27 @@
 /**
  * The program between `lockmesh run` and the command. It ends the command if `lockmesh run` is
- * killed, or does not renew the limits. No signal for `lockmesh run` or the command reaches it,
- * because each of the three has its own session.
+ * killed, or does not renew the limits.
+ *
+ * The guard leads a session, so no signal for the group of `lockmesh run` reaches it. The command
+ * starts in that session. As under `flock`, it leads nothing, and may start a group or a session.
  */
 
-import { spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import type { End, Limits, News, Order, Program } from './messages.ts';
-import { groupsOf, send, signalAll } from './processes.ts';
+import { hasEnded, killAll, send, signalAll } from './processes.ts';
 
 const pollMs = 50;
 /** Processes such as `tee` end a moment after the command. That is not worth a message. */
 const quietPolls = 20;
 
-let pid: number | null = null;
-let hasExited = false;
+let command: ChildProcess | undefined;
+/** The session that the command may start, and then that of the guard. */
+let sessions: readonly number[] = [];
 let isCutShort = false;
 let timers: readonly NodeJS.Timeout[] = [];
 
-// A service manager signals all processes of a unit. The guard must stay until the command ends.
+// A signal for the group of the command also reaches the guard, which must stay.
 for (const signal of ['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGTERM', 'SIGUSR1', 'SIGUSR2']) {
   process.on(signal, () => {});
 }
@@ -37,59 +40,63 @@ function start({ file, args, env }: Program, limits: Limits): void {
     finish({ type: 'unstarted', code: String(code) });
   };
   try {
-    const child = spawn(file, args, { env, stdio: 'inherit', detached: true }).on('error', fail);
-    const started = child.pid;
-    if (started === undefined) return;
-    pid = started;
-    child.on('exit', (code, signal) => {
-      hasExited = true;
-      awaitRest(started, code ?? 128 + (signal === null ? 0 : constants.signals[signal]), 0);
+    command = spawn(file, args, { env, stdio: 'inherit' }).on('error', fail);
+    if (command.pid === undefined) return;
+    command.on('exit', (code, signal) => {
+      awaitRest(code ?? 128 + (signal === null ? 0 : constants.signals[signal]), 0);
     });
-    tell({ type: 'started', pid });
+    watch([command.pid, process.pid]);
     renew(limits);
   } catch (error) {
     fail(error);
   }
 }
 
+function watch(next: readonly number[]): void {
+  sessions = next;
+  tell({ type: 'running', sessions });
+}
+
 /** After SIGTERM, the time of SIGKILL stays. The command cannot undo what it began to stop. */
 function renew({ termAt, killAt }: Limits): void {
-  if (isCutShort || pid === null) return;
+  if (isCutShort || sessions.length === 0) return;
   for (const timer of timers) clearTimeout(timer);
   const now = Date.now();
-  timers = [setTimeout(cut, termAt - now, 'SIGTERM'), setTimeout(kill, killAt - now)];
+  timers = [setTimeout(terminate, termAt - now), setTimeout(kill, killAt - now)];
 }
 
 function pass(signal: NodeJS.Signals): void {
-  if (pid === null) return;
   // These two have a meaning for one program, and would end its children.
-  if (signal !== 'SIGUSR1' && signal !== 'SIGUSR2') signalAll(pid, signal);
-  else if (!hasExited) send(pid, signal);
+  if (signal !== 'SIGUSR1' && signal !== 'SIGUSR2') signalAll(sessions, signal);
+  else if (command?.pid && (command.exitCode ?? command.signalCode) === null)
+    send(command.pid, signal);
 }
 
-function cut(signal: NodeJS.Signals): void {
-  if (pid !== null && signalAll(pid, signal)) isCutShort = true;
+function terminate(): void {
+  if (signalAll(sessions, 'SIGTERM')) isCutShort = true;
 }
 
-/** It repeats, because a process may start a new group between the search and the signal. */
+/** It repeats, because a search can miss a process. */
 function kill(): void {
-  if (pid === null) return;
-  cut('SIGKILL');
+  if (sessions.length === 0) return;
+  if (killAll(sessions)) isCutShort = true;
   setTimeout(kill, pollMs);
 }
 
-/** A search can miss a process that starts while its parent ends. So two searches must agree. */
-function awaitRest(command: number, exitCode: number, polls: number): void {
-  if (groupsOf(command).length === 0 && groupsOf(command).length === 0) {
+function awaitRest(exitCode: number, polls: number): void {
+  // The system may give the id of an ended session to another process.
+  const rest = sessions.filter((session) => !hasEnded(session));
+  if (rest.length < sessions.length) watch(rest);
+  if (rest.length === 0) {
     return finish(isCutShort ? { type: 'cut-short' } : { type: 'exited', exitCode });
   }
   if (polls === quietPolls && !isCutShort) tell({ type: 'outlived' });
-  setTimeout(awaitRest, polls < quietPolls ? pollMs : 5 * pollMs, command, exitCode, polls + 1);
+  setTimeout(awaitRest, polls < quietPolls ? pollMs : 5 * pollMs, exitCode, polls + 1);
 }
 
+/** The guard ends with its whole group, so a process that no search has found ends too. */
 function finish(end: End): void {
-  pid = null; // the system may give this id to another process
-  tell(end, () => process.exit());
+  tell(end, () => send(-process.pid, 'SIGKILL'));
 }
 
 /** With a callback, a closed channel is no uncaught error. */

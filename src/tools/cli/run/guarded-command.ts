@@ -6,7 +6,7 @@ import type { Lock } from '../../../peer/api/lock.ts';
 import type { Peer } from '../../../peer/api/peer.ts';
 import type { End, Limits, News, Order, Program } from './messages.ts';
 import { printNotice } from './notice.ts';
-import { blockUntilEnded, signalAll } from './processes.ts';
+import { blockUntilEnded, killAll } from './processes.ts';
 
 /**
  * bundle.js builds this from guard.ts. The guard receives it as its first message, because a new
@@ -27,7 +27,8 @@ export type Outcome = End | { readonly type: 'unguarded' };
 export class GuardedCommand {
   readonly #guard: ChildProcess;
   readonly #outcome: Promise<Outcome>;
-  #pid: number | null = null;
+  /** `null` until the guard reports the start of the command. */
+  #sessions: readonly number[] | null = null;
   #killAt = 0;
   #isKilled = false;
 
@@ -42,7 +43,7 @@ export class GuardedCommand {
     this.#send(GUARD_SCRIPT);
     this.#outcome = new Promise((resolve) => {
       this.#guard.on('message', (news: News) => {
-        if (news.type === 'started') this.#pid = news.pid;
+        if (news.type === 'running') this.#sessions = news.sessions;
         else if (news.type === 'outlived') printNotice(outlived);
         else resolve(news);
       });
@@ -73,9 +74,8 @@ export class GuardedCommand {
     peer.off('configuration', renew);
     lock.signal.removeEventListener('abort', kill);
     clearTimeout(timer);
-    if (outcome.type !== 'unguarded') return this.#isKilled ? { type: 'cut-short' } : outcome;
-    while (this.#pid !== null && signalAll(this.#pid, 'SIGKILL')) await sleep(50);
-    return outcome;
+    while (outcome.type === 'unguarded' && killAll(this.#sessions ?? [])) await sleep(50);
+    return this.#isKilled ? { type: 'cut-short' } : outcome;
   }
 
   pass(signal: NodeJS.Signals): void {
@@ -90,12 +90,12 @@ export class GuardedCommand {
   /** A stolen lock is released right after this call, which leaves the guard no time to act. */
   #kill(): void {
     // After `killAt`, the guard has acted, and another process may have the id of the command.
-    if (this.#pid !== null && Date.now() < this.#killAt) {
-      this.#isKilled = signalAll(this.#pid, 'SIGKILL');
+    if (this.#sessions !== null && Date.now() < this.#killAt) {
+      this.#isKilled = killAll(this.#sessions);
     }
     this.#send({ type: 'kill' });
     // Only the guard knows whether the command has started. It exits once the command has ended.
-    if (this.#pid === null && this.#guard.pid) blockUntilEnded(this.#guard.pid, this.#killAt);
+    if (this.#sessions === null && this.#guard.pid) blockUntilEnded(this.#guard.pid, this.#killAt);
   }
 
   /** If the guard has ended, `#outcome` says so. */

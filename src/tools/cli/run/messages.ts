@@ -25,7 +25,8 @@ export type End =
   | { readonly type: 'cut-short' };
 
 export type News =
-  | { readonly type: 'started'; readonly pid: number }
+  /** The command has started, and its processes are now in these sessions. */
+  | { readonly type: 'running'; readonly sessions: readonly number[] }
   /** The command has exited, but processes that it started still run. */
   | { readonly type: 'outlived' }
   | End;
