@@ -94,6 +94,30 @@ test('on a terminal, the command reads keys, gets Ctrl-C once, and outlasts Ctrl
   expect([code, stdout.match(/interrupt/g)]).toEqual([0, ['interrupt']]);
 });
 
+test.each(['SIGINT', 'SIGTERM'] as const)(
+  'a copy of %s is dropped, and a later one arrives',
+  async (signal) => {
+    const { env } = await startService();
+    const CODE = `for (const name of ['${signal}', 'SIGUSR2']) process.on(name, () => console.log(name));
+    process.stdin.resume();
+    console.log('runs')`;
+    const job = startJob('exec "$NODE" -e "$CODE"', { ...env, CODE, NODE: process.execPath });
+    await job.until('runs');
+    for (const [name, pauseMs] of [
+      [signal, 20],
+      [signal, 1_000],
+      ['SIGUSR2', 0],
+    ] as const) {
+      job.child.kill(name);
+      await sleep(pauseMs);
+    }
+    await job.until('SIGUSR2');
+    job.child.kill(signal);
+    await job.until(`SIGUSR2\n${signal}\n`);
+    expect(job.stdout).toBe(`runs\n${signal}\nSIGUSR2\n${signal}\n`);
+  },
+);
+
 test('if SIGINT ends the command, it also ends lockmesh run, so a script stops', async () => {
   const { peer, env } = await startService();
   const job = startJob('echo runs; exec sleep 60', env);

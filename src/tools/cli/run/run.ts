@@ -18,8 +18,15 @@ import { printNotice } from './notice.ts';
 import { type RunFlags, readOptions, seeHelp } from './run-options.ts';
 import { takeLock } from './take-lock.ts';
 
+const stopping = ['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGTERM'] as const;
 /** Each of these would end this process. */
-const passed = ['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGTERM', 'SIGUSR1', 'SIGUSR2'] as const;
+const passed = [...stopping, 'SIGUSR1', 'SIGUSR2'] as const;
+
+/**
+ * npm passes on a signal that its whole group has received, and many commands abort at a second
+ * one. Such a copy comes within this time. A person who presses Ctrl-C again takes longer.
+ */
+const copyMsMax = 200;
 
 export async function run(name: string, words: readonly string[], flags: RunFlags): Promise<void> {
   const [file = '', ...args] = words;
@@ -89,12 +96,15 @@ function resolveLinks(path: string): string {
   }
 }
 
-/** @returns the signals that have come so far */
-function listenToSignals(onSignal: (signal: NodeJS.Signals) => void): ReadonlySet<string> {
-  const received = new Set<string>();
+/** @returns the signals that have come so far, each with the time of its last `onSignal` */
+function listenToSignals(onSignal: (signal: NodeJS.Signals) => void): ReadonlyMap<string, number> {
+  const received = new Map<string, number>();
   for (const signal of [...passed, 'SIGWINCH'] as const) {
+    const asksToStop = stopping.some((each) => each === signal);
     process.on(signal, () => {
-      received.add(signal);
+      const now = performance.now();
+      if (asksToStop && now - (received.get(signal) ?? -Infinity) < copyMsMax) return;
+      received.set(signal, now);
       onSignal(signal);
     });
   }
