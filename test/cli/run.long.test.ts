@@ -235,3 +235,12 @@ test.each([
   const result = await run(['run', ...line.split(' ')]);
   expect(result).toEqual({ code: 2, stdout: '', stderr: expect.stringContaining(why) });
 });
+
+test.each([
+  ['run job --timeout 600 -- echo', /^--timeout 600 means 600 ms. Write 600s .*\nThe mesh is/],
+  ['run job --lease 300 --timeout 5ms -- echo', /^--lease 300 means 300 ms.*\nThe mesh is/],
+  ['status --timeout 5', /^--timeout 5 means 5 ms.*\nThe mesh is/],
+  ['run job --timeout 1000 -- echo --timeout 5', /^The mesh is/],
+])('only a small time without a unit gets a warning: %s', async (line, stderr) => {
+  expect((await run(line.split(' '))).stderr).toMatch(stderr);
+});

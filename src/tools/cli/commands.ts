@@ -107,7 +107,7 @@ function addMeshCommand(program: Command, usage: string, description: string): C
     .option(
       '--timeout <time>',
       'the longest wait for an answer: 500ms, 10s',
-      time(1, 600_000),
+      warnBelow(100, '--timeout', time(1, 600_000)),
       5_000,
     )
     .optionsGroup('Options:');
@@ -134,7 +134,11 @@ function addRun(program: Command, args: readonly string[]): void {
     .argument('[words...]')
     .addHelpText('after', runExitCodes)
     .option('--shared', 'share the lock with other shared holders')
-    .option('--timeout <time>', 'the longest wait for the lock: 500ms, 10s (no limit)', time(1))
+    .option(
+      '--timeout <time>',
+      'the longest wait for the lock: 500ms, 10s (no limit)',
+      warnBelow(1_000, '--timeout', time(1)),
+    )
     .addOption(new Option('--if-available', 'do not wait for a held lock').conflicts('timeout'))
     .optionsGroup('To join the mesh, with the values of its peers:')
     .addOption(new Option('--voters <list>', 'ID=URL,… (LOCKMESH_VOTERS)').conflicts('discover'));
@@ -149,7 +153,7 @@ function addRun(program: Command, args: readonly string[]): void {
   });
   addAccess(command)
     .option('--mesh <name>', 'the name of the mesh (LOCKMESH_MESH)')
-    .option('--lease <time>', 'its lease (LOCKMESH_LEASE)')
+    .option('--lease <time>', 'its lease (LOCKMESH_LEASE)', warnBelow(1_000, '--lease', String))
     .action(async (all: string[], flags) => {
       const [name, ...others] = all.slice(0, Math.max(0, all.length - words.length));
       if (name === undefined) return refuse('The name of the lock is missing before --');
@@ -236,8 +240,27 @@ function time(min: number, max = 2 ** 31 - 1): (text: string) => number {
     try {
       return wholeNumber(min, max)(String(parseTime(text, 'the flag')));
     } catch {
-      throw new InvalidArgumentError(`Give a time from ${min} to ${max} ms, such as 500 or 10s.`);
+      throw new InvalidArgumentError(`Give a time from ${min} to ${max} ms, such as 500ms or 10s.`);
     }
+  };
+}
+
+/** For `flock` and `sleep`, a number without a unit means seconds. */
+function warnBelow<T>(
+  likelyMs: number,
+  flag: string,
+  parse: (text: string) => T,
+): (text: string) => T {
+  return (text) => {
+    const value = parse(text);
+    const ms = Number(text);
+    if (ms > 0 && ms < likelyMs) {
+      print(
+        [`${flag} ${ms} means ${ms} ms. Write ${ms}s for seconds, or ${ms}ms.`],
+        process.stderr,
+      );
+    }
+    return value;
   };
 }
 
