@@ -105,9 +105,12 @@ test.each(['locks', 'watch'])('%s ends quietly if its pipe is closed', async (na
 test('steal takes nothing without a terminal or --yes, or without allowSteal', async () => {
   const { b, env } = await startMesh();
   const lock = await b.acquire('x');
+  const restart = `Restart the holder. Its lock is free within 10 s. b is process ${process.pid}.`;
   const failure = (code: number, text: string) => ({ code, stderr: expect.stringContaining(text) });
   expect(await run(['steal', 'x'], env)).toMatchObject(failure(2, '--yes'));
-  expect(await run(['steal', 'x', '--yes'], env)).toMatchObject(failure(1, 'allowSteal'));
+  expect(await run(['steal', 'x', '--yes'], env)).toMatchObject(
+    failure(1, `allowSteal. ${restart}`),
+  );
   expect(lock.held).toBe(true);
 });
 

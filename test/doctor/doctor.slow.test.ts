@@ -85,6 +85,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     const voters = { ...ward.voters, d: `ws://127.0.0.1:${ward.sparePort}` };
     await ward.start('c', { options: { voters } });
     await ward.finds(['! options c', 'what', 'voters is [a b c d] on c, and [a b c] in force']);
+    await ward.finds(['! options c', 'mend', /c is process \d+/]);
     await ward.restart('c');
     await ward.finds();
   });
@@ -97,6 +98,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
       'mend',
       /^Restart a with mesh set to lockmesh\.$/,
     ]);
+    await ward.finds('✕ no-quorum', ['✕ options a', 'why', /a is process \d+/]);
   });
 
   test('finds a wss url of a voter without TLS', async ({ ward }) => {

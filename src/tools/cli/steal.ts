@@ -4,7 +4,8 @@ import { createInterface } from 'node:readline';
 import { printableName } from '../../peer/api/printable.ts';
 import type { LockReport, Observer, StealReport } from '../observer/index.ts';
 import { describeHolders } from '../report/explain-lock.ts';
-import { lockRows } from '../report/lock-rows.ts';
+import { withProcesses } from '../report/faults-model.ts';
+import { holderIds, lockRows } from '../report/lock-rows.ts';
 import { describeUnanswered, verdictOf } from '../report/summary.ts';
 import { commandFor, formatDuration, formatList } from '../report/text.ts';
 import { Failure } from './failure.ts';
@@ -34,7 +35,8 @@ export async function steal(
   }
   if (!report.mesh.allowSteal) {
     const lease = formatDuration(report.mesh.lease);
-    const mend = `Restart the holder. Its lock is free within ${lease}.`;
+    const restart = `Restart the holder. Its lock is free within ${lease}.`;
+    const mend = withProcesses(restart, holderIds(lock), report);
     throw notTaken('This mesh does not have the option allowSteal', mend);
   }
   if (lock.permits) {

@@ -2,7 +2,7 @@
  * What a peer reports about itself. No message is sent.
  */
 
-import { versions } from 'node:process';
+import { pid, versions } from 'node:process';
 import type { LinkStatus } from '../../peer/connections/remote.ts';
 import { redactUrl } from '../../peer/options/voter-url.ts';
 import type { PeerParts } from '../../peer/peer-parts.ts';
@@ -22,6 +22,7 @@ export function ownReport(parts: PeerParts): PeerReport {
   return {
     at: Math.floor(runtime.wall()),
     startedAt: journal.startedAt,
+    pid,
     url: peer.url,
     status: { ...status, voters },
     versions: { lockmesh: packageVersion, node: versions.node, protocol: { ...protocolVersions } },

@@ -182,6 +182,7 @@ export const isProbes: Shape<readonly ProbeReport[]> = listOf(
 export const isPeerReport: Shape<PeerReport> = objectOf<PeerReport>({
   at: isTime,
   startedAt: isTime,
+  pid: orAbsent(isAmount),
   url: isTextOrNull,
   status: isStatus,
   versions: objectOf({

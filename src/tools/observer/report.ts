@@ -76,6 +76,8 @@ export interface ClockReport {
 export interface PeerReport {
   readonly at: number;
   readonly startedAt: number;
+  /** The id of its process, within its machine or container. Older peers do not report it. */
+  readonly pid?: number | undefined;
   /** Where the peer listens; `null` if it does not. */
   readonly url: string | null;
   /** An older peer may have `null` for `rollout` and `discovery`, and 0 for `lease`, `epoch`. */

@@ -2,6 +2,7 @@
 
 import { printable, printableName } from '../../peer/api/printable.ts';
 import type { LockReport, LocksReport, MeshReport } from '../observer/report.ts';
+import { withProcesses } from './faults-model.ts';
 import {
   countPermits,
   holderIds,
@@ -108,13 +109,15 @@ function findDeadlock(row: LockRow, { locks, at }: LocksReport, lease: number): 
   return null;
 }
 
-function stepsToFree(row: LockRow, { mesh, peers }: MeshReport): string[] {
+function stepsToFree(row: LockRow, report: MeshReport): string[] {
+  const { mesh, peers } = report;
   const [id, second] = holderIds(row);
   const address = second ? null : peers.find((peer) => peer.id === id)?.address;
   const holder = second ? 'a holder' : id;
+  const free = `Its lock is free within ${formatDuration(mesh.lease)}.`;
   const steps = [
     `Look at ${nameHolders(row)}${address ? ` (${address})` : ''}. If the work goes on, wait.`,
-    `If ${holder} hangs, restart it. Its lock is free within ${formatDuration(mesh.lease)}.`,
+    withProcesses(`If ${holder} hangs, restart it. ${free}`, holderIds(row), report),
   ];
   if (!mesh.allowSteal) return steps;
   const what = row.permits ? 'the oldest permit' : 'the lock';

@@ -2,7 +2,14 @@
 
 import { cureOfRefusal } from '../../peer/api/rollout-text.ts';
 import type { MeshReport } from '../observer/report.ts';
-import { type Fault, formatPeers, isDiscovered, isVoter, reportingPeers } from './faults-model.ts';
+import {
+  type Fault,
+  formatPeers,
+  isDiscovered,
+  isVoter,
+  reportingPeers,
+  withProcesses,
+} from './faults-model.ts';
 import {
   groupSymptoms,
   kindOf,
@@ -52,6 +59,8 @@ function replaced({ report, targets }: Case): string {
   return `A mesh with a quorum replaces ${targets} ${within}. If it runs, check the network.`;
 }
 
+const needRestart: readonly LinkFaultKind[] = ['options', 'secret', 'version'];
+
 export function findLinkFaults(report: MeshReport): Fault[] {
   return groupSymptoms(report).map((symptoms) => {
     const [first] = symptoms;
@@ -63,7 +72,9 @@ export function findLinkFaults(report: MeshReport): Fault[] {
     const { peer = shared, what, why = describeHarm(found), mend } = describers[code](found);
     const urgent = symptoms.some(({ isLinked }) => !isLinked);
     const other = isDiscovered(report) ? mendsWithDiscover[code]?.(found) : undefined;
-    return { code, peer, urgent, what, why, mend: other ?? mend };
+    const harm =
+      peer !== null && needRestart.includes(code) ? withProcesses(why, [peer], report) : why;
+    return { code, peer, urgent, what, why: harm, mend: other ?? mend };
   });
 }
 

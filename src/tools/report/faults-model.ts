@@ -80,3 +80,14 @@ export function formatPeers(ids: readonly string[]): string {
   const all = [...new Set(ids)];
   return formatList(all.length > 5 ? [...all.slice(0, 3), `${all.length - 3} more peers`] : all);
 }
+
+const processesShown = 10;
+
+/** Adds the process ids to advice on these peers, because `ps` and PM2 know no ids of peers. */
+export function withProcesses(advice: string, ids: readonly string[], report: MeshReport): string {
+  const known = report.peers.flatMap(({ id, report: own }) => {
+    return own?.pid && ids.includes(id) ? `${id} is process ${own.pid}` : [];
+  });
+  if (known.length === 0) return advice;
+  return `${advice.replace(/\.$/, '')}. ${formatList(known.slice(0, processesShown))}.`;
+}

@@ -2,7 +2,7 @@
 
 import { describeRollout, type RolloutCase } from '../../peer/api/rollout-text.ts';
 import type { MeshReport } from '../observer/report.ts';
-import { type Fault, reportingPeers } from './faults-model.ts';
+import { type Fault, reportingPeers, withProcesses } from './faults-model.ts';
 
 export function findRolloutFaults(report: MeshReport): Fault[] {
   const all = reportingPeers(report).flatMap(({ id, report: { status } }): RolloutCase[] => {
@@ -27,7 +27,9 @@ export function findRolloutFaults(report: MeshReport): Fault[] {
   }
   return [...cases.values()].map((found) => {
     const peer = found.peers[0] ?? null;
-    return { code: 'options', peer, urgent: found.blocking, ...describeRollout(found) };
+    const text = describeRollout(found);
+    const mend = withProcesses(text.mend, [...found.peers, ...found.waitingFor], report);
+    return { code: 'options', peer, urgent: found.blocking, ...text, mend };
   });
 }
 

@@ -20,6 +20,7 @@ import {
   isSilent,
   type ReportingPeer,
   reportingPeers,
+  withProcesses,
 } from './faults-model.ts';
 import { findRolloutFaults } from './faults-rollout.ts';
 import { formatCount, formatDuration } from './text.ts';
@@ -46,7 +47,7 @@ export function findFaults(report: MeshReport, listing: Listing = noListing): re
     ...findNoQuorum(report),
     ...findAddressFaults(listing),
     ...findDiscoveryFaults(seekers, addressesOf(listing, ...strangerKinds)),
-    ...peers.flatMap(findIsolation).slice(0, 1),
+    ...peers.flatMap((peer) => findIsolation(peer, report)).slice(0, 1),
     ...findLinkFaults(report),
     ...findRolloutFaults(report),
     ...report.peers.flatMap(({ id }) => findSilence(id, report)),
@@ -118,12 +119,13 @@ function findSilence(id: string, report: MeshReport): Fault[] {
 }
 
 /** A peer gives these warnings once, and their cause lasts until it restarts. */
-function findIsolation({ id, report }: ReportingPeer): Fault[] {
-  return report.events.flatMap((event) => {
+function findIsolation({ id, report: own }: ReportingPeer, report: MeshReport): Fault[] {
+  return own.events.flatMap((event) => {
     if (event.type !== 'warning' || !['isolated', 'no-voters'].includes(event.warning)) return [];
     const what = `Other instances may not find ${id}.`;
     const why = 'They would form a second mesh, which this command cannot see.';
-    return { code: 'isolated', peer: id, urgent: false, what, why, mend: event.message };
+    const mend = withProcesses(event.message, [id], report);
+    return { code: 'isolated', peer: id, urgent: false, what, why, mend };
   });
 }
 
