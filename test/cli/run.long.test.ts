@@ -239,6 +239,7 @@ test.each([
 test.each([
   ['run job --timeout 600 -- echo', /^--timeout 600 means 600 ms. Write 600s .*\nThe mesh is/],
   ['run job --lease 300 --timeout 5ms -- echo', /^--lease 300 means 300 ms.*\nThe mesh is/],
+  ['trace --skew 2', /^--skew 2 means 2 ms/],
   ['status --timeout 5', /^--timeout 5 means 5 ms.*\nThe mesh is/],
   ['run job --timeout 1000 -- echo --timeout 5', /^The mesh is/],
 ])('only a small time without a unit gets a warning: %s', async (line, stderr) => {

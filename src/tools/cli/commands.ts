@@ -207,7 +207,11 @@ function addTrace(program: Command): void {
     .option('--check', 'check the guarantees, even if a file is written')
     .option('--from <time>', 'leave out earlier records, as in 2026-01-31T14:05:00Z', moment)
     .option('--to <time>', 'leave out later records', moment)
-    .option('--skew <time>', 'how far wall clocks may differ (100ms; 0 if simulated)', time(0))
+    .option(
+      '--skew <time>',
+      'how far wall clocks may differ (100ms; 0 if simulated)',
+      warnBelow(10, '--skew', time(0)),
+    )
     .option('--without <list>', 'skip guarantees: exclusion,tokens')
     .optionsGroup('For histories:')
     .option('--model <model>', 'exclusive, fenced, shared, shared-fenced, semaphore:N or tokens')
