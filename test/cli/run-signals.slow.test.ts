@@ -98,9 +98,11 @@ test.each(['SIGINT', 'SIGTERM'] as const)(
   'a copy of %s is dropped, and a later one arrives',
   async (signal) => {
     const { env } = await startService();
-    const CODE = `for (const name of ['${signal}', 'SIGUSR2']) process.on(name, () => console.log(name));
-    process.stdin.resume();
-    console.log('runs')`;
+    const CODE = `for (const name of ['${signal}', 'SIGUSR2']) {
+        process.on(name, () => console.log(name));
+      }
+      process.stdin.resume();
+      console.log('runs')`;
     const job = startJob('exec "$NODE" -e "$CODE"', { ...env, CODE, NODE: process.execPath });
     await job.until('runs');
     for (const [name, pauseMs] of [

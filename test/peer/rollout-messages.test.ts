@@ -66,7 +66,9 @@ describe('a normal rollout', () => {
       differences: [{ name: 'voters', here: 'a b d', there: 'a b c' }],
     });
     expect(infos.filter((line) => line === `d: ${added}`)).toHaveLength(1);
-    expect(await faultsAt(mesh, 'a')).toEqual([`! ${added}`]);
+    expect(await faultsAt(mesh, 'a')).toEqual([
+      expect.stringContaining(`! ${added} a is process `),
+    ]);
 
     await mesh.roll('a', 'abd', options);
     expect(await faultsAt(mesh, 'b')).toEqual([
@@ -78,7 +80,9 @@ describe('a normal rollout', () => {
     await mesh.outcome();
     expect(infos).toContain('b: Epoch 2: the voters are a, b, d. You can stop c.');
     expect(infos.join()).not.toContain('You can stop d');
-    expect(await faultsAt(mesh, 'a')).toEqual([expect.stringMatching(/^! c is no .* stop c\.$/)]);
+    expect(await faultsAt(mesh, 'a')).toEqual([
+      expect.stringMatching(/^! c is no .* stop c\. c is process \d+\.$/),
+    ]);
 
     await mesh.stop('c');
     await mesh.outcome();
@@ -167,7 +171,9 @@ describe('a rollout that cannot end', () => {
     await mesh.outcome();
     await mesh.roll('cabd', 'abd');
     await mesh.outcome();
-    expect(await faultsAt(mesh, 'a')).toEqual([expect.stringMatching(/^! c is not .* stop c\.$/)]);
+    expect(await faultsAt(mesh, 'a')).toEqual([
+      expect.stringMatching(/^! c is not .* stop c\. c is process \d+\.$/),
+    ]);
   });
 });
 
@@ -188,7 +194,7 @@ describe('a peer that cannot work', () => {
     );
     expect(await faultsAt(mesh, 'a')).toEqual([
       expect.stringContaining('a cannot get any lock'),
-      expect.stringMatching(/^✕ The option lease .* same options\.$/),
+      expect.stringMatching(/^✕ The option lease .* same options\. a is process /),
     ]);
   });
 
