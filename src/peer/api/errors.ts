@@ -59,7 +59,7 @@ export interface VoterAnswer {
   readonly answer:
     | ('yes' | 'behind' | 'queued' | 'busy' | 'overloaded')
     | ('silent' | 'unasked' | 'unreachable');
-  /** Why the voter is unreachable, or does not vote although no claim is ahead; else absent. */
+  /** Why the voter is unreachable, or does not vote although the lock is free; else absent. */
   readonly reason?: string;
   /** Since when it cannot be reached, in milliseconds since 1970; absent for a linked voter. */
   readonly since?: number;

@@ -24,6 +24,8 @@ import { type Candidate, describeMissing, describeMs } from '../events/missing-q
 import { describeNames } from '../options/call-checks.ts';
 import { type ClaimRequest, describeRequest, namesAskedBy } from './lock-request.ts';
 
+type Reply = WaitReport['voters'][number];
+
 export interface FailureContext {
   readonly request: ClaimRequest;
   readonly quorum: number;
@@ -41,11 +43,19 @@ export interface FailureContext {
 /** Whether the claim failed because the lock is taken, and not because voters are missing. */
 export function isBusy(failure: Failure, quorum: number): boolean {
   if (failure.reason !== 'busy' && failure.reason !== 'timeout') return false;
-  const { ahead, voters } = failure.standing;
-  // If a voter reports no claim ahead and still casts no vote, the voter cannot vote.
-  const isTaken = ahead > 0 || voters.some(({ answer }) => answer === 'busy');
-  if (failure.reason === 'busy' && isTaken) return true;
+  if (failure.reason === 'busy' && isTaken(failure.standing, quorum)) return true;
   return groupWithoutQuorum(failure.standing, quorum) === undefined;
+}
+
+/** Whether a claim ahead holds the lock, or has enough voters to get it. */
+function isTaken(report: WaitReport, quorum: number): boolean {
+  if (isHeld(report)) return true;
+  const voting = report.voters.filter((it) => it.answer !== 'unlinked' && !it.isRecovering);
+  return report.ahead > 0 && report.groups.every((group) => isQuorum(voting, group, quorum));
+}
+
+function isHeld({ holders, voters }: WaitReport): boolean {
+  return voters.some((it) => it.answer === 'busy') || holders.some((it) => it.heldForMs !== null);
 }
 
 /** The failure with the fewest claims ahead. It explains best why no alternative was granted. */
@@ -217,18 +227,15 @@ const behindOlder = 'behind an older claim of this peer that waits for a quorum 
 
 const emptyGroup: GroupAsked = { names: [], voters: [], seen: true };
 
-const noAnswer: readonly WaitReport['voters'][number]['answer'][] = [
-  'silent',
-  'unasked',
-  'unlinked',
-];
+const noAnswer: readonly Reply['answer'][] = ['silent', 'unasked', 'unlinked'];
 
 /** The first group that never had a quorum, or else the first in which no quorum has answered. */
 function groupWithoutQuorum(report: WaitReport, quorum: number): GroupAsked | undefined {
-  const { groups } = report;
+  const { groups, voters } = report;
   if (isBehindOlder(report)) return undefined;
   const unseen = groups.find(({ seen }) => !seen);
-  return unseen ?? groups.find((group) => answeredCount(report, group) < (group.quorum ?? quorum));
+  const answered = voters.filter((it) => !noAnswer.includes(it.answer) && !withholds(it, report));
+  return unseen ?? groups.find((group) => !isQuorum(answered, group, quorum));
 }
 
 /** Whether the claim is not sent because an older claim of this peer waits for a quorum. */
@@ -236,12 +243,14 @@ function isBehindOlder({ groups, voters }: WaitReport): boolean {
   return groups.every(({ seen }) => seen) && voters.some(({ answer }) => answer === 'unasked');
 }
 
-function answeredCount({ ahead, voters }: WaitReport, group: GroupAsked): number {
-  // With no claim ahead, a voter that has recorded the claim and does not vote cannot vote.
-  const answered = voters.filter(({ answer }) => {
-    return !noAnswer.includes(answer) && !(answer === 'queued' && ahead === 0);
-  });
-  return answered.filter(({ voter }) => group.voters.includes(voter)).length;
+function isQuorum(replies: readonly Reply[], group: GroupAsked, quorum: number): boolean {
+  const count = replies.filter(({ voter }) => group.voters.includes(voter)).length;
+  return count >= (group.quorum ?? quorum);
+}
+
+/** Whether a voter has recorded the claim, and keeps a free lock from it because it cannot vote. */
+function withholds({ answer, isRecovering }: Reply, report: WaitReport): boolean {
+  return answer === 'queued' && (isRecovering ? !isHeld(report) : report.ahead === 0);
 }
 
 /** Why a quorum of this group does not vote for the claim. */
@@ -268,10 +277,10 @@ function candidateOf(view: VoterView, { ahead, voters }: WaitReport): Candidate 
   return { ...view, why: noVoteBecause[answer] ?? null };
 }
 
-/** Why a voter may cast no vote although no claim is ahead. */
+/** Why a voter may cast no vote although the lock is free. */
 const withheld = 'it recovers from a restart or cannot write its state file';
 
-const noVoteBecause: { readonly [Answer in WaitReport['voters'][number]['answer']]?: string } = {
+const noVoteBecause: { readonly [Answer in Reply['answer']]?: string } = {
   overloaded: 'it has reached a limit of claims',
   queued: withheld,
   silent: 'linked, but it has not answered',
@@ -283,10 +292,11 @@ function holderOf({ peer, heldForMs }: KnownHolder, wallMs: number): LockHolder 
 }
 
 function votersOf(report: WaitReport, { voters }: FailureContext): readonly VoterAnswer[] {
-  return report.voters.map(({ voter, answer }) => {
+  return report.voters.map((reply) => {
+    const { voter, answer } = reply;
     const view = voters.find(({ id }) => id === voter);
-    if (answer === 'queued' && report.ahead === 0) {
-      return { voter, answer, reason: (view?.self && view.reason) || withheld };
+    if (withholds(reply, report)) {
+      return { voter, answer: 'queued', reason: (view?.self && view.reason) || withheld };
     }
     if (answer !== 'unlinked') return { voter, answer };
     const { reason = null, since } = view ?? {};

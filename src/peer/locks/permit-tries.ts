@@ -9,12 +9,13 @@
 import type { Failure } from '../../protocol/model/output.ts';
 import type { CurrentMesh } from '../options/current-mesh.ts';
 import type { Outcome } from './call.ts';
+import { isBusy } from './failures.ts';
 import { HeldLock } from './held-lock.ts';
 import { type ClaimRequest, slotOf, slotsRequestOf } from './lock-request.ts';
 import type { Slots } from './slots.ts';
 
 export interface TriesSetup {
-  readonly mesh: Pick<CurrentMesh, 'isDivided'>;
+  readonly mesh: Pick<CurrentMesh, 'isDivided' | 'options'>;
   /** Makes the claims of a request. Rejects if the peer has closed. */
   ask(request: ClaimRequest): Promise<Outcome>;
 }
@@ -56,7 +57,7 @@ export class PermitTries {
     const failures: Failure[] = [];
     for (let round = 0; untried.length > 0 && !this.#isOutage(failures); round++) {
       // A batch with a slot that has no quorum takes a whole `prepareTimeout`.
-      const isSlow = lacksQuorum(first) || lacksQuorum(failures);
+      const isSlow = this.#lacksQuorum(first) || this.#lacksQuorum(failures);
       const size = isSlow ? untried.length : (batchSizes[round] ?? Math.max(...batchSizes));
       const outcome = await this.#tryAny(request, untried.splice(0, size));
       if (outcome instanceof HeldLock) return outcome;
@@ -85,10 +86,13 @@ export class PermitTries {
 
   /** Whether the other slots would fail for the same lack of voters. */
   #isOutage(failures: readonly Failure[]): boolean {
-    return !this.#setup.mesh.isDivided && lacksQuorum(failures);
+    return !this.#setup.mesh.isDivided && this.#lacksQuorum(failures);
   }
-}
 
-function lacksQuorum(failures: readonly Failure[]): boolean {
-  return failures.some(({ reason }) => reason === 'no-quorum');
+  #lacksQuorum(failures: readonly Failure[]): boolean {
+    const { quorum } = this.#setup.mesh.options;
+    return failures.some((failure) => {
+      return failure.reason === 'busy' ? !isBusy(failure, quorum) : failure.reason === 'no-quorum';
+    });
+  }
 }

@@ -35,8 +35,10 @@ export function waitReportOf(
   const asked = context.voters.groupsOf(claim.resources);
   const voters = asked.indexes.map((index): VoterAnswer => {
     const voter = context.voters.voterAt(index);
-    if (context.stateOf(voter) === 'unlinked') return { voter, answer: 'unlinked' };
-    return { voter, answer: head.round === null ? 'unasked' : answerOf(replies[index]) };
+    const state = context.stateOf(voter);
+    if (state === 'unlinked') return { voter, answer: 'unlinked' };
+    const answer = head.round === null ? 'unasked' : answerOf(replies[index]);
+    return state === 'recovering' ? { voter, answer, isRecovering: true } : { voter, answer };
   });
   const decides = (group: Group, resource: Resource): boolean =>
     context.voters.groupsOf([resource]).groups.some((other) => isSameGroup(group, other));

@@ -207,7 +207,7 @@ export type Output =
 
 export type Failure =
   | { readonly reason: 'timeout'; readonly standing: WaitReport }
-  /** A non-blocking claim found a holder. */
+  /** A non-blocking claim found a holder, or would have to wait. `standing` says for what. */
   | { readonly reason: 'busy'; readonly standing: WaitReport }
   /** In one group, fewer than a quorum of voters answered for `prepareTimeoutMs`. */
   | { readonly reason: 'no-quorum'; readonly standing: WaitReport }
@@ -256,4 +256,6 @@ export interface VoterAnswer {
   readonly answer:
     | ('yes' | 'behind' | 'queued' | 'busy' | 'overloaded')
     | ('silent' | 'unasked' | 'unlinked');
+  /** Set if the voter records claims, but votes for none (rule 7.1). */
+  readonly isRecovering?: boolean;
 }

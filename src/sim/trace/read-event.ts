@@ -147,7 +147,7 @@ const answer = oneOf(
 );
 
 const standing = object<WaitReport>({
-  voters: list(object({ voter: peer, answer })),
+  voters: list(object({ voter: peer, answer, isRecovering: optional(flag) })),
   groups: list(
     object({ names: list(text), voters: list(peer), seen: flag, quorum: optional(whole(1)) }),
   ),
