@@ -48,7 +48,13 @@ describe('a lock that lingers', () => {
       `Cannot acquire "x": not granted within ${ms} ms, held or requested by a`;
     expect(await failed).toMatchObject([
       { reason: { code: 'ERR_LOCK_TIMEOUT', message: why(50), ahead: 1 } },
-      { reason: { code: 'ERR_LOCK_TIMEOUT', message: `${why(40)}, 1 more claim ahead`, ahead: 2 } },
+      {
+        reason: {
+          code: 'ERR_LOCK_TIMEOUT',
+          message: `${why(40)}, 1 more claim holds or waits`,
+          ahead: 2,
+        },
+      },
     ]);
   });
 

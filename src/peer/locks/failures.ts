@@ -320,9 +320,10 @@ function describeHolders(holders: readonly KnownHolder[]): string {
   return `${isSure ? 'held' : 'held or requested'} by ${shown.join(', ')}${more}`;
 }
 
-/** These claims may hold or wait, because voters name only a few holders. */
+/** Voters name only a few holders, and count the other holders together with the waiters. */
 function describeAhead({ ahead, holders }: WaitReport): string {
   const count = ahead - holders.length;
   if (count <= 0) return '';
-  return `${count} ${holders.length > 0 ? 'more ' : ''}${count === 1 ? 'claim' : 'claims'} ahead`;
+  const claims = count === 1 ? 'claim holds or waits' : 'claims hold or wait';
+  return `${count} ${holders.length > 0 ? 'more' : 'other'} ${claims}`;
 }
