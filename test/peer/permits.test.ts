@@ -166,6 +166,23 @@ describe('under a backlog', () => {
     expect(own).toHaveLength(3);
   });
 
+  test.each([
+    { slot: 'the first slot that moves', keptCount: 0, passes: 1 },
+    { slot: 'any other slot', keptCount: 1, passes: 2 },
+  ])('$slot passes the oldest call only $passes time(s)', async ({ keptCount, passes }) => {
+    const { world, peer } = await onePeer();
+    const taken = ask(peer, 40, 40);
+    await world.settle();
+    // This call gives its terms to the claims on the first slots, and then gives up.
+    ask(peer, 40, [{ timeout: 1 }]);
+    const oldest = ask(peer, 40, [{ maxHold: 60_000 }]);
+    const younger = ask(peer, 40, 100);
+    await world.advance(1);
+    for (const permit of taken.slice(0, keptCount + 1)) await world.run(permit.release());
+    for (let turn = 0; turn < passes; turn++) await world.run(younger.at(-1)?.release());
+    expect([oldest.length, younger.length]).toEqual([1, keptCount + passes]);
+  });
+
   test('calls that give up leave no claim', async () => {
     const { world, a, b } = await meshOfThree();
     ask(b, 40, 40);

@@ -9,20 +9,15 @@ import { assert } from '../../protocol/model/assert.ts';
 import type { Call } from './call.ts';
 import type { ClaimRequest } from './lock-request.ts';
 
-/** Thousands of calls may time out together, so each counts at most so many calls ahead. */
+/** A line may have thousands of calls, so counts and searches have a limit. */
 const aheadMax = 256;
 
 export class PermitCalls {
-  readonly #permits: number;
   readonly #all = new Table<number, Call>();
   /** The calls whose terms no claim has got yet. */
   readonly #unasked = new Table<number, Call>();
-  /** How many grants in a row went to younger calls than the oldest. */
-  #passCount = 0;
-
-  constructor(permits: number) {
-    this.#permits = permits;
-  }
+  /** How often each slot has passed the oldest call, in the order of the first passes. */
+  readonly #passes = new Map<number, number>();
 
   get size(): number {
     return this.#all.size;
@@ -38,30 +33,43 @@ export class PermitCalls {
   }
 
   delete(call: Call): void {
+    if (this.#passes.size > 0 && call === this.#all.firstValue()) this.#passes.clear();
     this.#all.delete(call.number);
     this.#unasked.delete(call.number);
   }
 
-  /** The terms for a new claim. The oldest call gets another if its claim waits too long. */
-  nextTerms(): ClaimRequest {
-    const isPassed = this.#passCount >= this.#permits;
-    const call = (isPassed ? undefined : this.#unasked.firstValue()) ?? this.#all.firstValue();
+  /** The terms for a new claim on a slot. */
+  nextTerms(slot: number): ClaimRequest {
+    const unasked = this.#isOwedToOldest(slot) ? undefined : this.#unasked.firstValue();
+    const call = unasked ?? this.#all.firstValue();
     assert(call !== undefined, 'only a line with calls makes claims');
-    if (isPassed) this.#passCount = 0;
     this.#unasked.delete(call.number);
     return call.request;
   }
 
-  /** The oldest call that can take a claim with these terms. */
-  takerOf({ lingerMs, maxHoldMs }: ClaimRequest): Call | undefined {
-    let ahead = 0;
+  /**
+   * The claim of the oldest call may wait for a slot that is held for long. So that call also asks
+   * for the first slot that passes it, and for each slot that passes it twice. If it asked for all
+   * that pass it once, many grants would find no call with their terms.
+   */
+  #isOwedToOldest(slot: number): boolean {
+    const count = this.#passes.get(slot) ?? 0;
+    return count > 1 || (count === 1 && this.#passes.keys().next().value === slot);
+  }
+
+  /** The oldest call that can take the grant of a slot with these terms. */
+  takerOf(terms: ClaimRequest, slot: number): Call | undefined {
+    const taker = this.#oldestWith(terms);
+    if (taker !== this.#all.firstValue()) this.#passes.set(slot, (this.#passes.get(slot) ?? 0) + 1);
+    return taker;
+  }
+
+  #oldestWith({ lingerMs, maxHoldMs }: ClaimRequest): Call | undefined {
+    // If the call that gave the terms has ended, an unasked call may have the same.
+    let left = this.#all.size - this.#unasked.size + aheadMax;
     for (const call of this.#all.values()) {
-      if (call.request.maxHoldMs === maxHoldMs && call.request.lingerMs === lingerMs) {
-        this.#passCount = ahead === 0 ? 0 : this.#passCount + 1;
-        return call;
-      }
-      // No younger call has given its terms to a claim.
-      if (++ahead > this.#all.size - this.#unasked.size) break;
+      if (call.request.maxHoldMs === maxHoldMs && call.request.lingerMs === lingerMs) return call;
+      if (--left === 0) break;
     }
     return undefined;
   }

@@ -26,7 +26,7 @@ export interface LineSetup extends Pick<PeerContext, 'mesh' | 'options' | 'runti
 const firstWidth = 2;
 
 export class PermitLine implements Asker {
-  readonly calls: PermitCalls;
+  readonly calls: PermitCalls = new PermitCalls();
   grantCount = 0;
   readonly #setup: LineSetup;
   readonly #slots: Slots;
@@ -38,7 +38,6 @@ export class PermitLine implements Asker {
   #width = firstWidth;
 
   constructor(setup: LineSetup, slots: Slots) {
-    this.calls = new PermitCalls(slots.count);
     this.#setup = setup;
     this.#slots = slots;
   }
@@ -95,7 +94,7 @@ export class PermitLine implements Asker {
   }
 
   #ask(slot: number): void {
-    const asking = new Call(lineRequestOf(this.calls.nextTerms(), slot), this.#setup.claims, {
+    const asking = new Call(lineRequestOf(this.calls.nextTerms(slot), slot), this.#setup.claims, {
       resolve: (outcome) => {
         if (outcome instanceof HeldLock) this.#onGranted(slot, outcome, asking.request);
         else this.#onFailed(slot, outcome);
@@ -127,7 +126,7 @@ export class PermitLine implements Asker {
     // The cause of a failure may be gone, so the line may ask for one such slot again.
     const [failed] = this.#failed;
     if (failed !== undefined) this.#leave(failed);
-    const taker = this.calls.takerOf(terms);
+    const taker = this.calls.takerOf(terms, slot);
     taker?.giveUp(lock);
     // The callers begin their work first. But a drain would end if the line had no claim.
     if (this.#asked.size > this.#failed.size) this.#setup.claims.atTurnEnd(this.#fill);
