@@ -73,6 +73,7 @@ import { CurrentMesh } from './options/current-mesh.ts';
 import type { ResolvedOptions } from './options/resolve-options.ts';
 import { peerMethods, peerParts } from './peer-parts.ts';
 import { bindMethods } from './runtime/bind-methods.ts';
+import { createController } from './runtime/listen.ts';
 import type { Exit } from './runtime/process-exit.ts';
 import type { Runtime } from './runtime/runtime.ts';
 import { isForServersOnly } from './sockets/secure-options.ts';
@@ -91,6 +92,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
   readonly #changes: ChangeWatch;
   readonly #rollout: RolloutWatch;
   readonly #life = new Life();
+  readonly #closing = createController();
   readonly #core: DriverSupervisor;
   readonly #manager: LockManager;
   readonly #queries: Queries;
@@ -102,7 +104,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
   /** Removes this peer from the list of peers that have no `voters`. */
   #leaveLonePeers: (() => void) | undefined;
   #stopExitHook: (() => void) | undefined;
-  #closing: Promise<void> | undefined;
+  #closed: Promise<void> | undefined;
 
   private constructor(options: ResolvedOptions, runtime: Runtime, durable: DurableState) {
     const log = new Log(options.logger, { peer: options.id, mesh: options.mesh.name });
@@ -228,6 +230,10 @@ export class MeshPeer extends CheckedEmitter implements Peer {
 
   get url(): string | null {
     return this.#discovery === null ? this.#core.driver.url : this.#discovery.transport.url;
+  }
+
+  get closing(): AbortSignal {
+    return this.#closing.signal;
   }
 
   acquire(request: LockRequest, options?: AcquireOptions): Promise<Lock> {
@@ -445,13 +451,13 @@ export class MeshPeer extends CheckedEmitter implements Peer {
 
   /** Sets the promise first, because the listener of a signal may call `close` again. */
   #leaveOnce(drainMs: number): Promise<void> {
-    if (this.#closing !== undefined) return this.#closing;
+    if (this.#closed !== undefined) return this.#closed;
     let follow = (_left: Promise<void>): void => {};
-    this.#closing = new Promise((resolve) => {
+    this.#closed = new Promise((resolve) => {
       follow = resolve;
     });
     follow(this.#leave(drainMs));
-    return this.#closing;
+    return this.#closed;
   }
 
   async #leave(drainMs: number): Promise<void> {
@@ -461,6 +467,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     if (drainMs === 0) this.#manager.rejectWaiting(this.#life.closedError('Cannot acquire'));
     this.#endServices((act) => this.#life.closedError(act));
     this.#core.driver.tell({ type: 'retire' }); // releases the cached locks
+    this.#closing.abort(this.#life.closedError('Cannot continue'));
     if (drainMs > 0) await this.#manager.drain(drainMs);
     this.#life.state = 'closing';
     await this.#manager.close();

@@ -4,7 +4,7 @@
 
 import { expect, test } from 'vitest';
 import { PeerClosedError } from '../../src/peer/api/errors.ts';
-import { gate, untilAborted } from '../harness/waiting.ts';
+import { errorOf, gate, untilAborted } from '../harness/waiting.ts';
 import { isSettled, meshOfThree } from '../harness/world.ts';
 
 const drain = 10_000;
@@ -26,6 +26,35 @@ test('a waiting claim is granted, and the peer closes once the last lock is rele
   await world.run(closed);
   expect(lock.signal.aborted).toBe(false);
   expect(a.status()).toMatchObject({ held: 0, pending: 0, state: 'closed' });
+});
+
+test('peer.closing aborts as the drain begins, and ends only the waits that have it', async () => {
+  const { world, a } = await meshOfThree();
+  const lock = await world.run(a.acquire('x', { signal: a.closing }));
+  const impatient = errorOf(a.acquire('x', { signal: a.closing }));
+  const patient = a.acquire('x');
+  void a.close({ drain });
+  expect(a.closing.reason).toBeInstanceOf(PeerClosedError);
+  expect(await world.run(impatient)).toBe(a.closing.reason);
+  expect([lock.held, lock.signal.aborted]).toEqual([true, false]);
+  await lock.release();
+  expect((await world.run(patient)).held).toBe(true);
+});
+
+test.each([0, drain])('a listener of peer.closing can release, with the drain %i', async (ms) => {
+  const { world, a } = await meshOfThree();
+  const lock = await world.run(a.acquire('x'));
+  a.closing.addEventListener('abort', () => void lock.release());
+  await world.run(a.close({ drain: ms }));
+  expect([lock.held, lock.signal.aborted]).toEqual([false, false]);
+});
+
+test('the error of work that outlasts the drain claims no release', async () => {
+  const { world, a, b } = await meshOfThree();
+  const failed = errorOf(a.locks.request('x', () => new Promise(() => {})));
+  await world.run(a.close({ drain: 100 }), 1_200);
+  expect(await failed).toMatchObject({ message: 'Cannot keep "x": the peer was closed' });
+  expect(await world.run(b.tryAcquire('x'))).toBeNull();
 });
 
 test('claims of the closing peer that wait for each other all finish', async () => {

@@ -255,7 +255,8 @@ export class OverloadedError extends LockmeshError {
 
 /**
  * The peer is closed or closing, and takes no new claims. If a fault closed it, `cause` says which.
- * This error is also the `reason` of the `signal` of a lock that `close()` ended.
+ * This error is also the `reason` of `peer.closing`, and of the `signal` of a lock that `close()`
+ * ended.
  */
 export class PeerClosedError extends LockmeshError {
   override readonly name = 'PeerClosedError';

@@ -61,6 +61,20 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * the url names a socket file. It is `''` until the server in `listen.server` listens.
    */
   readonly url: string | null;
+  /**
+   * Aborts as soon as `close()` is called, or a fault closes the peer. During a `drain`, locks stay
+   * held, so long work can check this signal between its steps. As the `signal` of a call, it ends
+   * the wait. Its `reason` is a {@link PeerClosedError}.
+   *
+   * @example
+   * ```ts
+   * await peer.locks.request('import', { signal: peer.closing }, async (lock) => {
+   *   void peer.close({ drain: 10_000 }); // as at SIGTERM
+   *   console.log([peer.closing.aborted, lock.held]); // => [true, true]
+   * });
+   * ```
+   */
+  readonly closing: AbortSignal;
 
   /**
    * Waits for one lock, or for several at once: all of them or none. Such calls never deadlock with
@@ -352,8 +366,10 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   setSecureContext(tls: TlsOptions): void;
 
   /**
-   * Leaves the mesh. New claims reject at once. For `options.drain`, held locks and waiting claims
-   * may finish. Then the signals of the remaining locks abort, and the peer releases these locks.
+   * Leaves the mesh. {@link Peer.closing} aborts, and new claims reject at once. For
+   * `options.drain`, held locks and waiting claims may finish. Then the signals of the remaining
+   * locks abort, and the peer releases these locks.
+   *
    * It releases the lock of a callback (`locks.request`, a permit, a job or a leader) only once the
    * callback has ended. If that takes more than a second, the peer closes without that release, and
    * the lock expires after about one lease.

@@ -365,7 +365,7 @@ export class LockManager implements LockKeeper {
     this.rejectWaiting(life.closedError('Cannot acquire'));
     for (const lock of [...this.held.values()]) {
       // Abort the holder's signal first: the holder must stop before the next one may start.
-      lock.end(life.closedError(`Released ${describeNames(lock.names)}`));
+      lock.end(life.closedError(`Cannot keep ${describeNames(lock.names)}`));
       // Without a release, the voters keep a remembered lock for one more lease.
       if (!lock.isRemembered) this.#releaseAfterWork(lock);
     }

@@ -107,6 +107,10 @@ class RecordedPeer extends CheckedEmitter implements Peer {
     return this.#peer.url;
   }
 
+  get closing(): AbortSignal {
+    return this.#peer.closing;
+  }
+
   acquire(request: LockRequest, options?: AcquireOptions): Promise<Lock> {
     const { granted, failed } = this.#begin(options?.timeout === 0, [namesIn(request, options)]);
     return this.#peer.acquire(request, withOwnLocks(options)).then(granted, failed);

@@ -39,6 +39,13 @@ test('records grants, refusals, looks and one release', async () => {
   expect(history).toBe('a acquire ok, b try busy, b acquire timeout, a look held, a release ok');
 });
 
+test('shows that its peer closes', async () => {
+  await record('ok', async ({ a, b, sim }) => {
+    await sim.node('a').stop({ drain: 100 });
+    expect([a.closing.aborted, b.closing.aborted]).toEqual([true, false]);
+  });
+});
+
 test('locks.request takes the same options as that of the peer', async () => {
   await record('ok', async ({ a }) => {
     await using held = await a.acquire('first');

@@ -9,7 +9,7 @@ import { projectRoot } from '../../project-root.ts';
 import { compileFolder } from '../frameworks.ts';
 import { Recipes } from '../recipes.ts';
 import { adviceFiles, followAdvice } from './advice.ts';
-import { migrate, migrationFiles } from './migrations.ts';
+import { migrate, migrationFiles, stopTwo } from './migrations.ts';
 import { serviceFiles, withService } from './service.ts';
 import { refreshTokens, tokenFiles } from './token-refresh.ts';
 import { resumeUploads, uploadFiles } from './uploads.ts';
@@ -41,6 +41,7 @@ export function withLibraries(): Promise<void> {
         'the next instance repeats the migration of a killed one': () =>
           migrate(recipes, 'SIGKILL'),
         'an instance that has lost its lock migrates no further': () => migrate(recipes, 'SIGSTOP'),
+        'a stop ends a wait or a run of migrations, without an error': () => stopTwo(recipes),
       },
       {
         "the store passes verrou's driver tests, and has the limits of its page": () => {

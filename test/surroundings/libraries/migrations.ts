@@ -7,6 +7,7 @@ import { type Files, leaseMs, snippet } from './service.ts';
 
 /** The second migration waits for two waiters. In its first run, it then meets the fault. */
 const app = `
+import { once } from 'node:events';
 import { appendFileSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import Database from 'libsql';
@@ -22,6 +23,15 @@ process.on('uncaughtException', (error: Error & { code?: string }) => {
   note(error.code ?? error.name);
   process.exit(1);
 });
+process.once('SIGTERM', () => peer.close({ drain: 60_000 }).then(() => process.exit()));
+
+const probes = await import('./probes.js');
+if (!probes.server.listening) await once(probes.server, 'listening');
+const origin = 'http://127.0.0.1:' + (probes.server.address() as { port: number }).port;
+async function expectStatus(path: string, expected: number) {
+  const { status } = await fetch(origin + path);
+  if (status !== expected) note(path + '=' + status);
+}
 
 const db = new Database(fault + '.db');
 db.exec('PRAGMA busy_timeout = 10000; CREATE TABLE IF NOT EXISTS log (name TEXT PRIMARY KEY)');
@@ -30,6 +40,13 @@ const run = (sql: string, name: string) => void db.prepare(sql).run([name]);
 async function meetFault() {
   if (readFileSync(fault + '.log', 'utf8').split('second').length > 2) return;
   while (voters() < 3 || (await waiters('migrations')) < 2) await sleep(50);
+  await peer.ready();
+  await expectStatus('/livez', 200);
+  await expectStatus('/readyz', 503);
+  if (fault === 'stop') {
+    note('busy');
+    return void (await once(peer.closing, 'abort'));
+  }
   if (fault === 'error') throw new Error('The disk is full');
   if (fault !== 'none') process.kill(process.pid, fault);
 }
@@ -56,13 +73,20 @@ export const umzug = new Umzug({
   },
 });
 
-export function serve() {
+export async function serve() {
   db.prepare('SELECT amount FROM invoices').all();
+  probes.serve();
+  if (fault === 'none') await peer.ready();
+  await expectStatus(fault === 'none' ? '/readyz' : '/', 200);
   note('serve');
 }`;
 
 export function migrationFiles(): Files {
-  return { 'app.ts': app, 'migrate.ts': snippet('recipes.md', '## Migrations at start') };
+  return {
+    'app.ts': app,
+    'migrate.ts': snippet('recipes.md', '## Migrations at start'),
+    'probes.ts': snippet('recipes.md', '### Probes during a migration'),
+  };
 }
 
 type Fault = 'none' | 'error' | 'SIGKILL' | 'SIGSTOP';
@@ -81,11 +105,36 @@ const ends: Readonly<Partial<Record<Fault, string>>> = {
   SIGSTOP: 'ERR_LOCK_LOST',
 };
 
-export async function migrate(recipes: Recipes, fault: Fault): Promise<void> {
+function startThree(recipes: Recipes, fault: Fault | 'stop') {
   recipes.write(`${fault}.log`, '');
   const lines = () => recipes.read(`${fault}.log`).split('\n').slice(0, -1);
   const notes = () => lines().map((line) => line.split(' ')[0]);
-  const children = [1, 2, 3].map(() => recipes.start(['migrate.js', fault]));
+  const env = { HOST: '127.0.0.1', PORT: '0' };
+  const children = [1, 2, 3].map(() => recipes.start(['migrate.js', fault], env));
+  return { children, lines, notes };
+}
+
+/** A waiting instance gets SIGTERM, and then the migrating one. */
+export async function stopTwo(recipes: Recipes): Promise<void> {
+  const { children, lines, notes } = startThree(recipes, 'stop');
+  try {
+    await until('two instances wait', () => notes().includes('busy'));
+    const first = children.find(({ pid }) => lines()[0] === `first ${pid}`) ?? assert.fail();
+    const [waiter = assert.fail(), last] = children.filter((child) => child !== first);
+    for (const child of [waiter, first]) {
+      child.kill('SIGTERM');
+      await until('the instance ends', () => child.exitCode !== null);
+      assert.equal(child.exitCode, 0);
+    }
+    await until('the last instance serves', () => notes().includes('serve'));
+    assert.deepEqual(lines().slice(3), [`third ${last?.pid}`, `serve ${last?.pid}`]);
+  } finally {
+    for (const child of children) child.kill('SIGKILL');
+  }
+}
+
+export async function migrate(recipes: Recipes, fault: Fault): Promise<void> {
+  const { children, lines, notes } = startThree(recipes, fault);
   try {
     const servers = fault === 'none' ? 3 : 2;
     await until('the instances serve', () => {
