@@ -178,6 +178,11 @@ export class Node {
     return this.#records.table;
   }
 
+  /** @internal */
+  get voters(): Pick<VoterSet, 'votersOf'> {
+    return this.#voters;
+  }
+
   /** @internal Whether a peer of version 2 may hold locks (rule 14.10). */
   get hasOldPeer(): boolean {
     return this.#records.hasOldPeer;

@@ -177,6 +177,15 @@ export class Driver implements WatchedCore {
     return this.#interruptions.recent();
   }
 
+  /** Notes a pause that has just ended, and from now on each one of twice `everyMs` or more. */
+  checkPauses(everyMs: number): void {
+    const { pauses } = this.#context.journal;
+    this.#interruptions.note(this.#time(), this.#expectedAt);
+    if (everyMs >= pauses.checkEveryMs) return;
+    pauses.checkEveryMs = everyMs;
+    this.#openTurn();
+  }
+
   holds(claim: ClaimId): boolean {
     return this.#mayHold && this.#node.holds(claim, this.#time());
   }
@@ -207,7 +216,7 @@ export class Driver implements WatchedCore {
     node: Pick<
       Node,
       | ('tables' | 'awaited' | 'kept' | 'clock' | 'records' | 'hasOldPeer' | 'wishView')
-      | ('carry' | 'hasEntriesOf')
+      | ('carry' | 'hasEntriesOf' | 'voters')
     >;
     links: Pick<Connections, 'toReporter' | 'write' | 'send'>;
   } {
@@ -443,7 +452,8 @@ export class Driver implements WatchedCore {
       this.#links.nextWakeMs() ?? never,
       this.#saver.wakeAtMs ?? never,
     );
-    return at === never ? undefined : at;
+    if (at === never) return undefined;
+    return Math.min(at, this.#lastTime.now + this.#context.journal.pauses.checkEveryMs);
   }
 
   /** In whole milliseconds, and never 0, which means "none" in a frame. */

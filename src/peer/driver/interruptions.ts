@@ -46,7 +46,7 @@ export class Interruptions {
     this.#last = time;
     const ms = Math.max(jumpMs, pauseMs);
     const notedMs = Math.min(stallMs, this.#mesh.options.leaseMs / 2);
-    if (ms < notedMs) return;
+    if (ms < Math.min(notedMs, this.#journal.pauses.checkEveryMs)) return;
     if (pauseMs >= notedMs) this.#journal.noteStall(pauseMs);
     // A pause may have begun right after the last step.
     this.#journal.pauses.add(time.now, jumpMs > pauseMs ? jumpMs : elapsedMs);

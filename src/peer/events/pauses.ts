@@ -3,6 +3,8 @@
 const pausesMax = 64;
 
 export class Pauses {
+  /** Only a late timer shows a pause, so a peer with links sets one at least this often. */
+  checkEveryMs: number = Number.POSITIVE_INFINITY;
   /** `endedAt` is by the monotonic clock. */
   readonly #recent: { readonly endedAt: number; readonly ms: number }[] = [];
 

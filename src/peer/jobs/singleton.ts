@@ -51,13 +51,17 @@ export class Singletons {
   }
 
   #perFire<T>(name: string, work: (lock: Lock) => T, options: object): SingletonFire<T> {
-    const { mesh, runtime } = this.#host;
+    const { core, mesh, runtime } = this.#host;
     const raw = recordOf(options, { act, known: ['overlap', 'per', 'remember'] });
     const { remember = mesh.options.leaseMs } = raw;
     const rememberMs = durationOf(remember, 'remember', act);
     const job = { name: nameOf(name, firedName), rememberMs, overlap: overlapOf(raw.overlap, act) };
+    // A pause that the peer misses makes a run look too old, so it must be short (rule 15.4).
+    const checkEveryMs = rememberMs === 0 ? Infinity : Math.max(checkEveryMsMin, rememberMs / 4);
+    core.driver.checkPauses(checkEveryMs);
     return (given) =>
       unawaited(async (): Promise<Awaited<T> | undefined> => {
+        core.driver.checkPauses(checkEveryMs);
         const fire = fireOf(given, runtime.wall());
         const lockName = fire.kind === 'untimed' ? name : nameOf(`${name}@${fire.value}`, withFire);
         const run = await this.#jobs.begin({ job, fire, lockName });
@@ -99,6 +103,8 @@ export class Singletons {
 }
 
 const act = 'make a singleton';
+
+const checkEveryMsMin = 100;
 
 /** Room in a lock's name for `@` and the time of a fire. */
 const fireBytesMax = 32;
