@@ -388,10 +388,12 @@ export class LockManager implements LockKeeper {
   /** A drain waits for `call`, also between its claims. */
   holdDrain<T>(call: Promise<T>): Promise<T> {
     this.#longCalls += 1;
-    return call.finally(() => {
+    const end = (): void => {
       this.#longCalls -= 1;
       this.checkIdle();
-    });
+    };
+    call.then(end, end);
+    return call;
   }
 
   /** Makes a drain ignore the locks of the callbacks around the caller, and their waiters. */

@@ -73,8 +73,16 @@ export class Requests {
     const token = isShared ? noStamp : grantedToken(held.round);
     const own = table.get(name)?.record;
     const record = own ? dated(own, context.at.now) : null;
-    const unasked = { number: 0, answers: [], hasOldPeer: false };
-    const request: Request = { claim, name, token, phase: 'read', record, ...unasked };
+    const request: Request = {
+      claim,
+      name,
+      token,
+      phase: 'read',
+      record,
+      number: 0,
+      answers: [],
+      hasOldPeer: false,
+    };
     this.#byClaim.set(claim, request);
     if (call.type === 'read') return this.#start(request);
     const { value, keepMs, isHistory } = call;
@@ -130,7 +138,15 @@ export class Requests {
 
   #write(request: Request, content: Omit<DatedRecord, keyof RecordVersion>): void {
     request.phase = 'write';
-    request.record = { ...content, token: request.token, serial: this.lastNumber + 1 };
+    const { value, keepMs, isHistory, writtenAt } = content;
+    request.record = {
+      token: request.token,
+      serial: this.lastNumber + 1,
+      value,
+      keepMs,
+      isHistory,
+      writtenAt,
+    };
     this.#start(request);
   }
 
@@ -175,6 +191,7 @@ export class Requests {
   /** Why the linked voters of a group cannot be a quorum, if waiting does not mend that. */
   #failureIn(group: Group, { answers }: Request): 'full' | 'old-voters' | null {
     const { context, oldPeers } = this.#parts;
+    if (!oldPeers.isAny && !answers.some(({ isFull }) => isFull)) return null;
     const voters = group.indexes.map((index) => context.voters.voterAt(index));
     const hasOld = voters.some((voter) => oldPeers.has(voter));
     const isFull = (peer: PeerId): boolean => answers.some((it) => it.voter === peer && it.isFull);
