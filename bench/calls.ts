@@ -28,6 +28,8 @@ export interface Calls {
   readonly burst: Call<Wanted & { readonly count: number }, null>;
   /** Callers that each hold a permit for `workMs`, again and again. Returns all their grants. */
   readonly work: Call<Span & Wanted & Work, Grants>;
+  /** Calls so many jobs at once, whose work does nothing. Returns how many ran here. */
+  readonly fire: Call<{ readonly count: number; readonly due: number }, number>;
   /** Releases what `hold` and `burst` keep. Returns when it began, by the machine's clock. */
   readonly letGo: Call<null, number>;
   /** Waits until nothing that `queue` asked for is left. */

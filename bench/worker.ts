@@ -59,6 +59,10 @@ const handlers: Handlers = {
     return null;
   },
   work: (order) => runCallers(client(), order),
+  fire: async ({ count, due }) => {
+    const calls = Array.from({ length: count }, (_, at) => client().fire?.(`job:${at}`, due));
+    return (await Promise.all(calls)).filter(Boolean).length;
+  },
   letGo: async () => {
     const beganMs = clockMs();
     await Promise.all(held.splice(0).map((lock) => lock.release()));

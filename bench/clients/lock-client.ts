@@ -13,6 +13,8 @@ export interface LockClient {
   acquire(key: string): Promise<Held>;
   /** Waits for one of so many permits. Absent if the client has no semaphores. */
   acquirePermit?(key: string, permits: number): Promise<Held>;
+  /** Calls a job. Resolves with `true` if it ran here. Absent if the client has no jobs. */
+  fire?(job: string, due: number): Promise<boolean | undefined>;
   /** Rejects all calls that poll for a lock. Absent if claims wait in a queue. */
   giveUp?(): void;
   /** How many locks the client holds; absent if it does not count them. */

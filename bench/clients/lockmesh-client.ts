@@ -16,6 +16,7 @@ export async function connectLockmesh(setup: LockmeshSetup): Promise<LockClient>
     acquire: (key) => peer.acquire(key),
     acquirePermit: (key, permits) => peer.semaphore(key, permits).acquire(),
     close: () => peer.close(),
+    fire: (job, due) => peer.singleton(job, () => true, { per: 'fire' })(due),
     holding: () => peer.status().held,
     ...(setup.counts ? { messages: () => count.messages } : {}),
   };

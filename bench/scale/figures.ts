@@ -15,6 +15,8 @@ export const figureNames = [
   'bytesPerWaiter',
   'idleCpuHolding100kOverNone',
   'acquireHolding100kOverNone',
+  'cpuMsFor2kJobs',
+  'cpu5kJobsOver2k',
 ] as const;
 
 export type FigureName = (typeof figureNames)[number];
@@ -30,6 +32,8 @@ export const figureGoals: Readonly<Record<FigureName, Goal>> = {
   bytesPerWaiter: { reach: 1_500, aim: 600, atMost: true },
   idleCpuHolding100kOverNone: { reach: 1.5, aim: 1.1, atMost: true },
   acquireHolding100kOverNone: { reach: 1.2, aim: 1.05, atMost: true },
+  cpuMsFor2kJobs: { reach: 500, aim: null, atMost: true },
+  cpu5kJobsOver2k: { reach: 3, aim: 2.5, atMost: true },
 };
 
 /** What the figures are called for people. */
@@ -43,6 +47,8 @@ export const figureTitles: Readonly<Record<FigureName, string>> = {
   bytesPerWaiter: 'bytes per waiter and voter',
   idleCpuHolding100kOverNone: 'CPU of an idle mesh: 100,000 locks held ÷ none',
   acquireHolding100kOverNone: 'p50 of acquire: 100,000 others held ÷ none',
+  cpuMsFor2kJobs: 'CPU of an instance, ms: 2,000 jobs due together',
+  cpu5kJobsOver2k: 'CPU of an instance: 5,000 jobs due together ÷ 2,000',
 };
 
 /** `null` where something is missing. */
@@ -62,6 +68,8 @@ export function figuresOf(raw: Raw): Figures {
     bytesPerWaiter: raw.bytesPerWaiter ?? Number.NaN,
     idleCpuHolding100kOverNone: ratio('idleHoldingCpuMsPerS', 'idleCpuMsPerS'),
     acquireHolding100kOverNone: ratio('acquireHoldingP50Ms', 'acquireP50Ms'),
+    cpuMsFor2kJobs: raw.jobs2000CpuMs ?? Number.NaN,
+    cpu5kJobsOver2k: ratio('jobs5000CpuMs', 'jobs2000CpuMs'),
   };
   const entries = figureNames.map((name) => {
     const figure = found[name];

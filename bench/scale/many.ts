@@ -112,7 +112,7 @@ async function measureIdle(none: Running, full: Running): Promise<Raw> {
   return { idleCpuMsPerS: idle / seconds, idleHoldingCpuMsPerS: holding / seconds };
 }
 
-async function cpuMsOf(mesh: Running): Promise<number> {
+export async function cpuMsOf(mesh: Running): Promise<number> {
   const seconds = await Promise.all(peersOf(mesh).map((peer) => peer.call('cpu', null)));
   return seconds.reduce((sum, each) => sum + each, 0) * 1_000;
 }

@@ -10,6 +10,7 @@ const names = [
   'memory',
   'idle',
   'many',
+  'jobs',
 ] as const;
 
 export type ScaleMeasure = (typeof names)[number];

@@ -29,6 +29,8 @@ const raw: Raw = {
   idleHoldingCpuMsPerS: 2.4,
   acquireP50Ms: 0.2,
   acquireHoldingP50Ms: 0.21,
+  jobs2000CpuMs: 400,
+  jobs5000CpuMs: 1_100,
 };
 
 describe('figures', () => {
@@ -43,6 +45,8 @@ describe('figures', () => {
       bytesPerWaiter: 1_600,
       idleCpuHolding100kOverNone: 1.2,
       acquireHolding100kOverNone: 1.05,
+      cpuMsFor2kJobs: 400,
+      cpu5kJobsOver2k: 2.75,
     };
     const figures = figuresOf(raw);
     expect(Object.keys(figures)).toEqual(Object.keys(expected));
@@ -67,6 +71,8 @@ describe('figures', () => {
       'short',
       'reached',
       'aim',
+      'reached',
+      'reached',
     ]);
     expect(verdict(figureGoals.pairs7Over3, 0.39)).toBe('short');
     expect(verdict(figureGoals.pairs7Over3, null)).toBe('missing');
