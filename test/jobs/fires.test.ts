@@ -91,6 +91,11 @@ describe('a fire with a due time', () => {
     expect(job.warnings).toEqual([]);
   });
 
+  test('runs for each of two close times that have passed', async () => {
+    const { a, b, job } = await threeWithJob();
+    expect([await job.fire([a], due - 999), await job.fire([b], due - 998)]).toEqual([1, 1]);
+  });
+
   test('runs once if each instance reads its own clock, and warns once', async () => {
     const { a, b, job } = await threeWithJob();
     // The first instance reads a whole second, then the second one does, and then neither.
@@ -119,6 +124,33 @@ describe('a text', () => {
     expect(await job.fire([b, c], text)).toBe(0);
     await job.world.advance(20);
     expect(await job.fire([b, c], text)).toBe(1);
+  });
+
+  test('is another fire than that of a job whose name and text read the same', async () => {
+    const { world, a, b } = await threeWithJob();
+    const runs: string[] = [];
+    const call = (peer: typeof a, name: string, text: string, remember: number) => {
+      const work = () => runs.push(name) === 1 && new Promise(() => {});
+      void peer.singleton(name, work, { per: 'fire', remember })(text);
+      return world.advance(100);
+    };
+    for (const peer of [a, b]) {
+      await call(peer, 'mail', 'x@y', 1_000);
+      await call(peer, 'mail@x', 'y', 5_000);
+    }
+    // The first run still works, and the second is still remembered.
+    await world.advance(2_000);
+    await call(b, 'mail', 'x@y', 1_000);
+    await call(b, 'mail@x', 'y', 5_000);
+    expect(runs).toEqual(['mail', 'mail@x']);
+  });
+
+  test('is skipped while an older peer holds its lock, also if its name is ambiguous', async () => {
+    const { world, a, b, job } = await threeWithJob();
+    const lock = await world.run(a.acquire('job@x@y'));
+    expect(await job.fire([b], 'x@y')).toBe(0);
+    await world.run(lock.release());
+    expect(await job.fire([b], 'x@y')).toBe(1);
   });
 
   test('may fill the name of its lock', async () => {
@@ -151,6 +183,46 @@ describe('a fire without a time', () => {
     await job.fire([a]);
     job.world.stall(5_000);
     expect(await job.fire([b])).toBe(0);
+  });
+
+  test('is not repeated after a short pause between two heartbeats', async () => {
+    const { world, a, b, job } = await threeWithJob();
+    job.options = { remember: 500 };
+    await job.fire([a, b]);
+    for (let left = 5; left > 0; left--) {
+      await world.advance(2_000);
+      await job.fire([a]);
+      world.stall(600);
+      expect(await job.fire([b])).toBe(0);
+    }
+  });
+
+  test('is not repeated by a clock that is behind by more than remember', async () => {
+    const { world, a, b, job } = await threeWithJob();
+    await job.fire([a]);
+    await world.advance(3 * lease);
+    world.wallAtZero -= 3 * lease;
+    expect([await job.fire([b]), await job.fire([b])]).toEqual([0, 1]);
+  });
+
+  test.each([2, 1_500])('runs once while a deploy adds the due time, %i ms late', async (ms) => {
+    const { world, a, b, job } = await threeWithJob();
+    for (let at = 1; at <= 4; at++) {
+      const time = job.wall - (job.wall % 3_000) + 3_000;
+      await world.advance(time + ms - job.wall);
+      if (at % 2 === 0) await job.fire([b], time);
+      await job.fire([a]);
+      if (at % 2 === 1) await job.fire([b], time);
+      expect(job.runs).toHaveLength(at);
+    }
+  });
+
+  test('stands for its own due time at each call, and for no other', async () => {
+    const { a, b, job } = await threeWithJob();
+    await job.fire([a]);
+    const now = job.wall - (job.wall % 1_000);
+    expect([await job.fire([b], now + 1_000), await job.fire([b], now - 60_000)]).toEqual([1, 1]);
+    expect(await job.fire([b, b, a], now)).toBe(0);
   });
 
   test('is not repeated if a first call is late, and its clock is behind', async () => {
@@ -269,6 +341,62 @@ describe('overlap: false', () => {
     const why = 'overlap must be true or false, received "no"';
     expect(() => a.runCoordinator({ overlap })).toThrow(why);
     expect(() => a.singleton('x', () => {}, { per: 'fire', overlap })).toThrow(why);
+  });
+});
+
+test('each fire waits its own lease for a quorum', async () => {
+  const { world, a, job } = await threeWithJob();
+  world.network.cut('a', 'b', 'c');
+  const first = errorOf(job.call(a, due));
+  await world.advance(0.9 * lease);
+  expect(await isSettled(world, first)).toBe(false);
+  const second = job.call(a, due + 0.9 * lease);
+  expect(await world.run(first, lease / 2)).toMatchObject({ code: 'ERR_NO_QUORUM' });
+  world.network.mend('a', 'b', 'c');
+  expect(await world.run(second, lease)).toBe(true);
+});
+
+test('calls without a quorum do not pile up', async () => {
+  const { world, a, job } = await threeWithJob();
+  world.network.cut('a', 'b', 'c');
+  let failed = 0;
+  for (let second = 0; second < 60; second++) {
+    job.call(a, due + 1_000 * second).catch(() => (failed += 1));
+    await world.advance(1_000);
+  }
+  expect(failed).toBeGreaterThan(40);
+});
+
+test('a job warns once if its work starts more than a lease after the call', async () => {
+  const { world, a, b, job } = await threeWithJob();
+  const lock = await world.run(b.acquire('lockmesh:job:job'));
+  const calls = [job.call(a, due - 1_000), job.call(a, due)];
+  await world.advance(1.5 * lease);
+  await world.run(Promise.all([lock.release(), ...calls]));
+  expect(job.warningsOf('job-late')).toEqual([expect.stringContaining('15000 ms after its call')]);
+});
+
+describe('many jobs that are due together', () => {
+  const names = Array.from({ length: 300 }, (_, at) => `job ${at}`);
+
+  test.each([[due], [undefined]])('run once each for the fire %j', async (fire) => {
+    const { world, peers } = await threeWithJob();
+    const frames = framesFrom(world, 'c');
+    const calls = peers.flatMap((peer) =>
+      names.map((name) => peer.singleton(name, () => name, { per: 'fire' })(fire)),
+    );
+    const runs = (await world.run(Promise.all(calls), 100)).filter(Boolean);
+    expect(runs.sort()).toEqual(names.toSorted());
+    // A READ goes to two voters. Most calls that lose need none.
+    const reads = frames.flatMap(({ messages }) => messages.filter(({ type }) => type === 'read'));
+    expect(reads.length / 2).toBeLessThan(0.7 * names.length);
+  });
+
+  test('run on one instance alone, also if a holder blocks some', async () => {
+    const { world, a, b } = await threeWithJob();
+    await world.run(b.acquire(names.slice(0, 200).map((name) => `lockmesh:job:${name}`)));
+    const calls = names.map((name) => a.singleton(name, () => name, { per: 'fire' })(due));
+    expect(await world.run(Promise.all(calls.slice(200)), 2_100)).toEqual(names.slice(200));
   });
 });
 

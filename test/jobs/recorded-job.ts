@@ -1,5 +1,6 @@
 /** The calls of one job, with a `Map` in place of the voters. So weeks of fires take seconds. */
 
+import { Pauses } from '../../src/peer/events/pauses.ts';
 import { CallTally } from '../../src/peer/jobs/call-tally.ts';
 import { type CallSetup, JobCall, type Verdict } from '../../src/peer/jobs/job-call.ts';
 import type { HeldLock } from '../../src/peer/locks/held-lock.ts';
@@ -39,7 +40,12 @@ export class RecordedJob {
       },
     };
     const job = { name: 'job', rememberMs: this.rememberMs, overlap: true };
-    const setup = { records, tally: this.#tally, wall: this.wall } as unknown as CallSetup;
+    const setup = {
+      pauses: new Pauses(),
+      records,
+      tally: this.#tally,
+      wall: this.wall,
+    } as unknown as CallSetup;
     const fire = { kind: 'time', value, isNow: false } as const;
     const call = new JobCall({ job, fire, lockName: 'job' }, setup);
     const lock = { token: ++this.#token } as HeldLock;

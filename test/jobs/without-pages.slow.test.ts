@@ -94,3 +94,18 @@ test('the horizon of an old peer whose clock was a year ahead stops no fire', as
   world.wallAtZero = due;
   expect(await job.fire(peers.slice(1), due)).toBe(1);
 });
+
+test('a text runs once, whether an old or a new peer calls first', async () => {
+  const { job, peers } = await meshOf(openOld, openPeer, openPeer);
+  for (const text of ['x', 'x@y']) {
+    expect(await job.fire(peers, `${text} 1`)).toBe(1);
+    expect(await job.fire(peers.toReversed(), `${text} 2`)).toBe(1);
+  }
+});
+
+test('a fire runs once if the upgrade also adds the due time', async () => {
+  const { world, job, peers } = await meshOf(openOld, openPeer, openPeer);
+  await world.advance(due + 60_002 - job.wall);
+  expect(await job.fire(peers.slice(0, 1))).toBe(1);
+  expect(await job.fire(peers.slice(1), due + 60_000)).toBe(0);
+});

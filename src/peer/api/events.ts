@@ -26,9 +26,10 @@ export type VoterState = 'voting' | 'recovering' | 'unreachable';
  *   second after its signal aborted. The peer waits for it.
  * - `isolated`: other instances may not find this peer, and would then form their own mesh. Its
  *   folder is in a private /tmp, or it is listed only on loopback.
+ * - `job-late`: the work of a fire started more than a lease after its call.
  * - `job-skipped`: no instance runs a fire, because an earlier run still works. Or this
  *   instance skipped a fire that an instance with an older lockmesh may have run.
- * - `job-time`: a job was called with a time far in the future, or with `new Date()`.
+ * - `job-time`: a job got a time far in the future, or the instances pass different times.
  * - `malformed`: another process sent bytes that are not of this protocol. This peer closed the
  *   connection.
  * - `mesh-options`: the mesh options of this peer have not been in force for 10 min, or have kept
@@ -72,6 +73,7 @@ export type WarningType =
   | 'clock-ahead'
   | 'ignored-signal'
   | 'isolated'
+  | 'job-late'
   | 'job-skipped'
   | 'job-time'
   | 'malformed'

@@ -10,10 +10,9 @@ export interface SingletonOptions {
   readonly per: 'fire';
   /**
    * How long the mesh remembers a run, in milliseconds. A due time that has come is remembered for
-   * at least a day. For other fires, this value must be longer than the difference between the
-   * clocks of the instances. For `setInterval`, it must also be longer than the interval, because
-   * the instances start their intervals at different times. If fires without a time come more often
-   * than this, a deploy may cost one.
+   * at least a day. For a text, this value must be longer than any call can be late. For
+   * `setInterval`, it must be longer than the interval, because the instances start their intervals
+   * at different times. If fires without a time come more often than this, a deploy may cost one.
    *
    * @default the lease that is in force when `singleton` is called
    */

@@ -1,30 +1,29 @@
 /**
- * Matches the calls of one peer with the runs of one job, if a call does not name its fire. Each
- * call accounts for one run of another peer. A call that finds none is a new fire (rule 15.4).
+ * Matches the calls of one peer with the runs of one job, if either has no due time. Each call
+ * accounts for one recent run of another peer. A call that finds none is a new fire (rule 15.4).
  *
  *     runs in the record     1   2   3   4
  *     calls of this peer     ✓   ✓   ↑ the next call matches run 3, unless that run is too old
  */
 
 import type { Pauses } from '../events/pauses.ts';
-import { isRound, nowMsMax } from './fire.ts';
-import { type JobRecord, numberAt, type RecentRun } from './job-record.ts';
+import { mayHave } from './due-times.ts';
+import { nowMsMax } from './fire.ts';
+import { dayMs, type JobRecord, numberAt, type RecentRun } from './job-record.ts';
 
 export interface TalliedCall {
   /** By the monotonic clock. */
   readonly at: number;
   readonly wall: number;
+  readonly due: number | null;
   readonly rememberMs: number;
   /** The age of the record at the time of the call. */
   readonly recordAgeMs: number;
   readonly pauses: Pauses;
 }
 
-/** No cron expression fires more often. */
-const secondMs = 1_000;
-
 export class CallTally {
-  /** Whether this peer has warned that the callers of this job pass their own clocks. */
+  /** Whether this peer has warned that the callers of this job pass different times. */
   hasWarned = false;
   /** The calls that wait for the end of a run, and have accounted for none yet. */
   waitingCalls = 0;
@@ -42,27 +41,22 @@ export class CallTally {
     if (at >= 0) this.matchUpTo(record, numberAt(record, at));
   }
 
-  /** Accounts for a run whose winner has read its own clock for the same fire (rule 15.5). */
-  matchNear(record: JobRecord, time: number, call: TalliedCall): boolean {
-    const mayBeNow = Math.abs(time - call.wall) <= nowMsMax;
-    const isNear = ([, other, isNow]: RecentRun): boolean => {
-      if (isNow === 1) return mayBeNow || Math.abs(other - time) < secondMs;
-      return Math.abs(other - time) <= nowMsMax && !isRound(other) && !isRound(time);
-    };
-    const at = record.runs.findIndex((run, it) => isNear(run) && this.#isOpen(record, it, call));
-    if (at >= 0) this.matchUpTo(record, numberAt(record, at));
-    return at >= 0;
-  }
-
-  /** Accounts for the oldest open run. @returns whether there was one */
-  matchAny(record: JobRecord, call: TalliedCall): boolean {
+  /** Accounts for the oldest recent run that no call has matched. @returns whether there was one */
+  matchRecent(record: JobRecord, call: TalliedCall): boolean {
+    const { due } = call;
     const isFirstCall = this.#origin !== record.origin;
-    const at = record.runs.findIndex((_, it) => this.#isOpen(record, it, call));
-    if (at < 0) {
-      this.matchUpTo(record, record.count);
-      return false;
-    }
-    // The record has dropped the older runs, which may be as young as its oldest.
+    const at = record.runs.findIndex((run, index) => {
+      const [, time, isNow] = run;
+      // A scheduler that passes no time calls for this fire only when its clock has reached it.
+      if (due !== null && !mayHave(record, time))
+        return time >= due - nowMsMax && isRecent(run, call);
+      const isMatched = !isFirstCall && numberAt(record, index) <= this.#matched;
+      if (isMatched || (due !== null && isNow === 0)) return false;
+      // The run is recent for a call that waits, so that call and this one may trade their runs.
+      return (this.waitingCalls > 0 && due === null) || isRecent(run, call);
+    });
+    if (at < 0) return false;
+    // The record has dropped the older runs, which may be as recent as its oldest.
     this.matchUpTo(record, at === 0 && !isFirstCall ? this.#matched + 1 : numberAt(record, at));
     if (isFirstCall) this.matchUpTo(record, lastPastIn(record, call));
     this.#dropSteadyLag(record, call);
@@ -75,16 +69,6 @@ export class CallTally {
     if (this.#matched >= count) this.#lag = 0;
   }
 
-  /** Whether no call has accounted for a run, and the run is younger than `remember`. */
-  #isOpen(record: JobRecord, at: number, call: TalliedCall): boolean {
-    const run = record.runs[at];
-    const matched = this.#origin === record.origin ? this.#matched : 0;
-    if (run === undefined || numberAt(record, at) <= matched) return false;
-    // The run is young for a call that waits, so that call and this one may trade their runs.
-    if (this.waitingCalls > 0) return true;
-    return call.recordAgeMs + run[0] - pausedSince(run, call) < call.rememberMs;
-  }
-
   /** A scheduler that makes up for missed fires lowers its lag. Any other has dropped them. */
   #dropSteadyLag(record: JobRecord, call: TalliedCall): void {
     const lag = Math.max(0, record.count - this.#matched - this.waitingCalls);
@@ -94,6 +78,20 @@ export class CallTally {
     this.matchUpTo(record, Math.min(this.#matched + this.#lag, lastPastIn(record, call)));
     this.#lag = 0;
   }
+}
+
+/**
+ * A cron scheduler calls when its own clock shows the due time, so the readings of one fire are
+ * close however much the clocks differ. An interval ignores the clock, so the age counts too.
+ */
+function isRecent(run: RecentRun, call: TalliedCall): boolean {
+  const { due, wall } = call;
+  const ageMs = call.recordAgeMs + run[0];
+  const time = ageMs < dayMs ? run[1] : -Infinity;
+  const limitMs = call.rememberMs + pausedSince(run, call);
+  if (due === null) return Math.min(wall - time, ageMs) < limitMs;
+  // A due time long before both the run and the call belongs to a backfill.
+  return due - time < limitMs && Math.min(time, wall) - due < limitMs;
 }
 
 /** A scheduler makes its late calls right after a pause. A pause before that excuses nothing. */
@@ -108,7 +106,7 @@ function pausedSince([ageMs]: RecentRun, call: TalliedCall): number {
  */
 function lastPastIn(record: JobRecord, call: TalliedCall): number {
   const isPast = (run: RecentRun): boolean =>
-    run[1] <= call.wall + nowMsMax - pausedSince(run, call);
+    run[1] <= (call.due ?? call.wall) + nowMsMax - pausedSince(run, call);
   const at = record.runs.findLastIndex(isPast);
   return at < 0 ? 0 : numberAt(record, at);
 }

@@ -51,12 +51,11 @@ export const pageBytesMax = 48_000;
 /** In units of `keepMs`: the life of a page, and what must be left for new times. Clocks drift. */
 const pageLife = { whole: 1.3, leftMin: 1.1 };
 
-export async function find(
+export async function findInPages(
   times: DueTimes,
   time: number,
   pages: Pages,
 ): Promise<'done' | 'new' | Loss> {
-  if (hasTime(times.series, time)) return 'done';
   let loss: Loss | undefined;
   for (const [, first, last, page] of times.ranges) {
     if (time < first || time > last) continue;
@@ -65,6 +64,11 @@ export async function find(
     } else if (time <= horizonAt(last, pages.wall)) loss = page;
   }
   return loss ?? 'new';
+}
+
+/** Whether this time is in a series, or may be in a page. */
+export function mayHave({ ranges, series }: DueTimes, time: number): boolean {
+  return hasTime(series, time) || ranges.some(([, first, last]) => time >= first && time <= last);
 }
 
 /** Extends a series, makes a series of three single times, or adds a single time. */
@@ -149,7 +153,7 @@ function isPaged(range: Range): range is readonly [number, number, number, numbe
   return typeof range[3] === 'number';
 }
 
-function hasTime(series: readonly Series[], time: number): boolean {
+export function hasTime(series: readonly Series[], time: number): boolean {
   return series.some(([first, last, step]) => {
     return time === first || (time > first && time <= last && (time - first) % step === 0);
   });

@@ -4,7 +4,7 @@ import type { RecordContent, StoredRecord } from '../../protocol/model/record.ts
 import type { Pauses } from '../events/pauses.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
 import type { CallTally } from './call-tally.ts';
-import { find, type Loss, type Pages, withRoom } from './due-times.ts';
+import { findInPages, hasTime, type Loss, type Pages, withRoom } from './due-times.ts';
 import type { JobFire } from './fire.ts';
 import {
   contentOf,
@@ -19,6 +19,7 @@ import {
 import { noRoomError } from './job-warnings.ts';
 import type { CallStart, RecordAccess } from './record-access.ts';
 import { recordName } from './record-names.ts';
+import { contentOfTextRuns, textRunsOf } from './text-record.ts';
 
 export interface Job {
   readonly name: string;
@@ -42,7 +43,7 @@ export interface CallSetup {
   readonly wall: number;
 }
 
-/** `matched`: the fire has run, with another instance's reading of the clock (rule 15.5). */
+/** `matched`: the fire has run, but with another time or with none (rule 15.4). */
 export type Verdict = 'new' | 'done' | 'matched' | Loss;
 
 export class JobCall implements FireOfJob {
@@ -88,33 +89,48 @@ export class JobCall implements FireOfJob {
     });
   }
 
-  async judge(stored: StoredRecord | null, lock: HeldLock): Promise<Verdict> {
-    if (stored === null || stored.value === '' || this.#isOwn(stored)) return 'new';
+  /** Reads no page, so it may miss a run. @returns whether the record has a run of this fire */
+  matchIn(stored: StoredRecord): boolean {
     const { fire, job } = this;
-    const { pauses, records, tally, wall } = this.#setup;
-    const { at } = this.start;
-    const recordAgeMs = records.ageAt(this.start, stored);
-    if (fire.kind === 'text') return recordAgeMs < stored.keepMs ? 'done' : 'new';
+    const ageMs = this.#setup.records.ageAt(this.start, stored);
+    if (fire.kind === 'text') {
+      const { length } = job.name;
+      return textRunsOf(stored, ageMs).some((run) => (run[0] ?? length) === length && run[2] > 0);
+    }
     const record = readJobRecord(stored);
-    const call = { at, wall, rememberMs: job.rememberMs, recordAgeMs, pauses };
+    if (fire.kind === 'untimed') return this.#matchRecent(record, ageMs);
+    const hasRun = hasTime(record.series, fire.value);
+    if (hasRun) this.#setup.tally.matchTime(record, fire.value);
+    return hasRun;
+  }
+
+  async judge(stored: StoredRecord | null, lock: HeldLock): Promise<Verdict> {
+    const { fire } = this;
+    if (stored === null || this.#isOwn(stored)) return 'new';
+    if (this.matchIn(stored)) return 'done';
+    if (fire.kind === 'text') return 'new';
+    const record = readJobRecord(stored);
     if (fire.kind === 'untimed') {
-      if (tally.matchAny(record, call)) return 'done';
+      // These runs are too old, also if this call has to wait now.
+      this.#setup.tally.matchUpTo(record, record.count);
       this.#counts.push(record.count);
       return 'new';
     }
-    const found = await find(
-      olderBy(record, Math.max(0, recordAgeMs)),
+    const ageMs = this.#setup.records.ageAt(this.start, stored);
+    const found = await findInPages(
+      olderBy(record, Math.max(0, ageMs)),
       fire.value,
       this.#pages(lock),
     );
-    if (found === 'done') {
-      tally.matchTime(record, fire.value);
-      return 'done';
-    }
-    if (fire.isNow ? tally.matchAny(record, call) : tally.matchNear(record, fire.value, call)) {
-      return 'matched';
-    }
-    return found;
+    return found !== 'done' && this.#matchRecent(record, ageMs) ? 'matched' : found;
+  }
+
+  #matchRecent(record: JobRecord, recordAgeMs: number): boolean {
+    const { fire, job, start } = this;
+    const { rememberMs } = job;
+    const { pauses, tally, wall } = this.#setup;
+    const due = fire.kind === 'time' && !fire.isNow ? fire.value : null;
+    return tally.matchRecent(record, { at: start.at, wall, due, rememberMs, recordAgeMs, pauses });
   }
 
   /** The record with this call's run, which is written under `lock`. May write a page. */
@@ -123,8 +139,10 @@ export class JobCall implements FireOfJob {
     const { fire, job } = this;
     const isOwn = stored !== null && this.#isOwn(stored);
     this.#tokens.push(token);
-    if (fire.kind === 'text')
-      return { value: `${token}`, keepMs: job.rememberMs, isHistory: false };
+    if (fire.kind === 'text') {
+      const others = textRunsOf(stored).filter(([length]) => length !== job.name.length);
+      return contentOfTextRuns([...others, [job.name.length, token, job.rememberMs]]);
+    }
     const before = olderBy(readJobRecord(stored), stored?.ageMs ?? 0);
     const run = { fire, token, wall: this.#setup.wall };
     const addsTime = fire.kind === 'time' && !isOwn;
@@ -134,11 +152,11 @@ export class JobCall implements FireOfJob {
     return contentOf(this.#written, job.rememberMs);
   }
 
-  /** Makes the record as it was before this call's write; `null` if it has this call's run. */
-  undoFor(stored: StoredRecord | null): (() => RecordContent) | null {
+  /** The record as it was before this call's write; `null` if it had this call's run already. */
+  undoFor(stored: StoredRecord | null): RecordContent | null {
     if (stored !== null && this.#isOwn(stored)) return null;
-    if (this.fire.kind === 'text') return () => ({ value: '', keepMs: 0, isHistory: false });
-    return () => contentOf(olderBy(readJobRecord(stored), stored?.ageMs ?? 0), this.job.rememberMs);
+    if (this.fire.kind === 'text') return contentOfTextRuns(textRunsOf(stored));
+    return contentOf(olderBy(readJobRecord(stored), stored?.ageMs ?? 0), this.job.rememberMs);
   }
 
   onWritten(): void {
@@ -161,7 +179,8 @@ export class JobCall implements FireOfJob {
   /** Whether an earlier attempt of this call has recorded the fire, and did not learn it (15.1). */
   #isOwn(stored: StoredRecord): boolean {
     if (this.#tokens.length === 0) return false;
-    if (this.fire.kind === 'text') return this.#tokens.includes(Number(stored.value));
+    if (this.fire.kind === 'text')
+      return textRunsOf(stored).some(([, token]) => this.#tokens.includes(token));
     return this.#ownIn(readJobRecord(stored)) >= 0;
   }
 

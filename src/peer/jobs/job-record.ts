@@ -18,6 +18,8 @@ export interface JobRecord extends DueTimes {
   readonly count: number;
   /** The latest run is the last. */
   readonly runs: readonly RecentRun[];
+  /** The number of runs that were in no series at the last write of a peer with pages. */
+  readonly unlisted?: number;
 }
 
 export interface NewRun {
@@ -33,12 +35,13 @@ const runsMax = 32;
 /** A job that runs on five days of the week shows its weekend among so many gaps. */
 const gapsMax = 8;
 
-const noRecord: JobRecord = { ...noDueTimes, origin: 0, count: 0, runs: [] };
+const noRecord: JobRecord = { origin: 0, count: 0, runs: [], unlisted: 0, ...noDueTimes };
 
 /** Old history has no due times. Otherwise, a repeated fire would depend on the voters' room. */
 export function readJobRecord(stored: StoredRecord | null): JobRecord {
   if (stored === null) return noRecord;
-  const record: JobRecord & { unlisted?: number } = { ranges: [], ...JSON.parse(stored.value) };
+  const parsed = JSON.parse(stored.value);
+  const record: JobRecord = parsed.ranges ? parsed : { ...parsed, ranges: [] };
   const { horizon, ranges, unlisted } = record;
   const keptMs = Math.max(dayMs, stored.keepMs);
   if (stored.ageMs > 2 * keptMs) return { ...record, ...noDueTimes };
@@ -57,14 +60,14 @@ function unlistedIn({ count, series }: JobRecord): number {
 
 /** The record for a write that comes `ms` after its last one. */
 export function olderBy(record: JobRecord, ms: number): JobRecord {
-  const runs = record.runs.map(([ageMs, ...rest]): RecentRun => [ageMs + ms, ...rest]);
+  const runs = record.runs.map((run): RecentRun => [run[0] + ms, run[1], run[2], run[3]]);
   const ranges = record.ranges.map(([leftMs, ...rest]): Range => [leftMs - ms, ...rest]);
   return { ...record, runs, ranges: ranges.filter(([leftMs]) => leftMs >= 0) };
 }
 
 export function withRun(record: JobRecord, { fire, token, wall }: NewRun): JobRecord {
   const isTimed = fire.kind === 'time';
-  const run: RecentRun = [0, isTimed ? fire.value : wall, isTimed && fire.isNow ? 1 : 0, token];
+  const run: RecentRun = [0, isTimed ? fire.value : wall, !isTimed || fire.isNow ? 1 : 0, token];
   return {
     ...record,
     series: isTimed ? withTime(record.series, fire.value) : record.series,

@@ -27,6 +27,13 @@ export function skippedWarning(job: string, fire: JobFire, reason: Skip): PeerWa
   return { type: 'job-skipped', message };
 }
 
+export function lateWarning(job: string, fire: JobFire, ms: number): PeerWarning {
+  const message =
+    `Started ${describeFire(job, fire)} ${ms} ms after its call. If this repeats, the job falls ` +
+    'behind. Check the load of the instances and the network, or schedule the job less often.';
+  return { type: 'job-late', message };
+}
+
 export function noRoomError(job: string, fire: JobFire): OverloadedError {
   const message =
     `Cannot run ${describeFire(job, fire)}: it could run twice, because the mesh had no room ` +
@@ -46,9 +53,9 @@ export function futureWarning(job: string, fire: JobFire): PeerWarning {
 
 export function ownClockWarning(job: string): PeerWarning {
   const message =
-    `The instances call job ${describeNames([job])} with different times, as new Date() gives. ` +
-    'This peer counts such calls as calls without a time, and skips one for each run on another ' +
-    'instance. Pass the time at which the fire was due, a text for each fire, or nothing.';
+    `The instances call job ${describeNames([job])} with different times, as new Date() gives, ` +
+    'or only some pass a time. This peer skips one call for each recent run of another instance. ' +
+    'On all instances, pass the time at which the fire was due, a text for each fire, or nothing.';
   return { type: 'job-time', message };
 }
 

@@ -15,6 +15,7 @@ import { sharedOnly } from '../../protocol/model/resources.ts';
 import { LockLostError, NoQuorumError, PeerClosedError } from '../api/errors.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
+import { Burst, burstSize } from './burst.ts';
 import { CallTally } from './call-tally.ts';
 import { aheadMsMax } from './fire.ts';
 import { type FireOfJob, JobCall } from './job-call.ts';
@@ -41,6 +42,7 @@ const attemptsMax = 5;
 export class Jobs {
   readonly #host: JobsHost;
   readonly #locks: RunLocks;
+  readonly #burst: Burst;
   /** By the name of the job, because a program may make its singleton anew for each fire. */
   readonly #tallies = new Table<string, CallTally>();
   /** The latest undecided call of this peer, by the name of its record. */
@@ -49,6 +51,7 @@ export class Jobs {
   constructor(host: JobsHost) {
     this.#host = host;
     this.#locks = new RunLocks(host);
+    this.#burst = new Burst(host);
   }
 
   /** @returns `null` if this call must not run the fire */
@@ -59,30 +62,43 @@ export class Jobs {
   async #call(of: FireOfJob): Promise<Run | null> {
     const { pauses, records, runtime, warner } = this.#host;
     const { fire, job } = of;
-    const wall = Math.floor(runtime.wall());
+    const reading = fire.kind === 'untimed' && runtime.applicationWall?.();
+    const wall = Math.floor(reading || runtime.wall());
     if (fire.kind !== 'untimed' && typeof fire.value === 'number') {
       if (fire.value > wall + aheadMsMax)
         warner.warnSeldom(futureWarning(job.name, fire), job.name);
     }
     const call = new JobCall(of, { records, pauses, wall, tally: this.#tallyOf(job.name) });
-    const decision = await this.#inTurn(call);
+    const turn = this.#turnOf(call);
+    const decided = turn ? this.#attemptAfter(turn, call) : this.#attempt(call, false);
+    this.#latest.set(call.recordName, decided);
+    let decision: Decision;
+    try {
+      decision = await decided;
+    } finally {
+      if (this.#latest.get(call.recordName) === decided) this.#latest.delete(call.recordName);
+    }
     if (typeof decision !== 'string') return decision;
     return call.whileWaiting(() => this.#afterEndOf(decision, call));
   }
 
-  /** A tally needs the calls of its peer in their order. Without a quorum, all fail together. */
-  async #inTurn(call: JobCall): Promise<Decision> {
-    const before = this.#host.life.state === 'open' && this.#latest.get(call.recordName);
-    const next = (): Promise<Decision> => this.#attempt(call, true);
-    const onError = (error: unknown): Promise<Decision> =>
-      error instanceof NoQuorumError ? Promise.reject(error) : next();
-    const decision = before ? before.then(next, onError) : this.#attempt(call, false);
-    this.#latest.set(call.recordName, decision);
+  /** What a call waits for. A tally needs the calls of its peer in their order. */
+  #turnOf({ fire, recordName, start }: JobCall): Promise<unknown> | undefined {
+    if (this.#host.life.state !== 'open') return undefined;
+    // Texts often come as a steady stream of events. An old peer's lock may end during a wait.
+    const isInBurst = this.#latest.size >= burstSize && fire.kind !== 'text' && !start.hasOldPeer;
+    return this.#latest.get(recordName) ?? (isInBurst ? this.#burst.turnOf(recordName) : undefined);
+  }
+
+  async #attemptAfter(turn: Promise<unknown>, call: JobCall): Promise<Decision> {
     try {
-      return await decision;
-    } finally {
-      if (this.#latest.get(call.recordName) === decision) this.#latest.delete(call.recordName);
+      await turn;
+    } catch (error) {
+      if (error instanceof NoQuorumError && this.#hasWaitedALease(call)) throw error;
     }
+    // Another instance has often run the fire meanwhile. A skip needs no quorum (rule 15.11).
+    const copy = this.#host.records.unlockedCopy(call.recordName);
+    return copy !== null && call.matchIn(copy) ? null : await this.#attempt(call, true);
   }
 
   /** Begins again whenever that lock is free. Its holder may have crashed (rule 15.10). */
@@ -105,10 +121,10 @@ export class Jobs {
     const claim = claimOn(call.recordName, call.job.name);
     const tried = this.#host.manager.obtain({ ...claim, patience: 'try', hasWaited }, true);
     let lock = await tried.catch((error: unknown) => unlessFinal(error, null));
-    if (lock === null && (await this.#hasRun(call, await this.#waitFor(shared(claim)))))
+    if (lock === null && (await this.#hasRun(call, await this.#waitFor(shared(claim), call))))
       return null;
     for (let attempt = 1; ; attempt++) {
-      lock ??= await this.#waitFor(claim);
+      lock ??= await this.#waitFor(claim, call);
       try {
         return await this.#decide(call, lock);
       } catch (error) {
@@ -121,14 +137,20 @@ export class Jobs {
     }
   }
 
-  /** Waits for a holder, also for one that has crashed. Waits at most a lease for a quorum. */
-  async #waitFor(claim: ClaimRequest): Promise<HeldLock> {
+  /** Waits for a holder, also for one that has crashed. Waits a lease for a quorum. */
+  async #waitFor(claim: ClaimRequest, call: JobCall): Promise<HeldLock> {
     const { manager, mesh } = this.#host;
     for (;;) {
       const request = { ...claim, timeoutMs: mesh.options.leaseMs, hasWaited: true };
-      const lock = await manager.obtain(request, true);
-      if (lock !== null) return lock;
+      const lock = await manager.obtain(request, true).catch((error: unknown) => {
+        if (!(error instanceof NoQuorumError) || this.#hasWaitedALease(call)) throw error;
+      });
+      if (lock) return lock;
     }
+  }
+
+  #hasWaitedALease({ start }: JobCall): boolean {
+    return this.#host.runtime.monotonic() - start.at > this.#host.mesh.options.leaseMs;
   }
 
   /** Reads under a shared lock. If the result is in doubt, the call takes the lock alone. */
@@ -185,7 +207,6 @@ export class Jobs {
   ): Promise<void> {
     if (read.outcome === 'old-voters') return;
     const { records } = this.#host;
-    const undo = call.undoFor(read.record);
     lock.beginWork();
     try {
       const content = await call.contentFor(read.record, lock);
@@ -194,7 +215,8 @@ export class Jobs {
       if (taken.state === 'held') taken.main?.lock.throwIfLost();
       call.onWritten();
     } catch (error) {
-      if (error instanceof PeerClosedError && undo) records.send(lock, call.recordName, undo());
+      const undo = error instanceof PeerClosedError && call.undoFor(read.record);
+      if (undo) records.send(lock, call.recordName, undo);
       throw error;
     } finally {
       lock.endWork();

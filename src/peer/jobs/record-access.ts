@@ -53,8 +53,17 @@ const leasesMax = 3;
 export function claimOn(name: string, shownAs: string): ClaimRequest {
   const never = Number.POSITIVE_INFINITY;
   const resources = [{ name, mode: 'exclusive' }] as const;
-  const limits = { timeoutMs: never, maxHoldMs: never, lingerMs: 0, signal: undefined };
-  return { resources, patience: 'wait', shownAs, ...limits };
+  // In Node 20, a spread that adds a field is slow, and so is each read of its result.
+  return {
+    resources,
+    patience: 'wait',
+    timeoutMs: never,
+    maxHoldMs: never,
+    lingerMs: 0,
+    signal: undefined,
+    hasWaited: false,
+    shownAs,
+  };
 }
 
 export class RecordAccess {
@@ -86,6 +95,13 @@ export class RecordAccess {
     return known && compareVersions(known, record) === 0 ? Math.max(ageMs, known.ageMs) : ageMs;
   }
 
+  /** This voter's copy, unless the record's lock is taken: its holder may take a write back. */
+  unlockedCopy(name: string): StoredRecord | null {
+    const { records, tables, voters } = this.#host.core.driver.parts.node;
+    const seesLock = voters.votersOf(name).includes(this.#host.options.id);
+    return (seesLock && !tables.queues.has(name) && records.get(name)?.record) || null;
+  }
+
   /** @throws as `write` */
   read(lock: HeldLock, name: string): Promise<Recorded> {
     return this.#ask(lock, { type: 'read', claim: lock.claim, name });
@@ -96,12 +112,12 @@ export class RecordAccess {
    * @throws why the lock has ended; `NoQuorumError` or `OverloadedError`
    */
   write(lock: HeldLock, name: string, content: RecordContent): Promise<Recorded> {
-    return this.#ask(lock, { type: 'write', claim: lock.claim, name, ...content });
+    return this.#ask(lock, writeOf(lock, name, content));
   }
 
   /** Writes a record that only people read, and waits for no answer. */
   send(lock: HeldLock, name: string, content: RecordContent): void {
-    this.#host.core.driver.tell({ type: 'write', claim: lock.claim, name, ...content });
+    this.#host.core.driver.tell(writeOf(lock, name, content));
   }
 
   onRecorded(result: Recorded): void {
@@ -144,6 +160,11 @@ export class RecordAccess {
       alarm.cancel();
     }
   }
+}
+
+function writeOf({ claim }: HeldLock, name: string, content: RecordContent): WriteRecord {
+  const { isHistory, keepMs, value } = content;
+  return { type: 'write', claim, name, value, keepMs, isHistory };
 }
 
 function checked(result: Recorded, lock: HeldLock): Recorded {

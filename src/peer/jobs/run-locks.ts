@@ -1,5 +1,7 @@
 /** Takes the locks under which the work of a fire runs (rules 15.6, 15.8, 15.10). */
 
+import { sharedOnly } from '../../protocol/model/resources.ts';
+import type { ClaimRequest } from '../locks/lock-request.ts';
 import type { FireOfJob } from './job-call.ts';
 import { claimOn, type RecordHost } from './record-access.ts';
 import { recordName } from './record-names.ts';
@@ -32,11 +34,13 @@ export class RunLocks {
     const name = isUntimed && !hasOldPeer ? recordName('run', job.name) : lockName;
     let ofFire: RunLock | null = null;
     if (job.overlap || name === lockName) {
-      ofFire = await (isUntimed ? this.#share(name, lockName) : this.#try(name, lockName));
+      ofFire = await (isUntimed ? this.#share(name, lockName) : this.#try(claimOfFire(call)));
       if (ofFire === null) return { state: 'busy', name };
     }
     try {
-      const ofJob = job.overlap ? null : await this.#try(recordName('running', job.name), lockName);
+      const ofJob = job.overlap
+        ? null
+        : await this.#try(claimOn(recordName('running', job.name), lockName));
       const end = (): void => {
         ofFire?.end();
         ofJob?.end();
@@ -51,7 +55,7 @@ export class RunLocks {
   async #share(name: string, shownAs: string): Promise<RunLock | null> {
     const last = this.#untimed.get(name);
     if (last?.lock.held) return last.begin();
-    const next = await this.#try(name, shownAs, () => {
+    const next = await this.#try(claimOn(name, shownAs), () => {
       if (this.#untimed.get(name)?.lock.held === false) this.#untimed.delete(name);
     });
     if (next !== null) this.#untimed.set(name, next);
@@ -59,10 +63,17 @@ export class RunLocks {
   }
 
   /** A draining peer still serves the claim, because its call has begun. */
-  async #try(name: string, shownAs: string, onOver?: () => void): Promise<RunLock | null> {
+  #try(claim: ClaimRequest, onOver?: () => void): Promise<RunLock | null> {
     const { manager, runtime } = this.#host;
-    const request = { ...claimOn(name, shownAs), patience: 'try', hasWaited: true } as const;
-    const lock = await manager.obtain(request, true);
-    return lock && new RunLock(runtime, lock, onOver).begin();
+    const tried = manager.obtain({ ...claim, patience: 'try', hasWaited: true }, true);
+    return tried.then((lock) => lock && new RunLock(runtime, lock, onOver).begin());
   }
+}
+
+/** A name with two `@` may belong to two jobs. They share it, to keep older peers out (15.2). */
+function claimOfFire({ fire, job, lockName }: FireOfJob): ClaimRequest {
+  const claim = claimOn(lockName, lockName);
+  if (fire.kind !== 'text' || lockName.split('@').length < 3) return claim;
+  const name = recordName('run', `${job.name.length}:${lockName}`);
+  return { ...claim, resources: [{ name, mode: 'exclusive' }, ...sharedOnly(claim.resources)] };
 }

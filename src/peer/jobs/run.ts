@@ -2,6 +2,7 @@
 
 import type { HeldLock } from '../locks/held-lock.ts';
 import type { JobCall } from './job-call.ts';
+import { lateWarning } from './job-warnings.ts';
 import { contentOfLastRun, type LastRun, type RunOutcome } from './last-run.ts';
 import type { JobsHost } from './record-access.ts';
 import { recordName } from './record-names.ts';
@@ -19,8 +20,8 @@ const shownTextMax = 100;
 const latestRuns = new WeakMap<HeldLock, LastRun>();
 
 export function startRun(
-  { options, records, runtime }: JobsHost,
-  { fire, intervalMs, job }: JobCall,
+  { mesh, options, records, runtime, warner }: JobsHost,
+  { fire, intervalMs, job, start }: JobCall,
   { lock, end: endLocks }: { readonly lock: HeldLock; end(): void },
 ): Run {
   const value = fire.kind === 'untimed' ? null : fire.value;
@@ -34,6 +35,8 @@ export function startRun(
   };
   const name = recordName('last', job.name);
   const startedMs = runtime.monotonic();
+  const lateMs = Math.round(startedMs - start.at);
+  if (lateMs > mesh.options.leaseMs) warner.warnSeldom(lateWarning(job.name, fire, lateMs));
   latestRuns.set(lock, run);
   records.send(lock, name, contentOfLastRun(run));
   const end = (outcome: RunOutcome): void => {

@@ -90,6 +90,10 @@ export class NodeRuntime implements Runtime {
     return wallNow();
   }
 
+  applicationWall(): number {
+    return Date.now();
+  }
+
   random(): number {
     return random();
   }

@@ -37,6 +37,8 @@ export interface Runtime {
   monotonic(): number;
   /** Milliseconds since 1970, by the machine's wall clock. */
   wall(): number;
+  /** What a scheduler reads. It differs from `wall` if the application has replaced `Date`. */
+  applicationWall?(): number;
   /** At least 0, less than 1. */
   random(): number;
   /** Unpredictable bytes, for challenges. */

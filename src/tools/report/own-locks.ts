@@ -19,7 +19,7 @@ const purposes: Readonly<Record<Exclude<RecordKind, 'last'>, Purpose>> = {
   fire: deciding,
   run: {
     note: 'runs a job',
-    sentence: 'A peer holds this lock while it runs fires without a time.',
+    sentence: 'A peer holds this lock while it runs a job.',
   },
   running: {
     note: 'runs a job alone',

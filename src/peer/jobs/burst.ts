@@ -1,0 +1,45 @@
+/**
+ * Many jobs that are due together. Each voter begins with its own share of them, and looks at the
+ * others afterwards. Most have run by then, so the instances do not compete for them (rule 15.11).
+ */
+
+import { hashOfText } from '../../protocol/model/hash.ts';
+import type { RecordHost } from './record-access.ts';
+
+/** So many undecided calls are a burst. */
+export const burstSize = 16;
+
+const checkEveryMs = 25;
+
+/** A holder that has crashed keeps its locks for a lease. A busy peer checks less often. */
+const checksMax = 80;
+
+export class Burst {
+  readonly #host: RecordHost;
+  #names: string[] = [];
+  #end: Promise<void> | undefined;
+
+  constructor(host: RecordHost) {
+    this.#host = host;
+  }
+
+  /** Resolves when a call for the record with this name should begin. */
+  turnOf(name: string): Promise<void> {
+    const { core, options } = this.#host;
+    const voters = core.driver.parts.node.voters.votersOf(name);
+    const isOwn = voters[(hashOfText(name) >>> 0) % voters.length] === options.id;
+    if (!isOwn) this.#end ??= this.#untilUnlocked();
+    if (this.#end) this.#names.push(name);
+    return (!isOwn && this.#end) || Promise.resolve();
+  }
+
+  async #untilUnlocked(): Promise<void> {
+    const { core, life, runtime } = this.#host;
+    for (let left = checksMax; left > 0 && life.state === 'open'; left--) {
+      await new Promise<void>((resolve) => runtime.setTimer(checkEveryMs, resolve));
+      const { queues } = core.driver.parts.node.tables;
+      if (!this.#names.some((name) => queues.has(name))) break;
+    }
+    [this.#names, this.#end] = [[], undefined];
+  }
+}
