@@ -4,10 +4,21 @@ import { type Lock, OverloadedError } from '../../src/peer/index.ts';
 import type { SimProcess } from '../../src/sim/index.ts';
 import { isAlive, mayFail, mayRepeat, reach, type Terms } from './job-terms.ts';
 
-/** What the scheduler passes. `interval` passes nothing, and each process has its own phase. */
-export type JobKind = 'due' | 'text' | 'coordinator' | 'nothing' | 'new Date()' | 'interval';
+/**
+ * What the scheduler passes. `interval` passes nothing, and each process has its own phase. With
+ * `due or nothing`, every second node passes the due time, as in a deploy that adds it.
+ */
+export type JobKind =
+  | 'due'
+  | 'text'
+  | 'coordinator'
+  | 'nothing'
+  | 'new Date()'
+  | 'interval'
+  | 'due or nothing';
 
 export interface JobPlan {
+  readonly name?: string;
   readonly kind: JobKind;
   readonly rememberMs: number;
   readonly workMs: number;
@@ -30,7 +41,7 @@ export class Job {
   readonly #calls: Call[] = [];
 
   constructor(terms: Terms, plan: JobPlan) {
-    this.name = `job with ${plan.kind}`;
+    this.name = plan.name ?? `job with ${plan.kind}`;
     this.plan = plan;
     this.#terms = terms;
   }
@@ -98,8 +109,10 @@ export class Job {
     const fire = process.peer.singleton(this.name, work, { per: 'fire', overlap, remember });
     // A late call that reads a round time looks like a call for another due time (rule 15.5).
     const now = Math.floor(process.wall());
+    const isEven = this.#terms.sim.nodes.findIndex(({ id }) => id === process.id) % 2 === 0;
+    const isDue = kind === 'due' || (kind === 'due or nothing' && isEven);
     if (kind === 'new Date()') await fire(new Date(now !== due && now % 50 === 0 ? now + 1 : now));
-    else await fire(kind === 'due' ? due : kind === 'text' ? `fire ${due}` : undefined);
+    else await fire(isDue ? due : kind === 'text' ? `fire ${due}` : undefined);
   }
 
   async #work(call: Call, holds: () => boolean): Promise<void> {

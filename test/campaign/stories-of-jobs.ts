@@ -17,6 +17,7 @@ const near: Partial<PlanMesh> = {
   prepareTimeoutMs: 400,
 };
 
+const exact = { offsetMs: 0, driftPpm: 0 };
 const ofThree = { faults: calm, mesh: { ...three, ...near } };
 const ofFive = { faults: calm, mesh: { ...five, ...near, members: 0 } };
 
@@ -99,6 +100,60 @@ export const storiesOfJobs: Readonly<Record<string, Story>> = {
         }
       });
       jobs.judge(1);
+    },
+  },
+
+  'jobs without a time run with members, short pauses and clocks far apart': {
+    faults: calm,
+    goal: 'instances called half a period apart',
+    mesh: {
+      ...ofThree.mesh,
+      members: 2,
+      hasDisk: true,
+      clocks: Array(5).fill(exact),
+      leaseMs: 6_000,
+    },
+    async play(run) {
+      const { random, sim } = run;
+      const behindMsMax = random.pick([0, 4, 4]) * periodMs;
+      for (const { clock } of sim.nodes) clock.jump(0 - random.between(0, behindMsMax));
+      const plan = { rememberMs: 0.4 * periodMs, workMs: 0 };
+      const jobs = schedulers(run, 'rough').add(['nothing'], plan).add(['due or nothing'], plan);
+      await during(run, jobs.beginTogether(), async () => {
+        await sim.sleep(behindMsMax + 1.5 * periodMs);
+        for (let left = 4; left > 0; left -= 1) {
+          const node = random.pick(sim.nodes);
+          await sim.sleep(2 * periodMs - (node.clock.wall % periodMs) - random.between(1, 50));
+          node.pause(random.between(0, 0.9 * periodMs));
+        }
+        await sim.sleep(2 * periodMs);
+      });
+      jobs.judge();
+    },
+  },
+
+  'jobs come in bursts, while an instance stops or crashes': {
+    faults: calm,
+    goal: 'a fire was known after its winner had failed',
+    mesh: { ...ofThree.mesh, members: 1, clocks: Array(4).fill(exact) },
+    async play(run, [node]) {
+      const { random, sim } = run;
+      const isOrderly = random.chance(0.5);
+      const jobs = schedulers(run, isOrderly ? 'steady' : 'rough');
+      for (let at = 0; at < 24; at += 1)
+        jobs.add([...named, 'nothing'], {
+          name: `job ${at}`,
+          rememberMs: 0.9 * periodMs,
+          workMs: 0,
+        });
+      await during(run, jobs, async () => {
+        await run.pass(1.2, 1.3);
+        await Promise.race([sim.at('write sent', { node: node.id }), run.pass(1, 1.1)]);
+        if (isOrderly) await node.stop();
+        else node.crash();
+        await run.pass(1, 1.1);
+      });
+      jobs.judge();
     },
   },
 
