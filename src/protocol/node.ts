@@ -12,6 +12,7 @@ import { type ClaimView, Coordinator } from './coordinator/coordinator.ts';
 import type { NodeContext } from './coordinator/node-context.ts';
 import type { Link } from './links/link.ts';
 import { LinkTable } from './links/link-table.ts';
+import { delayedBy } from './links/record-ages.ts';
 import { VoterRoles } from './links/voter-roles.ts';
 import { greater, HybridClock, noStamp, stampAt } from './model/clock.ts';
 import {
@@ -366,8 +367,9 @@ export class Node {
       this.#roles.recovery.onFrame({ ...own, peer, recovering: link.recovering, echo }, own.now);
     }
     this.#countEcho(link, echo);
+    const transitMs = link.transitMs(this.#at.now);
     for (const message of messages) {
-      if (message.type !== 'state') this.#route(link, message);
+      if (message.type !== 'state') this.#route(link, delayedBy(message, transitMs));
       else {
         this.#changes.onState(link, message);
         if (this.#links.byPeer.get(peer) !== link) return;

@@ -65,7 +65,7 @@ test('a RELEASE does not overtake a YIELD', () => {
 test('no echo overtakes an INQUIRE, not even on a full link', () => {
   const link = newLink();
   const hear = (at: number): void =>
-    link.receive({ ...frameOf(newLink()), stamp: leaseTimeMs(at) }, 0);
+    link.receive({ ...frameOf(newLink()), stamp: leaseTimeMs(at) }, nowOf(0), 0);
   const inquire: Message = { type: 'inquire', round, generation: generation(1) };
   hear(10);
   link.queue(inquire);

@@ -4,6 +4,7 @@
  * process (succession.ts), or if discovery moves the peer to another mesh.
  */
 
+import { olderBy } from '../../protocol/links/record-ages.ts';
 import { stampAt } from '../../protocol/model/clock.ts';
 import type { MeshState } from '../../protocol/model/configuration.ts';
 import {
@@ -211,9 +212,7 @@ export class DriverSupervisor implements Core {
 /** The old core has not seen the pause that may have ended it. */
 function recordsOf(old: Driver, now: number): RecordSlot[] {
   const sinceMs = now - old.time.now;
-  return old.parts.node.records.all().map(({ record, ...slot }) => {
-    return { ...slot, record: record && { ...record, ageMs: record.ageMs + sinceMs } };
-  });
+  return old.parts.node.records.all().map((slot) => olderBy(slot, sinceMs));
 }
 
 /**

@@ -20,6 +20,7 @@ import type { Output, UnlinkReason } from '../model/output.ts';
 import type { VoterSet } from '../model/voter-set.ts';
 import { ClockBound } from './clock-bound.ts';
 import { Link, type LinkSnapshot } from './link.ts';
+import { carriesRecords } from './record-ages.ts';
 
 interface LinksContext {
   readonly options: CoreOptions;
@@ -125,6 +126,7 @@ export class LinkTable {
     if (!link.hasUnsent && !this.#unsent.includes(link)) this.#unsent.push(link);
     this.#isHeldBack = false;
     link.queue(message);
+    if (carriesRecords(message)) link.recordsQueuedAt.push(this.#context.at.now);
   }
 
   /** @returns the frame's link; `undefined` if the link is gone, or the frame has closed it */
@@ -137,7 +139,7 @@ export class LinkTable {
       return undefined;
     }
     this.#context.clock.merge(frame.clock);
-    link.receive(frame, this.#context.at.listened);
+    link.receive(frame, this.#context.at, this.#context.options.maxClockDrift);
     return link;
   }
 

@@ -14,10 +14,12 @@ import {
   type Stamp,
   sessionNumber,
 } from '../model/ids.ts';
+import { leadSlackMs } from '../model/lease-clock.ts';
 import type { Frame, Hop, Message, State, Vote } from '../model/message.ts';
 import type { Now } from '../model/now.ts';
 import { sizeOf } from '../model/record.ts';
 import { bytesOfSight } from '../voter/views.ts';
+import { carriesRecords, delayedBy } from './record-ages.ts';
 
 /** Proxies and firewalls cut idle connections, whatever the lease is (rule 6.2). */
 const idleMsMax = 3_000;
@@ -58,6 +60,10 @@ export class LinkState {
   stampReceived: LeaseTimeMs = leaseTimeMs(0);
   /** For each INQUIRE in the outbox, the newest stamp that had arrived before it (rule 4.11). */
   echoLimits: LeaseTimeMs[] = [];
+  /** When each message with records entered the outbox. */
+  recordsQueuedAt: number[] = [];
+  /** The frame with `stampReceived` left at this time of our monotonic clock, or earlier. */
+  stampLeftAt: number = Infinity;
   echoSent = 0;
   echoReceived = 0;
   sentAt: number;
@@ -130,7 +136,16 @@ export class Link extends LinkState {
     return -1;
   }
 
-  receive({ sequence, stamp, echo }: Frame, listened: number): void {
+  /** For how long the latest frame has surely been under way. Stamps are whole milliseconds. */
+  transitMs(now: number): number {
+    return Math.floor(now - this.stampLeftAt) - leadSlackMs - 2;
+  }
+
+  receive({ sequence, stamp, echo }: Frame, { lease, listened, now }: Now, drift: number): void {
+    // Two stamps tell how long after the last frame this one has left (rule 14.8). They tell too
+    // little if the sender's clocks have stood still, but no frame leaves before its echo has.
+    const byStamps = this.stampLeftAt + (stamp - this.stampReceived) * rateMax(drift);
+    this.stampLeftAt = Math.min(now, Math.max(byStamps, now - (lease - echo)));
     this.sequenceReceived = sequence;
     if (stamp > this.stampReceived) this.stampReceived = stamp;
     if (echo <= this.echoReceived) return;
@@ -147,13 +162,23 @@ export class Link extends LinkState {
     this.echoSent = echo;
     const stamp = leaseTimeMs(Math.max(1, lease));
     const messages = this.isFull ? [] : this.#takeMessages();
+    if (this.recordsQueuedAt.length > 0) this.#ageRecords(messages, now);
     if (this.echoLimits.length > 0) {
       this.echoLimits.splice(0, messages.filter(({ type }) => type === 'inquire').length);
     }
     return { sequence: ++this.sequenceSent, stamp, echo, clock, messages };
   }
 
-  #takeMessages(): readonly Message[] {
+  #ageRecords(leaving: Message[], now: number): void {
+    let count = 0;
+    for (const [at, message] of leaving.entries()) {
+      if (!carriesRecords(message)) continue;
+      leaving[at] = delayedBy(message, now - (this.recordsQueuedAt[count++] ?? now));
+    }
+    this.recordsQueuedAt.splice(0, count);
+  }
+
+  #takeMessages(): Message[] {
     const messages = this.#outbox;
     const count = countInFrame(messages);
     if (count < messages.length) {
@@ -169,17 +194,31 @@ export class Link extends LinkState {
 
   snapshot({ now, listened }: Now): LinkSnapshot {
     const lists = { outbox: [...this.#outbox], echoLimits: [...this.echoLimits] };
-    return { ...this, ...lists, sentAt: this.sentAt - now, freshAt: this.freshAt - listened };
+    return {
+      ...this,
+      ...lists,
+      recordsQueuedAt: this.recordsQueuedAt.map((at) => at - now),
+      stampLeftAt: this.stampLeftAt - now,
+      sentAt: this.sentAt - now,
+      freshAt: this.freshAt - listened,
+    };
   }
 
   static restore({ outbox, ...state }: LinkSnapshot, at: Now): Link {
     const link = new Link(state.peer, state.incarnation, at);
     for (const message of outbox) link.queue(message);
     Object.assign(link, state, { echoLimits: [...state.echoLimits] });
+    link.recordsQueuedAt = state.recordsQueuedAt.map((inMs) => at.now + inMs);
+    link.stampLeftAt += at.now;
     link.sentAt += at.now;
     link.freshAt += at.listened;
     return link;
   }
+}
+
+/** How much faster than another a clock may run. Sums of such binary fractions are exact. */
+function rateMax(drift: number): number {
+  return Math.ceil(4_096 / (1 - drift)) / 4_096;
 }
 
 /** How many of the first messages share a frame: at least one, if there are any. */

@@ -26,7 +26,7 @@ export interface RecordContent {
 }
 
 export interface StoredRecord extends RecordVersion, RecordContent {
-  /** The time since the write. It leaves out the time in transit (rule 14.8). */
+  /** The time since the write, less the usual delay of the network (rule 14.8). */
   readonly ageMs: number;
 }
 

@@ -17,6 +17,14 @@ export function isReachable({ context, links }: NodeParts, peer: PeerId): boolea
   return peer === context.options.id || (link?.greeted === true && link.version >= 3);
 }
 
+/**
+ * Whether this peer may get records unasked. It cannot tell how late the first frames of a link
+ * are, so it must have read one (rule 14.8). Its OFFER brings that echo.
+ */
+export function canDateRecords(parts: NodeParts, peer: PeerId): boolean {
+  return isReachable(parts, peer) && parts.links.byPeer.get(peer)?.echoReceived !== 0;
+}
+
 /** The other peers that a message about records reaches, in the order in which they linked. */
 export function reachablePeers(parts: NodeParts, countMax: number = Infinity): PeerId[] {
   const peers: PeerId[] = [];

@@ -16,7 +16,7 @@ import type { RecordCall } from '../model/input.ts';
 import type { Read, RecordAnswer, RecordMessage, Write } from '../model/message.ts';
 import type { RecordSlot } from '../model/record.ts';
 import { OldPeers, type OldPeersSnapshot } from './old-peers.ts';
-import { type RecordParts, reachablePeers } from './record-parts.ts';
+import { canDateRecords, type RecordParts, reachablePeers } from './record-parts.ts';
 import { RecordTable, type SlotSnapshot } from './record-table.ts';
 import { Requests, type RequestsSnapshot } from './requests.ts';
 import { Restoration, type RestorationSnapshot } from './restoration.ts';
@@ -215,7 +215,7 @@ export class Records {
     const { context } = this.#parts;
     if (!context.voters.decidesAlone) return;
     for (const heir of this.#heirs()) {
-      if (heir === writer) continue;
+      if (heir === writer || !canDateRecords(this.#parts, heir)) continue;
       context.post(heir, { ...write, request: 0 });
       if (write.record.keepMs > 0) context.sendAtOnce(heir);
     }

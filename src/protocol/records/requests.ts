@@ -17,7 +17,7 @@ import type { Recorded } from '../model/output.ts';
 import { compareVersions, type RecordVersion, type StoredRecord } from '../model/record.ts';
 import { isExclusive } from '../model/resources.ts';
 import { aged, type DatedRecord, dated, newer } from './dated-record.ts';
-import { isReachable, type RecordParts } from './record-parts.ts';
+import { canDateRecords, isReachable, type RecordParts } from './record-parts.ts';
 
 /** A voter's answer on its present link. `version` is that of the record that a reader got. */
 export interface CountedAnswer {
@@ -164,7 +164,9 @@ export class Requests {
     const { at, post } = this.#parts.context;
     if (!isReachable(this.#parts, voter)) return;
     if (phase === 'read' || record === null) post(voter, { type: 'read', request, name, token });
-    else post(voter, { type: 'write', request, name, record: aged(record, at.now) });
+    else if (canDateRecords(this.#parts, voter)) {
+      post(voter, { type: 'write', request, name, record: aged(record, at.now) });
+    }
   }
 
   #review(request: Request): void {
