@@ -60,7 +60,7 @@ import {
   twoVotersWarning,
   Warner,
 } from './events/warnings.ts';
-import { recordsWarning } from './jobs/job-warnings.ts';
+import { forgottenWarning, recordsWarning } from './jobs/job-warnings.ts';
 import { createJobs, type PeerJobs } from './jobs/peer-jobs.ts';
 import { lazyPage, loadService } from './lazy-tools.ts';
 import { LockManager } from './locks/lock-manager.ts';
@@ -406,6 +406,10 @@ export class MeshPeer extends CheckedEmitter implements Peer {
         return this.#changes.onState();
       case 'recorded':
         return this.#jobs.onRecorded(output);
+      case 'peeked':
+        return this.#jobs.kept.onPeeked(output);
+      case 'forgotten':
+        return this.#warner.warn(forgottenWarning(output.voters));
       case 'records':
         if (this.#readiness.isCopying && output.missing.length > 0) {
           this.#warner.warn(recordsWarning(output.missing));

@@ -47,6 +47,7 @@ export { isName, nameBytesMax, namesMax } from './model/resources.ts';
 export type { Slots } from './model/voter-set.ts';
 export { Node, type NodeSizes, type NodeSnapshot } from './node.ts';
 export type { OldPeersSnapshot } from './records/old-peers.ts';
+export type { OpenPeek } from './records/peeks.ts';
 export type { SlotSnapshot } from './records/record-table.ts';
 export type { RecordsSnapshot } from './records/records.ts';
 export type { CountedAnswer, RequestSnapshot, RequestsSnapshot } from './records/requests.ts';

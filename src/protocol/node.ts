@@ -115,7 +115,7 @@ export class Node {
     };
     this.#links = new LinkTable(context, (link) => {
       this.#roles.onUnlinked(link);
-      this.#records.onUnlinked(link.peer);
+      this.#records.onUnlinked(link);
     });
     this.#coordinator = new Coordinator(context);
     this.#voter = new Voter(voterOptions(options, kept.state), (to, message) => {
@@ -332,6 +332,7 @@ export class Node {
         return this.#changes.onSaved(input.number);
       case 'read':
       case 'write':
+      case 'peek':
       case 'inherit':
         return this.#records.onCall(input);
       default:

@@ -58,6 +58,10 @@ export class Schedulers {
   /** The program. */
   readonly serve = (process: SimProcess): void => {
     this.#processes.set(process.id, process);
+    process.peer.on('warning', ({ message, type }) => {
+      const isFalse = type === 'records' && this.#terms.weather === 'steady';
+      this.#terms.check('jobs', !isFalse, `${process.id} warns without a cause: ${message}`);
+    });
     for (const job of this.#jobs) void this.#schedule(process, job);
     if (this.#callsWork) void this.#callWork(process);
   };

@@ -13,6 +13,7 @@ import { storiesOfJobs } from './stories-of-jobs.ts';
 import { storiesOfKubernetes } from './stories-of-kubernetes.ts';
 import { storiesOfOrdinaryDays } from './stories-of-ordinary-days.ts';
 import { storiesOfPermits } from './stories-of-permits.ts';
+import { deployedResults, storiesOfResults } from './stories-of-results.ts';
 import { storiesOfRollouts } from './stories-of-rollouts.ts';
 import { storiesOfTakeover } from './stories-of-takeover.ts';
 import { storiesOfUse } from './stories-of-use.ts';
@@ -36,6 +37,7 @@ export const ofFixedVoters: Stories<Story> = gather<Story>([
   [3 / 4, storiesOfChange],
   [1 / 2, storiesOfPermits],
   [1 / 4, storiesOfJobs],
+  [1 / 4, storiesOfResults],
   [1 / 4, storiesOfRollouts],
   [8, { 'random calls': randomCalls }],
 ]);
@@ -43,6 +45,7 @@ export const ofFixedVoters: Stories<Story> = gather<Story>([
 export const ofDiscovery: Stories<DeployedStory> = gather<DeployedStory>([
   [1 / 4, storiesOfDiscovery],
   [1 / 4, storiesOfFounding],
+  [1 / 4, deployedResults],
   [1, storiesOfKubernetes],
   [1, storiesOfTakeover],
   [7, storiesOfOrdinaryDays],

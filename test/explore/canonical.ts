@@ -12,6 +12,8 @@ export function canonicalSnapshot(snapshot: NodeSnapshot): NodeSnapshot {
     ...link,
     sequenceSent: 0,
     sequenceReceived: 0,
+    // No scope checks the age of a record.
+    stampLeftAt: Infinity,
     outbox: link.outbox.map(canonicalMessage),
   }));
   const sessions = voter.sessions.sessions.toSorted(
@@ -25,6 +27,7 @@ export function canonicalSnapshot(snapshot: NodeSnapshot): NodeSnapshot {
     ...request,
     answers: request.answers.toSorted((a, b) => compare(a.voter, b.voter)),
   }));
+  const restoration = records.restoration && { ...records.restoration, ageMs: 0 };
   return {
     ...snapshot,
     links: links.sort((a, b) => compare(a.peer, b.peer)),
@@ -32,7 +35,7 @@ export function canonicalSnapshot(snapshot: NodeSnapshot): NodeSnapshot {
     recovery: recovery && { ...recovery, unsettled: recovery.unsettled?.toSorted() ?? null },
     voter: { ...voter, sessions: { ...voter.sessions, sessions } },
     coordinator: { ...coordinator, endings: coordinator.endings.toSorted(byKey), rounds },
-    records: { ...records, requests: { ...records.requests, open } },
+    records: { ...records, restoration, keepers: [], requests: { ...records.requests, open } },
   };
 }
 

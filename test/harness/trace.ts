@@ -11,6 +11,7 @@
  *         answers with the claim's number
  *     a release 1 · a heed 1 · a downgrade 1 · a holds 1 · state a
  *     a read 1 x · a write 1 x VALUE [keep=60000] [history]      the record x, for claim 1
+ *     a peek 1 x                    whether the voters have a later record
  *     records a                     what a has in its table
  *     a observe x · a unobserve x
  *     a look 1 [x]                  at what voters know, of one name or of all
@@ -227,6 +228,9 @@ class Player {
           claim: claimId(Number(rest[0])),
           name: rest[1] ?? '',
         });
+        return true;
+      case 'peek':
+        this.#mesh.step(member, { type: 'peek', peek: Number(rest[0]), name: rest[1] ?? '' });
         return true;
       case 'write':
         this.#write(member, rest);

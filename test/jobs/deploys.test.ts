@@ -130,3 +130,33 @@ test('if only a survivor knows it, and another peer founds the next mesh', async
   expect(votersOf(e)).toEqual([d.id]);
   expect(await job.fire([d], due)).toBe(0);
 });
+
+test('but a replaced result does not come back once its short successor has expired', async () => {
+  const { world, a, b, c, m: idle } = await meshOf(['a', 'b', 'c', 'm']);
+  await world.run(
+    idle.runOnce('x', () => 'revoked', { keep: 1e6 }),
+    100,
+  );
+  await world.run(a.runOnce('x', () => 'short'));
+  for (const voter of [a, b, c]) {
+    await world.run(voter.close());
+    const next = await openPeer(world, { ...voterOptions(voter.id, [...'abc']), members: true });
+    await world.run(next.ready(), lease + 100);
+  }
+  await world.advance(2 * lease);
+  expect(await world.run(idle.runOnce('x', () => 'new', { keep: 1e6 }))).toBe('new');
+});
+
+test('a quorum that restarts together warns, although no voter is missing', async () => {
+  const { a, b, c, job } = await threeWithJob();
+  await job.fire([a], due);
+  await job.world.advance(100);
+  await job.world.run(c.close());
+  await job.world.run(b.close());
+  for (const id of 'bc') {
+    const next = await openPeer(job.world, voterOptions(id, [...'abc']));
+    next.on('warning', (warning) => job.warnings.push(warning));
+  }
+  await job.world.advance(2_000);
+  expect(job.warningsOf('records')).toContainEqual(expect.stringContaining('restart of b, c'));
+});

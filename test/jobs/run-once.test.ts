@@ -192,6 +192,82 @@ test.each([
   await expect(call).rejects.toThrow(`Cannot run once: ${why}`);
 });
 
+test('each caller that waits gets its own copy', async () => {
+  const { world, peer } = await onePeer();
+  const take = async () => (await peer.runOnce('x', () => [1, 2, 3])).shift();
+  expect(await world.run(Promise.all([take(), take(), take()]))).toEqual([1, 1, 1]);
+});
+
+test('a failure wakes only the next waiter', async () => {
+  const { world, peer } = await onePeer();
+  const { signal } = new AbortController();
+  const listens = vi.spyOn(signal, 'addEventListener');
+  const fail = () => errorOf(peer.runOnce('x', () => Promise.reject(new Error('down'))));
+  const failures = Array.from({ length: 20 }, fail);
+  const checks = vi.spyOn(signal, 'throwIfAborted');
+  const last = peer.runOnce('x', () => 'up', { signal });
+  expect(await world.run(Promise.all(failures).then(() => last))).toBe('up');
+  expect(listens.mock.calls.length + checks.mock.calls.length).toBeLessThan(10);
+});
+
+test('a result grows older while its write waits for the voters', async () => {
+  const { world, a } = await meshOfThree();
+  const first = a.runOnce('x', () => world.network.silence('a', 'b', 'c'), { keep: 500 });
+  await world.advance(1_000);
+  const late = a.runOnce('x', () => 'new', { keep: 500 });
+  world.network.mend('a', 'b', 'c');
+  expect(await world.run(Promise.all([first, late]))).toEqual([undefined, 'new']);
+});
+
+test('a result grows older while other work blocks its reader', async () => {
+  const { world, a, m } = await meshOf(['a', 'b', 'c', 'm']);
+  await world.run(
+    Promise.all([a.runOnce('x', () => 'old', { keep: 500 }), m.runOnce('y', () => 1)]),
+  );
+  await world.advance(1_000);
+  void m.runOnce('z', () => world.stall(2_000));
+  void m.runOnce('y', () => world.stall(2_000));
+  expect(await world.run(m.runOnce('x', () => 'new', { keep: 500 }))).toBe('new');
+});
+
+/** The member m and the voter c keep the result `old`. */
+async function withKeptResult() {
+  const mesh = await meshOf(['a', 'b', 'c', 'm']);
+  const get = (peer: typeof mesh.a, text = 'new') => peer.runOnce('x', () => text, { keep: 1e6 });
+  for (const peer of [mesh.m, mesh.c]) await mesh.world.run(get(peer, 'old'));
+  await mesh.world.advance(100);
+  return { ...mesh, get };
+}
+
+test.each(['m', 'c'] as const)('%s misses a replacement, and still drops its copy', async (id) => {
+  const { world, a, get, [id]: peer } = await withKeptResult();
+  world.network.cut('c', 'a');
+  await world.run(a.runOnce('x', () => 'short'));
+  await world.advance(1_000);
+  expect(await world.run(get(peer))).toBe('new');
+});
+
+test('frequent calls never wait for silent voters, and a rare call waits 250 ms', async () => {
+  const { world, m, get } = await withKeptResult();
+  world.network.silence('m', 'a', 'b', 'c');
+  for (let count = 0; count < 10; count++) {
+    expect(await world.run(get(m))).toBe('old');
+    await world.advance(240);
+  }
+  await world.advance(1_000);
+  expect(await world.run(get(m), 250)).toBe('old');
+});
+
+test('a kept result waits neither for running work, nor for a quorum', async () => {
+  const { world, a, m, get } = await withKeptResult();
+  void a.runOnce('x', never).catch(() => {});
+  await world.advance(1_000);
+  expect(await world.run(get(m))).toBe('old');
+  world.network.cut('m', 'a', 'b');
+  await world.advance(1_000);
+  expect(await world.run(get(m))).toBe('old');
+});
+
 test('a trace does not show the result', async () => {
   const records: TraceRecord[] = [];
   const sink = { onTrouble() {}, take: (it: TraceRecord) => records.push(it), async close() {} };

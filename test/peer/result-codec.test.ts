@@ -16,3 +16,17 @@ test.each([
 ])('%s is refused', (_, result) => {
   expect(() => encodeResult(result)).toThrow('would arrive changed');
 });
+
+test.each([
+  ['a text', 'x'.repeat(300_000)],
+  ['a buffer', Buffer.alloc(300_000)],
+  ['rows in a map', new Map([[1, Array(3_000).fill({ name: 'x'.repeat(100) })]])],
+])('nothing is read behind %s far beyond the limit', (_, large) => {
+  const result = {
+    large,
+    get last(): never {
+      throw new Error('was read');
+    },
+  };
+  expect(() => encodeResult(result)).toThrow('it has over 262144 bytes');
+});

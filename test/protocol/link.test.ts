@@ -130,3 +130,19 @@ test('an idle link speaks six times a lease, and every 3 s with a long lease (ru
     100, 3_000, 3_000,
   ]);
 });
+
+test.each([
+  ['lay in the socket', { stamp: 200, echo: 100 }, 4_876],
+  ['comes from a slow clock', { stamp: 5_050, echo: 100 }, 0],
+  ['comes from a clock that was set forward', { stamp: 90_000, echo: 100 }, 0],
+  ['answers after its clocks have stood still', { stamp: 200, echo: 5_099 }, 0],
+])('the transit of a frame that %s is never too long (rule 14.8)', (_, { stamp, echo }, ms) => {
+  const [link, frame] = [newLink(), frameOf(newLink())];
+  link.receive({ ...frame, stamp: leaseTimeMs(100) }, nowOf(100), 0.01);
+  link.receive(
+    { ...frame, stamp: leaseTimeMs(stamp), echo: leaseTimeMs(echo) },
+    nowOf(5_100),
+    0.01,
+  );
+  expect(Math.max(0, link.transitMs(5_100))).toBe(ms);
+});

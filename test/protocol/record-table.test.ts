@@ -187,3 +187,11 @@ test('a restored table has the same records and history, and they expire at the 
   expect(other.table.snapshot(0)).toEqual(table.snapshot(2_000));
   expect([other.namesAt(3_999), other.namesAt(4_000)]).toEqual([['x', 'y'], ['x']]);
 });
+
+test('history has its own limit of bytes, and the oldest goes first (rule 14.9)', () => {
+  const { namesAt, table } = tableOf({ recordBytesMax: 250 });
+  for (const [keepMs, name] of [...'xyz'].entries()) {
+    table.merge(slotOf(name, { ...sized(100), keepMs, isHistory: true }));
+  }
+  expect(namesAt(2 * leaseMs)).toEqual(['y', 'z']);
+});

@@ -46,7 +46,7 @@ export type VoterState = 'voting' | 'recovering' | 'unreachable';
  *   own, or other instances see another list.
  * - `one-zone`: most voters run in one `zone`. If that zone fails, no lock is granted.
  * - `port-in-use`: a peer with `discover` cannot listen. It takes locks, but cannot vote.
- * - `records`: this voter restarted while another voter was missing, so the mesh may have
+ * - `records`: a voter restarted without a full copy of the records, so the mesh may have
  *   forgotten a run of a job, or a result of `runOnce`.
  * - `reentrant`: a call may wait for its own caller. The caller holds that name, or holds a lock
  *   that other calls wait for while it waits for a permit. The message names both places.

@@ -44,9 +44,9 @@ export interface RunOnceOptions {
   /** As for `acquire`: the locks that the caller keeps while it waits. */
   readonly holding?: readonly Omit<Lock, 'downgrade'>[] | undefined;
   /**
-   * For how long after the end of the work later callers get its result, in milliseconds. The mesh
-   * may keep it a little longer, and does not count a time in which all its machines were
-   * suspended. A caller with a smaller value takes only a younger result.
+   * For how long after the end of the work later callers get its result, in milliseconds. The time
+   * in which a machine is suspended may not count. A caller with a smaller value takes only a
+   * younger result, and its run replaces the result for all callers.
    *
    * @default 0, only the callers that wait for the work get its result
    */

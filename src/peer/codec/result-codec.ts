@@ -3,27 +3,48 @@
  * result may have dates, maps and sets. Only authenticated peers send results.
  */
 
-import { isDeepStrictEqual } from 'node:util';
+import { isDeepStrictEqual, types } from 'node:util';
 import { Packr } from 'msgpackr/pack';
 
 /** The most bytes of an encoded result. */
 export const resultBytesMax: number = 64 * 1_024;
+
+/** A result beyond this size is not packed, so its warning has no exact size. */
+const packedBytesMax = 4 * resultBytesMax;
 
 /** With records, msgpackr tells a `Map` from an object. */
 const options = { moreTypes: true, useRecords: true, copyBuffers: true };
 
 /** @throws an error that says why other peers would not get an equal value */
 export function encodeResult(result: unknown): string {
-  const bytes = new Packr(options).pack(result);
-  if (bytes.length > resultBytesMax) {
-    throw new Error(
-      `it has ${bytes.length} bytes, and the limit is ${resultBytesMax}. Return less`,
-    );
+  const bytes = roomAfter(result, packedBytesMax) < 0 ? null : new Packr(options).pack(result);
+  if (bytes === null || bytes.length > resultBytesMax) {
+    const size = bytes?.length ?? `over ${packedBytesMax}`;
+    throw new Error(`it has ${size} bytes, and the limit is ${resultBytesMax}. Return less`);
   }
   const text = bytes.toString('base64');
   const path = changedIn(result, decodeResult(text), 'result');
   if (path === null) return text;
   throw new Error(`${path} would arrive changed. Return plain data, without functions or classes`);
+}
+
+/** Subtracts the least bytes that a value needs, and stops below 0. Equal keys are packed once. */
+function roomAfter(value: unknown, room: number): number {
+  if (typeof value === 'string') return room - 1 - value.length;
+  if (typeof value !== 'object' || value === null) return room - 1;
+  if (ArrayBuffer.isView(value) || types.isAnyArrayBuffer(value)) return room - value.byteLength;
+  let left = room - 1;
+  for (const part of partsOf(value)) {
+    left = roomAfter(part, left);
+    if (left < 0) break;
+  }
+  return left;
+}
+
+function* partsOf(value: object): Iterable<unknown> {
+  if (types.isMap(value)) for (const entry of value) yield* entry;
+  else if (Array.isArray(value) || types.isSet(value)) yield* value;
+  else for (const key of Object.keys(value)) yield Reflect.get(value, key);
 }
 
 /** The path of the first value that `copy` does not have. It ignores the sign of 0. */

@@ -17,6 +17,8 @@ export type MeshOutput = Extract<
       | 'quorum'
       | 'configuration'
       | 'proposed'
+      | 'peeked'
+      | 'forgotten'
       | 'recorded'
       | 'records';
   }

@@ -360,6 +360,8 @@ export class Driver implements WatchedCore {
       case 'leader':
       case 'quorum':
       case 'proposed':
+      case 'peeked':
+      case 'forgotten':
       case 'recorded':
       case 'records':
         return this.#events.onMeshOutput(output);

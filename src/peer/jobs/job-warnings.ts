@@ -74,6 +74,13 @@ export function recordsWarning(missing: readonly string[]): PeerWarning {
   return { type: 'records', message };
 }
 
+export function forgottenWarning(voters: readonly string[]): PeerWarning {
+  const message =
+    `The mesh may have lost records of jobs in the restart of ${voters.join(', ')}. A recent ` +
+    'fire or runOnce may run again. Use three or more voters, and restart one at a time.';
+  return { type: 'records', message };
+}
+
 function describeFire(job: string, fire: JobFire): string {
   const of = `of job ${describeNames([job])}`;
   if (fire.kind === 'untimed') return `a fire ${of}`;

@@ -1,20 +1,22 @@
 /**
  * `peer.runOnce`: one caller in the mesh runs the work, and all callers get its result (rule 15.9).
  *
- *     a fresh result is here ──▶ result
+ *     a fresh result is here ──the voters have no later one──▶ result
  *     a call is under way here ──▶ its result; if its work fails, the next caller begins
  *     lock ─▶ read ──no fresh result──▶ work ─▶ write ─▶ unlock
  */
 
+import { compareVersions } from '../../protocol/model/record.ts';
 import { LockLostError, type NoQuorumError } from '../api/errors.ts';
 import type { Lock } from '../api/lock.ts';
 import { decodeResult, encodeResult } from '../codec/result-codec.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
 import { lockName, nameOf, optionsOf, refuse, signalOf } from '../options/call-checks.ts';
-import { listen } from '../runtime/listen.ts';
+import { SharedCalls } from '../runtime/shared-calls.ts';
 import { durationOf } from './job-options.ts';
 import { unsharedWarning } from './job-warnings.ts';
+import type { KeptResults } from './kept-results.ts';
 import { type CallStart, claimOn, type JobsHost } from './record-access.ts';
 import { recordName } from './record-names.ts';
 
@@ -32,16 +34,13 @@ interface Call {
 }
 
 interface Result {
-  readonly value: unknown;
-  /** By the monotonic clock; Infinity if the work has just run here. */
-  readonly writtenAt: number;
+  /** As the work has returned it, if it has run here. */
+  readonly value?: unknown;
+  /** Each other caller decodes its own copy; `null` if the value cannot be encoded. */
+  text: string | null;
+  /** By the monotonic clock. */
+  readonly endedAt: number;
   readonly keepMs: number;
-}
-
-/** The call of this peer that has the claim. Other callers wait for it. */
-interface Leader {
-  readonly call: Call;
-  readonly result: Promise<Result>;
 }
 
 const act = 'run once';
@@ -51,27 +50,32 @@ const attemptsMax = 5;
 
 export class RunOnce {
   readonly #host: JobsHost;
-  readonly #leaders = new Map<string, Leader>();
+  readonly #kept: KeptResults;
+  readonly #calls = new SharedCalls<Result>();
 
-  constructor(host: JobsHost) {
+  constructor(host: JobsHost, kept: KeptResults) {
     this.#host = host;
+    this.#kept = kept;
   }
 
   async run(name: unknown, work: (lock: Lock) => unknown, options: unknown): Promise<unknown> {
     const call = this.#callOf(name, work, options);
-    const { isSure, known } = call.start;
-    call.signal?.throwIfAborted();
-    const isOpen = this.#host.life.state === 'open';
-    if (isOpen && isSure && known && isFresh(call, known, known.ageMs))
-      return decodeResult(known.value);
+    const { life, records } = this.#host;
+    const { recordName, request, signal, start } = call;
+    signal?.throwIfAborted();
+    let kept = life.state === 'open' ? keptFor(call, start) : null;
+    const wait = kept === null ? null : this.#kept.check(recordName, start);
+    if (wait !== null) kept = await wait.then(() => keptFor(call, records.start(recordName)));
+    signal?.throwIfAborted();
+    if (kept !== null) return decodeResult(kept);
+    const lead = (): Promise<Result> => this.#lead(call);
+    const accepts = (it: Result): boolean => isFresh(call, it, start.at - it.endedAt);
+    const sharesError = (): boolean => call.lock === null && !signal?.aborted;
     // A caller with locks needs its own claim, or no probe would find its deadlock (section 9).
-    if (!isOpen || call.request.holding?.length) return (await this.#lead(call)).value;
-    for (;;) {
-      const leader = this.#leaders.get(call.name);
-      if (leader === undefined) return (await this.#leadOthers(call)).value;
-      const result = await follow(leader, call.signal);
-      if (result && isFresh(call, result, call.start.at - result.writtenAt)) return result.value;
-    }
+    const isAlone = life.state !== 'open' || request.holding?.length;
+    const caller = { signal, lead, accepts, sharesError };
+    const { text, value } = await (isAlone ? lead() : this.#calls.join(call.name, caller));
+    return call.lock !== null || text === null ? value : decodeResult(text);
   }
 
   #callOf(given: unknown, work: (lock: Lock) => unknown, options: unknown): Call {
@@ -84,12 +88,6 @@ export class RunOnce {
     const request = this.#host.manager.scope.withHolding(claim, holding);
     const start = this.#host.records.start(ofRecord);
     return { name, recordName: ofRecord, work, ...checked, request, start, lock: null };
-  }
-
-  #leadOthers(call: Call): Promise<Result> {
-    const result = this.#lead(call).finally(() => this.#leaders.delete(call.name));
-    this.#leaders.set(call.name, { call, result });
-    return result;
   }
 
   async #lead(call: Call): Promise<Result> {
@@ -108,32 +106,36 @@ export class RunOnce {
   }
 
   async #readOrRun(call: Call, lock: HeldLock): Promise<Result> {
-    const { manager, records } = this.#host;
+    const { manager, records, runtime, warner } = this.#host;
     const { outcome, record } = await records.read(lock, call.recordName);
     if (outcome === 'old-voters') throw this.#oldVotersError(lock);
-    const ageMs = record === null ? 0 : records.ageAt(call.start, record);
+    this.#kept.noteRead(call.recordName, call.start);
+    // The work of another name may have blocked the event loop since the answer.
+    const { known } = records.start(call.recordName);
+    const latest = compareVersions(known, record) === 0 ? known : record;
+    const ageMs = latest === null ? 0 : records.ageAt(call.start, latest);
     if (record && isFresh(call, record, ageMs)) {
-      const { keepMs, value } = record;
-      return { value: decodeResult(value), writtenAt: call.start.at - ageMs, keepMs };
+      return { text: record.value, endedAt: call.start.at - ageMs, keepMs: record.keepMs };
     }
     call.signal?.throwIfAborted();
     call.lock = lock;
     const value = await manager.scope.run(lock, call.work);
-    await this.#share(call, lock, value);
-    return { value, writtenAt: Infinity, keepMs: call.keepMs };
-  }
-
-  /** The work has run, so its caller gets the result whatever happens here. */
-  async #share(call: Call, lock: HeldLock, result: unknown): Promise<void> {
-    const { records, warner } = this.#host;
+    // A waiter may have called at this same reading of the clock.
+    const endedAt = runtime.monotonic() + 0.001;
+    const result: Result = { value, text: null, endedAt, keepMs: call.keepMs };
+    // The replaced result would come back from a peer's copy, if it outlived this one.
+    const isHistory = !!record && (record.isHistory || record.keepMs - record.ageMs > call.keepMs);
+    // The work has run, so its caller gets the result whatever happens here.
     try {
+      result.text = encodeResult(value);
       if (lock.isReleased) throw new Error('the work has released its lock');
-      const content = { value: encodeResult(result), keepMs: call.keepMs, isHistory: false };
+      const content = { value: result.text, keepMs: call.keepMs, isHistory };
       const { outcome } = await records.write(lock, call.recordName, content);
       if (outcome === 'old-voters') throw this.#oldVotersError(lock);
     } catch (error) {
       warner.warnSeldom(unsharedWarning(call.name, error), call.name);
     }
+    return result;
   }
 
   #oldVotersError(lock: HeldLock): NoQuorumError {
@@ -146,13 +148,9 @@ function isFresh({ keepMs }: Call, result: Pick<Result, 'keepMs'>, ageMs: number
   return ageMs < Math.min(keepMs, result.keepMs);
 }
 
-/** @returns `null` if the leader's work has failed, or the leader has given up */
-function follow({ call, result }: Leader, signal: AbortSignal | undefined): Promise<Result | null> {
-  return new Promise((resolve, reject) => {
-    signal?.throwIfAborted();
-    const stopListening = listen(signal, reject);
-    const onError = (error: unknown): void =>
-      call.lock !== null || call.signal?.aborted ? resolve(null) : reject(error);
-    void result.then(resolve, onError).then(stopListening);
-  });
+/** This peer's own copy, if a quorum has had it, and it was fresh at the time of the call. */
+function keptFor(call: Call, { at, isSure, known }: CallStart): string | null {
+  return isSure && known && isFresh(call, known, known.ageMs - (at - call.start.at))
+    ? known.value
+    : null;
 }

@@ -100,7 +100,18 @@ export interface InheritRecords {
   readonly slots: readonly RecordSlot[];
 }
 
-export type RecordCall = ReadRecord | WriteRecord | InheritRecords;
+/**
+ * Asks the voters whether they have a later record than this peer, without a lock (rule 14.12).
+ * The node answers with `peeked`, unless too many voters stay silent.
+ */
+export interface PeekRecord {
+  readonly type: 'peek';
+  /** Chosen by the caller. */
+  readonly peek: number;
+  readonly name: string;
+}
+
+export type RecordCall = ReadRecord | PeekRecord | WriteRecord | InheritRecords;
 
 /** The first input of a founder: the locks that the last node of its process held (rule 13.17). */
 export interface Carry {

@@ -60,6 +60,18 @@ export interface RecordsChanged {
   readonly missing: readonly PeerId[];
 }
 
+/** A quorum has answered a `peek`, or no quorum is linked (rule 14.12). */
+export interface Peeked {
+  readonly type: 'peeked';
+  readonly peek: number;
+}
+
+/** These voters have restarted, and the mesh may have lost records with them (rule 14.13). */
+export interface RecordsForgotten {
+  readonly type: 'forgotten';
+  readonly voters: readonly PeerId[];
+}
+
 /** The result of a query (rule 10.5). */
 export interface Looked {
   readonly type: 'looked';
@@ -192,6 +204,8 @@ export type Output =
   | Lost
   | Wanted
   | Recorded
+  | Peeked
+  | RecordsForgotten
   | RecordsChanged
   | Looked
   | LeaderChanged

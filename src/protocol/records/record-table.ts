@@ -64,6 +64,7 @@ export class RecordTable {
   readonly #deadlines = new Deadlines<Slot>(() => true);
   /** Of the live slots. */
   #bytes = 0;
+  #historyBytes = 0;
 
   constructor(context: TableContext, isLocked: (name: string) => boolean) {
     this.#context = context;
@@ -141,10 +142,27 @@ export class RecordTable {
 
   /** Keeps a record that a quorum has, if there is room (rule 14.7). */
   learn(name: string, record: StoredRecord): void {
-    if (!this.hasRoom(name, record)) return;
+    if (!this.hasRoom(name, record)) return this.compare(name, record);
     this.merge({ name, promised: noStamp, record });
     const slot = this.#revive(name);
     slot.isSure ||= compareVersions(slot.record, record) === 0;
+  }
+
+  /** Takes no record, but stops relying on an older one, and corrects a date (rule 14.12). */
+  compare(name: string, record: StoredRecord): void {
+    const slot = this.#find(name);
+    if (slot === undefined) return;
+    if (compareVersions(record, slot.record) > 0) slot.isSure = false;
+    else slot.record = newer(slot.record, dated(record, this.#context.at.now));
+  }
+
+  /** Whether a record that was written before `time` must still be kept. */
+  hasRecordBefore(time: number): boolean {
+    const { now } = this.#context.at;
+    for (const { record } of this.#live.values()) {
+      if (record && record.writtenAt < time && record.writtenAt + record.keepMs > now) return true;
+    }
+    return false;
   }
 
   /** Rules 14.8 and 14.9. */
@@ -157,17 +175,30 @@ export class RecordTable {
       if (slot.expiresAt > at.now) this.#deadlines.add(slot.expiresAt, slot);
       else this.#retire(slot);
     }
-    this.#history.keepNewest(Math.floor(historyShare * this.#limits.recordsMax));
+    const { recordBytesMax, recordsMax } = this.#limits;
     for (let slot = this.#history.firstValue(); slot; slot = this.#history.firstValue()) {
-      if (this.#isHistory(slot)) return;
-      this.#history.delete(slot.name);
+      const fits =
+        this.#history.size <= historyShare * recordsMax && this.#historyBytes <= recordBytesMax;
+      if (fits && this.#isHistory(slot)) return;
+      this.#takeHistory(slot.name);
     }
   }
 
   #retire(slot: Slot): void {
     this.#live.delete(slot.name);
     this.#bytes -= sizeOf(slot.name, slot.record);
-    if (this.#isHistory(slot)) this.#history.set(slot.name, slot);
+    if (this.#isHistory(slot)) this.#addHistory(slot);
+  }
+
+  #addHistory(slot: Slot): void {
+    this.#history.set(slot.name, slot);
+    this.#historyBytes += sizeOf(slot.name, slot.record);
+  }
+
+  #takeHistory(name: string): Slot | undefined {
+    const slot = this.#history.delete(name);
+    if (slot !== undefined) this.#historyBytes -= sizeOf(name, slot.record);
+    return slot;
   }
 
   #isHistory({ record }: Slot): boolean {
@@ -183,7 +214,7 @@ export class RecordTable {
     const live = this.#live.get(name);
     if (live !== undefined) return live;
     const { at, options } = this.#context;
-    const slot = this.#history.delete(name) ?? emptySlot(name);
+    const slot = this.#takeHistory(name) ?? emptySlot(name);
     slot.expiresAt = at.now + options.leaseMs;
     return this.#add(slot);
   }
@@ -214,7 +245,7 @@ export class RecordTable {
     for (const { expiresInMs, record, ...saved } of slots) {
       const expiresAt = now + (expiresInMs ?? 0);
       const slot = { ...saved, record: record && dated(record, now), expiresAt };
-      if (expiresInMs === null) this.#history.set(slot.name, slot);
+      if (expiresInMs === null) this.#addHistory(slot);
       else this.#add(slot);
     }
   }

@@ -11,11 +11,12 @@ import type { Link } from '../links/link.ts';
 import type { NodeParts, VoterRoles } from '../links/voter-roles.ts';
 import { unreachable } from '../model/assert.ts';
 import { noStamp } from '../model/clock.ts';
-import type { ClaimId, PeerId } from '../model/ids.ts';
+import type { ClaimId, Incarnation, PeerId } from '../model/ids.ts';
 import type { RecordCall } from '../model/input.ts';
 import type { Read, RecordAnswer, RecordMessage, Write } from '../model/message.ts';
 import type { RecordSlot } from '../model/record.ts';
 import { OldPeers, type OldPeersSnapshot } from './old-peers.ts';
+import { type OpenPeek, Peeks } from './peeks.ts';
 import { canDateRecords, type RecordParts, reachablePeers } from './record-parts.ts';
 import { RecordTable, type SlotSnapshot } from './record-table.ts';
 import { Requests, type RequestsSnapshot } from './requests.ts';
@@ -27,6 +28,8 @@ export interface RecordsSnapshot {
   readonly slots: readonly SlotSnapshot[];
   readonly oldPeers: OldPeersSnapshot;
   readonly requests: RequestsSnapshot;
+  readonly peeks: readonly OpenPeek[];
+  readonly keepers: readonly (readonly [PeerId, Incarnation])[];
   readonly transfers: TransfersSnapshot;
   readonly restoration: RestorationSnapshot | null;
 }
@@ -40,7 +43,10 @@ export class Records {
   readonly table: RecordTable;
   readonly #parts: RecordParts;
   readonly #requests: Requests;
+  readonly #peeks: Peeks;
   readonly #transfers: Transfers;
+  /** The unlinked voters that decide alone, each with the incarnation that had the records. */
+  #keepers = new Map<PeerId, Incarnation>();
   /** `null` once this peer is complete: it has all records that it must have. */
   #restoration: Restoration | null;
 
@@ -48,6 +54,7 @@ export class Records {
     this.table = new RecordTable(node.context, (name) => node.voter.table.queues.has(name));
     this.#parts = { ...node, table: this.table, oldPeers: new OldPeers(node.context) };
     this.#requests = new Requests(this.#parts);
+    this.#peeks = new Peeks(this.#parts);
     this.#transfers = new Transfers(this.#parts);
     this.#restoration = node.roles.isVoter ? new Restoration(this.#parts) : null;
   }
@@ -76,6 +83,7 @@ export class Records {
 
   onCall(call: RecordCall): void {
     this.#use(true);
+    if (call.type === 'peek') return this.#peeks.begin(call, ++this.#requests.lastNumber);
     if (call.type !== 'inherit') return this.#requests.begin(call);
     // A clock that was set back (rule 7.6) must not meet the tokens of the old clock again.
     const { last } = this.#parts.context.clock;
@@ -94,6 +102,7 @@ export class Records {
       case 'write':
         return this.#serve(peer, message);
       case 'record':
+        this.#peeks.onAnswer(peer, message);
         return this.#requests.onAnswer(peer, message);
       case 'offer':
         return this.#requests.askAgain(peer);
@@ -104,6 +113,7 @@ export class Records {
         if (message.ends !== null) this.#restoration?.onCopy(peer, message.ends);
         return context.post(peer, { type: 'copied' });
       case 'copied':
+        this.#keepers.delete(peer);
         return this.#transfers.onCopied(peer);
       default:
         return unreachable(message);
@@ -117,13 +127,25 @@ export class Records {
     this.#parts.links.postState(link, { type: 'offer', isFirst: false });
   }
 
-  afterHello({ peer }: Link): void {
-    if (this.isInUse) this.#requests.askAgain(peer);
+  afterHello({ incarnation, peer, recovering }: Link): void {
+    if (!this.isInUse) return;
+    this.#requests.askAgain(peer);
+    const hasRestarted = (this.#keepers.get(peer) ?? incarnation) !== incarnation;
+    if (hasRestarted && recovering) return;
+    this.#keepers.delete(peer);
+    // The voter cannot know that it has done without this peer's copy (rule 14.13).
+    if (hasRestarted && this.table.hasRecordBefore(Infinity)) {
+      this.#parts.context.emit({ type: 'forgotten', voters: [peer] });
+    }
   }
 
-  onUnlinked(peer: PeerId): void {
+  onUnlinked({ incarnation, peer }: Link): void {
+    const { voters } = this.#parts.context;
     this.#parts.oldPeers.onUnlinked(peer);
     if (!this.isInUse) return;
+    if (voters.decidesAlone && voters.has(peer) && !this.#keepers.has(peer)) {
+      this.#keepers.set(peer, incarnation);
+    }
     this.#requests.onUnlinked(peer);
     this.#transfers.onUnlinked(peer);
     this.#restoration?.onUnlinked(peer);
@@ -138,6 +160,8 @@ export class Records {
       if (this.isInUse) context.emit({ type: 'records', state: 'copying', missing: [] });
     }
     if (!this.isInUse) return;
+    for (const peer of this.#keepers.keys())
+      if (!context.voters.has(peer)) this.#keepers.delete(peer);
     this.#transfers.onState();
     this.#requests.onState();
     this.review();
@@ -147,6 +171,7 @@ export class Records {
   review(): void {
     const { options, voters } = this.#parts.context;
     this.table.expire();
+    this.#peeks.expire();
     this.#requests.reviewStalled();
     const missing = this.#restoration?.review() ?? null;
     if (missing !== null) this.#complete(missing);
@@ -157,6 +182,8 @@ export class Records {
 
   #complete(missing: readonly PeerId[], isFirst: boolean = false): void {
     const { emit, options } = this.#parts.context;
+    const voters = this.#restoration?.failedQuorum() ?? [];
+    if (voters.length > 0 && missing.length === 0) emit({ type: 'forgotten', voters });
     this.#restoration = null;
     emit({ type: 'records', state: 'complete', missing });
     this.#offer(isFirst);
@@ -231,6 +258,8 @@ export class Records {
       slots: this.table.snapshot(now),
       oldPeers: this.#parts.oldPeers.snapshot(now),
       requests: this.#requests.snapshot(now),
+      peeks: this.#peeks.snapshot(now),
+      keepers: [...this.#keepers].sort(),
       transfers: this.#transfers.snapshot(),
       restoration: this.#restoration?.snapshot(now) ?? null,
     };
@@ -241,6 +270,8 @@ export class Records {
     this.table.restore(snapshot.slots);
     this.#parts.oldPeers.restore(snapshot.oldPeers);
     this.#requests.restore(snapshot.requests);
+    this.#peeks.restore(snapshot.peeks);
+    this.#keepers = new Map(snapshot.keepers);
     this.#transfers.restore(snapshot.transfers);
     this.#restoration = snapshot.restoration && new Restoration(this.#parts);
     if (snapshot.restoration !== null) this.#restoration?.restore(snapshot.restoration);

@@ -17,6 +17,7 @@ export interface RestorationSnapshot {
   readonly copies: readonly (readonly [PeerId, CopyState])[];
   readonly isSecondRound: boolean;
   readonly waitsForMs: number;
+  readonly ageMs: number;
 }
 
 export class Restoration {
@@ -27,9 +28,11 @@ export class Restoration {
   #isSecondRound = false;
   /** Until when this voter waits for an unlinked peer. Recovery has waited for it already. */
   #waitsUntil = -Infinity;
+  #startedAt: number;
 
   constructor(parts: RecordParts) {
     this.#parts = parts;
+    this.#startedAt = parts.context.at.now;
     this.#survivors = parts.context.options.discovery?.survivors ?? [];
     if (this.#survivors.length > 0) this.wait();
   }
@@ -70,6 +73,20 @@ export class Restoration {
     return null;
   }
 
+  /** The voters that have restarted together, if a write may have reached only them (14.13). */
+  failedQuorum(): PeerId[] {
+    const { context, table } = this.#parts;
+    const { inForce } = context.voters;
+    const hasFailed = (voter: PeerId): boolean =>
+      voter === context.options.id || this.#copies.get(voter) === 'partial';
+    const failed = inForce.voters.filter(hasFailed);
+    if (failed.length < 2 || inForce.meetsEachQuorum((voter) => !hasFailed(voter))) return [];
+    // In a cold start, the first voters are complete at once, and all records are new.
+    const isRestart =
+      failed.length === inForce.voters.length || table.hasRecordBefore(this.#startedAt);
+    return isRestart ? failed : [];
+  }
+
   /** Whether each quorum has a voter whose complete copy has arrived. */
   #isCovered(groups: Groups | null): boolean {
     return groups?.meetsEachQuorum((voter) => this.#copies.get(voter) === 'complete') ?? true;
@@ -97,10 +114,16 @@ export class Restoration {
 
   snapshot(now: number): RestorationSnapshot {
     const waitsForMs = Math.max(0, this.#waitsUntil - now);
-    return { copies: [...this.#copies].sort(), isSecondRound: this.#isSecondRound, waitsForMs };
+    return {
+      copies: [...this.#copies].sort(),
+      isSecondRound: this.#isSecondRound,
+      waitsForMs,
+      ageMs: now - this.#startedAt,
+    };
   }
 
-  restore({ copies, isSecondRound, waitsForMs }: RestorationSnapshot): void {
+  restore({ ageMs, copies, isSecondRound, waitsForMs }: RestorationSnapshot): void {
+    this.#startedAt = this.#parts.context.at.now - ageMs;
     this.#copies = new Map(copies);
     this.#isSecondRound = isSecondRound;
     this.#waitsUntil = waitsForMs > 0 ? this.#parts.context.at.now + waitsForMs : -Infinity;

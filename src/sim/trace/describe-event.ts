@@ -45,6 +45,7 @@ const kinds: Readonly<Record<Input['type'], EventKind>> = Object.freeze({
   propose: 'call',
   read: 'call',
   write: 'call',
+  peek: 'call',
   inherit: 'other',
   carry: 'life',
   'peer-ended': 'life',
@@ -151,6 +152,8 @@ function actOf({ input, outputs }: PeerEvent & { readonly type: 'step' }): strin
     case 'read':
     case 'write':
       return `${input.type}s the record ${input.name} (claim ${input.claim})`;
+    case 'peek':
+      return `asks whether the record ${input.name} has changed`;
     case 'inherit':
       return `takes ${input.slots.length} records from its last core`;
     case 'carry':

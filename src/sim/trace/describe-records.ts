@@ -4,7 +4,12 @@ import { unreachable } from '../../protocol/model/assert.ts';
 import type { Stamp } from '../../protocol/model/ids.ts';
 import type { RecordCall } from '../../protocol/model/input.ts';
 import type { RecordAnswer, RecordMessage } from '../../protocol/model/message.ts';
-import type { Recorded, RecordsChanged } from '../../protocol/model/output.ts';
+import type {
+  Peeked,
+  Recorded,
+  RecordsChanged,
+  RecordsForgotten,
+} from '../../protocol/model/output.ts';
 import type { RecordSlot, StoredRecord } from '../../protocol/model/record.ts';
 
 type Show = (stamp: Stamp) => string;
@@ -14,6 +19,7 @@ const slotsMax = 4;
 
 export function describeRecordCall(call: RecordCall, show: Show): string {
   if (call.type === 'inherit') return `inherit ${describeSlots(call.slots, show)}`;
+  if (call.type === 'peek') return `peek ${call.peek} ${call.name}`;
   const keep = call.type === 'write' ? ` keep=${call.keepMs}` : '';
   return `${call.type} claim=${call.claim} ${call.name}${keep}`;
 }
@@ -38,7 +44,12 @@ export function describeRecordMessage(message: RecordMessage, show: Show): strin
   }
 }
 
-export function describeRecordOutput(output: Recorded | RecordsChanged, show: Show): string {
+export function describeRecordOutput(
+  output: Recorded | RecordsChanged | Peeked | RecordsForgotten,
+  show: Show,
+): string {
+  if (output.type === 'peeked') return `peeked ${output.peek}`;
+  if (output.type === 'forgotten') return `records forgotten by [${output.voters.join(' ')}]`;
   if (output.type === 'recorded') {
     return `recorded claim=${output.claim} ${describeResult(output, show)}`;
   }
