@@ -1,5 +1,6 @@
 /** Takes the lock of a record, and reads and writes the record through the core (rule 14.2). */
 
+import { Table } from '../../protocol/collections/table.ts';
 import type { ClaimId } from '../../protocol/model/ids.ts';
 import type { ReadRecord, WriteRecord } from '../../protocol/model/input.ts';
 import type { Recorded } from '../../protocol/model/output.ts';
@@ -43,7 +44,10 @@ export interface CallStart {
 
 interface OpenCall {
   readonly call: ReadRecord | WriteRecord;
-  resolve(result: Recorded): void;
+  readonly lock: HeldLock;
+  /** By the monotonic clock. */
+  readonly askedAt: number;
+  end(result: Recorded | Error): void;
 }
 
 /** A voter may need a lease to recover, and another lease to copy its records (rule 14.5). */
@@ -68,10 +72,13 @@ export function claimOn(name: string, shownAs: string): ClaimRequest {
 
 export class RecordAccess {
   readonly #host: RecordHost;
-  readonly #waiting = new Map<ClaimId, OpenCall>();
+  /** The oldest call is the first, so one timer serves all. */
+  readonly #waiting = new Table<ClaimId, OpenCall>();
+  readonly #alarm: Alarm;
 
   constructor(host: RecordHost) {
     this.#host = host;
+    this.#alarm = new Alarm(host.runtime, () => this.#expire());
   }
 
   start(name: string): CallStart {
@@ -121,14 +128,14 @@ export class RecordAccess {
   }
 
   onRecorded(result: Recorded): void {
-    this.#waiting.get(result.claim)?.resolve(result);
-    this.#waiting.delete(result.claim);
+    this.#waiting.get(result.claim)?.end(result);
   }
 
   /** A new core holds the carried locks, but knows none of their calls (rule 13.17). */
   askAgain(): void {
     const { driver } = this.#host.core;
-    for (const { call } of this.#waiting.values()) if (driver.holds(call.claim)) driver.tell(call);
+    for (const { call } of [...this.#waiting.values()])
+      if (driver.holds(call.claim)) driver.tell(call);
   }
 
   noQuorumError(lock: HeldLock, why: string): NoQuorumError {
@@ -137,27 +144,34 @@ export class RecordAccess {
     return new NoQuorumError(`Cannot run ${describeNames(lock.names)}: ${why}`, details);
   }
 
-  async #ask(lock: HeldLock, call: ReadRecord | WriteRecord): Promise<Recorded> {
-    const { core, mesh, runtime } = this.#host;
-    const waitMs = leasesMax * mesh.options.leaseMs;
-    const why = `too few voters answered for ${waitMs} ms. Check status(), and the network`;
-    let giveUp = (_error: unknown): void => {};
-    const answer = new Promise<Recorded>((resolve, reject) => {
-      this.#waiting.set(call.claim, { call, resolve });
-      giveUp = reject;
+  #ask(lock: HeldLock, call: ReadRecord | WriteRecord): Promise<Recorded> {
+    const { core, runtime } = this.#host;
+    return new Promise((resolve, reject) => {
+      lock.throwIfLost();
+      const end = (result: Recorded | Error): void => {
+        this.#waiting.delete(call.claim);
+        if (this.#waiting.size === 0) this.#alarm.cancel();
+        stopListening();
+        const outcome = result instanceof Error ? result : checked(result, lock);
+        if (outcome instanceof Error) reject(outcome);
+        else resolve(outcome);
+      };
+      const stopListening = lock.whenEnded(end);
+      this.#waiting.set(call.claim, { call, lock, askedAt: runtime.monotonic(), end });
+      if (this.#waiting.size === 1) this.#expire();
+      core.driver.tell(call);
     });
-    const alarm = new Alarm(runtime, () => giveUp(this.noQuorumError(lock, why)));
-    const stopListening = lock.whenEnded(giveUp);
-    try {
-      alarm.set(runtime.monotonic() + waitMs);
-      if (lock.held) core.driver.tell(call);
-      else lock.throwIfLost();
-      return checked(await answer, lock);
-    } finally {
-      answer.catch(() => {});
-      this.#waiting.delete(call.claim);
-      stopListening();
-      alarm.cancel();
+  }
+
+  /** Ends the calls that have waited too long, and sets the timer for the next one. */
+  #expire(): void {
+    const { mesh, runtime } = this.#host;
+    const waitMs = leasesMax * mesh.options.leaseMs;
+    for (let open = this.#waiting.firstValue(); open; open = this.#waiting.firstValue()) {
+      if (runtime.monotonic() < open.askedAt + waitMs)
+        return this.#alarm.set(open.askedAt + waitMs);
+      const why = `too few voters answered for ${waitMs} ms. Check status(), and the network`;
+      open.end(this.noQuorumError(open.lock, why));
     }
   }
 }
@@ -167,12 +181,12 @@ function writeOf({ claim }: HeldLock, name: string, content: RecordContent): Wri
   return { type: 'write', claim, name, value, keepMs, isHistory };
 }
 
-function checked(result: Recorded, lock: HeldLock): Recorded {
+function checked(result: Recorded, lock: HeldLock): Recorded | Error {
   // Only a later holder, or a peer from another mesh, brings a greater token.
-  if (result.outcome === 'stale') throw lostError(lock, 'lease');
+  if (result.outcome === 'stale') return lostError(lock, 'lease');
   if (result.outcome !== 'full') return result;
   const message =
     `Cannot run ${describeNames(lock.names)}: the voters have no room for its record. Use fewer ` +
     'names, keep them for less time, or raise limits.recordsMax and limits.recordBytesMax';
-  throw new OverloadedError(message, { names: lock.names, by: 'voters' });
+  return new OverloadedError(message, { names: lock.names, by: 'voters' });
 }

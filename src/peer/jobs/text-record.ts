@@ -9,7 +9,10 @@ import type { RecordContent, StoredRecord } from '../../protocol/model/record.ts
 export type TextRun = readonly [nameLength: number | null, token: number, keepMs: number];
 
 /** @param ms how long after the record's write `keepMs` begins */
-export function textRunsOf(stored: StoredRecord | null, ms: number = stored?.ageMs ?? 0): TextRun[] {
+export function textRunsOf(
+  stored: StoredRecord | null,
+  ms: number = stored?.ageMs ?? 0,
+): TextRun[] {
   if (!stored?.value) return [];
   const value: number | TextRun[] = JSON.parse(stored.value);
   // The third release writes only the token, and skips the text if the record has any value.

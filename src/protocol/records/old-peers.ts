@@ -17,7 +17,7 @@ export class OldPeers {
 
   /** Whether an old peer runs, or may still hold a lock. */
   get isAny(): boolean {
-    this.#forgetEnded();
+    if (this.#until.size > 0) this.#forgetEnded();
     return this.#until.size > 0;
   }
 

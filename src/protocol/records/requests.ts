@@ -71,7 +71,7 @@ export class Requests {
     // Shared readers must not refuse each other, so they ask for no promise (rule 14.3).
     const isShared = call.type === 'read' && !held.resources.some(isExclusive);
     const token = isShared ? noStamp : grantedToken(held.round);
-    const own = table.get(name)?.record;
+    const own = call.type === 'read' && table.get(name)?.record;
     const record = own ? dated(own, context.at.now) : null;
     const request: Request = {
       claim,
@@ -97,7 +97,7 @@ export class Requests {
   }
 
   reviewStalled(): void {
-    for (const request of this.#stalled) this.#review(request);
+    if (this.#stalled.size > 0) for (const request of this.#stalled) this.#review(request);
   }
 
   onAnswer(voter: PeerId, answer: RecordAnswer): void {
@@ -171,20 +171,19 @@ export class Requests {
 
   #review(request: Request): void {
     const { answers, name, phase, record, token } = request;
-    const { groups } = this.#parts.context.voters.groupsOf([{ name, mode: 'exclusive' }]);
-    const isQuorum = (some: readonly CountedAnswer[]): boolean =>
-      groups.every((group) =>
-        this.#hasQuorum(group, (it) => some.some(({ voter }) => voter === it)),
-      );
+    const { context, oldPeers } = this.#parts;
+    const { groups } = context.voters.groupsOf([{ name, mode: 'exclusive' }]);
     const counted = answers.filter(({ isFull, voter }) => !isFull && this.#counts(voter));
-    if (!isQuorum(counted)) {
+    if (!this.#isQuorum(groups, counted)) {
+      if (counted.length === answers.length && !oldPeers.isAny) return;
       if (answers.some(({ voter }) => !this.#counts(voter))) this.#stalled.add(request);
       const failure = groups.map((group) => this.#failureIn(group, request)).find(Boolean);
       if (failure) this.#finish(request, failure);
       return;
     }
+    if (phase === 'write' || record === null) return this.#finish(request, 'ok');
     const latest = counted.filter(({ version }) => compareVersions(version, record) === 0);
-    if (phase === 'write' || record === null || isQuorum(latest)) this.#finish(request, 'ok');
+    if (this.#isQuorum(groups, latest)) this.#finish(request, 'ok');
     else if (record.token > token) this.#finish(request, 'stale');
     // Every later holder must read this record, or a later one (rule 14.2).
     else this.#write(request, record);
@@ -193,7 +192,6 @@ export class Requests {
   /** Why the linked voters of a group cannot be a quorum, if waiting does not mend that. */
   #failureIn(group: Group, { answers }: Request): 'full' | 'old-voters' | null {
     const { context, oldPeers } = this.#parts;
-    if (!oldPeers.isAny && !answers.some(({ isFull }) => isFull)) return null;
     const voters = group.indexes.map((index) => context.voters.voterAt(index));
     const hasOld = voters.some((voter) => oldPeers.has(voter));
     const isFull = (peer: PeerId): boolean => answers.some((it) => it.voter === peer && it.isFull);
@@ -203,6 +201,11 @@ export class Requests {
     if (this.#hasQuorum(group, (voter) => mayAnswer(voter) && !isFull(voter))) return null;
     if (voters.some(isFull)) return 'full';
     return hasOld ? 'old-voters' : null;
+  }
+
+  #isQuorum(groups: readonly Group[], answers: readonly CountedAnswer[]): boolean {
+    const hasAnswer = (peer: PeerId): boolean => answers.some(({ voter }) => voter === peer);
+    return groups.every((it) => answers.length >= it.quorum && this.#hasQuorum(it, hasAnswer));
   }
 
   #hasQuorum({ indexes, quorum }: Group, test: (voter: PeerId) => boolean): boolean {
