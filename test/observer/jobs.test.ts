@@ -114,7 +114,7 @@ test('the start time of a run uses the clock of the asked peer', async () => {
 
 test('with replicas, each job counts once, and a missing voter is named', async () => {
   const { world, observer, b, e } = await observedMesh(['a', 'b', 'c', 'd', 'e'], { replicas: 3 });
-  await world.run(Promise.all(Array.from({ length: 30 }, (_, at) => fire(b, `Job:${at}`))));
+  await world.run(Promise.all(Array.from({ length: 30 }, (_, at) => fire(b, `Job:${at}`))), 100);
   await world.run(e.close());
   expect(await world.run(observer.jobs({ limit: 2 }))).toMatchObject({
     jobs: [{ name: 'Job:0' }, { name: 'Job:1' }],
