@@ -272,3 +272,9 @@ test.each([
     expect(await peer.acquire('other', { steal: true })).toMatchObject({ held: true });
   },
 );
+
+test('a signal that the command sends to its own group does not end the guard', async () => {
+  const { env } = await startService();
+  const job = startJob('trap "" ALRM; kill -ALRM 0; sleep 0.3; exit 5', env);
+  expect((await job.ended).code).toBe(5);
+});

@@ -22,8 +22,8 @@ let isCutShort = false;
 let timers: readonly NodeJS.Timeout[] = [];
 
 // A signal for the group of the command also reaches the guard, which must stay.
-for (const signal of ['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGTERM', 'SIGUSR1', 'SIGUSR2']) {
-  process.on(signal, () => {});
+for (const name of 'ABRT ALRM HUP INT IO PWR QUIT TERM USR1 USR2 VTALRM XCPU'.split(' ')) {
+  process.on(`SIG${name}`, () => {});
 }
 process.on('disconnect', kill);
 process.on('message', (order: Order) => {

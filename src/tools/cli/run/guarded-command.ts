@@ -74,7 +74,9 @@ export class GuardedCommand {
     peer.off('configuration', renew);
     lock.signal.removeEventListener('abort', kill);
     clearTimeout(timer);
-    while (outcome.type === 'unguarded' && killAll(this.#sessions ?? [])) await sleep(50);
+    // The guard may have ended between the start of the command and its report.
+    const sessions = this.#sessions ?? (this.#guard.pid ? [this.#guard.pid] : []);
+    while (outcome.type === 'unguarded' && killAll(sessions)) await sleep(50);
     return this.#isKilled ? { type: 'cut-short' } : outcome;
   }
 
