@@ -283,3 +283,14 @@ test('an error has the name that the caller gave', async () => {
   const error = await errorOf(peer.runOnce('x', never));
   expect(error).toMatchObject({ code: 'ERR_OVERLOADED', names: ['x'] });
 });
+
+test('a call that has begun before a drain gets no replaced result', async () => {
+  const { world, a, m } = await meshOf(['a', 'b', 'c', 'm']);
+  const token = (peer: typeof a, value: string, keep: number) =>
+    peer.runOnce('x', () => value, { keep });
+  await world.run(token(m, 'revoked', 1e6), 100);
+  await world.advance(100_000);
+  await world.run(token(a, 'new', 90_000), 100);
+  const [call] = [token(m, 'third', 1e6), m.close({ drain: 5_000 })];
+  expect(await world.run(call, 1_000)).toBe('new');
+});

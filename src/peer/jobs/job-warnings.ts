@@ -62,7 +62,7 @@ export function ownClockWarning(job: string): PeerWarning {
 export function unsharedWarning(name: string, cause: unknown): PeerWarning {
   const message =
     `Cannot share the result of ${describeNames([name])}: ${messageOf(cause)}. Only the callers ` +
-    'on this instance get it, and the next caller runs the work again.';
+    'on this instance get it, and later callers get an earlier result or run the work again.';
   return { type: 'run-once', message, cause };
 }
 

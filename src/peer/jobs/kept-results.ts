@@ -66,7 +66,7 @@ export class KeptResults {
     const { life, runtime } = this.#host;
     return new Promise((resolve) => {
       const step = (left: number): void => {
-        if (left === 0 || life.state !== 'open') return this.onPeeked({ type: 'peeked', peek });
+        if (left === 0 || life.state === 'closed') return this.onPeeked({ type: 'peeked', peek });
         const timer = runtime.setTimer(wait.stepMs, () => step(left - 1));
         this.#waiting.set(peek, () => resolve(timer.cancel()));
       };

@@ -27,7 +27,7 @@ interface Call {
   readonly keepMs: number;
   readonly signal: AbortSignal | undefined;
   /** With the locks that the caller holds (rule 9.1). */
-  readonly request: ClaimRequest;
+  request: ClaimRequest;
   readonly start: CallStart;
   /** Set once the work has started. */
   lock: HeldLock | null;
@@ -60,12 +60,19 @@ export class RunOnce {
 
   async run(name: unknown, work: (lock: Lock) => unknown, options: unknown): Promise<unknown> {
     const call = this.#callOf(name, work, options);
-    const { life, records } = this.#host;
+    const { life, manager, records } = this.#host;
     const { recordName, request, signal, start } = call;
     signal?.throwIfAborted();
     let kept = life.state === 'open' ? keptFor(call, start) : null;
     const wait = kept === null ? null : this.#kept.check(recordName, start);
-    if (wait !== null) kept = await wait.then(() => keptFor(call, records.start(recordName)));
+    if (wait !== null) {
+      // A drain must not end before this call has made its claim, which follows `wait` at once.
+      void manager.holdDrain(wait.then());
+      await wait;
+      call.request = { ...request, hasWaited: life.state === 'draining' };
+      const isServed = life.state === 'open' || life.state === 'draining';
+      kept = isServed ? keptFor(call, records.start(recordName)) : null;
+    }
     signal?.throwIfAborted();
     if (kept !== null) return decodeResult(kept);
     const lead = (): Promise<Result> => this.#lead(call);
