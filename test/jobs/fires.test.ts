@@ -91,9 +91,11 @@ describe('a fire with a due time', () => {
     expect(job.warnings).toEqual([]);
   });
 
-  test('runs for each of two close times that have passed', async () => {
+  test('runs once if each instance reads its own clock, and calls a moment later', async () => {
     const { a, b, job } = await threeWithJob();
-    expect([await job.fire([a], due - 999), await job.fire([b], due - 998)]).toEqual([1, 1]);
+    expect([await job.fire([a], job.wall - 43), await job.fire([b], job.wall - 41)]).toEqual([
+      1, 0,
+    ]);
   });
 
   test('runs once if each instance reads its own clock, and warns once', async () => {
@@ -223,6 +225,21 @@ describe('a fire without a time', () => {
     const now = job.wall - (job.wall % 1_000);
     expect([await job.fire([b], now + 1_000), await job.fire([b], now - 60_000)]).toEqual([1, 1]);
     expect(await job.fire([b, b, a], now)).toBe(0);
+  });
+
+  test('stands for no time of a backfill, however long remember is', async () => {
+    const { a, b, job } = await threeWithJob();
+    job.options = { remember: 7 * 86_400_000 };
+    await job.fire([a]);
+    for (const hours of [3, 2, 1]) expect(await job.fire([b], due - hours * 3_600_000)).toBe(1);
+  });
+
+  test('runs on a new instance after the clocks were set back by minutes', async () => {
+    const { world, a, b, job } = await threeWithJob();
+    await job.fire([a]);
+    world.wallAtZero -= 600_000;
+    await world.advance(2 * lease);
+    expect(await job.fire([b])).toBe(1);
   });
 
   test('is not repeated if a first call is late, and its clock is behind', async () => {
@@ -396,7 +413,7 @@ describe('many jobs that are due together', () => {
     const { world, a, b } = await threeWithJob();
     await world.run(b.acquire(names.slice(0, 200).map((name) => `lockmesh:job:${name}`)));
     const calls = names.map((name) => a.singleton(name, () => name, { per: 'fire' })(due));
-    expect(await world.run(Promise.all(calls.slice(200)), 2_100)).toEqual(names.slice(200));
+    expect(await world.run(Promise.all(calls.slice(200)), 350)).toEqual(names.slice(200));
   });
 });
 

@@ -11,8 +11,7 @@ export const burstSize = 16;
 
 const checkEveryMs = 25;
 
-/** A holder that has crashed keeps its locks for a lease. A busy peer checks less often. */
-const checksMax = 80;
+const waitMsMax = 2_000;
 
 export class Burst {
   readonly #host: RecordHost;
@@ -33,10 +32,13 @@ export class Burst {
     return (!isOwn && this.#end) || Promise.resolve();
   }
 
+  /** A crashed holder keeps its locks for a lease, so this waits at most 1 ms for each job. */
   async #untilUnlocked(): Promise<void> {
     const { core, life, runtime } = this.#host;
-    for (let left = checksMax; left > 0 && life.state === 'open'; left--) {
+    for (let ms = checkEveryMs; life.state === 'open'; ms += checkEveryMs) {
       await new Promise<void>((resolve) => runtime.setTimer(checkEveryMs, resolve));
+      // Counts the checks and not the clock, so that a busy peer waits longer.
+      if (ms > Math.min(this.#names.length, waitMsMax)) break;
       const { queues } = core.driver.parts.node.tables;
       if (!this.#names.some((name) => queues.has(name))) break;
     }

@@ -8,7 +8,7 @@
 
 import type { Pauses } from '../events/pauses.ts';
 import { mayHave } from './due-times.ts';
-import { nowMsMax } from './fire.ts';
+import { isRound, nowMsMax } from './fire.ts';
 import { dayMs, type JobRecord, numberAt, type RecentRun } from './job-record.ts';
 
 export interface TalliedCall {
@@ -21,6 +21,12 @@ export interface TalliedCall {
   readonly recordAgeMs: number;
   readonly pauses: Pauses;
 }
+
+/** No cron expression fires more often. */
+const secondMs = 1_000;
+
+/** How late the winner's scheduler may have called. A later reading is of another fire. */
+const lateMsMax = 10_000;
 
 export class CallTally {
   /** Whether this peer has warned that the callers of this job pass different times. */
@@ -46,18 +52,21 @@ export class CallTally {
     const { due } = call;
     const isFirstCall = this.#origin !== record.origin;
     const at = record.runs.findIndex((run, index) => {
-      const [, time, isNow] = run;
-      // A scheduler that passes no time calls for this fire only when its clock has reached it.
-      if (due !== null && !mayHave(record, time))
-        return time >= due - nowMsMax && isRecent(run, call);
-      const isMatched = !isFirstCall && numberAt(record, index) <= this.#matched;
-      if (isMatched || (due !== null && isNow === 0)) return false;
+      const isUnmatched = isFirstCall || numberAt(record, index) > this.#matched;
       // The run is recent for a call that waits, so that call and this one may trade their runs.
-      return (this.waitingCalls > 0 && due === null) || isRecent(run, call);
+      const isOpen = isUnmatched && (this.waitingCalls > 0 || isRecent(run, call));
+      if (due === null) return isOpen;
+      if (mayHave(record, run[1])) return isOpen && mayBeTwoReadings(run, due, call.wall);
+      // A scheduler that passes no time has called for this fire when its clock had reached it.
+      const lateMs = timeOf(run, call) - due;
+      return (
+        lateMs >= -nowMsMax && lateMs < (isOpen ? lateMsMax + pausedSince(run, call) : secondMs)
+      );
     });
     if (at < 0) return false;
     // The record has dropped the older runs, which may be as recent as its oldest.
-    this.matchUpTo(record, at === 0 && !isFirstCall ? this.#matched + 1 : numberAt(record, at));
+    const next = at === 0 && !isFirstCall ? this.#matched + 1 : Infinity;
+    this.matchUpTo(record, Math.min(next, numberAt(record, at)));
     if (isFirstCall) this.matchUpTo(record, lastPastIn(record, call));
     this.#dropSteadyLag(record, call);
     return true;
@@ -85,13 +94,20 @@ export class CallTally {
  * close however much the clocks differ. An interval ignores the clock, so the age counts too.
  */
 function isRecent(run: RecentRun, call: TalliedCall): boolean {
-  const { due, wall } = call;
-  const ageMs = call.recordAgeMs + run[0];
-  const time = ageMs < dayMs ? run[1] : -Infinity;
   const limitMs = call.rememberMs + pausedSince(run, call);
-  if (due === null) return Math.min(wall - time, ageMs) < limitMs;
-  // A due time long before both the run and the call belongs to a backfill.
-  return due - time < limitMs && Math.min(time, wall) - due < limitMs;
+  const byClocksMs = call.wall - timeOf(run, call);
+  return call.recordAgeMs + run[0] < limitMs || (byClocksMs < limitMs && byClocksMs > -lateMsMax);
+}
+
+/** The time of a run counts for a day, as a due time does. */
+function timeOf([ageMs, time]: RecentRun, { recordAgeMs }: TalliedCall): number {
+  return recordAgeMs + ageMs < dayMs ? time : -Infinity;
+}
+
+/** Whether two instances may each have passed their own clock for one fire (rule 15.5). */
+function mayBeTwoReadings([, time, isNow]: RecentRun, due: number, wall: number): boolean {
+  if (isNow === 1) return Math.abs(due - wall) <= nowMsMax || Math.abs(due - time) < secondMs;
+  return Math.abs(due - time) <= nowMsMax && !isRound(time) && !isRound(due);
 }
 
 /** A scheduler makes its late calls right after a pause. A pause before that excuses nothing. */

@@ -36,8 +36,12 @@ export function fireOf(fire: Fire | undefined, wall: number): JobFire {
   }
   if (!Number.isInteger(value) || value < timeMin || value > timeMax)
     return { kind: 'text', value };
-  // The due times of a cron expression are round, and so are most that a program computes (15.5).
-  return { kind: 'time', value, isNow: value % 50 !== 0 && Math.abs(wall - value) <= nowMsMax };
+  return { kind: 'time', value, isNow: !isRound(value) && Math.abs(wall - value) <= nowMsMax };
+}
+
+/** The due times of a cron expression are round, and so are most that a program computes. */
+export function isRound(time: number): boolean {
+  return time % 50 === 0;
 }
 
 function isUntimed(fire: Fire): fire is UntimedFire {
