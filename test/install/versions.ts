@@ -120,17 +120,9 @@ function useOtherClients(): void {
     // Plug'n'Play lets lockmesh load only the packages that it declares. It loads no TypeScript.
     writeFileSync(join(place, folder, 'metrics.mjs'), metrics.replace(' as const', ''));
     run(folder, 'sh', '-c', `${start} metrics.mjs`);
-    run(
-      folder,
-      command,
-      'lockmesh',
-      'run',
-      'job',
-      '--discover',
-      join(place, 'locks'),
-      '--',
-      'true',
-    );
+    // Yarn 1 drops the options before `--`, so it cannot start this command.
+    const cli = client === 'yarn-1' ? 'node_modules/.bin/lockmesh' : `${command} lockmesh`;
+    run(folder, 'sh', '-c', `${cli} run job --discover '${join(place, 'locks')}' -- true`);
   }
   followReadme('npm-11');
   followReadme('npm-10');
