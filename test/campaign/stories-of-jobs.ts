@@ -136,7 +136,7 @@ export const storiesOfJobs: Readonly<Record<string, Story>> = {
     faults: calm,
     goal: 'a fire was known after its winner had failed',
     mesh: { ...ofThree.mesh, members: 1, clocks: Array(4).fill(exact) },
-    async play(run, [node]) {
+    async play(run) {
       const { random, sim } = run;
       const isOrderly = random.chance(0.5);
       const jobs = schedulers(run, isOrderly ? 'steady' : 'rough');
@@ -148,9 +148,9 @@ export const storiesOfJobs: Readonly<Record<string, Story>> = {
         });
       await during(run, jobs, async () => {
         await run.pass(1.2, 1.3);
-        await Promise.race([sim.at('write sent', { node: node.id }), run.pass(1, 1.1)]);
+        const node = sim.node((await sim.at('write sent', { nth: random.between(1, 6) })).node);
         if (isOrderly) await node.stop();
-        else node.crash();
+        else node.crash({ network: 'reset' });
         await run.pass(1, 1.1);
       });
       jobs.judge();
