@@ -3,6 +3,7 @@
 import { describe, expect, test } from 'vitest';
 import { errorOf } from '../harness/waiting.ts';
 import { framesFrom, isSettled } from '../harness/world.ts';
+import { partsOf } from '../peer/change-world.ts';
 import { due, lease, threeWithJob } from './job-world.ts';
 
 describe('a fire with a due time', () => {
@@ -207,6 +208,14 @@ describe('a fire without a time', () => {
     expect([await job.fire([b]), await job.fire([b])]).toEqual([0, 1]);
   });
 
+  test('has the time of its scheduler, if the application has replaced Date', async () => {
+    const { world, a, b, job } = await threeWithJob();
+    partsOf(b).runtime.applicationWall = () => job.wall - 3 * lease;
+    await job.fire([a]);
+    await world.advance(3 * lease);
+    expect(await job.fire([b])).toBe(0);
+  });
+
   test.each([2, 1_500])('runs once while a deploy adds the due time, %i ms late', async (ms) => {
     const { world, a, b, job } = await threeWithJob();
     for (let at = 1; at <= 4; at++) {
@@ -407,6 +416,19 @@ describe('many jobs that are due together', () => {
     // A READ goes to two voters. Most calls that lose need none.
     const reads = frames.flatMap(({ messages }) => messages.filter(({ type }) => type === 'read'));
     expect(reads.length / 2).toBeLessThan(0.7 * names.length);
+  });
+
+  test('skip no fire by a copy while a holder could take its run back', async () => {
+    const { world, a, b } = await threeWithJob();
+    const callAll = () =>
+      names.slice(0, 20).map((name) => a.singleton(name, () => name, { per: 'fire' })(due));
+    await world.run(Promise.all(callAll()), 100);
+    const lock = await world.run(b.acquire('lockmesh:job:job 19'));
+    const again = Promise.all(callAll());
+    await world.advance(500);
+    expect(await isSettled(world, again)).toBe(false);
+    void lock.release();
+    expect((await world.run(again)).filter(Boolean)).toEqual([]);
   });
 
   test('run on one instance alone, also if a holder blocks some', async () => {
