@@ -3,6 +3,7 @@
  */
 
 import { assert, unreachable } from '../protocol/model/assert.ts';
+import type { Input } from '../protocol/model/input.ts';
 import type { Election, ElectOptions, LeaderWork } from './api/election.ts';
 import { ConfigError, type LockmeshError } from './api/errors.ts';
 import type {
@@ -30,10 +31,10 @@ import type { PeerHealth, PeerStatus } from './api/status.ts';
 import type { Locks, LocksSnapshot, QueryOptions } from './api/web-locks.ts';
 import { ObserverGate } from './connections/observer-gate.ts';
 import { DiscoveryDriver } from './discovery/discovery-driver.ts';
-import type { MeshOutput } from './driver/driver-events.ts';
-import { crashError, DriverSupervisor, type SupervisorEvents } from './driver/driver-supervisor.ts';
+import { crashError, Life, type PeerOutput, type SharedContext } from './driver/core-context.ts';
+import { DriverSupervisor } from './driver/driver-supervisor.ts';
 import { DurableState } from './driver/durable-state.ts';
-import { Life, type PeerContext } from './driver/peer-context.ts';
+import type { PeerContext } from './driver/peer-context.ts';
 import { ChangeError, Proposals } from './driver/proposals.ts';
 import {
   describeChange,
@@ -138,44 +139,51 @@ export class MeshPeer extends CheckedEmitter implements Peer {
       runtime.watcher.onTrouble = (error) => this.#warner.warnSeldom(traceWarning(error));
     }
     const life = this.#life;
-    const context = { options, mesh, runtime, durable, life, log: this.#log, warner: this.#warner };
-    this.#changes = new ChangeWatch(context, {
+    const [emitter, warner] = [this.#emitter, this.#warner];
+    const journal = new Journal(runtime, emitter);
+    const shared = { options, mesh, runtime, durable, life, log, emitter, warner, journal };
+    this.#changes = new ChangeWatch(shared, {
       change: () => describeChange(this.#viewSources()),
       onEvent: (event) => this.#emitter.emit('configuration', event),
       onQuorum: (quorum) => this.#onQuorum(quorum),
     });
-    this.#rollout = new RolloutWatch(context, () => this.#core.driver.parts.node.wishView);
-    const journal = new Journal(runtime, this.#emitter);
-    const observers = new ObserverGate(() => loadService(this, this.#log));
-    this.#discovery = this.#createDiscovery(context);
-    const ofCore = { ...context, journal, observers, discovery: this.#discovery };
-    this.#core = new DriverSupervisor(ofCore, this.#coreEvents());
+    this.#rollout = new RolloutWatch(shared, () => this.#core.driver.parts.node.wishView);
+    this.#discovery = this.#createDiscovery(shared);
+    this.#core = this.#createCore(shared);
+    const context: PeerContext = { ...shared, core: this.#core };
     // The state file may show other voters than the options.
     this.#readiness.set({
       ownVote: !mesh.voters.includes(options.id),
       settled: this.#discovery?.isSettled ?? true,
     });
-    const manager = new LockManager({
-      ...context,
-      core: this.#core,
-      voters,
-      whyNoMesh,
-      onLost: (lock, error) => this.#emitter.emit('lost', lock, error),
-    });
+    const manager = new LockManager({ ...context, voters, whyNoMesh });
     this.#manager = manager;
     const { collector } = runtime;
     this.#unreleased = collector && new Unreleased(manager, collector, this.#warner);
     this.#queries = new Queries(context, manager);
     this.#elections = new Elections({ ...context, manager });
-    this.#jobs = createJobs({ ...context, core: this.#core, manager }, journal.pauses);
+    this.#jobs = createJobs({ ...context, manager }, journal.pauses);
     this.locks = new WebLocks(manager, this.#queries, mesh);
     const proposals = new Proposals(context, this.#core);
     this.#proposals = proposals;
-    const parts = { journal, manager, proposals, changes: this.#changes, core: this.#core };
-    peerParts.set(this, { ...context, ...parts, emitter: this.#emitter, peer: this });
+    peerParts.set(this, { ...context, manager, proposals, changes: this.#changes, peer: this });
   }
 
-  #createDiscovery(context: PeerContext): DiscoveryDriver | null {
+  #createCore(shared: SharedContext): DriverSupervisor {
+    return new DriverSupervisor({
+      ...shared,
+      observers: new ObserverGate(() => loadService(this, shared.log)),
+      discovery: this.#discovery,
+      onOutput: (output) => this.#onOutput(output),
+      onTurnEnding: () => this.#manager.onTurnEnding(),
+      onRestarting: (keepsLocks) => this.#onRestarting(keepsLocks),
+      // A listener may make a call, which a later part would give to the core a second time.
+      onRestarted: (legacy) => this.#emitter.defer(() => this.#onRestarted(legacy)),
+      onFatal: (error) => this.#fail(error),
+    });
+  }
+
+  #createDiscovery(context: SharedContext): DiscoveryDriver | null {
     const { discovery: settings } = context.options;
     if (settings === null) return null;
     const { discovery: source } = context.runtime;
@@ -356,31 +364,23 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     };
   }
 
-  #coreEvents(): SupervisorEvents {
-    return {
-      onClaimOutput: (output) => this.#manager.onOutput(output),
-      onMeshOutput: (output) => this.#onMeshOutput(output),
-      onTurnEnding: () => this.#manager.onTurnEnding(),
-      onRestarting: (keepsLocks) => {
-        if (!keepsLocks) this.#manager.loseAll('restarted');
-        this.#elections.onRestarting(keepsLocks);
-        this.#proposals.reject(new ChangeError('restarted'));
-        this.#onQuorum(false);
-        this.#setReady({ records: true });
-      },
-      // A listener may make a call, which the next of these lines would give to the core again.
-      onRestarted: (legacy) =>
-        this.#emitter.defer(() => {
-          // Discovery may have made a member of a voter that was in recovery.
-          if (!this.#mesh.voters.includes(this.#options.id)) this.#setReady({ ownVote: true });
-          this.#changes.onRestarted();
-          this.#manager.onRestarted(legacy);
-          this.#jobs.onRestarted();
-          this.#queries.onRestarted();
-          this.#elections.onRestarted();
-        }),
-      onFatal: (error) => this.#fail(error),
-    };
+  #onRestarting(keepsLocks: boolean): void {
+    if (!keepsLocks) this.#manager.loseAll('restarted');
+    this.#elections.onRestarting(keepsLocks);
+    this.#proposals.reject(new ChangeError('restarted'));
+    this.#onQuorum(false);
+    this.#setReady({ records: true });
+  }
+
+  /** Each part gives the new core what the old one has not answered. */
+  #onRestarted(legacy: readonly Input[]): void {
+    // Discovery may have made a member of a voter that was in recovery.
+    if (!this.#mesh.voters.includes(this.#options.id)) this.#setReady({ ownVote: true });
+    this.#changes.onRestarted();
+    this.#manager.onRestarted(legacy);
+    this.#jobs.onRestarted();
+    this.#queries.onRestarted();
+    this.#elections.onRestarted();
   }
 
   #onQuorum(quorum: boolean): void {
@@ -388,11 +388,20 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     this.#setReady({ quorum });
   }
 
-  #onMeshOutput(output: MeshOutput): void {
+  /** The one route from the core to the parts of the peer. */
+  #onOutput(output: PeerOutput): void {
     if (output.type === 'voter' || output.type === 'configuration') {
       (this.#discovery ?? this.#rollout).onNews();
     }
     switch (output.type) {
+      case 'granted':
+        return this.#manager.onGranted(output.claim, output.token);
+      case 'failed':
+        return this.#manager.onFailed(output.claim, output.failure);
+      case 'lost':
+        return this.#manager.onLost(output.claim, output.reason);
+      case 'wanted':
+        return this.#manager.held.get(output.claim)?.onContended();
       case 'looked':
         return this.#queries.onReply(output);
       case 'leader':

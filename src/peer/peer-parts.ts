@@ -1,19 +1,15 @@
 /** Gives observers and metrics the inner parts of a peer, or of a wrapper from `recordPeer`. */
 
 import type { Peer } from './api/peer.ts';
-import type { DriverSupervisor } from './driver/driver-supervisor.ts';
-import type { CoreContext } from './driver/peer-context.ts';
+import type { PeerContext } from './driver/peer-context.ts';
 import type { Proposals } from './driver/proposals.ts';
 import type { ChangeWatch } from './events/change-watch.ts';
-import type { Emitter } from './events/emitter.ts';
 import type { LockManager } from './locks/lock-manager.ts';
 
-export interface PeerParts extends Omit<CoreContext, 'observers' | 'discovery'> {
+export interface PeerParts extends PeerContext {
   readonly peer: Peer;
-  readonly core: DriverSupervisor;
   readonly proposals: Proposals;
   readonly changes: ChangeWatch;
-  readonly emitter: Pick<Emitter, 'add'>;
   readonly manager: LockManager;
 }
 

@@ -2,8 +2,8 @@
  * A lock manager for tests that play the core themselves.
  */
 
-import type { Core } from '../../src/peer/driver/driver-supervisor.ts';
-import { Life } from '../../src/peer/driver/peer-context.ts';
+import { Life } from '../../src/peer/driver/core-context.ts';
+import type { Driver } from '../../src/peer/driver/driver.ts';
 import { Emitter } from '../../src/peer/events/emitter.ts';
 import { Log } from '../../src/peer/events/log.ts';
 import { Warner } from '../../src/peer/events/warnings.ts';
@@ -14,8 +14,9 @@ import { timeMs, wallMs } from '../../src/protocol/model/ids.ts';
 import { World } from './world.ts';
 
 /** @param tell receives the inputs for the core */
-export function lockManagerOn(tell: Core['driver']['tell']): LockManager {
+export function lockManagerOn(tell: Driver['tell']): LockManager {
   const log = new Log(false, {});
+  const emitter = new Emitter({ emit: () => false }, log);
   const driver = {
     tell,
     time: { now: timeMs(1), wall: wallMs(1) },
@@ -32,10 +33,10 @@ export function lockManagerOn(tell: Core['driver']['tell']): LockManager {
     mesh: new CurrentMesh(resolveOptions({})),
     runtime: new World().runtime('local'),
     log,
-    warner: new Warner(log, new Emitter({ emit: () => false }, log), () => 1),
+    warner: new Warner(log, emitter, () => 1),
     life: new Life(),
     core: { driver },
     voters: () => [],
-    onLost: () => {},
-  });
+    emitter,
+  } as never);
 }

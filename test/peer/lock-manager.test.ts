@@ -5,7 +5,7 @@
 import { expect, test } from 'vitest';
 import { PeerClosedError } from '../../src/peer/api/errors.ts';
 import type { LockManager } from '../../src/peer/locks/lock-manager.ts';
-import { type ClaimId, claimId, roundNumber, stamp } from '../../src/protocol/model/ids.ts';
+import { type ClaimId, claimId } from '../../src/protocol/model/ids.ts';
 import { lockManagerOn } from '../harness/lock-manager.ts';
 
 /** Each release grants all open claims. */
@@ -33,12 +33,7 @@ class Core {
     if (claim === undefined) expect.unreachable('a claim that was asked for');
     if (this.#granted.has(claim)) return;
     this.#granted.add(claim);
-    this.manager.onOutput({
-      type: 'granted',
-      claim,
-      round: roundNumber(claim),
-      token: stamp(token),
-    });
+    this.manager.onGranted(claim, token);
   }
 }
 

@@ -5,7 +5,7 @@
 
 import type { PeerId } from '../../protocol/model/ids.ts';
 import { type Probe, probe } from '../connections/probe.ts';
-import type { PeerContext } from '../driver/peer-context.ts';
+import type { SharedContext } from '../driver/core-context.ts';
 
 interface Failure {
   readonly url: string;
@@ -16,11 +16,11 @@ interface Failure {
 const repeatMs = 1_000;
 
 export class AddressTests {
-  readonly #context: PeerContext;
+  readonly #context: SharedContext;
   readonly #onPassed: () => void;
   readonly #failures = new Map<PeerId, Failure>();
 
-  constructor(context: PeerContext, onPassed: () => void) {
+  constructor(context: SharedContext, onPassed: () => void) {
     this.#context = context;
     this.#onPassed = onPassed;
   }

@@ -14,8 +14,8 @@ import { unreachable } from '../../protocol/model/assert.ts';
 import { greater, noStamp } from '../../protocol/model/clock.ts';
 import type { PeerId, Stamp } from '../../protocol/model/ids.ts';
 import type { DiscoveryStatus } from '../api/status.ts';
+import type { DiscoveryHooks, SharedContext } from '../driver/core-context.ts';
 import type { DriverSupervisor } from '../driver/driver-supervisor.ts';
-import type { DiscoveryHooks, PeerContext } from '../driver/peer-context.ts';
 import type { Proposals } from '../driver/proposals.ts';
 import { unsettledWarning } from '../events/warnings.ts';
 import { ipOf } from '../options/ip-addresses.ts';
@@ -32,7 +32,7 @@ import { Questions } from './questions.ts';
 import { Roster } from './roster.ts';
 import { serviceOf } from './service.ts';
 
-export interface DiscoverySetup extends PeerContext {
+export interface DiscoverySetup extends SharedContext {
   readonly settings: ResolvedDiscovery;
   readonly source: DiscoverySource;
   /** These parts are built after discovery. */

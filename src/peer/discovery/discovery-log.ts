@@ -2,7 +2,7 @@
 
 import type { FoundedMesh, Wait } from '../../protocol/discovery/report.ts';
 import type { ResignReason } from '../../protocol/discovery/standing.ts';
-import type { PeerContext } from '../driver/peer-context.ts';
+import type { SharedContext } from '../driver/core-context.ts';
 import { RateLimit } from '../events/warnings.ts';
 import type { Source } from '../options/resolve-discovery.ts';
 import {
@@ -19,7 +19,7 @@ import {
 const faultMsMin = 1_500;
 
 export class DiscoveryLog {
-  readonly #context: PeerContext;
+  readonly #context: SharedContext;
   readonly #source: Source;
   readonly #limit = new RateLimit(60_000);
   #wait: { readonly code: Wait['code']; readonly sinceMs: number } | null = null;
@@ -28,7 +28,7 @@ export class DiscoveryLog {
   #hasToldPort = false;
   #hasToldDoubt = false;
 
-  constructor(context: PeerContext, source: Source) {
+  constructor(context: SharedContext, source: Source) {
     this.#context = context;
     this.#source = source;
   }

@@ -19,7 +19,7 @@ import {
 import { isPeerId, type Stamp } from '../../protocol/model/ids.ts';
 import { addressBytesMax } from '../../protocol/wire/state.ts';
 import { decode, encode } from '../codec/codec.ts';
-import { noteMark } from '../driver/peer-context.ts';
+import { noteMark } from '../driver/core-context.ts';
 import {
   anyOf,
   type Fields,

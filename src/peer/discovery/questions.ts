@@ -5,7 +5,7 @@
 
 import type { Report, Result } from '../../protocol/discovery/report.ts';
 import { Dial, DialError } from '../connections/dial.ts';
-import type { PeerContext } from '../driver/peer-context.ts';
+import type { SharedContext } from '../driver/core-context.ts';
 import { readCause } from '../runtime/foreign-text.ts';
 import type { Connection } from '../runtime/transport.ts';
 import { ReportCodec, type Sender } from './messages.ts';
@@ -32,7 +32,7 @@ const dialsMax = 3;
 const mismatches: readonly string[] = ['secret', 'tls', 'version', 'mesh'];
 
 export class Questions {
-  readonly #context: PeerContext;
+  readonly #context: SharedContext;
   readonly #host: QuestionsHost;
   readonly #dials = new Map<string, Dial>();
   readonly #codecs = new WeakMap<Dial, ReportCodec>();
@@ -40,7 +40,7 @@ export class Questions {
   readonly #expiries = new Map<Pick<Dial, 'connection'>, number>();
   #isClosed = false;
 
-  constructor(context: PeerContext, host: QuestionsHost) {
+  constructor(context: SharedContext, host: QuestionsHost) {
     this.#context = context;
     this.#host = host;
   }

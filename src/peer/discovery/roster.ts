@@ -15,8 +15,8 @@ import { type Departure, leavesAt } from '../../protocol/discovery/hand-over.ts'
 import type { Note } from '../../protocol/discovery/report.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { LinkStatus } from '../connections/remote.ts';
+import type { SharedContext } from '../driver/core-context.ts';
 import type { Driver } from '../driver/driver.ts';
-import type { PeerContext } from '../driver/peer-context.ts';
 import { ChangeError, type Proposals } from '../driver/proposals.ts';
 import { messageOf } from '../options/option-checks.ts';
 import { AddressTests } from './address-tests.ts';
@@ -58,7 +58,7 @@ export class Roster {
   wakeAt: number = Infinity;
   /** Whether so many voters refuse that no dial can bring a quorum. */
   hasLostVoters = false;
-  readonly #context: PeerContext;
+  readonly #context: SharedContext;
   readonly #host: RosterHost;
   readonly #linked = new Map<PeerId, Linked>();
   /** The last notes of the voters, which outlast their links. */
@@ -76,7 +76,7 @@ export class Roster {
   /** Since when too few voters of the target have a link. */
   #blockedAtMs = Infinity;
 
-  constructor(context: PeerContext, host: RosterHost) {
+  constructor(context: SharedContext, host: RosterHost) {
     this.#context = context;
     this.#host = host;
     this.#tests = new AddressTests(context, () => host.onNews());

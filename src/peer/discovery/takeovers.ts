@@ -8,8 +8,8 @@
 
 import type { Note } from '../../protocol/discovery/report.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
+import type { SharedContext } from '../driver/core-context.ts';
 import type { Driver } from '../driver/driver.ts';
-import type { PeerContext } from '../driver/peer-context.ts';
 import type { Timer } from '../runtime/runtime.ts';
 
 interface Suspect {
@@ -23,11 +23,11 @@ interface Suspect {
 const retryMs = 100;
 
 export class Takeovers {
-  readonly #context: PeerContext;
+  readonly #context: SharedContext;
   readonly #driver: () => Pick<Driver, 'parts' | 'tell'>;
   readonly #suspects = new Map<PeerId, Suspect>();
 
-  constructor(context: PeerContext, driver: () => Pick<Driver, 'parts' | 'tell'>) {
+  constructor(context: SharedContext, driver: () => Pick<Driver, 'parts' | 'tell'>) {
     this.#context = context;
     this.#driver = driver;
   }

@@ -16,51 +16,21 @@ import {
 } from '../../protocol/model/ids.ts';
 import type { Input } from '../../protocol/model/input.ts';
 import type { RecordSlot } from '../../protocol/model/record.ts';
-import { ConfigError, InternalError, type LockmeshError } from '../api/errors.ts';
+import { ConfigError } from '../api/errors.ts';
 import type { PeerWarning } from '../api/events.ts';
 import { Succession } from '../connections/succession.ts';
 import { setBackWarning, staleWarning } from '../events/warnings.ts';
 import { oldProcessMsMax } from '../options/limits.ts';
 import { messageOf } from '../options/option-checks.ts';
-import { Driver } from './driver.ts';
-import type { DriverEvents } from './driver-events.ts';
+import { type CoreContext, crashError } from './core-context.ts';
+import { Driver, type DriverStart } from './driver.ts';
 import { DurableState } from './durable-state.ts';
-import type { CoreContext } from './peer-context.ts';
-
-/** The way to the running core. Read `driver` for each use, because a restart replaces it. */
-export interface Core {
-  readonly driver: Pick<
-    Driver,
-    | 'tell'
-    | 'sent'
-    | 'announced'
-    | 'holds'
-    | 'validForMs'
-    | 'isBlocked'
-    | 'standingOf'
-    | 'time'
-    | 'interruption'
-  >;
-}
-
-export interface SupervisorEvents
-  extends Pick<DriverEvents, 'onClaimOutput' | 'onMeshOutput' | 'onTurnEnding'> {
-  /** The running core ends. Only a founder keeps its locks (rule 13.17). */
-  onRestarting(keepsLocks: boolean): void;
-  /** A new core runs, and has no claims. The listener must first give it these inputs. */
-  onRestarted(legacy: readonly Input[]): void;
-  /** The peer cannot continue. */
-  onFatal(error: LockmeshError): void;
-}
-
-type CoreStart = Pick<DriverEvents, 'succession' | 'kept' | 'entry'>;
 
 /** More than a hybrid clock can advance, by new tokens alone, before the end of a turn. */
 const turnMs = 60_000;
 
-export class DriverSupervisor implements Core {
+export class DriverSupervisor {
   readonly #context: CoreContext;
-  readonly #events: SupervisorEvents;
   driver: Driver;
   /** The latest start or restart. Never rejects. */
   #starting: Promise<void> = Promise.resolve();
@@ -68,9 +38,8 @@ export class DriverSupervisor implements Core {
   #ending: Promise<unknown> = Promise.resolve();
   #closing: Promise<void> | undefined;
 
-  constructor(context: CoreContext, events: SupervisorEvents) {
+  constructor(context: CoreContext) {
     this.#context = context;
-    this.#events = events;
     this.driver = this.#createDriver(firstIncarnation(context), {
       succession: this.#createSuccession(),
     });
@@ -110,17 +79,12 @@ export class DriverSupervisor implements Core {
     this.driver.tell({ type: 'wake' });
   }
 
-  #createDriver(of: Incarnation, more: CoreStart): Driver {
-    return new Driver(this.#context, of, {
-      ...this.#events,
-      ...more,
-      onDuplicate: (detail) => {
-        // With discovery, only an older core of this process can have this id.
-        if (this.#context.discovery === null) this.#events.onFatal(duplicateError(detail));
-      },
+  #createDriver(of: Incarnation, start: Partial<DriverStart>): Driver {
+    return new Driver(this.#context, {
+      ...start,
+      incarnation: of,
       onStale: (newest) => this.#restart(newest, staleWarning(this.#context.options.id)),
       onClockAhead: (aheadMs) => this.#onClockAhead(aheadMs),
-      onCrash: (error) => this.#events.onFatal(crashError(error)),
     });
   }
 
@@ -152,11 +116,11 @@ export class DriverSupervisor implements Core {
       if (mark !== null && mark > (durable.mark ?? 0)) await durable.raise(mark);
       this.#restart(incarnation(Math.max(last, this.driver.incarnation)), null, {});
     } catch (error) {
-      this.#events.onFatal(stateFileError(error));
+      this.#context.onFatal(stateFileError(error));
     }
   }
 
-  /** The next incarnation starts at the wall clock (rule 7.6). */
+  /** A hybrid clock never goes back, so a new core must start at the wall clock (rule 7.6). */
   #onClockAhead(aheadMs: number): void {
     const { durable, runtime } = this.#context;
     const old = this.driver;
@@ -168,12 +132,12 @@ export class DriverSupervisor implements Core {
     });
   }
 
-  #restart(newest: Incarnation, warning: PeerWarning | null, start?: CoreStart): void {
+  #restart(newest: Incarnation, warning: PeerWarning | null, start?: Partial<DriverStart>): void {
     if (this.#closing !== undefined) return;
     const old = this.driver;
     if (warning !== null) this.#context.warner.warn(warning);
     const keepsLocks = start?.entry?.isFounder === true;
-    this.#events.onRestarting(keepsLocks);
+    this.#context.onRestarting(keepsLocks);
     // The last step of the old core reports the locks that are no longer valid.
     const closed = old.close();
     const carry = keepsLocks ? old.parts.node.carry : null;
@@ -186,7 +150,7 @@ export class DriverSupervisor implements Core {
     const slots = recordsOf(old, this.driver.time.now);
     if (slots.length > 0) legacy.push({ type: 'inherit', slots });
     this.#starting = this.#replaceDriver(closed, this.driver);
-    this.#events.onRestarted(legacy);
+    this.#context.onRestarted(legacy);
   }
 
   /** The old driver has the port that the new one will listen on, unless discovery has it. */
@@ -196,7 +160,7 @@ export class DriverSupervisor implements Core {
     try {
       if (this.#closing === undefined) await this.#begin(next);
     } catch (error) {
-      this.#events.onFatal(error instanceof ConfigError ? error : crashError(error));
+      this.#context.onFatal(error instanceof ConfigError ? error : crashError(error));
     }
   }
 
@@ -228,14 +192,4 @@ function firstIncarnation({ durable, runtime }: CoreContext): Incarnation {
 function stateFileError(cause: unknown): ConfigError {
   if (cause instanceof ConfigError) return cause;
   return new ConfigError(`Cannot start peer: ${messageOf(cause)}`, { field: 'stateFile', cause });
-}
-
-function duplicateError(detail: string): ConfigError {
-  return new ConfigError(`Closed this peer: ${detail}`, { field: 'id' });
-}
-
-export function crashError(cause: unknown): InternalError {
-  const why = cause instanceof Error ? cause.message : String(cause);
-  const message = `Closed this peer because of a bug in lockmesh. Please report it: ${why}`;
-  return new InternalError(message, { cause });
 }

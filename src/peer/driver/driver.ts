@@ -1,14 +1,14 @@
 /**
  * Runs the core of one incarnation: gives it inputs, carries out its outputs, and owns the timer.
  *
- *     links, calls, timer ──▶ tell ──▶ node.step ──▶ outputs, in order ──▶ links, events
+ *     links, calls, timer ──▶ tell ──▶ node.step ──▶ outputs, in order ──▶ links, state file, peer
  *
  * The messages of one turn of the event loop are sent at its end, in one frame for each peer, or
- * earlier by early-frames.ts. A bug in the core ends only this driver, which then calls `onCrash`
+ * earlier by early-frames.ts. A bug in the core ends only this driver, which then calls `onFatal`
  * once.
  */
 
-import { unreachable } from '../../protocol/model/assert.ts';
+import { noStamp } from '../../protocol/model/clock.ts';
 import {
   type ClaimId,
   type Incarnation,
@@ -17,13 +17,17 @@ import {
   wallMs,
 } from '../../protocol/model/ids.ts';
 import type { Input, Time } from '../../protocol/model/input.ts';
+import type { DiscoveryStart, FixedIdsOptions, NodeOptions } from '../../protocol/model/options.ts';
 import type { ClockAhead, Output, VoterState, WaitReport } from '../../protocol/model/output.ts';
 import type { Precedence } from '../../protocol/model/precedence.ts';
 import { Node, type NodeSizes } from '../../protocol/node.ts';
+import { addressBytesMax } from '../../protocol/wire/state.ts';
+import { ConfigError } from '../api/errors.ts';
 import { encodeFrame, parseFrame } from '../codec/frame-codec.ts';
 import type { ConnectionsEvents } from '../connections/connections.ts';
 import { Connections } from '../connections/connections.ts';
 import type { LinkStatus } from '../connections/remote.ts';
+import type { Succession } from '../connections/succession.ts';
 import {
   clockAheadWarning,
   givesWayWarning,
@@ -31,15 +35,29 @@ import {
   refusedWarning,
   stateFileWarning,
 } from '../events/warnings.ts';
+import type { ResolvedOptions } from '../options/resolve-options.ts';
 import { Alarm } from '../runtime/alarm.ts';
 import type { Runtime, WatchedCore } from '../runtime/runtime.ts';
+import { type CoreContext, crashError, noteMark } from './core-context.ts';
 import { Departures } from './departures.ts';
-import type { DriverEvents } from './driver-events.ts';
 import { EarlyFrames } from './early-frames.ts';
 import { type Interruption, Interruptions } from './interruptions.ts';
-import { nodeOptionsOf } from './node-options.ts';
-import { type CoreContext, noteMark } from './peer-context.ts';
 import { StateSaver } from './state-saver.ts';
+
+/** What a new core takes over, and how it asks to be replaced. */
+export interface DriverStart {
+  readonly incarnation: Incarnation;
+  /** Set if this core may have to wait for the old process with its id. */
+  readonly succession?: Succession | undefined;
+  /** What the last core knew of changes of the mesh, so that it keeps its promises (rule 12.16). */
+  readonly kept?: Node['kept'];
+  /** Set for the first core in a mesh that discovery has found. */
+  readonly entry?: DiscoveryStart;
+  /** Other peers know a newer incarnation of this peer. */
+  onStale(newest: Incarnation): void;
+  /** The hybrid clock of this peer is too far ahead of its wall clock. */
+  onClockAhead(aheadMs: number): void;
+}
 
 const flush = { type: 'flush' } as const;
 
@@ -50,7 +68,7 @@ export class Driver implements WatchedCore {
   readonly startedMs: number;
   readonly #context: CoreContext;
   readonly #runtime: Runtime;
-  readonly #events: DriverEvents;
+  readonly #start: DriverStart;
   readonly #saver: StateSaver;
   readonly #node: Node;
   readonly #links: Connections;
@@ -72,14 +90,15 @@ export class Driver implements WatchedCore {
   #hasEnded = false;
   #stepping: Input | null = null;
 
-  constructor(context: CoreContext, incarnation: Incarnation, events: DriverEvents) {
+  constructor(context: CoreContext, start: DriverStart) {
+    const { incarnation, succession } = start;
     const { durable, options, runtime, warner } = context;
     this.#context = context;
     this.peer = options.id;
     this.incarnation = incarnation;
     this.startedMs = runtime.monotonic();
     this.#runtime = runtime;
-    this.#events = events;
+    this.#start = start;
     this.#departures = new Departures(runtime);
     this.#saver = new StateSaver(durable, runtime, {
       onSaved: (input) => this.tell(input),
@@ -92,10 +111,7 @@ export class Driver implements WatchedCore {
     this.#alarm = new Alarm(runtime, () => this.#onAlarm());
     this.#lastTime = this.#time();
     this.#interruptions = new Interruptions(context.mesh, this.#lastTime, context.journal);
-    const core = {
-      options: nodeOptionsOf(context, incarnation, events),
-      time: this.#lastTime,
-    };
+    const core = { options: nodeOptionsOf(context, start), time: this.#lastTime };
     this.#node = new Node(core.options, core.time);
     runtime.watcher?.onStart?.(this, core);
     context.mesh.adopt(this.#node.mesh);
@@ -109,7 +125,6 @@ export class Driver implements WatchedCore {
       transport: context.discovery?.transport,
     };
     const precedence = (): Precedence | null => this.#node.precedence;
-    const { succession } = events;
     this.#links = new Connections(
       { ...linked, precedence, limits: linkLimits, observers: context.observers, succession },
       runtime,
@@ -276,8 +291,13 @@ export class Driver implements WatchedCore {
           this.tell({ type: 'options-differ', ...mismatch });
           if (this.givesWay && !before) warner.warn(givesWayWarning(detail));
         }),
-      onDuplicate: (detail) => this.#guard(() => this.#events.onDuplicate(detail)),
-      onStale: (newest) => this.#guard(() => this.#events.onStale(newest)),
+      onDuplicate: (detail) =>
+        this.#guard(() => {
+          // With discovery, only an older core of this process can have this id.
+          if (discovery !== null) return;
+          this.#context.onFatal(new ConfigError(`Closed this peer: ${detail}`, { field: 'id' }));
+        }),
+      onStale: (newest) => this.#guard(() => this.#start.onStale(newest)),
       onDrained: () => this.#guard(() => this.#openTurn()),
       onScheduled: () =>
         this.#guard(() => {
@@ -348,28 +368,13 @@ export class Driver implements WatchedCore {
     // The old process still votes, and owns the state file.
     const isOfVoter =
       output.type === 'persist' || output.type === 'save' || output.type === 'voter';
-    if (isOfVoter && this.#events.succession?.hasWaited) return;
+    if (isOfVoter && this.#start.succession?.hasWaited) return;
     switch (output.type) {
-      case 'granted':
-      case 'failed':
-      case 'lost':
-      case 'wanted':
-        return this.#events.onClaimOutput(output);
-      case 'voter':
-      case 'looked':
-      case 'leader':
-      case 'quorum':
-      case 'proposed':
-      case 'peeked':
-      case 'forgotten':
-      case 'recorded':
-      case 'records':
-        return this.#events.onMeshOutput(output);
       case 'configuration': {
         const { type: _, ...state } = output;
         this.#context.mesh.adopt({ ...state, origin: this.#node.mesh.origin });
         this.#links.onMeshChanged();
-        return this.#events.onMeshOutput(output);
+        return this.#context.onOutput(output);
       }
       case 'frame':
         return this.#links.send(output.to, encodeFrame(output.frame));
@@ -386,13 +391,13 @@ export class Driver implements WatchedCore {
       case 'save':
         return this.#saver.keep(output);
       default:
-        return unreachable(output);
+        return this.#context.onOutput(output);
     }
   }
 
   /** Closes the link before the core's `unlink` does, so that the reason names the difference. */
   #onClockAhead({ peer, aheadMs }: ClockAhead): void {
-    if (peer === this.peer) return this.#events.onClockAhead(aheadMs);
+    if (peer === this.peer) return this.#start.onClockAhead(aheadMs);
     const detail = `clock of ${peer} is ${aheadMs} ms ahead of the wall clock of ${this.peer}`;
     this.#links.drop(peer, { code: 'clock-ahead', detail, aheadMs });
     const { options, warner } = this.#context;
@@ -415,7 +420,7 @@ export class Driver implements WatchedCore {
   }
 
   #endTurn(): void {
-    this.#events.onTurnEnding();
+    this.#context.onTurnEnding();
     if (this.#hasEnded) return;
     this.#isTurnOpen = false;
     this.#early.endTurn();
@@ -490,7 +495,7 @@ export class Driver implements WatchedCore {
   #crash(error: unknown): void {
     this.#end(error);
     this.#alarm.cancel();
-    this.#events.onCrash(error);
+    this.#context.onFatal(crashError(error));
   }
 
   #end(error: unknown): void {
@@ -504,4 +509,41 @@ export class Driver implements WatchedCore {
 /** Such frames are the last outputs of their step. */
 function announcesGrant(outputs: readonly Output[]): boolean {
   return outputs.at(-1)?.type === 'frame' && outputs.some(({ type }) => type === 'granted');
+}
+
+/** The options of one core: those of its peer, and what earlier cores have left. */
+function nodeOptionsOf(
+  { durable, mesh: { hasFixedIds }, options }: CoreContext,
+  { entry, incarnation, kept = hasFixedIds ? durable.kept : undefined }: DriverStart,
+): NodeOptions {
+  const { id, mesh, prepareTimeoutMs, deadlockProbeMs, maxClockAheadMs, limits } = options;
+  const { mark: durableMark, setBackFrom } = durable;
+  return {
+    ...mesh,
+    ...{ id, incarnation, prepareTimeoutMs, deadlockProbeMs, maxClockAheadMs, limits, durableMark },
+    // A founder has no other voter to recover from. It has merged the clocks of all reports.
+    ...(setBackFrom !== undefined && entry === undefined && { setBackFrom }),
+    ...(hasFixedIds && { fixedIds: fixedIdsOf(options) }),
+    ...(kept !== undefined && { kept }),
+    ...(options.discovery !== null && { discovery: entry ?? { clock: noStamp, isFounder: false } }),
+  };
+}
+
+function fixedIdsOf({ addresses, id, listen, mesh, ownUrl }: ResolvedOptions): FixedIdsOptions {
+  // Only other peers dial a voter's own url, and they cannot use one that means "this machine".
+  const isOwnUsable = !meansThisMachine(ownUrl) || [...addresses.values()].every(meansThisMachine);
+  const urls = mesh.voters.map((voter) => addresses.get(voter) ?? (isOwnUsable ? ownUrl : ''));
+  // A peer without `id` and `voters` listens for observers, and expects no other voter (rule 16.6).
+  const listens = listen !== null && (id !== 'local' || ownUrl !== '');
+  return { addresses: urls.map((url) => (isShareable(url) ? url : '')), listens };
+}
+
+/** Unlike `isLoopback`, this takes a url, and is true for `0.0.0.0` and `[::]`, too. */
+function meansThisMachine(url: string): boolean {
+  return /^wss?:\/\/(localhost|127\.[\d.]+|0\.0\.0\.0|\[::1?\])(?![\w.-])/i.test(url);
+}
+
+/** A password or a token in a url must reach no other peer, trace or state file. */
+function isShareable(url: string): boolean {
+  return !/[@?]/.test(url) && Buffer.byteLength(url) <= addressBytesMax;
 }

@@ -10,7 +10,7 @@ import { type Probe, probe } from '../connections/probe.ts';
 import { type MeshChange, resolveChange } from '../options/resolve-change.ts';
 import { describeUrl } from '../options/voter-url.ts';
 import type { Cause } from '../runtime/cause.ts';
-import type { Core } from './driver-supervisor.ts';
+import type { DriverSupervisor } from './driver-supervisor.ts';
 import type { PeerContext } from './peer-context.ts';
 
 type Reason = ProposalFailure['reason'] | 'restarted';
@@ -61,10 +61,10 @@ function explainUrl({ voter, url, cause }: BadUrl): string {
 
 export class Proposals {
   readonly #context: PeerContext;
-  readonly #core: Core;
+  readonly #core: DriverSupervisor;
   #call: Call | null = null;
 
-  constructor(context: PeerContext, core: Core) {
+  constructor(context: PeerContext, core: DriverSupervisor) {
     this.#context = context;
     this.#core = core;
   }

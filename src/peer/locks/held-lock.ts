@@ -11,7 +11,7 @@ import type { Resource } from '../../protocol/model/message.ts';
 import { sharedOnly } from '../../protocol/model/resources.ts';
 import type { LockLostError, PeerClosedError } from '../api/errors.ts';
 import type { Lock, LockMode } from '../api/lock.ts';
-import type { Core } from '../driver/driver-supervisor.ts';
+import type { DriverSupervisor } from '../driver/driver-supervisor.ts';
 import { describeNames } from '../options/call-checks.ts';
 import { bindMethods } from '../runtime/bind-methods.ts';
 import { createController } from '../runtime/listen.ts';
@@ -21,7 +21,7 @@ import { type ClaimRequest, modeOfAll, namesOf } from './lock-request.ts';
 
 /** The part of the lock manager that a lock uses. */
 export interface LockKeeper {
-  readonly core: Core;
+  readonly core: DriverSupervisor;
   /** When the lock is lost if no voter renews it, in milliseconds since 1970. */
   deadlineOf(lock: HeldLock): number;
   /** How long the lock's own `maxHold` lasts, if the core does not know it. Else Infinity. */

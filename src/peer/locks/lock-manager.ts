@@ -7,13 +7,12 @@
  */
 
 import { Table } from '../../protocol/collections/table.ts';
-import { unreachable } from '../../protocol/model/assert.ts';
 import type { ClaimId } from '../../protocol/model/ids.ts';
 import type { Input } from '../../protocol/model/input.ts';
-import type { LockLostError, LockmeshError, LostReason } from '../api/errors.ts';
+import type { Failure } from '../../protocol/model/output.ts';
+import type { LockmeshError, LostReason } from '../api/errors.ts';
 import type { AcquireAnyOptions, AcquireOptions } from '../api/lock.ts';
-import type { ClaimOutput } from '../driver/driver-events.ts';
-import type { Core } from '../driver/driver-supervisor.ts';
+import type { DriverSupervisor } from '../driver/driver-supervisor.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import type { VoterView } from '../events/missing-quorum.ts';
 import { describeNames } from '../options/call-checks.ts';
@@ -38,20 +37,17 @@ import { covers, SharedClaims } from './shared-claims.ts';
 import { isTraced, traceAcquire } from './tracing.ts';
 import { type WaitingClaim, WaitingClaims } from './waiting-claims.ts';
 
-export interface LockManagerSetup extends Omit<PeerContext, 'durable'> {
-  readonly core: Core;
+export interface LockManagerSetup extends PeerContext {
   readonly voters: () => readonly VoterView[];
   /** What discovery waits for, if the peer has no quorum. */
   readonly whyNoMesh?: () => string | null;
-  /** Called for each lost lock, after its signal has aborted. */
-  readonly onLost: (lock: HeldLock, error: LockLostError) => void;
 }
 
 /** How long `close` waits for callbacks after it has aborted their signals. */
 const workMsMax = 1_000;
 
 export class LockManager implements LockKeeper {
-  readonly core: Core;
+  readonly core: DriverSupervisor;
   readonly scope: CallbackScope;
   /** By id, in the order of the grants. `Unreleased` replaces the objects of long-held locks. */
   readonly held: Table<ClaimId, HeldLock> = new Table();
@@ -216,27 +212,15 @@ export class LockManager implements LockKeeper {
     call.giveUp(lock);
   }
 
-  onOutput(output: ClaimOutput): void {
-    const { claim } = output;
-    switch (output.type) {
-      case 'granted':
-        return this.#grant(claim, output.token);
-      case 'failed':
-        return this.#claims.onFailed(claim, output.failure);
-      case 'lost':
-        return this.#loseClaim(claim, output.reason);
-      case 'wanted':
-        return this.held.get(claim)?.onContended();
-      default:
-        return unreachable(output);
-    }
+  onFailed(claim: ClaimId, failure: Failure): void {
+    this.#claims.onFailed(claim, failure);
   }
 
   onTurnEnding(): void {
     this.#claims.endTurn();
   }
 
-  #grant(claim: ClaimId, token: number): void {
+  onGranted(claim: ClaimId, token: number): void {
     // The next core gets the claim again, or the call rejects.
     if (this.#isCoreEnding) return;
     const waiting = this.#claims.take(claim);
@@ -262,7 +246,7 @@ export class LockManager implements LockKeeper {
     };
   }
 
-  #loseClaim(claim: ClaimId, reason: LostReason): void {
+  onLost(claim: ClaimId, reason: LostReason): void {
     for (const id of this.#shared.locksOn(claim)) {
       this.#lose(id, reason);
       this.#shared.leave({ claim, id });
@@ -276,7 +260,7 @@ export class LockManager implements LockKeeper {
     this.#forget(id);
     const error = lostError(lock, reason, { cause, interruption: this.core.driver.interruption });
     lock.end(error);
-    this.#setup.onLost(lock.original, error);
+    this.#setup.emitter.emit('lost', lock.original, error);
   }
 
   /** Ends one of the locks on a claim, at its `maxHold`. */
@@ -309,7 +293,7 @@ export class LockManager implements LockKeeper {
     // The wake-up usually reports the loss. If not, `lock.held` must still stay false.
     if (!this.held.has(id) || this.core.driver.holds(claim)) return;
     this.core.driver.tell({ type: 'release', claim }, false);
-    this.#loseClaim(claim, 'lease');
+    this.onLost(claim, 'lease');
   }
 
   /** The core ends, so every lock is lost. */

@@ -8,7 +8,7 @@ import { type ClaimId, claimId } from '../../protocol/model/ids.ts';
 import type { Input } from '../../protocol/model/input.ts';
 import type { Resource } from '../../protocol/model/message.ts';
 import type { Failure, WaitReport } from '../../protocol/model/output.ts';
-import type { Core } from '../driver/driver-supervisor.ts';
+import type { DriverSupervisor } from '../driver/driver-supervisor.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import type { Asker, Call } from './call.ts';
 import { whyNotStolen } from './lock-request.ts';
@@ -23,7 +23,7 @@ export interface WaitingClaim {
 }
 
 export interface WaitingClaimsSetup extends Pick<PeerContext, 'mesh' | 'options'> {
-  readonly core: Core;
+  readonly core: DriverSupervisor;
 }
 
 const unknownStanding: WaitReport = { voters: [], groups: [], holders: [], ahead: 0 };

@@ -6,7 +6,7 @@ import type { Registry } from 'prom-client';
 import type { Peer } from '../../peer/api/peer.ts';
 import { printableName } from '../../peer/api/printable.ts';
 import type { VoterStatus } from '../../peer/api/status.ts';
-import type { Life } from '../../peer/driver/peer-context.ts';
+import type { Life } from '../../peer/driver/core-context.ts';
 import type { CurrentMesh } from '../../peer/options/current-mesh.ts';
 import { votersForAll } from '../../protocol/model/groups.ts';
 import { observePeer } from '../observer/observe-peer.ts';
