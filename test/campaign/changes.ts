@@ -2,12 +2,12 @@
 
 import { ChangeError } from '../../src/peer/driver/proposals.ts';
 import { LockmeshError, type Peer } from '../../src/peer/index.ts';
-import type { MeshChange } from '../../src/peer/options/resolve-change.ts';
 import { peerParts } from '../../src/peer/peer-parts.ts';
 import type { MeshState } from '../../src/protocol/model/configuration.ts';
 import type { SimNode } from '../../src/sim/index.ts';
 import { hostOfNode } from '../../src/sim/scenario/sim-node.ts';
 import { urlOf } from '../../src/sim/world/host.ts';
+import { type MeshChange, proposeChange } from '../harness/mesh-change.ts';
 import type { Run } from './run.ts';
 
 export interface Target extends Omit<MeshChange, 'quorum' | 'voters'> {
@@ -98,14 +98,14 @@ export class Changes {
 
   async #call(peer: Peer, { voters: nodes, isDoomed, ...options }: Target): Promise<void> {
     if (nodes.some((node) => this.#gone.has(node))) return;
-    const { mesh, proposals } = partsOf(peer);
+    const { mesh } = partsOf(peer);
     const voters = nodes.map(({ id }) => id);
     const { replicas = voters.length, quorum = (replicas >> 1) + 1, lease = 0 } = options;
     const { epoch, configuration } = mesh.state;
     if (!isDoomed) this.#targets.push({ voters, replicas, quorum, epoch: epoch + 1 });
     this.leaseMsMax = Math.max(this.leaseMsMax, configuration.leaseMs, lease);
     const urls = Object.fromEntries(voters.map((id) => [id, urlOf(id)]));
-    await proposals.propose({ ...options, voters: urls }).catch((error: unknown) => {
+    await proposeChange(peer, { ...options, voters: urls }).catch((error: unknown) => {
       const isClosed = error instanceof LockmeshError && error.code === 'ERR_PEER_CLOSED';
       if (!(error instanceof ChangeError) && !isClosed) throw error;
     });

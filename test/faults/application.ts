@@ -4,9 +4,8 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ScheduledTask } from 'node-cron';
 import type { PeerStatus } from '../../src/peer/api/status.ts';
-import type { MeshChange } from '../../src/peer/options/resolve-change.ts';
-import { peerParts } from '../../src/peer/peer-parts.ts';
 import type { MeshState } from '../../src/protocol/model/configuration.ts';
+import { type MeshChange, proposeChange } from '../harness/mesh-change.ts';
 import { Call, names } from './call.ts';
 import { type Context, Holder } from './holder.ts';
 import { kinds, permits } from './kinds.ts';
@@ -119,8 +118,7 @@ export class Application {
   }
 
   propose(change: MeshChange): Promise<MeshState> {
-    const parts = peerParts.get(this.#context.peer) ?? assert.fail('This peer cannot propose');
-    return parts.proposals.propose(change);
+    return proposeChange(this.#context.peer, change);
   }
 
   /** Asks for a name, as a rival does now. If it is granted soon, holds it for `holdMs`. */

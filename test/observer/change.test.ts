@@ -3,7 +3,6 @@
 import { Registry } from 'prom-client';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Peer, PeerOptions } from '../../src/peer/index.ts';
-import type { MeshChange } from '../../src/peer/options/resolve-change.ts';
 import { type PeerParts, peerParts } from '../../src/peer/peer-parts.ts';
 import { doctor } from '../../src/tools/cli/doctor.ts';
 import { status } from '../../src/tools/cli/status.ts';
@@ -15,6 +14,7 @@ import { History } from '../../src/tools/page/history.ts';
 import { describeMesh } from '../../src/tools/page/overview.ts';
 import { ChangeFinder } from '../../src/tools/report/changes.ts';
 import { urlOf } from '../harness/manual-network.ts';
+import { type MeshChange, proposeChange } from '../harness/mesh-change.ts';
 import { openPeer, voterOptions } from '../harness/world.ts';
 import { answered, observable, observedMesh } from './observed-mesh.ts';
 
@@ -29,7 +29,7 @@ function partsOf(peer: Peer): PeerParts {
 
 function propose(peer: Peer, ids: readonly string[], more: MeshChange = {}) {
   const voters = Object.fromEntries(ids.map((id) => [id, urlOf(id)]));
-  return partsOf(peer).proposals.propose({ voters, ...more });
+  return proposeChange(peer, { voters, ...more });
 }
 
 /** The voters a, b and c, the member m, and the members d, e and f, which listen. */

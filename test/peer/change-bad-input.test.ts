@@ -27,17 +27,15 @@ function ids(count: number): string[] {
 
 test('an invalid target is refused at once', async () => {
   const { world, a, m, expectUnchanged } = await heldMesh();
+  expect(() => propose(a, [])).toThrow('voters must be 1 to 32 urls by id, received 0');
+  expect(() => propose(a, ids(33))).toThrow('voters must be 1 to 32 urls by id, received 33');
+  expect(() => propose(a, 'abc', { lease: 5 })).toThrow('lease must be a whole number from 100');
+  const { mesh, proposals } = partsOf(a);
+  const moveC = (url: string) =>
+    proposals.propose({ ...mesh.state.configuration, addresses: [urlOf('a'), urlOf('b'), url] });
   const refusals = [
-    [propose(a, []), 'voters must be 1 to 32 urls by id, received 0'],
-    [propose(a, ids(33)), 'voters must be 1 to 32 urls by id, received 33'],
-    [
-      propose(a, 'abd', { voters: { d: urlOf('b') } }),
-      'voters.d must be different from the url of b, received "ws://b:7400"',
-    ],
-    [
-      propose(a, 'abc', { lease: 5 }),
-      'lease must be a whole number from 100 to 3,600,000, received 5',
-    ],
+    [moveC('ws://B:7400'), 'voters.c must be different from the url of b, received "ws://B:7400"'],
+    [moveC('ws://c:d'), 'voters.c must be a url such as ws://10.0.0.1:7400, received "ws://c:d"'],
     [propose(m, 'ab'), 'this peer is no voter. Let a voter propose the change'],
   ] as const;
   const errors = await world.run(Promise.all(refusals.map(([call]) => errorOf(call))));

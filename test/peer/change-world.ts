@@ -4,10 +4,10 @@ import { expect } from 'vitest';
 import type { PeerOptions } from '../../src/peer/api/options.ts';
 import type { Peer } from '../../src/peer/api/peer.ts';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
-import type { MeshChange } from '../../src/peer/options/resolve-change.ts';
 import { type PeerParts, peerParts } from '../../src/peer/peer-parts.ts';
 import type { MeshState } from '../../src/protocol/model/configuration.ts';
 import { urlOf } from '../harness/manual-network.ts';
+import { type MeshChange, proposeChange } from '../harness/mesh-change.ts';
 import { meshOf, openPeer, type Place, voterOptions, type World } from '../harness/world.ts';
 
 export const leaseMs = 10_000;
@@ -23,7 +23,7 @@ export function propose(
   more: MeshChange = {},
 ): Promise<MeshState> {
   const voters = Object.fromEntries([...ids].map((id) => [id, urlOf(id)]));
-  return partsOf(peer).proposals.propose({ ...more, voters: { ...voters, ...more.voters } });
+  return proposeChange(peer, { ...more, voters: { ...voters, ...more.voters } });
 }
 
 export interface ChangingMesh extends Record<'a' | 'b' | 'c' | 'm' | 'n', MeshPeer> {

@@ -8,6 +8,7 @@ import { resolveOptions } from '../../src/peer/options/resolve-options.ts';
 import type { Transport } from '../../src/peer/runtime/transport.ts';
 import { runSim } from '../campaign/checks/with-rules.ts';
 import { urlOf } from '../harness/manual-network.ts';
+import { proposeChange } from '../harness/mesh-change.ts';
 import { errorOf } from '../harness/waiting.ts';
 import { Disk, openPeer, voterOptions } from '../harness/world.ts';
 import { changingMesh, leaseMs, partsOf, propose } from './change-world.ts';
@@ -184,11 +185,7 @@ test('a simulated peer tests a url, too', async () => {
     await sim.node('a').run(async ({ peer }) => {
       const { addresses } = partsOf(peer).options;
       const voters = { ...Object.fromEntries(addresses), a: urlOf('a'), d: urlOf('d') };
-      peers.push(
-        await partsOf(peer)
-          .proposals.propose({ voters })
-          .catch((error) => error.peers),
-      );
+      peers.push(await proposeChange(peer, { voters }).catch((error) => error.peers));
     });
   });
   expect(peers).toEqual([['d']]);

@@ -4,7 +4,6 @@
  */
 
 import {
-  type Choice,
   chooseTarget,
   dependsOnOneZone,
   type Electorate,
@@ -13,6 +12,7 @@ import {
 } from '../../protocol/discovery/choice.ts';
 import { type Departure, leavesAt } from '../../protocol/discovery/hand-over.ts';
 import type { Note } from '../../protocol/discovery/report.ts';
+import type { MeshOptions } from '../../protocol/model/configuration.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { LinkStatus } from '../connections/remote.ts';
 import type { SharedContext } from '../driver/core-context.ts';
@@ -67,7 +67,7 @@ export class Roster {
   readonly #takeovers: Takeovers;
   /** The epoch that this voter finds settled; else 0. */
   #settledEpoch = 0;
-  #proposal: Choice | null = null;
+  #proposal: MeshOptions | null = null;
   #retryAt = 0;
   #epoch = { key: '', atMs: 0 };
   /** Since when this peer is a voter in force, without a break. */
@@ -254,21 +254,20 @@ export class Roster {
     this.#isOneZone = isOneZone;
   }
 
-  async #propose(choice: Choice): Promise<void> {
+  async #propose(choice: MeshOptions): Promise<void> {
     const { log, runtime } = this.#context;
     const beganAt = runtime.monotonic();
-    const { allowSteal, leaseMs: lease, maxClockDrift } = choice;
-    const voters = Object.fromEntries(choice.voters.map((id) => [id, this.#urlOf(id)]));
+    const addresses = choice.voters.map((id) => this.#urlOf(id));
     this.#proposal = choice;
     try {
-      await this.#host.proposals().propose({ allowSteal, lease, maxClockDrift, voters });
+      await this.#host.proposals().propose({ ...choice, addresses });
     } catch (error) {
       log.write('info', messageOf(error));
       this.#retryAt = runtime.monotonic() + retryMs;
       const absent =
         error instanceof ChangeError && error.reason === 'unreachable' ? error.peers : [];
-      for (const id of choice.voters) {
-        if (absent.includes(id)) this.#tests.onFailed(id, voters[id] ?? '', beganAt);
+      for (const [at, id] of choice.voters.entries()) {
+        if (absent.includes(id)) this.#tests.onFailed(id, addresses[at] ?? '', beganAt);
       }
     }
     this.#proposal = null;

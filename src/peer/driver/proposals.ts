@@ -7,8 +7,7 @@ import type { Configuration, MeshState } from '../../protocol/model/configuratio
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { ProposalFailure, Proposed } from '../../protocol/model/output.ts';
 import { type Probe, probe } from '../connections/probe.ts';
-import { type MeshChange, resolveChange } from '../options/resolve-change.ts';
-import { describeUrl } from '../options/voter-url.ts';
+import { describeUrl, isWebSocketUrl } from '../options/voter-url.ts';
 import type { Cause } from '../runtime/cause.ts';
 import type { DriverSupervisor } from './driver-supervisor.ts';
 import type { PeerContext } from './peer-context.ts';
@@ -73,15 +72,15 @@ export class Proposals {
    * Resolves with the state in force, once a quorum of its voters knows it. That may be another
    * peer's target, or the old configuration, so compare it. Only then may a removed voter stop.
    *
-   * @throws {ConfigError} for an invalid target
+   * @throws {Error} for an invalid or a repeated url
    * @throws {ChangeError} also if a voter does not answer at a new or changed url
    */
-  async propose(change: MeshChange): Promise<MeshState> {
-    const { life, mesh, options } = this.#context;
+  async propose(configuration: Configuration): Promise<MeshState> {
+    const { life, options } = this.#context;
     // With discovery, a closing voter proposes its successor (rule 13.12).
     const isOpen = life.state === 'open' || (options.discovery !== null && life.state !== 'closed');
     if (!isOpen) throw life.closedError('Cannot change the mesh');
-    const configuration = resolveChange(change, mesh.options, options);
+    checkUrls(configuration);
     if (this.#call !== null) throw new ChangeError('busy');
     return await new Promise((resolve, reject) => {
       this.#call = { probes: [], resolve, reject };
@@ -121,5 +120,17 @@ export class Proposals {
     for (const each of this.#call?.probes ?? []) each.cancel();
     this.#call?.reject(error);
     this.#call = null;
+  }
+}
+
+/** The urls come from other peers. A new process may offer the url of a voter that has ended. */
+function checkUrls({ addresses, voters }: Configuration): void {
+  const keys = addresses.map((url) => (isWebSocketUrl(url) ? new URL(url).href : null));
+  for (const [at, key] of keys.entries()) {
+    const first = voters[keys.indexOf(key)];
+    if (key !== null && first === voters[at]) continue;
+    const wanted = key ? `different from the url of ${first}` : 'a url such as ws://10.0.0.1:7400';
+    const fault = `voters.${voters[at]} must be ${wanted}, received ${describeUrl(addresses[at])}`;
+    throw new Error(`Cannot change the mesh: ${fault}`);
   }
 }

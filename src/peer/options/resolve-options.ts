@@ -181,8 +181,8 @@ function idOf(raw: RawOptions): PeerId {
 }
 
 /** The voters in the order of their ids, each with its url; '' if no peer dials that voter. */
-export function votersOf(raw: RawOptions, id: PeerId | null): ReadonlyMap<PeerId, string> {
-  if (raw.voters === undefined && id !== null) return new Map([[id, '']]);
+function votersOf(raw: RawOptions, id: PeerId): ReadonlyMap<PeerId, string> {
+  if (raw.voters === undefined) return new Map([[id, '']]);
   if (!isRecord(raw.voters)) {
     return refuse('voters', 'an object of urls by id', describeValue(raw.voters));
   }
@@ -295,7 +295,7 @@ function requireRole({ id, listen, mesh }: ResolvedOptions): void {
   }
 }
 
-export function requireSchemes(urls: ReadonlyMap<PeerId, string>, tls: TlsOptions | null): void {
+function requireSchemes(urls: ReadonlyMap<PeerId, string>, tls: TlsOptions | null): void {
   if (tls === null) return;
   for (const [voter, url] of urls) {
     if (url !== '' && new URL(url).protocol !== 'wss:') {

@@ -39,7 +39,7 @@ export function isList(url: string): boolean {
   return hasPair || /[^:\\]\\|[\s,;|]([\w.-]+=)?wss?:\/\//i.test(url);
 }
 
-function isWebSocketUrl(url: string): boolean {
+export function isWebSocketUrl(url: string): boolean {
   if (!URL.canParse(url)) return false;
   const { protocol, hostname, hash } = new URL(url);
   // `URL` also accepts hosts that cannot exist, such as `a;b` and `$HOST`.

@@ -1,6 +1,6 @@
 /** Chooses the voters of a mesh with `discover`, and its options (rules 13.10, 13.14). */
 
-import type { Configuration } from '../model/configuration.ts';
+import type { Configuration, MeshOptions } from '../model/configuration.ts';
 import type { PeerId } from '../model/ids.ts';
 import { byAge, type Note, type Wish } from './report.ts';
 
@@ -33,17 +33,13 @@ export interface Electorate {
   readonly members: readonly Member[];
 }
 
-export interface Choice extends Wish {
-  readonly voters: readonly PeerId[];
-}
-
 type Chosen = Voter | Member;
 
 /** Two voters would stop at either crash, so a mesh has this many voters, or one. */
 const manyVoters = 3;
 
 /** @returns what this voter must propose; `null` if nothing */
-export function chooseTarget(electorate: Electorate): Choice | null {
+export function chooseTarget(electorate: Electorate): MeshOptions | null {
   const { configuration, self, voters } = electorate;
   if (voters.find(({ link }) => link === 'up')?.id !== self) return null;
   const open = chooseVoters(electorate, 'open');
@@ -54,7 +50,9 @@ export function chooseTarget(electorate: Electorate): Choice | null {
   const hasMoved = voters.some((voter) => voter.hasMoved);
   if (isSame(chosen, voters) && isSameWish(wish, configuration) && !hasMoved) return null;
   const { allowSteal, leaseMs, maxClockDrift } = wish;
-  return { allowSteal, leaseMs, maxClockDrift, voters: chosen.map(({ id }) => id).sort() };
+  const ids = chosen.map(({ id }) => id).sort();
+  const majority = { quorum: Math.floor(ids.length / 2) + 1, replicas: ids.length };
+  return { allowSteal, leaseMs, maxClockDrift, members: true, ...majority, voters: ids };
 }
 
 /**

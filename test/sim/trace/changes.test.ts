@@ -1,12 +1,12 @@
 /** `checkTrace` replays and judges a mesh that changes its voters. */
 
 import { beforeAll, expect, test } from 'vitest';
-import { peerParts } from '../../../src/peer/peer-parts.ts';
 import type { Output } from '../../../src/protocol/model/output.ts';
 import { formatTrace, readTrace, type Trace } from '../../../src/sim/index.ts';
 import { proposes } from '../../../src/sim/run/resolve-sim.ts';
 import { urlOf } from '../../../src/sim/world/host.ts';
 import { checkTrace, runSim } from '../../campaign/checks/with-rules.ts';
+import { proposeChange } from '../../harness/mesh-change.ts';
 
 let trace: Trace = [];
 
@@ -18,7 +18,7 @@ beforeAll(async () => {
   await runSim({ nodes, peer: { lease: 1_000 }, trace: keep }, async (sim) => {
     const lock = await sim.node('c').peer.acquire('x');
     const waiting = sim.node('a').peer.acquire('x');
-    await peerParts.get(sim.node('a').peer)?.proposals.propose({ voters: { b: urlOf('b') } });
+    await proposeChange(sim.node('a').peer, { voters: { b: urlOf('b') } });
     await sim.sleep(2_000);
     expect(lock.held).toBe(true);
     await lock.release();
