@@ -98,8 +98,8 @@ A peer without a socket file joins a mesh, and can hold locks that no founder wa
     ...parseBug(`deleted-file-is-clear: check restored-file, rules 13.6
 A founder takes a deleted socket file for an ended peer, also after the file is back.
 @ src/protocol/discovery/founding.ts
-- if (this.#options.isExact) return;
-+ if (this.#options.isExact && result.kind === 'answers') return;`),
+- if (!this.#options.platform.clearsAddresses) return;
++ if (!this.#options.platform.clearsAddresses && result.kind === 'answers') return;`),
   },
   {
     wrong: /b founds/,
@@ -161,9 +161,9 @@ A founder resigns when it announces itself, and so loses a valid lock.
     wrong: /look-ups: 26 27 28/,
     ...parseBug(`voters-strain-the-api: check kubernetes, rules 13.18
 Each voter lists the pods every second.
-@ src/protocol/discovery/discovery.ts
-- isKubernetes && !awaitsList
-+ false`),
+@ src/protocol/discovery/platform.ts
+- awaitsList ? pollMs : calmPollMs
++ pollMs`),
   },
   {
     wrong: /b founds/,
@@ -194,7 +194,7 @@ The last voter waits for the address of a deleted pod, which delays a Recreate b
     ...parseBug(`newcomer-passes-a-holder: check founder-keeps-its-locks, rules 13.17
 A restarted process announces before the busy survivor, and waits until its locks are lost.
 @ src/protocol/discovery/discovery.ts
-- isExact && own.holdsLocks
+- platform.carriesLocks && own.holdsLocks
 + false`),
   },
 ];

@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { Discovery } from '../../src/protocol/discovery/discovery.ts';
+import { network } from '../../src/protocol/discovery/platform.ts';
 import type { Report, Result } from '../../src/protocol/discovery/report.ts';
 import type { DiscoveryInput, Standing } from '../../src/protocol/discovery/standing.ts';
 import { noStamp } from '../../src/protocol/model/clock.ts';
@@ -38,7 +39,7 @@ function secondOfAnnouncement(
   more = (_now: number): Partial<Report> => ({}),
 ): number {
   const options = { id: peerId('a'), startedAt: 0, delayMs: 30_000, leaseMs: 10_000 };
-  const a = new Discovery({ ...options, isExact: false }, 0);
+  const a = new Discovery({ ...options, platform: network }, 0);
   const late: DiscoveryInput[] = [];
   for (let now = 0; now < 100_000; now += 100) {
     const own = standingAt(now);
@@ -89,7 +90,7 @@ test('the wait begins again if an older peer shows a new epoch', () => {
 
 test('the wait begins again if an address leaves the list before its question', () => {
   const options = { id: peerId('a'), startedAt: 0, delayMs: 30_000, leaseMs: 10_000 };
-  const a = new Discovery({ ...options, isExact: false }, 0);
+  const a = new Discovery({ ...options, platform: network }, 0);
   // One address takes the only dial, and a is paused before it can dial the other.
   for (const [second, list] of [['a'], ['a', 'b', 'c']].entries()) {
     a.step({ type: 'wake' }, standingAt(second * 1_000));

@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { Discovery } from '../../src/protocol/discovery/discovery.ts';
+import { network } from '../../src/protocol/discovery/platform.ts';
 import type { DiscoveryInput, Standing } from '../../src/protocol/discovery/standing.ts';
 import { noStamp } from '../../src/protocol/model/clock.ts';
 import { peerId } from '../../src/protocol/model/ids.ts';
@@ -11,7 +12,7 @@ const list = Array.from({ length: 12 }, (_, at) => `10.0.0.${at + 1}:7400`);
 /** @returns how many pairs ask each other, after the source has long answered with `later` */
 function pairsAfter(later: DiscoveryInput): number {
   let now = 0;
-  const options = { delayMs: 60_000, leaseMs: 10_000, isExact: false };
+  const options = { delayMs: 60_000, leaseMs: 10_000, platform: network };
   const peers = new Map(
     list.map((address, at) => {
       return [address, new Discovery({ ...options, id: peerId(`p${at}`), startedAt: at }, now)];

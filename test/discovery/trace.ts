@@ -22,6 +22,7 @@
  */
 
 import { Discovery } from '../../src/protocol/discovery/discovery.ts';
+import { folder, kubernetes, network } from '../../src/protocol/discovery/platform.ts';
 import type { FoundedMesh, Report, Result } from '../../src/protocol/discovery/report.ts';
 import type {
   DiscoveryInput,
@@ -71,7 +72,7 @@ export function playTrace(text: string): string {
 class Player {
   readonly #peers = new Map<string, Peer>();
   readonly #questions = new Set<string>();
-  #source = { isExact: false, isKubernetes: false, delayMs: 30_000 };
+  #source = { platform: network, delayMs: 30_000 };
   #list: readonly string[] = [];
   #extra: readonly string[] = [];
   #stopped: readonly string[] = [];
@@ -88,8 +89,8 @@ class Player {
       Object.assign(this.#peers.get(of) ?? {}, fields);
     this.#lines = [];
     if (command === 'source') {
-      const kind = { isExact: id === 'folder', isKubernetes: id === 'kubernetes' };
-      this.#source = { ...kind, delayMs: option('delay', 30_000) };
+      const platform = { folder, kubernetes }[id] ?? network;
+      this.#source = { platform, delayMs: option('delay', 30_000) };
     } else if (command === 'start') this.#start(id, option('clock', 0), words);
     else if (command === 'fail') set({ fails: more !== 'no' });
     else if (command === 'unlink' || command === 'relink') set({ refuses: command === 'unlink' });
@@ -121,8 +122,8 @@ class Player {
     const advertise = marks.find((mark) => mark.startsWith('advertise='))?.split('=')[1];
     const all = marks.includes('two') ? [id, `${id}6`] : [advertise ?? id];
     const own = { id: peerId(id), startedAt: this.#now, leaseMs, advertise };
-    const isKubernetes = this.#source.isKubernetes && !marks.includes('dns');
-    const discovery = new Discovery({ ...own, ...this.#source, isKubernetes }, this.#now);
+    const platform = marks.includes('dns') ? network : this.#source.platform;
+    const discovery = new Discovery({ ...own, ...this.#source, platform }, this.#now);
     const state = {
       addresses: marks.includes('portless') ? [] : all,
       isOld: marks.includes('old'),

@@ -89,7 +89,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
     this.#alarm = new Alarm(runtime, () => this.#wake());
     this.#log = new DiscoveryLog(setup, settings.source);
     const urlOf = (address: string): string => this.#urlOf(address);
-    this.#roster = new Roster(setup, {
+    this.#roster = new Roster(setup, settings, {
       ...{ core, proposals, urlOf },
       note: () => this.#note(),
       onNews: () => this.onNews(),
@@ -104,10 +104,9 @@ export class DiscoveryDriver implements DiscoveryHooks {
       onAsked: (report) => this.#tell({ type: 'asked', report }),
       onMismatch: (address, detail) => this.#hasQuorum && this.#log.onMismatch(address, detail),
     });
-    const { advertise, delayMs, source } = settings;
+    const { advertise, delayMs, platform } = settings;
     const own = { id: options.id, startedAt: this.#startedAt, leaseMs: options.mesh.leaseMs };
-    const kind = { isExact: source.kind === 'folder', isKubernetes: source.kind === 'kubernetes' };
-    this.#discovery = new Discovery({ ...own, ...kind, advertise, delayMs }, this.#startedAtMs);
+    this.#discovery = new Discovery({ ...own, advertise, delayMs, platform }, this.#startedAtMs);
   }
 
   /** @throws {ConfigError} if the peer cannot listen, unless its port is in use */
@@ -392,7 +391,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
     const { options, settings, source } = this.#setup;
     const service = serviceOf(options.mesh.name, settings.source, source.namespace);
     // From the port, a voter would make an address for a pod that is not listed (rule 13.18).
-    if (settings.source.kind === 'kubernetes') return { ...service, port: null };
+    if (!settings.platform.votesUnlisted) return { ...service, port: null };
     const [, port] = /:(\d+)$/.exec(this.#addresses[0] ?? '') ?? [];
     return { ...service, port: port ? Number(port) : null };
   }

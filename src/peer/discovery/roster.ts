@@ -19,6 +19,7 @@ import type { SharedContext } from '../driver/core-context.ts';
 import type { Driver } from '../driver/driver.ts';
 import { ChangeError, type Proposals } from '../driver/proposals.ts';
 import { messageOf } from '../options/option-checks.ts';
+import type { ResolvedDiscovery } from '../options/resolve-discovery.ts';
 import { AddressTests } from './address-tests.ts';
 import { encodeMessage, parseNote, type Sender } from './messages.ts';
 import { Takeovers } from './takeovers.ts';
@@ -59,6 +60,7 @@ export class Roster {
   /** Whether so many voters refuse that no dial can bring a quorum. */
   hasLostVoters = false;
   readonly #context: SharedContext;
+  readonly #settings: ResolvedDiscovery;
   readonly #host: RosterHost;
   readonly #linked = new Map<PeerId, Linked>();
   /** The last notes of the voters, which outlast their links. */
@@ -76,8 +78,9 @@ export class Roster {
   /** Since when too few voters of the target have a link. */
   #blockedAtMs = Infinity;
 
-  constructor(context: SharedContext, host: RosterHost) {
+  constructor(context: SharedContext, settings: ResolvedDiscovery, host: RosterHost) {
     this.#context = context;
+    this.#settings = settings;
     this.#host = host;
     this.#tests = new AddressTests(context, () => host.onNews());
     this.#takeovers = new Takeovers(context, () => host.core().driver);
@@ -146,7 +149,8 @@ export class Roster {
     if (key !== this.#epoch.key) this.#epoch = { key, atMs: now };
     const { configuration, epoch, target } = mesh.state;
     // A founder knows all members, and a folder lists them all.
-    const sinceMs = epoch === 1 || this.#isFolder ? -Infinity : Math.min(this.#votesSinceMs, now);
+    const knowsAll = epoch === 1 || !this.#settings.platform.hasUnlistedPeers;
+    const sinceMs = knowsAll ? -Infinity : Math.min(this.#votesSinceMs, now);
     this.#votesSinceMs = configuration.voters.includes(options.id) ? sinceMs : Infinity;
     const isThere = (id: PeerId): boolean => id === options.id || this.#linked.has(id);
     const isBlocked = target !== null && target.voters.filter(isThere).length < target.quorum;
@@ -178,9 +182,9 @@ export class Roster {
   }
 
   #awaitsListing({ address, ageMs = 0, phase }: Note): boolean {
-    const { discovery } = this.#context.options;
-    if (discovery?.source.kind !== 'kubernetes' || address !== null) return false;
-    return phase === 'open' && ageMs < discovery.delayMs + listingMs;
+    const { delayMs, platform } = this.#settings;
+    if (platform.votesUnlisted || address !== null) return false;
+    return phase === 'open' && ageMs < delayMs + listingMs;
   }
 
   #sendNotes(own: Note & Sender): void {
@@ -211,9 +215,9 @@ export class Roster {
     });
     const members = [...this.#linked].flatMap(([id, { note, startedAtMs }]) => {
       if (note === null || configuration.voters.includes(id)) return [];
-      // A third instance in a folder must not wait a lease to be ready.
-      const isTrusted = this.#isFolder && !note.isCommand;
-      const isProven = isTrusted || now - startedAtMs >= configuration.leaseMs;
+      // Two killed commands must not end the mesh of a service, on any platform (rule 13.10).
+      const leases = note.isCommand ? 1 : this.#settings.platform.probationLeases;
+      const isProven = now - startedAtMs >= leases * configuration.leaseMs;
       return { id, note, isProven, isUnreachable: this.#tests.hasFailed(id) };
     });
     return { self: own.id, configuration, voters, members };
@@ -228,10 +232,6 @@ export class Roster {
     if (wasLinked && endings.includes(link.cause?.code ?? '')) return 'gone';
     const quietMs = now - (wasLinked ? link.heardAtMs : this.#epoch.atMs);
     return quietMs >= this.#context.mesh.options.leaseMs ? 'gone' : 'down';
-  }
-
-  get #isFolder(): boolean {
-    return this.#context.options.discovery?.source.kind === 'folder';
   }
 
   #offeredUrl(id: PeerId): string | null {

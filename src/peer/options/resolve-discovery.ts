@@ -2,6 +2,7 @@
 
 import { isIP } from 'node:net';
 import { resolve } from 'node:path';
+import { folder, kubernetes, network, type Platform } from '../../protocol/discovery/platform.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { ListAddresses } from '../api/options.ts';
 import { parseAddress } from './ip-addresses.ts';
@@ -22,6 +23,7 @@ export type Source =
 
 export interface ResolvedDiscovery {
   readonly source: Source;
+  readonly platform: Platform;
   readonly delayMs: number;
   readonly zone: string;
   /** Where other peers reach this peer, if no interface has that address (rule 13.2). */
@@ -41,13 +43,14 @@ export interface Identity {
 /** A running peer restores its deleted socket file within this time (rule 13.13). */
 const folderDelayMs = 250;
 
-const defaultDelaysMs: Readonly<Record<Source['kind'], number>> = {
+/** The platform of each source, and its default of `discoveryDelay`. */
+const kinds: Readonly<Record<Source['kind'], { platform: Platform; defaultMs: number }>> = {
   // CoreDNS and NodeLocal DNS may cache for as long, so the lease is the only margin.
-  name: 30_000,
-  function: 30_000,
+  name: { platform: network, defaultMs: 30_000 },
+  function: { platform: network, defaultMs: 30_000 },
   // No cache hides a pod, and only a listed peer votes.
-  kubernetes: 2_000,
-  folder: folderDelayMs,
+  kubernetes: { platform: kubernetes, defaultMs: 2_000 },
+  folder: { platform: folder, defaultMs: folderDelayMs },
 };
 
 /** Why `discover` excludes each of these options. */
@@ -69,10 +72,12 @@ export function discoveryOf(raw: RawOptions, zone: string): ResolvedDiscovery {
     refuse(name, `left out if discover is set, because ${why}`, describeValue(raw[name]));
   }
   if (raw.members === false) refuse('members', 'true or left out if discover is set', 'false');
-  const delay = raw.discoveryDelay ?? defaultDelaysMs[source.kind];
+  const { defaultMs, platform } = kinds[source.kind];
+  const delay = raw.discoveryDelay ?? defaultMs;
   const delayMs = Math.ceil(numberOf('discoveryDelay', delay, { min: 0, max: 3_600_000 }));
   return {
     source,
+    platform,
     // A voter needs that time to replace a deleted socket file, or a second mesh could open.
     delayMs: source.kind === 'folder' ? Math.max(delayMs, folderDelayMs) : delayMs,
     zone: zoneOf(raw.zone ?? zone),

@@ -8,9 +8,6 @@ import type { Contact } from './contacts.ts';
 /** A dial that takes this long lets another begin, because its address may be dead. */
 export const dialMs = 500;
 
-/** A list may have dead addresses. A folder has none, so a slow dial there shows a busy machine. */
-const slowDialsMax = { exact: 1, other: 3 } as const;
-
 const dialsMax = 16;
 
 /** A peer that has answered has an open connection. */
@@ -19,14 +16,12 @@ export function needsDial({ result }: Contact): boolean {
 }
 
 /** How many more dials may begin now. The first is alone, and each two results allow one more. */
-export function freeDials(contacts: readonly Contact[], now: number, isExact: boolean): number {
+export function freeDials(contacts: readonly Contact[], now: number, slowMax: number): number {
   const results = contacts.filter(({ result }) => result !== null && result.kind !== 'silent');
   const running = contacts.filter((it) => it.question !== null && needsDial(it));
   const slow = running.filter(({ askedAt }) => now >= askedAt + dialMs);
   const allowed = Math.min(dialsMax, 1 + Math.floor(results.length / 2));
-  return (
-    allowed + Math.min(slowDialsMax[isExact ? 'exact' : 'other'], slow.length) - running.length
-  );
+  return allowed + Math.min(slowMax, slow.length) - running.length;
 }
 
 /** Sorts the peers first that are known to run, then those that have waited longest. */

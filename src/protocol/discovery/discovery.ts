@@ -15,8 +15,9 @@ import { type Contact, Contacts, freshMs, isHeard, isListed, isUnasked } from '.
 import { byUrgency, dialMs, freeDials, needsDial } from './dials.ts';
 import { Founding } from './founding.ts';
 import type { Successor } from './hand-over.ts';
-import { blindMs, LookUps } from './look-ups.ts';
+import { LookUps } from './look-ups.ts';
 import { Membership } from './membership.ts';
+import { pollMs, quickPollMs } from './platform.ts';
 import {
   byPlaceInLine,
   type Place,
@@ -27,21 +28,6 @@ import {
   type Wait,
 } from './report.ts';
 import type { DiscoveryInput, DiscoveryOptions, DiscoveryOutput, Standing } from './standing.ts';
-
-/** From one look-up or question to the next (rule 13.3). */
-const pollMs = 1_000;
-
-/** The same in a folder without a quorum, and where a founder or a closing voter waits. */
-const quickPollMs = 100;
-
-/** The peers of a folder share their processors, so each of them slows the poll down. */
-const pollMsPerPeer = 20;
-
-/** From one look-up to the next, at most, for a member that is not listed (rule 13.2). */
-const memberPollMsMax = 60_000;
-
-/** From one look-up to the next in Kubernetes, unless the peer waits for the list (rule 13.18). */
-const calmPollMs = 5_000;
 
 export class Discovery {
   readonly contacts: Contacts = new Contacts();
@@ -123,22 +109,22 @@ export class Discovery {
     if (asked.some(({ report }) => report !== null && !report.isLeaving)) return 'answers';
     const hasList = this.#lookUps.endedSerial > this.#leavingSerial;
     // Only a listed pod can vote, and a Recreate starts no pod until this peer has left.
-    const { isKubernetes } = this.#options;
-    const awaited = unlinked.filter((it) => !isKubernetes || it.listedAt === Infinity);
+    const { votesUnlisted } = this.#options.platform;
+    const awaited = unlinked.filter((it) => votesUnlisted || it.listedAt === Infinity);
     return hasList && awaited.every((it) => asked.includes(it)) ? 'none' : 'unknown';
   }
 
   /** Whether the API of Kubernetes has shown this peer no instance yet. */
   get lacksPods(): boolean {
     const hasNoList = this.contacts.list.length === 0 && this.address === null;
-    return hasNoList && this.#options.isKubernetes === true;
+    return hasNoList && !this.#options.platform.votesUnlisted;
   }
 
   report(own: Standing): Report {
-    const { id, isExact, isKubernetes, leaseMs, startedAt } = this.#options;
+    const { id, leaseMs, platform, startedAt } = this.#options;
     const { hasQuorum, mesh } = own;
     const meshLeaseMs = this.#meshLeaseOf(own);
-    const hasList = !hasQuorum && this.#lookUps.fault === null && !isExact && !isKubernetes;
+    const hasList = !hasQuorum && this.#lookUps.fault === null && platform.sharesLists;
     const at = hasQuorum || this.#own.hasQuorum ? own.now : this.#quorumAt;
     return {
       ...{ id, startedAt, address: this.address, mesh, hasQuorum },
@@ -148,7 +134,7 @@ export class Discovery {
       clock: meshLeaseMs > 0 ? own.clock : noStamp,
       leaseMs: Math.max(leaseMs, meshLeaseMs),
       // A busy holder may have no list yet. A younger founder would wait for its locks (13.17).
-      leads: this.#leads || (isExact && own.holdsLocks && !hasQuorum),
+      leads: this.#leads || (platform.carriesLocks && own.holdsLocks && !hasQuorum),
       isFounding: this.#founding.isAnnounced,
       wait: this.wait,
       list: hasList ? this.contacts.list : [],
@@ -226,8 +212,8 @@ export class Discovery {
   #findAddress(): void {
     const { addresses, dialsFrom } = this.#own;
     const kept = addresses.find((address) => address === this.address);
-    // A pod may run long before it is listed. Without an address, it gets no vote (rule 13.18).
-    const mayGuess = !this.#options.isKubernetes;
+    // Without an address, a peer gets no vote (rule 13.18).
+    const mayGuess = this.#options.platform.votesUnlisted;
     const known = mayGuess && addresses.length === 1 ? addresses[0] : this.#listedAddress;
     this.#knowsAddress = known !== undefined || (this.#knowsAddress && kept !== undefined);
     this.address = known ?? kept ?? (mayGuess ? dialsFrom : null) ?? null;
@@ -370,7 +356,7 @@ export class Discovery {
   #ask(contacts: readonly Contact[]): void {
     const { now } = this.#own;
     const due = contacts.filter((it) => !it.question && this.#isDue(this.#nextQuestionAt(it)));
-    let dials = freeDials(contacts, now, this.#options.isExact);
+    let dials = freeDials(contacts, now, this.#options.platform.slowDialsMax);
     for (const contact of due.sort(byUrgency)) {
       if (needsDial(contact) && dials-- <= 0) continue;
       const isOwn = this.#own.addresses.includes(contact.address);
@@ -439,9 +425,9 @@ export class Discovery {
   get #listedAddress(): string | undefined {
     const { addresses, now } = this.#own;
     // The list of a peer with another source says nothing about the API (rule 13.18).
-    const listed = this.#options.isKubernetes
-      ? addresses.filter((address) => this.contacts.list.includes(address))
-      : addresses.filter((address) => this.contacts.lists(address, now));
+    const listed = this.#options.platform.votesUnlisted
+      ? addresses.filter((address) => this.contacts.lists(address, now))
+      : addresses.filter((address) => this.contacts.list.includes(address));
     return listed.find((address) => address === this.address) ?? listed[0];
   }
 
@@ -466,20 +452,18 @@ export class Discovery {
   }
 
   get #lookUpMs(): number {
-    const ageMs = this.#own.now - this.#createdAt;
-    const { isExact, isKubernetes } = this.#options;
-    // In Kubernetes, a closing voter may wait until this member has seen its own address.
-    const memberMsMax = isKubernetes ? calmPollMs : memberPollMsMax;
-    if (!this.#isPolling) return Math.min(memberMsMax, pollMs + Math.floor(ageMs / 8));
-    const awaitsList = this.#asksAll || !this.#knowsAddress || this.#own.phase !== 'open';
-    if (!isExact) return isKubernetes && !awaitsList ? calmPollMs : pollMs;
-    const crowdMs = pollMsPerPeer * this.contacts.list.length;
-    return Math.min(blindMs / 2, Math.max(this.#own.hasQuorum ? pollMs : quickPollMs, crowdMs));
+    const { hasQuorum, now, phase } = this.#own;
+    const { platform } = this.#options;
+    // A member only waits to be listed, which becomes less likely with its age (rule 13.2).
+    const memberMs = pollMs + Math.floor((now - this.#createdAt) / 8);
+    if (!this.#isPolling) return Math.min(platform.memberLookUpMsMax, memberMs);
+    const awaitsList = this.#asksAll || !this.#knowsAddress || phase !== 'open';
+    return platform.lookUpMs({ hasQuorum, awaitsList, listed: this.contacts.list.length });
   }
 
   get #pauseMsMax(): number {
-    const { delayMs, isExact, leaseMs } = this.#options;
+    const { delayMs, leaseMs, platform } = this.#options;
     const inForceMs = this.#own.mesh?.state.configuration.leaseMs ?? leaseMs;
-    return isExact ? Infinity : Math.max(delayMs, inForceMs);
+    return platform.replacesPausedPeers ? Math.max(delayMs, inForceMs) : Infinity;
   }
 }

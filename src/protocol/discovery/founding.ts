@@ -117,8 +117,7 @@ export class Founding {
     for (const [id, at] of this.#survivors) {
       if (at === address && wasListed && showsEnd(result, id)) this.#survivors.delete(id);
     }
-    // A deleted socket file may return. And a wait of 250 ms needs no such shortcut (rule 13.13).
-    if (this.#options.isExact) return;
+    if (!this.#options.platform.clearsAddresses) return;
     if (this.#begun === null || serial <= this.#begun.serial || result.kind === 'silent') return;
     if (result.kind === 'refuses') {
       this.#clear.set(address, this.#clear.get(address) ?? 'refused');
@@ -167,7 +166,8 @@ export class Founding {
     const objection = contacts.every(isKnown) ? this.#objectionIn(survey) : asking;
     if (objection !== null) return objection;
     // Only in a folder does the mesh open soon enough to carry the locks (rule 13.17).
-    if (holdsLocks && !this.#options.isExact) return waitUntil('old-locks', now + leaseMs, now);
+    if (holdsLocks && !this.#options.platform.carriesLocks)
+      return waitUntil('old-locks', now + leaseMs, now);
     this.#sinceSerial = serial;
     this.#announcement = { resignedAt: null, doneSerial: null };
     return { step: 'announce' };
@@ -193,7 +193,8 @@ export class Founding {
     if (haveResigned) announcement.resignedAt ??= now;
     if (announcement.resignedAt === null) return waitUntil('old-locks', now + leaseMs, now);
     // A peer that is not listed may hold locks until its lease ends (rule 13.7).
-    const opensAt = announcement.resignedAt + (this.#options.isExact ? 0 : leaseMs);
+    const opensAt =
+      announcement.resignedAt + (this.#options.platform.hasUnlistedPeers ? leaseMs : 0);
     if (now < opensAt) return waitUntil('old-locks', opensAt, now);
     return haveResigned ? null : asking;
   }
@@ -202,7 +203,7 @@ export class Founding {
     // Each founder announces before it asks, so one of two founders sees the other (rule 13.4).
     if (contacts.some(({ report }) => report?.isFounding)) return asking;
     // A firewall may refuse connections to running peers. A socket file cannot (rule 13.8).
-    if (this.#options.isExact) return null;
+    if (!this.#options.platform.hasFirewalls) return null;
     const listed = contacts.filter((it) => isListed(it, now));
     const answering = listed.filter(({ report, result }) => report && result?.kind === 'answers');
     const refusing = listed.filter(({ address, result }) => {

@@ -1,6 +1,7 @@
 /** The inputs and outputs of `Discovery`, and what each step knows of its own peer. */
 
 import type { PeerId, Stamp } from '../model/ids.ts';
+import type { Platform } from './platform.ts';
 import type { FoundedMesh, Note, Report, Result } from './report.ts';
 
 export interface DiscoveryOptions {
@@ -9,10 +10,7 @@ export interface DiscoveryOptions {
   readonly delayMs: number;
   /** The option `lease`. */
   readonly leaseMs: number;
-  /** Whether the list has every peer at once, as a folder has (rule 13.13). */
-  readonly isExact: boolean;
-  /** Whether the list comes from the API of Kubernetes (rule 13.18). */
-  readonly isKubernetes?: boolean;
+  readonly platform: Platform;
   /** The option `advertise`. No interface shows that it leads to this peer (rule 13.2). */
   readonly advertise?: string | undefined;
 }
