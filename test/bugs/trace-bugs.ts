@@ -106,8 +106,8 @@ A founder takes a deleted socket file for an ended peer, also after the file is 
     ...parseBug(`twins-found: check own-address, rules 13.2
 Each of two instances that advertise one address founds a mesh.
 @ src/protocol/discovery/discovery.ts
-- return [...contacts, ...this.#advertised];
-+ return contacts;`),
+- [...contacts, ...this.#advertised]
++ contacts`),
   },
   {
     wrong: /none; address: null/,

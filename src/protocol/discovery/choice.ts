@@ -41,6 +41,7 @@ const manyVoters = 3;
 /** @returns what this voter must propose; `null` if nothing */
 export function chooseTarget(electorate: Electorate): MeshOptions | null {
   const { configuration, self, voters } = electorate;
+  // Only the first linked voter proposes, so that ballots seldom compete (rule 13.10).
   if (voters.find(({ link }) => link === 'up')?.id !== self) return null;
   const open = chooseVoters(electorate, 'open');
   // The locks of a draining peer need a voter (rule 13.12).
@@ -82,6 +83,7 @@ function chooseVoters({ members, voters }: Electorate, phase: Note['phase']): re
   const size = mayBeMany && staying.length + lasting.length >= manyVoters ? manyVoters : 1;
   const linked = staying.filter(({ link }) => link === 'up').sort(byNote);
   const chosen: Chosen[] = size === 1 ? linked.slice(0, 1) : staying;
+  // A proven peer comes first, then one in an unused zone, then the oldest.
   const rank = (it: Member): number => 2 * Number(!it.isProven) + Number(sharesZone(it, chosen));
   const takeBest = (): Member | undefined =>
     spare.sort((one, other) => rank(one) - rank(other) || byNote(one, other)).shift();

@@ -38,7 +38,8 @@ export class Contacts {
     return [...this.#byAddress.values()];
   }
 
-  get(address: string): Contact {
+  /** Adds the address, unless it is known. */
+  ensure(address: string): Contact {
     const known = this.#byAddress.get(address);
     if (known !== undefined) return known;
     const contact: Contact = {
@@ -62,17 +63,17 @@ export class Contacts {
   /** @param first where the questions begin. Each peer has its own, so no address gets them all. */
   setList(list: readonly string[], first: number, now: number): void {
     if (list.length === this.list.length && list.every((it, at) => it === this.list[at])) return;
-    for (const address of this.list) this.get(address).listedAt = now;
+    for (const address of this.list) this.ensure(address).listedAt = now;
     this.list = list;
     const at = first % Math.max(1, list.length);
     for (const address of [...list.slice(at), ...list.slice(0, at)]) {
-      this.get(address).listedAt = Infinity;
+      this.ensure(address).listedAt = Infinity;
     }
   }
 
   setExtra(addresses: readonly string[]): void {
     this.#extra = new Set(addresses);
-    for (const address of addresses) this.get(address);
+    for (const address of addresses) this.ensure(address);
   }
 
   /** Another peer's list may have an extra address of this peer. It then counts as listed. */
@@ -87,7 +88,7 @@ export class Contacts {
 
   /** Adds the answer that another peer got from discovery. */
   addList(list: readonly string[], now: number): void {
-    for (const contact of list.map((address) => this.get(address))) {
+    for (const contact of list.map((address) => this.ensure(address))) {
       contact.listedAt = Math.max(contact.listedAt, now);
     }
   }
@@ -110,7 +111,7 @@ export class Contacts {
     this.#extra = new Set();
     for (const { address, question, askedAt } of this.all) {
       this.#byAddress.delete(address);
-      if (question !== null) Object.assign(this.get(address), { question, askedAt });
+      if (question !== null) Object.assign(this.ensure(address), { question, askedAt });
     }
   }
 }

@@ -45,6 +45,7 @@ export class Discovery {
   /** The peer at the latest step, after that step's outputs. */
   #own: Standing;
   #outputs: DiscoveryOutput[] = [];
+  /** Numbers the questions and look-ups, to show which answers were asked for after a step. */
   #serial = 0;
   /** The serial at which the work of a closing peer had ended. */
   #leavingSerial = Infinity;
@@ -55,6 +56,7 @@ export class Discovery {
   #quorumAt: number | null = null;
   /** The last quorum of each other peer, as far as it has been judged. */
   readonly #judged = new Map<PeerId, number>();
+  /** Whether younger peers may follow this peer. */
   #leads = false;
   /** Whether this peer has no quorum, and no other peer to follow. */
   #asksAll = false;
@@ -80,13 +82,16 @@ export class Discovery {
     this.#own = own;
     this.#outputs = [];
     this.#meshLeaseMs = this.#meshLeaseOf(own);
+    // Other instances may have founded a mesh without this peer, so it must grant no more (13.9).
     if (hasSlept) this.#move(this.#membership.resign(own, 'pause'));
     // No founder can find a hidden peer, so none would wait for its locks (rule 13.13).
     if (own.isHidden) this.#move(this.#membership.resign(this.#own, 'hidden'));
     if (before.hasQuorum || own.hasQuorum) this.#onOwnQuorum();
     if (this.#isPolling && !wasPolling) this.#forgetAll();
+    // Without a list, a founder misses a voter that comes, passes its vote on, and goes (13.5).
     if (this.#lookUps.isBlind(own.now)) this.#restartWait();
     if (own.phase === 'leaving' && before.phase !== 'leaving') this.#leavingSerial = this.#serial;
+    // Steps come often enough that an idle time never looks like a pause.
     this.wakeAt = own.now + Math.min(pollMs, this.#pauseMsMax / 4);
     this.#take(input);
     this.#findAddress();
@@ -153,7 +158,7 @@ export class Discovery {
       case 'list-failed':
         return this.#lookUps.onFailure(this.#own.now, input.detail, input.isEmpty);
       case 'result':
-        return this.#onResult(this.contacts.get(input.address), input.result);
+        return this.#onResult(this.contacts.ensure(input.address), input.result);
       case 'asked':
         return this.#hear(input.report, input.report.address);
       default:
@@ -180,26 +185,31 @@ export class Discovery {
     if (report.id === this.#options.id || this.#own.isHidden) return;
     const { hasQuorum, now } = this.#own;
     if (address !== null && this.#isPolling) {
-      Object.assign(this.contacts.get(address), { report, heardAt: now });
+      Object.assign(this.contacts.ensure(address), { report, heardAt: now });
     }
     if (address === this.#options.advertise && address === this.address) {
       this.#twin = { wait: { code: 'not-listed', twin: { id: report.id, address } }, heardAt: now };
     }
+    // This peer's own list may be truncated, so a founder also asks what others list (rule 13.3).
     if (!hasQuorum) this.contacts.addList(report.list, now);
-    if (report.hasQuorum || this.#hadQuorumInWait(report)) this.#restartWait();
-    if (!report.hasQuorum) this.#founding.hear(report, address);
+    if (report.hasQuorum) this.#restartWait();
+    else {
+      // In this order, because a restart forgets the clocks that the founder has heard.
+      this.#restartForPastQuorum(report);
+      this.#founding.hear(report, address);
+    }
     this.#move(this.#membership.hear(report, this.#own));
   }
 
-  /** A vote can move between two questions (rule 13.5). */
-  #hadQuorumInWait({ clock, id, lastQuorum, mesh }: Report): boolean {
+  /** A quorum can come, move a vote, and go between two questions (rule 13.5). */
+  #restartForPastQuorum({ clock, id, lastQuorum, mesh }: Report): void {
     // An older peer shows by its clock that it has had a quorum, and by its epoch that votes moved.
     const guess = { at: mesh?.state.epoch ?? this.#judged.get(id) ?? 0, agoMs: 0 };
     const last = lastQuorum === undefined && clock !== noStamp ? guess : lastQuorum;
     // A report that is read late makes its quorum seem recent. So each quorum is judged once.
-    if (!last || this.#judged.get(id) === last.at) return false;
+    if (!last || this.#judged.get(id) === last.at) return;
     this.#judged.set(id, last.at);
-    return this.#own.now - last.agoMs > this.#founding.begunAt;
+    if (this.#own.now - last.agoMs > this.#founding.begunAt) this.#restartWait();
   }
 
   #onOwnQuorum(): void {
@@ -225,18 +235,23 @@ export class Discovery {
     this.#leads = false;
     this.#asksAll = false;
     this.wait = null;
+    // A member looks up only until it has found its own address (rule 13.2).
     const needsNoList = !this.lacksPods && (this.#knowsAddress || addresses.length === 0);
     if (!this.#isPolling && needsNoList) return;
     const missed = this.contacts.forgetOld(now, addresses);
+    // The peer at such an address may have passed a vote on, after its last answer (rule 13.5).
     if (missed.some((contact) => !this.#founding.isClear(contact))) this.#restartWait();
-    if (!hasQuorum) this.#ask(this.#seek(this.#others));
+    if (!hasQuorum) this.#seek(this.#others);
     else if (this.#isPolling) {
       this.wait = lookUps.fault ?? lookUps.obstacle;
       // A new instance then joins, even if its own list has no other address (rule 13.3).
       this.#ask(this.#others.filter((contact) => !this.#isLinked(contact)));
     } else if (this.lacksPods) this.wait = lookUps.fault;
+    // A closing voter reads the list once more, because it may show a successor (rule 13.12).
     const needsLastList = phase === 'leaving' && lookUps.endedSerial <= this.#leavingSerial;
-    if (needsLastList || this.#isDue(lookUps.nextAt(this.#lookUpMs))) this.#lookUpList();
+    const lookUpAt = needsLastList ? now : lookUps.nextAt(this.#lookUpMs);
+    if (lookUpAt <= now) this.#lookUpList();
+    else this.#wakeBy(lookUpAt);
   }
 
   /** An extra address is usually the second address of a peer, so only the id shows its link. */
@@ -246,12 +261,14 @@ export class Discovery {
     return this.contacts.isExtra(contact, now) && linkedIds.has(contact.report?.id ?? '');
   }
 
-  /** Follows another peer, or tries to found (rule 13.4). @returns whom to ask */
-  #seek(contacts: readonly Contact[]): readonly Contact[] {
+  /**
+   * Only the first peer in line tries to found, and asks all. The others follow a guide, and ask
+   * only that peer, because 200 peers would otherwise open 40,000 connections (rule 13.4).
+   */
+  #seek(contacts: readonly Contact[]): void {
     if (this.#own.isHidden) {
       this.wait = this.#lookUps.fault ?? { code: 'asking' };
-      this.#restartWait();
-      return [];
+      return this.#restartWait();
     }
     // A slow guide stays until its question ends. Otherwise, a busy machine would get more dials.
     const heard = contacts.filter((it) => isHeard(it, this.#own.now) || it.question !== null);
@@ -267,13 +284,15 @@ export class Discovery {
     // If no peer can found, only the oldest asks all.
     const only = guide ?? (this.#leads ? undefined : this.#firstInLine(heard));
     this.#asksAll = only === undefined;
-    if (only === undefined) return [...contacts, ...this.#advertised];
+    if (only === undefined) return this.#ask([...contacts, ...this.#advertised]);
     // This peer does not watch all addresses now, so its wait does not count.
     this.#restartWait();
     // The founder cannot ask a peer without an address, but needs its clock and records (13.7).
-    if (this.address === null && this.#quorumAt !== null) return contacts;
+    if (this.address === null && this.#quorumAt !== null) return this.#ask(contacts);
     // The oldest peer asks this peer anyway, and its question tells as much as its answer.
-    return this.#isDue(only.heardAt + 1.5 * this.#pollMs) ? [only] : [];
+    const askAt = only.heardAt + 1.5 * this.#pollMs;
+    if (askAt <= this.#own.now) this.#ask([only]);
+    else this.#wakeBy(askAt);
   }
 
   /** A firewall may drop all IPv6, so a founder awaits an extra address only once (rule 13.3). */
@@ -293,24 +312,27 @@ export class Discovery {
     return first;
   }
 
+  /** Takes the next step of a founding. @returns what it waits for; `null` once the mesh opens */
   #tryToFound(contacts: readonly Contact[]): Wait | null {
     const { holdsLocks, now } = this.#own;
     const leaseMs = Math.max(this.#options.leaseMs, this.#meshLeaseMs);
     const { listSerial } = this.#lookUps;
     const [serial, { stopped }] = [this.#serial, this.contacts];
     const survey = { contacts, holdsLocks, leaseMs, listSerial, now, serial, stopped };
-    const silence = this.#founding.watch(survey);
+    const silence = this.#founding.silenceIn(survey);
     if (silence !== null) this.#restartWait();
+    else this.#founding.tryToBegin(survey);
     const address = this.#listedAddress;
     const doubt = this.#doubtOfAdvertise(contacts);
-    // Other founders must be able to find this mesh (rule 13.4).
+    // Other founders must be able to find this mesh, so only a listed peer founds. An empty list,
+    // a frozen list and the address of a load balancer then found nothing (rule 13.4).
     if (address === undefined || doubt !== null || !this.#lookUps.allowsFounding(now)) {
       this.#founding.withdraw();
       return doubt ?? this.#whyUnlisted();
     }
     this.#leads = true;
     if (silence !== null) return silence;
-    const progress = this.#founding.review(survey);
+    const progress = this.#founding.advance(survey);
     switch (progress.step) {
       case 'wait':
         this.wakeAt = Math.min(this.wakeAt, progress.until);
@@ -323,11 +345,13 @@ export class Discovery {
         // After a failure, the next look-up comes at its usual time.
         if (this.#lookUps.fault === null) this.#lookUpList();
         return this.#lookUps.fault ?? { code: 'asking' };
-      case 'open':
-        this.#move([{ type: 'found', address, ...progress.legacy }]);
+      case 'open': {
+        const { clock, survivors } = progress;
+        this.#move([{ type: 'found', address, clock, survivors }]);
         // All peers hear of the new mesh at once.
         for (const contact of contacts) contact.askedAt = now - pollMs;
         return null;
+      }
       default:
         return unreachable(progress);
     }
@@ -355,7 +379,9 @@ export class Discovery {
 
   #ask(contacts: readonly Contact[]): void {
     const { now } = this.#own;
-    const due = contacts.filter((it) => !it.question && this.#isDue(this.#nextQuestionAt(it)));
+    const idle = contacts.filter(({ question }) => question === null);
+    for (const contact of idle) this.#wakeBy(this.#nextQuestionAt(contact));
+    const due = idle.filter((contact) => this.#nextQuestionAt(contact) <= now);
     let dials = freeDials(contacts, now, this.#options.platform.slowDialsMax);
     for (const contact of due.sort(byUrgency)) {
       if (needsDial(contact) && dials-- <= 0) continue;
@@ -369,6 +395,7 @@ export class Discovery {
     if (dials < 0) for (const it of contacts) if (it.question) this.#wakeBy(it.askedAt + dialMs);
   }
 
+  /** A closing voter and an announced founder need new answers, so they ask at once, and often. */
   #nextQuestionAt(contact: Contact): number {
     const founding = this.#founding;
     const { askedAt, result } = contact;
@@ -402,16 +429,12 @@ export class Discovery {
     this.#lookUps.clear();
   }
 
+  /** A vote may have moved unseen, so all that the founder has learned is void (rule 13.5). */
   #restartWait(): void {
     this.#founding = new Founding(this.#options, this.#serial);
   }
 
   /** Asks for a step at that time, unless it has come. */
-  #isDue(at: number): boolean {
-    this.#wakeBy(at);
-    return at <= this.#own.now;
-  }
-
   #wakeBy(at: number): void {
     if (at > this.#own.now) this.wakeAt = Math.min(this.wakeAt, at);
   }
@@ -438,7 +461,8 @@ export class Discovery {
   /** Silence does not count there, because many networks let no host dial itself. */
   get #advertised(): readonly Contact[] {
     const { advertise } = this.#options;
-    return advertise && this.#listedAddress ? [this.contacts.get(advertise)] : [];
+    if (!advertise || !this.#listedAddress) return [];
+    return this.contacts.all.filter(({ address }) => address === advertise);
   }
 
   /** A member with a quorum asks no peer, so that it costs the others nothing. */

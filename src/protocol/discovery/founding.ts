@@ -4,8 +4,18 @@
  *     asks all ─▶ waits for discoveryDelay ─▶ announces ─▶ all resign ─▶ waits a lease ─▶ opens
  *        ▲─────────── a sign that a vote may have moved, or another founder ───────────┘
  *
- * The danger is a voter that is too young to be listed. So the founder finds one moment at which no
- * listed peer has a quorum, and watches until all instances of that moment are listed.
+ * A new mesh is safe if no old mesh can grant again, and no old lock is valid. The founder assumes
+ * that each instance is listed from `discoveryDelay` after its start until its end, and that a
+ * running peer does not refuse. The danger is thus a voter that is too young to be listed.
+ *
+ * 1. `tryToBegin` finds a moment at which no listed peer has a quorum.
+ * 2. `advance` waits for `discoveryDelay`, until all instances of that moment are listed. A younger
+ *    instance can get a vote only from one of them. `Discovery` asks them all the time, and starts
+ *    again at each sign that one may have had a quorum. So the founder knows all old voters.
+ * 3. `#tryToAnnounce` makes each question say that this peer founds. Each asked peer *resigns* once
+ *    its locks have ended: it leaves its mesh, and forgets its votes. So no old quorum can return.
+ * 4. `#tryToOpen` waits until all have resigned, and then for the lease of any unlisted holder.
+ *    The new mesh starts above the clocks of all these peers, so tokens go on rising.
  *
  * Questions and look-ups have serial numbers. They show which answers were asked for after a step.
  */
@@ -37,16 +47,11 @@ export interface Survey {
   readonly leaseMs: number;
 }
 
-/** What a new mesh takes over from the earlier ones. */
-interface Legacy {
-  readonly clock: Stamp;
-  readonly survivors: readonly PeerId[];
-}
-
 export type Progress =
   | { readonly step: 'wait'; readonly wait: Wait; readonly until: number }
   | { readonly step: 'announce' | 'list' }
-  | { readonly step: 'open'; readonly legacy: Legacy };
+  /** With what the new mesh takes over from the earlier ones. */
+  | { readonly step: 'open'; readonly clock: Stamp; readonly survivors: readonly PeerId[] };
 
 const asking: Progress = { step: 'wait', wait: { code: 'asking' }, until: Infinity };
 
@@ -61,7 +66,10 @@ export class Founding {
   /** The moment at which no listed peer had a quorum. */
   #begun: { readonly at: number; readonly serial: number } | null = null;
   #announcement: Announcement | null = null;
-  /** No process at these addresses has an old vote, or can found without this peer (rule 13.6). */
+  /**
+   * No process at these addresses has an old vote, or can found without this peer. So their silence
+   * restarts nothing, and a mesh can form beside new instances that crash or pause (rule 13.6).
+   */
   readonly #clear = new Map<string, 'refused' | 'followed'>();
   /** The peers that may bring records, with their addresses. Some have none. */
   readonly #survivors = new Map<PeerId, string | null>();
@@ -90,6 +98,7 @@ export class Founding {
     return this.#clear.has(address);
   }
 
+  /** Whether its result is for a question since the restart, or since the announcement. */
   isCurrent({ result }: Contact): boolean {
     return result !== null && result.serial > this.#sinceSerial;
   }
@@ -118,17 +127,20 @@ export class Founding {
       if (at === address && wasListed && showsEnd(result, id)) this.#survivors.delete(id);
     }
     if (!this.#options.platform.clearsAddresses) return;
+    // After an earlier question, a process there may have got a vote before the wait began.
     if (this.#begun === null || serial <= this.#begun.serial || result.kind === 'silent') return;
     if (result.kind === 'refuses') {
       this.#clear.set(address, this.#clear.get(address) ?? 'refused');
       return;
     }
     const { question, report: answer } = result;
+    // That peer has heard of a founder ahead of it, and so has restarted its own wait.
     const follows = question.leads && !answer.isFounding && byPlaceInLine(question, answer) < 0;
     if (follows) this.#clear.set(address, 'followed');
     else this.#clear.delete(address);
   }
 
+  /** Takes the report of a peer without a quorum. */
   hear({ clock, id, leaseMs, mesh }: Report, address: string | null): void {
     this.#clock = greater(this.#clock, clock);
     this.#leaseMs = Math.max(this.#leaseMs, leaseMs);
@@ -136,45 +148,59 @@ export class Founding {
     if (clock !== noStamp) this.#survivors.set(id, address);
     // A peer with a mesh may have a vote, or get one (rule 13.6).
     if (mesh !== null && address !== null) this.#clear.delete(address);
+    // It may also have renewed the lock of an unlisted holder, so the lease begins again.
     if (mesh !== null && this.#announcement !== null) this.#announcement.resignedAt = null;
   }
 
-  /**
-   * Begins the wait if it can. This peer need not be listed yet.
-   *
-   * @returns a silent address, whose peer may still grant locks (rule 13.5)
-   */
-  watch({ contacts, now, serial }: Survey): Wait | null {
-    const open = contacts.filter((it) => isListed(it, now) && !this.isClear(it));
-    for (const { address, result } of open) {
+  /** A silent peer may be paused or cut off, and may still grant locks (rule 13.5). */
+  silenceIn({ contacts, now }: Survey): Wait | null {
+    for (const { address, result } of this.#watched(contacts, now)) {
       if (result?.kind !== 'silent') continue;
       const { cause, detail, since } = result;
       return { code: 'silent-address', address, forMs: Math.round(now - since), detail, cause };
     }
-    if (open.every((it) => this.isCurrent(it))) this.#begun ??= { at: now, serial };
     return null;
   }
 
-  /** The caller has checked that this peer is listed, and that `watch` has no objection. */
-  review(survey: Survey): Progress {
-    const { contacts, holdsLocks, leaseMs, now, serial } = survey;
+  /**
+   * Begins the wait once each address has refused or answered. None has a quorum, because that
+   * would have replaced this object. This peer need not be listed yet.
+   */
+  tryToBegin({ contacts, now, serial }: Survey): void {
+    const hasAskedAll = this.#watched(contacts, now).every((it) => this.isCurrent(it));
+    if (hasAskedAll) this.#begun ??= { at: now, serial };
+  }
+
+  /** The caller has checked that this peer is listed, and that no address is silent. */
+  advance(survey: Survey): Progress {
     if (this.#begun === null) return asking;
     const calmUntil = this.#begun.at + this.#options.delayMs;
-    if (now < calmUntil) return waitUntil('discovery-delay', calmUntil, now);
-    if (this.#announcement !== null) return this.#continue(this.#announcement, survey);
-    const isKnown = (it: Contact): boolean => this.isClear(it) || this.isCurrent(it);
-    const objection = contacts.every(isKnown) ? this.#objectionIn(survey) : asking;
+    if (survey.now < calmUntil) return waitUntil('discovery-delay', calmUntil, survey.now);
+    if (this.#announcement === null) return this.#tryToAnnounce(survey);
+    return this.#tryToOpen(this.#announcement, survey);
+  }
+
+  #tryToAnnounce(survey: Survey): Progress {
+    const { contacts, holdsLocks, leaseMs, now, serial } = survey;
+    // An address that has entered the list during the wait may be the young voter.
+    if (!contacts.every((it) => this.isClear(it) || this.isCurrent(it))) return asking;
+    const objection = this.#objectionIn(survey);
     if (objection !== null) return objection;
-    // Only in a folder does the mesh open soon enough to carry the locks (rule 13.17).
-    if (holdsLocks && !this.#options.platform.carriesLocks)
-      return waitUntil('old-locks', now + leaseMs, now);
+    // The founder resigns as it announces, which must not end a lock before its deadline (13.7).
+    const mustWait = holdsLocks && !this.#options.platform.carriesLocks;
+    if (mustWait) return waitUntil('old-locks', now + leaseMs, now);
     this.#sinceSerial = serial;
     this.#announcement = { resignedAt: null, doneSerial: null };
     return { step: 'announce' };
   }
 
-  #continue(announcement: Announcement, survey: Survey): Progress {
-    const objection = this.#oldLocksIn(announcement, survey) ?? this.#objectionIn(survey);
+  #tryToOpen(announcement: Announcement, survey: Survey): Progress {
+    const { contacts, now } = survey;
+    const haveResigned = contacts.every((it) => this.hasResigned(it));
+    if (haveResigned) announcement.resignedAt ??= now;
+    // An address may enter the list during the lease. It must answer too.
+    const objection =
+      this.#oldLocksIn(announcement, survey) ?? (haveResigned ? this.#objectionIn(survey) : asking);
     if (objection !== null) {
       announcement.doneSerial = null;
       return objection;
@@ -183,32 +209,33 @@ export class Founding {
     announcement.doneSerial ??= survey.serial;
     if (survey.listSerial <= announcement.doneSerial) return { step: 'list' };
     this.#announcement = null;
-    return { step: 'open', legacy: { clock: this.#clock, survivors: [...this.#survivors.keys()] } };
+    return { step: 'open', clock: this.#clock, survivors: [...this.#survivors.keys()] };
   }
 
-  #oldLocksIn(announcement: Announcement, survey: Survey): Progress | null {
-    const { contacts, now } = survey;
-    const leaseMs = Math.max(this.#leaseMs, survey.leaseMs);
-    const haveResigned = contacts.every((it) => this.hasResigned(it));
-    if (haveResigned) announcement.resignedAt ??= now;
-    if (announcement.resignedAt === null) return waitUntil('old-locks', now + leaseMs, now);
+  #watched(contacts: readonly Contact[], now: number): readonly Contact[] {
+    return contacts.filter((it) => isListed(it, now) && !this.isClear(it));
+  }
+
+  #oldLocksIn({ resignedAt }: Announcement, { leaseMs: ownMs, now }: Survey): Progress | null {
+    const leaseMs = Math.max(this.#leaseMs, ownMs);
+    if (resignedAt === null) return waitUntil('old-locks', now + leaseMs, now);
     // A peer that is not listed may hold locks until its lease ends (rule 13.7).
-    const opensAt =
-      announcement.resignedAt + (this.#options.platform.hasUnlistedPeers ? leaseMs : 0);
-    if (now < opensAt) return waitUntil('old-locks', opensAt, now);
-    return haveResigned ? null : asking;
+    const opensAt = resignedAt + (this.#options.platform.hasUnlistedPeers ? leaseMs : 0);
+    return now < opensAt ? waitUntil('old-locks', opensAt, now) : null;
   }
 
   #objectionIn({ contacts, now, stopped }: Survey): Progress | null {
     // Each founder announces before it asks, so one of two founders sees the other (rule 13.4).
     if (contacts.some(({ report }) => report?.isFounding)) return asking;
-    // A firewall may refuse connections to running peers. A socket file cannot (rule 13.8).
+    // A firewall that refuses would give each instance its own mesh. So the founder and the
+    // answering addresses must outnumber the refusing addresses (rule 13.8).
     if (!this.#options.platform.hasFirewalls) return null;
     const listed = contacts.filter((it) => isListed(it, now));
     const answering = listed.filter(({ report, result }) => report && result?.kind === 'answers');
     const refusing = listed.filter(({ address, result }) => {
       // The platform explains this refusal, so it is no sign of a firewall (rule 13.18).
       if (stopped.includes(address)) return false;
+      // A peer that has followed was reachable, so its refusal shows only its end.
       const mark = this.#clear.get(address);
       return mark === undefined ? result?.kind === 'refuses' : mark === 'refused';
     });

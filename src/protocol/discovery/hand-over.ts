@@ -34,6 +34,7 @@ const changesMax = 2;
 /** @returns when the peer leaves unless something happens; a time in the past for at once */
 export function leavesAt(departure: Departure): number {
   const { endedAt, epochAt, hasQuorum, linked, self, state, successor, voteAt } = departure;
+  // Only a quorum can move a vote.
   if (!hasQuorum) return endedAt;
   const voters = votersIn(state);
   const until = (ms: number): number =>

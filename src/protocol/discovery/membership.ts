@@ -29,6 +29,8 @@ export class Membership {
       return isBehind ? this.#join({ type: 'join', mesh, clock }, own) : [];
     }
     if (own.mesh === null || !own.hasQuorum) return this.#join({ type: 'join', mesh, clock }, own);
+    // Two meshes run, so the assumption of discovery was false. The newer mesh stays, because a
+    // returning instance must not disturb its replacement (rule 13.9).
     const since = Math.max(mesh.foundedAt, own.mesh.foundedAt);
     if (!isNewer(mesh, own.mesh)) return [{ type: 'two-meshes', since }];
     const [move] = this.#join({ type: 'join', mesh, clock }, own);
@@ -45,6 +47,7 @@ export class Membership {
   #join(join: Extract<DiscoveryOutput, { type: 'join' }>, own: Standing): DiscoveryOutput[] {
     const { state } = join.mesh;
     if (votersIn(state).includes(this.#id)) return [];
+    // From an older state, it could go on to the state in which it has voted.
     if (compareStates(state, this.#left.get(state.origin) ?? state) < 0) return [];
     if (own.mesh !== null) this.#remember(own.mesh.state);
     return [join];
