@@ -64,10 +64,10 @@ import {
 import { forgottenWarning, recordsWarning } from './jobs/job-warnings.ts';
 import { createJobs, type PeerJobs } from './jobs/peer-jobs.ts';
 import { lazyPage, loadService } from './lazy-tools.ts';
-import { LockManager } from './locks/lock-manager.ts';
+import { Calls } from './locks/calls.ts';
 import { Queries } from './locks/queries.ts';
 import { MeshSemaphore } from './locks/semaphore.ts';
-import { Unreleased } from './locks/unreleased.ts';
+import { watchUnreleased } from './locks/unreleased.ts';
 import { WebLocks } from './locks/web-locks.ts';
 import { optionsOf, refuse } from './options/call-checks.ts';
 import { CurrentMesh } from './options/current-mesh.ts';
@@ -76,7 +76,7 @@ import { peerMethods, peerParts } from './peer-parts.ts';
 import { bindMethods } from './runtime/bind-methods.ts';
 import { createController } from './runtime/listen.ts';
 import type { Exit } from './runtime/process-exit.ts';
-import type { Runtime } from './runtime/runtime.ts';
+import type { Runtime, Timer } from './runtime/runtime.ts';
 import { isForServersOnly } from './sockets/secure-options.ts';
 
 export class MeshPeer extends CheckedEmitter implements Peer {
@@ -95,13 +95,13 @@ export class MeshPeer extends CheckedEmitter implements Peer {
   readonly #life = new Life();
   readonly #closing = createController();
   readonly #core: DriverSupervisor;
-  readonly #manager: LockManager;
+  readonly #calls: Calls;
   readonly #queries: Queries;
   readonly #proposals: Proposals;
   readonly #discovery: DiscoveryDriver | null;
   readonly #elections: Elections;
   readonly #jobs: PeerJobs;
-  readonly #unreleased: Unreleased | null;
+  readonly #unreleased: Timer | null;
   /** Removes this peer from the list of peers that have no `voters`. */
   #leaveLonePeers: (() => void) | undefined;
   #stopExitHook: (() => void) | undefined;
@@ -156,17 +156,17 @@ export class MeshPeer extends CheckedEmitter implements Peer {
       ownVote: !mesh.voters.includes(options.id),
       settled: this.#discovery?.isSettled ?? true,
     });
-    const manager = new LockManager({ ...context, voters, whyNoMesh });
-    this.#manager = manager;
+    const calls = new Calls(context, () => ({ voters: voters(), whyNoMesh: whyNoMesh() }));
+    this.#calls = calls;
     const { collector } = runtime;
-    this.#unreleased = collector && new Unreleased(manager, collector, this.#warner);
-    this.#queries = new Queries(context, manager);
-    this.#elections = new Elections({ ...context, manager });
-    this.#jobs = createJobs({ ...context, manager }, journal.pauses);
-    this.locks = new WebLocks(manager, this.#queries, mesh);
+    this.#unreleased = collector && watchUnreleased(calls, collector);
+    this.#queries = new Queries(context, calls);
+    this.#elections = new Elections({ ...context, calls });
+    this.#jobs = createJobs({ ...context, calls }, journal.pauses);
+    this.locks = new WebLocks(calls, this.#queries, mesh);
     const proposals = new Proposals(context, this.#core);
     this.#proposals = proposals;
-    peerParts.set(this, { ...context, manager, proposals, changes: this.#changes, peer: this });
+    peerParts.set(this, { ...context, calls, proposals, changes: this.#changes, peer: this });
   }
 
   #createCore(shared: SharedContext): DriverSupervisor {
@@ -175,7 +175,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
       observers: new ObserverGate(() => loadService(this, shared.log)),
       discovery: this.#discovery,
       onOutput: (output) => this.#onOutput(output),
-      onTurnEnding: () => this.#manager.onTurnEnding(),
+      onTurnEnding: () => this.#calls.onTurnEnding(),
       onRestarting: (keepsLocks) => this.#onRestarting(keepsLocks),
       // A listener may make a call, which a later part would give to the core a second time.
       onRestarted: (legacy) => this.#emitter.defer(() => this.#onRestarted(legacy)),
@@ -192,7 +192,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
       ...{ ...context, settings, source },
       core: () => this.#core,
       proposals: () => this.#proposals,
-      holdsLocks: () => this.#manager.held.size > 0,
+      holdsLocks: () => this.#calls.grants.held.size > 0,
       onSettled: () => this.#setReady({ settled: true }),
       onCrash: (error) => this.#fail(crashError(error)),
     });
@@ -245,23 +245,23 @@ export class MeshPeer extends CheckedEmitter implements Peer {
   }
 
   acquire(request: LockRequest, options?: AcquireOptions): Promise<Lock> {
-    return this.#manager.acquire(request, options);
+    return this.#calls.acquire(request, options);
   }
 
   tryAcquire(request: LockRequest, options?: TryAcquireOptions): Promise<Lock | null> {
-    return this.#manager.tryAcquire(request, options);
+    return this.#calls.tryAcquire(request, options);
   }
 
   acquireAny(requests: Alternatives, options?: AcquireAnyOptions): Promise<Lock> {
-    return this.#manager.acquireAny(requests, options);
+    return this.#calls.acquireAny(requests, options);
   }
 
   tryAcquireAny(requests: Alternatives, options?: TryAcquireOptions): Promise<Lock | null> {
-    return this.#manager.tryAcquireAny(requests, options);
+    return this.#calls.tryAcquireAny(requests, options);
   }
 
   semaphore(name: string, permits: number): Semaphore {
-    return new MeshSemaphore(this.#manager, name, permits);
+    return new MeshSemaphore(this.#calls, name, permits);
   }
 
   elect(name: string, options?: ElectOptions): Election {
@@ -312,8 +312,8 @@ export class MeshPeer extends CheckedEmitter implements Peer {
       ...this.#viewSources(),
       state: this.#state,
       discovery: this.#discovery?.status() ?? null,
-      held: this.#manager.held.size,
-      pending: this.#manager.waitingCalls().length,
+      held: this.#calls.grants.held.size,
+      pending: this.#calls.waitingCalls().length,
     });
   }
 
@@ -341,7 +341,8 @@ export class MeshPeer extends CheckedEmitter implements Peer {
         return refuse('close', 'drain must be 0 or more ms', drain);
       }
       // A callback that awaits this call must not hang behind a drain that waits for the callback.
-      if (drain === 0 || drain === Number.POSITIVE_INFINITY) this.#manager.exemptCaller();
+      if (drain === 0 || drain === Number.POSITIVE_INFINITY)
+        this.#calls.drain.exempt(this.#calls.scope.around());
       return this.#leaveOnce(drain);
     } catch (error) {
       return Promise.reject(error);
@@ -365,7 +366,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
   }
 
   #onRestarting(keepsLocks: boolean): void {
-    if (!keepsLocks) this.#manager.loseAll('restarted');
+    if (!keepsLocks) this.#calls.grants.loseAll('restarted');
     this.#elections.onRestarting(keepsLocks);
     this.#proposals.reject(new ChangeError('restarted'));
     this.#onQuorum(false);
@@ -377,7 +378,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     // Discovery may have made a member of a voter that was in recovery.
     if (!this.#mesh.voters.includes(this.#options.id)) this.#setReady({ ownVote: true });
     this.#changes.onRestarted();
-    this.#manager.onRestarted(legacy);
+    this.#calls.onRestarted(legacy);
     this.#jobs.onRestarted();
     this.#queries.onRestarted();
     this.#elections.onRestarted();
@@ -395,13 +396,13 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     }
     switch (output.type) {
       case 'granted':
-        return this.#manager.onGranted(output.claim, output.token);
+        return this.#calls.onGranted(output.claim, output.token);
       case 'failed':
-        return this.#manager.onFailed(output.claim, output.failure);
+        return this.#calls.onFailed(output.claim, output.failure);
       case 'lost':
-        return this.#manager.onLost(output.claim, output.reason);
+        return this.#calls.grants.onLost(output.claim, output.reason);
       case 'wanted':
-        return this.#manager.held.get(output.claim)?.onContended();
+        return this.#calls.grants.onContended(output.claim);
       case 'looked':
         return this.#queries.onReply(output);
       case 'leader':
@@ -454,8 +455,8 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     if (this.#life.failure !== undefined || this.#life.state === 'closed') return;
     this.#life.failure = error;
     this.#log.write('error', error.message, { err: error });
-    this.#manager.loseAll('failed', error);
-    this.#manager.rejectWaiting(error);
+    this.#calls.grants.loseAll('failed', error);
+    this.#calls.withdrawAll(error);
     this.#endServices(() => error);
     this.#readiness.fail(error);
     this.#discovery?.stop();
@@ -477,14 +478,15 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     this.#life.state = drainMs > 0 ? 'draining' : 'closing';
     this.#discovery?.onClosing();
     this.#readiness.fail(this.#life.closedError('Cannot wait until ready'));
-    if (drainMs === 0) this.#manager.rejectWaiting(this.#life.closedError('Cannot acquire'));
+    if (drainMs === 0) this.#calls.withdrawAll(this.#life.closedError('Cannot acquire'));
     this.#endServices((act) => this.#life.closedError(act));
     this.#core.driver.tell({ type: 'retire' }); // releases the cached locks
     this.#closing.abort(this.#life.closedError('Cannot continue'));
-    if (drainMs > 0) await this.#manager.drain(drainMs);
+    if (drainMs > 0) await this.#calls.drain.untilIdle(drainMs);
     this.#life.state = 'closing';
-    await this.#manager.close();
-    this.#unreleased?.close();
+    this.#calls.withdrawAll(this.#life.closedError('Cannot acquire'));
+    await this.#calls.drain.takeBack();
+    this.#unreleased?.cancel();
     this.#leaveLonePeers?.();
     if (this.#discovery !== null) await this.#discovery.handOver();
     this.#proposals.reject(this.#life.closedError('Cannot change the mesh'));
@@ -504,7 +506,10 @@ export class MeshPeer extends CheckedEmitter implements Peer {
   #onExit({ isCrashing, isLast, isQuiet }: Exit): void {
     if (isCrashing) return;
     this.#life.state = 'closing';
-    this.#manager.onExit(isLast && isQuiet);
+    // No signal aborts and no call rejects, because that might change the exit code.
+    this.#calls.withdrawAll();
+    // An exit counts as a release by the holder, if no work can follow.
+    if (isLast && isQuiet) this.#calls.drain.releaseAtExit();
     this.#core.driver.retire();
   }
 

@@ -4,13 +4,13 @@ import type { Peer } from './api/peer.ts';
 import type { PeerContext } from './driver/peer-context.ts';
 import type { Proposals } from './driver/proposals.ts';
 import type { ChangeWatch } from './events/change-watch.ts';
-import type { LockManager } from './locks/lock-manager.ts';
+import type { Calls } from './locks/calls.ts';
 
 export interface PeerParts extends PeerContext {
   readonly peer: Peer;
   readonly proposals: Proposals;
   readonly changes: ChangeWatch;
-  readonly manager: LockManager;
+  readonly calls: Calls;
 }
 
 export const peerParts: WeakMap<Peer, PeerParts> = new WeakMap();

@@ -186,7 +186,7 @@ test('a peer that a fault closes also releases the lock when the callback ends',
   const start: Start = (peer, work) => errorOf(peer.locks.request('x', work));
   const { world, a, open, next } = await busy('x', start);
   // The supervisor reports a fault in the same way if another process has the id.
-  peerParts.get(a)?.manager.loseAll('failed');
+  peerParts.get(a)?.calls.grants.loseAll('failed');
   const closed = a.close();
   await world.advance(999);
   expect(await isSettled(world, Promise.race([closed, next]))).toBe(false);

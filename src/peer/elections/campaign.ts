@@ -13,15 +13,15 @@ import { NoQuorumError, OverloadedError } from '../api/errors.ts';
 import { delayMs, type Waits } from '../connections/backoff.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import { captureCallSite } from '../locks/call-site.ts';
+import type { Calls } from '../locks/calls.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
-import type { LockManager } from '../locks/lock-manager.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
 import { isWithin, runHoldingNothing } from '../runtime/reentrancy.ts';
 import { RunningWorks } from './running-works.ts';
 import { type CampaignKind, Term } from './term.ts';
 
 export interface CampaignHost extends PeerContext {
-  readonly manager: LockManager;
+  readonly calls: Calls;
 }
 
 /** How a term ended. `over`: lost, resigned or stopped. `released`: the work released the lock. */
@@ -45,7 +45,7 @@ export class Campaign {
   constructor(host: CampaignHost, claim: ClaimRequest, kind: CampaignKind) {
     this.#host = host;
     this.#kind = kind;
-    this.#works = RunningWorks.of(host.manager);
+    this.#works = RunningWorks.of(host.calls);
     this.#claim = { ...claim, isCampaign: true, signal: this.#stop.signal };
   }
 
@@ -56,13 +56,13 @@ export class Campaign {
 
   /** Whether the caller is the leader's work. */
   get isWithin(): boolean {
-    return this.#term !== null && isWithin(this.#term.lock);
+    return this.#term !== null && isWithin(this.#term.lock.grant);
   }
 
   /** Leads for one term. Rejects with the reason of `stop`, or if the peer has closed. */
   async lead<T>(work: LeaderWork<T>): Promise<Outcome<Awaited<T>>> {
     const term = new Term(this.#host, await this.#obtain(), this.#kind);
-    term.lock.callSite = this.#callSite;
+    term.lock.grant.callSite = this.#callSite;
     const { signal } = this.#stop;
     if (signal.aborted) term.abort(signal.reason);
     // Set the term first: `leads` must be true from the first line of the work.
@@ -114,7 +114,7 @@ export class Campaign {
         signal.throwIfAborted();
       }
       try {
-        const lock = await this.#host.manager.obtain(this.#claim);
+        const lock = await this.#host.calls.obtain(this.#claim);
         if (!this.#works.hasOverdue(name)) return lock;
         // The other work may never settle, so let another peer lead.
         await lock.release();
@@ -128,7 +128,7 @@ export class Campaign {
   /** Never rejects. */
   async #work<T>(term: Term, work: LeaderWork<T>): Promise<Outcome<Awaited<T>>> {
     const { lock, signal } = term;
-    const { scope } = this.#host.manager;
+    const { scope } = this.#host.calls;
     const removeWork = this.#works.add(lock);
     try {
       if (signal.aborted) return over;
@@ -142,15 +142,15 @@ export class Campaign {
       term.onSettled();
       removeWork();
       // The outcome stands. Otherwise, work that always blocks for a lease would repeat for ever.
-      lock.endIfExpired();
+      lock.grant.endIfExpired();
       await lock.release();
     }
   }
 }
 
 /** `released` if the work released the lock, before or after its signal aborted. */
-function overBy({ isReleased }: HeldLock): Outcome<never> {
-  return isReleased ? released : over;
+function overBy({ grant }: HeldLock): Outcome<never> {
+  return grant.state === 'released' ? released : over;
 }
 
 const over = Object.freeze({ state: 'over' });

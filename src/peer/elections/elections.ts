@@ -78,7 +78,7 @@ export class Elections {
   onRestarted(): void {
     for (const [name, observed] of this.#byName) {
       const { current: kept, floor } = observed;
-      this.#host.manager.core.driver.tell({ type: 'observe', name, floor: stamp(floor) });
+      this.#host.core.driver.tell({ type: 'observe', name, floor: stamp(floor) });
       // A founder reports its own term within that call, unless the term has just ended.
       if (kept !== null && observed.current === kept) this.onLeader(name, null);
     }
@@ -92,7 +92,7 @@ export class Elections {
   #observe(name: string): Observed {
     const known = this.#byName.get(name);
     if (known !== undefined) return known;
-    const { manager, options } = this.#host;
+    const { core, options } = this.#host;
     if (this.#byName.size >= options.limits.electionsMax) {
       const why =
         'this peer has reached limits.electionsMax. Close an election, or raise the limit';
@@ -102,7 +102,7 @@ export class Elections {
     const observed: Observed = { objects: new Set(), current: null, floor: 0 };
     this.#byName.set(name, observed);
     // The core may report a known leader during this call.
-    manager.core.driver.tell({ type: 'observe', name, floor: stamp(0) });
+    core.driver.tell({ type: 'observe', name, floor: stamp(0) });
     return observed;
   }
 
@@ -112,7 +112,7 @@ export class Elections {
     const observed = this.#byName.get(name);
     if (!observed?.objects.delete(election) || observed.objects.size > 0) return;
     this.#byName.delete(name);
-    this.#host.manager.core.driver.tell({ type: 'unobserve', name });
+    this.#host.core.driver.tell({ type: 'unobserve', name });
   }
 }
 

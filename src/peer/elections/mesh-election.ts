@@ -10,7 +10,7 @@ import type { ClaimRequest } from '../locks/lock-request.ts';
 import { describeNames, refuse, signalIn } from '../options/call-checks.ts';
 import { bindMethods } from '../runtime/bind-methods.ts';
 import { listen } from '../runtime/listen.ts';
-import { locksAround, nameHeldBy } from '../runtime/reentrancy.ts';
+import { nameHeldBy } from '../runtime/reentrancy.ts';
 import { Campaign, type CampaignHost } from './campaign.ts';
 import { LeaderEmitter } from './leader-emitter.ts';
 import { resignedFrom } from './term.ts';
@@ -51,13 +51,13 @@ export class MeshElection extends LeaderEmitter implements Election {
   }
 
   async #start<T>(work: LeaderWork<T>, options?: CampaignOptions): Promise<Awaited<T>> {
-    const { claim, manager } = this.#setup;
+    const { claim, calls } = this.#setup;
     if (typeof work !== 'function') refuse('run', 'the work must be a function', work);
     const signal = signalIn(options, 'run');
     signal?.throwIfAborted();
     if (this.#closedBy !== undefined) throw this.#invalid('is closed');
     if (this.#campaign !== null) throw this.#invalid('already has an active run() on this peer');
-    const held = nameHeldBy(locksAround(manager.scope), claim.resources);
+    const held = nameHeldBy(calls.scope.around(), claim.resources);
     if (held !== undefined) throw reentrantError(held);
     const campaign = new Campaign(this.#setup, claim, 'election');
     this.#campaign = campaign;

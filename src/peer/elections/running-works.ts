@@ -3,8 +3,8 @@
  * alone does not keep two campaigns of one name apart.
  */
 
+import type { Calls } from '../locks/calls.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
-import type { LockManager } from '../locks/lock-manager.ts';
 import { listen } from '../runtime/listen.ts';
 import { isWithin } from '../runtime/reentrancy.ts';
 
@@ -13,15 +13,15 @@ interface Named {
   readonly waiters: Set<() => void>;
 }
 
-const byManager = new WeakMap<LockManager, RunningWorks>();
+const byManager = new WeakMap<Calls, RunningWorks>();
 
 export class RunningWorks {
   readonly #byName = new Map<string, Named>();
 
   /** All elections and singletons of a peer share one object. */
-  static of(manager: LockManager): RunningWorks {
-    const works = byManager.get(manager) ?? new RunningWorks();
-    byManager.set(manager, works);
+  static of(calls: Calls): RunningWorks {
+    const works = byManager.get(calls) ?? new RunningWorks();
+    byManager.set(calls, works);
     return works;
   }
 
@@ -40,7 +40,9 @@ export class RunningWorks {
   /** Whether a work has lost its lock. Ignores work around the caller, which may await it. */
   hasOverdue(name: string): boolean {
     const locks = this.#byName.get(name)?.locks ?? [];
-    return [...locks].some((lock) => !lock.held && !lock.isReleased && !isWithin(lock));
+    return [...locks].some(
+      (lock) => !lock.held && lock.grant.state !== 'released' && !isWithin(lock.grant),
+    );
   }
 
   /** Resolves when the next work of this name settles, or when `signal` aborts. */

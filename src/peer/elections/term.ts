@@ -36,12 +36,12 @@ export class Term {
     this.lock = lock;
     this.#host = host;
     this.#title = `the ${kind} ${describeNames(lock.names)}`;
-    lock.whenEnded((error) => {
+    lock.grant.whenEnded((error) => {
       this.abort(error);
       if (!(error instanceof LockLostError)) return;
       host.log.write('warn', `This peer no longer leads ${this.#title}. ${error.message}`);
     });
-    lock.lead(() => this.abort(resignedFrom(lock.name)));
+    lock.grant.onReleased = () => this.abort(resignedFrom(lock.name));
   }
 
   /** Aborts if the term ends before the work. */

@@ -56,7 +56,7 @@ export class Jobs {
 
   /** @returns `null` if this call must not run the fire */
   begin(of: FireOfJob): Promise<Run | null> {
-    return this.#host.manager.holdDrain(this.#call(of));
+    return this.#host.calls.drain.include(this.#call(of));
   }
 
   async #call(of: FireOfJob): Promise<Run | null> {
@@ -103,12 +103,12 @@ export class Jobs {
 
   /** Begins again whenever that lock is free. Its holder may have crashed (rule 15.10). */
   async #afterEndOf(lockName: string, call: JobCall): Promise<Run | null> {
-    const { manager, mesh, runtime } = this.#host;
+    const { calls, mesh, runtime } = this.#host;
     const wait = { ...shared(claimOn(lockName, call.job.name)), hasWaited: true };
     const deadline = runtime.monotonic() + waitLeases * mesh.options.leaseMs;
     while (runtime.monotonic() < deadline) {
       const timeoutMs = Math.max(1, Math.ceil(deadline - runtime.monotonic()));
-      const lock = await manager.obtain({ ...wait, timeoutMs }, true);
+      const lock = await calls.obtain({ ...wait, timeoutMs }, true);
       void lock?.release();
       const decision = await this.#attempt(call, true);
       if (typeof decision !== 'string') return decision;
@@ -119,7 +119,7 @@ export class Jobs {
   /** @param hasWaited whether the call began earlier, so that a draining peer still serves it */
   async #attempt(call: JobCall, hasWaited: boolean): Promise<Decision> {
     const claim = claimOn(call.recordName, call.job.name);
-    const tried = this.#host.manager.obtain({ ...claim, patience: 'try', hasWaited }, true);
+    const tried = this.#host.calls.obtain({ ...claim, patience: 'try', hasWaited }, true);
     let lock = await tried.catch((error: unknown) => unlessFinal(error, null));
     if (lock === null && (await this.#hasRun(call, await this.#waitFor(shared(claim), call))))
       return null;
@@ -139,10 +139,10 @@ export class Jobs {
 
   /** Waits for a holder, also for one that has crashed. Waits a lease for a quorum. */
   async #waitFor(claim: ClaimRequest, call: JobCall): Promise<HeldLock> {
-    const { manager, mesh } = this.#host;
+    const { calls, mesh } = this.#host;
     for (;;) {
       const request = { ...claim, timeoutMs: mesh.options.leaseMs, hasWaited: true };
-      const lock = await manager.obtain(request, true).catch((error: unknown) => {
+      const lock = await calls.obtain(request, true).catch((error: unknown) => {
         if (!(error instanceof NoQuorumError) || this.#hasWaitedALease(call)) throw error;
       });
       if (lock) return lock;
@@ -207,7 +207,7 @@ export class Jobs {
   ): Promise<void> {
     if (read.outcome === 'old-voters') return;
     const { records } = this.#host;
-    lock.beginWork();
+    lock.grant.beginWork();
     try {
       const content = await call.contentFor(read.record, lock);
       const { outcome } = await records.write(lock, call.recordName, content);
@@ -219,7 +219,7 @@ export class Jobs {
       if (undo) records.send(lock, call.recordName, undo);
       throw error;
     } finally {
-      lock.endWork();
+      lock.grant.endWork();
     }
   }
 

@@ -13,16 +13,16 @@ import { NoQuorumError, OverloadedError } from '../api/errors.ts';
 import type { DriverSupervisor } from '../driver/driver-supervisor.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import type { Pauses } from '../events/pauses.ts';
+import type { Calls } from '../locks/calls.ts';
 import { lostError } from '../locks/failures.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
-import type { LockManager } from '../locks/lock-manager.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
 import { describeNames } from '../options/call-checks.ts';
 import { Alarm } from '../runtime/alarm.ts';
 
 export interface RecordHost extends PeerContext {
   readonly core: DriverSupervisor;
-  readonly manager: LockManager;
+  readonly calls: Calls;
 }
 
 export interface JobsHost extends RecordHost {
@@ -111,7 +111,7 @@ export class RecordAccess {
 
   /** @throws as `write` */
   read(lock: HeldLock, name: string): Promise<Recorded> {
-    return this.#ask(lock, { type: 'read', claim: lock.claim, name });
+    return this.#ask(lock, { type: 'read', claim: lock.grant.claim, name });
   }
 
   /**
@@ -156,7 +156,7 @@ export class RecordAccess {
         if (outcome instanceof Error) reject(outcome);
         else resolve(outcome);
       };
-      const stopListening = lock.whenEnded(end);
+      const stopListening = lock.grant.whenEnded(end);
       this.#waiting.set(call.claim, { call, lock, askedAt: runtime.monotonic(), end });
       if (this.#waiting.size === 1) this.#expire();
       core.driver.tell(call);
@@ -176,7 +176,7 @@ export class RecordAccess {
   }
 }
 
-function writeOf({ claim }: HeldLock, name: string, content: RecordContent): WriteRecord {
+function writeOf({ grant: { claim } }: HeldLock, name: string, content: RecordContent): WriteRecord {
   const { isHistory, keepMs, value } = content;
   return { type: 'write', claim, name, value, keepMs, isHistory };
 }

@@ -72,7 +72,7 @@ export function createRunCoordinator(
       running.set(key, complete);
       if (overlap && endsAt < Infinity) alarm.set(endsAt);
       // A closing peer waits for `onComplete`.
-      stopListening = run.lock.whenEnded(() =>
+      stopListening = run.lock.grant.whenEnded(() =>
         life.state === 'open' ? complete() : alarm.cancel(),
       );
       return true;

@@ -22,7 +22,7 @@ export class RunLock {
     this.#runtime = runtime;
     this.#onOver = onOver;
     this.#alarm = new Alarm(runtime, () => this.#review());
-    lock.whenEnded(() => {
+    lock.grant.whenEnded(() => {
       this.#alarm.cancel();
       onOver();
     });
@@ -31,8 +31,8 @@ export class RunLock {
   /** A closing peer keeps the lock until `end`. */
   begin(): this {
     this.#running += 1;
-    this.lock.reuse();
-    this.lock.beginWork();
+    this.lock.grant.isRemembered = false;
+    this.lock.grant.beginWork();
     return this;
   }
 
@@ -42,7 +42,7 @@ export class RunLock {
 
   end(): void {
     this.#running -= 1;
-    this.lock.endWork();
+    this.lock.grant.endWork();
     this.#review();
   }
 
@@ -50,7 +50,7 @@ export class RunLock {
     if (this.#running > 0) return;
     if (this.lock.held && this.#runtime.monotonic() < this.#until) {
       this.#alarm.set(this.#until);
-      return this.lock.remember();
+      return this.lock.grant.remember();
     }
     this.#alarm.cancel();
     void this.lock.release();

@@ -64,8 +64,8 @@ export class RunLocks {
 
   /** A draining peer still serves the claim, because its call has begun. */
   #try(claim: ClaimRequest, onOver?: () => void): Promise<RunLock | null> {
-    const { manager, runtime } = this.#host;
-    const tried = manager.obtain({ ...claim, patience: 'try', hasWaited: true }, true);
+    const { calls, runtime } = this.#host;
+    const tried = calls.obtain({ ...claim, patience: 'try', hasWaited: true }, true);
     return tried.then((lock) => lock && new RunLock(runtime, lock, onOver).begin());
   }
 }

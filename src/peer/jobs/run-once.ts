@@ -60,14 +60,14 @@ export class RunOnce {
 
   async run(name: unknown, work: (lock: Lock) => unknown, options: unknown): Promise<unknown> {
     const call = this.#callOf(name, work, options);
-    const { life, manager, records } = this.#host;
+    const { life, calls, records } = this.#host;
     const { recordName, request, signal, start } = call;
     signal?.throwIfAborted();
     let kept = life.state === 'open' ? keptFor(call, start) : null;
     const wait = kept === null ? null : this.#kept.check(recordName, start);
     if (wait !== null) {
       // A drain must not end before this call has made its claim, which follows `wait` at once.
-      void manager.holdDrain(wait.then());
+      void calls.drain.include(wait.then());
       await wait;
       call.request = { ...request, hasWaited: life.state === 'draining' };
       const isServed = life.state === 'open' || life.state === 'draining';
@@ -92,15 +92,15 @@ export class RunOnce {
     const checked = { keepMs: durationOf(keep, 'keep', act), signal: signalOf(signal, act) };
     const ofRecord = recordName('once', name);
     const claim = { ...claimOn(ofRecord, name), signal: checked.signal };
-    const request = this.#host.manager.scope.withHolding(claim, holding);
+    const request = this.#host.calls.scope.withHolding(claim, holding);
     const start = this.#host.records.start(ofRecord);
     return { name, recordName: ofRecord, work, ...checked, request, start, lock: null };
   }
 
   async #lead(call: Call): Promise<Result> {
-    const { manager } = this.#host;
+    const { calls } = this.#host;
     for (let attempt = 1; ; attempt++) {
-      const lock = await manager.obtain(call.request);
+      const lock = await calls.obtain(call.request);
       try {
         return await this.#readOrRun(call, lock);
       } catch (error) {
@@ -113,7 +113,7 @@ export class RunOnce {
   }
 
   async #readOrRun(call: Call, lock: HeldLock): Promise<Result> {
-    const { manager, records, runtime, warner } = this.#host;
+    const { calls, records, runtime, warner } = this.#host;
     const { outcome, record } = await records.read(lock, call.recordName);
     if (outcome === 'old-voters') throw this.#oldVotersError(lock);
     this.#kept.noteRead(call.recordName, call.start);
@@ -126,7 +126,7 @@ export class RunOnce {
     }
     call.signal?.throwIfAborted();
     call.lock = lock;
-    const value = await manager.scope.run(lock, call.work);
+    const value = await calls.scope.run(lock, call.work);
     // A waiter may have called at this same reading of the clock.
     const endedAt = runtime.monotonic() + 0.001;
     const result: Result = { value, text: null, endedAt, keepMs: call.keepMs };
@@ -135,7 +135,7 @@ export class RunOnce {
     // The work has run, so its caller gets the result whatever happens here.
     try {
       result.text = encodeResult(value);
-      if (lock.isReleased) throw new Error('the work has released its lock');
+      if (lock.grant.state === 'released') throw new Error('the work has released its lock');
       const content = { value: result.text, keepMs: call.keepMs, isHistory };
       const { outcome } = await records.write(lock, call.recordName, content);
       if (outcome === 'old-voters') throw this.#oldVotersError(lock);

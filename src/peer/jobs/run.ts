@@ -30,7 +30,7 @@ export function startRun(
     fire: fire.kind === 'text' ? `${value}`.slice(0, shownTextMax) : value,
     startedAt: Math.floor(runtime.wall()),
     end: null,
-    lock: lock.resources[0]?.name ?? '',
+    lock: lock.grant.resources[0]?.name ?? '',
     intervalMs,
   };
   const name = recordName('last', job.name);

@@ -84,7 +84,7 @@ export class Singletons {
       }
     };
     try {
-      return await this.#host.manager.scope.run(run.lock, reported);
+      return await this.#host.calls.scope.run(run.lock, reported);
     } finally {
       if (!hasStarted) run.end('failed');
     }

@@ -23,6 +23,14 @@ export interface Asker {
   standingOf(call: Call): WaitReport;
 }
 
+/** The asker that makes claims in the core. Semaphores make theirs through it. */
+export interface CoreAsker extends Asker {
+  withdraw(...calls: readonly Call[]): void;
+  askOn(request: ClaimRequest): Promise<Outcome>;
+  /** Calls back once, at the end of this turn, before its last frame leaves. */
+  atTurnEnd(callback: () => void): void;
+}
+
 const noClaims: readonly ClaimId[] = [];
 let lastNumber = 0;
 
@@ -32,8 +40,13 @@ export class Call {
   isAnswered = false;
   /** Whether the line of a semaphore makes this call, and not the application. */
   isOfLine = false;
-  /** When the call joined a line, by the monotonic clock. */
-  askedAt = 0;
+  /**
+   * When the call was made, by the monotonic clock. It begins in the future, because the first claim
+   * may replace the core after a pause, and the call has not waited by then.
+   */
+  askedAt: number = Number.POSITIVE_INFINITY;
+  /** The same moment, in milliseconds since 1970; `null` while the call has no claim. */
+  since: number | null = null;
   /** The call's claims in the core, and the failures so far. A call in a line has none. */
   claims: readonly ClaimId[] = noClaims;
   failures: Failure[] | null = null;
@@ -49,6 +62,13 @@ export class Call {
     this.asker = asker;
     this.#resolve = answer.resolve;
     this.#reject = answer.reject;
+  }
+
+  /** What one of the call's claims asks for. Alternatives have consecutive ids. */
+  resourcesOf(claim: ClaimId): ClaimRequest['resources'] {
+    const { isAny, resources } = this.request;
+    const index = claim - (this.claims[0] ?? claim);
+    return isAny ? resources.slice(index, index + 1) : resources;
   }
 
   start(): void {

@@ -7,10 +7,10 @@ import type { Lock } from '../api/lock.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import { describeNames, refuse } from '../options/call-checks.ts';
 import { describeValue } from '../options/option-checks.ts';
-import { type HeldByCaller, locksAround, nameHeldBy, runHolding } from '../runtime/reentrancy.ts';
+import { locksAround, nameHeldBy, runHolding } from '../runtime/reentrancy.ts';
 import { type CallSite, captureCallSite } from './call-site.ts';
 import { reentrantError } from './failures.ts';
-import { HeldLock, type LockEnd, type LockKeeper } from './held-lock.ts';
+import { type Grant, HeldLock, type LockEnd } from './held-lock.ts';
 import { type ClaimRequest, slotsRequestOf } from './lock-request.ts';
 
 /** A call site costs a quarter of a lock, so only so many calls in a second get one. */
@@ -20,18 +20,21 @@ const sampledMax = 1_000;
 const sampledFrames = 5;
 
 export class CallbackScope {
-  readonly #keeper: LockKeeper;
-  readonly #context: Pick<PeerContext, 'life' | 'log'>;
+  readonly #context: PeerContext;
   #sampled = { second: 0, count: 0 };
 
-  constructor(keeper: LockKeeper, context: Pick<PeerContext, 'life' | 'log'>) {
-    this.#keeper = keeper;
+  constructor(context: PeerContext) {
     this.#context = context;
+  }
+
+  /** The locks of the callbacks around the caller, innermost first. Only `work` adds them. */
+  around(): readonly Grant[] {
+    return locksAround(this) as readonly Grant[];
   }
 
   /** The place of a call with a callback, for a warning about a call within that callback. */
   sampleCallSite(): CallSite | null {
-    const second = Math.floor(this.#keeper.core.driver.time.now / 1_000);
+    const second = Math.floor(this.#context.core.driver.time.now / 1_000);
     if (second !== this.#sampled.second) this.#sampled = { second, count: 0 };
     return ++this.#sampled.count > sampledMax ? null : captureCallSite(sampledFrames);
   }
@@ -41,11 +44,11 @@ export class CallbackScope {
     callback: (lock: Lock) => T,
     callSite: CallSite | null = null,
   ): Promise<Awaited<T>> {
-    lock.callSite = callSite;
+    lock.grant.callSite = callSite;
     try {
       return await this.run(lock, callback);
     } finally {
-      lock.callSite = null;
+      lock.grant.callSite = null;
       await lock.release();
     }
   }
@@ -54,12 +57,12 @@ export class CallbackScope {
   run<T>(lock: HeldLock, callback: (lock: Lock) => T): Promise<Awaited<T>> {
     return new Promise<Awaited<T>>((resolve, reject) => {
       let end: LockEnd | undefined;
-      const stopListening = lock.whenEnded((error) => {
+      const stopListening = lock.grant.whenEnded((error) => {
         end = error;
         reject(error);
       });
       const onSuccess = (value: Awaited<T>): void => {
-        lock.endIfExpired();
+        lock.grant.endIfExpired();
         stopListening();
         resolve(value);
       };
@@ -78,14 +81,14 @@ export class CallbackScope {
    * Runs a callback to its end. It also counts as work under the locks of the callbacks around it,
    * because these callbacks stop waiting for it when the peer closes.
    */
-  async work<T>(lock: HeldLock, callback: () => T): Promise<Awaited<T>> {
-    const outer = locksAround(this).filter((each) => each instanceof HeldLock);
-    lock.beginWork();
+  async work<T>({ grant }: HeldLock, callback: () => T): Promise<Awaited<T>> {
+    const outer = this.around();
+    grant.beginWork();
     for (const each of outer) each.beginWork();
     try {
-      return await runHolding(this, lock, callback);
+      return await runHolding(this, grant, callback);
     } finally {
-      lock.endWork();
+      grant.endWork();
       for (const each of outer) each.endWork();
     }
   }
@@ -107,7 +110,7 @@ export class CallbackScope {
    */
   withHolding(request: ClaimRequest, option?: unknown): ClaimRequest {
     const isGuess = option === undefined;
-    const locks = isGuess ? locksAround(this) : this.#locksIn(option);
+    const locks = isGuess ? this.around() : this.#locksIn(option);
     if (locks.length === 0) return request;
     const outer = locks.filter((lock) => lock.held);
     const { isAny, patience, resources, semaphore } = request;
@@ -123,16 +126,16 @@ export class CallbackScope {
     if (isAny && ownNames.includes(undefined)) return { ...request, outer };
     const [own] = ownNames;
     if (own !== undefined && patience !== 'steal' && !isGuess) throw reentrantError(own);
-    const holding = outer.flatMap((lock) => lock.claimOf(this.#keeper) ?? []);
+    const holding = outer.map(({ claim }) => claim);
     return { ...all, outer, holding, ...(isGuess && { isGuess }) };
   }
 
-  #locksIn(holding: unknown): readonly HeldByCaller[] {
+  #locksIn(holding: unknown): readonly Grant[] {
     if (!Array.isArray(holding)) {
       return refuse('acquire', 'holding must be an array of locks', holding);
     }
     return holding.map((lock: unknown) => {
-      if (lock instanceof HeldLock && lock.claimOf(this.#keeper) !== undefined) return lock;
+      if (lock instanceof HeldLock && lock.grant.owner.context === this.#context) return lock.grant;
       const received = lock instanceof HeldLock ? 'a lock of another peer' : describeValue(lock);
       throw new TypeError(
         `Cannot acquire: holding must be locks of this peer, received ${received}`,

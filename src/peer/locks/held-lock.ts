@@ -1,324 +1,124 @@
 /**
- * The lock object that a caller gets. It records how the lock ended. Until then, the core decides
- * whether the lock is held.
+ * The locks that the callers of one peer hold. The peer keeps a `Grant` for each, which records how
+ * the lock ended. Until then, the core decides whether the lock is held.
  *
  *     held ──release()──▶ released
- *      └──lost, or closed by the peer──▶ ended (signal aborted)
+ *      └──lost, or taken back by `close`──▶ ended (signal aborted)
  */
 
+import { Table } from '../../protocol/collections/table.ts';
 import type { ClaimId } from '../../protocol/model/ids.ts';
 import type { Resource } from '../../protocol/model/message.ts';
 import { sharedOnly } from '../../protocol/model/resources.ts';
-import type { LockLostError, PeerClosedError } from '../api/errors.ts';
+import type { LockLostError, LostReason, PeerClosedError } from '../api/errors.ts';
 import type { Lock, LockMode } from '../api/lock.ts';
-import type { DriverSupervisor } from '../driver/driver-supervisor.ts';
+import type { PeerContext } from '../driver/peer-context.ts';
 import { describeNames } from '../options/call-checks.ts';
 import { bindMethods } from '../runtime/bind-methods.ts';
 import { createController } from '../runtime/listen.ts';
 import { type HeldByCaller, runHoldingNothing } from '../runtime/reentrancy.ts';
 import type { CallSite } from './call-site.ts';
+import { lostError } from './failures.ts';
 import { type ClaimRequest, modeOfAll, namesOf } from './lock-request.ts';
-
-/** The part of the lock manager that a lock uses. */
-export interface LockKeeper {
-  readonly core: DriverSupervisor;
-  /** When the lock is lost if no voter renews it, in milliseconds since 1970. */
-  deadlineOf(lock: HeldLock): number;
-  /** How long the lock's own `maxHold` lasts, if the core does not know it. Else Infinity. */
-  holdLeftMs(lock: HeldLock): number;
-  release(lock: HeldLock): void;
-  /** The last work under a lock has ended, after the lock itself. */
-  onWorkEnded(lock: HeldLock): void;
-  /** Ends a drain if no call waits and no holder works. */
-  checkIdle(): void;
-  /** Ends a lock that has expired by the clock, without waiting for the timer. */
-  reportLoss(lock: HeldLock): void;
-}
+import { SharedClaims } from './shared-claims.ts';
 
 /** Why a lock ended before its holder released it. */
 export type LockEnd = LockLostError | PeerClosedError;
 
-type State =
-  | { readonly state: 'held' }
-  | { readonly state: 'released' }
-  | { readonly state: 'ended'; readonly error: LockEnd };
-
-const held: State = Object.freeze({ state: 'held' });
-const released: State = Object.freeze({ state: 'released' });
-
-/** The changing state of a lock. The caller's lock object shares it with its stand-in. */
-export interface LockRecord {
-  resources: readonly Resource[];
-  state: State;
-  /** Made on first use, because a controller costs more than a lock. */
-  controller: AbortController | undefined;
-  contended: AbortController | undefined;
-  /** Made on first use. */
-  onEnds: Set<(error: LockEnd) => void> | undefined;
-  /** Set only for the lock of a leader. */
-  onReleased: (() => void) | null;
-  /** Set only for a permit. */
-  onGone: (() => void) | null;
-  isRemembered: boolean;
-  /** How many callbacks and jobs run under this lock, nested callbacks included. */
-  workCount: number;
-  scans: number;
-}
-
-export class HeldLock implements Lock, HeldByCaller {
+/**
+ * The lock object that a caller gets. It is only a handle to the peer's `Grant`, so the garbage
+ * collector can take it once the caller drops it (see unreleased.ts).
+ */
+export class HeldLock implements Lock {
   readonly acquiredAt: number;
   readonly name: string;
   readonly names: readonly string[];
   readonly token: number;
-  readonly #claim: ClaimId;
+  /** Private, so that a log line or a copy of the lock does not show the whole peer. */
   readonly #grant: Grant;
-  readonly #keeper: LockKeeper;
-  readonly #record: LockRecord;
-  /** Returns the caller's lock object, if this object is a stand-in. */
-  #original: (() => HeldLock | undefined) | null = null;
-  #callSite: CallSite | null = null;
 
-  constructor(keeper: LockKeeper, resources: readonly Resource[], grant: Grant) {
-    this.acquiredAt = grant.at;
-    this.names = grant.kind.shownAs === undefined ? namesOf(resources) : [grant.kind.shownAs];
-    this.name = this.names[0] ?? '';
+  constructor(grant: Grant) {
+    this.acquiredAt = grant.acquiredAt;
+    this.names = grant.names;
+    this.name = grant.names[0] ?? '';
     this.token = grant.token;
-    this.#claim = grant.claim;
     this.#grant = grant;
-    this.#keeper = keeper;
-    this.#record = grant.record ?? {
-      resources,
-      state: held,
-      controller: undefined,
-      contended: undefined,
-      onEnds: undefined,
-      onReleased: null,
-      onGone: null,
-      isRemembered: false,
-      workCount: 0,
-      scans: 0,
-    };
     bindMethods<Lock>(this, detachable);
   }
 
-  get claim(): ClaimId {
-    return this.#claim;
-  }
-
-  /** Differs from `claim` if the lock uses the claim of a shared lock around it. */
-  get id(): ClaimId {
-    return this.#grant.id;
-  }
-
-  /** As in `Grant`. */
-  get until(): number | undefined {
-    return this.#grant.until;
-  }
-
-  /** Where the lock was requested. It is known only while a callback holds the lock. */
-  get callSite(): CallSite | null {
-    return this.#callSite;
-  }
-
-  set callSite(callSite: CallSite | null) {
-    this.#callSite = callSite;
-  }
-
-  /** The number of permits of the semaphore; `null` if this is no permit. */
-  get permits(): number | null {
-    return this.#grant.kind.semaphore?.permits ?? null;
-  }
-
-  get isOfJob(): boolean {
-    return this.#grant.kind.shownAs !== undefined;
+  get grant(): Grant {
+    return this.#grant;
   }
 
   get contended(): AbortSignal {
-    if (this.#record.contended === undefined) {
-      this.#record.contended = createController();
+    const grant = this.#grant;
+    if (grant.contended === undefined) {
+      const { claim, id, owner, state } = grant;
+      grant.contended = createController();
       // A lock uses another lock's claim only because a writer waits.
-      if (this.id !== this.#claim) this.#record.contended.abort();
-      else if (this.#record.state.state === 'held') {
-        this.#keeper.core.driver.tell({ type: 'heed', claim: this.#claim });
-      }
+      if (id !== claim) grant.contended.abort();
+      else if (state === 'held') owner.context.core.driver.tell({ type: 'heed', claim });
     }
-    return this.#record.contended.signal;
+    return grant.contended.signal;
   }
 
   get deadline(): number {
-    return this.#record.state.state === 'held' ? this.#keeper.deadlineOf(this) : 0;
+    const grant = this.#grant;
+    if (grant.state !== 'held') return 0;
+    const { core, runtime } = grant.owner.context;
+    const validForMs = Math.min(core.driver.validForMs(grant.claim), grant.holdLeftMs);
+    return validForMs > 0 ? Math.floor(runtime.wall() + validForMs) : 0;
   }
 
   get held(): boolean {
-    if (this.#record.state.state !== 'held' || this.#keeper.holdLeftMs(this) <= 0) return false;
-    return this.#keeper.core.driver.holds(this.#claim);
-  }
-
-  /** Whether the work is done, and the lock is held only to keep other claims out for a while. */
-  get isRemembered(): boolean {
-    return this.#record.isRemembered;
-  }
-
-  get isOfLeader(): boolean {
-    return this.#record.onReleased !== null;
-  }
-
-  get isReleased(): boolean {
-    return this.#record.state.state === 'released';
+    return this.#grant.held;
   }
 
   get mode(): LockMode {
-    return modeOfAll(this.#record.resources);
-  }
-
-  get resources(): readonly Resource[] {
-    return this.#record.resources;
+    return modeOfAll(this.#grant.resources);
   }
 
   get signal(): AbortSignal {
-    if (this.#record.controller === undefined) {
-      this.#record.controller = createController();
-      if (this.#record.state.state === 'ended')
-        this.#record.controller.abort(this.#record.state.error);
+    const grant = this.#grant;
+    if (grant.controller === undefined) {
+      grant.controller = createController();
+      if (typeof grant.state === 'object') grant.controller.abort(grant.state);
     }
-    return this.#record.controller.signal;
+    return grant.controller.signal;
   }
 
   async downgrade(): Promise<void> {
     requireLock(this, 'downgrade');
     this.throwIfLost();
-    if (this.#record.state.state !== 'held' || this.mode === 'shared') return;
-    if (this.#record.onReleased !== null) {
+    const grant = this.#grant;
+    if (grant.state !== 'held' || this.mode === 'shared') return;
+    if (grant.isOfLeader) {
       const why = 'the lock of a leader is always exclusive';
       const message = `Cannot downgrade ${describeNames(this.names)}: ${why}`;
       throw new DOMException(message, 'InvalidStateError');
     }
-    this.#record.resources = sharedOnly(this.#record.resources);
-    this.#keeper.core.driver.tell({ type: 'downgrade', claim: this.#claim });
+    grant.resources = sharedOnly(grant.resources);
+    grant.owner.context.core.driver.tell({ type: 'downgrade', claim: grant.claim });
   }
 
   release(): Promise<void> {
-    if (this.#record.state.state === 'held') {
-      this.#record.state = released;
-      this.#keeper.release(this);
-      this.#record.onReleased?.();
+    const grant = this.#grant;
+    if (grant.state === 'held') {
+      grant.state = 'released';
+      grant.owner.release(grant);
+      grant.onReleased?.();
     }
-    return this.#keeper.core.driver.sent();
+    return grant.owner.context.core.driver.sent();
   }
 
   throwIfLost(): void {
     requireLock(this, 'throwIfLost');
-    this.endIfExpired();
-    if (this.#record.state.state === 'ended') throw this.#record.state.error;
+    this.#grant.endIfExpired();
+    if (typeof this.#grant.state === 'object') throw this.#grant.state;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.release();
-  }
-
-  /** Reports a loss that no timer has seen yet, because the event loop was blocked. */
-  endIfExpired(): void {
-    if (this.#record.state.state === 'held' && !this.held) this.#keeper.reportLoss(this);
-  }
-
-  /** Returns how many scans of `Unreleased` have found this lock, including the current scan. */
-  countScan(): number {
-    this.#record.scans += 1;
-    return this.#record.scans;
-  }
-
-  /** Whether the application must release this lock. The peer releases the other locks. */
-  get isOfCaller(): boolean {
-    const { isRemembered, onEnds, onReleased } = this.#record;
-    return !isRemembered && !onEnds?.size && onReleased === null;
-  }
-
-  /**
-   * Makes a second object for this lock. The peer keeps only that stand-in, so the garbage
-   * collector can take the caller's object once the caller drops it.
-   *
-   * @param original returns this object until it is collected
-   */
-  standIn(original: () => HeldLock | undefined): HeldLock {
-    const record = this.#record;
-    const other = new HeldLock(this.#keeper, record.resources, { ...this.#grant, record });
-    other.#original = original;
-    return other;
-  }
-
-  /** The lock object that the caller knows, unless it was garbage-collected. */
-  get original(): HeldLock {
-    return this.#original?.() ?? this;
-  }
-
-  /** The claim of this lock; `undefined` for the keeper of another peer. */
-  claimOf(keeper: object): ClaimId | undefined {
-    return keeper === this.#keeper ? this.#claim : undefined;
-  }
-
-  /** Whether a callback or a job runs under this lock, even if the lock has ended. */
-  get hasWork(): boolean {
-    return this.#record.workCount > 0;
-  }
-
-  beginWork(): void {
-    this.#record.workCount += 1;
-  }
-
-  endWork(): void {
-    const record = this.#record;
-    record.workCount -= 1;
-    if (!this.hasWork && record.state.state === 'ended') this.#keeper.onWorkEnded(this);
-  }
-
-  remember(): void {
-    this.#record.isRemembered = true;
-    this.#keeper.checkIdle();
-  }
-
-  /** Undoes `remember`, because work runs under this lock again. */
-  reuse(): void {
-    this.#record.isRemembered = false;
-  }
-
-  /**
-   * Calls back when the lock is lost or the peer closes; at once if that has happened.
-   *
-   * @returns removes the callback
-   */
-  whenEnded(callback: (error: LockEnd) => void): () => void {
-    const record = this.#record;
-    record.onEnds ??= new Set();
-    if (record.state.state === 'ended') callback(record.state.error);
-    else record.onEnds.add(callback);
-    return () => void record.onEnds?.delete(callback);
-  }
-
-  /** Calls back once the peer no longer has the lock, for whatever reason; at once if so. */
-  whenGone(callback: () => void): void {
-    if (this.#record.state.state === 'held') this.#record.onGone = callback;
-    else callback();
-  }
-
-  onGone(): void {
-    this.#record.onGone?.();
-  }
-
-  /** Marks the lock of a leader, which cannot be downgraded. */
-  lead(onReleased: () => void): void {
-    this.#record.onReleased = onReleased;
-  }
-
-  onContended(): void {
-    runHoldingNothing(() => this.#record.contended?.abort());
-  }
-
-  /** Ends a held lock that was lost, or that `close` takes back. */
-  end(error: LockEnd): void {
-    if (this.#record.state.state !== 'held') return;
-    this.#record.state = { state: 'ended', error };
-    runHoldingNothing(() => this.#record.controller?.abort(error));
-    for (const callback of this.#record.onEnds ?? []) callback(error);
   }
 }
 
@@ -330,16 +130,208 @@ function requireLock(lock: unknown, method: string): void {
   throw new TypeError(`Cannot call ${method} without its lock. Write () => lock.${method}()`);
 }
 
-export interface Grant {
+/** What the peer knows about one lock. */
+export class Grant implements HeldByCaller {
+  readonly owner: Grants;
   readonly claim: ClaimId;
+  /** Differs from `claim` if the lock uses the claim of a shared lock around it. */
   readonly id: ClaimId;
   readonly token: number;
   /** In milliseconds since 1970. */
-  readonly at: number;
-  /** Not the request itself, which would keep the caller's signal and locks in memory. */
-  readonly kind: { readonly [Key in 'semaphore' | 'shownAs']?: ClaimRequest[Key] | undefined };
-  /** If the lock uses another lock's claim: the end of its `maxHold`, by the monotonic clock. */
-  readonly until?: number;
-  /** Set only for a stand-in. */
-  readonly record?: LockRecord;
+  readonly acquiredAt: number;
+  readonly names: readonly string[];
+  /** The number of permits of the semaphore; `null` if this is no permit. */
+  readonly permits: number | null;
+  readonly isOfJob: boolean;
+  resources: readonly Resource[];
+  state: 'held' | 'released' | LockEnd = 'held';
+  /** The end of a `maxHold` that the core does not know, by the monotonic clock. */
+  until: number | null = null;
+  /** Returns the caller's object. `Unreleased` makes this reference weak. */
+  lock: () => HeldLock;
+  /** Where the lock was requested, if a warning may need that. */
+  callSite: CallSite | null = null;
+  /** How many scans of `Unreleased` have found this lock. */
+  scans = 0;
+  /** Whether the work is done, and the lock is held only to keep other claims out for a while. */
+  isRemembered = false;
+  /** How many callbacks and jobs run under this lock, nested ones included, even after its end. */
+  workCount = 0;
+  /** Both are made on first use, because a controller costs more than a lock. */
+  controller: AbortController | undefined;
+  contended: AbortController | undefined;
+  /** Called when the peer forgets the lock, before the core can grant its name again. */
+  onGone: (() => void) | null = null;
+  /** Set only for the lock of a leader. Called after the core has got the release. */
+  onReleased: (() => void) | null = null;
+  #onEnds: Set<(error: LockEnd) => void> | undefined;
+
+  /** Adds itself to `owner`. It drops `request`, which refers to the caller's signal and locks. */
+  constructor(
+    owner: Grants,
+    request: ClaimRequest,
+    { claim, id, resources, token }: Pick<Grant, 'claim' | 'id' | 'resources' | 'token'>,
+  ) {
+    this.owner = owner;
+    this.claim = claim;
+    this.id = id;
+    this.token = token;
+    this.acquiredAt = owner.context.core.driver.time.wall;
+    this.names = request.shownAs === undefined ? namesOf(resources) : [request.shownAs];
+    this.permits = request.semaphore?.permits ?? null;
+    this.isOfJob = request.shownAs !== undefined;
+    this.resources = resources;
+    const lock = new HeldLock(this);
+    this.lock = () => lock;
+    owner.held.set(id, this);
+  }
+
+  /** Reads the clock, so it is false after a pause even before a timer reports the loss. */
+  get held(): boolean {
+    if (this.state !== 'held' || this.holdLeftMs <= 0) return false;
+    return this.owner.context.core.driver.holds(this.claim);
+  }
+
+  get holdLeftMs(): number {
+    return this.until === null ? Infinity : this.until - this.owner.context.runtime.monotonic();
+  }
+
+  get isOfLeader(): boolean {
+    return this.onReleased !== null;
+  }
+
+  /** Whether the application must release this lock. The peer releases the other locks. */
+  get isOfCaller(): boolean {
+    return !this.isRemembered && !this.#onEnds?.size && !this.isOfLeader;
+  }
+
+  beginWork(): void {
+    this.workCount += 1;
+  }
+
+  endWork(): void {
+    if (--this.workCount === 0 && this.owner.unfinished.delete(this)) this.owner.release(this);
+  }
+
+  remember(): void {
+    this.isRemembered = true;
+    this.owner.onChange?.();
+  }
+
+  /**
+   * Calls back when the lock is lost or the peer closes; at once if that has happened.
+   *
+   * @returns removes the callback
+   */
+  whenEnded(callback: (error: LockEnd) => void): () => void {
+    this.#onEnds ??= new Set();
+    if (typeof this.state === 'object') callback(this.state);
+    else this.#onEnds.add(callback);
+    return () => void this.#onEnds?.delete(callback);
+  }
+
+  /** Reports a loss that no timer has seen yet, because the event loop was blocked. */
+  endIfExpired(): void {
+    if (this.state !== 'held' || this.held) return;
+    const { claim, id, owner } = this;
+    if (this.holdLeftMs <= 0) return owner.endHold(this);
+    const { core } = owner.context;
+    core.driver.tell({ type: 'wake' });
+    // The wake-up usually reports the loss. If not, `held` must still stay false.
+    if (!owner.held.has(id) || core.driver.holds(claim)) return;
+    core.driver.tell({ type: 'release', claim }, false);
+    owner.onLost(claim, 'lease');
+  }
+
+  /** Tells the holder that the lock is lost, or that `close` takes it back. */
+  end(error: LockEnd): void {
+    if (this.state !== 'held') return;
+    this.state = error;
+    runHoldingNothing(() => this.controller?.abort(error));
+    for (const callback of this.#onEnds ?? []) callback(error);
+  }
+}
+
+/** All grants of one peer. */
+export class Grants {
+  readonly context: PeerContext;
+  /** By id, in the order of the grants. */
+  readonly held: Table<ClaimId, Grant> = new Table();
+  /** The locks that have ended for their holders. The core keeps them until their work ends. */
+  readonly unfinished: Set<Grant> = new Set();
+  readonly shared: SharedClaims = new SharedClaims();
+  /** A core that ends would never report the loss of a lock that it grants now. */
+  isCoreEnding = false;
+  /** Set while a closing peer waits. Called when a lock or a call needs no more waiting. */
+  onChange: (() => void) | undefined;
+
+  constructor(context: PeerContext) {
+    this.context = context;
+  }
+
+  release(grant: Grant): void {
+    this.forget(grant);
+    if (!this.shared.leave(grant)) return;
+    // A leader's signal aborts after this call, so no frame may leave within it.
+    this.context.core.driver.tell({ type: 'release', claim: grant.claim }, !grant.isOfLeader);
+  }
+
+  /** The next holder must not start while the work of this one still runs. */
+  releaseAfterWork(grant: Grant): void {
+    if (grant.workCount > 0 && grant.state !== 'released') this.unfinished.add(grant);
+    else this.release(grant);
+  }
+
+  forget(grant: Grant): void {
+    this.held.delete(grant.id)?.onGone?.();
+    grant.callSite = null;
+    this.onChange?.();
+  }
+
+  onContended(claim: ClaimId): void {
+    const contended = this.held.get(claim)?.contended;
+    if (contended !== undefined) runHoldingNothing(() => contended.abort());
+  }
+
+  onLost(claim: ClaimId, reason: LostReason): void {
+    for (const id of this.shared.locksOn(claim)) {
+      this.#lose(id, reason);
+      this.shared.leave({ claim, id });
+    }
+  }
+
+  /** Ends one of the locks on a shared claim, at its `maxHold`. */
+  endHold(grant: Grant): void {
+    if (!this.held.has(grant.id)) return;
+    this.#lose(grant.id, 'max-hold');
+    this.release(grant);
+  }
+
+  /** The core ends, so every lock is lost. */
+  loseAll(reason: LostReason, cause?: unknown): void {
+    this.isCoreEnding = true;
+    for (const grant of [...this.held.values()]) {
+      this.#lose(grant.id, reason, cause);
+      this.releaseAfterWork(grant);
+    }
+  }
+
+  /** The new core does not know the lost locks, so they need no release any more. */
+  onRestarted(): void {
+    if (!this.isCoreEnding) return;
+    this.isCoreEnding = false;
+    this.unfinished.clear();
+    this.shared.clear();
+  }
+
+  #lose(id: ClaimId, reason: LostReason, cause?: unknown): void {
+    const grant = this.held.get(id);
+    if (grant === undefined) return;
+    const { core, emitter } = this.context;
+    this.unfinished.delete(grant);
+    this.forget(grant);
+    const error = lostError(grant, reason, { cause, interruption: core.driver.interruption });
+    grant.end(error);
+    emitter.emit('lost', grant.lock(), error);
+  }
 }

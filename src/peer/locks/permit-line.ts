@@ -7,20 +7,16 @@
  * each slot again at its grant. The voters then give each slot to the waiting peers in turn.
  */
 
+import { Table } from '../../protocol/collections/table.ts';
+import { assert } from '../../protocol/model/assert.ts';
 import type { Failure, WaitReport } from '../../protocol/model/output.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import { after } from '../runtime/alarm.ts';
-import { type Asker, Call } from './call.ts';
+import { type Asker, Call, type CoreAsker } from './call.ts';
 import { isBusy } from './failures.ts';
 import { HeldLock } from './held-lock.ts';
 import { type ClaimRequest, lineRequestOf } from './lock-request.ts';
-import { PermitCalls } from './permit-calls.ts';
 import type { Slots } from './slots.ts';
-import type { WaitingClaims } from './waiting-claims.ts';
-
-export interface LineSetup extends Pick<PeerContext, 'mesh' | 'options' | 'runtime'> {
-  readonly claims: WaitingClaims;
-}
 
 /** How many more slots the line asks for when its first claim is blocked. */
 const firstWidth = 2;
@@ -28,7 +24,8 @@ const firstWidth = 2;
 export class PermitLine implements Asker {
   readonly calls: PermitCalls = new PermitCalls();
   grantCount = 0;
-  readonly #setup: LineSetup;
+  readonly #context: PeerContext;
+  readonly #asker: CoreAsker;
   readonly #slots: Slots;
   /** The call that makes the claim on each slot. */
   readonly #asked = new Map<number, Call>();
@@ -37,13 +34,14 @@ export class PermitLine implements Asker {
   readonly #failed = new Set<number>();
   #width = firstWidth;
 
-  constructor(setup: LineSetup, slots: Slots) {
-    this.#setup = setup;
+  constructor(context: PeerContext, asker: CoreAsker, slots: Slots) {
+    this.#context = context;
+    this.#asker = asker;
     this.#slots = slots;
   }
 
   add(call: Call): void {
-    const { runtime } = this.#setup;
+    const { runtime } = this.#context;
     const { timeoutMs } = call.request;
     call.askedAt = runtime.monotonic();
     this.calls.add(call);
@@ -58,7 +56,7 @@ export class PermitLine implements Asker {
   }
 
   standingOf(call: Call): WaitReport {
-    const standing = this.#setup.claims.standingOf(this.#asking().next().value ?? call);
+    const standing = this.#asker.standingOf(this.#asking().next().value ?? call);
     // Without a quorum, the calls ahead are not the cause.
     if (standing.ahead === 0) return standing;
     return { ...standing, ahead: standing.ahead + this.calls.countAheadOf(call) };
@@ -79,7 +77,7 @@ export class PermitLine implements Asker {
 
   #askMore(count: number): void {
     for (let left = count; left > 0 && this.#canAsk; left--) {
-      const slot = this.#slots.likelyFree();
+      const slot = this.#slots.pickFree();
       if (slot === undefined) return this.#askOthers();
       this.#ask(slot);
     }
@@ -94,7 +92,7 @@ export class PermitLine implements Asker {
   }
 
   #ask(slot: number): void {
-    const asking = new Call(lineRequestOf(this.calls.nextTerms(slot), slot), this.#setup.claims, {
+    const asking = new Call(lineRequestOf(this.calls.takeTerms(slot), slot), this.#asker, {
       resolve: (outcome) => {
         if (outcome instanceof HeldLock) this.#onGranted(slot, outcome, asking.request);
         else this.#onFailed(slot, outcome);
@@ -126,10 +124,10 @@ export class PermitLine implements Asker {
     // The cause of a failure may be gone, so the line may ask for one such slot again.
     const [failed] = this.#failed;
     if (failed !== undefined) this.#leave(failed);
-    const taker = this.calls.takerOf(terms, slot);
+    const taker = this.calls.pickTaker(terms, slot);
     taker?.giveUp(lock);
     // The callers begin their work first. But a drain would end if the line had no claim.
-    if (this.#asked.size > this.#failed.size) this.#setup.claims.atTurnEnd(this.#fill);
+    if (this.#asked.size > this.#failed.size) this.#asker.atTurnEnd(this.#fill);
     else this.#fill();
     if (taker === undefined) void lock.release();
   }
@@ -139,7 +137,7 @@ export class PermitLine implements Asker {
   #onFailed(slot: number, failures: readonly Failure[]): void {
     const hasNoQuorum = failures[0]?.reason === 'no-quorum';
     this.#failed.add(slot);
-    if (hasNoQuorum && !this.#setup.mesh.isDivided) return this.#onOutage(failures);
+    if (hasNoQuorum && !this.#context.mesh.isDivided) return this.#onOutage(failures);
     this.#onBlocked(slot);
     if (this.#failed.size < this.#asked.size) return;
     for (const call of [...this.calls.values()]) call.giveUp(failures);
@@ -147,7 +145,7 @@ export class PermitLine implements Asker {
 
   /** Each call waits for a quorum as long as a claim of its own would (rule 5.6). */
   #onOutage(failures: readonly Failure[]): void {
-    const { mesh, options, runtime } = this.#setup;
+    const { mesh, options, runtime } = this.#context;
     const now = runtime.monotonic();
     for (const call of [...this.calls.values()]) {
       const leftMs = call.askedAt + options.prepareTimeoutMs - now;
@@ -172,7 +170,7 @@ export class PermitLine implements Asker {
     // Neither a drain nor the pool may find the line without a claim in between.
     this.#fill();
     for (const [slot, isBlocked] of slots) this.#slots.leave(slot, isBlocked ? 'taken' : 'free');
-    this.#setup.claims.withdraw(...asking);
+    this.#asker.withdraw(...asking);
   }
 
   #leave(slot: number): void {
@@ -184,5 +182,83 @@ export class PermitLine implements Asker {
     this.#asked.delete(slot);
     this.#blocked.delete(slot);
     this.#failed.delete(slot);
+  }
+}
+
+/** A line may have thousands of calls, so counts and searches have a limit. */
+const aheadMax = 256;
+
+/**
+ * The calls in the line of a semaphore, the oldest first. A claim gets its `maxHold` and `linger`
+ * when it is made, so only a call with these terms can take it. Each call therefore gives its terms
+ * to one claim. If all calls have the same terms, the oldest call takes each grant.
+ */
+class PermitCalls {
+  readonly #all = new Table<number, Call>();
+  /** The calls whose terms no claim has got yet. */
+  readonly #unasked = new Table<number, Call>();
+  /** How often each slot has passed the oldest call, in the order of the first passes. */
+  readonly #passes = new Map<number, number>();
+
+  get size(): number {
+    return this.#all.size;
+  }
+
+  values(): IterableIterator<Call> {
+    return this.#all.values();
+  }
+
+  add(call: Call): void {
+    this.#all.set(call.number, call);
+    this.#unasked.set(call.number, call);
+  }
+
+  delete(call: Call): void {
+    if (this.#passes.size > 0 && call === this.#all.firstValue()) this.#passes.clear();
+    this.#all.delete(call.number);
+    this.#unasked.delete(call.number);
+  }
+
+  /** The terms for a new claim on a slot. */
+  takeTerms(slot: number): ClaimRequest {
+    const unasked = this.#isOwedToOldest(slot) ? undefined : this.#unasked.firstValue();
+    const call = unasked ?? this.#all.firstValue();
+    assert(call !== undefined, 'only a line with calls makes claims');
+    this.#unasked.delete(call.number);
+    return call.request;
+  }
+
+  /**
+   * The claim of the oldest call may wait for a slot that is held for long. So that call also asks
+   * for the first slot that passes it, and for each slot that passes it twice. If it asked for all
+   * that pass it once, many grants would find no call with their terms.
+   */
+  #isOwedToOldest(slot: number): boolean {
+    const count = this.#passes.get(slot) ?? 0;
+    return count > 1 || (count === 1 && this.#passes.keys().next().value === slot);
+  }
+
+  /** The oldest call that can take the grant of a slot with these terms. */
+  pickTaker(terms: ClaimRequest, slot: number): Call | undefined {
+    const taker = this.#oldestWith(terms);
+    if (taker !== this.#all.firstValue()) this.#passes.set(slot, (this.#passes.get(slot) ?? 0) + 1);
+    return taker;
+  }
+
+  #oldestWith({ lingerMs, maxHoldMs }: ClaimRequest): Call | undefined {
+    // If the call that gave the terms has ended, an unasked call may have the same.
+    let left = this.#all.size - this.#unasked.size + aheadMax;
+    for (const call of this.#all.values()) {
+      if (call.request.maxHoldMs === maxHoldMs && call.request.lingerMs === lingerMs) return call;
+      if (--left === 0) break;
+    }
+    return undefined;
+  }
+
+  /** Far back, it counts all other calls. */
+  countAheadOf(call: Call): number {
+    let ahead = 0;
+    for (const other of this.#all.values()) if (other === call || ++ahead > aheadMax) break;
+    return ahead > aheadMax ? this.size - 1 : ahead;
   }
 }

@@ -5,9 +5,11 @@
 
 import { Table } from '../../protocol/collections/table.ts';
 import { hashOfText } from '../../protocol/model/hash.ts';
+import type { PeerContext } from '../driver/peer-context.ts';
+import type { CoreAsker } from './call.ts';
 import type { SemaphoreShape } from './lock-request.ts';
-import { type LineSetup, PermitLine } from './permit-line.ts';
-import { PermitTries, type TriesSetup } from './permit-tries.ts';
+import { PermitLine } from './permit-line.ts';
+import { PermitTries } from './permit-tries.ts';
 import { Slots } from './slots.ts';
 
 export interface PermitPool {
@@ -16,8 +18,6 @@ export interface PermitPool {
   readonly tries: PermitTries;
 }
 
-type PoolsSetup = LineSetup & TriesSetup;
-
 /** A pool without claims still knows which slots were free last time. */
 const idleMax = 100;
 
@@ -25,10 +25,12 @@ export class PermitPools {
   /** The pools that have claims. */
   readonly active: Table<string, PermitPool> = new Table();
   readonly #idle = new Table<string, PermitPool>();
-  readonly #setup: PoolsSetup;
+  readonly #context: PeerContext;
+  readonly #asker: CoreAsker;
 
-  constructor(setup: PoolsSetup) {
-    this.#setup = setup;
+  constructor(context: PeerContext, asker: CoreAsker) {
+    this.#context = context;
+    this.#asker = asker;
   }
 
   /** The caller must make a claim in the pool. */
@@ -47,14 +49,14 @@ export class PermitPools {
       this.#idle.set(key, pool);
       this.#idle.keepNewest(idleMax);
     });
-    const line = new PermitLine(this.#setup, slots);
-    const pool = { semaphore, line, tries: new PermitTries(this.#setup, slots) };
+    const line = new PermitLine(this.#context, this.#asker, slots);
+    const pool = { semaphore, line, tries: new PermitTries(this.#context, this.#asker, slots) };
     return pool;
   }
 
   /** The voters divide the slots evenly. A member begins at a hash of its id. */
   #firstSlot(permits: number): number {
-    const { mesh, options } = this.#setup;
+    const { mesh, options } = this.#context;
     const place = mesh.voters.indexOf(options.id);
     if (place < 0) return (hashOfText(options.id) >>> 0) % permits;
     return Math.ceil((place * permits) / mesh.voters.length) % permits;

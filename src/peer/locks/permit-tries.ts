@@ -7,24 +7,19 @@
  */
 
 import type { Failure } from '../../protocol/model/output.ts';
-import type { CurrentMesh } from '../options/current-mesh.ts';
-import type { Outcome } from './call.ts';
+import type { PeerContext } from '../driver/peer-context.ts';
+import type { CoreAsker, Outcome } from './call.ts';
 import { isBusy } from './failures.ts';
 import { HeldLock } from './held-lock.ts';
 import { type ClaimRequest, slotOf, slotsRequestOf } from './lock-request.ts';
 import type { Slots } from './slots.ts';
 
-export interface TriesSetup {
-  readonly mesh: Pick<CurrentMesh, 'isDivided' | 'options'>;
-  /** Makes the claims of a request. Rejects if the peer has closed. */
-  ask(request: ClaimRequest): Promise<Outcome>;
-}
-
 /** How many slots a search tries at once. The last number repeats. */
 const batchSizes = [8, 32, 256];
 
 export class PermitTries {
-  readonly #setup: TriesSetup;
+  readonly #context: PeerContext;
+  readonly #asker: CoreAsker;
   readonly #slots: Slots;
   /** Settles when the last search in turn has ended. Never rejects. */
   #searching: Promise<unknown> = Promise.resolve();
@@ -32,14 +27,15 @@ export class PermitTries {
   /** The latest search that found no permit. */
   #fruitless = { number: 0, failures: [] as readonly Failure[] };
 
-  constructor(setup: TriesSetup, slots: Slots) {
-    this.#setup = setup;
+  constructor(context: PeerContext, asker: CoreAsker, slots: Slots) {
+    this.#context = context;
+    this.#asker = asker;
     this.#slots = slots;
   }
 
   async try(request: ClaimRequest): Promise<Outcome> {
     const begunBefore = this.#searchCount;
-    const first = await this.#tryAny(request, [this.#slots.likelyFree() ?? 0]);
+    const first = await this.#tryAny(request, [this.#slots.pickFree() ?? 0]);
     if (first instanceof HeldLock || this.#isOutage(first)) return first;
     const searched = this.#searching.then(() => {
       return this.#fruitless.number > begunBefore
@@ -73,7 +69,7 @@ export class PermitTries {
     let granted: number | undefined;
     for (const slot of slots) this.#slots.enter(slot);
     try {
-      const outcome = await this.#setup.ask(slotsRequestOf(request, slots));
+      const outcome = await this.#asker.askOn(slotsRequestOf(request, slots));
       if (outcome instanceof HeldLock) {
         granted = slotOf(outcome.name);
         this.#slots.hold(granted, outcome);
@@ -86,11 +82,11 @@ export class PermitTries {
 
   /** Whether the other slots would fail for the same lack of voters. */
   #isOutage(failures: readonly Failure[]): boolean {
-    return !this.#setup.mesh.isDivided && this.#lacksQuorum(failures);
+    return !this.#context.mesh.isDivided && this.#lacksQuorum(failures);
   }
 
   #lacksQuorum(failures: readonly Failure[]): boolean {
-    const { quorum } = this.#setup.mesh.options;
+    const { quorum } = this.#context.mesh.options;
     return failures.some((failure) => {
       return failure.reason === 'busy' ? !isBusy(failure, quorum) : failure.reason === 'no-quorum';
     });

@@ -9,31 +9,26 @@ import type { Looked } from '../../protocol/model/output.ts';
 import type { LockInfo, LocksSnapshot, QueryOptions, QueryScope } from '../api/web-locks.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import { lockName, nameOf, optionsOf, refuse } from '../options/call-checks.ts';
-import type { LockManager } from './lock-manager.ts';
-
-/** A caller that waits for the answer to a query. */
-interface Caller {
-  readonly resolve: (reply: Looked) => void;
-  readonly reject: (error: unknown) => void;
-}
+import { Waiters } from '../runtime/wait.ts';
+import type { Calls } from './calls.ts';
 
 /** A query that the voters have not answered yet. Later callers wait for the next query. */
 interface Open {
   readonly id: LookNumber;
-  readonly callers: readonly Caller[];
-  readonly next: Caller[];
+  readonly callers: Waiters<Looked>;
+  readonly next: Waiters<Looked>;
 }
 
 export class Queries {
   readonly #context: PeerContext;
-  readonly #manager: LockManager;
+  readonly #calls: Calls;
   /** By name, or `null` for all names. Replies are large, so each name has one open query. */
   readonly #open = new Map<string | null, Open>();
   #last = 0;
 
-  constructor(context: PeerContext, manager: LockManager) {
+  constructor(context: PeerContext, calls: Calls) {
     this.#context = context;
-    this.#manager = manager;
+    this.#calls = calls;
   }
 
   async query(options: QueryOptions | undefined): Promise<LocksSnapshot> {
@@ -51,8 +46,8 @@ export class Queries {
       // Without a mesh, no voter can be named, and an empty list would mean a complete answer.
       const { mesh, options } = this.#context;
       const unanswered = mesh.founded === 0 ? [options.id] : reply.unanswered;
-      for (const { resolve } of callers) resolve({ ...reply, unanswered });
-      if (next.length > 0) this.#ask(name, next);
+      callers.resolve({ ...reply, unanswered });
+      if (next.size > 0) this.#ask(name, next);
       return;
     }
   }
@@ -60,7 +55,7 @@ export class Queries {
   /** Repeats the open queries to the new core. */
   onRestarted(): void {
     for (const [name, { id }] of [...this.#open]) {
-      this.#manager.core.driver.tell({ type: 'look', look: id, name });
+      this.#context.core.driver.tell({ type: 'look', look: id, name });
     }
   }
 
@@ -68,23 +63,24 @@ export class Queries {
     const all = [...this.#open.values()];
     this.#open.clear();
     for (const { callers, next } of all) {
-      for (const { reject } of [...callers, ...next]) reject(error);
+      callers.reject(error);
+      next.reject(error);
     }
   }
 
   #enqueue(name: string | null): Promise<Looked> {
-    return new Promise((resolve, reject) => {
-      const open = this.#open.get(name);
-      if (open === undefined) this.#ask(name, [{ resolve, reject }]);
-      else open.next.push({ resolve, reject });
-    });
+    const open = this.#open.get(name);
+    const callers = open?.next ?? new Waiters();
+    const reply = callers.wait();
+    if (open === undefined) this.#ask(name, callers);
+    return reply;
   }
 
-  #ask(name: string | null, callers: readonly Caller[]): void {
+  #ask(name: string | null, callers: Waiters<Looked>): void {
     this.#last += 1;
     const id = lookNumber(this.#last);
-    this.#open.set(name, { id, callers, next: [] });
-    this.#manager.core.driver.tell({ type: 'look', look: id, name });
+    this.#open.set(name, { id, callers, next: new Waiters() });
+    this.#context.core.driver.tell({ type: 'look', look: id, name });
   }
 
   #local(onlyName: string | null): LocksSnapshot {
@@ -93,14 +89,16 @@ export class Queries {
       return onlyName === null || name === onlyName;
     };
     return {
-      held: [...this.#manager.held.values()].flatMap(({ resources, acquiredAt, token }) =>
+      held: [...this.#calls.grants.held.values()].flatMap(({ resources, acquiredAt, token }) =>
         resources.filter(matches).map((resource): LockInfo => {
           return { ...resource, clientId, since: acquiredAt, token };
         }),
       ),
-      pending: [...this.#manager.waiting.values()].flatMap(({ resources, since }) =>
-        resources.filter(matches).map((resource): LockInfo => ({ ...resource, clientId, since })),
-      ),
+      pending: [...this.#calls.waiting].flatMap(([id, call]) => {
+        const resources = call.resourcesOf(id).filter(matches);
+        const since = call.since ?? 0;
+        return resources.map((resource): LockInfo => ({ ...resource, clientId, since }));
+      }),
       unanswered: [],
       truncated: false,
     };

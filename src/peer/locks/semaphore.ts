@@ -8,8 +8,8 @@ import { nameBytesMax } from '../../protocol/model/resources.ts';
 import type { Permit, PermitOptions, Semaphore, TryPermitOptions } from '../api/semaphore.ts';
 import { unawaited } from '../events/unawaited.ts';
 import { callbackOf, nameOf, refuse } from '../options/call-checks.ts';
+import type { Calls } from './calls.ts';
 import type { HeldLock } from './held-lock.ts';
-import type { LockManager } from './lock-manager.ts';
 import {
   permitRequestOf,
   type SemaphoreShape,
@@ -25,11 +25,11 @@ const permitsMax = 1_024;
 export class MeshSemaphore implements Semaphore {
   readonly name: string;
   readonly permits: number;
-  readonly #manager: LockManager;
+  readonly #calls: Calls;
   readonly #shape: SemaphoreShape;
 
   /** @throws `TypeError` for an invalid name or number */
-  constructor(manager: LockManager, name: string, permits: number) {
+  constructor(calls: Calls, name: string, permits: number) {
     if (!Number.isInteger(permits) || permits < 1 || permits > permitsMax) {
       refuse(act, `permits must be a whole number from 1 to ${permitsMax}`, permits);
     }
@@ -37,7 +37,7 @@ export class MeshSemaphore implements Semaphore {
     const bytesMax = nameBytesMax - `#${Math.max(10, permits - 1)}`.length;
     this.name = nameOf(name, { act, what: 'its name', bytesMax });
     this.permits = permits;
-    this.#manager = manager;
+    this.#calls = calls;
     this.#shape = { name, permits };
   }
 
@@ -46,7 +46,7 @@ export class MeshSemaphore implements Semaphore {
   };
 
   readonly request = <T>(first: unknown, second?: unknown): Promise<Awaited<T>> => {
-    const { scope } = this.#manager;
+    const { scope } = this.#calls;
     const callSite = scope.sampleCallSite();
     return unawaited(async (): Promise<Awaited<T>> => {
       const { options, callback } = callbackOf<Permit, T>(first, second);
@@ -60,14 +60,14 @@ export class MeshSemaphore implements Semaphore {
   };
 
   readonly tryAcquire = async (options?: TryPermitOptions): Promise<Permit | null> => {
-    const lock = await this.#manager.obtain(tryPermitRequestOf(this.#shape, options), true);
+    const lock = await this.#calls.obtain(tryPermitRequestOf(this.#shape, options), true);
     return lock === null ? null : permitOf(lock);
   };
 
   #obtain(options: unknown): Promise<HeldLock> {
     const request = permitRequestOf(this.#shape, options);
     const { holding } = (options ?? {}) as PermitOptions;
-    return this.#manager.obtain(this.#manager.scope.withHolding(request, holding));
+    return this.#calls.obtain(this.#calls.scope.withHolding(request, holding));
   }
 }
 

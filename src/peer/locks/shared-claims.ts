@@ -7,11 +7,14 @@
  */
 
 import type { ClaimId } from '../../protocol/model/ids.ts';
-import type { HeldLock } from './held-lock.ts';
+import type { HeldByCaller } from '../runtime/reentrancy.ts';
 import type { ClaimRequest } from './lock-request.ts';
 
 /** How many calls within each other may begin after the first lock on a claim has ended. */
 const lateMax = 3;
+
+/** The lock `id`, which uses `claim`. */
+type OnClaim = Readonly<Record<'claim' | 'id', ClaimId>>;
 
 export class SharedClaims {
   /** The ids of the locks on a claim, each with the number of late calls that led to it. */
@@ -23,7 +26,7 @@ export class SharedClaims {
   }
 
   /** Adds the lock `id` to the claim of `outer`. @returns `false` if the chain is too long */
-  join(outer: HeldLock, id: ClaimId): boolean {
+  join(outer: OnClaim, id: ClaimId): boolean {
     const { claim } = outer;
     const locks = this.#locksOn.get(claim) ?? new Map([[claim, 0]]);
     const late = locks.has(claim) ? 0 : (locks.get(outer.id) ?? 0) + 1;
@@ -33,7 +36,7 @@ export class SharedClaims {
   }
 
   /** @returns whether no other lock uses the claim */
-  leave({ claim, id }: Pick<HeldLock, 'claim' | 'id'>): boolean {
+  leave({ claim, id }: OnClaim): boolean {
     const locks = this.#locksOn.get(claim);
     if (locks === undefined) return true;
     locks.delete(id);
@@ -46,7 +49,7 @@ export class SharedClaims {
 }
 
 /** Whether the request is for shared locks only, and `lock` has all of them in that mode. */
-export function covers(lock: HeldLock, { isAny, resources }: ClaimRequest): boolean {
+export function covers(lock: HeldByCaller, { isAny, resources }: ClaimRequest): boolean {
   if (isAny) return false;
   return resources.every(({ name, mode }) => {
     return mode === 'shared' && lock.resources.some((it) => it.name === name && it.mode === mode);

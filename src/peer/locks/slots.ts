@@ -29,8 +29,8 @@ export class Slots {
     this.#onIdle = onIdle;
   }
 
-  /** The slot that is most likely free; `undefined` if this peer has a claim on each slot. */
-  likelyFree(): number | undefined {
+  /** Picks the slot that is most likely free; `undefined` if this peer has a claim on each slot. */
+  pickFree(): number | undefined {
     for (let slot = this.#freed.pop(); slot !== undefined; slot = this.#freed.pop()) {
       if (this.#uses[slot] === 0) return slot;
     }
@@ -54,12 +54,15 @@ export class Slots {
   }
 
   /** A claim on the slot was granted. It leaves when its lock ends. */
-  hold(slot: number, lock: HeldLock): void {
+  hold(slot: number, { grant }: HeldLock): void {
     this.held.add(slot);
-    lock.whenGone(() => {
+    const onGone = (): void => {
       this.held.delete(slot);
       this.leave(slot, 'free');
-    });
+    };
+    // A search sees its grant some microtasks late.
+    if (grant.state === 'held') grant.onGone = onGone;
+    else onGone();
   }
 
   leave(slot: number, seenAs: 'free' | 'taken'): void {

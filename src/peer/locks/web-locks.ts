@@ -10,7 +10,7 @@ import type { CurrentMesh } from '../options/current-mesh.ts';
 import { describeValue } from '../options/option-checks.ts';
 import { bindMethods } from '../runtime/bind-methods.ts';
 import type { CallSite } from './call-site.ts';
-import { type LockManager, unlessAborted } from './lock-manager.ts';
+import { type Calls, unlessAborted } from './calls.ts';
 import {
   type ClaimRequest,
   type WebLocksRequest,
@@ -20,19 +20,19 @@ import {
 import type { Queries } from './queries.ts';
 
 export class WebLocks implements Locks {
-  readonly #manager: LockManager;
+  readonly #calls: Calls;
   readonly #queries: Queries;
   readonly #mesh: Pick<CurrentMesh, 'allowsSteal'>;
 
-  constructor(manager: LockManager, queries: Queries, mesh: Pick<CurrentMesh, 'allowsSteal'>) {
-    this.#manager = manager;
+  constructor(calls: Calls, queries: Queries, mesh: Pick<CurrentMesh, 'allowsSteal'>) {
+    this.#calls = calls;
     this.#queries = queries;
     this.#mesh = mesh;
     bindMethods(this, ['request', 'query']);
   }
 
   request<T>(name: string, first: unknown, second?: unknown): Promise<Awaited<T>> {
-    const callSite = this.#manager.scope.sampleCallSite();
+    const callSite = this.#calls.scope.sampleCallSite();
     return unawaited(() => this.#request<T>(name, [first, second], callSite));
   }
 
@@ -44,11 +44,11 @@ export class WebLocks implements Locks {
     const { options, callback } = callbackOf<Lock | null, T>(first, second);
     const asked = webLocksRequestOf(name, options);
     refuseUnsupported(name, asked);
-    const { scope } = this.#manager;
+    const { scope } = this.#calls;
     const { claim, ifAvailable, raw, steal } = asked;
     const request = steal ? stealing(claim, this.#mesh.allowsSteal) : claim;
     const complete = scope.withHolding(request, raw.holding);
-    const lock = unlessAborted(claim, await this.#manager.obtain(complete, ifAvailable));
+    const lock = unlessAborted(claim, await this.#calls.obtain(complete, ifAvailable));
     if (lock === null) return await callback(null);
     return await scope.runAndRelease(lock, callback, callSite);
   }

@@ -4,15 +4,12 @@
  */
 
 import { AsyncLocalStorage } from 'node:async_hooks';
-import type { ClaimId } from '../../protocol/model/ids.ts';
 import type { Resource } from '../../protocol/model/message.ts';
 
 /** The part of a lock that matters for its holder's next request. */
 export interface HeldByCaller {
   readonly held: boolean;
   readonly resources: readonly Resource[];
-  /** The lock's claim, if the lock belongs to `keeper`. */
-  claimOf(keeper: object): ClaimId | undefined;
 }
 
 /** The lock of one callback, and those of the callbacks around it. */

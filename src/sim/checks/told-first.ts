@@ -29,7 +29,8 @@ export class ToldFirst extends Checker {
     model.lost.push((claim) => this.#expect(claim));
     // If the application still has a lock of an ended core, it must be carried (rule 13.17).
     model.gone.push(({ held, host: { peer }, origin }) => {
-      const locks = peer && origin !== null ? peerParts.get(peer)?.manager.held.values() : null;
+      const locks =
+        peer && origin !== null ? peerParts.get(peer)?.calls.grants.held.values() : null;
       const known = new Set([...(locks ?? [])].map(({ claim }) => claim));
       for (const claim of held) if (known.has(claim.asked.claim)) this.#expect(claim);
     });

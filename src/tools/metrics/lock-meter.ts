@@ -55,12 +55,12 @@ export class LockMeter implements Meter {
   readonly #now: () => number;
   readonly #handOvers: HandOvers;
   readonly #mesh: PeerParts['mesh'];
-  readonly #manager: PeerParts['manager'];
+  readonly #waiting: PeerParts['calls']['waiting'];
   /** The oldest call comes first. */
   readonly #calls = new Set<{ readonly askedAt: number }>();
   readonly #claims = new Map<ClaimId, OwnClaim>();
 
-  constructor({ manager, mesh, options, runtime }: PeerParts, instruments: Instruments) {
+  constructor({ calls, mesh, options, runtime }: PeerParts, instruments: Instruments) {
     const { acquire, eventLoop, handOver, hold } = instruments;
     const labels = { mesh: mesh.options.name, peer: options.id };
     this.labels = labels;
@@ -68,7 +68,7 @@ export class LockMeter implements Meter {
     this.#now = () => runtime.monotonic();
     this.#handOvers = new HandOvers((ms) => handOver.observe(labels, ms / 1_000));
     this.#mesh = mesh;
-    this.#manager = manager;
+    this.#waiting = calls.waiting;
     // Prometheus sees the first increase only if the series was 0 before.
     for (const [counter, series] of this.#counterSeries()) counter.inc(series, 0);
     for (const histogram of [acquire, eventLoop, handOver, hold]) histogram.zero(labels);
@@ -127,10 +127,10 @@ export class LockMeter implements Meter {
     }
   }
 
-  #onTaken(lock: HeldLock): void {
-    const claim = this.#claims.get(lock.claim);
+  #onTaken({ grant }: HeldLock): void {
+    const claim = this.#claims.get(grant.claim);
     // A shared lock on the claim of its caller has no grant of the core.
-    if (claim?.isUntaken || lock.id !== lock.claim) this.#instruments.grants.inc(this.labels);
+    if (claim?.isUntaken || grant.id !== grant.claim) this.#instruments.grants.inc(this.labels);
     if (claim !== undefined) claim.isUntaken = false;
   }
 
@@ -148,7 +148,7 @@ export class LockMeter implements Meter {
     this.#handOvers.onInput(input, now);
     if (input.type === 'acquire') {
       const askedAt = this.#seesAllHolders ? now : Infinity;
-      const isUntaken = this.#manager.waiting.get(input.claim)?.call.isOfLine === true;
+      const isUntaken = this.#waiting.get(input.claim)?.isOfLine === true;
       const { resources } = input;
       this.#claims.set(input.claim, { resources, askedAt, grant: null, isUntaken });
     }

@@ -4,7 +4,7 @@
  */
 
 import type { Call } from '../../peer/locks/call.ts';
-import type { HeldLock } from '../../peer/locks/held-lock.ts';
+import type { Grant } from '../../peer/locks/held-lock.ts';
 import {
   isAmount,
   isText,
@@ -105,7 +105,7 @@ interface Line {
 
 function linesOf(parts: PeerParts): (claim: Claim) => Line | undefined {
   const lines = new Map<string, Line>();
-  for (const { semaphore, line } of parts.manager.pools) {
+  for (const { semaphore, line } of parts.calls.pools.active.values()) {
     const calls = [...line.calls.values()].slice(0, claimsMax);
     const [oldest, ...unlisted] = calls.map((call) => describeCall(call, parts));
     if (oldest === undefined) continue;
@@ -117,40 +117,40 @@ function linesOf(parts: PeerParts): (claim: Claim) => Line | undefined {
     });
   }
   return ({ request }) => {
-    const call = parts.manager.waiting.get(request.claim)?.call;
+    const call = parts.calls.waiting.get(request.claim);
     const semaphore = call?.isOfLine ? call.request.semaphore : undefined;
     return semaphore && lines.get(`${semaphore.permits} ${semaphore.name}`);
   };
 }
 
-export function describeCall(call: Call, { core, manager, runtime }: PeerParts): WaiterReport {
+export function describeCall(call: Call, { core, runtime }: PeerParts): WaiterReport {
   const { outer = [], resources } = call.request;
-  const [claim] = call.claims.flatMap((id) => manager.waiting.get(id) ?? []);
-  const held = outer.filter((lock) => lock.held && lock.claimOf(manager) !== undefined);
+  const held = outer.filter((lock) => lock.held);
   return {
     peer: core.driver.peer,
     mode: resources[0]?.mode ?? 'exclusive',
-    since: claim?.since ?? Math.round(runtime.wall() - runtime.monotonic() + call.askedAt),
+    since: call.since ?? Math.round(runtime.wall() - runtime.monotonic() + call.askedAt),
     holding: held.flatMap((lock) => lock.resources.map(({ name }) => name)).slice(0, holdingMax),
   };
 }
 
-function describe(claim: Claim, { manager }: PeerParts): OwnRound {
+function describe(claim: Claim, { calls }: PeerParts): OwnRound {
   const { claim: id, holding = [] } = claim.request;
-  const lock = manager.held.get(id);
+  const lock = calls.grants.held.get(id);
   const kind = isWaiting(claim) ? null : kindOf(claim, lock);
-  const names = kind === null ? holding.flatMap((held) => manager.held.get(held)?.names ?? []) : [];
+  const names =
+    kind === null ? holding.flatMap((held) => calls.grants.held.get(held)?.names ?? []) : [];
   return {
     round: claim.round?.number ?? claim.number,
     kind,
-    since: lock?.acquiredAt ?? manager.waiting.get(id)?.since ?? null,
+    since: lock?.acquiredAt ?? calls.waiting.get(id)?.since ?? null,
     token: lock?.token ?? null,
     permits: lock?.permits ?? null,
     holding: names.slice(0, holdingMax),
   };
 }
 
-function kindOf({ state }: Claim, lock: HeldLock | undefined): HolderReport['kind'] {
+function kindOf({ state }: Claim, lock: Grant | undefined): HolderReport['kind'] {
   // The first lock on a shared claim may end before the locks within it.
   if (lock === undefined) return state === 'cached' ? 'cached' : 'held';
   if (lock.isRemembered) return 'remembered';

@@ -54,9 +54,10 @@ export function largestOf(semaphores: readonly KnownSemaphore[]): KnownSemaphore
 }
 
 /** The semaphores that this peer holds or waits for. A search also finds one by a permit's name. */
-export function listSemaphores({ manager }: PeerParts, selection: Selection): KnownSemaphore[] {
-  const used = manager.waitingCalls().flatMap(({ request }) => request.semaphore ?? []);
-  for (const { name, permits } of manager.held.values()) {
+export function listSemaphores({ calls }: PeerParts, selection: Selection): KnownSemaphore[] {
+  const used = calls.waitingCalls().flatMap(({ request }) => request.semaphore ?? []);
+  for (const { names, permits } of calls.grants.held.values()) {
+    const [name = ''] = names;
     if (permits !== null) used.push({ name: permitNamed(name)?.semaphore ?? name, permits });
   }
   const text = selection.search.toLowerCase();
@@ -70,14 +71,14 @@ export function listSemaphores({ manager }: PeerParts, selection: Selection): Kn
 
 /** A plain lock on the name of a permit takes that permit, so it counts too. */
 export function listPermits(parts: PeerParts, semaphores: readonly KnownSemaphore[]): OwnPermits[] {
-  const { core, manager } = parts;
+  const { core } = parts;
   const permitOf = describedIn(semaphores);
   const tallies = new Map(
     semaphores.map(({ name }) => {
       return [name, { sizes: new Set<number>(), held: [] as HolderReport[], calls: [] as Call[] }];
     }),
   );
-  for (const { acquiredAt: since, permits, resources, token } of manager.held.values()) {
+  for (const { acquiredAt: since, permits, resources, token } of parts.calls.grants.held.values()) {
     for (const { name, mode } of resources) {
       const permit = permitOf(name);
       const tally = permit && tallies.get(permit.semaphore);
@@ -88,7 +89,7 @@ export function listPermits(parts: PeerParts, semaphores: readonly KnownSemaphor
       tally.held.push({ peer, mode, since, token, kind, permits, slot: permit.slot });
     }
   }
-  for (const call of manager.waitingCalls()) {
+  for (const call of parts.calls.waitingCalls()) {
     const { resources, semaphore } = call.request;
     if (semaphore) tallies.get(semaphore.name)?.sizes.add(semaphore.permits);
     const wanted = resources.flatMap(({ name }) => permitOf(name)?.semaphore ?? []);

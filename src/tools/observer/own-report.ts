@@ -60,13 +60,13 @@ function describeLink(link: LinkStatus, { mesh, runtime }: PeerParts): LinkRepor
   return { ...known, address: null, code, reason: link.lastError ?? facts.detail, facts };
 }
 
-function countsOf({ journal, manager }: PeerParts): PeerCounts {
+function countsOf({ journal, calls }: PeerParts): PeerCounts {
   let held = 0;
-  for (const lock of manager.held.values()) if (!lock.isRemembered) held += 1;
+  for (const lock of calls.grants.held.values()) if (!lock.isRemembered) held += 1;
   return {
     held,
-    waiting: manager.waitingCalls().filter(({ request }) => !request.isCampaign).length,
-    grants: manager.grantCount,
+    waiting: calls.waitingCalls().filter(({ request }) => !request.isCampaign).length,
+    grants: calls.lockCount,
     refusals: Object.fromEntries(journal.refusalCounts),
   };
 }

@@ -1,5 +1,5 @@
 /**
- * A lock manager for tests that play the core themselves.
+ * The calls of a peer, for tests that play the core themselves.
  */
 
 import { Life } from '../../src/peer/driver/core-context.ts';
@@ -7,14 +7,14 @@ import type { Driver } from '../../src/peer/driver/driver.ts';
 import { Emitter } from '../../src/peer/events/emitter.ts';
 import { Log } from '../../src/peer/events/log.ts';
 import { Warner } from '../../src/peer/events/warnings.ts';
-import { LockManager } from '../../src/peer/locks/lock-manager.ts';
+import { Calls } from '../../src/peer/locks/calls.ts';
 import { CurrentMesh } from '../../src/peer/options/current-mesh.ts';
 import { resolveOptions } from '../../src/peer/options/resolve-options.ts';
 import { timeMs, wallMs } from '../../src/protocol/model/ids.ts';
 import { World } from './world.ts';
 
 /** @param tell receives the inputs for the core */
-export function lockManagerOn(tell: Driver['tell']): LockManager {
+export function callsOn(tell: Driver['tell']): Calls {
   const log = new Log(false, {});
   const emitter = new Emitter({ emit: () => false }, log);
   const driver = {
@@ -28,15 +28,17 @@ export function lockManagerOn(tell: Driver['tell']): LockManager {
     isBlocked: () => false,
     standingOf: () => undefined,
   };
-  return new LockManager({
-    options: resolveOptions({}),
-    mesh: new CurrentMesh(resolveOptions({})),
-    runtime: new World().runtime('local'),
-    log,
-    warner: new Warner(log, emitter, () => 1),
-    life: new Life(),
-    core: { driver },
-    voters: () => [],
-    emitter,
-  } as never);
+  return new Calls(
+    {
+      options: resolveOptions({}),
+      mesh: new CurrentMesh(resolveOptions({})),
+      runtime: new World().runtime('local'),
+      log,
+      warner: new Warner(log, emitter, () => 1),
+      life: new Life(),
+      core: { driver },
+      emitter,
+    } as never,
+    () => ({ voters: [], whyNoMesh: null }),
+  );
 }

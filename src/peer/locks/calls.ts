@@ -1,0 +1,378 @@
+/**
+ * Turns the calls of an application into claims of the core, and the core's answers into locks or
+ * errors. A call has one claim. A call for any of several names has one claim for each name.
+ * A call with invalid arguments rejects, and never throws.
+ *
+ *     acquire ──▶ obtain ──▶ add ──▶ the core ──▶ onGranted ──▶ a lock, which `Grants` keeps
+ *                                        └──────▶ onFailed ───▶ an error, or `null`
+ */
+
+import { tracingChannel } from 'node:diagnostics_channel';
+import { Table } from '../../protocol/collections/table.ts';
+import { type ClaimId, claimId } from '../../protocol/model/ids.ts';
+import type { Input } from '../../protocol/model/input.ts';
+import type { Failure, WaitReport } from '../../protocol/model/output.ts';
+import type { LockmeshError } from '../api/errors.ts';
+import type { AcquireTrace } from '../api/events.ts';
+import type { AcquireAnyOptions, AcquireOptions } from '../api/lock.ts';
+import type { PeerContext } from '../driver/peer-context.ts';
+import { after } from '../runtime/alarm.ts';
+import { type Asker, Call, type CoreAsker, type Outcome } from './call.ts';
+import { captureCallSite } from './call-site.ts';
+import { CallbackScope } from './callback-scope.ts';
+import { Drain } from './drain.ts';
+import { errorOf, type FailureContext, isBusy, nearestToGrant } from './failures.ts';
+import { Grant, Grants, HeldLock } from './held-lock.ts';
+import {
+  acquireRequestOf,
+  anyRequestOf,
+  type ClaimRequest,
+  describeRequest,
+  modeOfAll,
+  namesAskedBy,
+  tryAnyRequestOf,
+  tryRequestOf,
+  whyNotStolen,
+} from './lock-request.ts';
+import { watchNested } from './nested-calls.ts';
+import { PermitPools } from './permit-pools.ts';
+import { covers } from './shared-claims.ts';
+
+/** What an error says about the mesh. */
+type ViewMesh = () => Pick<FailureContext, 'voters' | 'whyNoMesh'>;
+
+const unknownStanding: WaitReport = { voters: [], groups: [], holders: [], ahead: 0 };
+
+export class Calls implements CoreAsker {
+  /** The undecided claims, in the order in which they were made, each with its call. */
+  readonly waiting: Table<ClaimId, Call> = new Table();
+  readonly grants: Grants;
+  readonly scope: CallbackScope;
+  readonly drain: Drain;
+  readonly pools: PermitPools;
+  /** Off until a caller forgets a release, because a call site doubles the cost of a call. */
+  recordsCallSites = false;
+  /** How many locks the callers have got. */
+  lockCount = 0;
+  readonly #context: PeerContext;
+  readonly #viewMesh: ViewMesh;
+  /** The claims whose calls wait for `onBlocked`. */
+  readonly #watched = new Table<ClaimId, Call>();
+  readonly #atTurnEnd = new Set<() => void>();
+  #lastId = 0;
+
+  constructor(context: PeerContext, viewMesh: ViewMesh) {
+    this.#context = context;
+    this.#viewMesh = viewMesh;
+    this.grants = new Grants(context);
+    this.scope = new CallbackScope(context);
+    this.drain = new Drain(this.waiting, this.grants);
+    this.pools = new PermitPools(context, this);
+  }
+
+  acquire(names: unknown, options?: AcquireOptions): Promise<HeldLock> {
+    try {
+      const request = acquireRequestOf(names, options, this.#context.mesh.allowsSteal);
+      return this.obtain(this.scope.withHolding(request, options?.holding));
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  tryAcquire(names: unknown, options?: unknown): Promise<HeldLock | null> {
+    try {
+      return this.obtain(this.scope.withHolding(tryRequestOf(names, options)), true);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  acquireAny(names: unknown, options?: AcquireAnyOptions): Promise<HeldLock> {
+    try {
+      return this.obtain(this.scope.withHolding(anyRequestOf(names, options), options?.holding));
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  tryAcquireAny(names: unknown, options?: unknown): Promise<HeldLock | null> {
+    try {
+      return this.obtain(tryAnyRequestOf(names, options), true);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  /** Every call goes this way, after its arguments were checked. */
+  obtain(request: ClaimRequest): Promise<HeldLock>;
+  obtain(request: ClaimRequest, nullIfBusy: boolean): Promise<HeldLock | null>;
+  obtain(request: ClaimRequest, nullIfBusy = false): Promise<HeldLock | null> {
+    const { meter } = this.#context.runtime;
+    if (meter === undefined && !isTraced()) return this.#answer(request, nullIfBusy);
+    const answer = () => this.#answer(request, nullIfBusy);
+    // A call with several claims in turn is measured once.
+    const isMeasured = meter !== undefined && !request.hasWaited && !request.isCampaign;
+    const call = isMeasured ? () => meter.measure(answer) : answer;
+    if (!isTraced()) return call();
+    const mode = request.semaphore === undefined ? modeOfAll(request.resources) : 'exclusive';
+    const trace = { peer: this.#context.options.id, names: namesAskedBy(request), mode };
+    return acquiring.tracePromise(call, trace);
+  }
+
+  /** Makes the error after an `await`, so that the error's stack shows the caller. */
+  async #answer(request: ClaimRequest, nullIfBusy: boolean): Promise<HeldLock | null> {
+    const { core, life, mesh, runtime } = this.#context;
+    // Only the simulator pauses here, to try other orders of calls.
+    const pause = runtime.watcher?.onAsk?.({ isRefused: life.state !== 'open' });
+    if (pause !== undefined) await pause;
+    const isAllowed = life.state === 'open' || (life.state === 'draining' && request.hasWaited);
+    if (!isAllowed) throw life.closedError(`Cannot acquire ${describeRequest(request)}`);
+    const answer = await this.#ask(request);
+    // A holder may block the event loop, so the news of its grant must leave first (rule 5.11).
+    const { announced } = core.driver;
+    if (announced !== null) await announced;
+    const outcome = unlessAborted(request, answer);
+    if (outcome instanceof HeldLock) {
+      this.lockCount += 1;
+      return outcome;
+    }
+    const { members: hasMembers, quorum } = mesh.options;
+    const failure = nullIfBusy
+      ? outcome.find((each) => !isBusy(each, quorum))
+      : nearestToGrant(outcome);
+    if (failure === undefined) return null;
+    const { isDivided } = mesh;
+    const now = { ...this.#viewMesh(), wallMs: runtime.wall() };
+    throw errorOf(failure, { request, quorum, hasMembers, isDivided, ...now });
+  }
+
+  #ask(request: ClaimRequest): Promise<Outcome> {
+    const { patience, resources, semaphore, signal } = request;
+    if (signal?.aborted === true) return Promise.reject(signal.reason);
+    if (semaphore === undefined || resources.length > 0) return this.#wait(request, this);
+    const { line, tries } = this.pools.open(semaphore);
+    return patience === 'try' ? this.drain.include(tries.try(request)) : this.#wait(request, line);
+  }
+
+  /** Makes a further claim for a call. Rejects if the peer has closed. */
+  askOn(request: ClaimRequest): Promise<Outcome> {
+    const { life } = this.#context;
+    if (life.state === 'open' || life.state === 'draining') return this.#ask(request);
+    return Promise.reject(life.failure ?? life.closedError('Cannot acquire'));
+  }
+
+  /** Does not use `wait`, because each lock passes here, and `Call` costs less. */
+  #wait(request: ClaimRequest, asker: Asker): Promise<Outcome> {
+    return new Promise((answer, reject) => {
+      const resolve = this.recordsCallSites ? withCallSite(answer) : answer;
+      const call = new Call(request, asker, { resolve, reject });
+      const outer = request.outer?.filter((grant) => grant instanceof Grant);
+      if (outer?.some((grant) => covers(grant, request))) {
+        call.onBlocked = () => this.#shareClaim(call, outer);
+      }
+      call.start();
+      if (call.isAnswered || request.patience === 'try') return;
+      if (outer && request.patience === 'wait') watchNested(call, outer, this.#context);
+      call.atEnd(this.#context.runtime.setMockedTimer?.(request.timeoutMs, () => call.timeOut()));
+    });
+  }
+
+  /** Makes the claims of a call that has started. */
+  add(call: Call): void {
+    const { isAny, resources } = call.request;
+    call.claims = isAny ? resources.map(() => claimId(++this.#lastId)) : [claimId(++this.#lastId)];
+    for (const id of call.claims) {
+      // If the core grants a claim at once, the later alternatives are not needed.
+      if (call.isAnswered) return;
+      this.waiting.set(id, call);
+      if (call.onBlocked !== null) this.#watched.set(id, call);
+      this.#claim(id, call, 0);
+      if (id !== call.claims[0]) continue;
+      // It takes time to read the clocks, and the driver has just read them.
+      const { now, wall } = this.#context.core.driver.time;
+      call.askedAt = now;
+      call.since = wall;
+    }
+  }
+
+  #claim(claim: ClaimId, call: Call, waitedMs: number): void {
+    const { core, options } = this.#context;
+    const { claims, request } = call;
+    const { holding, isAny, isGuess, maxHoldMs, patience, value = null } = request;
+    // A non-blocking claim waits only for the voters' answers, even if this peer is not ready.
+    const timeoutMs = patience === 'try' ? options.prepareTimeoutMs : request.timeoutMs;
+    core.driver.tell({
+      type: 'acquire',
+      claim,
+      resources: call.resourcesOf(claim),
+      patience,
+      timeoutMs: Math.max(0, timeoutMs - waitedMs),
+      maxHoldMs,
+      lingerMs: request.lingerMs ?? options.lingerMs,
+      value,
+      ...(holding && { holding }),
+      ...(isGuess && { isGuess }),
+      ...(isAny && { alternatives: claims }),
+    });
+  }
+
+  onGranted(claim: ClaimId, token: number): void {
+    // The next core gets the claim again, or the call rejects.
+    if (this.grants.isCoreEnding) return;
+    const call = this.#take(claim);
+    if (call === undefined) return this.#context.core.driver.tell({ type: 'release', claim });
+    const resources = call.resourcesOf(claim);
+    const lock = new Grant(this.grants, call.request, {
+      claim,
+      id: claim,
+      resources,
+      token,
+    }).lock();
+    if (call.request.isAny) call.giveUp(lock);
+    else call.resolve(lock);
+  }
+
+  /** Grants a blocked shared call on the claim of its caller. */
+  #shareClaim(call: Call, around: readonly Grant[]): void {
+    const { maxHoldMs, resources } = call.request;
+    const outer = around.find((grant) => grant.held && covers(grant, call.request));
+    const id = claimId(++this.#lastId);
+    if (outer === undefined || !this.grants.shared.join(outer, id)) return;
+    const { claim, token } = outer;
+    const grant = new Grant(this.grants, call.request, { claim, id, resources, token });
+    // The core knows only the `maxHold` of the first lock.
+    if (maxHoldMs !== Infinity) {
+      const { runtime } = this.#context;
+      grant.until = runtime.monotonic() + maxHoldMs;
+      grant.onGone = after(runtime, maxHoldMs, () => this.grants.endHold(grant));
+    }
+    call.giveUp(grant.lock());
+  }
+
+  /** A call fails once all its claims have failed. */
+  onFailed(id: ClaimId, failure: Failure): void {
+    const { core, options } = this.#context;
+    const call = this.waiting.get(id);
+    if (call === undefined) return;
+    const goesOn = options.discovery !== null && call.request.patience === 'wait';
+    // The new round waits behind the claims of other peers (rule 13.15).
+    if (goesOn && failure.reason === 'no-quorum') {
+      return this.#claim(id, call, core.driver.time.now - call.askedAt);
+    }
+    // `onBlocked` may still grant the call, on the claim of its caller.
+    if (failure.reason === 'busy') this.#watched.delete(id)?.onBlocked?.();
+    if (this.#take(id) === undefined) return;
+    call.failures ??= [];
+    if (call.failures.push(failure) < call.claims.length) return;
+    call.resolve(call.failures);
+    this.grants.onChange?.();
+  }
+
+  /** Removes a claim. @returns its call, unless the claim was removed before */
+  #take(id: ClaimId): Call | undefined {
+    this.#watched.delete(id);
+    return this.waiting.delete(id);
+  }
+
+  /** The calls that wait for a lock or a permit. */
+  waitingCalls(): readonly Call[] {
+    const inLines = [...this.pools.active.values()].flatMap(({ line }) => [...line.calls.values()]);
+    return [...new Set(this.waiting.values())].filter(({ isOfLine }) => !isOfLine).concat(inLines);
+  }
+
+  atTurnEnd(callback: () => void): void {
+    this.#atTurnEnd.add(callback);
+  }
+
+  /** Also calls `onBlocked` where it is due, even for the claims that these callbacks make. */
+  onTurnEnding(): void {
+    while (this.#watched.size + this.#atTurnEnd.size > 0) {
+      for (const callback of this.#atTurnEnd) {
+        this.#atTurnEnd.delete(callback);
+        callback();
+      }
+      const blocked = [...this.#watched.keys()].filter((id) => {
+        return this.#context.core.driver.isBlocked(id);
+      });
+      if (blocked.length === 0) return;
+      for (const id of blocked) this.#watched.delete(id)?.onBlocked?.();
+    }
+  }
+
+  standingOf({ claims }: Call): WaitReport {
+    const { driver } = this.#context.core;
+    const reports = claims.flatMap((id) => driver.standingOf(id) ?? []);
+    return reports.toSorted((one, other) => one.ahead - other.ahead)[0] ?? unknownStanding;
+  }
+
+  /** Forgets all claims before it releases any, because a release may grant another claim. */
+  withdraw(...calls: readonly Call[]): void {
+    const ids = calls.flatMap(({ claims }) => claims.filter((id) => this.#take(id)));
+    this.#release(ids);
+  }
+
+  /** @param error rejects each call, before the core gets the releases */
+  withdrawAll(error?: LockmeshError): void {
+    // The newest claim ends first, because no other claim of this peer waits behind it.
+    const ids = [...this.waiting.keys()].reverse();
+    const calls = new Set(ids.flatMap((id) => this.#take(id) ?? []));
+    if (error !== undefined) for (const call of calls) call.reject(error);
+    this.#release(ids);
+  }
+
+  #release(ids: readonly ClaimId[]): void {
+    for (const claim of ids) this.#context.core.driver.tell({ type: 'release', claim });
+    this.grants.onChange?.();
+  }
+
+  /** Gives the claims to a new core, in their order, after the inputs in `legacy`. */
+  onRestarted(legacy: readonly Input[]): void {
+    const { core, mesh } = this.#context;
+    const { now } = core.driver.time;
+    this.grants.onRestarted();
+    // A carried lock may end in any step. Its listener may then make a claim in the new core.
+    const claims = [...this.waiting];
+    for (const input of legacy) core.driver.tell(input);
+    for (const [id, call] of claims) {
+      // A peer with discover learns the options in force only when it joins (rule 13.14).
+      const isSteal = call.request.patience === 'steal';
+      const why = isSteal ? whyNotStolen(call.request, mesh.allowsSteal) : null;
+      if (why !== null) call.abort(new TypeError(`Cannot acquire: ${why}`));
+      else if (this.waiting.has(id)) this.#claim(id, call, Math.max(0, now - call.askedAt));
+    }
+  }
+}
+
+/**
+ * The caller sees a grant some microtasks after it happened. If the call's signal has aborted in
+ * between, this releases the lock and throws the reason of the signal.
+ */
+export function unlessAborted<T>({ signal }: ClaimRequest, outcome: T): T {
+  if (signal?.aborted !== true) return outcome;
+  if (outcome instanceof HeldLock) void outcome.release();
+  throw signal.reason;
+}
+
+/** Makes `resolve` record where its lock was requested. */
+function withCallSite(resolve: (outcome: Outcome) => void): (outcome: Outcome) => void {
+  const callSite = captureCallSite();
+  return (outcome) => {
+    if (outcome instanceof HeldLock) outcome.grant.callSite = callSite;
+    resolve(outcome);
+  };
+}
+
+/** Publishes calls as `tracing:lockmesh:acquire:start` and so on. Free without a subscriber. */
+const acquiring = tracingChannel<AcquireTrace, AcquireTrace>('lockmesh:acquire');
+
+/** Whether the channel has a subscriber. */
+function isTraced(): boolean {
+  const { start, end, asyncStart, asyncEnd, error } = acquiring;
+  return (
+    start.hasSubscribers ||
+    end.hasSubscribers ||
+    asyncStart.hasSubscribers ||
+    asyncEnd.hasSubscribers ||
+    error.hasSubscribers
+  );
+}

@@ -1,0 +1,107 @@
+/** Ends the locks of a closing peer: first it waits for their holders, then it takes them back. */
+
+import type { Table } from '../../protocol/collections/table.ts';
+import type { ClaimId } from '../../protocol/model/ids.ts';
+import { describeNames } from '../options/call-checks.ts';
+import { after } from '../runtime/alarm.ts';
+import { nameHeldBy } from '../runtime/reentrancy.ts';
+import { wait } from '../runtime/wait.ts';
+import type { Call } from './call.ts';
+import type { Grant, Grants } from './held-lock.ts';
+
+/** How long `close` waits for callbacks after it has aborted their signals. */
+const workMsMax = 1_000;
+
+export class Drain {
+  readonly #waiting: Table<ClaimId, Call>;
+  readonly #grants: Grants;
+  /** The locks of callbacks that may wait for `close()`. A drain does not wait for them. */
+  readonly #ofClosers: Grant[] = [];
+  /** The calls that make several claims in turn, and have not ended. */
+  #longCalls = 0;
+
+  constructor(waiting: Table<ClaimId, Call>, grants: Grants) {
+    this.#waiting = waiting;
+    this.#grants = grants;
+  }
+
+  /** A drain waits for `call`, also between its claims. */
+  include<T>(call: Promise<T>): Promise<T> {
+    this.#longCalls += 1;
+    const end = (): void => {
+      this.#longCalls -= 1;
+      this.#grants.onChange?.();
+    };
+    call.then(end, end);
+    return call;
+  }
+
+  /** A drain ignores these locks, and their waiters. */
+  exempt(grants: readonly Grant[]): void {
+    this.#ofClosers.push(...grants);
+    // A job without overlap also holds the lock of its fire, and shows that name (rule 15.6).
+    const fires = grants.flatMap(({ isOfJob, names }) => (isOfJob ? names : []));
+    for (const grant of fires.length > 0 ? this.#grants.held.values() : []) {
+      const isOfFire = grant.isOfJob && grant.resources.some(({ name }) => fires.includes(name));
+      if (isOfFire) this.#ofClosers.push(grant);
+    }
+    this.#grants.onChange?.();
+  }
+
+  /** Resolves once no call waits and no holder works, or after `ms`. A peer drains only once. */
+  untilIdle(ms: number): Promise<void> {
+    return this.#until(ms, () => {
+      const exempt = this.#ofClosers.filter((grant) => grant.held);
+      for (const [id, call] of this.#waiting) {
+        if (nameHeldBy(exempt, call.resourcesOf(id)) === undefined) return false;
+      }
+      for (const grant of this.#grants.held.values()) {
+        if (!grant.isRemembered && !exempt.includes(grant)) return false;
+      }
+      return this.#longCalls === 0;
+    });
+  }
+
+  /**
+   * Takes every lock back from its holder. A lock is released once its work has ended. If that
+   * takes too long, the voters keep the lock until it expires.
+   */
+  async takeBack(): Promise<void> {
+    const { context, held, unfinished } = this.#grants;
+    for (const grant of [...held.values()]) {
+      // Abort the holder's signal first: the holder must stop before the next one may start.
+      grant.end(context.life.closedError(`Cannot keep ${describeNames(grant.names)}`));
+      // Without a release, the voters keep a remembered lock for one more lease.
+      if (!grant.isRemembered) this.#grants.releaseAfterWork(grant);
+    }
+    if (unfinished.size > 0) await this.#until(workMsMax, () => unfinished.size === 0);
+    const names = [...unfinished].flatMap((grant) => grant.names);
+    for (const grant of [...held.values()]) this.#grants.forget(grant);
+    if (names.length === 0) return;
+    const message =
+      `Closing without a release of ${describeNames(names)}: the work has not ended ` +
+      `${workMsMax} ms after its signal aborted. Other callers wait for about one lease. ` +
+      'Stop the work when its signal aborts, or call close() with a longer drain.';
+    context.log.write('warn', message);
+  }
+
+  /** The locks of jobs stay, because a peer of version 2 would repeat the fire. */
+  releaseAtExit(): void {
+    for (const grant of [...this.#grants.held.values(), ...this.#grants.unfinished]) {
+      if (!grant.isOfJob && !grant.isRemembered) this.#grants.release(grant);
+    }
+  }
+
+  #until(ms: number, isIdle: () => boolean): Promise<void> {
+    return wait({}, (end) => {
+      // Unlike the timer of `wait`, `after` never ends early, and takes `Infinity`.
+      const cancel = after(this.#grants.context.runtime, ms, end);
+      this.#grants.onChange = () => isIdle() && end();
+      this.#grants.onChange();
+      return () => {
+        this.#grants.onChange = undefined;
+        cancel();
+      };
+    });
+  }
+}
