@@ -128,6 +128,7 @@ describe('decode()', () => {
   test('keeps a map that names __proto__ harmless', () => {
     const decoded = decode(Buffer.from('81a95f5f70726f746f5f5f81a16101', 'hex'));
     expect(decoded.ok && Object.getPrototypeOf(decoded.value)).toBe(Object.prototype);
+    expect(JSON.stringify(decoded)).toContain('{"__proto__":{"a":1}}');
   });
 
   test('never throws on random bytes; takes some, and reads in them what msgpackr does', () => {

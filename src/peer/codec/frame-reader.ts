@@ -3,7 +3,7 @@
  */
 
 import type { FieldSource } from '../../protocol/wire/read-frame.ts';
-import { decodeAt, decodeText } from './codec.ts';
+import { decodeAt, isText } from './codec.ts';
 
 /** ASCII text up to this length is decoded in JavaScript, which is faster than `Buffer`. */
 const shortMax = 64;
@@ -164,8 +164,8 @@ export class FrameReader implements FieldSource {
 
   /** The text from `from` to the current offset. */
   #utf8(name: string, from: number): string {
-    const text = decodeText(this.#bytes.subarray(from, this.#at));
-    if (text !== undefined) return text;
+    const bytes = Buffer.from(this.#bytes.buffer, this.#bytes.byteOffset + from, this.#at - from);
+    if (isText(bytes)) return bytes.toString();
     this.refuse(name, 'text', `bad text at byte ${from}`);
     return '';
   }

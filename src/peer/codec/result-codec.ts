@@ -1,5 +1,5 @@
 /**
- * MessagePack for the results of `runOnce`. Unlike codec.ts, this reads with msgpackr, because a
+ * MessagePack for the results of `runOnce`. Unlike codec.ts, this reads without a guard, because a
  * result may have dates, maps and sets. Only authenticated peers send results.
  */
 
