@@ -4,7 +4,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { decode, encode } from '../../src/peer/codec/codec.ts';
 import { DurableState } from '../../src/peer/driver/durable-state.ts';
 import { resolveOptions } from '../../src/peer/options/resolve-options.ts';
@@ -31,6 +31,18 @@ describe('a state file', () => {
   test('is read by the same peer', async () => {
     const state = await load(await used());
     expect(state).toMatchObject({ incarnation: 1_000_000_000_000_000, mark: 7_000 });
+  });
+
+  test('gets one save after another; the last asked for stays', async () => {
+    const disk = new Disk();
+    const state = await load(disk);
+    const save = disk.save.bind(disk);
+    vi.spyOn(disk, 'save').mockImplementationOnce(async (bytes) => {
+      await new Promise(setImmediate);
+      await save(bytes);
+    });
+    await Promise.all([state.begin(incarnation(5)), state.raise(stamp(1)), state.raise(stamp(2))]);
+    expect(await load(disk)).toMatchObject({ incarnation: 5, mark: 2 });
   });
 
   test('of the first release is read, and has an owner from then on', async () => {

@@ -40,9 +40,9 @@ import { Alarm } from '../runtime/alarm.ts';
 import type { Runtime, WatchedCore } from '../runtime/runtime.ts';
 import { type CoreContext, crashError, noteMark } from './core-context.ts';
 import { Departures } from './departures.ts';
+import type { Unsaved } from './durable-state.ts';
 import { EarlyFrames } from './early-frames.ts';
 import { type Interruption, Interruptions } from './interruptions.ts';
-import { StateSaver } from './state-saver.ts';
 
 /** What a new core takes over, and how it asks to be replaced. */
 export interface DriverStart {
@@ -69,7 +69,7 @@ export class Driver implements WatchedCore {
   readonly #context: CoreContext;
   readonly #runtime: Runtime;
   readonly #start: DriverStart;
-  readonly #saver: StateSaver;
+  readonly #unsaved: Unsaved;
   readonly #node: Node;
   readonly #links: Connections;
   readonly #alarm: Alarm;
@@ -92,7 +92,7 @@ export class Driver implements WatchedCore {
 
   constructor(context: CoreContext, start: DriverStart) {
     const { incarnation, succession } = start;
-    const { durable, options, runtime, warner } = context;
+    const { options, runtime, warner } = context;
     this.#context = context;
     this.peer = options.id;
     this.incarnation = incarnation;
@@ -100,14 +100,15 @@ export class Driver implements WatchedCore {
     this.#runtime = runtime;
     this.#start = start;
     this.#departures = new Departures(runtime);
-    this.#saver = new StateSaver(durable, runtime, {
+    this.#unsaved = {
+      clock: runtime,
       onSaved: (input) => this.tell(input),
       onFailed: (error) =>
         this.#guard(() => {
           warner.warnSeldom(stateFileWarning(error));
           this.#openTurn();
         }),
-    });
+    };
     this.#alarm = new Alarm(runtime, () => this.#onAlarm());
     this.#lastTime = this.#time();
     this.#interruptions = new Interruptions(context.mesh, this.#lastTime, context.journal);
@@ -387,9 +388,8 @@ export class Driver implements WatchedCore {
       case 'clock-ahead':
         return this.#onClockAhead(output);
       case 'persist':
-        return this.#saver.save(output.mark);
       case 'save':
-        return this.#saver.keep(output);
+        return this.#context.durable.save(output, this.#unsaved);
       default:
         return this.#context.onOutput(output);
     }
@@ -445,7 +445,7 @@ export class Driver implements WatchedCore {
     }
     this.#guard(() => {
       this.#links.wake();
-      this.#saver.wake();
+      this.#context.durable.retry(this.#unsaved);
     });
     this.tell({ type: 'wake' });
   }
@@ -457,7 +457,7 @@ export class Driver implements WatchedCore {
       // The core's clock runs up to 1 ms ahead of the runtime's: see #time.
       nodeWake === undefined ? never : nodeWake - 1,
       this.#links.nextWakeMs() ?? never,
-      this.#saver.wakeAtMs ?? never,
+      this.#unsaved.retryAtMs ?? never,
     );
     if (at === never) return undefined;
     return Math.min(at, this.#lastTime.now + this.#context.journal.pauses.checkEveryMs);

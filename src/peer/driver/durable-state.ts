@@ -2,20 +2,41 @@
  * The values that a peer keeps across restarts: its incarnation and, as a voter, the high-water
  * mark of its tokens (rule 7.5) and its part in the agreement (rule 16.9). Without storage, the
  * peer relies on the wall clock and on other peers.
+ *
+ * The core casts no vote that needs an unsaved mark, and counts no unsaved step. So a failed save
+ * is safe, and is tried again.
  */
 
 import { createHash } from 'node:crypto';
 import { greater, noStamp } from '../../protocol/model/clock.ts';
 import type { AgreementState } from '../../protocol/model/configuration.ts';
 import { type Incarnation, incarnation, type Stamp, stamp } from '../../protocol/model/ids.ts';
+import type { Persisted, Saved } from '../../protocol/model/input.ts';
+import type { Persist, Save } from '../../protocol/model/output.ts';
 import { ConfigError } from '../api/errors.ts';
 import { decode, encode } from '../codec/codec.ts';
 import { isRecord, refuse } from '../options/option-checks.ts';
 import type { ResolvedOptions } from '../options/resolve-options.ts';
-import type { Storage } from '../runtime/runtime.ts';
+import type { Runtime, Storage } from '../runtime/runtime.ts';
 
 /** The format of the file. A file of another format is refused. */
 const contentVersion = 1;
+
+const retryMs = 1_000;
+
+/** The saves that one core waits for. Each core has its own, so that it hears of no other's. */
+export interface Unsaved {
+  /** The greatest mark that no write has taken yet. */
+  mark?: Stamp | undefined;
+  /** The number of the latest `save` output that no write has taken yet. */
+  number?: number | undefined;
+  /** When `retry` is due, after a failure. Until then, new values wait. */
+  retryAtMs?: number | undefined;
+  readonly clock: Pick<Runtime, 'monotonic'>;
+  /** Both callbacks come later, never from within `save` or `retry`. They must not throw. */
+  onSaved(input: Persisted | Saved): void;
+  onFailed(error: unknown): void;
+}
 
 export class DurableState {
   /** What the next core starts with. The next write takes it along. */
@@ -91,24 +112,49 @@ export class DurableState {
 
   /** Saves a new incarnation. */
   begin(next: Incarnation): Promise<void> {
-    return this.#enqueue(async () => {
-      await this.#save({ incarnation: next, mark: this.#mark });
-      this.#incarnation = next;
-    });
+    return this.#enqueue(() => this.#write({ incarnation: next }));
   }
 
   /** Saves a greater mark. */
   raise(mark: Stamp): Promise<void> {
-    return this.#enqueue(async () => {
-      await this.#save({ incarnation: this.#incarnation, mark });
-      this.#mark = mark;
-      this.#setBackFrom = undefined;
-    });
+    return this.#enqueue(() => this.#write({ mark }));
   }
 
-  /** Saves `kept`. */
-  flush(): Promise<void> {
-    return this.#enqueue(() => this.#save({ incarnation: this.#incarnation, mark: this.#mark }));
+  /** Carries out an output of a core. All outputs that wait in the queue share one write. */
+  save(output: Persist | Save, unsaved: Unsaved): void {
+    const isQueued = unsaved.mark !== undefined || unsaved.number !== undefined;
+    if (output.type === 'persist') unsaved.mark = output.mark;
+    else {
+      this.kept = output.kept;
+      // The core does not wait for such a step, so it needs no write of its own.
+      if (output.number === 0) return;
+      unsaved.number = output.number;
+    }
+    if (!isQueued) void this.#enqueue(() => this.#writeUnsaved(unsaved));
+  }
+
+  /** Early and extra calls are harmless. */
+  retry(unsaved: Unsaved): void {
+    if (unsaved.retryAtMs === undefined || unsaved.retryAtMs > unsaved.clock.monotonic()) return;
+    unsaved.retryAtMs = undefined;
+    void this.#enqueue(() => this.#writeUnsaved(unsaved));
+  }
+
+  async #writeUnsaved(unsaved: Unsaved): Promise<void> {
+    const { mark, number, retryAtMs } = unsaved;
+    if (retryAtMs !== undefined) return;
+    unsaved.mark = undefined;
+    unsaved.number = undefined;
+    try {
+      await this.#write(mark === undefined ? {} : { mark });
+      if (mark !== undefined) unsaved.onSaved({ type: 'persisted', mark });
+      if (number !== undefined) unsaved.onSaved({ type: 'saved', number });
+    } catch (error) {
+      unsaved.mark ??= mark;
+      unsaved.number ??= number;
+      unsaved.retryAtMs = unsaved.clock.monotonic() + retryMs;
+      unsaved.onFailed(error);
+    }
   }
 
   /** Runs one save at a time: each writes all values, and must not restore an older value. */
@@ -118,24 +164,28 @@ export class DurableState {
     return done;
   }
 
-  async #save(content: Content): Promise<void> {
-    if (this.#storage === null) return;
+  /** A new value counts only once it is durable. */
+  async #write(change: Partial<Pick<Content, 'incarnation' | 'mark'>>): Promise<void> {
+    const content = { incarnation: this.#incarnation, mark: this.#mark, ...change };
     try {
-      await this.#write(content);
+      await this.#storage?.save(this.#encode(content));
       this.#noteFault(null);
     } catch (error) {
       this.#noteFault(error instanceof Error ? error : new Error(String(error)));
       throw error;
     }
+    this.#incarnation = content.incarnation;
+    this.#mark = content.mark;
+    if (change.mark !== undefined) this.#setBackFrom = undefined;
   }
 
-  #write(content: Content): Promise<void> {
+  #encode(content: Content): Uint8Array {
     const owner = this.#owner;
     const checksum = checksumOf(content, owner);
     // Earlier releases verify `checksum` and ignore other fields, so `kept` has its own.
     const kept = JSON.stringify(this.kept ?? null);
     const fields = { ...content, owner, checksum, kept, keptChecksum: hashOf(kept) };
-    return this.#storage?.save(encode({ version: contentVersion, ...fields })) ?? Promise.resolve();
+    return encode({ version: contentVersion, ...fields });
   }
 
   #noteFault(fault: Error | null): void {

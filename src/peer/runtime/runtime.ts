@@ -89,7 +89,10 @@ export interface LonePeers {
 export interface Storage {
   /** The bytes last saved; `undefined` when there are none. Rejects when they cannot be read. */
   load(): Promise<Uint8Array | undefined>;
-  /** Resolves once the bytes are durable. A crash leaves either the old or the new bytes. */
+  /**
+   * Resolves once the bytes are durable. A crash leaves either the old or the new bytes. The caller
+   * awaits each save before the next.
+   */
   save(bytes: Uint8Array): Promise<void>;
   /** Ignores further saves, so that another peer of this process can use the storage. */
   close?(): void;

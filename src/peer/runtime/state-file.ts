@@ -15,7 +15,7 @@ const users = new Map<string, StateFile>();
 export class StateFile implements Storage {
   readonly #path: string;
   #isOpen = true;
-  /** Saves run one after another: the last one stays. */
+  /** The latest save, for which the next user of the file waits. */
   #last: Promise<void> = Promise.resolve();
 
   constructor(path: string) {
@@ -36,9 +36,8 @@ export class StateFile implements Storage {
 
   save(bytes: Uint8Array): Promise<void> {
     if (!this.#isOpen) return this.#last;
-    // A copy: the caller may reuse the bytes while an earlier save is under way.
-    const copy = Uint8Array.from(bytes);
-    const saved = this.#last.then(() => this.#replace(copy));
+    // A copy: the caller may reuse the bytes while the save is under way.
+    const saved = this.#replace(Uint8Array.from(bytes));
     this.#last = saved.catch(() => {});
     return saved;
   }
