@@ -74,7 +74,7 @@ function openPods(source: KubernetesSource, own: OwnAddresses): DiscoverySource 
     namespace: account.namespace,
     async list(hasQuorum, signal) {
       // A missing token fails within one turn.
-      const [{ listPods }] = await Promise.all([import('./kubernetes-pods.ts'), nextTurn()]);
+      const [{ listPods }] = await Promise.all([import('./kubernetes.ts'), nextTurn()]);
       return listPods(source, { account, own, hasQuorum, signal });
     },
     addressesOf: (url) => own.update(url),

@@ -26,10 +26,12 @@ import {
   checkNotDeleted,
   checkPath,
   codeOf,
+  describeHiddenListener,
+  doubtAbout,
   folderErrorOf,
+  listenersUnder,
   prepareFolder,
 } from './folder-checks.ts';
-import { describeHiddenListener, doubtAbout, listenersUnder } from './folder-twins.ts';
 
 const socketName = /^[\da-f]{10}\.sock$/;
 const temporaryName = /^[\da-f]{10}\.temp$/;
