@@ -96,7 +96,8 @@ test('a listener that closes while it restores its file leaves no file', async (
   const files = new SocketFolder(folder);
   const listener = await new WebSocketTransport({ files }).listen(() => {});
   rmSync(join(folder, ...readdirSync(folder)));
-  await Promise.all([files.list(), listener.close()]);
+  files.stayListed(false);
+  await listener.close();
   expect(readdirSync(folder)).toEqual([]);
 });
 

@@ -1,6 +1,7 @@
 /**
  * Reports and notes on the wire: `noteMark`, then one MessagePack map. Unknown fields are allowed,
- * because later versions may add some. Only authenticated peers send these messages.
+ * because later versions may add some. A field may be absent if older peers do not send it. Only
+ * authenticated peers send these messages.
  */
 
 import type {
@@ -30,6 +31,7 @@ import {
   listOf,
   objectOf,
   oneOf,
+  orAbsent,
   orNull,
   type Shape,
   within,
@@ -90,9 +92,6 @@ function parse<T extends Instance & Sender>(
   return { ...message, address: `${remote.replace(/:\d+$/, '')}:${message.port}` };
 }
 
-/** For a field that older peers do not send. */
-const optional = <T>(shape: Shape<T>) => anyOf<T | undefined>(oneOf(undefined), shape);
-
 const isCount = (value: unknown): value is number => isAmount(value) && Number.isInteger(value);
 const isStamp = (value: unknown): value is Stamp => isCount(value);
 const isLease = (value: unknown): value is number => isCount(value) && within(100, 3.6e6)(value);
@@ -107,7 +106,7 @@ const sender: Fields<Instance & Sender> = {
   startedAt: isTime,
   address: orNull(isAddress),
   service: isText,
-  serviceParts: optional(objectOf({ mesh: isText, source: isText })),
+  serviceParts: orAbsent(objectOf({ mesh: isText, source: isText })),
   port: orNull(isCount),
 };
 
@@ -145,8 +144,8 @@ const isWait = anyOf<Wait>(
   objectOf({ code: oneOf('asking', 'port-in-use') }),
   objectOf({
     code: oneOf('not-listed'),
-    obstacle: optional(isText),
-    twin: optional(objectOf({ id: isPeerId, address: isAddress })),
+    obstacle: orAbsent(isText),
+    twin: orAbsent(objectOf({ id: isPeerId, address: isAddress })),
   }),
   objectOf({ code: oneOf('no-list', 'joining'), detail: isText }),
   objectOf({ code: oneOf('discovery-delay', 'old-locks'), leftMs: isAmount }),
@@ -154,14 +153,14 @@ const isWait = anyOf<Wait>(
     code: oneOf('refusing-addresses'),
     refusing: isCount,
     listed: isCount,
-    addresses: optional(listOf(isAddress)),
+    addresses: orAbsent(listOf(isAddress)),
   }),
   objectOf({
     code: oneOf('silent-address'),
     address: isAddress,
     forMs: isAmount,
     detail: isText,
-    cause: optional(isText),
+    cause: orAbsent(isText),
   }),
 );
 
@@ -169,8 +168,8 @@ const isReport = objectOf<SentReport>({
   ...sender,
   mesh: orNull(objectOf<FoundedMesh>({ foundedAt: isTime, state: isState })),
   hasQuorum: isFlag,
-  lastQuorum: optional(orNull(objectOf({ at: within(-Infinity, Infinity), agoMs: isAmount }))),
-  isLeaving: optional(isFlag),
+  lastQuorum: orAbsent(orNull(objectOf({ at: within(-Infinity, Infinity), agoMs: isAmount }))),
+  isLeaving: orAbsent(isFlag),
   clock: isStamp,
   leaseMs: isLease,
   leads: isFlag,
@@ -185,8 +184,8 @@ const isNote = objectOf<Note & Sender>({
   wish: objectOf(wish),
   phase: oneOf('open', 'draining', 'leaving'),
   dismisses: isFlag,
-  isCommand: optional(isFlag),
-  ageMs: optional(isAmount),
-  takeoverMs: optional(within(0, 3.6e6)),
-  settledEpoch: optional(isCount),
+  isCommand: orAbsent(isFlag),
+  ageMs: orAbsent(isAmount),
+  takeoverMs: orAbsent(within(0, 3.6e6)),
+  settledEpoch: orAbsent(isCount),
 });

@@ -10,8 +10,8 @@ import { isLoopback } from '../options/resolve-access.ts';
 import type { SourceAnswer } from '../runtime/discovery-source.ts';
 import { isPoolFull, probePool } from '../runtime/thread-pool.ts';
 import { hostLookups } from '../sockets/websocket-transport.ts';
+import { answerMsMax, inTime } from './answer-time.ts';
 import { machineIps } from './own-addresses.ts';
-import { answerMsMax, late, within } from './time-limit.ts';
 
 interface DnsName {
   readonly name: string;
@@ -39,7 +39,7 @@ export async function checkName({ name, port }: DnsName): Promise<void> {
   if ([own, own.split('.')[0]].includes(name.replace(/\.$/, ''))) {
     refuse('discover', wanted, `${received}, which is the host name of this machine`);
   }
-  const answer = await within(firstAnswerMs, lookUp(name));
+  const answer = await inTime(lookUp(name), firstAnswerMs);
   if (!Array.isArray(answer)) return;
   const loopback = loopbackIn(answer);
   if (loopback) refuse('discover', wanted, `${received}, which resolves to loopback (${loopback})`);
@@ -49,8 +49,8 @@ export async function checkName({ name, port }: DnsName): Promise<void> {
 
 /** musl returns at most 48 addresses, and Route 53 returns 8. So peers share lists (rule 13.3). */
 export async function listName({ name, port }: DnsName): Promise<SourceAnswer> {
-  const answer = await within(answerMsMax, lookUp(name));
-  if (answer === late) {
+  const answer = await inTime(lookUp(name));
+  if (answer === undefined) {
     throw new Error(
       `the look-up of ${name} took over ${answerMsMax / 1_000} s. ${await whyLate()}`,
     );

@@ -9,20 +9,21 @@ import { hostname } from 'node:os';
 import { TLSSocket } from 'node:tls';
 import { printable } from '../api/printable.ts';
 import { addressOf } from '../options/ip-addresses.ts';
-import { isRecord, messageOf, type RawOptions } from '../options/option-checks.ts';
+import { isRecord, messageOf } from '../options/option-checks.ts';
 import { describeSource, type KubernetesSource } from '../options/resolve-discovery.ts';
 import {
-  anyOf,
   isAmount,
   isFlag,
   isText,
   listOf,
   objectOf,
   oneOf,
+  orAbsent,
   orNull,
   type Shape,
 } from '../options/shapes.ts';
 import type { SourceAnswer } from '../runtime/discovery-source.ts';
+import { answerMsMax, inTime } from './answer-time.ts';
 import type { OwnAddresses } from './own-addresses.ts';
 import {
   KubernetesError,
@@ -30,82 +31,49 @@ import {
   readAccountFile,
   type ServiceAccount,
 } from './service-account.ts';
-import { answerMsMax, late, within } from './time-limit.ts';
 
 // The fields of a pod that discovery reads. The API leaves out each empty field.
 
-interface Container {
-  readonly name: string;
-  readonly restartPolicy?: string | undefined;
-  readonly ports?: readonly { containerPort: number; protocol?: string | undefined }[] | undefined;
-}
-
-type Statuses = readonly { name: string; state?: RawOptions | undefined }[] | undefined;
-
-interface Pod {
-  readonly metadata: { readonly name: string };
-  readonly spec: {
-    readonly hostname?: string | undefined;
-    readonly hostNetwork?: boolean | undefined;
-    readonly containers: readonly Container[];
-    readonly initContainers?: readonly Container[] | undefined;
-  };
-  readonly status: {
-    readonly phase?: string | undefined;
-    readonly podIP?: string | undefined;
-    readonly podIPs?: readonly { ip: string }[] | undefined;
-    readonly containerStatuses?: Statuses;
-    readonly initContainerStatuses?: Statuses;
-  };
-}
-
-interface PodList {
-  readonly kind: 'PodList';
-  readonly metadata: { readonly continue: '' | undefined };
-  readonly items: readonly Pod[] | null;
-}
-
-const optional = <T>(shape: Shape<T>) => anyOf<T | undefined>(oneOf(undefined), shape);
-
 const isIp = (value: unknown): value is string => isText(value) && addressOf(value, 1) !== null;
 
-const isContainer = objectOf<Container>({
+const isContainer = objectOf({
   name: isText,
-  restartPolicy: optional(isText),
-  ports: optional(listOf(objectOf({ containerPort: isAmount, protocol: optional(isText) }))),
+  restartPolicy: orAbsent(isText),
+  ports: orAbsent(listOf(objectOf({ containerPort: isAmount, protocol: orAbsent(isText) }))),
 });
 
-const isStatuses = optional(listOf(objectOf({ name: isText, state: optional(isRecord) })));
+const isStatuses = orAbsent(listOf(objectOf({ name: isText, state: orAbsent(isRecord) })));
 
-const isPod = objectOf<Pod>({
+const isPod = objectOf({
   metadata: objectOf({ name: isText }),
   spec: objectOf({
-    hostname: optional(isText),
-    hostNetwork: optional(isFlag),
+    hostname: orAbsent(isText),
+    hostNetwork: orAbsent(isFlag),
     containers: listOf(isContainer),
-    initContainers: optional(listOf(isContainer)),
+    initContainers: orAbsent(listOf(isContainer)),
   }),
   status: objectOf({
-    phase: optional(isText),
-    podIP: optional(isIp),
-    podIPs: optional(listOf(objectOf({ ip: isIp }))),
+    phase: orAbsent(isText),
+    podIP: orAbsent(isIp),
+    podIPs: orAbsent(listOf(objectOf({ ip: isIp }))),
     containerStatuses: isStatuses,
     initContainerStatuses: isStatuses,
   }),
 });
 
 /** One unreadable pod fails the whole list, because a voter may run there. */
-const isPodList: Shape<PodList> = objectOf({
+const isPodList = objectOf({
   kind: oneOf('PodList'),
   // With `continue`, the answer is one page of the list.
   metadata: objectOf({ continue: oneOf(undefined, '') }),
   items: orNull(listOf(isPod)),
 });
 
-interface Asker {
+/** The type that `isPod` proves. */
+type Pod = typeof isPod extends Shape<infer Fields> ? Fields : never;
+
+interface PodQuery extends KubernetesSource {
   readonly account: ServiceAccount;
-  readonly own: OwnAddresses;
-  readonly hasQuorum: boolean | undefined;
   readonly signal: AbortSignal | undefined;
 }
 
@@ -117,11 +85,14 @@ interface Instance {
   readonly isStopped: boolean;
 }
 
-export async function listPods(source: KubernetesSource, asker: Asker): Promise<SourceAnswer> {
-  const { account, hasQuorum, own, signal } = asker;
-  const all = (await fetchPods({ ...account, selector: source.selector, signal }))
+export async function listPods(
+  query: PodQuery,
+  own: OwnAddresses,
+  hasQuorum = false,
+): Promise<SourceAnswer> {
+  const all = (await fetchPods(query))
     .filter(({ status }) => status.phase !== 'Succeeded' && status.phase !== 'Failed')
-    .map((pod) => instanceOf(pod, source.port));
+    .map((pod) => instanceOf(pod, query.port));
   const isHere = (it: Instance): boolean => it.addresses.some((at) => own.all.includes(at));
   const named = all.find(({ pod }) => pod.metadata.name === hostname());
   // An ending pod may still show the IP that this pod has now. That entry must give no vote.
@@ -130,21 +101,21 @@ export async function listPods(source: KubernetesSource, asker: Asker): Promise<
   const running = listedOf(instances.filter(({ isStopped }) => !isStopped));
   const list = [...listed];
   const answer = {
-    ...own.judge({ list }, describeSource(source)),
+    ...own.judge({ list }, describeSource(query)),
     extra: [...new Set(instances.flatMap((it) => it.addresses))].filter((it) => !listed.has(it)),
     stopped: list.filter((address) => !running.has(address)),
   };
   if (answer.obstacle || own.all.some((address) => listed.has(address))) return answer;
-  const selector = `the selector ${source.selector} in the namespace ${account.namespace}`;
+  const selector = `the selector ${query.selector} in the namespace ${query.account.namespace}`;
   // An observer, or a peer whose port is in use.
   if (own.all.length === 0) {
     const obstacle =
-      `${selector} matches no pod with a podIP and containerPort: ${source.port}. Check the ` +
+      `${selector} matches no pod with a podIP and containerPort: ${query.port}. Check the ` +
       'labels and the ports of the pods';
     return list.length > 0 ? answer : { ...answer, obstacle };
   }
   const self = named ?? all.find(isHere) ?? all.find(mayBeThisPod);
-  const obstacle = whyUnlisted(self, selector, source.port);
+  const obstacle = whyUnlisted(self, selector, query.port);
   // An unlisted member may be a job. But if the voters are missing too, the source is wrong.
   const isWrong = hasQuorum && obstacle && list.length === 0;
   return { ...answer, obstacle, ...(isWrong && { doubt: `No pod is listed: ${obstacle}.` }) };
@@ -202,11 +173,6 @@ function whyUnlisted(
 /** Enough for 2,000 pods of 16 kB each. */
 const answerBytesMax = 32_000_000;
 
-interface PodQuery extends ServiceAccount {
-  readonly selector: string;
-  readonly signal?: AbortSignal | undefined;
-}
-
 /** @throws {KubernetesError} */
 async function fetchPods(query: PodQuery): Promise<readonly Pod[]> {
   // Kubernetes replaces these files while the pod runs.
@@ -214,8 +180,8 @@ async function fetchPods(query: PodQuery): Promise<readonly Pod[]> {
   // The application may have a proxy in its global agent, or NODE_TLS_REJECT_UNAUTHORIZED=0.
   const agent = new Agent({ ca, rejectUnauthorized: true });
   const reading = send(query, agent, token).then((response) => read(query, response));
-  const answer = await within(answerMsMax, reading).finally(() => agent.destroy());
-  if (answer === late) throw fault(query, `did not answer within ${answerMsMax / 1_000} s`);
+  const answer = await inTime(reading).finally(() => agent.destroy());
+  if (answer === undefined) throw fault(query, `did not answer within ${answerMsMax / 1_000} s`);
   const { status, body } = answer;
   if (status !== 200) {
     const words = isRecord(body) && typeof body.message === 'string' ? ` (${body.message})` : '';
@@ -227,7 +193,8 @@ async function fetchPods(query: PodQuery): Promise<readonly Pod[]> {
 }
 
 function send(query: PodQuery, agent: Agent, token: string): Promise<IncomingMessage> {
-  const { host, namespace, port, selector, signal } = query;
+  const { account, selector, signal } = query;
+  const { host, namespace, port } = account;
   // `resourceVersion` would allow an old list, and `limit` a part of the list.
   const search = new URLSearchParams({
     labelSelector: selector,
@@ -273,7 +240,7 @@ const certificateCure =
   'Check that KUBERNETES_SERVICE_HOST and the ca.crt of the service account belong to this ' +
   'cluster, and that no proxy answers there';
 
-function cureOf(status: number | undefined, { namespace, selector }: PodQuery): string {
+function cureOf(status: number | undefined, { account, selector }: PodQuery): string {
   switch (status) {
     case 400:
       return `Correct the selector in discover. Test it with kubectl get pods -l '${selector}'`;
@@ -285,7 +252,7 @@ function cureOf(status: number | undefined, { namespace, selector }: PodQuery): 
     case 403:
       return (
         'Give the service account of this pod a Role with the verb list on pods, and a ' +
-        `RoleBinding, in the namespace ${namespace}`
+        `RoleBinding, in the namespace ${account.namespace}`
       );
     case 429:
       return 'It throttles requests. Lower its load, or give this service account a FlowSchema';
@@ -294,7 +261,8 @@ function cureOf(status: number | undefined, { namespace, selector }: PodQuery): 
   }
 }
 
-function fault({ host, port }: PodQuery, what: string, advice = reachCure): KubernetesError {
+function fault({ account }: PodQuery, what: string, advice = reachCure): KubernetesError {
+  const { host, port } = account;
   const address = addressOf(host, port) ?? `${host}:${port}`;
   return new KubernetesError(`the Kubernetes API at ${address} ${what}`, advice);
 }

@@ -6,19 +6,22 @@ import { parseAddress } from '../options/ip-addresses.ts';
 import { messageOf } from '../options/option-checks.ts';
 import { describeAddress } from '../options/resolve-discovery.ts';
 import type { SourceAnswer } from '../runtime/discovery-source.ts';
-import { answerMsMax, late, within } from './time-limit.ts';
+import { answerMsMax, inTime, nextTurn } from './answer-time.ts';
 
 const addressesMax = 10_000;
 
 const cure = "Return an array with one 'ip:port' for each instance, as in ['10.0.0.1:7400'].";
 
-/** One invalid entry rejects the whole answer, because a founder needs the complete list. */
 export async function callList(list: ListAddresses): Promise<SourceAnswer> {
-  const answer = await within(answerMsMax, call(list));
-  if (answer === late) {
-    const what = `did not answer within ${answerMsMax / 1_000} s`;
-    throw fault(what, 'Check the service that it asks, and give its request a timeout.');
-  }
+  await nextTurn();
+  const answer = await inTime(call(list).then(answerOf));
+  if (answer !== undefined) return answer;
+  const what = `did not answer within ${answerMsMax / 1_000} s`;
+  throw fault(what, 'Check the service that it asks, and give its request a timeout.');
+}
+
+/** One invalid entry rejects the whole answer, because a founder needs the complete list. */
+function answerOf(answer: unknown): SourceAnswer {
   if (!Array.isArray(answer)) throw fault(`returned ${describeAddress(answer)}`, cure);
   if (answer.length > addressesMax) {
     const what = `returned ${answer.length} addresses, and the limit is ${addressesMax}`;

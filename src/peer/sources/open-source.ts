@@ -2,18 +2,14 @@
 
 import { X509Certificate } from 'node:crypto';
 import type { TlsOptions } from '../api/options.ts';
-import {
-  describeSource,
-  type KubernetesSource,
-  type Source,
-} from '../options/resolve-discovery.ts';
-import type { DiscoverySource } from '../runtime/discovery-source.ts';
-import { nodeTimers } from '../runtime/node-timers.ts';
+import { describeSource, type Source } from '../options/resolve-discovery.ts';
+import type { DiscoverySource, SourceAnswer } from '../runtime/discovery-source.ts';
 import { checkTls } from '../sockets/secure-options.ts';
 import {
   WebSocketTransport,
   type WebSocketTransportOptions,
 } from '../sockets/websocket-transport.ts';
+import { nextTurn } from './answer-time.ts';
 import { listName } from './dns-name.ts';
 import { callList } from './list-function.ts';
 import { OwnAddresses } from './own-addresses.ts';
@@ -34,20 +30,7 @@ export function openSource(
 ): OpenSource {
   if (source.kind === 'folder') {
     const files = new SocketFolder(source.path);
-    const discovery: DiscoverySource = {
-      list: (hasQuorum) => nextTurn().then(() => files.list(hasQuorum)),
-      addressesOf: (url) => [url.slice('ws://'.length)],
-      stayListed: (isVoter, onHidden) => files.stayListed(isVoter, onHidden),
-      showsEndOf: (name) => files.showsEndOf(name),
-      removeRefusing: (ageMs) => files.removeRefusing(ageMs),
-      get isHidden() {
-        return files.isHidden;
-      },
-      get showsOwnEnd() {
-        return files.showsOwnEnd;
-      },
-    };
-    return { discovery, transport: new WebSocketTransport({ ...options, files }) };
+    return { discovery: files, transport: new WebSocketTransport({ ...options, files }) };
   }
   const address = options.listen && 'port' in options.listen ? options.listen : undefined;
   const servername = servernameOf(source, options.tls);
@@ -58,26 +41,25 @@ export function openSource(
     ...(servername && { servername }),
   });
   const own = new OwnAddresses(address?.host, advertise);
-  if (source.kind === 'kubernetes') return { discovery: openPods(source, own), transport };
-  const ask = () =>
-    source.kind === 'name' ? listName(source) : nextTurn().then(() => callList(source.list));
-  const discovery: DiscoverySource = {
-    list: async () => own.judge(await ask(), describeSource(source)),
-    addressesOf: (url) => own.update(url),
-  };
-  return { discovery, transport };
+  const addressesOf = (url: string) => own.update(url);
+  return { discovery: { ...openList(source, own), addressesOf }, transport };
 }
 
-function openPods(source: KubernetesSource, own: OwnAddresses): DiscoverySource {
+function openList(
+  source: Exclude<Source, { kind: 'folder' }>,
+  own: OwnAddresses,
+): Pick<DiscoverySource, 'list' | 'namespace'> {
+  const judge = (answer: SourceAnswer) => own.judge(answer, describeSource(source));
+  if (source.kind === 'name') return { list: () => listName(source).then(judge) };
+  if (source.kind === 'function') return { list: () => callList(source.list).then(judge) };
   const account = findServiceAccount();
   return {
     namespace: account.namespace,
     async list(hasQuorum, signal) {
       // A missing token fails within one turn.
       const [{ listPods }] = await Promise.all([import('./kubernetes.ts'), nextTurn()]);
-      return listPods(source, { account, own, hasQuorum, signal });
+      return listPods({ ...source, account, signal }, own, hasQuorum);
     },
-    addressesOf: (url) => own.update(url),
   };
 }
 
@@ -89,12 +71,4 @@ function servernameOf(source: Source, tls: TlsOptions | undefined): string | und
   // A certificate is older than the IP of a pod. So the own certificate names the service.
   const names = new X509Certificate(tls.cert).subjectAltName?.split(', ');
   return names?.find((it) => it.startsWith('DNS:') && it !== 'DNS:localhost')?.slice('DNS:'.length);
-}
-
-/**
- * A busy peer asks again as soon as it has an answer. If the answers came within one turn of the
- * event loop, the process would never read its sockets.
- */
-function nextTurn(): Promise<void> {
-  return new Promise((resolve) => nodeTimers.setImmediate(resolve));
 }

@@ -16,12 +16,13 @@ import {
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { ConfigError } from '../api/errors.ts';
-import type { SourceAnswer } from '../runtime/discovery-source.ts';
+import type { DiscoverySource, SourceAnswer } from '../runtime/discovery-source.ts';
 import { isMainThread, monotonicNow, randomHex } from '../runtime/node-runtime.ts';
 import { nodeTimers } from '../runtime/node-timers.ts';
 import { atExit } from '../runtime/process-exit.ts';
 import type { Listener } from '../runtime/transport.ts';
 import type { SocketFiles } from '../sockets/websocket-transport.ts';
+import { nextTurn } from './answer-time.ts';
 import {
   checkNotDeleted,
   checkPath,
@@ -52,7 +53,7 @@ const busyMode = 0o700;
 
 type Open = (path: string) => Promise<Listener>;
 
-export class SocketFolder implements SocketFiles {
+export class SocketFolder implements DiscoverySource, SocketFiles {
   readonly #path: string;
   readonly #name = `${randomHex(5)}.sock`;
   /** `null` unless this peer listens. */
@@ -65,6 +66,10 @@ export class SocketFolder implements SocketFiles {
 
   constructor(path: string) {
     this.#path = path;
+  }
+
+  addressesOf(url: string): readonly string[] {
+    return [url.slice('ws://'.length)];
   }
 
   get isHidden(): boolean {
@@ -101,6 +106,7 @@ export class SocketFolder implements SocketFiles {
 
   /** Also rejects if this peer cannot restore its own file, so that the log has the reason. */
   async list(hasQuorum = false): Promise<SourceAnswer> {
+    await nextTurn();
     try {
       checkPath(this.#path, this.#name);
       await this.#own?.keep();

@@ -11,12 +11,12 @@ import {
   listOf,
   objectOf,
   oneOf,
+  orAbsent,
   orNull,
   type Shape,
   within,
 } from '../../peer/options/shapes.ts';
 import { nameBytesMax } from '../../protocol/model/resources.ts';
-import { orAbsent } from './report-shapes.ts';
 
 export interface Selection {
   readonly name: string | null;

@@ -21,6 +21,7 @@ import {
   listOf,
   objectOf,
   oneOf,
+  orAbsent,
   orNull,
   type Shape,
   within,
@@ -63,10 +64,6 @@ const isFaultCode = oneOf(
   'connecting',
   'closed',
 );
-
-export function orAbsent<T>(shape: Shape<T>): Shape<T | undefined> {
-  return anyOf<T | undefined>(shape, oneOf(undefined));
-}
 
 const isOption = objectOf<NonNullable<FaultFacts['option']>>({
   name: isText,

@@ -10,6 +10,7 @@ import {
   isTime,
   listOf,
   objectOf,
+  orAbsent,
   type Shape,
 } from '../../peer/options/shapes.ts';
 import type { PeerParts } from '../../peer/peer-parts.ts';
@@ -19,7 +20,7 @@ import { isPeerId, wallMs } from '../../protocol/model/ids.ts';
 import type { Entry, EntryQueue } from '../../protocol/voter/entry.ts';
 import { describedIn, permitNamed, selects } from './permit-names.ts';
 import type { Described, Selection } from './questions.ts';
-import { isMode, orAbsent } from './report-shapes.ts';
+import { isMode } from './report-shapes.ts';
 
 export interface ListedRound {
   readonly peer: string;
