@@ -9,9 +9,9 @@ import { warnOfOptions } from './events/option-warnings.ts';
 import { MeshPeer } from './mesh-peer.ts';
 import { isClusterWorker, withWorkerAdvice } from './options/cluster-worker.ts';
 import { mustCheckClients } from './options/resolve-access.ts';
-import type { Source } from './options/resolve-discovery.ts';
 import { type ResolvedOptions, resolveOptions } from './options/resolve-options.ts';
 import { peerParts } from './peer-parts.ts';
+import type { DiscoverySource } from './runtime/discovery-source.ts';
 import { newIdentity } from './runtime/identity.ts';
 import { NodeRuntime, type NodeRuntimeOptions } from './runtime/node-runtime.ts';
 import type { Listener } from './runtime/transport.ts';
@@ -21,7 +21,7 @@ import {
   type WebSocketTransportOptions,
 } from './sockets/websocket-transport.ts';
 import { checkName } from './sources/dns-name.ts';
-import { type OpenSource, openSource } from './sources/open-source.ts';
+import { openSource } from './sources/open-source.ts';
 import { openSink } from './trace/trace-sinks.ts';
 import { Tracer } from './trace/tracer.ts';
 
@@ -47,27 +47,27 @@ import { Tracer } from './trace/tracer.ts';
  */
 export async function createPeer(options?: PeerOptions): Promise<Peer> {
   const resolved = resolveOptions(options, newIdentity);
-  const { stateFile, trace, traceLimits } = resolved;
-  const { port, ...network } = await openNetwork(resolved);
+  const peer = await startPeer(resolved);
+  warnOfOptions(options ?? {}, resolved, (warning) => peerParts.get(peer)?.warner.warn(warning));
+  return peer;
+}
+
+/** @param wrap may replace the source of `discover` */
+export async function startPeer(
+  options: ResolvedOptions,
+  wrap = (source: DiscoverySource): DiscoverySource => source,
+): Promise<Peer> {
+  const { isAlone, stateFile, trace, traceLimits } = options;
+  const { discovery: source, port, transport } = await openNetwork(options);
   try {
+    const discovery = source && wrap(source);
     const watcher = trace === null ? null : new Tracer(await openSink(trace, traceLimits));
-    const isAlone = options?.voters === undefined && resolved.discovery === null;
-    const runtime = new NodeRuntime({ ...network, stateFile, watcher, isAlone });
-    return await startPeer(options ?? {}, resolved, runtime);
+    const runtime = new NodeRuntime({ discovery, isAlone, stateFile, transport, watcher });
+    return await MeshPeer.open(options, runtime);
   } catch (error) {
     await port?.close();
     throw error;
   }
-}
-
-export async function startPeer(
-  given: PeerOptions,
-  resolved: ResolvedOptions,
-  runtime: NodeRuntime,
-): Promise<Peer> {
-  const peer = await MeshPeer.open(resolved, runtime);
-  warnOfOptions(given, resolved, (warning) => peerParts.get(peer)?.warner.warn(warning));
-  return peer;
 }
 
 interface Network extends Pick<NodeRuntimeOptions, 'discovery' | 'transport'> {
@@ -77,8 +77,14 @@ interface Network extends Pick<NodeRuntimeOptions, 'discovery' | 'transport'> {
 
 async function openNetwork(options: ResolvedOptions): Promise<Network> {
   const { discovery, id, listen, logger, mesh } = options;
-  if (discovery !== null) return openDiscovery(discovery.source, options);
-  const transport = new WebSocketTransport(transportOptionsOf(options));
+  const access = transportOptionsOf(options);
+  if (discovery !== null) {
+    if (discovery.source.kind === 'name') await checkName(discovery.source);
+    // A peer whose port is in use starts without it (rule 13.2).
+    const limits = { ...access.limits, portTimeoutMs: 0 };
+    return openSource(discovery.source, { ...access, limits }, discovery.advertise);
+  }
+  const transport = new WebSocketTransport(access);
   const log = new Log(logger, { peer: id, mesh: mesh.name });
   if (listen !== null && 'server' in listen && isClusterWorker()) {
     const fault = 'If other workers share the port of listen.server, dials reach a random worker.';
@@ -87,14 +93,6 @@ async function openNetwork(options: ResolvedOptions): Promise<Network> {
   // The port comes first. While the old process has it, that process votes and writes its files.
   // So the state file is read, and recovery begins (rule 7.3), only after that process has stopped.
   return { transport, port: await transport.takePort((message) => log.write('warn', message)) };
-}
-
-export async function openDiscovery(source: Source, options: ResolvedOptions): Promise<OpenSource> {
-  if (source.kind === 'name') await checkName(source);
-  const { limits, ...access } = transportOptionsOf(options);
-  // A peer whose port is in use starts without it (rule 13.2).
-  const transport = { ...access, limits: { ...limits, portTimeoutMs: 0 } };
-  return openSource(source, transport, options.discovery?.advertise);
 }
 
 function transportOptionsOf(options: ResolvedOptions): WebSocketTransportOptions {

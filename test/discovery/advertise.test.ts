@@ -1,9 +1,9 @@
 /** The option `advertise` names the address of a peer behind NAT or a mapped port (rule 13.2). */
 
 import { afterEach, expect, test, vi } from 'vitest';
-import { openDiscovery } from '../../src/peer/create-peer.ts';
 import { sourceOf } from '../../src/peer/options/resolve-discovery.ts';
 import { resolveOptions } from '../../src/peer/options/resolve-options.ts';
+import { openSource } from '../../src/peer/sources/open-source.ts';
 import { readOptions } from '../../src/tools/cli/run/run-options.ts';
 import { optionsFromEnv } from '../../src/tools/env/index.ts';
 
@@ -28,7 +28,7 @@ test('the peer has only the advertised address, in the spelling of a list', asyn
   const discover = () => ['[fd00::1]:24001'];
   const given = { discover, advertise: '[FD00:0::1]:24001', listen: { port: 7400 } };
   const options = resolveOptions({ ...given, insecure: true });
-  const { discovery } = await openDiscovery(sourceOf(discover), options);
+  const { discovery } = openSource(sourceOf(discover), {}, options.discovery?.advertise);
   expect(discovery.addressesOf('ws://localhost:7400')).toEqual(discover());
   expect(await discovery.list()).toEqual({ list: discover() });
 });

@@ -409,11 +409,8 @@ export class DiscoveryDriver implements DiscoveryHooks {
   }
 
   get #wish(): Wish {
-    const { mesh, options, settings } = this.#setup;
-    const { keeps } = settings;
-    const { allowSteal } = keeps?.allowSteal ? mesh.options : options.mesh;
-    const { leaseMs } = keeps?.lease ? mesh.options : options.mesh;
-    const { maxClockDrift } = keeps?.maxClockDrift ? mesh.options : options.mesh;
+    const { mesh, settings } = this.#setup;
+    const { allowSteal, leaseMs, maxClockDrift } = { ...mesh.options, ...settings.wish };
     return { allowSteal, leaseMs, maxClockDrift };
   }
 }

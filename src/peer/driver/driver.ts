@@ -35,7 +35,7 @@ import {
   refusedWarning,
   stateFileWarning,
 } from '../events/warnings.ts';
-import type { ResolvedOptions } from '../options/resolve-options.ts';
+import { defaultId, type ResolvedOptions } from '../options/resolve-options.ts';
 import { Alarm } from '../runtime/alarm.ts';
 import type { Runtime, WatchedCore } from '../runtime/runtime.ts';
 import { type CoreContext, crashError, noteMark } from './core-context.ts';
@@ -534,7 +534,7 @@ function fixedIdsOf({ addresses, id, listen, mesh, ownUrl }: ResolvedOptions): F
   const isOwnUsable = !meansThisMachine(ownUrl) || [...addresses.values()].every(meansThisMachine);
   const urls = mesh.voters.map((voter) => addresses.get(voter) ?? (isOwnUsable ? ownUrl : ''));
   // A peer without `id` and `voters` listens for observers, and expects no other voter (rule 16.6).
-  const listens = listen !== null && (id !== 'local' || ownUrl !== '');
+  const listens = listen !== null && (id !== defaultId || ownUrl !== '');
   return { addresses: urls.map((url) => (isShareable(url) ? url : '')), listens };
 }
 

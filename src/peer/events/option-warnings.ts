@@ -4,7 +4,7 @@ import type { PeerWarning } from '../api/events.ts';
 import type { ListenServer, PeerOptions } from '../api/options.ts';
 import { isGeneratedKey } from '../options/generated-key.ts';
 import { isLoopback, isPrivate } from '../options/resolve-access.ts';
-import type { ResolvedOptions } from '../options/resolve-options.ts';
+import { defaultId, type ResolvedOptions } from '../options/resolve-options.ts';
 
 /** A shorter text has too few values, even if it is random. */
 const keyLengthMin = 16;
@@ -16,7 +16,7 @@ export function warnOfOptions(
 ): void {
   const { listen, mesh, secrets, tls } = resolved;
   if (lacksDiscover(given)) warn(aloneWarning);
-  if (mesh.voters.length > 1 && mesh.voters.some((id) => id === 'local')) warn(defaultIdWarning);
+  if (mesh.voters.length > 1 && mesh.voters.includes(defaultId)) warn(defaultIdWarning);
   // A listener proves that it knows each secret before the client proves anything.
   if (listen === null || !secrets.some(isWeak)) return;
   if ('server' in listen) whenExposed(listen.server, () => warn(weakSecretWarning));

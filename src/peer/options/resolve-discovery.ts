@@ -3,6 +3,7 @@
 import { isIP } from 'node:net';
 import { resolve } from 'node:path';
 import { folder, kubernetes, network, type Platform } from '../../protocol/discovery/platform.ts';
+import type { Wish } from '../../protocol/discovery/report.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { ListAddresses } from '../api/options.ts';
 import { parseAddress } from './ip-addresses.ts';
@@ -30,8 +31,8 @@ export interface ResolvedDiscovery {
   readonly advertise?: string | undefined;
   /** Whether this is the peer of `lockmesh run`, and no instance of the service. */
   readonly isCommand?: boolean;
-  /** The mesh options for which the peer asks for the value in force (rule 13.14). */
-  readonly keeps?: Readonly<Record<'allowSteal' | 'lease' | 'maxClockDrift', boolean>>;
+  /** The options that the peer asks for. It accepts the others as they are in force (13.14). */
+  readonly wish: Partial<Wish>;
 }
 
 /** What a process with `discover` takes from its machine. The simulator has its own values. */
@@ -65,7 +66,7 @@ const excluded = {
 const notInFolder = 'left out if discover is a folder, because the peers use socket files there';
 
 /** @throws {ConfigError} for the first invalid option */
-export function discoveryOf(raw: RawOptions, zone: string): ResolvedDiscovery {
+export function discoveryOf(raw: RawOptions, zone: string): Omit<ResolvedDiscovery, 'wish'> {
   const source = sourceOf(raw.discover);
   for (const [name, why] of Object.entries(excluded)) {
     if (raw[name] === undefined) continue;

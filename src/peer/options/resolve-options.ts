@@ -50,6 +50,8 @@ export interface ResolvedOptions extends ResolvedLimits {
   readonly ownUrl: string;
   /** `null` for a peer with fixed voters. */
   readonly discovery: ResolvedDiscovery | null;
+  /** Whether the peer has neither `voters` nor `discover`. */
+  readonly isAlone: boolean;
   /** `null` for a peer without a port. */
   readonly listen: ResolvedListen | null;
   /** Empty for none. */
@@ -101,15 +103,16 @@ const optionNames: Readonly<Record<keyof PeerOptions, true>> = Object.freeze({
   zone: true,
 });
 
+export const defaultId: PeerId = peerId('local');
+
 const defaults = Object.freeze({
   deadlockProbeMs: 1_000,
-  id: 'local',
   maxClockAheadMs: 3_600_000,
   prepareTimeoutMs: 2_000,
 });
 
 /** For callers that only check the options. */
-const unnamed: Identity = { id: peerId(defaults.id), zone: defaults.id };
+const unnamed: Identity = { id: defaultId, zone: defaultId };
 
 /**
  * @param identify names a peer with `discover`
@@ -128,6 +131,7 @@ export function resolveOptions(
     ...place,
     addresses: new Map([...urls].filter(([voter]) => voter !== id)),
     ownUrl: urls.get(id) ?? '',
+    isAlone: raw.voters === undefined && raw.discover === undefined,
     secrets: secretsOf(raw.secret),
     tls,
     isInsecure: booleanOf('insecure', raw.insecure),
@@ -164,7 +168,8 @@ function fixedPlaceOf(raw: RawOptions): Place {
 function openPlaceOf(raw: RawOptions, { id, zone }: Identity): Place {
   const discovery = discoveryOf(raw, zone);
   const mesh = meshOf({ ...raw, members: raw.members ?? true }, []);
-  return { id, urls: new Map(), mesh, discovery, listen: listenFor(discovery.source, raw) };
+  const listen = listenFor(discovery.source, raw);
+  return { id, urls: new Map(), mesh, discovery: { ...discovery, wish: mesh }, listen };
 }
 
 function deadlockProbeOf(raw: RawOptions): number {
@@ -176,7 +181,7 @@ function idOf(raw: RawOptions): PeerId {
   if (raw.id === undefined && raw.voters !== undefined) {
     return refuse('id', `set together with voters (${idWanted})`, 'none');
   }
-  const id = raw.id ?? defaults.id;
+  const id = raw.id ?? defaultId;
   return isPeerId(id) ? id : refuse('id', idWanted, describeValue(id));
 }
 

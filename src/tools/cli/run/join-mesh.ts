@@ -2,33 +2,35 @@
 
 import type { PeerOptions } from '../../../peer/api/options.ts';
 import type { Peer } from '../../../peer/api/peer.ts';
-import { createPeer, openDiscovery, startPeer } from '../../../peer/create-peer.ts';
+import { createPeer, startPeer } from '../../../peer/create-peer.ts';
+import { warnOfOptions } from '../../../peer/events/option-warnings.ts';
 import { resolveOptions } from '../../../peer/options/resolve-options.ts';
+import { peerParts } from '../../../peer/peer-parts.ts';
 import type { DiscoverySource } from '../../../peer/runtime/discovery-source.ts';
-import { NodeRuntime } from '../../../peer/runtime/node-runtime.ts';
 import { newRunIdentity } from './run-options.ts';
 
 export async function joinMesh(options: PeerOptions): Promise<Peer> {
-  const given = resolveOptions(options, newRunIdentity);
-  if (given.discovery === null) return createPeer(options);
+  const resolved = resolveOptions(options, newRunIdentity);
+  if (resolved.discovery === null) return createPeer(options);
+  const { allowSteal, leaseMs, maxClockDrift } = resolved.mesh;
   // Two calls can be most of the voters. Their defaults must not replace the service's options.
-  const keeps = {
-    allowSteal: options.allowSteal === undefined,
-    lease: options.lease === undefined,
-    maxClockDrift: options.maxClockDrift === undefined,
+  const wish = {
+    ...(options.allowSteal !== undefined && { allowSteal }),
+    ...(options.lease !== undefined && { leaseMs }),
+    ...(options.maxClockDrift !== undefined && { maxClockDrift }),
   };
-  const resolved = { ...given, discovery: { ...given.discovery, keeps, isCommand: true } };
-  const { source } = given.discovery;
-  const { discovery: all, transport } = await openDiscovery(source, resolved);
-  const discovery = source.kind === 'folder' ? all : offerOnlyListed(all);
-  const rest = { stateFile: null, watcher: null, isAlone: false };
-  return startPeer(options, resolved, new NodeRuntime({ discovery, transport, ...rest }));
+  const discovery = { ...resolved.discovery, wish, isCommand: true };
+  const wrap = discovery.platform.hasUnlistedPeers ? offerOnlyListed : undefined;
+  const peer = await startPeer({ ...resolved, discovery }, wrap);
+  warnOfOptions(options, resolved, (warning) => peerParts.get(peer)?.warner.warn(warning));
+  return peer;
 }
 
 /**
  * An instance offers its address before it is listed (rule 13.2). A cron job is never listed, so
  * its vote would break the assumption of discovery. This peer offers only a listed address, and a
- * peer without an address gets no vote. A folder lists every peer.
+ * peer without an address gets no vote. Unlike a pod (rule 13.18), it does not expect to be listed
+ * later: as a member, it looks up no more, and holds no note back.
  */
 function offerOnlyListed(source: DiscoverySource): DiscoverySource {
   const listed = new Set<string>();
