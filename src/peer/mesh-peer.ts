@@ -69,7 +69,7 @@ import { Queries } from './locks/queries.ts';
 import { MeshSemaphore } from './locks/semaphore.ts';
 import { watchUnreleased } from './locks/unreleased.ts';
 import { WebLocks } from './locks/web-locks.ts';
-import { optionsOf, refuse } from './options/call-checks.ts';
+import { isMs, optionsOf, refuse } from './options/call-checks.ts';
 import { CurrentMesh } from './options/current-mesh.ts';
 import type { ResolvedOptions } from './options/resolve-options.ts';
 import { peerMethods, peerParts } from './peer-parts.ts';
@@ -337,9 +337,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
   close(options?: CloseOptions): Promise<void> {
     try {
       const { drain = 0 } = optionsOf(options, 'close', ['drain']);
-      if (typeof drain !== 'number' || !(drain >= 0)) {
-        return refuse('close', 'drain must be 0 or more ms', drain);
-      }
+      if (!isMs(drain)) return refuse('close', 'drain must be 0 or more ms', drain);
       // A callback that awaits this call must not hang behind a drain that waits for the callback.
       if (drain === 0 || drain === Number.POSITIVE_INFINITY)
         this.#calls.drain.exempt(this.#calls.scope.around());

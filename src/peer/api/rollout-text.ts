@@ -4,6 +4,7 @@
  */
 
 import type { OptionDifference, RolloutCode, RolloutStatus } from './status.ts';
+import { describeList } from './words.ts';
 
 export interface RolloutCase extends Omit<RolloutStatus, 'message'> {
   /** The peers that have these options. */
@@ -218,8 +219,6 @@ function verb(subjects: readonly string[], one: string, many: string): string {
 const namedMax = 7;
 
 function listOf(ids: readonly string[]): string {
-  const words =
-    ids.length > namedMax ? [...ids.slice(0, 5), `${ids.length - 5} more peers`] : [...ids];
-  const last = words.pop() ?? '';
-  return words.length > 0 ? `${words.join(', ')} and ${last}` : last;
+  if (ids.length <= namedMax) return describeList(ids);
+  return describeList([...ids.slice(0, 5), `${ids.length - 5} more peers`]);
 }

@@ -7,7 +7,7 @@ import type { LockmeshError } from '../api/errors.ts';
 import { isClosedByProgram, unawaited } from '../events/unawaited.ts';
 import { reentrantError } from '../locks/failures.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
-import { describeNames, refuse, signalIn } from '../options/call-checks.ts';
+import { describeNames, requireWork, signalIn } from '../options/call-checks.ts';
 import { bindMethods } from '../runtime/bind-methods.ts';
 import { listen } from '../runtime/listen.ts';
 import { nameHeldBy } from '../runtime/reentrancy.ts';
@@ -52,7 +52,7 @@ export class MeshElection extends LeaderEmitter implements Election {
 
   async #start<T>(work: LeaderWork<T>, options?: CampaignOptions): Promise<Awaited<T>> {
     const { claim, calls } = this.#setup;
-    if (typeof work !== 'function') refuse('run', 'the work must be a function', work);
+    requireWork(work, 'run');
     const signal = signalIn(options, 'run');
     signal?.throwIfAborted();
     if (this.#closedBy !== undefined) throw this.#invalid('is closed');

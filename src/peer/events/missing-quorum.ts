@@ -3,6 +3,7 @@
  */
 
 import type { VoterStatus } from '../api/status.ts';
+import { describeList } from '../api/words.ts';
 import type { FaultCode } from '../runtime/cause.ts';
 
 /** A voter, and what keeps it from voting. */
@@ -28,18 +29,18 @@ export interface MissingQuorum {
 export function describeMissing({ hasMembers, needed, voters, whose = '' }: MissingQuorum): string {
   const missing = voters.filter(isMissing).map((voter) => `${voter.id} (${voter.why})`);
   const available = voters.length - missing.length;
-  const check = `Check ${listOf(missing)}`;
+  const check = `Check ${describeList(missing)}`;
   const soon = voters.filter(({ votesInMs }) => votesInMs !== null);
   if (soon.length > 0 && available >= needed) {
     const waitMs = Math.max(...soon.map(({ votesInMs }) => votesInMs ?? 0));
     const verb = soon.length === 1 ? 'votes' : 'vote';
-    const act = `${listOf(soon.map(({ id }) => id))} ${verb} in ${describeMs(waitMs)}`;
+    const act = `${describeList(soon.map(({ id }) => id))} ${verb} in ${describeMs(waitMs)}`;
     const andCheck = missing.length > 0 ? `. ${check}` : '';
     if (hasMembers) return `${act}, ${becauseOfMembers}${andCheck}`;
     const cause =
       missing.length === 0
         ? 'a voter waits for one lease after its start'
-        : `${listOf(missing)} ${missing.length === 1 ? 'is' : 'are'} missing`;
+        : `${describeList(missing)} ${missing.length === 1 ? 'is' : 'are'} missing`;
     return `${act}, because ${cause}`;
   }
   if (available >= needed) return check;
@@ -62,12 +63,6 @@ const becauseOfMembers =
 export function describeMs(ms: number): string {
   if (ms < 1_000) return `${Math.round(ms)} ms`;
   return `${ms < 10_000 ? Math.round(ms / 100) / 10 : Math.round(ms / 1_000)} s`;
-}
-
-/** `a`, `a and b`, `a, b and c`. */
-function listOf(items: readonly string[]): string {
-  const last = items.at(-1) ?? '';
-  return items.length > 1 ? `${items.slice(0, -1).join(', ')} and ${last}` : last;
 }
 
 /** A voter as this peer sees it, with what keeps it from voting. */

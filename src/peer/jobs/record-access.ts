@@ -53,6 +53,11 @@ interface OpenCall {
 /** A voter may need a lease to recover, and another lease to copy its records (rule 14.5). */
 const leasesMax = 3;
 
+/** A record's times must be safe integers, so "for ever" is some 30,000 years. */
+export function keptMs(ms: number): number {
+  return Math.min(Math.ceil(ms), 2 ** 50);
+}
+
 /** An exclusive claim on one of lockmesh's own names, which callers know as `shownAs`. */
 export function claimOn(name: string, shownAs: string): ClaimRequest {
   const never = Number.POSITIVE_INFINITY;

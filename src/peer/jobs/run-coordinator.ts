@@ -3,13 +3,13 @@
 import { nameBytesMax } from '../../protocol/model/resources.ts';
 import type { RunCoordinator, RunCoordinatorOptions } from '../api/singleton.ts';
 import { isClosedByProgram } from '../events/unawaited.ts';
-import { type NameKind, nameOf, optionsOf, refuse } from '../options/call-checks.ts';
+import { flagOf, isMs, type NameKind, nameOf, optionsOf, refuse } from '../options/call-checks.ts';
 import { Alarm } from '../runtime/alarm.ts';
 import { timeOfIso } from '../runtime/iso-time.ts';
 import type { FireOfJob } from './job-call.ts';
-import { keptMs, overlapOf } from './job-options.ts';
 import type { Jobs } from './jobs.ts';
 import type { JobsHost } from './record-access.ts';
+import { keptMs } from './record-access.ts';
 
 const cron = 'cron:';
 
@@ -29,7 +29,8 @@ export function createRunCoordinator(
   options: RunCoordinatorOptions | undefined,
 ): RunCoordinator {
   const act = 'make a run coordinator';
-  const overlap = overlapOf(optionsOf(options, act, ['overlap']).overlap, act);
+  const { overlap: given = true } = optionsOf(options, act, ['overlap']);
+  const overlap = flagOf(given, 'overlap', act);
   /** Ends the run of each key. */
   const running = new Map<string, () => void>();
   /** The task of each key whose run has outlasted its `ttlMs`, oldest first. */
@@ -37,9 +38,7 @@ export function createRunCoordinator(
   return {
     shouldRun: async (key, ttlMs) => {
       const lockName = `${cron}${nameOf(key, cronKey)}`;
-      if (typeof ttlMs !== 'number' || !(ttlMs >= 0)) {
-        return refuse('run', 'ttlMs must be 0 or more ms', ttlMs);
-      }
+      if (!isMs(ttlMs)) return refuse('run', 'ttlMs must be 0 or more ms', ttlMs);
       const { fire, name } = partsOf(lockName);
       const job = { name, rememberMs: keptMs(ttlMs), overlap };
       const wasOpen = life.state === 'open';

@@ -12,12 +12,18 @@ import type { Lock } from '../api/lock.ts';
 import { decodeResult, encodeResult } from '../codec/result-codec.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
-import { lockName, nameOf, optionsOf, refuse, signalOf } from '../options/call-checks.ts';
+import {
+  lockName,
+  msOf,
+  nameOf,
+  optionsOf,
+  requireWork,
+  signalOf,
+} from '../options/call-checks.ts';
 import { SharedCalls } from '../runtime/shared-calls.ts';
-import { durationOf } from './job-options.ts';
 import { unsharedWarning } from './job-warnings.ts';
 import type { KeptResults } from './kept-results.ts';
-import { type CallStart, claimOn, type JobsHost } from './record-access.ts';
+import { type CallStart, claimOn, type JobsHost, keptMs } from './record-access.ts';
 import { recordName } from './record-names.ts';
 
 interface Call {
@@ -87,9 +93,9 @@ export class RunOnce {
 
   #callOf(given: unknown, work: (lock: Lock) => unknown, options: unknown): Call {
     const name = nameOf(given, { ...lockName, act });
-    if (typeof work !== 'function') refuse(act, 'the work must be a function', work);
+    requireWork(work, act);
     const { holding, keep = 0, signal } = optionsOf(options, act, ['holding', 'keep', 'signal']);
-    const checked = { keepMs: durationOf(keep, 'keep', act), signal: signalOf(signal, act) };
+    const checked = { keepMs: keptMs(msOf(keep, 'keep', act)), signal: signalOf(signal, act) };
     const ofRecord = recordName('once', name);
     const claim = { ...claimOn(ofRecord, name), signal: checked.signal };
     const request = this.#host.calls.scope.withHolding(claim, holding);

@@ -16,12 +16,21 @@ import type {
 import { StandingSingleton } from '../elections/standing-singleton.ts';
 import { unawaited } from '../events/unawaited.ts';
 import { acquireRequestOf } from '../locks/lock-request.ts';
-import { lockName, type NameKind, nameOf, recordOf, refuse } from '../options/call-checks.ts';
+import {
+  flagOf,
+  lockName,
+  msOf,
+  type NameKind,
+  nameOf,
+  recordOf,
+  refuse,
+  requireWork,
+} from '../options/call-checks.ts';
 import { isRecord } from '../options/option-checks.ts';
 import { fireOf } from './fire.ts';
-import { durationOf, overlapOf } from './job-options.ts';
 import type { Jobs } from './jobs.ts';
 import type { JobsHost } from './record-access.ts';
+import { keptMs } from './record-access.ts';
 import type { Run } from './run.ts';
 
 export class Singletons {
@@ -53,9 +62,13 @@ export class Singletons {
   #perFire<T>(name: string, work: (lock: Lock) => T, options: object): SingletonFire<T> {
     const { core, mesh, runtime } = this.#host;
     const raw = recordOf(options, { act, known: ['overlap', 'per', 'remember'] });
-    const { remember = mesh.options.leaseMs } = raw;
-    const rememberMs = durationOf(remember, 'remember', act);
-    const job = { name: nameOf(name, firedName), rememberMs, overlap: overlapOf(raw.overlap, act) };
+    const { overlap = true, remember = mesh.options.leaseMs } = raw;
+    const rememberMs = keptMs(msOf(remember, 'remember', act));
+    const job = {
+      name: nameOf(name, firedName),
+      rememberMs,
+      overlap: flagOf(overlap, 'overlap', act),
+    };
     // A pause that the peer misses makes a run look too old, so it must be short (rule 15.4).
     const checkEveryMs = rememberMs === 0 ? Infinity : Math.max(checkEveryMsMin, rememberMs / 4);
     core.driver.checkPauses(checkEveryMs);
@@ -119,7 +132,7 @@ const withFire: NameKind = Object.freeze({ ...lockName, act: 'run', what: 'name 
 
 /** Whether `per` is `always`. @throws `TypeError` for an invalid `work` or `per` */
 function isStanding(work: unknown, options: unknown): work is LeaderWork<unknown> {
-  if (typeof work !== 'function') refuse(act, 'the work must be a function', work);
+  requireWork(work, act);
   const per = isRecord(options) ? options.per : options;
   if (per !== 'fire' && per !== 'always') refuse(act, "per must be 'fire' or 'always'", per);
   return per === 'always';

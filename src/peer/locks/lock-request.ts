@@ -8,6 +8,9 @@ import type { Mode, Patience, Resource } from '../../protocol/model/message.ts';
 import { namesMax } from '../../protocol/model/resources.ts';
 import {
   describeNames,
+  flagOf,
+  isMs,
+  msOf,
   nameOf,
   optionsOf,
   type RecordKind,
@@ -96,8 +99,7 @@ export function acquireRequestOf(
 ): ClaimRequest {
   const raw = optionsOf(options, act, acquireOptions);
   const claim = claimOf(request, raw, timeoutOf(raw.timeout));
-  if (raw.steal === undefined || raw.steal === false) return claim;
-  if (raw.steal !== true) return refuse(act, 'steal must be true or false', raw.steal);
+  if (raw.steal === undefined || !flagOf(raw.steal, 'steal', act)) return claim;
   const why = whyNotStolen(claim, allowSteal);
   if (why === null) return { ...claim, patience: 'steal' };
   throw new TypeError(`Cannot acquire: ${why}`);
@@ -239,7 +241,7 @@ function claimOf(request: unknown, raw: RawOptions, timeoutMs: number): ClaimReq
 function termsOf(resources: readonly Resource[], raw: RawOptions, timeoutMs: number): ClaimRequest {
   const patience = timeoutMs === 0 ? 'try' : 'wait';
   const maxHoldMs = maxHoldOf(raw.maxHold);
-  const lingerMs = lingerOf(raw.linger);
+  const lingerMs = raw.linger === undefined ? null : wholeMs(msOf(raw.linger, 'linger', act));
   const signal = signalOf(raw.signal, act);
   return { resources, patience, timeoutMs, maxHoldMs, lingerMs, signal };
 }
@@ -277,21 +279,13 @@ function modeOf(mode: unknown): Mode {
 }
 
 function timeoutOf(timeout: unknown): number {
-  if (timeout === undefined) return Number.POSITIVE_INFINITY;
-  if (typeof timeout === 'number' && timeout >= 0) return wholeMs(timeout);
-  return refuse(act, 'timeout must be 0 or more milliseconds', timeout);
+  return timeout === undefined ? Infinity : wholeMs(msOf(timeout, 'timeout', act));
 }
 
 function maxHoldOf(maxHold: unknown): number {
   if (maxHold === undefined) return Number.POSITIVE_INFINITY;
-  if (typeof maxHold === 'number' && maxHold > 0) return wholeMs(maxHold);
+  if (isMs(maxHold) && maxHold > 0) return wholeMs(maxHold);
   return refuse(act, 'maxHold must be a positive number of ms', maxHold);
-}
-
-function lingerOf(linger: unknown): number | null {
-  if (linger === undefined) return null;
-  if (typeof linger === 'number' && linger >= 0) return wholeMs(linger);
-  return refuse(act, 'linger must be 0 or more milliseconds', linger);
 }
 
 /** The core counts whole milliseconds. A time too long to count becomes Infinity. */

@@ -4,6 +4,7 @@
  */
 
 import { nameBytesMax } from '../../protocol/model/resources.ts';
+import { describeList } from '../api/words.ts';
 import { describeValue, isRecord, nearest, type RawOptions } from './option-checks.ts';
 
 /** A kind of name: its limit, and the words for its errors. */
@@ -95,6 +96,23 @@ function isCallback<Granted, T>(value: unknown): value is (granted: Granted) => 
   return typeof value === 'function';
 }
 
+export function requireWork(work: unknown, act: string): void {
+  if (typeof work !== 'function') refuse(act, 'the work must be a function', work);
+}
+
+export function flagOf(flag: unknown, option: string, act: string): boolean {
+  return typeof flag === 'boolean' ? flag : refuse(act, `${option} must be true or false`, flag);
+}
+
+/** A length of time may be `Infinity`, but not `NaN`. */
+export function isMs(value: unknown): value is number {
+  return typeof value === 'number' && value >= 0;
+}
+
+export function msOf(ms: unknown, option: string, act: string): number {
+  return isMs(ms) ? ms : refuse(act, `${option} must be 0 or more milliseconds`, ms);
+}
+
 export function signalOf(signal: unknown, act: string): AbortSignal | undefined {
   if (signal === undefined || isAbortSignal(signal)) return signal;
   return refuse(act, 'signal must be an AbortSignal', signal);
@@ -123,7 +141,5 @@ function isPlain(name: string): boolean {
 export function describeNames(names: readonly string[]): string {
   const quoted = names.slice(0, names.length === 3 ? 3 : 2).map(describeValue);
   const more = names.length - quoted.length;
-  if (more > 0) return `${quoted.join(', ')} and ${more} more`;
-  const last = quoted.at(-1) ?? '';
-  return quoted.length > 1 ? `${quoted.slice(0, -1).join(', ')} and ${last}` : last;
+  return describeList(more > 0 ? [...quoted, `${more} more`] : quoted);
 }
