@@ -17,6 +17,7 @@ import type { Calls } from '../locks/calls.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
 import { isWithin, runHoldingNothing } from '../runtime/reentrancy.ts';
+import { wait } from '../runtime/wait.ts';
 import { RunningWorks } from './running-works.ts';
 import { type CampaignKind, Term } from './term.ts';
 
@@ -91,18 +92,8 @@ export class Campaign {
   pause(grown: Waits, attempts: number): Promise<void> {
     const { signal } = this.#stop;
     const { runtime } = this.#host;
-    return new Promise((resolve, reject) => {
-      if (signal.aborted) return reject(signal.reason);
-      const onAbort = (): void => {
-        timer.cancel();
-        reject(signal.reason);
-      };
-      const timer = runtime.setTimer(delayMs(grown, { attempts, random: runtime.random() }), () => {
-        signal.removeEventListener('abort', onAbort);
-        resolve();
-      });
-      signal.addEventListener('abort', onAbort, { once: true });
-    });
+    signal.throwIfAborted();
+    return wait({ runtime, signal, ms: delayMs(grown, { attempts, random: runtime.random() }) });
   }
 
   async #obtain(): Promise<HeldLock> {

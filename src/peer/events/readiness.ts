@@ -7,20 +7,13 @@ import { votersForAll } from '../../protocol/model/groups.ts';
 import { signalIn } from '../options/call-checks.ts';
 import type { CurrentMesh } from '../options/current-mesh.ts';
 import type { ResolvedOptions } from '../options/resolve-options.ts';
-import { listen } from '../runtime/listen.ts';
 import type { Runtime } from '../runtime/runtime.ts';
+import { Waiters } from '../runtime/wait.ts';
 import type { Log } from './log.ts';
 import type { VoterView } from './missing-quorum.ts';
 import { describeMissing, describeMs } from './missing-quorum.ts';
 import { QuorumWatch } from './quorum-watch.ts';
 import { noQuorumWarning, type Warner } from './warnings.ts';
-
-/** One call of `ready()`. */
-interface Waiter {
-  readonly resolve: () => void;
-  readonly reject: (reason: unknown) => void;
-  readonly stopListening: ReturnType<typeof listen>;
-}
 
 /** What a peer needs to be ready. */
 interface Needs {
@@ -53,7 +46,7 @@ export interface ReadinessSetup {
 export class Readiness {
   readonly #setup: ReadinessSetup;
   readonly #watch: QuorumWatch;
-  readonly #waiters = new Set<Waiter>();
+  readonly #waiters = new Waiters();
   #needs: Needs;
   #isReady = false;
   #wasReady = false;
@@ -111,14 +104,14 @@ export class Readiness {
     if (isReady === this.#isReady) return false;
     this.#isReady = isReady;
     this.#wasReady ||= isReady;
-    if (isReady) this.#endWaiters((waiter) => waiter.resolve());
+    if (isReady) this.#waiters.resolve();
     return true;
   }
 
   /** Rejects all waiters, because the peer will never be ready again. */
   fail(error: unknown): void {
     this.#watch.close();
-    this.#endWaiters((waiter) => waiter.reject(error));
+    this.#waiters.reject(error);
   }
 
   /**
@@ -130,17 +123,11 @@ export class Readiness {
     const signal = signalIn(options, 'wait until ready');
     if (signal?.aborted === true) return Promise.reject(signal.reason);
     if (this.#isReady) return Promise.resolve();
-    return new Promise((resolve, reject) => {
-      const stopListening = listen(signal, (reason) => {
-        this.#waiters.delete(waiter);
-        stopListening?.();
-        // The peer takes locks, so a timeout that suffices for that must not fail.
-        if (this.isSettling) return resolve();
-        this.#explain(reason);
-        reject(reason);
-      });
-      const waiter: Waiter = { resolve, reject, stopListening };
-      this.#waiters.add(waiter);
+    return this.#waiters.wait(signal).catch((reason: unknown) => {
+      // The peer takes locks, so a timeout that suffices for that must not fail.
+      if (reason === signal?.reason && this.isSettling) return;
+      this.#explain(reason);
+      throw reason;
     });
   }
 
@@ -172,14 +159,5 @@ export class Readiness {
     if (!(reason instanceof DOMException) || Object.hasOwn(reason, 'cause')) return;
     const value = new Error(`Peer ${this.#setup.options.id} is not ready: ${this.#whyNot()}`);
     Object.defineProperty(reason, 'cause', { value, configurable: true, writable: true });
-  }
-
-  #endWaiters(how: (waiter: Waiter) => void): void {
-    const waiters = [...this.#waiters];
-    this.#waiters.clear();
-    for (const waiter of waiters) {
-      waiter.stopListening?.();
-      how(waiter);
-    }
   }
 }

@@ -4,6 +4,7 @@
  */
 
 import { hashOfText } from '../../protocol/model/hash.ts';
+import { wait } from '../runtime/wait.ts';
 import type { RecordHost } from './record-access.ts';
 
 /** So many undecided calls are a burst. */
@@ -36,7 +37,7 @@ export class Burst {
   async #untilUnlocked(): Promise<void> {
     const { core, life, runtime } = this.#host;
     for (let ms = checkEveryMs; life.state === 'open'; ms += checkEveryMs) {
-      await new Promise<void>((resolve) => runtime.setTimer(checkEveryMs, resolve));
+      await wait({ runtime, ms: checkEveryMs });
       // Counts the checks and not the clock, so that a busy peer waits longer.
       if (ms > Math.min(this.#names.length, waitMsMax)) break;
       const { queues } = core.driver.parts.node.tables;

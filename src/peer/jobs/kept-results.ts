@@ -5,6 +5,7 @@
 
 import { Table } from '../../protocol/collections/table.ts';
 import type { Peeked } from '../../protocol/model/output.ts';
+import { wait } from '../runtime/wait.ts';
 import type { CallStart, RecordHost } from './record-access.ts';
 
 interface Question extends Pick<CallStart, 'at' | 'wall'> {
@@ -18,7 +19,7 @@ const askAfterMs = 500;
 const waitAfterMs = 750;
 
 /** The wait has several steps, so that a blocked event loop uses up only one. */
-const wait = { steps: 5, stepMs: 50 };
+const answerWait = { steps: 5, stepMs: 50 };
 
 export class KeptResults {
   readonly #host: RecordHost;
@@ -38,11 +39,7 @@ export class KeptResults {
     const sinceMs = last ? Math.max(start.at - last.at, start.wall - last.wall) : Infinity;
     if (last && sinceMs < askAfterMs) return last.wait;
     const [peek, question] = [++this.#lastPeek, this.noteRead(name, start)];
-    if (sinceMs >= waitAfterMs || last?.wait) {
-      question.wait = this.#answerTo(peek).then(() => {
-        question.wait = null;
-      });
-    }
+    if (sinceMs >= waitAfterMs || last?.wait) question.wait = this.#untilAnswer(peek, question);
     this.#host.core.driver.tell({ type: 'peek', peek, name });
     return question.wait;
   }
@@ -59,18 +56,18 @@ export class KeptResults {
   }
 
   onPeeked({ peek }: Peeked): void {
-    this.#waiting.delete(peek)?.();
+    this.#waiting.get(peek)?.();
   }
 
-  #answerTo(peek: number): Promise<void> {
+  async #untilAnswer(peek: number, question: Question): Promise<void> {
     const { life, runtime } = this.#host;
-    return new Promise((resolve) => {
-      const step = (left: number): void => {
-        if (left === 0 || life.state === 'closed') return this.onPeeked({ type: 'peeked', peek });
-        const timer = runtime.setTimer(wait.stepMs, () => step(left - 1));
-        this.#waiting.set(peek, () => resolve(timer.cancel()));
-      };
-      step(wait.steps);
-    });
+    for (let step = 0; step < answerWait.steps && life.state !== 'closed'; step++) {
+      const isAnswered = await wait({ runtime, ms: answerWait.stepMs }, (resolve) => {
+        this.#waiting.set(peek, () => resolve(true));
+        return () => this.#waiting.delete(peek);
+      });
+      if (isAnswered) break;
+    }
+    question.wait = null;
   }
 }

@@ -19,6 +19,7 @@ import type { HeldLock } from '../locks/held-lock.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
 import { describeNames } from '../options/call-checks.ts';
 import { Alarm } from '../runtime/alarm.ts';
+import { wait } from '../runtime/wait.ts';
 
 export interface RecordHost extends PeerContext {
   readonly core: DriverSupervisor;
@@ -47,7 +48,8 @@ interface OpenCall {
   readonly lock: HeldLock;
   /** By the monotonic clock. */
   readonly askedAt: number;
-  end(result: Recorded | Error): void;
+  resolve(result: Recorded): void;
+  reject(error: Error): void;
 }
 
 /** A voter may need a lease to recover, and another lease to copy its records (rule 14.5). */
@@ -133,7 +135,11 @@ export class RecordAccess {
   }
 
   onRecorded(result: Recorded): void {
-    this.#waiting.get(result.claim)?.end(result);
+    const open = this.#waiting.get(result.claim);
+    // Only a later holder, or a peer from another mesh, brings a greater token.
+    if (result.outcome === 'stale') open?.reject(lostError(open.lock, 'lease'));
+    else if (result.outcome === 'full') open?.reject(fullError(open.lock));
+    else open?.resolve(result);
   }
 
   /** A new core holds the carried locks, but knows none of their calls (rule 13.17). */
@@ -150,21 +156,19 @@ export class RecordAccess {
   }
 
   #ask(lock: HeldLock, call: ReadRecord | WriteRecord): Promise<Recorded> {
-    const { core, runtime } = this.#host;
-    return new Promise((resolve, reject) => {
+    const { core, mesh, runtime } = this.#host;
+    return wait({}, (resolve, reject) => {
       lock.throwIfLost();
-      const end = (result: Recorded | Error): void => {
+      const stopListening = lock.grant.whenEnded(reject);
+      const askedAt = runtime.monotonic();
+      this.#waiting.set(call.claim, { call, lock, askedAt, resolve, reject });
+      if (this.#waiting.size === 1) this.#alarm.set(askedAt + leasesMax * mesh.options.leaseMs);
+      core.driver.tell(call);
+      return () => {
         this.#waiting.delete(call.claim);
         if (this.#waiting.size === 0) this.#alarm.cancel();
         stopListening();
-        const outcome = result instanceof Error ? result : checked(result, lock);
-        if (outcome instanceof Error) reject(outcome);
-        else resolve(outcome);
       };
-      const stopListening = lock.grant.whenEnded(end);
-      this.#waiting.set(call.claim, { call, lock, askedAt: runtime.monotonic(), end });
-      if (this.#waiting.size === 1) this.#expire();
-      core.driver.tell(call);
     });
   }
 
@@ -176,7 +180,7 @@ export class RecordAccess {
       if (runtime.monotonic() < open.askedAt + waitMs)
         return this.#alarm.set(open.askedAt + waitMs);
       const why = `too few voters answered for ${waitMs} ms. Check status(), and the network`;
-      open.end(this.noQuorumError(open.lock, why));
+      open.reject(this.noQuorumError(open.lock, why));
     }
   }
 }
@@ -186,10 +190,7 @@ function writeOf({ grant: { claim } }: HeldLock, name: string, content: RecordCo
   return { type: 'write', claim, name, value, keepMs, isHistory };
 }
 
-function checked(result: Recorded, lock: HeldLock): Recorded | Error {
-  // Only a later holder, or a peer from another mesh, brings a greater token.
-  if (result.outcome === 'stale') return lostError(lock, 'lease');
-  if (result.outcome !== 'full') return result;
+function fullError(lock: HeldLock): OverloadedError {
   const message =
     `Cannot run ${describeNames(lock.names)}: the voters have no room for its record. Use fewer ` +
     'names, keep them for less time, or raise limits.recordsMax and limits.recordBytesMax';

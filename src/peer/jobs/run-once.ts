@@ -6,6 +6,7 @@
  *     lock ─▶ read ──no fresh result──▶ work ─▶ write ─▶ unlock
  */
 
+import { Table } from '../../protocol/collections/table.ts';
 import { compareVersions } from '../../protocol/model/record.ts';
 import { LockLostError, type NoQuorumError } from '../api/errors.ts';
 import type { Lock } from '../api/lock.ts';
@@ -20,7 +21,7 @@ import {
   requireWork,
   signalOf,
 } from '../options/call-checks.ts';
-import { SharedCalls } from '../runtime/shared-calls.ts';
+import { wait } from '../runtime/wait.ts';
 import { unsharedWarning } from './job-warnings.ts';
 import type { KeptResults } from './kept-results.ts';
 import { type CallStart, claimOn, type JobsHost, keptMs } from './record-access.ts';
@@ -49,6 +50,13 @@ interface Result {
   readonly keepMs: number;
 }
 
+interface Follower {
+  readonly call: Call;
+  /** With `null`, this call leads. */
+  resolve(result: Result | null): void;
+  reject(error: unknown): void;
+}
+
 const act = 'run once';
 
 /** How often a call takes the lock again, if it has lost the lock before its work. */
@@ -57,7 +65,9 @@ const attemptsMax = 5;
 export class RunOnce {
   readonly #host: JobsHost;
   readonly #kept: KeptResults;
-  readonly #calls = new SharedCalls<Result>();
+  /** A name is here while a call leads. Its line has the calls that wait for that call. */
+  readonly #lines = new Map<string, Table<number, Follower>>();
+  #lastFollower = 0;
 
   constructor(host: JobsHost, kept: KeptResults) {
     this.#host = host;
@@ -70,24 +80,20 @@ export class RunOnce {
     const { recordName, request, signal, start } = call;
     signal?.throwIfAborted();
     let kept = life.state === 'open' ? keptFor(call, start) : null;
-    const wait = kept === null ? null : this.#kept.check(recordName, start);
-    if (wait !== null) {
-      // A drain must not end before this call has made its claim, which follows `wait` at once.
-      void calls.drain.include(wait.then());
-      await wait;
+    const answer = kept === null ? null : this.#kept.check(recordName, start);
+    if (answer !== null) {
+      // A drain must not end before this call has made its claim, which follows `answer` at once.
+      void calls.drain.include(answer.then());
+      await answer;
       call.request = { ...request, hasWaited: life.state === 'draining' };
       const isServed = life.state === 'open' || life.state === 'draining';
       kept = isServed ? keptFor(call, records.start(recordName)) : null;
     }
     signal?.throwIfAborted();
     if (kept !== null) return decodeResult(kept);
-    const lead = (): Promise<Result> => this.#lead(call);
-    const accepts = (it: Result): boolean => isFresh(call, it, start.at - it.endedAt);
-    const sharesError = (): boolean => call.lock === null && !signal?.aborted;
     // A caller with locks needs its own claim, or no probe would find its deadlock (section 9).
     const isAlone = life.state !== 'open' || request.holding?.length;
-    const caller = { signal, lead, accepts, sharesError };
-    const { text, value } = await (isAlone ? lead() : this.#calls.join(call.name, caller));
+    const { text, value } = await (isAlone ? this.#lead(call) : this.#join(call));
     return call.lock !== null || text === null ? value : decodeResult(text);
   }
 
@@ -101,6 +107,38 @@ export class RunOnce {
     const request = this.#host.calls.scope.withHolding(claim, holding);
     const start = this.#host.records.start(ofRecord);
     return { name, recordName: ofRecord, work, ...checked, request, start, lock: null };
+  }
+
+  /**
+   * The calls for one name share a claim: one leads, and the others wait for its outcome. If that
+   * does not serve them, only the first of them wakes, and leads. So a failure has a constant cost.
+   */
+  async #join(call: Call): Promise<Result> {
+    const { name, signal } = call;
+    const line = this.#lines.get(name) ?? new Table<number, Follower>();
+    if (this.#lines.has(name)) {
+      const shared = await wait<Result | null>({ signal }, (resolve, reject) => {
+        const number = ++this.#lastFollower;
+        line.set(number, { call, resolve, reject });
+        return () => line.delete(number);
+      });
+      if (shared !== null) return shared;
+    }
+    this.#lines.set(name, line);
+    try {
+      const result = await this.#lead(call);
+      for (const { call: other, resolve } of [...line.values()])
+        if (isFresh(other, result, other.start.at - result.endedAt)) resolve(result);
+      return result;
+    } catch (error) {
+      // A fault of the mesh would meet each follower too. The work and the signal are this call's.
+      const isShared = call.lock === null && !signal?.aborted;
+      if (isShared) for (const { reject } of [...line.values()]) reject(error);
+      throw error;
+    } finally {
+      if (line.size === 0) this.#lines.delete(name);
+      line.firstValue()?.resolve(null);
+    }
   }
 
   async #lead(call: Call): Promise<Result> {
