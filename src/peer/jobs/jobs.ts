@@ -26,7 +26,7 @@ import {
   type Skip,
   skippedWarning,
 } from './job-warnings.ts';
-import { claimOn, type JobsHost } from './record-access.ts';
+import { claimOn, type JobsHost, withLock } from './record-access.ts';
 import { type Run, startRun } from './run.ts';
 import { RunLocks, type Taken } from './run-locks.ts';
 
@@ -35,9 +35,6 @@ type Decision = Run | null | string;
 
 /** The lock of a peer that has crashed ends within so many leases. */
 const waitLeases = 1.25;
-
-/** How often a call begins again after it has lost a lock, or has missed a quorum in between. */
-const attemptsMax = 5;
 
 export class Jobs {
   readonly #host: JobsHost;
@@ -120,21 +117,15 @@ export class Jobs {
   async #attempt(call: JobCall, hasWaited: boolean): Promise<Decision> {
     const claim = claimOn(call.recordName, call.job.name);
     const tried = this.#host.calls.obtain({ ...claim, patience: 'try', hasWaited }, true);
-    let lock = await tried.catch((error: unknown) => unlessFinal(error, null));
-    if (lock === null && (await this.#hasRun(call, await this.#waitFor(shared(claim), call))))
-      return null;
-    for (let attempt = 1; ; attempt++) {
-      lock ??= await this.#waitFor(claim, call);
-      try {
-        return await this.#decide(call, lock);
-      } catch (error) {
-        if (attempt === attemptsMax) throw error;
-        unlessFinal(error, null);
-      } finally {
-        void lock.release();
-        lock = null;
-      }
-    }
+    const free = await tried.catch((error: unknown) => {
+      if (!mayPass(error)) throw error;
+    });
+    if (!free && (await this.#hasRun(call, await this.#waitFor(shared(claim), call)))) return null;
+    return await withLock(
+      (attempt) => (attempt === 1 && free) || this.#waitFor(claim, call),
+      (lock) => this.#decide(call, lock),
+      mayPass,
+    );
   }
 
   /** Waits for a holder, also for one that has crashed. Waits a lease for a quorum. */
@@ -159,7 +150,8 @@ export class Jobs {
       const { record } = await this.#host.records.read(lock, call.recordName);
       return !(await this.#isNew(call, record, lock));
     } catch (error) {
-      return unlessFinal(error, false);
+      if (mayPass(error)) return false;
+      throw error;
     } finally {
       void lock.release();
     }
@@ -256,8 +248,7 @@ function shared(claim: ClaimRequest): ClaimRequest {
   return { ...claim, resources: sharedOnly(claim.resources) };
 }
 
-/** Returns `fallback` after a lost lock or a missing quorum, because the next claim may succeed. */
-function unlessFinal<T>(error: unknown, fallback: T): T {
-  if (error instanceof LockLostError || error instanceof NoQuorumError) return fallback;
-  throw error;
+/** After a lost lock or a missing quorum, the next claim may succeed. */
+function mayPass(error: unknown): boolean {
+  return error instanceof LockLostError || error instanceof NoQuorumError;
 }

@@ -55,6 +55,8 @@ interface OpenCall {
 /** A voter may need a lease to recover, and another lease to copy its records (rule 14.5). */
 const leasesMax = 3;
 
+const attemptsMax = 5;
+
 /** A record's times must be safe integers, so "for ever" is some 30,000 years. */
 export function keptMs(ms: number): number {
   return Math.min(Math.ceil(ms), 2 ** 50);
@@ -75,6 +77,27 @@ export function claimOn(name: string, shownAs: string): ClaimRequest {
     hasWaited: false,
     shownAs,
   };
+}
+
+/**
+ * Takes a record's lock, uses it, and releases it. The lock may end on the way, as in the restart
+ * of a voter. So the call begins again after an error that `mayPass`, a few times (rule 15.1).
+ */
+export async function withLock<T>(
+  take: (attempt: number) => HeldLock | Promise<HeldLock>,
+  use: (lock: HeldLock) => Promise<T>,
+  mayPass: (error: unknown) => boolean,
+): Promise<T> {
+  for (let attempt = 1; ; attempt++) {
+    const lock = await take(attempt);
+    try {
+      return await use(lock);
+    } catch (error) {
+      if (attempt === attemptsMax || !mayPass(error)) throw error;
+    } finally {
+      void lock.release();
+    }
+  }
 }
 
 export class RecordAccess {

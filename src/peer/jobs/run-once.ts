@@ -24,7 +24,7 @@ import {
 import { wait } from '../runtime/wait.ts';
 import { unsharedWarning } from './job-warnings.ts';
 import type { KeptResults } from './kept-results.ts';
-import { type CallStart, claimOn, type JobsHost, keptMs } from './record-access.ts';
+import { type CallStart, claimOn, type JobsHost, keptMs, withLock } from './record-access.ts';
 import { recordName } from './record-names.ts';
 
 interface Call {
@@ -58,9 +58,6 @@ interface Follower {
 }
 
 const act = 'run once';
-
-/** How often a call takes the lock again, if it has lost the lock before its work. */
-const attemptsMax = 5;
 
 export class RunOnce {
   readonly #host: JobsHost;
@@ -141,19 +138,13 @@ export class RunOnce {
     }
   }
 
-  async #lead(call: Call): Promise<Result> {
-    const { calls } = this.#host;
-    for (let attempt = 1; ; attempt++) {
-      const lock = await calls.obtain(call.request);
-      try {
-        return await this.#readOrRun(call, lock);
-      } catch (error) {
-        const mayPass = call.lock === null && error instanceof LockLostError;
-        if (!mayPass || attempt === attemptsMax) throw error;
-      } finally {
-        void lock.release();
-      }
-    }
+  #lead(call: Call): Promise<Result> {
+    return withLock(
+      () => this.#host.calls.obtain(call.request),
+      (lock) => this.#readOrRun(call, lock),
+      // One call never starts its work twice.
+      (error) => call.lock === null && error instanceof LockLostError,
+    );
   }
 
   async #readOrRun(call: Call, lock: HeldLock): Promise<Result> {
