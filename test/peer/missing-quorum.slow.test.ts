@@ -47,6 +47,13 @@ describe('the first of three peers', () => {
     expect(warnings).toMatchObject([{ type: 'no-quorum', message: log.lines[0] }]);
   });
 
+  test('warns no more after a listener of its warning has closed it', async () => {
+    const { world, log, a } = await firstOfThree();
+    a.on('warning', () => a.close());
+    await world.advance(hourMs);
+    expect(log.lines).toHaveLength(1);
+  });
+
   test('says the same, without the advice on starts, to who gives up waiting', async () => {
     const { world, a } = await firstOfThree();
     const controller = new AbortController();

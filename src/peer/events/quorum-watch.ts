@@ -71,6 +71,6 @@ export class QuorumWatch {
       this.#lines += 1;
       this.#events.onMissing();
     }
-    this.#alarm.set(this.#dueAtMs);
+    if (!this.#isClosed) this.#alarm.set(this.#dueAtMs);
   }
 }
