@@ -125,16 +125,6 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     const voters = (): readonly VoterView[] => viewVoters(this.#viewSources());
     const whyNoMesh = (): string | null =>
       this.#discovery?.whyNoMesh() ?? this.#rollout.whyBlocked();
-    this.#readiness = new Readiness({
-      options,
-      mesh,
-      runtime,
-      log: this.#log,
-      warner: this.#warner,
-      voters,
-      whyNoMesh,
-      url: () => this.url,
-    });
     if (runtime.watcher) {
       runtime.watcher.onTrouble = (error) => this.#warner.warnSeldom(traceWarning(error));
     }
@@ -142,9 +132,9 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     const [emitter, warner] = [this.#emitter, this.#warner];
     const journal = new Journal(runtime, emitter);
     const shared = { options, mesh, runtime, durable, life, log, emitter, warner, journal };
+    this.#readiness = new Readiness(shared, { voters, whyNoMesh, url: () => this.url });
     this.#changes = new ChangeWatch(shared, {
       change: () => describeChange(this.#viewSources()),
-      onEvent: (event) => this.#emitter.emit('configuration', event),
       onQuorum: (quorum) => this.#onQuorum(quorum),
     });
     this.#rollout = new RolloutWatch(shared, () => this.#core.driver.parts.node.wishView);
@@ -193,7 +183,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
       core: () => this.#core,
       proposals: () => this.#proposals,
       holdsLocks: () => this.#calls.grants.held.size > 0,
-      onSettled: () => this.#setReady({ settled: true }),
+      onSettled: () => this.#readiness.set({ settled: true }),
       onCrash: (error) => this.#fail(crashError(error)),
     });
   }
@@ -368,13 +358,12 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     this.#elections.onRestarting(keepsLocks);
     this.#proposals.reject(new ChangeError('restarted'));
     this.#onQuorum(false);
-    this.#setReady({ records: true });
+    this.#readiness.set({ records: true });
   }
 
   /** Each part gives the new core what the old one has not answered. */
   #onRestarted(legacy: readonly Input[]): void {
-    // Discovery may have made a member of a voter that was in recovery.
-    if (!this.#mesh.voters.includes(this.#options.id)) this.#setReady({ ownVote: true });
+    this.#readiness.onVoters();
     this.#changes.onRestarted();
     this.#calls.onRestarted(legacy);
     this.#jobs.onRestarted();
@@ -384,7 +373,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
 
   #onQuorum(quorum: boolean): void {
     this.#discovery?.onQuorum(quorum);
-    this.#setReady({ quorum });
+    this.#readiness.set({ quorum });
   }
 
   /** The one route from the core to the parts of the peer. */
@@ -407,10 +396,10 @@ export class MeshPeer extends CheckedEmitter implements Peer {
         return this.#elections.onLeader(output.name, output.leader);
       case 'voter':
         this.#emitter.emit('voter', output.voter, publicState(output.state));
-        if (output.voter === this.id) this.#setReady({ ownVote: output.state === 'voting' });
+        if (output.voter === this.id) this.#readiness.set({ ownVote: output.state === 'voting' });
         return;
       case 'configuration':
-        if (!this.#mesh.voters.includes(this.#options.id)) this.#setReady({ ownVote: true });
+        this.#readiness.onVoters();
         return this.#changes.onState();
       case 'recorded':
         return this.#jobs.onRecorded(output);
@@ -422,7 +411,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
         if (this.#readiness.isCopying && output.missing.length > 0) {
           this.#warner.warn(recordsWarning(output.missing));
         }
-        return this.#setReady({ records: output.state === 'complete' });
+        return this.#readiness.set({ records: output.state === 'complete' });
       case 'proposed':
         return this.#proposals.onResult(output);
       case 'quorum':
@@ -438,14 +427,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     if (this.#core.driver.voterState(this.#options.id) === 'voting') {
       this.#emitter.emit('voter', this.id, canWrite ? 'voting' : 'recovering');
     }
-    this.#setReady({ stateFile: canWrite });
-  }
-
-  #setReady(changed: Parameters<Readiness['set']>[0]): void {
-    if (!this.#readiness.set(changed)) return;
-    const isReady = this.#readiness.state === 'ready';
-    this.#log.write('info', isReady ? 'Ready' : 'Not ready');
-    this.#emitter.emit(isReady ? 'ready' : 'unready');
+    this.#readiness.set({ stateFile: canWrite });
   }
 
   /** Closes the peer after a fault. All its locks are lost, and all its calls reject. */

@@ -9,8 +9,8 @@ import { describe, expect, test, vi } from 'vitest';
 import { createLogger, transports } from 'winston';
 import type { PeerOptions } from '../../src/peer/api/options.ts';
 import { Log } from '../../src/peer/events/log.ts';
-import { RateLimit } from '../../src/peer/events/warnings.ts';
 import { resolveOptions } from '../../src/peer/options/resolve-options.ts';
+import { RateLimit } from '../../src/peer/runtime/rate-limit.ts';
 import { errorOf, warningsOf } from '../harness/waiting.ts';
 import { onePeer } from '../harness/world.ts';
 

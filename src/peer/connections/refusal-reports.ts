@@ -6,6 +6,7 @@
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { RefusalCode } from '../handshake/handshake-messages.ts';
 import type { Cause } from '../runtime/cause.ts';
+import { RateLimit } from '../runtime/rate-limit.ts';
 
 export interface Refusal {
   readonly code: RefusalCode | 'tls';
@@ -22,12 +23,7 @@ export interface Refusal {
   readonly suppressed: number;
 }
 
-export interface ReportedRefusal {
-  readonly code: Refusal['code'];
-  readonly remote: string;
-  readonly byUs: boolean;
-  readonly authenticated: boolean;
-}
+type ReportedRefusal = Omit<Refusal, 'suppressed'> & { readonly authenticated: boolean };
 
 export const intervalMs = 60_000;
 
@@ -36,14 +32,8 @@ export const unauthenticatedReportsMax = 20;
 
 const kindsMax = 256;
 
-interface Kind {
-  readonly reportedAtMs: number;
-  suppressed: number;
-}
-
 export class RefusalReports {
-  /** By machine, code and side, with the oldest report first. */
-  readonly #kinds = new Map<string, Kind>();
+  readonly #limit = new RateLimit(intervalMs, kindsMax);
   /** The start of the budget's current interval. */
   #sinceMs = Number.NEGATIVE_INFINITY;
   #budgetUsed = 0;
@@ -53,18 +43,11 @@ export class RefusalReports {
   take(refusal: ReportedRefusal, nowMs: number): number | undefined {
     const { authenticated, byUs, code, remote } = refusal;
     const key = `${machineOf(remote)} ${code} ${byUs} ${authenticated}`;
-    const kind = this.#kinds.get(key);
-    if (kind !== undefined && nowMs - kind.reportedAtMs < intervalMs) {
-      kind.suppressed++;
-      return undefined;
-    }
-    if (!authenticated && !this.#takeFromBudget(nowMs)) return undefined;
-    const suppressed = (kind?.suppressed ?? 0) + (authenticated ? 0 : this.#overBudget);
-    if (!authenticated) this.#overBudget = 0;
-    this.#kinds.delete(key);
-    this.#kinds.set(key, { reportedAtMs: nowMs, suppressed: 0 });
-    const [oldest] = this.#kinds.keys();
-    if (this.#kinds.size > kindsMax && oldest !== undefined) this.#kinds.delete(oldest);
+    const ofKind = this.#limit.pass(key, nowMs, () => authenticated || this.#takeFromBudget(nowMs));
+    if (ofKind === null) return undefined;
+    if (authenticated) return ofKind;
+    const suppressed = ofKind + this.#overBudget;
+    this.#overBudget = 0;
     return suppressed;
   }
 

@@ -2,9 +2,10 @@
 
 import type { FoundedMesh, Wait } from '../../protocol/discovery/report.ts';
 import type { ResignReason } from '../../protocol/discovery/standing.ts';
+import type { PeerWarning } from '../api/events.ts';
 import type { SharedContext } from '../driver/core-context.ts';
-import { RateLimit } from '../events/warnings.ts';
 import type { Source } from '../options/resolve-discovery.ts';
+import { RateLimit } from '../runtime/rate-limit.ts';
 import {
   hiddenWarning,
   mismatchWarning,
@@ -34,7 +35,7 @@ export class DiscoveryLog {
   }
 
   onWait(wait: Wait | null, describe: () => string): void {
-    const { log, runtime, warner } = this.#context;
+    const { log, runtime } = this.#context;
     const now = runtime.monotonic();
     if (wait?.code !== this.#wait?.code) {
       this.#wait = wait && { code: wait.code, sinceMs: now };
@@ -46,7 +47,7 @@ export class DiscoveryLog {
     if (now - this.#wait.sinceMs < (type === null ? faultMsMin / 3 : faultMsMin)) return;
     this.#told.add(cause);
     if (type === null) log.write('info', describe());
-    else if (this.#passes(`${type} ${cause}`)) warner.warn({ type, message: describe() });
+    else this.#warnSeldom(`${type} ${cause}`, { type, message: describe() });
   }
 
   onPortInUse(): void {
@@ -60,19 +61,17 @@ export class DiscoveryLog {
   }
 
   onMismatch(address: string, detail: string): void {
-    if (this.#passes(address)) this.#context.warner.warn(mismatchWarning(address, detail));
+    this.#warnSeldom(address, mismatchWarning(address, detail));
   }
 
   /** All peers of a folder share one machine, and the user knows that. */
   onOneZone(): void {
-    if (this.#source.kind === 'folder' || !this.#passes('one-zone')) return;
-    this.#context.warner.warn(oneZoneWarning());
+    if (this.#source.kind !== 'folder') this.#warnSeldom('one-zone', oneZoneWarning());
   }
 
   onTwoMeshes(since: number): void {
-    if (!this.#passes(`two-meshes ${since}`)) return;
-    const { runtime, warner } = this.#context;
-    warner.warn(twoMeshesWarning(Math.max(0, runtime.wall() - since), this.#source), 'error');
+    const lastedMs = Math.max(0, this.#context.runtime.wall() - since);
+    this.#warnSeldom(`two-meshes ${since}`, twoMeshesWarning(lastedMs, this.#source), 'error');
   }
 
   onResign(reason: ResignReason): void {
@@ -90,7 +89,8 @@ export class DiscoveryLog {
     this.#context.log.write('info', 'Founded a new mesh, with this peer as its only voter');
   }
 
-  #passes(kind: string): boolean {
-    return this.#limit.pass(kind, this.#context.runtime.monotonic()) !== null;
+  #warnSeldom(kind: string, warning: PeerWarning, level?: 'error'): void {
+    const { runtime, warner } = this.#context;
+    if (this.#limit.pass(kind, runtime.monotonic()) !== null) warner.warn(warning, level);
   }
 }

@@ -6,21 +6,17 @@
 import { LockLostError } from '../api/errors.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import { describeMs } from '../events/missing-quorum.ts';
+import { Reminder } from '../events/reminder.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
 import { describeNames } from '../options/call-checks.ts';
 import { messageOf } from '../options/option-checks.ts';
 import { createController } from '../runtime/listen.ts';
 import { runHoldingNothing } from '../runtime/reentrancy.ts';
-import type { Timer } from '../runtime/runtime.ts';
 
 export type CampaignKind = 'election' | 'singleton';
 
-/** The time before the first warning. */
-const graceMs = 1_000;
-
-/** The times before the first repeats. Later repeats come every hour. */
-const repeatsMs = [60_000, 600_000];
-const hourMs = 3_600_000;
+/** The time before each of the first warnings. */
+const warnAfterMs = [1_000, 60_000, 600_000];
 
 export class Term {
   readonly lock: HeldLock;
@@ -30,7 +26,7 @@ export class Term {
   readonly #title: string;
   readonly #end = createController();
   #isWorking = true;
-  #timer: Timer | null = null;
+  #reminder: Reminder | null = null;
 
   constructor(host: PeerContext, lock: HeldLock, kind: CampaignKind) {
     this.lock = lock;
@@ -54,10 +50,9 @@ export class Term {
     if (!this.#isWorking) return;
     const { life, runtime } = this.#host;
     const isBlocking = life.state === 'open' || (life.state === 'draining' && this.lock.held);
-    if (!isBlocking) this.#timer?.cancel();
+    if (!isBlocking) this.#reminder?.cancel();
     else if (!this.signal.aborted) {
-      const abortedAt = runtime.monotonic();
-      this.#timer = runtime.setTimer(graceMs, () => this.#warn(abortedAt, repeatsMs));
+      this.#reminder = new Reminder(runtime, warnAfterMs, (ms) => this.#warn(ms));
     }
     // The signal's listeners must not count as holders of the caller's locks.
     runHoldingNothing(() => this.#end.abort(reason));
@@ -66,24 +61,19 @@ export class Term {
   /** The work is done, so its signal need not abort any more. */
   onSettled(): void {
     this.#isWorking = false;
-    this.#timer?.cancel();
+    this.#reminder?.cancel();
   }
 
-  #warn(abortedAt: number, [pauseMs = hourMs, ...later]: readonly number[]): void {
-    const { runtime, warner } = this.#host;
-    const again = (): void => this.#warn(abortedAt, later);
-    this.#timer?.cancel();
-    // Only the collector's timer lets the process end, which an idle mesh of one must allow.
-    this.#timer = runtime.collector?.repeat(pauseMs, again) ?? runtime.setTimer(pauseMs, again);
+  #warn(lastedMs: number): void {
     const { reason } = this.signal;
     const message =
-      `The work of ${this.#title} still runs ${describeMs(runtime.monotonic() - abortedAt)} ` +
+      `The work of ${this.#title} still runs ${describeMs(lastedMs)} ` +
       `after its signal aborted (${messageOf(reason)}). Until the work settles, this peer does ` +
       'not campaign again, and calls that stop the work wait. ' +
       (this.lock.held ? 'This peer keeps the lock, so no other peer can lead. ' : '') +
       'Make the work return when its signal aborts: pass the signal to each call that waits. ' +
       'To recover now, restart this process.';
-    warner.warn({ type: 'ignored-signal', message });
+    this.#host.warner.warn({ type: 'ignored-signal', message });
   }
 }
 

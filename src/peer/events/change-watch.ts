@@ -7,23 +7,27 @@ import {
   type MeshState,
 } from '../../protocol/model/configuration.ts';
 import { describeConfiguration } from '../api/configuration-text.ts';
-import type { ChangeStatus, ConfigurationEvent } from '../api/events.ts';
+import type { ChangeStatus } from '../api/events.ts';
 import { differencesOf } from '../api/option-differences.ts';
 import type { CurrentMesh } from '../options/current-mesh.ts';
 import type { ResolvedOptions } from '../options/resolve-options.ts';
 import type { Runtime, Timer } from '../runtime/runtime.ts';
+import type { Emitter } from './emitter.ts';
 import type { Log } from './log.ts';
+import type { Warner } from './warnings.ts';
 
-export interface ChangeContext {
+export interface WatchContext {
   readonly options: ResolvedOptions;
   readonly mesh: CurrentMesh;
   readonly runtime: Runtime;
   readonly log: Log;
+  readonly emitter: Emitter;
+  readonly warner: Warner;
+  readonly life: { readonly state: string };
 }
 
 export interface ChangeListener {
   change(): ChangeStatus | null;
-  onEvent(event: ConfigurationEvent): void;
   onQuorum(isPresent: boolean): void;
 }
 
@@ -31,7 +35,7 @@ export interface ChangeListener {
 const linkingMs = 1_000;
 
 export class ChangeWatch {
-  readonly #context: ChangeContext;
+  readonly #context: WatchContext;
   readonly #listener: ChangeListener;
   #reported: MeshState;
   /** The last state that this peer has run with. The wish of a starting peer is none. */
@@ -41,7 +45,7 @@ export class ChangeWatch {
   #linking: Timer | undefined;
   #isQuorumMissing = false;
 
-  constructor(context: ChangeContext, listener: ChangeListener) {
+  constructor(context: WatchContext, listener: ChangeListener) {
     this.#context = context;
     this.#listener = listener;
     this.#reported = context.mesh.state;
@@ -115,11 +119,11 @@ export class ChangeWatch {
   }
 
   #report(level: 'info' | 'warn', advice = ''): void {
-    const { log, mesh } = this.#context;
+    const { emitter, log, mesh } = this.#context;
     const { epoch } = mesh.state;
     const event = { epoch, voters: [...mesh.options.voters], change: this.#listener.change() };
     log.write(level, describeConfiguration(event) + advice, event);
-    this.#listener.onEvent(event);
+    emitter.emit('configuration', event);
   }
 }
 

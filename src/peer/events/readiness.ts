@@ -5,15 +5,12 @@
 
 import { votersForAll } from '../../protocol/model/groups.ts';
 import { signalIn } from '../options/call-checks.ts';
-import type { CurrentMesh } from '../options/current-mesh.ts';
-import type { ResolvedOptions } from '../options/resolve-options.ts';
-import type { Runtime } from '../runtime/runtime.ts';
 import { Waiters } from '../runtime/wait.ts';
-import type { Log } from './log.ts';
+import type { WatchContext } from './change-watch.ts';
 import type { VoterView } from './missing-quorum.ts';
 import { describeMissing, describeMs } from './missing-quorum.ts';
-import { QuorumWatch } from './quorum-watch.ts';
-import { noQuorumWarning, type Warner } from './warnings.ts';
+import { Reminder } from './reminder.ts';
+import { noQuorumWarning } from './warnings.ts';
 
 /** What a peer needs to be ready. */
 interface Needs {
@@ -29,12 +26,8 @@ interface Needs {
   readonly settled: boolean;
 }
 
-export interface ReadinessSetup {
-  readonly options: ResolvedOptions;
-  readonly mesh: CurrentMesh;
-  readonly runtime: Runtime;
-  readonly log: Log;
-  readonly warner: Warner;
+/** What can explain that a peer is not ready. */
+export interface Causes {
   /** All voters, as this peer sees them now. */
   readonly voters: () => readonly VoterView[];
   /** Where this peer listens; `''` while the server that it shares does not listen. */
@@ -43,40 +36,25 @@ export interface ReadinessSetup {
   readonly whyNoMesh: () => string | null;
 }
 
+/** Only time counts, not failed calls, so a service that retries does not fill its log. */
+const warnAfterMs = [2_500, 60_000, 600_000] as const;
+
 export class Readiness {
-  readonly #setup: ReadinessSetup;
-  readonly #watch: QuorumWatch;
+  readonly #context: WatchContext;
+  readonly #causes: Causes;
   readonly #waiters = new Waiters();
-  #needs: Needs;
+  #needs: Needs = { quorum: false, ownVote: false, stateFile: true, records: true, settled: true };
   #isReady = false;
   #wasReady = false;
+  #hasFailed = false;
+  /** Runs while the quorum is missing. */
+  #reminder: Reminder | null = null;
+  #warnedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(setup: ReadinessSetup) {
-    const { log, options, runtime, warner } = setup;
-    this.#setup = setup;
-    this.#needs = {
-      quorum: false,
-      ownVote: !options.mesh.voters.includes(options.id),
-      stateFile: true,
-      records: true,
-      settled: true,
-    };
-    this.#watch = new QuorumWatch(runtime, {
-      onMissing: () => {
-        const { quorum } = setup.mesh.options;
-        const isFirst = !this.#wasReady && !this.#awaitsServer;
-        const why = this.#whyNot();
-        // The advice about single voters is for fixed voters, unless `why` has its own.
-        const hasAdvice = options.discovery !== null || setup.whyNoMesh() !== null;
-        const voters = hasAdvice ? [] : setup.voters();
-        warner.warn(noQuorumWarning({ why, voters, quorum, isFirst }));
-      },
-      // A log that shows the warning also shows this line, because both have the same level.
-      onBack: (ms) => {
-        const absence = `${describeMs(ms)} without a quorum of voters`;
-        log.write('warn', `Locks can be granted now, after ${absence}.`);
-      },
-    });
+  constructor(context: WatchContext, causes: Causes) {
+    this.#context = context;
+    this.#causes = causes;
+    this.#onNoQuorum();
   }
 
   /** `starting` until the peer is ready for the first time. */
@@ -95,22 +73,34 @@ export class Readiness {
     return quorum && ownVote && records && !settled;
   }
 
-  /** Returns whether the readiness changed. */
-  set(changed: Partial<Needs>): boolean {
+  /**
+   * The needs are reported, and not read from the core. One step of the core may change several,
+   * and `ready` must follow the events of its causes.
+   */
+  set(changed: Partial<Needs>): void {
     this.#needs = { ...this.#needs, ...changed };
-    this.#watch.set(this.#needs.quorum);
+    if (this.#needs.quorum) this.#onQuorum();
+    else this.#onNoQuorum();
     const { ownVote, quorum, records, settled, stateFile } = this.#needs;
     const isReady = quorum && ownVote && stateFile && records && settled;
-    if (isReady === this.#isReady) return false;
+    if (isReady === this.#isReady) return;
     this.#isReady = isReady;
     this.#wasReady ||= isReady;
     if (isReady) this.#waiters.resolve();
-    return true;
+    this.#context.log.write('info', isReady ? 'Ready' : 'Not ready');
+    this.#context.emitter.emit(isReady ? 'ready' : 'unready');
+  }
+
+  /** The voters may have changed. A member needs no vote, even if it was a voter in recovery. */
+  onVoters(): void {
+    const { mesh, options } = this.#context;
+    if (!mesh.voters.includes(options.id)) this.set({ ownVote: true });
   }
 
   /** Rejects all waiters, because the peer will never be ready again. */
   fail(error: unknown): void {
-    this.#watch.close();
+    this.#hasFailed = true;
+    this.#reminder?.cancel();
     this.#waiters.reject(error);
   }
 
@@ -131,14 +121,44 @@ export class Readiness {
     });
   }
 
+  #onNoQuorum(): void {
+    if (this.#reminder !== null || this.#hasFailed) return;
+    const { runtime } = this.#context;
+    const [firstMs, ...later] = warnAfterMs;
+    // A flapping quorum causes no more lines than a missing quorum.
+    const quietMs = Math.max(firstMs, this.#warnedAtMs + later[0] - runtime.monotonic());
+    this.#reminder = new Reminder(runtime, [quietMs, ...later], () => this.#warn());
+  }
+
+  #onQuorum(): void {
+    const reminder = this.#reminder;
+    this.#reminder = null;
+    reminder?.cancel();
+    if (!reminder?.hasReported || this.#hasFailed) return;
+    const absence = `${describeMs(reminder.lastedMs)} without a quorum of voters`;
+    // A log that shows the warning also shows this line, because both have the same level.
+    this.#context.log.write('warn', `Locks can be granted now, after ${absence}.`);
+  }
+
+  #warn(): void {
+    const { mesh, options, runtime, warner } = this.#context;
+    const { quorum } = mesh.options;
+    this.#warnedAtMs = runtime.monotonic();
+    const isFirst = !this.#wasReady && !this.#awaitsServer;
+    // The advice about single voters is for fixed voters, unless the cause has its own.
+    const hasAdvice = options.discovery !== null || this.#causes.whyNoMesh() !== null;
+    const voters = hasAdvice ? [] : this.#causes.voters();
+    warner.warn(noQuorumWarning({ why: this.#whyNot(), voters, quorum, isFirst }));
+  }
+
   /** Whether the shared HTTP server does not listen yet. */
   get #awaitsServer(): boolean {
-    return !this.#wasReady && this.#setup.url() === '';
+    return !this.#wasReady && this.#causes.url() === '';
   }
 
   #whyNot(): string {
-    const mesh = this.#setup.mesh.options;
-    const whyNoMesh = this.#setup.whyNoMesh();
+    const mesh = this.#context.mesh.options;
+    const whyNoMesh = this.#causes.whyNoMesh();
     if (whyNoMesh !== null) return whyNoMesh;
     const { ownVote, quorum, records } = this.#needs;
     if (quorum && ownVote && !records)
@@ -149,7 +169,7 @@ export class Readiness {
     }
     return describeMissing({
       needed: votersForAll(mesh),
-      voters: this.#setup.voters().filter(({ id }) => mesh.voters.some((voter) => voter === id)),
+      voters: this.#causes.voters().filter(({ id }) => mesh.voters.some((voter) => voter === id)),
       hasMembers: mesh.members,
     });
   }
@@ -157,7 +177,7 @@ export class Readiness {
   /** Adds a cause to the error of `AbortSignal.timeout()`, which does not mention the peer. */
   #explain(reason: unknown): void {
     if (!(reason instanceof DOMException) || Object.hasOwn(reason, 'cause')) return;
-    const value = new Error(`Peer ${this.#setup.options.id} is not ready: ${this.#whyNot()}`);
+    const value = new Error(`Peer ${this.#context.options.id} is not ready: ${this.#whyNot()}`);
     Object.defineProperty(reason, 'cause', { value, configurable: true, writable: true });
   }
 }

@@ -8,25 +8,18 @@ import { isFounded } from '../../protocol/model/configuration.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { RolloutStatus } from '../api/status.ts';
 import type { Timer } from '../runtime/runtime.ts';
-import type { ChangeContext } from './change-watch.ts';
+import type { WatchContext } from './change-watch.ts';
 import { describeMs } from './missing-quorum.ts';
+import { Reminder } from './reminder.ts';
 import { differencesOfWish, type RolloutSources, rolloutOf } from './rollout.ts';
-import type { Warner } from './warnings.ts';
 
 const lookEveryMs = 1_000;
 
 /** A restart of one voter can block a peer for a short time. A slow rollout takes minutes. */
 const warnAfterMs = { blocking: 30_000, other: 600_000 } as const;
 
-const warnEveryMs = 3_600_000;
-
-interface Context extends ChangeContext {
-  readonly life: { readonly state: string };
-  readonly warner: Warner;
-}
-
 export class RolloutWatch {
-  readonly #context: Context;
+  readonly #context: WatchContext;
   readonly #view: () => WishView | null;
   #timer: Timer | undefined;
   #wasInForce = false;
@@ -35,9 +28,9 @@ export class RolloutWatch {
   readonly #removed = new Set<PeerId>();
   #logged: string | null = null;
   /** The present wait. One that begins or ceases to block the peer is a new wait. */
-  #wait: { readonly blocking: boolean; readonly sinceMs: number; warnAtMs: number } | null = null;
+  #wait: { readonly blocking: boolean; readonly reminder: Reminder } | null = null;
 
-  constructor(context: Context, view: () => WishView | null) {
+  constructor(context: WatchContext, view: () => WishView | null) {
     this.#context = context;
     this.#view = view;
   }
@@ -75,6 +68,7 @@ export class RolloutWatch {
 
   close(): void {
     this.#timer?.cancel();
+    this.#wait?.reminder.cancel();
   }
 
   #sources(): RolloutSources | null {
@@ -93,20 +87,19 @@ export class RolloutWatch {
       this.#context.log.write('info', status.message, { rollout: code, waitingFor });
     }
     this.#logged = status?.message ?? null;
-    if (status === null) this.#wait = null;
-    else this.#warnIfDue(status);
+    if (status?.blocking === this.#wait?.blocking) return;
+    this.#wait?.reminder.cancel();
+    this.#wait = status && { blocking: status.blocking, reminder: this.#remindOf(status) };
   }
 
-  #warnIfDue({ blocking, message }: RolloutStatus): void {
+  #remindOf({ blocking }: RolloutStatus): Reminder {
     const { runtime, warner } = this.#context;
-    const nowMs = runtime.monotonic();
-    if (this.#wait?.blocking !== blocking) {
-      const warnAtMs = nowMs + warnAfterMs[blocking ? 'blocking' : 'other'];
-      this.#wait = { blocking, sinceMs: nowMs, warnAtMs };
-    }
-    if (nowMs < this.#wait.warnAtMs) return;
-    this.#wait.warnAtMs = nowMs + warnEveryMs;
-    const age = `This peer has waited for ${describeMs(nowMs - this.#wait.sinceMs)}.`;
-    warner.warn({ type: 'mesh-options', message: `${message} ${age}` });
+    return new Reminder(runtime, [warnAfterMs[blocking ? 'blocking' : 'other']], (lastedMs) => {
+      const status = this.status();
+      // The wait may have ended since the last look.
+      if (status?.blocking !== blocking) return;
+      const message = `${status.message} This peer has waited for ${describeMs(lastedMs)}.`;
+      warner.warn({ type: 'mesh-options', message });
+    });
   }
 }

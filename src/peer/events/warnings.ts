@@ -10,6 +10,7 @@ import type { Refusal } from '../connections/refusal-reports.ts';
 import { describeNames } from '../options/call-checks.ts';
 import { folderLine } from '../options/cluster-worker.ts';
 import { messageOf } from '../options/option-checks.ts';
+import { RateLimit } from '../runtime/rate-limit.ts';
 import type { OtherLonePeer } from '../runtime/runtime.ts';
 import type { Emitter } from './emitter.ts';
 import type { Log } from './log.ts';
@@ -50,34 +51,6 @@ export class Warner {
     this.warn({ ...warning, message: withSuppressed(warning.message, suppressed) });
   }
 }
-
-/** Passes one event of each kind per interval, and counts the suppressed events. */
-export class RateLimit {
-  readonly #intervalMs: number;
-  readonly #kinds = new Map<string, { at: number; suppressed: number }>();
-
-  constructor(intervalMs: number) {
-    this.#intervalMs = intervalMs;
-  }
-
-  /** Returns how many events of the kind were suppressed, or `null` to suppress this event. */
-  pass(kind: string, nowMs: number): number | null {
-    const last = this.#kinds.get(kind);
-    if (last !== undefined && nowMs - last.at < this.#intervalMs) {
-      last.suppressed++;
-      return null;
-    }
-    // Evict the oldest kind. Its count is lost, and its next event passes.
-    const oldest = this.#kinds.keys().next();
-    if (last !== undefined) this.#kinds.delete(kind);
-    else if (this.#kinds.size >= kindsMax && oldest.done !== true) this.#kinds.delete(oldest.value);
-    this.#kinds.set(kind, { at: nowMs, suppressed: 0 });
-    return last?.suppressed ?? 0;
-  }
-}
-
-/** Kinds that a rate limit remembers. */
-const kindsMax = 1_000;
 
 export function refusedWarning(refusal: Refusal): PeerWarning {
   const { byUs, cause, code, detail, peer, remote, suppressed } = refusal;
