@@ -3,6 +3,8 @@
 import { expect, test, vi } from 'vitest';
 import { Dial } from '../../src/peer/connections/dial.ts';
 import { observerMark } from '../../src/peer/connections/observer-gate.ts';
+import { makeProofs, transcript } from '../../src/peer/handshake/authentication.ts';
+import { encodeEnvelope, parseEnvelope } from '../../src/peer/handshake/handshake-messages.ts';
 import { observePeer } from '../../src/tools/observer/index.ts';
 import { urlOf } from '../harness/manual-network.ts';
 import { errorOf, warningsOf } from '../harness/waiting.ts';
@@ -13,9 +15,15 @@ const partOf = (text: string): Buffer => Buffer.from([observerMark, 1, ...Buffer
 test('a peer refuses an observer that continues with a wrong secret', async () => {
   const { world, a } = await observedMesh(['a']);
   const secrets = ['another secret'];
+  const greetings: Uint8Array[] = [];
+  world.network.onSend = ({ bytes }) => void greetings.push(parseEnvelope(bytes)?.body ?? bytes);
   const dial = new Dial(urlOf('a'), { runtime: world.runtime('x'), secrets, timeoutMs: 1_000 });
   await expect(world.run(dial.greet())).rejects.toMatchObject({ code: 'secret' });
-  await expect(world.run(dial.prove())).rejects.toThrow();
+  // A `Dial` stops here, so the test sends the proof.
+  const body = new Uint8Array(0);
+  const proofs = makeProofs(secrets, transcript('dialler', [...greetings, body]));
+  dial.connection.send(encodeEnvelope({ kind: 'prove', body, proofs }));
+  await world.settle();
   expect(observePeer(a).own().counts.refusals).toEqual({ secret: 1 });
 });
 

@@ -2,7 +2,7 @@
  * Keeps one authenticated link to each reachable peer. It knows nothing about locks, and holds no
  * timer: the driver calls `wake` at `nextWakeMs`.
  *
- * `Inbound` and `Outbound` own a connection until its handshake ends. `Remote` holds the state of
+ * `Inbound` owns an accepted connection until its handshake ends. `Remote` holds the state of
  * each peer. If two peers dial at once, the connection of the smaller id stays (admission.ts).
  */
 
@@ -11,9 +11,15 @@ import type { OptionsDiffer } from '../../protocol/model/input.ts';
 import type { Precedence } from '../../protocol/model/precedence.ts';
 import { protocolVersions } from '../../protocol/wire/version.ts';
 import { nonceBytes } from '../handshake/authentication.ts';
-import { type HandshakeOptions, type Linked, ListenerHandshake } from '../handshake/handshake.ts';
+import {
+  DiallerHandshake,
+  type HandshakeOptions,
+  type Linked,
+  ListenerHandshake,
+} from '../handshake/handshake.ts';
 import type { Objection } from '../handshake/handshake-messages.ts';
-import { causeOf, type Refused } from '../handshake/handshake-refusals.ts';
+import { causeOf, type Refused, refuseUnauthenticated } from '../handshake/handshake-refusals.ts';
+import { redactUrl } from '../options/voter-url.ts';
 import type { Cause } from '../runtime/cause.ts';
 import { readCause } from '../runtime/foreign-text.ts';
 import type { Runtime } from '../runtime/runtime.ts';
@@ -22,10 +28,9 @@ import { type Applicant, crossing, findObjection } from './admission.ts';
 import { refusedRedialMsMax, type Setback } from './backoff.ts';
 import { Inbound } from './inbound.ts';
 import { type ObserverGate, observerMark, tooManyObservers } from './observer-gate.ts';
-import { Outbound } from './outbound.ts';
 import type { Refusal } from './refusal-reports.ts';
 import { RefusalReports } from './refusal-reports.ts';
-import type { LinkStatus, Remote } from './remote.ts';
+import type { Dialling, LinkStatus, Remote } from './remote.ts';
 import { Remotes, type RemotesOptions } from './remotes.ts';
 import { withSeal } from './sealed-connection.ts';
 import { shownMeshOf } from './shown-mesh.ts';
@@ -103,7 +108,8 @@ export class Connections {
   readonly #transport: TrackedTransport;
   readonly #remotes: Remotes;
   readonly #inbound: Inbound;
-  readonly #outbound: Outbound;
+  /** Applies once to connecting, and once to the handshake. */
+  readonly #dialMs: number;
   readonly #versionGate: VersionGate;
   readonly #reports = new RefusalReports();
   readonly #full = new Set<PeerId>();
@@ -130,15 +136,7 @@ export class Connections {
       },
       onRefused: (connection, refused) => this.#onInboundRefused(connection, refused),
     });
-    this.#outbound = new Outbound({
-      transport: this.#transport,
-      handshakeTimeoutMs: handshakeTimeoutOf(options),
-      now: () => runtime.monotonic(),
-      handshakeOptions: (connection) => this.#handshakeOptions(connection, 'us'),
-      onLinked: (connection, linked) => this.#onLinked(connection, linked),
-      onRefused: (remote, connection, refused) => this.#onDialRefused(remote, connection, refused),
-      onFailed: (remote, connection, cause) => this.#onDialFailed(remote, connection, cause),
-    });
+    this.#dialMs = handshakeTimeoutOf(options);
   }
 
   /** The url of this peer; `null` while it does not listen. */
@@ -242,8 +240,8 @@ export class Connections {
     if (nowMs < this.#dialsFromMs) return;
     for (const remote of this.#remotes.voters()) {
       if (this.#isClosed || remote.wakeAtMs > nowMs) continue;
-      if (remote.state.state === 'dialling') this.#outbound.expire(remote);
-      else this.#outbound.start(remote, nowMs);
+      if (remote.state.state === 'dialling') this.#expireDial(remote, remote.state);
+      else if (remote.url !== null) this.#dial(remote, remote.url, nowMs);
     }
   }
 
@@ -308,6 +306,43 @@ export class Connections {
     if (remote !== undefined) this.#checkOwnIdentity(remote, refused);
   }
 
+  /** If the peer links through an accepted connection first, this dial's events are ignored. */
+  #dial(remote: Remote, url: string, nowMs: number): void {
+    const { peer } = remote;
+    const connection = this.#transport.dial(url);
+    remote.dialled(connection, nowMs + this.#dialMs);
+    const handshake = new DiallerHandshake(this.#handshakeOptions(connection, 'us'), peer);
+    connection.attach({
+      onOpen: () => {
+        if (!remote.isDialling(connection)) return;
+        remote.opened(this.#runtime.monotonic() + this.#dialMs);
+        connection.send(handshake.greeting);
+      },
+      onMessage: (bytes) => {
+        if (!remote.isDialling(connection)) return;
+        const step = handshake.receive(bytes);
+        if (step.send !== null) connection.send(step.send);
+        if (step.state === 'linked') this.#onLinked(connection, step);
+        if (step.state !== 'refused') return;
+        connection.close(step.objection.code);
+        this.#onDialRefused(remote, connection, step);
+      },
+      onClose: (reason, misused, cause = readCause(reason, peer)) => {
+        if (!remote.isDialling(connection)) return;
+        if (!misused) return this.#onDialFailed(remote, connection, cause);
+        this.#onDialRefused(remote, connection, refuseUnauthenticated('malformed', reason, peer));
+      },
+    });
+  }
+
+  #expireDial(remote: Remote, { connection, opened }: Dialling): void {
+    const detail = `${redactUrl(remote.url ?? '')} did not answer within ${this.#dialMs} ms`;
+    connection.destroy(detail);
+    // Only a connection that opened and then stayed silent is reported as a refusal.
+    if (!opened) return this.#onDialFailed(remote, connection, { code: 'timeout', detail });
+    this.#onDialRefused(remote, connection, refuseUnauthenticated('timeout', detail, remote.peer));
+  }
+
   #onDialRefused(remote: Remote, connection: Connection, refused: Refused): void {
     if (this.#isClosed) return;
     remote.refused(refused, causeOf(refused, this.#self), this.#runtime.monotonic());
@@ -351,7 +386,7 @@ export class Connections {
     const detail = 'The mesh changes its configuration. Upgrade lockmesh on the older peer';
     const remote = this.#remotes.find(peer);
     connection.close(detail);
-    if (remote?.state.state !== 'dialling' || remote.state.connection !== connection) return;
+    if (!remote?.isDialling(connection)) return;
     this.#onDialFailed(remote, connection, { code: 'version', detail });
   }
 

@@ -1,31 +1,19 @@
-/**
- * The handshake of an observer or a seeker, which asks questions and makes no link. A probe ends
- * after the answer of the listener. A listener of any version then forgets it without a warning.
- */
+/** The connection of an observer, a seeker or a probe, which asks questions and makes no link. */
 
+import { assert } from '../../protocol/model/assert.ts';
 import { incarnation, peerId } from '../../protocol/model/ids.ts';
 import { protocolVersions } from '../../protocol/wire/version.ts';
-import {
-  hasProof,
-  makeProofs,
-  nonceBytes,
-  provenSecrets,
-  transcript,
-} from '../handshake/authentication.ts';
-import {
-  type Envelope,
-  encodeEnvelope,
-  encodeGreeting,
-  parseEnvelope,
-  parseGreeting,
-  parseObjection,
-} from '../handshake/handshake-messages.ts';
-import { lackOfSecret } from '../handshake/handshake-refusals.ts';
-import { agreeOnSeal, type Seal } from '../handshake/seal.ts';
+import { nonceBytes } from '../handshake/authentication.ts';
+import { DiallerHandshake, type HandshakeStep } from '../handshake/handshake.ts';
+import { type Greeting, parseEnvelope, parseObjection } from '../handshake/handshake-messages.ts';
+import { lackOfSecret, type Refused } from '../handshake/handshake-refusals.ts';
+import type { ResolvedOptions } from '../options/resolve-options.ts';
+import { redactUrl } from '../options/voter-url.ts';
 import type { Cause, FaultCode, FaultFacts } from '../runtime/cause.ts';
 import { readCause, readFacts } from '../runtime/foreign-text.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { Connection } from '../runtime/transport.ts';
+import { wait } from '../runtime/wait.ts';
 import { withSeal } from './sealed-connection.ts';
 
 export interface DialOptions {
@@ -54,95 +42,113 @@ const notLockmesh: Cause = {
 export class Dial {
   /** `prove` replaces it with a sealed connection, if it needs a seal. */
   connection: Connection;
-  /** The id that the listener gave. */
-  peer: string | null = null;
-  /** Whether the listener has the option `discover`. */
-  discovers = false;
+  readonly #url: string;
   readonly #options: DialOptions;
   readonly #deadlineMs: number;
-  /** The greetings, as they went over the wire. */
-  readonly #bodies: Uint8Array[] = [];
-  #seal: Seal | null = null;
+  readonly #handshake: DiallerHandshake;
+  /** The third message of the handshake, once the listener is authenticated. */
+  #proof: Uint8Array | null = null;
 
-  /** Call `greet` at once. The caller ends the connection, also after an error. */
+  /** Call `greet` or `probe` at once. After `greet`, the caller must end the connection. */
   constructor(url: string, options: DialOptions) {
+    const { role = 'observer', runtime, secrets, timeoutMs } = options;
+    this.#url = url;
     this.#options = options;
-    this.#deadlineMs = options.runtime.monotonic() + options.timeoutMs;
-    this.connection = options.runtime.transport.dial(url);
-  }
-
-  /**
-   * Authenticates the listener.
-   *
-   * @returns whether the listener answers observers
-   * @throws {DialError}
-   */
-  async greet(): Promise<boolean> {
-    const { role = 'observer', runtime, secrets } = this.#options;
-    const body = encodeGreeting({
+    this.#deadlineMs = runtime.monotonic() + timeoutMs;
+    this.connection = runtime.transport.dial(url);
+    const greeting = {
       versions: protocolVersions,
+      // A listener refuses its own id, and a peer also probes its own url.
       id: peerId(`lockmesh.${role}`),
       incarnation: incarnation(1),
       nonce: runtime.randomBytes(nonceBytes),
-      role,
       isExposed: this.connection.isExposed,
-    });
-    const answer = await this.#next('answer', () => {
-      this.connection.send(encodeEnvelope({ kind: 'greet', body, proofs: [] }));
-    });
-    const theirs = parseGreeting(answer.body);
-    if (theirs === undefined) throw new DialError(notLockmesh);
-    this.peer = theirs.id;
-    this.discovers = theirs.founded !== undefined;
-    this.#bodies.push(body, answer.body);
-    const heard = transcript('listener', this.#bodies);
-    const shared = provenSecrets(secrets, heard, answer.proofs);
-    this.#seal = agreeOnSeal('dialler', shared, [body, answer.body]);
-    if (hasProof(secrets, heard, answer.proofs)) return theirs.role === 'reporter';
-    if (secrets.length === 0) throw new DialError(lackOfSecret('here', theirs.id));
-    if (hasProof([], heard, answer.proofs)) throw new DialError(lackOfSecret('there', theirs.id));
-    throw new DialError({ code: 'secret', detail: `${theirs.id} has another secret` });
+    };
+    this.#handshake = new DiallerHandshake({ ...greeting, role, secrets }, null);
+  }
+
+  /** The id that the listener gave. */
+  get peer(): string | null {
+    return this.#handshake.answer?.id ?? null;
+  }
+
+  /** Authenticates the listener, and returns its greeting. @throws {DialError} */
+  async greet(): Promise<Greeting> {
+    this.#proof = (await this.#next()).send;
+    assert(this.#handshake.answer !== undefined, 'an authenticated listener has answered');
+    return this.#handshake.answer;
   }
 
   /** Authenticates this side. @throws {DialError} */
   async prove(): Promise<void> {
-    const body = new Uint8Array(0);
-    const heard = transcript('dialler', [...this.#bodies, body]);
-    const proofs = makeProofs(this.#options.secrets, heard);
-    this.connection.send(encodeEnvelope({ kind: 'prove', body, proofs }));
-    this.connection = withSeal(this.connection, this.#seal);
-    await this.#next('welcome', () => {});
+    assert(this.#proof !== null, 'a dial proves only to an authenticated listener');
+    this.connection.send(this.#proof);
+    const step = await this.#next();
+    if (step.state === 'linked') this.connection = withSeal(this.connection, step.seal);
   }
 
-  #next(kind: Envelope['kind'], onOpen: () => void): Promise<Envelope> {
-    const { runtime, timeoutMs } = this.#options;
-    let late: Cause | undefined;
-    const timer = runtime.setTimer(Math.max(0, this.#deadlineMs - runtime.monotonic()), () => {
-      const detail = `the other side did not answer within ${Math.round(timeoutMs)} ms`;
-      late = { code: 'timeout', detail };
-      this.connection.destroy(detail);
+  /**
+   * Greets, and hangs up. A listener of any version forgets such a connection without a warning,
+   * and its link to this peer stays.
+   *
+   * @returns `null` if this voter answers, and has the secret
+   */
+  async probe(voter: string): Promise<DialError | null> {
+    const outcome = await this.greet().catch((error: unknown) => {
+      if (error instanceof DialError) return error;
+      throw error;
     });
-    return new Promise<Envelope>((resolve, reject) => {
+    this.cancel();
+    const { peer } = this;
+    if (peer === null || peer === voter) return outcome instanceof DialError ? outcome : null;
+    return new DialError({ code: 'wrong-peer', detail: `${peer} answered instead of ${voter}` });
+  }
+
+  cancel(): void {
+    this.connection.destroy('The probe has ended');
+  }
+
+  /** Gives the listener's next message to the handshake. */
+  async #next(): Promise<HandshakeStep> {
+    const { runtime, timeoutMs } = this.#options;
+    const ms = Math.max(0, this.#deadlineMs - runtime.monotonic());
+    const bytes = await wait<Uint8Array>({ runtime, ms }, (resolve, reject): undefined => {
       this.connection.attach({
-        onOpen,
-        onMessage: (bytes) => {
-          const envelope = parseEnvelope(Buffer.from(bytes));
-          if (envelope?.kind === kind) resolve(envelope);
-          else reject(errorOf(envelope));
-        },
+        onOpen: () => this.connection.send(this.#handshake.greeting),
+        onMessage: (message) => resolve(Buffer.from(message)),
         onClose: (reason, misused, cause = readCause(reason)) => {
-          reject(
-            new DialError(misused ? { code: 'other-service', detail: reason } : (late ?? cause)),
-          );
+          if (misused) return reject(new DialError({ code: 'other-service', detail: reason }));
+          // A transport may quote the url, with its password.
+          const detail = cause.detail.replaceAll(this.#url, redactUrl);
+          reject(new DialError({ ...cause, detail }));
         },
       });
-    }).finally(() => timer.cancel());
+    });
+    if (bytes === undefined) {
+      const detail = `the other side did not answer within ${Math.round(timeoutMs)} ms`;
+      throw new DialError({ code: 'timeout', detail });
+    }
+    const step = this.#handshake.receive(bytes);
+    if (step.state === 'refused') throw new DialError(this.#causeOf(step, bytes));
+    return step;
+  }
+
+  #causeOf({ authenticated, byUs, objection, peer }: Refused, message: Uint8Array): Cause {
+    if (byUs && objection.code === 'secret') {
+      const side = this.#options.secrets.length === 0 ? 'here' : objection.facts?.withoutSecret;
+      if (side !== undefined) return lackOfSecret(side, peer);
+      return { code: 'secret', detail: `${peer} has another secret` };
+    }
+    // The handshake drops unauthenticated words. An asker only shows them, so it may read them.
+    const envelope = byUs || authenticated ? undefined : parseEnvelope(message);
+    const { code, detail } = (envelope && parseObjection(envelope.body)) ?? objection;
+    if (code !== 'version' && code !== 'crowded') return notLockmesh;
+    return { ...readFacts(detail, this.peer), code };
   }
 }
 
-function errorOf(envelope: Envelope | undefined): DialError {
-  const objection = envelope?.kind === 'refuse' ? parseObjection(envelope.body) : undefined;
-  if (objection?.code !== 'version' && objection?.code !== 'crowded')
-    return new DialError(notLockmesh);
-  return new DialError({ ...readFacts(objection.detail, null), code: objection.code });
+/** Dials with the secrets and the timeout of a peer. */
+export function dialFrom(peer: { options: ResolvedOptions; runtime: Runtime }, url: string): Dial {
+  const { linkLimits: limits, secrets } = peer.options;
+  return new Dial(url, { runtime: peer.runtime, secrets, timeoutMs: limits.handshakeTimeoutMs });
 }

@@ -49,13 +49,7 @@ export type RemoteState =
       /** When to dial; Infinity for a peer that is never dialled. */
       readonly dialAtMs: number;
     }
-  | {
-      readonly state: 'dialling';
-      readonly connection: Connection;
-      readonly deadlineMs: number;
-      /** Whether the connection is open, and the handshake has begun. */
-      readonly opened: boolean;
-    }
+  | Dialling
   | {
       readonly state: 'up';
       readonly connection: Connection;
@@ -64,6 +58,14 @@ export type RemoteState =
       readonly isReporter: boolean;
       readonly sinceMs: number;
     };
+
+export interface Dialling {
+  readonly state: 'dialling';
+  readonly connection: Connection;
+  readonly deadlineMs: number;
+  /** Whether the connection is open, and the handshake has begun. */
+  readonly opened: boolean;
+}
 
 /** A shorter link counts as a failure, so that redials back off if a peer drops us at once. */
 const steadyMs = 1_000;
@@ -152,6 +154,10 @@ export class Remote {
     this.#failures = 0;
     this.#refusals = 0;
     this.#state = { state: 'waiting', dialAtMs: this.#earliest(nowMs) };
+  }
+
+  isDialling(connection: Connection): boolean {
+    return this.#state.state === 'dialling' && this.#state.connection === connection;
   }
 
   dialled(connection: Connection, deadlineMs: number): void {

@@ -12,10 +12,10 @@ export class VersionGate {
   }
 
   /** @param compared the options that the handshake compared. The mesh may have changed since */
-  admits(compared: MeshOptions, nowMs: number): boolean {
+  admits(compared: MeshOptions | undefined, nowMs: number): boolean {
     const { options, state } = this.#mesh;
     if (state.target !== null || nowMs < this.#closedUntilMs) return false;
-    return isSameOptions(compared, options);
+    return compared !== undefined && isSameOptions(compared, options);
   }
 
   /** The old peer may count the forgotten votes of a voter that skips its lease (rule 16.12). */

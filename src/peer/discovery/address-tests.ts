@@ -4,13 +4,13 @@
  */
 
 import type { PeerId } from '../../protocol/model/ids.ts';
-import { type Probe, probe } from '../connections/probe.ts';
+import { type Dial, dialFrom } from '../connections/dial.ts';
 import type { SharedContext } from '../driver/core-context.ts';
 
 interface Failure {
   readonly url: string;
   testedAt: number;
-  test: Probe | null;
+  test: Dial | null;
 }
 
 const repeatMs = 1_000;
@@ -56,8 +56,8 @@ export class AddressTests {
   }
 
   async #repeat(id: PeerId, failure: Failure): Promise<void> {
-    failure.test = probe(this.#context, id, failure.url);
-    const fault = await failure.test.fault;
+    failure.test = dialFrom(this.#context, failure.url);
+    const fault = await failure.test.probe(id);
     failure.test = null;
     if (fault !== null) return;
     this.#failures.delete(id);

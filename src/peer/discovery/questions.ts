@@ -137,8 +137,7 @@ export class Questions {
     });
     this.#dials.set(address, dial);
     this.#expiries.set(dial, Infinity);
-    await dial.greet();
-    if (!dial.discovers) {
+    if ((await dial.greet()).founded === undefined) {
       throw new DialError({
         code: 'mesh',
         detail: `${dial.peer} runs without the option discover`,

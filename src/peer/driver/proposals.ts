@@ -6,9 +6,8 @@
 import type { Configuration, MeshState } from '../../protocol/model/configuration.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { ProposalFailure, Proposed } from '../../protocol/model/output.ts';
-import { type Probe, probe } from '../connections/probe.ts';
+import { type Dial, type DialError, dialFrom } from '../connections/dial.ts';
 import { describeUrl, isWebSocketUrl } from '../options/voter-url.ts';
-import type { Cause } from '../runtime/cause.ts';
 import type { DriverSupervisor } from './driver-supervisor.ts';
 import type { PeerContext } from './peer-context.ts';
 
@@ -17,11 +16,11 @@ type Reason = ProposalFailure['reason'] | 'restarted';
 interface BadUrl {
   readonly voter: string;
   readonly url: string;
-  readonly cause: Cause;
+  readonly cause: DialError;
 }
 
 interface Call {
-  readonly probes: Probe[];
+  readonly probes: Dial[];
   resolve(state: MeshState): void;
   reject(error: unknown): void;
 }
@@ -54,7 +53,7 @@ const explanations: Readonly<Record<Reason, (peers: string) => string>> = {
 };
 
 function explainUrl({ voter, url, cause }: BadUrl): string {
-  const what = `this peer cannot reach ${voter} at ${describeUrl(url)} (${cause.detail})`;
+  const what = `this peer cannot reach ${voter} at ${describeUrl(url)} (${cause.message})`;
   return `${what}. Check the url, and that ${voter} runs with the option listen`;
 }
 
@@ -93,9 +92,9 @@ export class Proposals {
     const checks = configuration.voters.flatMap((voter, at) => {
       const url = configuration.addresses[at];
       if (url === undefined || url === this.#urlInForce(voter)) return [];
-      const started = probe(this.#context, voter, url);
-      call.probes.push(started);
-      return started.fault.then((cause) => (cause === null ? [] : [{ voter, url, cause }]));
+      const dial = dialFrom(this.#context, url);
+      call.probes.push(dial);
+      return dial.probe(voter).then((cause) => (cause === null ? [] : [{ voter, url, cause }]));
     });
     const bad = (await Promise.all(checks)).flat();
     if (this.#call !== call) return;

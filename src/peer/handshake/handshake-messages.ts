@@ -24,6 +24,7 @@ export interface Greeting {
   readonly versions: VersionRange;
   readonly id: PeerId;
   readonly incarnation: Incarnation;
+  /** Unpredictable, never used before. */
   readonly nonce: Uint8Array;
   readonly role?: Role | undefined;
   /** Whether the sender sees neither TLS nor loopback. Absent in version 2, which cannot seal. */

@@ -16,7 +16,7 @@
 import { hashOf } from '../../protocol/model/configuration.ts';
 import type { Incarnation, PeerId } from '../../protocol/model/ids.ts';
 import type { Precedence } from '../../protocol/model/precedence.ts';
-import { commonVersion, type VersionRange } from '../../protocol/wire/version.ts';
+import { commonVersion } from '../../protocol/wire/version.ts';
 import type { MeshFingerprint } from '../options/resolve-mesh.ts';
 import { hasOtherAddresses, marksFor } from './address-marks.ts';
 import { hasProof, makeProofs, provenSecrets, transcript } from './authentication.ts';
@@ -65,27 +65,21 @@ export interface PeerIdentity {
   readonly role?: Role | undefined;
 }
 
-export interface HandshakeOptions {
-  readonly id: PeerId;
-  readonly incarnation: Incarnation;
+/** An observer or a seeker only asks questions. It shows no mesh, and makes no link. */
+export interface AskerOptions extends Greeting {
+  readonly secrets: readonly string[];
+}
+
+export interface HandshakeOptions extends AskerOptions {
   readonly mesh: MeshFingerprint;
   /** As in `ProveBody`. */
   readonly origin?: number;
-  /** As in `Greeting`. */
-  readonly founded?: number | undefined;
   /** Set if this peer's options are a wish. `voters` are all that it knows or wishes (16.13). */
   readonly fixedIds?: { readonly wantsToVote: boolean; readonly voters: readonly PeerId[] };
   /** Where this peer dials the voters (address-marks.ts). */
   readonly addresses: Uint8Array;
   /** Whether this peer votes now; `null` if it is no voter. */
   precedence(): Precedence | null;
-  readonly secrets: readonly string[];
-  readonly versions: VersionRange;
-  /** Unpredictable, never used before. */
-  readonly nonce: Uint8Array;
-  readonly role?: Role | undefined;
-  /** As in `Connection`. */
-  readonly isExposed?: boolean | undefined;
   /** Called once the peer is authenticated. Returns `null` to accept the link. */
   admit(peer: PeerIdentity): Objection | null;
 }
@@ -100,8 +94,8 @@ export interface Linked {
   readonly state: 'linked';
   readonly send: Uint8Array | null;
   readonly peer: PeerIdentity;
-  /** The options of this side when the handshake began. */
-  readonly mesh: MeshFingerprint;
+  /** The options of this side when the handshake began. An asker has none. */
+  readonly mesh: MeshFingerprint | undefined;
   /** For all later messages; `null` if they travel as they are. */
   readonly seal: Seal | null;
 }
@@ -123,17 +117,23 @@ interface Proved {
   readonly seal: Seal | null;
 }
 
-/** The side that dialled `expected`. */
+/** The side that dialled. */
 export class DiallerHandshake implements Handshake {
   /** To be sent first. */
   readonly greeting: Uint8Array;
-  readonly peer: PeerId;
-  readonly #options: HandshakeOptions;
+  readonly peer: PeerId | null;
+  /** The greeting of the listener, perhaps unauthenticated. */
+  answer: Greeting | undefined;
+  readonly #options: AskerOptions;
+  /** `undefined` for an asker. */
+  readonly #ofLink: HandshakeOptions | undefined;
   readonly #body: Uint8Array;
   #state: { readonly state: 'greeted' } | Proved = { state: 'greeted' };
 
-  constructor(options: HandshakeOptions, expected: PeerId) {
+  /** @param expected `null` if any peer may answer */
+  constructor(options: AskerOptions | HandshakeOptions, expected: PeerId | null) {
     this.#options = options;
+    this.#ofLink = 'mesh' in options ? options : undefined;
     this.peer = expected;
     this.#body = encodeGreeting(options);
     this.greeting = encodeEnvelope({ kind: 'greet', body: this.#body, proofs: [] });
@@ -150,10 +150,11 @@ export class DiallerHandshake implements Handshake {
     const opened = seal === null ? bytes : seal.open(bytes);
     if (opened === undefined) return this.#onUnexpected(parseEnvelope(bytes), badSeal);
     const envelope = parseEnvelope(opened);
-    const { mesh } = this.#options;
+    const mesh = this.#ofLink?.mesh;
     if (envelope?.kind === 'welcome') return { state: 'linked', send: null, peer, mesh, seal };
     if (envelope?.kind !== 'refuse') return this.#refuse('malformed', notOurs);
     const refused = refusedBy(envelope, this.peer, true);
+    if (mesh === undefined) return refused;
     return withOptionsMismatch(refused, findOptionsMismatch(mesh, peer, refused.objection));
   }
 
@@ -166,18 +167,19 @@ export class DiallerHandshake implements Handshake {
     const { id, secrets, versions } = this.#options;
     const theirs = parseGreeting(envelope.body);
     if (theirs === undefined) return this.#refuse('malformed', 'The answer has invalid fields');
+    this.answer = theirs;
     const version = commonVersion(versions, theirs.versions);
     if (version === undefined) {
       return { ...refuseVersion(this.#options, theirs), peer: this.peer };
     }
-    if (theirs.id !== this.peer) {
+    if (this.peer !== null && theirs.id !== this.peer) {
       const who = theirs.id === id ? 'this peer itself' : theirs.id;
       return this.#refuse('wrong-peer', `Dialled ${this.peer}, and ${who} answered: check its url`);
     }
     const greetings = [this.#body, envelope.body] as const;
     const heard = transcript('listener', greetings);
     if (!hasProof(secrets, heard, envelope.proofs)) {
-      return refuseSecret(this.peer, secrets, { heard, proofs: envelope.proofs });
+      return refuseSecret(theirs.id, secrets, { heard, proofs: envelope.proofs });
     }
     const peer = identityOf(theirs, version);
     const seal = agreeOnSeal('dialler', provenSecrets(secrets, heard, envelope.proofs), greetings);
@@ -186,12 +188,9 @@ export class DiallerHandshake implements Handshake {
   }
 
   #prove(peer: PeerIdentity, greetings: Greetings): HandshakeStep {
-    const { addresses, fixedIds, mesh, origin, secrets } = this.#options;
-    const objection = this.#options.admit(peer);
-    const precedence = this.#options.precedence();
-    const shown = { mesh, addresses, origin, wantsToVote: fixedIds?.wantsToVote };
-    const body = encodeProveBody({ ...shown, precedence, objection });
-    const proofs = makeProofs(secrets, transcript('dialler', [...greetings, body]));
+    const objection = this.#ofLink?.admit(peer) ?? null;
+    const body = this.#ofLink ? proveBodyOf(this.#ofLink, objection) : nothing;
+    const proofs = makeProofs(this.#options.secrets, transcript('dialler', [...greetings, body]));
     const send = encodeEnvelope({ kind: 'prove', body, proofs });
     if (objection === null) return { state: 'open', send };
     return { state: 'refused', send, objection, byUs: true, peer: peer.id, authenticated: true };
@@ -200,6 +199,11 @@ export class DiallerHandshake implements Handshake {
   #refuse(code: RefusalCode, detail: string): Refused {
     return refuseUnauthenticated(code, detail, this.peer);
   }
+}
+
+function proveBodyOf(options: HandshakeOptions, objection: Objection | null): Uint8Array {
+  const wantsToVote = options.fixedIds?.wantsToVote;
+  return encodeProveBody({ ...options, wantsToVote, precedence: options.precedence(), objection });
 }
 
 type ListenerState =

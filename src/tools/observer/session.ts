@@ -124,7 +124,7 @@ export class Session {
 
   async #shakeHands(): Promise<ObserverError | null> {
     try {
-      if (!(await this.#dial.greet())) {
+      if ((await this.#dial.greet()).role !== 'reporter') {
         return this.error('too-old', `${this.peer} has a version of lockmesh without observers`);
       }
       await this.#dial.prove();
