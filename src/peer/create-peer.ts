@@ -4,6 +4,7 @@
 
 import type { PeerOptions } from './api/options.ts';
 import type { Peer } from './api/peer.ts';
+import { Port } from './connections/port.ts';
 import { Log } from './events/log.ts';
 import { warnOfOptions } from './events/option-warnings.ts';
 import { MeshPeer } from './mesh-peer.ts';
@@ -14,7 +15,6 @@ import { peerParts } from './peer-parts.ts';
 import type { DiscoverySource } from './runtime/discovery-source.ts';
 import { newIdentity } from './runtime/identity.ts';
 import { NodeRuntime, type NodeRuntimeOptions } from './runtime/node-runtime.ts';
-import type { Listener } from './runtime/transport.ts';
 import {
   defaultWebSocketLimits,
   WebSocketTransport,
@@ -63,7 +63,7 @@ export async function startPeer(
     const discovery = source && wrap(source);
     const watcher = trace === null ? null : new Tracer(await openSink(trace, traceLimits));
     const runtime = new NodeRuntime({ discovery, isAlone, stateFile, transport, watcher });
-    return await MeshPeer.open(options, runtime);
+    return await MeshPeer.open(options, runtime, port);
   } catch (error) {
     await port?.close();
     throw error;
@@ -72,7 +72,7 @@ export async function startPeer(
 
 interface Network extends Pick<NodeRuntimeOptions, 'discovery' | 'transport'> {
   /** Set if the peer has taken its port already. */
-  readonly port?: Listener | undefined;
+  readonly port?: Port;
 }
 
 async function openNetwork(options: ResolvedOptions): Promise<Network> {
@@ -84,15 +84,19 @@ async function openNetwork(options: ResolvedOptions): Promise<Network> {
     const limits = { ...access.limits, portTimeoutMs: 0 };
     return openSource(discovery.source, { ...access, limits }, discovery.advertise);
   }
-  const transport = new WebSocketTransport(access);
   const log = new Log(logger, { peer: id, mesh: mesh.name });
+  const onWait = (message: string): void => log.write('warn', message);
+  const transport = new WebSocketTransport({ ...access, onWait });
   if (listen !== null && 'server' in listen && isClusterWorker()) {
     const fault = 'If other workers share the port of listen.server, dials reach a random worker.';
     log.write('warn', withWorkerAdvice(fault));
   }
+  if (listen === null || 'server' in listen) return { transport };
   // The port comes first. While the old process has it, that process votes and writes its files.
   // So the state file is read, and recovery begins (rule 7.3), only after that process has stopped.
-  return { transport, port: await transport.takePort((message) => log.write('warn', message)) };
+  const port = new Port(transport);
+  await port.open();
+  return { transport, port };
 }
 
 function transportOptionsOf(options: ResolvedOptions): WebSocketTransportOptions {

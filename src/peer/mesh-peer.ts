@@ -30,6 +30,7 @@ import type {
 import type { PeerHealth, PeerStatus } from './api/status.ts';
 import type { Locks, LocksSnapshot, QueryOptions } from './api/web-locks.ts';
 import { ObserverGate } from './connections/observer-gate.ts';
+import { Port } from './connections/port.ts';
 import { DiscoveryDriver } from './discovery/discovery-driver.ts';
 import { crashError, Life, type PeerOutput, type SharedContext } from './driver/core-context.ts';
 import { DriverSupervisor } from './driver/driver-supervisor.ts';
@@ -86,6 +87,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
   readonly #mesh: CurrentMesh;
   readonly #runtime: Runtime;
   readonly #durable: DurableState;
+  readonly #port: Port;
   readonly #log: Log;
   readonly #emitter: Emitter;
   readonly #warner: Warner;
@@ -107,7 +109,11 @@ export class MeshPeer extends CheckedEmitter implements Peer {
   #stopExitHook: (() => void) | undefined;
   #closed: Promise<void> | undefined;
 
-  private constructor(options: ResolvedOptions, runtime: Runtime, durable: DurableState) {
+  private constructor(
+    options: ResolvedOptions,
+    runtime: Runtime,
+    { durable, port }: Pick<SharedContext, 'durable' | 'port'>,
+  ) {
     const log = new Log(options.logger, { peer: options.id, mesh: options.mesh.name });
     log.onCaught = runtime.watcher?.onCaught;
     super(peerEvents, log);
@@ -118,6 +124,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     this.#mesh = mesh;
     this.#runtime = runtime;
     this.#durable = durable;
+    this.#port = port;
     durable.onFault = () => this.#onFault();
     this.#log = log;
     this.#emitter = new Emitter(this, log);
@@ -131,7 +138,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     const life = this.#life;
     const [emitter, warner] = [this.#emitter, this.#warner];
     const journal = new Journal(runtime, emitter);
-    const shared = { options, mesh, runtime, durable, life, log, emitter, warner, journal };
+    const shared = { options, mesh, runtime, durable, port, life, log, emitter, warner, journal };
     this.#readiness = new Readiness(shared, { voters, whyNoMesh, url: () => this.url });
     this.#changes = new ChangeWatch(shared, {
       change: () => describeChange(this.#viewSources()),
@@ -193,8 +200,12 @@ export class MeshPeer extends CheckedEmitter implements Peer {
    *
    * @throws {ConfigError} when it cannot listen, or use the state file
    */
-  static async open(options: ResolvedOptions, runtime: Runtime): Promise<MeshPeer> {
-    const peer = new MeshPeer(options, runtime, await DurableState.load(runtime.storage, options));
+  static async open(options: ResolvedOptions, runtime: Runtime, port?: Port): Promise<MeshPeer> {
+    const durable = await DurableState.load(runtime.storage, options);
+    const peer = new MeshPeer(options, runtime, {
+      durable,
+      port: port ?? new Port(runtime.transport),
+    });
     try {
       await peer.#core.start();
       await peer.#discovery?.start();
@@ -227,7 +238,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
   }
 
   get url(): string | null {
-    return this.#discovery === null ? this.#core.driver.url : this.#discovery.transport.url;
+    return this.#port.url;
   }
 
   get closing(): AbortSignal {
@@ -472,7 +483,6 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     this.#proposals.reject(this.#life.closedError('Cannot change the mesh'));
     await this.#core.close();
     this.#stopExitHook?.();
-    await this.#discovery?.transport.close();
     this.#changes.close();
     this.#rollout.close();
     this.#runtime.storage?.close?.();

@@ -5,6 +5,7 @@
 
 import type { ConnectionsOptions } from '../../src/peer/connections/connections.ts';
 import { Connections } from '../../src/peer/connections/connections.ts';
+import { Port } from '../../src/peer/connections/port.ts';
 import type { Refusal } from '../../src/peer/connections/refusal-reports.ts';
 import type { LinkStatus } from '../../src/peer/connections/remote.ts';
 import { CurrentMesh } from '../../src/peer/options/current-mesh.ts';
@@ -20,6 +21,8 @@ export interface PeerOfWorld {
   readonly id: PeerId;
   readonly incarnation: number;
   readonly links: Connections;
+  /** Closes the links and the port, as a peer does. */
+  close(): Promise<void>;
   /** `links.drop`, for tests that look at `misordered`. */
   drop(peer: PeerId, reason: string): void;
   /** When each other peer was last heard. */
@@ -65,18 +68,20 @@ export class LinksWorld {
     const heardAtMs = new Map<PeerId, number>();
     const linked = new Set<PeerId>();
     const refusals: Refusal[] = [];
+    const runtime = this.#runtime(machine);
+    const port = new Port(runtime.transport);
     const links = new Connections(
       {
         id: peerId(id),
         incarnation: incarnation(started),
         mesh: new CurrentMesh({ id: peerId(id), mesh: { ...this.#mesh(), ...mesh }, addresses }),
-        listens: this.voters.includes(peerId(id)),
+        port,
         secrets: ['the secret'],
         limits: defaultLinkLimits,
         precedence: () => 'voting',
         ...rest,
       },
-      this.#runtime(machine),
+      runtime,
       {
         onUp: (peer, of) => {
           events.push(`up ${peer} ${of}`);
@@ -109,6 +114,7 @@ export class LinksWorld {
       id: peerId(id),
       incarnation: started,
       links,
+      close: () => close(links, port),
       drop: (other, reason) => {
         linked.delete(other);
         links.drop(other, reason);
@@ -121,7 +127,8 @@ export class LinksWorld {
       isDead: false,
     };
     this.#peers.push(peer);
-    void links.start();
+    if (this.voters.includes(peer.id)) void port.open().then(() => links.start());
+    else links.start();
     return peer;
   }
 
@@ -212,6 +219,12 @@ export class LinksWorld {
       },
     };
   }
+}
+
+async function close(links: Connections, port: Port): Promise<void> {
+  links.close();
+  await port.close();
+  await port.drain({ setTimer: () => ({ cancel() {} }) });
 }
 
 /** The ids that a peer is linked to. */

@@ -88,7 +88,7 @@ describe('a peer that starts again', () => {
     expect(again.events.filter((event) => event.startsWith('stale'))).toEqual(['stale 9']);
     expect(linkedTo(again)).toEqual([]);
     expect(other.refusals[0]).toMatchObject({ code: 'stale-incarnation', byUs: true, peer: 'a' });
-    void again.links.close();
+    void again.close();
     await world.settle();
     world.join('a', { incarnation: 10 });
     await world.advance(20_000);
@@ -325,7 +325,7 @@ describe('peers that are no voters', () => {
     expect(voter.refusals).toMatchObject([{ code: 'crowded', peer: 'o' }]);
     expect(new Set(linkedTo(voter))).toEqual(new Set(['m', 'n']));
 
-    void first?.links.close();
+    void first?.close();
     await world.advance(2_000);
     expect(linkedTo(third)).toEqual(['a']);
     expect(voter.links.status().map(({ peer }) => peer)).toEqual(['b', 'n', 'o']);

@@ -228,7 +228,7 @@ describe('Links.close()', () => {
   test('lets what was sent leave, tells the others, and its own side nothing more', async () => {
     const { world, one, other } = await linkedPair();
     one.links.send(b, new Uint8Array([1]));
-    const closed = one.links.close();
+    const closed = one.close();
     await world.advance(100);
     await closed;
     expect(other.events).toEqual(['message a 1', 'down a']);
@@ -241,7 +241,7 @@ describe('Links.close()', () => {
 
   test('does not listen any more, nor dial', async () => {
     const { world, one, other } = await linkedPair();
-    const closed = Promise.all([one.links.close(), one.links.close()]);
+    const closed = Promise.all([one.close(), one.close()]);
     await world.settle();
     await closed;
     await world.advance(10_000);
@@ -257,7 +257,7 @@ describe('Links.close()', () => {
     world.join('b');
     for (let turn = 0; turn < 5; turn++) await Promise.resolve();
     await world.network.deliver(4);
-    const closed = one.links.close();
+    const closed = one.close();
     await world.settle();
     await closed;
     expect(one.events).toEqual([]);
@@ -266,7 +266,7 @@ describe('Links.close()', () => {
   test('stops a start that is under way', async () => {
     const world = new LinksWorld(['a', 'b']);
     const one = world.join('a');
-    await one.links.close();
+    await one.close();
     const other = world.join('b');
     await world.advance(1_000);
     expect([one.events, linkedTo(other)]).toEqual([[], []]);

@@ -23,11 +23,12 @@ import { redactUrl } from '../options/voter-url.ts';
 import type { Cause } from '../runtime/cause.ts';
 import { readCause } from '../runtime/foreign-text.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import type { Connection, Listener, Transport } from '../runtime/transport.ts';
+import type { Connection } from '../runtime/transport.ts';
 import { type Applicant, crossing, findObjection } from './admission.ts';
 import { refusedRedialMsMax, type Setback } from './backoff.ts';
 import { Inbound } from './inbound.ts';
 import { type ObserverGate, observerMark, tooManyObservers } from './observer-gate.ts';
+import type { Port } from './port.ts';
 import type { Refusal } from './refusal-reports.ts';
 import { RefusalReports } from './refusal-reports.ts';
 import type { Dialling, LinkStatus, Remote } from './remote.ts';
@@ -35,7 +36,6 @@ import { Remotes, type RemotesOptions } from './remotes.ts';
 import { withSeal } from './sealed-connection.ts';
 import { shownMeshOf } from './shown-mesh.ts';
 import type { Succession } from './succession.ts';
-import { TrackedTransport } from './tracked-transport.ts';
 import { VersionGate } from './version-gate.ts';
 
 export interface ConnectionsOptions extends RemotesOptions {
@@ -43,13 +43,10 @@ export interface ConnectionsOptions extends RemotesOptions {
   readonly incarnation: Incarnation;
   /** Whether this peer votes now; `null` if it is no voter. */
   precedence(): Precedence | null;
-  /** Whether to accept connections. */
-  readonly listens: boolean;
+  readonly port: Port;
   /** Up to 4 secrets. Each makes and verifies proofs, so that secrets can be rotated. */
   readonly secrets: readonly string[];
   readonly observers?: ObserverGate;
-  /** Replaces the transport of the runtime. */
-  readonly transport?: Transport | undefined;
   /** Set if this process may have to wait for the old process with its id. */
   readonly succession?: Succession | undefined;
 }
@@ -98,14 +95,10 @@ function handshakeTimeoutOf({ limits, mesh }: ConnectionsOptions): number {
   return Math.min(limits.handshakeTimeoutMs, Math.max(handshakeMsMin, mesh.options.leaseMs / 2));
 }
 
-/** How long `close` waits for unsent bytes before it destroys the connections. */
-const closeMs = 1_000;
-
 export class Connections {
   readonly #options: ConnectionsOptions;
   readonly #runtime: Runtime;
   readonly #events: ConnectionsEvents;
-  readonly #transport: TrackedTransport;
   readonly #remotes: Remotes;
   readonly #inbound: Inbound;
   /** Applies once to connecting, and once to the handshake. */
@@ -113,9 +106,7 @@ export class Connections {
   readonly #versionGate: VersionGate;
   readonly #reports = new RefusalReports();
   readonly #full = new Set<PeerId>();
-  #listener: Listener | undefined;
-  /** When `close` destroys the remaining connections; `undefined` before `close`. */
-  #cutAtMs: number | undefined;
+  #isClosed = false;
   #isStarted = false;
   #toldDuplicate = false;
   #toldStale = false;
@@ -124,7 +115,6 @@ export class Connections {
     this.#options = options;
     this.#runtime = runtime;
     this.#events = events;
-    this.#transport = new TrackedTransport(options.transport ?? runtime.transport);
     this.#versionGate = new VersionGate(options.mesh);
     this.#remotes = new Remotes(options, runtime);
     this.#inbound = new Inbound(options.limits.strangersMax, {
@@ -132,32 +122,20 @@ export class Connections {
         const { peer, seal } = linked;
         if (peer.role === 'observer') options.observers?.accept(withSeal(connection, seal));
         else if (peer.role !== 'seeker') this.#onLinked(connection, linked);
-        else events.onSeeker?.(withSeal(this.#transport.release(connection), seal));
+        else events.onSeeker?.(withSeal(connection, seal));
       },
       onRefused: (connection, refused) => this.#onInboundRefused(connection, refused),
     });
     this.#dialMs = handshakeTimeoutOf(options);
   }
 
-  /** The url of this peer; `null` while it does not listen. */
-  get url(): string | null {
-    return this.#listener?.url ?? null;
-  }
-
-  /**
-   * Listens, if so configured. Only then it dials the voters.
-   *
-   * @throws {ConfigError} when the address cannot be listened on
-   */
-  async start(): Promise<void> {
-    if (this.#options.listens) {
-      const listener = await this.#transport.listen(
-        (connection) => this.#onAccepted(connection),
-        (remote, cause) => this.#reportCertificate(null, remote, cause),
-      );
-      if (this.#isClosed) await listener.close();
-      else this.#listener = listener;
-    }
+  /** Accepts the connections of the port from now on, and dials the voters. */
+  start(): void {
+    if (this.#isClosed) return;
+    this.#options.port.user = {
+      onAccepted: (connection) => this.#onAccepted(connection),
+      onRefused: (remote, cause) => this.#reportCertificate(null, remote, cause),
+    };
     this.#isStarted = true;
     this.wake();
   }
@@ -232,10 +210,6 @@ export class Connections {
   /** Runs the dials and timeouts that are due. Early and extra calls are harmless. */
   wake(): void {
     const nowMs = this.#runtime.monotonic();
-    if (this.#cutAtMs !== undefined) {
-      if (nowMs >= this.#cutAtMs) this.#transport.destroyAll('Peer closed');
-      return;
-    }
     this.#inbound.wake(nowMs);
     if (nowMs < this.#dialsFromMs) return;
     for (const remote of this.#remotes.voters()) {
@@ -247,7 +221,6 @@ export class Connections {
 
   /** When `wake` is next due, on the monotonic clock. */
   nextWakeMs(): number | undefined {
-    if (this.#cutAtMs !== undefined) return this.#transport.isIdle ? undefined : this.#cutAtMs;
     const dialAtMs = Math.max(this.#remotes.wakeAtMs, this.#dialsFromMs);
     const wakeAtMs = Math.min(this.#inbound.wakeAtMs, dialAtMs);
     return wakeAtMs === Number.POSITIVE_INFINITY ? undefined : wakeAtMs;
@@ -258,20 +231,15 @@ export class Connections {
     return this.#remotes.all().map((remote) => remote.status());
   }
 
-  /**
-   * Closes all connections after their unsent bytes have left. The wait ends at the latest when
-   * `wake` is called a second later, or when the transport gives up.
-   */
-  async close(): Promise<void> {
-    if (this.#cutAtMs === undefined) {
-      this.#cutAtMs = this.#runtime.monotonic() + closeMs;
-      for (const remote of this.#remotes.all())
-        remote.close('Peer closed', this.#runtime.monotonic());
-      this.#inbound.destroy('Peer closed');
-      this.#options.observers?.disconnect();
-    }
-    await this.#listener?.close();
-    await this.#transport.idle();
+  /** Closes all connections. A link sends its backlog first, for which `Port.drain` waits. */
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#options.port.user = null;
+    const nowMs = this.#runtime.monotonic();
+    for (const remote of this.#remotes.all()) remote.close('Peer closed', nowMs);
+    this.#inbound.destroy('Peer closed');
+    this.#options.observers?.disconnect();
   }
 
   get #dialsFromMs(): number {
@@ -284,15 +252,7 @@ export class Connections {
     return { ...this.#options, mesh: this.#options.mesh.options };
   }
 
-  get #isClosed(): boolean {
-    return this.#cutAtMs !== undefined;
-  }
-
   #onAccepted(connection: Connection): void {
-    if (this.#isClosed) {
-      connection.destroy('Peer closed');
-      return;
-    }
     const handshake = new ListenerHandshake(this.#handshakeOptions(connection, 'them'));
     const deadlineMs = this.#runtime.monotonic() + handshakeTimeoutOf(this.#options);
     this.#inbound.add(connection, handshake, deadlineMs);
@@ -309,7 +269,7 @@ export class Connections {
   /** If the peer links through an accepted connection first, this dial's events are ignored. */
   #dial(remote: Remote, url: string, nowMs: number): void {
     const { peer } = remote;
-    const connection = this.#transport.dial(url);
+    const connection = this.#options.port.dial(url);
     remote.dialled(connection, nowMs + this.#dialMs);
     const handshake = new DiallerHandshake(this.#handshakeOptions(connection, 'us'), peer);
     connection.attach({

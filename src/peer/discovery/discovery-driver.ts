@@ -26,7 +26,6 @@ import type { DiscoverySource } from '../runtime/discovery-source.ts';
 import type { Connection } from '../runtime/transport.ts';
 import { DiscoveryLog } from './discovery-log.ts';
 import { describeDiscovery } from './discovery-status.ts';
-import { LastingTransport } from './lasting-transport.ts';
 import type { Sender } from './messages.ts';
 import { Questions } from './questions.ts';
 import { Roster } from './roster.ts';
@@ -49,7 +48,6 @@ export interface DiscoverySetup extends SharedContext {
 const choresMs = 1_000;
 
 export class DiscoveryDriver implements DiscoveryHooks {
-  readonly transport: LastingTransport;
   /** Whether the wait of rule 13.11 has ended. */
   isSettled: boolean;
   readonly #setup: DiscoverySetup;
@@ -81,7 +79,6 @@ export class DiscoveryDriver implements DiscoveryHooks {
   constructor(setup: DiscoverySetup) {
     const { core, options, proposals, runtime, settings } = setup;
     this.#setup = setup;
-    this.transport = new LastingTransport(runtime.transport);
     this.#startedAt = Math.floor(runtime.wall());
     this.#startedAtMs = runtime.monotonic();
     // No platform stops an instance when a command is ready.
@@ -111,7 +108,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
 
   /** @throws {ConfigError} if the peer cannot listen, unless its port is in use */
   async start(): Promise<void> {
-    await this.transport.open();
+    await this.#setup.port.openIfFree();
     if (this.#state !== 'new') return;
     this.#state = 'idle';
     this.#wake();
@@ -268,7 +265,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
 
   #doChores(): void {
     const { mesh, runtime, source } = this.#setup;
-    const { url } = this.transport;
+    const { url } = this.#setup.port;
     const now = runtime.monotonic();
     if (now < this.#choresAt && (this.#addresses.length > 0 || url === null)) return;
     this.#choresAt = now + choresMs;
@@ -282,7 +279,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
 
   #retryPort(): void {
     this.#log.onPortInUse();
-    this.transport.open().then(
+    this.#setup.port.openIfFree().then(
       () => this.onNews(),
       (error: unknown) => this.#setup.log.write('debug', messageOf(error)),
     );
@@ -356,7 +353,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
       now: runtime.monotonic(),
       wall: runtime.wall(),
       addresses: this.#addresses,
-      isPortInUse: this.transport.url === null,
+      isPortInUse: this.#setup.port.url === null,
       dialsFrom: this.#addresses.find((address) => ipOf(address) === runtime.transport.localIp),
       phase: this.#phase,
       isHidden: source.isHidden === true,

@@ -7,6 +7,7 @@ import type { Input } from '../../protocol/model/input.ts';
 import type { Output } from '../../protocol/model/output.ts';
 import { InternalError, type LockmeshError, PeerClosedError } from '../api/errors.ts';
 import type { ObserverGate } from '../connections/observer-gate.ts';
+import type { Port } from '../connections/port.ts';
 import type { Emitter } from '../events/emitter.ts';
 import type { Journal } from '../events/journal.ts';
 import type { Log } from '../events/log.ts';
@@ -14,7 +15,7 @@ import type { Warner } from '../events/warnings.ts';
 import type { CurrentMesh } from '../options/current-mesh.ts';
 import type { ResolvedOptions } from '../options/resolve-options.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import type { Connection, Transport } from '../runtime/transport.ts';
+import type { Connection } from '../runtime/transport.ts';
 import type { DurableState } from './durable-state.ts';
 
 export interface SharedContext {
@@ -23,6 +24,7 @@ export interface SharedContext {
   readonly mesh: CurrentMesh;
   readonly runtime: Runtime;
   readonly durable: DurableState;
+  readonly port: Port;
   readonly log: Log;
   readonly emitter: Emitter;
   readonly warner: Warner;
@@ -56,8 +58,6 @@ export const noteMark = 0xc0;
 
 /** What each core tells the discovery of its peer. No method throws. */
 export interface DiscoveryHooks {
-  /** Its listener outlasts each core. */
-  readonly transport: Transport;
   onSeeker(connection: Connection): void;
   onLinkUp(peer: PeerId): void;
   /** @returns whether the message is valid */

@@ -34,8 +34,6 @@ export class DriverSupervisor {
   driver: Driver;
   /** The latest start or restart. Never rejects. */
   #starting: Promise<void> = Promise.resolve();
-  /** The replaced cores that still close their links. Never rejects. */
-  #ending: Promise<unknown> = Promise.resolve();
   #closing: Promise<void> | undefined;
 
   constructor(context: CoreContext) {
@@ -56,11 +54,16 @@ export class DriverSupervisor {
     await started;
   }
 
-  /** Sends the waiting messages, and closes all links. Never rejects. */
+  /** Sends the waiting messages, and closes all links and the port. Never rejects. */
   close(): Promise<void> {
     this.#closing ??= this.#starting.then(async () => {
-      await this.driver.close();
-      await this.#ending;
+      const { discovery, port, runtime } = this.#context;
+      this.driver.close();
+      // The next process with a fixed id waits for the port. But a founder takes a closed port for
+      // an ended process, so the last messages must leave before (rule 13.2).
+      if (discovery === null) await port.close();
+      await port.drain(runtime);
+      await port.close();
     });
     return this.#closing;
   }
@@ -139,7 +142,7 @@ export class DriverSupervisor {
     const keepsLocks = start?.entry?.isFounder === true;
     this.#context.onRestarting(keepsLocks);
     // The last step of the old core reports the locks that are no longer valid.
-    const closed = old.close();
+    old.close();
     const carry = keepsLocks ? old.parts.node.carry : null;
     const legacy: Input[] = carry && carry.locks.length > 0 ? [carry] : [];
     this.driver = this.#createDriver(
@@ -149,14 +152,14 @@ export class DriverSupervisor {
     // This process may be the only one that still has a record (rule 14.7).
     const slots = recordsOf(old, this.driver.time.now);
     if (slots.length > 0) legacy.push({ type: 'inherit', slots });
-    this.#starting = this.#replaceDriver(closed, this.driver);
+    this.#starting = this.#beginNext(this.driver);
     this.#context.onRestarted(legacy);
   }
 
-  /** The old driver has the port that the new one will listen on, unless discovery has it. */
-  async #replaceDriver(closed: Promise<void>, next: Driver): Promise<void> {
-    if (this.#context.discovery === null) await closed;
-    else this.#ending = Promise.all([this.#ending, closed]).then(() => {});
+  async #beginNext(next: Driver): Promise<void> {
+    const { discovery, port, runtime } = this.#context;
+    // A peer that still has the old link would report a fixed id as a duplicate.
+    if (discovery === null) await port.drain(runtime);
     try {
       if (this.#closing === undefined) await this.#begin(next);
     } catch (error) {

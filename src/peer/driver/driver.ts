@@ -116,26 +116,14 @@ export class Driver implements WatchedCore {
     this.#node = new Node(core.options, core.time);
     runtime.watcher?.onStart?.(this, core);
     context.mesh.adopt(this.#node.mesh);
-    const { id, secrets, linkLimits } = options;
-    const linked = {
-      id,
-      incarnation,
-      mesh: context.mesh,
-      secrets,
-      listens: options.listen !== null || context.discovery !== null,
-      transport: context.discovery?.transport,
-    };
+    const { id, secrets, linkLimits: limits } = options;
+    const { mesh, observers, port } = context;
     const precedence = (): Precedence | null => this.#node.precedence;
     this.#links = new Connections(
-      { ...linked, precedence, limits: linkLimits, observers: context.observers, succession },
+      { id, incarnation, limits, mesh, observers, port, precedence, secrets, succession },
       runtime,
       this.#linksEvents(),
     );
-  }
-
-  /** The address of the listener; `null` before the start, or without a listener. */
-  get url(): string | null {
-    return this.#links.url;
   }
 
   /** Whether this voter waits for voters with other mesh options (rule 7.7). */
@@ -150,7 +138,11 @@ export class Driver implements WatchedCore {
    */
   async start(): Promise<void> {
     this.tell({ type: 'wake' });
-    await this.#links.start();
+    const { discovery, options, port } = this.#context;
+    // The old process may still have the port, and no dial must take its links. Discovery has
+    // unique ids, and opens the port when it can.
+    if (options.listen !== null && discovery === null) await port.open();
+    this.#links.start();
     this.#openTurn();
   }
 
@@ -251,16 +243,11 @@ export class Driver implements WatchedCore {
     });
   }
 
-  /** Sends the waiting messages, and closes all links. Never rejects. */
-  async close(): Promise<void> {
+  /** Sends the waiting messages, and closes all links. */
+  close(): void {
     this.retire();
     this.#end(null);
-    const closed = this.#links.close();
-    // The timer cuts the connections that do not close by themselves.
-    this.#alarm.set(this.#links.nextWakeMs());
-    // An error does not matter here, because the sockets are gone either way.
-    await closed.catch(() => {});
-    this.#alarm.cancel();
+    this.#links.close();
   }
 
   #linksEvents(): ConnectionsEvents {
@@ -435,14 +422,10 @@ export class Driver implements WatchedCore {
       this.#departures.depart(hadBacklog || this.#links.hasBacklog ? 'next-turn' : 'now');
     const wakeAt = this.#nextWakeAt();
     this.#expectedAt = wakeAt ?? Number.POSITIVE_INFINITY;
-    this.#alarm.set(wakeAt);
+    if (!this.#hasEnded) this.#alarm.set(wakeAt);
   }
 
   #onAlarm(): void {
-    if (this.#hasEnded) {
-      this.#links.wake();
-      return this.#alarm.set(this.#links.nextWakeMs());
-    }
     this.#guard(() => {
       this.#links.wake();
       this.#context.durable.retry(this.#unsaved);
@@ -494,13 +477,13 @@ export class Driver implements WatchedCore {
 
   #crash(error: unknown): void {
     this.#end(error);
-    this.#alarm.cancel();
     this.#context.onFatal(crashError(error));
   }
 
   #end(error: unknown): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
+    this.#alarm.cancel();
     this.#departures.depart('next-turn');
     this.#runtime.watcher?.onEnd?.(this, { time: this.#time(), error, input: this.#stepping });
   }

@@ -49,6 +49,8 @@ export interface Connection {
   readonly isTls: boolean;
   /** Bytes accepted by `send` that have not left yet. */
   readonly backlog: number;
+  /** `Port` sets this. The transport calls it before `onClose`, whichever handlers are attached. */
+  onGone?: () => void;
   /** Replaces the previous handlers. */
   attach(handlers: ConnectionHandlers): void;
   /**

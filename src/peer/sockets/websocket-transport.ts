@@ -40,6 +40,8 @@ export interface WebSocketTransportOptions {
   /** Replaces TCP. The host of each url is then the name of a socket file. */
   readonly files?: SocketFiles;
   readonly limits?: Partial<WebSocketLimits>;
+  /** Receives one line for the log, if the port stays in use for a second. */
+  readonly onWait?: (message: string) => void;
 }
 
 /** The socket files of a folder (rule 13.13). */
@@ -100,49 +102,21 @@ type OnConnection = (connection: Connection) => void;
 
 export class WebSocketTransport implements Transport {
   localIp: string | undefined;
-  readonly #listen: WebSocketTransportOptions['listen'];
-  readonly #servername: string | undefined;
-  readonly #files: SocketFiles | undefined;
+  readonly #options: WebSocketTransportOptions;
   #tls: TlsOptions | undefined;
   /** `null` without `checksClients`. */
   #authorities: readonly X509Certificate[] | null;
   #listener: Listener | undefined;
-  /** The listener of `takePort`, until `listen` uses it. */
-  #taken: Listener | undefined;
-  /** Before `listen`, a connection breaks, and the other peer dials again. */
-  #onUpgrade: OnUpgrade = (_request, socket) => void socket.destroy();
-  #onRefused: OnRefused | undefined;
   readonly #limits: WebSocketLimits;
 
   constructor(options: WebSocketTransportOptions) {
-    this.#listen = options.listen;
-    this.#servername = options.servername;
-    this.#files = options.files;
+    this.#options = options;
     this.#tls = options.tls;
     this.#authorities = options.checksClients ? readAuthorities(options.tls?.ca) : null;
     this.#limits = { ...defaultWebSocketLimits, ...options.limits };
   }
 
-  /**
-   * Takes the peer's own port ahead of `listen`, and waits if it is in use.
-   *
-   * @returns `undefined` if the peer has no port of its own
-   * @throws {ConfigError} if listening on the address fails
-   */
-  async takePort(onWait: (message: string) => void): Promise<Listener | undefined> {
-    const address = this.#listen;
-    if (address === undefined || 'server' in address) return undefined;
-    this.#taken = await this.#listenOnPort(address, onWait);
-    return this.#taken;
-  }
-
-  #listenOnPort(address: ListenAddress, onWait?: (message: string) => void): Promise<Listener> {
-    const onRefused: OnRefused = (remote, cause) => this.#onRefused?.(remote, cause);
-    const port = { ...address, tls: this.#tls, ...this.#limits, onWait, onRefused };
-    return listenOnPort(port, (...upgrade) => this.#onUpgrade(...upgrade));
-  }
-
-  async listen(onConnection: OnConnection, onRefused?: OnRefused): Promise<Listener> {
+  async listen(onConnection: OnConnection, onRefused: OnRefused = () => {}): Promise<Listener> {
     const serverOptions: ServerOptions & CloseTimeout = {
       ...this.#shared(),
       clientTracking: false,
@@ -153,30 +127,24 @@ export class WebSocketTransport implements Transport {
         decide(!isPage, 403, isPage ? 'Web pages are refused (Origin)' : undefined);
       },
     };
-    const onUpgrade = acceptWith(
-      new WebSocketServer(serverOptions),
-      onConnection,
-      this.#files && onThisMachine,
-    );
-    if (this.#files)
-      return this.#files.listen((path) => listenOnFile(path, this.#limits, onUpgrade));
-    const address = this.#listen;
+    const { files, listen: address, onWait } = this.#options;
+    const upgrader = new WebSocketServer(serverOptions);
+    const onUpgrade = acceptWith(upgrader, onConnection, files && onThisMachine);
+    if (files) return files.listen((path) => listenOnFile(path, this.#limits, onUpgrade));
     if (address === undefined) throw new TypeError('Cannot listen: no listen address was given');
-    this.#onUpgrade = onUpgrade;
-    this.#onRefused = onRefused;
-    if ('server' in address) return listenOnServer(address, this.#onSharedUpgrade);
-    this.#listener = this.#taken ?? (await this.#listenOnPort(address));
-    this.#taken = undefined;
+    if ('server' in address) {
+      return listenOnServer(address, (request, socket, head) => {
+        const fault = this.#authorities && faultOfClient(socket, this.#authorities);
+        if (fault === null) return onUpgrade(request, socket, head);
+        onRefused(remoteOf(request.socket), fault);
+        // An own port also hangs up, so the dialler explains both alike (`CertificateWatch`).
+        socket.destroy();
+      });
+    }
+    const port = { ...address, tls: this.#tls, ...this.#limits, onWait, onRefused };
+    this.#listener = await listenOnPort(port, onUpgrade);
     return this.#listener;
   }
-
-  readonly #onSharedUpgrade: OnUpgrade = (request, socket, head) => {
-    const fault = this.#authorities && faultOfClient(socket, this.#authorities);
-    if (fault === null) return this.#onUpgrade(request, socket, head);
-    this.#onRefused?.(remoteOf(request.socket), fault);
-    // An own port also hangs up, so the dialler explains both alike (`CertificateWatch`).
-    socket.destroy();
-  };
 
   setSecureContext(tls: TlsOptions): void {
     checkRenewal(tls, this.#listener && this.#tls);
@@ -197,12 +165,12 @@ export class WebSocketTransport implements Transport {
       followRedirects: false,
       handshakeTimeout: this.#limits.handshakeTimeoutMs,
       lookup: findHost,
-      servername: this.#servername,
+      servername: this.#options.servername,
       autoSelectFamilyAttemptTimeout: attemptMs,
     };
     try {
       const { host, hostname, protocol } = new URL(url);
-      const files = this.#files;
+      const { files } = this.#options;
       if (files) options.createConnection = () => files.connect(host);
       const isTls = protocol === 'wss:';
       const end = { remote: host, isExposed: !files && !isTls && !isLoopback(hostname), isTls };
@@ -268,6 +236,7 @@ class WebSocketConnection implements Connection {
   readonly remote: string;
   readonly isExposed: boolean;
   readonly isTls: boolean;
+  onGone?: () => void;
   readonly #socket: WebSocket;
   #handlers: ConnectionHandlers = noHandlers;
   /** Why the connection closes, once known. The first cause stays: it causes the later ones. */
@@ -340,6 +309,7 @@ class WebSocketConnection implements Connection {
     this.#closing = true;
     const handlers = this.#handlers;
     this.#handlers = noHandlers;
+    this.onGone?.();
     try {
       const cause = this.#cause;
       handlers.onClose(cause?.detail ?? describeClose(code, reason), this.#misused, cause);
@@ -364,11 +334,15 @@ class FailedConnection implements Connection {
   readonly isExposed = false;
   readonly isTls = false;
   readonly remote: string;
+  onGone?: () => void;
   #handlers: ConnectionHandlers = noHandlers;
 
   constructor(remote: string, reason: string) {
     this.remote = remote;
-    queueMicrotask(() => this.#handlers.onClose(reason, false));
+    queueMicrotask(() => {
+      this.onGone?.();
+      this.#handlers.onClose(reason, false);
+    });
   }
 
   attach(handlers: ConnectionHandlers): void {

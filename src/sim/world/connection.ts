@@ -36,6 +36,7 @@ export class End implements Connection {
   /** No simulated process reads the network. */
   readonly isExposed = false;
   readonly isTls: boolean;
+  onGone?: () => void;
   readonly actor: Actor;
   /** The link that carries the messages of this end. */
   readonly link: Link;
@@ -199,6 +200,7 @@ export class End implements Connection {
     this.#state = 'closed';
     this.#wire.kernel.noteMicrotasks();
     this.#wire.effects.count('connections lost');
+    this.onGone?.();
     this.#handlers.onClose(reason, misused);
     if (this.#other?.isGone !== false) this.#wire.onGone();
   }
