@@ -1,7 +1,7 @@
 /** Which peers link during a rollout, and where they dial (rules 16.12, 16.13). */
 
 import { expect, test } from 'vitest';
-import { VersionGate } from '../../src/peer/connections/version-gate.ts';
+import { VersionGate } from '../../src/peer/connections/admission.ts';
 import { CurrentMesh } from '../../src/peer/options/current-mesh.ts';
 import { resolveOptions } from '../../src/peer/options/resolve-options.ts';
 import { urlOf } from '../harness/manual-network.ts';

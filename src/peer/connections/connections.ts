@@ -6,10 +6,12 @@
  * each peer. If two peers dial at once, the connection of the smaller id stays (admission.ts).
  */
 
+import { isFirstState } from '../../protocol/model/configuration.ts';
 import type { Incarnation, PeerId } from '../../protocol/model/ids.ts';
 import type { OptionsDiffer } from '../../protocol/model/input.ts';
 import type { Precedence } from '../../protocol/model/precedence.ts';
 import { protocolVersions } from '../../protocol/wire/version.ts';
+import { markAddresses } from '../handshake/address-marks.ts';
 import { nonceBytes } from '../handshake/authentication.ts';
 import {
   DiallerHandshake,
@@ -24,7 +26,7 @@ import type { Cause } from '../runtime/cause.ts';
 import { readCause } from '../runtime/foreign-text.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { Connection } from '../runtime/transport.ts';
-import { type Applicant, crossing, findObjection } from './admission.ts';
+import { type Applicant, crossing, findObjection, VersionGate } from './admission.ts';
 import { refusedRedialMsMax, type Setback } from './backoff.ts';
 import { Inbound } from './inbound.ts';
 import { type ObserverGate, observerMark, tooManyObservers } from './observer-gate.ts';
@@ -34,9 +36,7 @@ import { RefusalReports } from './refusal-reports.ts';
 import type { Dialling, LinkStatus, Remote } from './remote.ts';
 import { Remotes, type RemotesOptions } from './remotes.ts';
 import { withSeal } from './sealed-connection.ts';
-import { shownMeshOf } from './shown-mesh.ts';
 import type { Succession } from './succession.ts';
-import { VersionGate } from './version-gate.ts';
 
 export interface ConnectionsOptions extends RemotesOptions {
   /** Greater than that of every earlier start of this peer. */
@@ -392,12 +392,21 @@ export class Connections {
     return connection.remote;
   }
 
+  /** Shows enough of the mesh for a peer with other options to recognize it (rules 12.2, 16.13). */
   #handshakeOptions(connection: Connection, dialledBy: Applicant['dialledBy']): HandshakeOptions {
     const { id, incarnation, mesh, secrets } = this.#options;
+    const { first, founded, hasFixedIds, options, state } = mesh;
+    // Marks tell two services with the same ids apart. Unique ids need none.
+    const hasMarks = hasFixedIds || isFirstState(state);
+    const wantsToVote = first.mesh.voters.includes(id);
     return {
       id,
       incarnation,
-      ...shownMeshOf(mesh),
+      mesh: options,
+      founded,
+      addresses: hasMarks ? markAddresses(options.voters, first.addresses) : new Uint8Array(0),
+      ...(!isFirstState(state) && { origin: state.origin }),
+      ...(hasFixedIds && { fixedIds: { wantsToVote, voters: mesh.dialled } }),
       precedence: this.#options.precedence,
       secrets,
       versions: this.#runtime.versions ?? protocolVersions,
