@@ -106,8 +106,8 @@ describe('a handshake', () => {
 
   test('tells no side of a mesh with another name', () => {
     const { dialler, listener } = meet({}, { mesh: { ...mesh, name: 'other', leaseMs: 5_000 } });
-    expect(dialler).not.toHaveProperty('mismatch');
-    expect(listener).not.toHaveProperty('mismatch');
+    expect(dialler).not.toMatchObject({ mismatch: expect.anything() });
+    expect(listener).not.toMatchObject({ mismatch: expect.anything() });
   });
 
   test('takes a peer of an earlier version with other options for one that votes', () => {
@@ -116,7 +116,7 @@ describe('a handshake', () => {
     expect(told('lease must be equal, and is 5 at b, 6 at a')).toMatchObject({
       precedence: 'voting',
     });
-    expect(told('mesh must be equal, and is one at b, other at a')).toBeNull();
+    expect(told('mesh must be equal, and is one at b, other at a')).toBeUndefined();
     const { name, voters, quorum, leaseMs, maxClockDrift, members, replicas, allowSteal } = mesh;
     const numbers = [quorum, leaseMs, maxClockDrift];
     const shown = [[name, voters, ...numbers, members, replicas, allowSteal], null];

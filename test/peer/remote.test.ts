@@ -8,6 +8,8 @@ import {
   type Refused,
   refuseUnauthenticated,
 } from '../../src/peer/handshake/handshake-refusals.ts';
+import { CurrentMesh } from '../../src/peer/options/current-mesh.ts';
+import { resolveOptions } from '../../src/peer/options/resolve-options.ts';
 import { peerId } from '../../src/protocol/model/ids.ts';
 
 const cause = { code: 'other-service', detail: 'A frame of the link' } as const;
@@ -18,14 +20,10 @@ function refused(byUs: boolean): Refused {
 
 /** To a peer that is dialled at `url`, with the longest waits. */
 function remoteOf(peer: string): Remote {
-  return new Remote({
-    us: peerId('a'),
-    peer: peerId(peer),
-    address: `ws://${peer}:1`,
-    leaseMs: 1_000,
-    nowMs: 0,
-    random: () => 0.999_999,
-  });
+  const us = { id: peerId('a'), mesh: new CurrentMesh(resolveOptions({ lease: 1_000 })) };
+  const remote = new Remote(peerId(peer), us, { monotonic: () => 0, random: () => 0.999_999 });
+  remote.moveTo(`ws://${peer}:1`, 0);
+  return remote;
 }
 
 /** How long it waits from `nowMs` on. */

@@ -125,7 +125,7 @@ function checkMembership(identity: PeerIdentity, admission: Admission): Objectio
     return { code: 'mesh', detail: `${us} and ${peer} are not in one mesh: ${why}`, newest: null };
   }
   if (mesh.dialled.includes(peer)) return null;
-  // Rule 16.10.
+  // Even without members, a wish to vote and the news of a change need a link (rule 16.10).
   const hasWish = mesh.hasFixedIds && wantsToVote !== undefined;
   const isWelcome = hasWish && (wantsToVote || isStarting || mesh.state.target?.members);
   if (!members && !isWelcome) {

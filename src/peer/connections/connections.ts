@@ -31,8 +31,7 @@ import { refusedRedialMsMax, type Setback } from './backoff.ts';
 import { Inbound } from './inbound.ts';
 import { type ObserverGate, observerMark, tooManyObservers } from './observer-gate.ts';
 import type { Port } from './port.ts';
-import type { Refusal } from './refusal-reports.ts';
-import { RefusalReports } from './refusal-reports.ts';
+import { type Refusal, RefusalReports } from './refusal-reports.ts';
 import type { Dialling, LinkStatus, Remote } from './remote.ts';
 import { Remotes, type RemotesOptions } from './remotes.ts';
 import { withSeal } from './sealed-connection.ts';
@@ -320,7 +319,7 @@ export class Connections {
 
   #onLinked(plain: Connection, { mesh, peer, seal }: Linked): void {
     if (this.#isClosed) return;
-    const mayLink = peer.version >= 3 || this.#versionGate.admits(mesh, this.#runtime.monotonic());
+    const mayLink = !peer.isOld || this.#versionGate.admits(mesh, this.#runtime.monotonic());
     if (!mayLink) return this.#turnAway(plain, peer.id);
     const connection = withSeal(plain, seal);
     if (this.#options.succession?.onAdmitted() === false) return connection.close('Restarting');
@@ -443,9 +442,9 @@ export class Connections {
     const { code, detail, newest } = objection;
     if (byUs || !authenticated || code === 'crossing') return;
     const nowMs = this.#runtime.monotonic();
-    const isDuplicate = remote.refusedAsDuplicate(code, nowMs);
+    remote.refusedUs(code, nowMs);
     if (code === 'duplicate' && this.#options.succession?.onDuplicate(nowMs)) return;
-    if (isDuplicate && !this.#blocksOtherQuorum && !this.#toldDuplicate) {
+    if (remote.provesDuplicate(nowMs) && !this.#blocksOtherQuorum && !this.#toldDuplicate) {
       this.#toldDuplicate = true;
       this.#events.onDuplicate(detail);
     }

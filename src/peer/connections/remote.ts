@@ -13,7 +13,9 @@ import type { Incarnation, PeerId } from '../../protocol/model/ids.ts';
 import type { PeerIdentity } from '../handshake/handshake.ts';
 import type { RefusalCode } from '../handshake/handshake-messages.ts';
 import type { Refused } from '../handshake/handshake-refusals.ts';
+import type { CurrentMesh } from '../options/current-mesh.ts';
 import type { Cause } from '../runtime/cause.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import type { Connection } from '../runtime/transport.ts';
 import { redialDelayMs, type Setback } from './backoff.ts';
 
@@ -70,23 +72,21 @@ export interface Dialling {
 /** A shorter link counts as a failure, so that redials back off if a peer drops us at once. */
 const steadyMs = 1_000;
 
+/** This peer. */
 export interface RemoteOptions {
-  readonly us: PeerId;
-  readonly peer: PeerId;
-  /** `null` if the peer is never dialled. */
-  readonly address: string | null;
-  readonly leaseMs: number;
-  readonly nowMs: number;
-  random(): number;
+  readonly id: PeerId;
+  readonly mesh: CurrentMesh;
 }
 
 export class Remote {
   readonly peer: PeerId;
-  address: string | null;
+  /** `null` if the peer is never dialled. */
+  address: string | null = null;
   /** Another url of the peer, for every second dial (rule 16.13). */
   fallback: string | null = null;
-  readonly #options: RemoteOptions;
-  #state: RemoteState;
+  readonly #us: RemoteOptions;
+  readonly #runtime: Pick<Runtime, 'random'>;
+  #state: RemoteState = { state: 'waiting', dialAtMs: Number.POSITIVE_INFINITY };
   /** The newest incarnation ever linked, except those from elsewhere (admission.ts). */
   #newest: Incarnation | null = null;
   /** The incarnation that answered the latest dial; `null` before the first answer. */
@@ -103,12 +103,11 @@ export class Remote {
   /** Since when the peer has refused us only as a duplicate. */
   #duplicateSinceMs: number | null = null;
 
-  constructor(options: RemoteOptions) {
-    this.peer = options.peer;
-    this.address = options.address;
-    this.#options = options;
-    this.#downSinceMs = options.nowMs;
-    this.#state = { state: 'waiting', dialAtMs: this.#earliest(options.nowMs) };
+  constructor(peer: PeerId, us: RemoteOptions, runtime: Pick<Runtime, 'monotonic' | 'random'>) {
+    this.peer = peer;
+    this.#us = us;
+    this.#runtime = runtime;
+    this.#downSinceMs = runtime.monotonic();
   }
 
   get state(): RemoteState {
@@ -234,17 +233,15 @@ export class Remote {
     this.#state = { state: 'waiting', dialAtMs: Number.POSITIVE_INFINITY };
   }
 
-  /**
-   * Records an authenticated refusal. Returns whether the peer has called us a duplicate for so
-   * long that the cause cannot be a dead link of our previous process.
-   */
-  refusedAsDuplicate(code: RefusalCode, nowMs: number): boolean {
-    if (code !== 'duplicate') {
-      this.#duplicateSinceMs = null;
-      return false;
-    }
-    this.#duplicateSinceMs ??= nowMs;
-    return nowMs - this.#duplicateSinceMs > this.#options.leaseMs / 2;
+  /** Notes an authenticated refusal of this peer. */
+  refusedUs(code: RefusalCode, nowMs: number): void {
+    this.#duplicateSinceMs = code === 'duplicate' ? (this.#duplicateSinceMs ?? nowMs) : null;
+  }
+
+  /** Whether the peer has called us a duplicate for longer than a dead process can keep a link. */
+  provesDuplicate(nowMs: number): boolean {
+    if (this.#duplicateSinceMs === null) return false;
+    return nowMs - this.#duplicateSinceMs > this.#us.mesh.options.leaseMs / 2;
   }
 
   status(): LinkStatus {
@@ -267,10 +264,10 @@ export class Remote {
   }
 
   #delayMs(setback: Setback | 'crossing'): number {
-    const { us, leaseMs } = this.#options;
+    const { leaseMs } = this.#us.mesh.options;
     // Both peers lose a link together. Only the smaller id dials at once, so dials do not cross.
-    if (this.#failures === 0 && setback === 'lost' && us < this.peer) return 0;
-    const random = this.#options.random();
+    if (this.#failures === 0 && setback === 'lost' && this.#us.id < this.peer) return 0;
+    const random = this.#runtime.random();
     if (setback === 'crossing') {
       return redialDelayMs({ setback: 'failed', attempts: 1, leaseMs, random });
     }

@@ -5,15 +5,11 @@
  */
 
 import type { PeerId } from '../../protocol/model/ids.ts';
-import type { CurrentMesh } from '../options/current-mesh.ts';
 import type { LinkLimits } from '../options/limits.ts';
 import type { Runtime } from '../runtime/runtime.ts';
+import { Remote, type RemoteOptions } from './remote.ts';
 
-import { Remote } from './remote.ts';
-
-export interface RemotesOptions {
-  readonly id: PeerId;
-  readonly mesh: CurrentMesh;
+export interface RemotesOptions extends RemoteOptions {
   readonly limits: LinkLimits;
 }
 
@@ -107,16 +103,6 @@ export class Remotes {
   }
 
   #make(peer: PeerId): Remote {
-    const { id, mesh } = this.#options;
-    return new Remote({
-      us: id,
-      peer,
-      address: null,
-      get leaseMs() {
-        return mesh.options.leaseMs;
-      },
-      nowMs: this.#runtime.monotonic(),
-      random: () => this.#runtime.random(),
-    });
+    return new Remote(peer, this.#options, this.#runtime);
   }
 }

@@ -36,7 +36,7 @@ export interface Refused {
   readonly peer: PeerId | null;
   readonly authenticated: boolean;
   /** Set if the other side is of this mesh, and runs with other mesh options. */
-  readonly mismatch?: OptionsMismatch;
+  readonly mismatch?: OptionsMismatch | undefined;
 }
 
 /** A peer of this mesh with other mesh options (rule 7.7). */
@@ -123,14 +123,14 @@ export function findOptionsMismatch(
   ours: MeshFingerprint,
   { id, incarnation }: Pick<Greeting, 'id' | 'incarnation'>,
   { code, detail, options }: Pick<Objection, 'code' | 'detail' | 'options'>,
-): OptionsMismatch | null {
-  if (code !== 'mesh') return null;
+): OptionsMismatch | undefined {
+  if (code !== 'mesh') return undefined;
   // Earlier versions say only which option differs. The name comes first.
   const isOtherMesh =
     options === undefined
       ? readFacts(detail, id).option?.name === 'mesh'
       : options.mesh.name !== ours.name;
-  if (isOtherMesh) return null;
+  if (isOtherMesh) return undefined;
   const { mesh, precedence } = options ?? { mesh: ours, precedence: 'voting' };
   const isVoter = options === undefined || mesh.voters.includes(id);
   return { peer: id, incarnation, leaseMs: mesh.leaseMs, precedence: isVoter ? precedence : null };

@@ -20,7 +20,6 @@ import { commonVersion } from '../../protocol/wire/version.ts';
 import type { MeshFingerprint } from '../options/resolve-mesh.ts';
 import { hasOtherAddresses, marksFor } from './address-marks.ts';
 import { hasProof, makeProofs, provenSecrets, transcript } from './authentication.ts';
-import type { RefusalCode } from './handshake-messages.ts';
 import {
   type Envelope,
   encodeEnvelope,
@@ -32,12 +31,12 @@ import {
   parseEnvelope,
   parseGreeting,
   parseProveBody,
+  type RefusalCode,
   type Role,
 } from './handshake-messages.ts';
 import {
   findMeshDifference,
   findOptionsMismatch,
-  type OptionsMismatch,
   type Refused,
   refusedBy,
   refusedByPeer,
@@ -54,6 +53,8 @@ export interface PeerIdentity {
   readonly incarnation: Incarnation;
   /** The protocol version that both sides use. */
   readonly version: number;
+  /** Whether that is version 2, which cannot adopt another configuration (rule 12.13). */
+  readonly isOld: boolean;
   /** Whether the peer dialled us, and has other addresses for the voters (address-marks.ts). */
   readonly hasOtherAddresses: boolean;
   /** Whether the peer dialled us, and knows of a change of the mesh. */
@@ -155,7 +156,7 @@ export class DiallerHandshake implements Handshake {
     if (envelope?.kind !== 'refuse') return this.#refuse('malformed', notOurs);
     const refused = refusedBy(envelope, this.peer, true);
     if (mesh === undefined) return refused;
-    return withOptionsMismatch(refused, findOptionsMismatch(mesh, peer, refused.objection));
+    return { ...refused, mismatch: findOptionsMismatch(mesh, peer, refused.objection) };
   }
 
   #onUnexpected(envelope: Envelope | undefined, detail: string): Refused {
@@ -288,15 +289,14 @@ export class ListenerHandshake implements Handshake {
       hasOtherAddresses: hasOtherAddresses(mesh.voters, [addresses, marks], [id, peer.id]),
     };
     const difference = findMeshDifference({ id, mesh }, { id: peer.id, mesh: proveBody.mesh });
-    // Version 2 cannot adopt another configuration (rule 12.13).
-    if (difference !== null && !(peer.version >= 3 && this.#mayFollow(applicant, proveBody))) {
+    if (difference !== null && (peer.isOld || !this.#mayFollow(applicant, proveBody))) {
       const mismatch = findOptionsMismatch(mesh, peer, { ...difference, options: proveBody });
       const options = { mesh, precedence: precedence() };
       const refused =
         theirs === null
           ? refusePeer({ ...difference, options }, peer.id)
           : refusedByPeer(theirs, peer.id);
-      return withOptionsMismatch(refused, mismatch);
+      return { ...refused, mismatch };
     }
     const objection = admit(applicant);
     // Ignore the objection of a peer that belongs to another service.
@@ -315,8 +315,7 @@ export class ListenerHandshake implements Handshake {
 }
 
 function identityOf({ id, incarnation, role, founded }: Greeting, version: number): PeerIdentity {
-  const identity = { id, incarnation, version, hasOtherAddresses: false, role };
-  return founded === undefined ? identity : { ...identity, founded };
+  return { id, incarnation, version, isOld: version < 3, hasOtherAddresses: false, role, founded };
 }
 
 /** Whether two peers have their first or their present configuration in common (rule 12.2). */
@@ -335,8 +334,4 @@ function conclude(
   if (objection !== null) return refusePeer(objection, peer.id);
   const send = encodeEnvelope({ kind: 'welcome', body: nothing, proofs: [] });
   return { state: 'linked', send, peer, mesh, seal: null };
-}
-
-function withOptionsMismatch(refused: Refused, mismatch: OptionsMismatch | null): Refused {
-  return mismatch === null ? refused : { ...refused, mismatch };
 }

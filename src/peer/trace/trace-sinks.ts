@@ -83,7 +83,9 @@ class StreamSink implements TraceSink {
   }
 
   take(record: TraceRecord): void {
-    if (!this.#isOpen || this.#isFull()) return;
+    if (!this.#isOpen) return;
+    this.#noteBacklog();
+    if (this.#isBehind) return;
     const line = `${JSON.stringify(record)}\n`;
     this.#bytesLeft -= Buffer.byteLength(line);
     if (this.#bytesLeft < 0) {
@@ -105,7 +107,7 @@ class StreamSink implements TraceSink {
     });
   }
 
-  #isFull(): boolean {
+  #noteBacklog(): void {
     const isBehind = this.#stream.writableLength > this.#backlogBytesMax;
     if (isBehind && !this.#isBehind) {
       const why = 'records are dropped, because the file or stream is too slow';
@@ -114,7 +116,6 @@ class StreamSink implements TraceSink {
       );
     }
     this.#isBehind = isBehind;
-    return isBehind;
   }
 
   #giveUp(error: unknown): void {
