@@ -12,6 +12,7 @@ import { observerMark } from '../../peer/connections/observer-gate.ts';
 import { isRecord } from '../../peer/options/option-checks.ts';
 import { isAmount, isTime, type Shape } from '../../peer/options/shapes.ts';
 import type { Runtime } from '../../peer/runtime/runtime.ts';
+import { wait } from '../../peer/runtime/wait.ts';
 import { JsonGauge, type JsonLimits } from './json-gauge.ts';
 import { isQuestion, limitMax, type Question } from './questions.ts';
 
@@ -94,9 +95,11 @@ export class Channel {
     const id = ++this.#lastId;
     const startedMs = runtime.monotonic();
     if (!this.#post({ id, question }, messageBytesMax - spareBytes)) return 'declined';
-    const timer = runtime.setTimer(ms, () => this.#settle(id, 'timeout'));
-    const reply = await new Promise<Reply>((resolve) => this.#asked.set(id, resolve));
-    timer.cancel();
+    const reply = await wait<Reply>({ runtime, ms }, (resolve) => {
+      this.#asked.set(id, resolve);
+      return () => this.#asked.delete(id);
+    });
+    if (reply === undefined) return 'timeout';
     if (typeof reply === 'string') return reply;
     const roundTripMs = Math.round((runtime.monotonic() - startedMs) * 100) / 100;
     const clockOffsetMs = reply.at - Math.round(runtime.wall() - roundTripMs / 2);
@@ -174,7 +177,6 @@ export class Channel {
   /** A question gets one reply, so it lets the other side send one large message. */
   #settle(id: number, reply: Reply): void {
     this.#asked.get(id)?.(reply);
-    this.#asked.delete(id);
   }
 
   /** Declines an unknown question, which may come from a later version. */

@@ -6,6 +6,7 @@ import { printable } from '../../peer/api/printable.ts';
 import type { DialOptions } from '../../peer/connections/dial.ts';
 import { messageOf } from '../../peer/options/option-checks.ts';
 import type { Timer } from '../../peer/runtime/runtime.ts';
+import { wait } from '../../peer/runtime/wait.ts';
 import { KubernetesError } from '../../peer/sources/service-account.ts';
 import type { Answer } from '../../protocol/discovery/standing.ts';
 import { hasQuorum } from './has-quorum.ts';
@@ -115,14 +116,11 @@ export class Survey {
   }
 
   async #list(): Promise<readonly string[] | ObserverError> {
-    const { source, timeoutMs } = this.#setup;
+    const { runtime, source, timeoutMs } = this.#setup;
+    const { signal } = this.#closing;
     try {
-      const answer = await new Promise<Answer | null>((resolve, reject) => {
-        const timer = this.#after(timeoutMs, () => resolve(null));
-        source
-          .list(this.#closing.signal)
-          .then(resolve, reject)
-          .finally(() => timer.cancel());
+      const answer = await wait<Answer>({ runtime, ms: timeoutMs, signal }, (resolve, reject) => {
+        return void source.list(signal).then(resolve, reject);
       });
       if (!answer) return this.#error(`it gave no list within ${timeoutMs} ms`, source.lateAdvice);
       this.answer = answer;
@@ -170,10 +168,8 @@ export class Survey {
     });
   }
 
-  #after(ms: number, then: () => void): Timer {
-    const timer = this.#setup.runtime.setTimer(ms, then);
-    this.#timers.push(timer);
-    return timer;
+  #after(ms: number, then: () => void): void {
+    this.#timers.push(this.#setup.runtime.setTimer(ms, then));
   }
 }
 
