@@ -31,6 +31,10 @@ export function canonicalSnapshot(snapshot: NodeSnapshot): NodeSnapshot {
   return {
     ...snapshot,
     links: links.sort((a, b) => compare(a.peer, b.peer)),
+    // No scope has a clock that is too far ahead.
+    clocksShown: [],
+    // `restore` then computes the exact deadline of the links.
+    dueInMs: Infinity,
     unsent: snapshot.unsent.toSorted(),
     recovery: recovery && { ...recovery, unsettled: recovery.unsettled?.toSorted() ?? null },
     voter: { ...voter, sessions: { ...voter.sessions, sessions } },

@@ -72,6 +72,8 @@ export interface Pipe {
 
 export class TraceMesh {
   showsMessages = true;
+  /** Whether each step ends with a new core, made from the snapshot of the old one. */
+  restoresCores = false;
   readonly #members = new Map<string, Member>();
   readonly #pipes = new Map<string, Pipe>();
   /** The writes that have ended, and that their cores do not know of yet. */
@@ -147,7 +149,11 @@ export class TraceMesh {
   step(member: Member, input: Input): void {
     if (member.state === 'paused' || member.state === 'dead') return;
     if (member.state === 'blocking') member.state = 'paused';
-    const outputs = member.node.step(input, this.#timeOf(member));
+    const time = this.#timeOf(member);
+    const outputs = member.node.step(input, time);
+    if (this.restoresCores) {
+      member.node = Node.restore(member.options, member.node.snapshot(time), time);
+    }
     for (const output of outputs) this.#heed(member, output);
     const isAhead = (output: Output): boolean =>
       output.type === 'clock-ahead' && output.peer === member.id;

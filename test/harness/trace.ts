@@ -45,8 +45,8 @@ import {
 import { type Member, TraceMesh } from './trace-mesh.ts';
 
 /** The text of a trace, with the outputs as they are now. */
-export function playTrace(text: string): string {
-  const player = new Player();
+export function playTrace(text: string, mesh: TraceMesh = new TraceMesh()): string {
+  const player = new Player(mesh);
   const blocks = text.trimEnd().split(/\n{2,}/);
   return `${blocks.map((block) => playBlock(player, block)).join('\n\n')}\n`;
 }
@@ -62,8 +62,12 @@ function playBlock(player: Player, block: string): string {
 }
 
 class Player {
-  readonly #mesh = new TraceMesh();
+  readonly #mesh: TraceMesh;
   #isQuiet = false;
+
+  constructor(mesh: TraceMesh) {
+    this.#mesh = mesh;
+  }
 
   /** Does what a line says and returns what came of it. */
   obey(line: string): string[] {

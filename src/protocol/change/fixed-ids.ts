@@ -102,7 +102,7 @@ export class FixedIds {
   /** The part of STATE that only peers with fixed ids send. */
   get report(): FixedReport {
     const { isSaved, isStarting: isRecovering } = this;
-    const isStranded = isRecovering && this.#start.isStranded;
+    const isStranded = isRecovering && this.#start.data.isStranded;
     return {
       wish: this.#wishes.own,
       isRecovering,
@@ -141,7 +141,7 @@ export class FixedIds {
       wish,
       wishes: new Map([[context.options.id, wish], ...linked]),
       leaseEndsAt: Math.max(recovery?.isSettled === false ? recovery.endsAt : 0, waitsUntil),
-      start: this.isStarting ? this.#start.wait : null,
+      start: this.isStarting ? this.#start.data.wait : null,
       obstacle: isMet ? null : wishes.obstacleOf(wishes.shared, configuration),
       outsiders: isKeptOpen ? wishes.outsidersOf(configuration).sort() : [],
       exclusion:

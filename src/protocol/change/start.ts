@@ -50,6 +50,8 @@ export interface StartSnapshot {
   strandedAt: number;
   /** The ballot that this peer has opened in the present epoch, or 0 (rule 16.12). */
   ballot: number;
+  isStranded: boolean;
+  wait: StartWait;
 }
 
 /** The voters of an earlier mesh dial a lost voter at least once a second (rule 16.6). */
@@ -59,8 +61,6 @@ const forLease: StartWait = { reason: 'lease', peers: [] };
 
 export class Start {
   data: StartSnapshot;
-  isStranded = false;
-  wait: StartWait = forLease;
   readonly #parts: NodeParts;
   readonly #agreement: Agreement;
   readonly #wishes: Wishes;
@@ -74,7 +74,8 @@ export class Start {
     this.#parts = parts;
     this.#agreement = agreement;
     this.#wishes = wishes;
-    this.data = { isInformed, hasSeenQuorum: false, startedAt: at.lease, ...times, ballot: 0 };
+    const findings = { hasSeenQuorum: false, isStranded: false, wait: forLease };
+    this.data = { isInformed, startedAt: at.lease, ...times, ballot: 0, ...findings };
   }
 
   /** This peer knows other voters now, and gives them a lease to answer. */
@@ -106,7 +107,7 @@ export class Start {
     const { context, voter } = this.#parts;
     if (canRun || context.voters.all.some(this.#votes))
       this.data.strandedAt = context.at.now + voter.leaseMs;
-    this.isStranded =
+    this.data.isStranded =
       isOver && isFounded(this.#agreement.state) && context.at.now >= this.data.strandedAt;
   }
 
@@ -121,7 +122,7 @@ export class Start {
   }
 
   #stay(wait: StartWait): 'wait' {
-    this.wait = wait;
+    this.data.wait = wait;
     return 'wait';
   }
 
@@ -161,7 +162,7 @@ export class Start {
     const forOthers: StartWait = isAnew ? { reason: 'old-voters', peers: missing } : forLease;
     const running = isAnew ? voters.all.filter(this.#votes) : [];
     if (running.length > 0) return { reason: 'running-voters', peers: running };
-    if ((isAnew && !this.isStranded) || !wishes.wantsToVote(options.id)) return forOthers;
+    if ((isAnew && !this.data.isStranded) || !wishes.wantsToVote(options.id)) return forOthers;
     // A peer of version 2 has no wish. It links only if it has the options in force.
     const agrees = (peer: PeerId): boolean =>
       wishes.has(peer, wishes.own) || (!isAnew && this.#linkTo(peer)?.report === null);

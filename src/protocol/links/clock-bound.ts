@@ -22,7 +22,7 @@ export class ClockBound {
   readonly #options: CoreOptions;
   readonly #voters: VoterSet;
   /** The clock in the last frame of each voter, even if that frame closed the link. */
-  readonly #shown = new Map<PeerId, Stamp>();
+  shown: Map<PeerId, Stamp> = new Map();
 
   constructor(options: CoreOptions, voters: VoterSet) {
     this.#voters = voters;
@@ -43,21 +43,21 @@ export class ClockBound {
     const bound = reached > near ? stampAfter(reached, maxClockAheadMs) : near;
     if (theirs > bound) return { type: 'clock-ahead', peer, aheadMs: aheadMs(theirs, wall) };
     if (ours <= bound) return undefined;
-    const isWithin = (voter: PeerId): boolean => (this.#shown.get(voter) ?? Infinity) <= bound;
+    const isWithin = (voter: PeerId): boolean => (this.shown.get(voter) ?? Infinity) <= bound;
     if (!this.#voters.inForce.meetsEachQuorum(isWithin)) return undefined;
     return { type: 'clock-ahead', peer: id, aheadMs: aheadMs(ours, wall) };
   }
 
   #remember(voter: PeerId, clock: Stamp): void {
-    if (this.#shown.set(voter, clock).size <= this.#voters.all.length) return;
-    for (const peer of this.#shown.keys()) if (!this.#voters.has(peer)) this.#shown.delete(peer);
+    if (this.shown.set(voter, clock).size <= this.#voters.all.length) return;
+    for (const peer of this.shown.keys()) if (!this.#voters.has(peer)) this.shown.delete(peer);
   }
 
   /** The greatest clock that more than half of the voters have reached. */
   #reachedByMost(ours: Stamp): Stamp {
     const { id } = this.#options;
     const { voters } = this.#voters.inForce;
-    const clocks = voters.map((voter) => (voter === id ? ours : this.#shown.get(voter)) ?? noStamp);
+    const clocks = voters.map((voter) => (voter === id ? ours : this.shown.get(voter)) ?? noStamp);
     return clocks.sort((a, b) => b - a)[Math.floor(voters.length / 2)] ?? noStamp;
   }
 }

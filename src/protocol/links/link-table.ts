@@ -4,7 +4,7 @@
  */
 
 import type { HybridClock } from '../model/clock.ts';
-import type { PeerId } from '../model/ids.ts';
+import type { PeerId, Stamp } from '../model/ids.ts';
 import type { LinkUp } from '../model/input.ts';
 import {
   type Frame,
@@ -34,6 +34,8 @@ export interface LinksSnapshot {
   readonly links: readonly LinkSnapshot[];
   readonly unsent: readonly PeerId[];
   readonly isHeldBack: boolean;
+  readonly dueInMs: number;
+  readonly clocksShown: readonly (readonly [PeerId, Stamp])[];
 }
 
 export class LinkTable {
@@ -222,13 +224,24 @@ export class LinkTable {
 
   snapshot(at: Now): LinksSnapshot {
     const links = [...this.byPeer.values()].map((link) => link.snapshot(at));
-    return { links, unsent: this.#unsent.map(({ peer }) => peer), isHeldBack: this.#isHeldBack };
+    const unsent = this.#unsent.map(({ peer }) => peer);
+    const clocksShown = [...this.#clockBound.shown];
+    return {
+      links,
+      unsent,
+      isHeldBack: this.#isHeldBack,
+      dueInMs: this.dueAt - at.now,
+      clocksShown,
+    };
   }
 
-  restore({ links, unsent, isHeldBack }: LinksSnapshot): void {
+  restore({ links, unsent, isHeldBack, dueInMs, clocksShown }: LinksSnapshot): void {
+    this.#clockBound.shown = new Map(clocksShown);
     for (const saved of links) this.byPeer.set(saved.peer, Link.restore(saved, this.#context.at));
     this.#unsent = unsent.flatMap((peer) => this.byPeer.get(peer) ?? []);
     this.#isHeldBack = isHeldBack;
     this.#updateDueAt();
+    // An early deadline matters too, because a late `wake` shows that the peer was busy (rule 5.7).
+    this.dueAt = Math.min(this.dueAt, this.#context.at.now + dueInMs);
   }
 }

@@ -1,0 +1,19 @@
+/**
+ * A snapshot has the whole state. Each trace is played with cores that are replaced by their own
+ * snapshots after each step, so a field that `restore` forgets changes the story.
+ */
+
+import { readdirSync, readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { playTrace } from '../harness/trace.ts';
+import { TraceMesh } from '../harness/trace-mesh.ts';
+
+const folder = new URL('./traces/', import.meta.url);
+const names = readdirSync(folder).filter((name) => name.endsWith('.txt'));
+
+test.each(names)('restored cores play %s in the same way', (name) => {
+  const text = readFileSync(new URL(name, folder), 'utf8');
+  const mesh = new TraceMesh();
+  mesh.restoresCores = true;
+  expect(playTrace(text, mesh)).toBe(text);
+});
