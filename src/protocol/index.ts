@@ -61,6 +61,6 @@ export type { QueueTableSnapshot } from './voter/queue-table.ts';
 export type { RecoverySnapshot, SetBackSnapshot } from './voter/recovery.ts';
 export type { Sender, SessionsSnapshot } from './voter/sessions.ts';
 export type { VoterSnapshot } from './voter/voter.ts';
-export { type FieldSource, type ParseResult, readFrame } from './wire/read-frame.ts';
+export type { FieldSink, FieldSource } from './wire/fields.ts';
+export { type ParseResult, readFrame, writeFrame } from './wire/frame.ts';
 export { protocolVersions, type VersionRange } from './wire/version.ts';
-export { type FieldSink, writeFrame } from './wire/write-frame.ts';

@@ -203,7 +203,7 @@ describe('parseFrame()', () => {
       /distinct names, is "a"/,
     ],
     ['a steal of shared', [5, 1, [['x']], 1, 1, 8, 0, []], /exclusive ones of a/],
-    ['an empty name', [5, 1, [''], 1, 1, 0, 0, []], /be distinct names, is ""/],
+    ['an empty name', [5, 1, [''], 1, 1, 0, 0, []], /be a name, is ""/],
     [
       'a name of two',
       [5, 1, [['x', 'y']], 1, 1, 0, 0, []],
@@ -213,7 +213,7 @@ describe('parseFrame()', () => {
     [
       'a holder of a strange name',
       [8, 1, 0, [['a b', 1]], 0],
-      /holders should be pairs of a peer id and milliseconds, is "a b"/,
+      /holder: peer should be a peer id, is "a b"/,
     ],
     ['a lone holder', [8, 1, 0, [['a']], 0], /holders should be an array of 2, is an array of 1/],
     [
@@ -234,18 +234,18 @@ describe('parseFrame()', () => {
     [
       'a leader of a strange name',
       [20, 'x', 1, ['a b', '']],
-      'leader: leader should be a peer id and a text, is "a b"',
+      'leader: leader should be a peer id, is "a b"',
     ],
     ['an election without a name', [19, '', 1], 'observe: name should be a name, is ""'],
-    ['neither on nor off', [19, 'x', 2], /^observe: on should be a whole number from 0 to 1/],
+    ['neither on nor off', [19, 'x', 2], /^observe: isOn should be a whole number from 0 to 1/],
     ['a record without a name', [24, 1, '', 1], 'read: name should be a name, is ""'],
     ['half a record', [25, 1, 'x', [1, 1]], /^write: record should be an array of 6/],
     [
       'a record that is too long',
       [25, 1, 'x', [1, 1, 0, 0, 0, 'v'.repeat(90_001)]],
-      /^write: value should be text of at most 90000 bytes/,
+      /^record: value should be text of at most 90000 bytes/,
     ],
-    ['a record that is too old', [25, 1, 'x', [1, 1, 2 ** 51, 0, 0, '']], /^write: age should be/],
+    ['a record that is too old', [25, 1, 'x', [1, 1, 2 ** 51, 0, 0, '']], /^record: ageMs should/],
     ['an unknown outcome', [26, 1, 4, 0, []], /^record: outcome should be a whole .* 0 to 3/],
     [
       'a copy with too many slots',

@@ -4,8 +4,7 @@
  */
 
 import type { Frame } from '../../protocol/model/message.ts';
-import { type ParseResult, readFrame } from '../../protocol/wire/read-frame.ts';
-import { writeFrame } from '../../protocol/wire/write-frame.ts';
+import { type ParseResult, readFrame, writeFrame } from '../../protocol/wire/frame.ts';
 import { FrameReader } from './frame-reader.ts';
 import { FrameWriter } from './frame-writer.ts';
 

@@ -2,7 +2,7 @@
  * Reads the integers, strings and arrays of a frame from MessagePack, in one pass, without a copy.
  */
 
-import type { FieldSource } from '../../protocol/wire/read-frame.ts';
+import type { FieldSource } from '../../protocol/wire/fields.ts';
 import { decodeAt, isText } from './codec.ts';
 
 /** ASCII text up to this length is decoded in JavaScript, which is faster than `Buffer`. */

@@ -2,7 +2,7 @@
  * Writes frames as MessagePack. A frame's memory is never reused, so the sender needs no copy.
  */
 
-import type { FieldSink } from '../../protocol/wire/write-frame.ts';
+import type { FieldSink } from '../../protocol/wire/fields.ts';
 
 /** The size of one allocation, which consecutive frames share. */
 const slabBytes = 16 * 1_024;

@@ -3,11 +3,9 @@
 import { type Configuration, votersMax } from '../model/configuration.ts';
 import { isPeerId, type PeerId, peerIdLengthMax, sessionNumber } from '../model/ids.ts';
 import type { State } from '../model/message.ts';
-import type { FieldSink, FieldSource } from './fields.ts';
+import { type FieldSink, type FieldSource, integerMax } from './fields.ts';
 
 export const addressBytesMax = 2_048;
-
-const integerMax: number = Number.MAX_SAFE_INTEGER;
 
 /** The bounds of the options `lease` and `maxClockDrift`. */
 const leaseMsMin = 100;

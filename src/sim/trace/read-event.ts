@@ -37,7 +37,7 @@ import type {
 import { precedences } from '../../protocol/model/precedence.ts';
 import type { RecordSlot, StoredRecord } from '../../protocol/model/record.ts';
 import { isName, isValue } from '../../protocol/model/resources.ts';
-import { writeFrame } from '../../protocol/wire/write-frame.ts';
+import { writeFrame } from '../../protocol/wire/frame.ts';
 import * as read from './readers.ts';
 import type { RecordedEvent, RecordedStep, TraceFault, TraceViolation } from './trace-event.ts';
 
