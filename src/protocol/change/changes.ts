@@ -234,24 +234,40 @@ export class Changes {
     this.#isAwake = isMoving || isAsked;
   }
 
-  /** Rules 12.4 to 12.8. */
+  /** Moves all parts of the node to a newer state (rules 12.4 to 12.8). */
   #adopt(state: MeshState): void {
-    const { coordinator, context, links, receiveOwn, roles, voter } = this.#parts;
+    const before = this.state;
     if (this.#isTwin(state)) {
+      // The voters and options are the same, so all votes and echoes still count (rule 16.2).
       this.#agreement.state = state;
       return;
     }
+    this.#leave(before, state);
+    const freed = this.#enter(before, state);
+    this.#resume(before, freed);
+  }
+
+  /** Does all that still needs the old voters and the old lease. */
+  #leave(before: MeshState, state: MeshState): void {
+    const { coordinator, context, receiveOwn } = this.#parts;
+    // These messages belong to this peer's own session, which the new state may end (rule 12.14).
     receiveOwn();
-    const before = this.state;
-    const isNewEpoch = !isSameEpoch(state, before);
-    const hasOtherOptions = !isSameOptions(state.configuration, before.configuration);
-    const isOtherMesh = !isSameFounding(state, before);
     const { origin: _, ...fields } = state;
     context.emit({ type: 'configuration', ...fields });
-    if (isOtherMesh) this.#beforeDecision = null;
-    if (isOtherMesh && hasOtherOptions) coordinator.loseAll();
+    if (!isSameFounding(state, before)) {
+      this.#beforeDecision = null;
+      // No agreement joins the two meshes, so the other may have granted the same locks (16.2).
+      if (!isSameOptions(state.configuration, before.configuration)) coordinator.loseAll();
+    }
+    // The new voters have not voted yet. Without its old deadline, a held lock is lost (12.5).
     coordinator.rounds.keepDeadlines();
+  }
+
+  /** Takes the new voters and options. @returns the slots that have lost their voter */
+  #enter(before: MeshState, state: MeshState): readonly number[] {
+    const { context, links, roles, voter } = this.#parts;
     this.#agreement.adopt(state);
+    // An acknowledgement is about one proposal (rule 12.6).
     this.#acknowledged.clear();
     const { all: votersBefore } = context.voters;
     const freed = context.voters.change(state, (peer) => roles.isCounted(peer));
@@ -259,18 +275,28 @@ export class Changes {
     context.options = coordinatorOptions(context.options, state);
     voter.setOptions(voterOptions(context.options, state));
     links.onLeaseChanged(oldLeaseMs);
-    const isChange = hasOtherOptions || (isNewEpoch && !isOtherMesh);
-    if (isChange || state.target !== null) this.#closeVersion2();
+    const hasOtherOptions = !isSameOptions(state.configuration, before.configuration);
+    const isDecision = isSameFounding(state, before) && !isSameEpoch(state, before);
+    if (hasOtherOptions || isDecision || state.target !== null) this.#closeVersion2();
+    // The roles come last, because a new voter opens its sessions with the new lease (rule 12.14).
     roles.isAdmitted = admits(state, context.options);
     roles.followVoterSet(votersBefore);
     this.fixedIds?.onAdopted(before);
-    // STATE goes before any vote or PREPARE of the new state (rule 12.2).
+    return freed;
+  }
+
+  /** Continues the rounds and the requests for records with the new voters. */
+  #resume(before: MeshState, freed: readonly number[]): void {
+    const { coordinator, records, roles } = this.#parts;
+    // STATE goes first, so a late peer learns of the change before it can use a vote (rule 12.2).
     this.#publish();
     const asked = coordinator.onVoterSet(freed);
     roles.followSessions(asked);
-    if (isNewEpoch) coordinator.rounds.raiseUndecided();
+    // New voters do not know the old tokens, so the raise comes before any grant (rule 12.7).
+    if (!isSameEpoch(this.state, before)) coordinator.rounds.raiseUndecided();
     coordinator.decideChanged();
-    this.#parts.records.onState();
+    // Open requests begin again, so they need the new sessions (rule 14.6).
+    records.onState();
   }
 
   #publish(): void {
