@@ -132,7 +132,7 @@ export class Node {
     const receiveOwn = (): void => this.#receiveOwn();
     const records = new Records({ ...parts, roles: this.#roles });
     this.#records = records;
-    const wish = options.fixedIds ? first.configuration : null;
+    const wish = first.configuration;
     this.#changes = new Changes({ ...parts, roles: this.#roles, records, receiveOwn }, kept, wish);
     this.#roles.openOwnSession();
   }
@@ -148,9 +148,9 @@ export class Node {
     if (input.type === 'link-up') this.#links.remove(input.peer);
     // Time comes before the input, so that no input revives a lost lock (rule 6.6).
     this.#coordinator.advance();
-    this.#changes.checkRecovery();
+    this.#changes.reviewRecovery();
     this.#take(input);
-    this.#changes.checkRecovery();
+    this.#changes.reviewRecovery();
     this.#receiveOwn();
     if (this.#records.isInUse) {
       this.#records.review();
@@ -160,7 +160,7 @@ export class Node {
     this.#emitChanges();
     this.#links.endStep();
     // The wait for an answer begins when the question has left, or cannot leave (rule 5.7).
-    if (!this.#links.isSending && !this.#changes.fixedIds?.waitsAlone) this.#coordinator.onSent();
+    if (!this.#links.isSending && !this.#changes.ids.waitsAlone) this.#coordinator.onSent();
     if (this.#outputs.length === 0) return nothing;
     const outputs = this.#outputs;
     this.#outputs = [];
@@ -203,7 +203,7 @@ export class Node {
       this.#links.dueAt,
       this.#records.dueAt,
       this.#changes.dueAt + this.#listening.deafMs,
-      this.#changes.fixedIds?.dueAt ?? this.#roles.recovery?.endsAt ?? Infinity,
+      this.#changes.ids.dueAt,
     );
     return at === Infinity ? undefined : timeMs(at);
   }
@@ -253,7 +253,7 @@ export class Node {
 
   /** What this peer wishes, and what it waits for; `null` without fixed ids (section 16). */
   get wishView(): WishView | null {
-    return this.#changes.fixedIds?.view ?? null;
+    return this.#changes.ids.view;
   }
 
   /** The option `kept` for the next node of this process (rule 12.16). */
@@ -433,7 +433,7 @@ export class Node {
       case 'settled':
         if (message.incarnation !== this.#self.incarnation) return;
         this.#roles.recovery?.settle(from.peer);
-        return this.#changes.checkRecovery();
+        return this.#changes.reviewRecovery();
       case 'recovered':
         return this.#roles.setRecovering(from, false);
       case 'hello':

@@ -41,6 +41,20 @@ export interface Reports {
   isFresh(peer: PeerId): boolean;
 }
 
+/** Plain Paxos needs voters that never forget. These rules differ if a voter's id can restart. */
+export interface BallotRules {
+  /** Whether the first acceptance needs all voters of the target, and not a quorum (rule 16.4). */
+  readonly needsWholeTarget: boolean;
+  /** Whether a voter in recovery may open a ballot, to have its votes dropped (rule 16.12). */
+  readonly mayAskToDrop: boolean;
+  /** The greatest ballot in which a new core takes no part (rule 16.8). */
+  floorOf(kept: AgreementState): number;
+  /** Takes a number that the next ballot must exceed; 0 if there is none (rule 16.8). */
+  takeLeastBallot(context: NodeContext): number;
+  /** What the next epoch keeps of the ballot that has decided it (rule 16.2). */
+  stampOf(ballot: number): Pick<MeshState, 'decidedAt'>;
+}
+
 export interface AgreementSnapshot extends AgreementState {
   readonly hasAccepted: boolean;
   readonly nextTarget: Configuration | null;
@@ -61,23 +75,25 @@ export class Agreement implements AgreementState {
   nextTarget: Configuration | null = null;
   readonly #context: NodeContext;
   readonly #reports: Reports;
+  readonly #rules: BallotRules;
   /** When the state or the promise last changed, by the time listened. */
   #movedAt: number;
   /** With fixed ids: an earlier process may have had a part in the ballots up to here (16.8). */
   #floor: number;
 
   constructor(
-    context: NodeContext,
-    reports: Reports,
-    { state, promised, isBound }: AgreementState,
+    { context, reports }: { context: NodeContext; reports: Reports },
+    rules: BallotRules,
+    kept: AgreementState,
   ) {
     this.#context = context;
     this.#reports = reports;
-    this.state = state;
-    this.promised = promised;
-    this.isBound = isBound;
+    this.#rules = rules;
+    this.state = kept.state;
+    this.promised = kept.promised;
+    this.isBound = kept.isBound;
     this.#movedAt = context.at.listened;
-    this.#floor = this.#hasFixedIds ? promised : 0;
+    this.#floor = rules.floorOf(kept);
   }
 
   /** Whether this peer takes part: it is an old voter that votes (rules 12.9, 12.13). */
@@ -100,8 +116,8 @@ export class Agreement implements AgreementState {
 
   /** Rule 12.9. The remainder of a ballot names its owner, so no two voters open the same one. */
   open(above: number = 0): void {
-    const { at, clock } = this.#context;
-    const now = this.#hasFixedIds ? clock.tick(at.wall) : 0;
+    const { clock } = this.#context;
+    const now = this.#rules.takeLeastBallot(this.#context);
     const last = Math.max(this.promised, lastChangeOf(this.state), this.#floor, above, now);
     this.#promise(last - (last % votersMax) + votersMax + this.#position);
     // A ballot far ahead comes from a wrong clock, which must not move this one (rule 2.1).
@@ -187,7 +203,9 @@ export class Agreement implements AgreementState {
   /** Rules 12.11 and 16.4. */
   #isSupported(target: Groups): boolean {
     if (!target.hasQuorum(this.#supports)) return false;
-    if (!this.#hasFixedIds || this.state.configuration.voters.some(this.#accepts)) return true;
+    if (!this.#rules.needsWholeTarget) return true;
+    // Otherwise one crash after the first acceptance would block the change (rule 16.4).
+    if (this.state.configuration.voters.some(this.#accepts)) return true;
     return target.voters.every((voter) => this.#supports(voter) && this.#reports.isFresh(voter));
   }
 
@@ -195,14 +213,8 @@ export class Agreement implements AgreementState {
   #decision(): MeshState | null {
     const { ballot, epoch, target } = this.state;
     if (target === null || !this.#context.voters.inForce.hasQuorum(this.#accepts)) return null;
-    const next = {
-      ...this.state,
-      epoch: epoch + 1,
-      configuration: target,
-      ballot: 0,
-      target: null,
-    };
-    return this.#hasFixedIds ? { ...next, decidedAt: ballot } : next;
+    const next = { epoch: epoch + 1, configuration: target, ballot: 0, target: null };
+    return { ...this.state, ...next, ...this.#rules.stampOf(ballot) };
   }
 
   /** Rule 12.10. This peer has adopted the newest proposal of all voters that have promised. */
@@ -244,7 +256,7 @@ export class Agreement implements AgreementState {
 
   /** Whether a voter in recovery waits for any new proposal (rule 16.12). */
   readonly #asksToDrop = (voter: PeerId): boolean => {
-    if (!this.#hasFixedIds || this.#context.stateOf(voter) !== 'recovering') return false;
+    if (!this.#rules.mayAskToDrop || this.#context.stateOf(voter) !== 'recovering') return false;
     return (this.#reports.stateOf(voter) ?? this).promised > this.state.ballot;
   };
 
@@ -269,7 +281,7 @@ export class Agreement implements AgreementState {
     const { target } = this.#context.voters;
     const { heardAt } = this.#reports;
     const times = target?.voters.map(heardAt).sort((one, other) => (one < other ? 1 : -1)) ?? [];
-    if (this.#hasFixedIds && !this.isBound) {
+    if (this.#rules.needsWholeTarget && !this.isBound) {
       return target?.voters.every(this.#reports.isSaved) ? (times.at(-1) ?? 0) : -Infinity;
     }
     return times.find((at) => target?.hasQuorum((voter) => heardAt(voter) >= at)) ?? -Infinity;
@@ -279,10 +291,6 @@ export class Agreement implements AgreementState {
   get #isOpen(): boolean {
     const isNew = this.promised > Math.max(this.state.ballot, this.#floor);
     return isNew && this.promised % votersMax === this.#position;
-  }
-
-  get #hasFixedIds(): boolean {
-    return this.#context.options.fixedIds !== undefined;
   }
 
   get #position(): number {

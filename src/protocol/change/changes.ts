@@ -21,7 +21,6 @@ import {
   isSameFounding,
   isSameOptions,
   type MeshState,
-  stateIn,
 } from '../model/configuration.ts';
 import type { Incarnation, PeerId } from '../model/ids.ts';
 import { freshMs } from '../model/lease-times.ts';
@@ -33,6 +32,7 @@ import { Agreement, type AgreementSnapshot, type Reports } from './agreement.ts'
 import { FixedIds, type FixedIdsSnapshot } from './fixed-ids.ts';
 import { admits, coordinatorOptions, voterOptions } from './joint-options.ts';
 import { type ProposalSnapshot, Proposer } from './proposer.ts';
+import { UniqueIds } from './unique-ids.ts';
 
 export interface ChangesSnapshot extends AgreementSnapshot {
   readonly call: ProposalSnapshot | null;
@@ -50,7 +50,8 @@ export interface ChangeParts extends NodeParts {
 }
 
 export class Changes {
-  readonly fixedIds: FixedIds | null = null;
+  /** All that depends on whether a voter can return with its id, and without its memory. */
+  readonly ids: FixedIds | UniqueIds;
   readonly #parts: ChangeParts;
   readonly #agreement: Agreement;
   readonly #proposer: Proposer;
@@ -63,16 +64,24 @@ export class Changes {
   /** Whether `review` has anything to look at. */
   #isAwake = false;
 
-  /** @param wish only with fixed ids */
-  constructor(parts: ChangeParts, kept: AgreementState, wish: Configuration | null) {
+  /** @param wish the configuration in this peer's own options */
+  constructor(parts: ChangeParts, kept: AgreementState, wish: Configuration) {
     const { context } = parts;
+    const Ids = context.options.fixedIds ? FixedIds : UniqueIds;
     const reports = this.#reports(parts);
+    const agreement = new Agreement({ context, reports }, Ids.ballotRules, kept);
     this.#parts = parts;
-    this.#agreement = new Agreement(context, reports, kept);
-    this.#proposer = new Proposer(context, this.#agreement, reports);
+    this.#agreement = agreement;
+    this.#proposer = new Proposer(context, agreement, reports);
     parts.roles.isAdmitted = admits(kept.state, context.options);
-    const more = { agreement: this.#agreement, reports, kept: () => this.#kept };
-    if (wish !== null) this.fixedIds = new FixedIds({ ...parts, ...more }, wish);
+    const own = {
+      kept: () => this.#kept,
+      adopt: (state: MeshState) => this.#adopt(state),
+      awaken: () => {
+        this.#isAwake = true;
+      },
+    };
+    this.ids = new Ids({ ...parts, agreement, reports, ...own }, wish);
     this.#isAwake = !this.#isUntouched;
   }
 
@@ -96,9 +105,8 @@ export class Changes {
         return [...links.byPeer.values()].filter(isOfVersion2).map(({ peer }) => peer);
       },
       isSaved: (peer) => {
-        const own =
-          peer === context.options.id ? this.fixedIds : links.byPeer.get(peer)?.report?.fixed;
-        return own?.isSaved ?? true;
+        if (peer === context.options.id) return this.ids.isSaved;
+        return links.byPeer.get(peer)?.report?.fixed?.isSaved ?? true;
       },
       isFresh: (peer) => {
         const echo = links.byPeer.get(peer)?.echoReceived ?? Infinity;
@@ -118,7 +126,7 @@ export class Changes {
 
   /** What the next core of this process must start with (rule 12.16). */
   get kept(): AgreementState | undefined {
-    return this.#isUntouched || this.fixedIds?.isInformed === false ? undefined : this.#kept;
+    return this.#isUntouched || !this.ids.isInformed ? undefined : this.#kept;
   }
 
   get #kept(): AgreementState {
@@ -143,24 +151,14 @@ export class Changes {
     return isFirstState(other) && isFirstState(this.state) && isSameEpoch(other, this.state);
   }
 
-  /** Rule 7.3, and with fixed ids rules 16.5 to 16.7. */
-  checkRecovery(): void {
-    if (this.#parts.roles.recovery === null) return;
-    if (this.fixedIds === null) this.#parts.roles.checkRecovery();
-    else if (this.fixedIds.isStarting) this.#reviewStart(this.fixedIds);
-  }
-
-  #reviewStart(fixedIds: FixedIds): void {
-    this.#isAwake = true;
-    const founded = fixedIds.checkRecovery();
-    if (founded === null) return;
-    this.#adopt(founded);
-    fixedIds.checkRecovery();
+  /** Lets this peer vote once its forgotten votes can do no harm (rule 7.3). */
+  reviewRecovery(): void {
+    if (this.#parts.roles.recovery !== null) this.ids.reviewRecovery();
   }
 
   onSaved(number: number): void {
     this.#isAwake = true;
-    this.fixedIds?.saved.onSaved(number);
+    this.ids.onSaved(number);
   }
 
   onPeerEnded(peer: PeerId): void {
@@ -186,14 +184,9 @@ export class Changes {
     if (report.fixed) this.#parts.roles.setRecovering(link, report.fixed.isRecovering);
     const order = isFounded(report) ? compareStates(report, this.state) : 0;
     if (order > 0) {
-      const mayAdopt = isSameFounding(report, this.state) || this.fixedIds?.mayMoveTo(report);
-      if (!mayAdopt) return this.#parts.links.close(link.peer, 'mesh');
-      // At epoch 0, each peer of a mesh without fixed ids has its own copy of the configuration.
-      const isOwn = !this.fixedIds && report.epoch === this.state.epoch;
-      this.#adopt({
-        ...stateIn(report),
-        configuration: (isOwn ? this.state : report).configuration,
-      });
+      const state = this.ids.stateToAdopt(report);
+      if (state === null) return this.#parts.links.close(link.peer, 'mesh');
+      this.#adopt(state);
     }
     // A new stamp alone was not published, and a promise counts only within one founding.
     if (order < 0 && report.promised > 0 && this.#isTwin(report)) this.#send(link);
@@ -206,7 +199,7 @@ export class Changes {
 
   /** Judges silence (rule 5.7). */
   wake(): void {
-    if (this.fixedIds !== null) this.#reviewStart(this.fixedIds);
+    this.ids.reviewStart();
     if (!this.#isAwake) return;
     this.#agreement.wake();
     this.#proposer.wake();
@@ -217,7 +210,7 @@ export class Changes {
     if (!this.#isAwake) return;
     const agreement = this.#agreement;
     for (;;) {
-      this.fixedIds?.review();
+      this.ids.proposeWish();
       this.#proposer.review();
       const next = agreement.review();
       if (next === null) break;
@@ -226,7 +219,7 @@ export class Changes {
       this.#adopt(next);
       this.#parts.receiveOwn();
     }
-    this.fixedIds?.save();
+    this.ids.save();
     this.#publish();
     this.#closeIdleLinks();
     const isMoving = this.state.target !== null || this.#parts.coordinator.rounds.leases.isKeeping;
@@ -281,7 +274,7 @@ export class Changes {
     // The roles come last, because a new voter opens its sessions with the new lease (rule 12.14).
     roles.isAdmitted = admits(state, context.options);
     roles.followVoterSet(votersBefore);
-    this.fixedIds?.onAdopted(before);
+    this.ids.onAdopted(before);
     return freed;
   }
 
@@ -299,22 +292,17 @@ export class Changes {
     records.onState();
   }
 
+  /** Sends STATE on all links if it has changed. That is the only message of the agreement. */
   #publish(): void {
     if (this.#isUntouched) return;
     const { state, promised, isBound, hasAccepted } = this.#agreement;
-    const { wish: _, ...flags } = this.fixedIds?.report ?? {};
-    const fields = [
-      ...(this.fixedIds ? [state.origin, isFirstState(state) || state.foundedAt] : []),
-      ...Object.values(flags),
-      state.epoch,
-      state.ballot,
-      promised,
-      isBound,
-      hasAccepted,
-      this.#isAcknowledged,
-    ];
-    if (fields.join() === this.#published) return;
-    this.#published = fields.join();
+    const { wish: _, ...flags } = this.ids.report.fixed ?? {};
+    // The stamp of a twin changes nothing for other peers (rule 16.2).
+    const mesh = [state.origin, isFirstState(state) || state.foundedAt, state.epoch, state.ballot];
+    const own = [promised, isBound, hasAccepted, this.#isAcknowledged];
+    const fields = [...mesh, ...own, ...Object.values(flags)].join();
+    if (fields === this.#published) return;
+    this.#published = fields;
     for (const link of this.#parts.links.byPeer.values()) this.#send(link);
   }
 
@@ -322,22 +310,13 @@ export class Changes {
     if (isOfVersion2(link)) return;
     const { state, promised, isBound, hasAccepted } = this.#agreement;
     const own = { promised, isBound, hasAccepted, hasAcknowledged: this.#isAcknowledged };
-    this.#parts.links.postState(link, {
-      type: 'state',
-      ...state,
-      ...own,
-      session: link.ownSession,
-      ...(this.fixedIds && { fixed: this.fixedIds.report }),
-    });
+    const fields = { ...state, ...own, session: link.ownSession, ...this.ids.report };
+    this.#parts.links.postState(link, { type: 'state', ...fields });
   }
 
-  /**
-   * Whether no lock of this peer still rests on the votes of an earlier state (rule 12.6). Only a
-   * change waits for this, and a voter that skips its lease (rule 16.12).
-   */
+  /** Whether no lock of this peer still rests on the votes of an earlier state (rule 12.6). */
   get #isAcknowledged(): boolean {
-    const isAwaited = this.fixedIds ? this.state.ballot > 0 : this.state.target !== null;
-    return isAwaited && !this.#parts.coordinator.rounds.leases.isKeeping;
+    return this.ids.awaitsAcknowledgement && !this.#parts.coordinator.rounds.leases.isKeeping;
   }
 
   #hasAcknowledged({ peer, incarnation }: Sender): boolean {
@@ -349,9 +328,9 @@ export class Changes {
   #closeIdleLinks(): void {
     const { context, links, roles } = this.#parts;
     if (this.state.target !== null) this.#closeVersion2();
-    if (roles.isVoter) return this.fixedIds?.closeMembers();
+    if (roles.isVoter) return this.ids.closeMembers();
     for (const link of links.byPeer.values()) {
-      if (this.fixedIds?.keepsLinkTo(link.peer)) continue;
+      if (this.ids.keepsLinkTo(link.peer)) continue;
       const isKnown = link.report !== null && this.agrees(link);
       if (isKnown && !context.voters.has(link.peer)) links.close(link.peer, 'members');
     }
@@ -367,7 +346,7 @@ export class Changes {
 
   /** Whether this peer has nothing to say in a STATE. */
   get #isUntouched(): boolean {
-    return !this.fixedIds && isFirstState(this.state) && this.#agreement.promised === 0;
+    return !this.ids.hasWish && isFirstState(this.state) && this.#agreement.promised === 0;
   }
 
   snapshot({ listened, now }: Now): ChangesSnapshot {
@@ -377,7 +356,7 @@ export class Changes {
       beforeDecision: this.#beforeDecision,
       published: this.#published,
       acknowledged: [...this.#acknowledged].sort(([one], [other]) => (one < other ? -1 : 1)),
-      fixedIds: this.fixedIds?.snapshot(now) ?? null,
+      fixedIds: this.ids.snapshot(now),
     };
   }
 
@@ -387,7 +366,7 @@ export class Changes {
     this.#beforeDecision = snapshot.beforeDecision;
     this.#published = snapshot.published;
     this.#acknowledged = new Map(snapshot.acknowledged);
-    if (snapshot.fixedIds !== null) this.fixedIds?.restore(snapshot.fixedIds);
+    this.ids.restore(snapshot.fixedIds);
     this.#isAwake ||= snapshot.call !== null;
   }
 }

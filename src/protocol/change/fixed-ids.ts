@@ -9,12 +9,14 @@ import {
   type Configuration,
   isFounded,
   isSameEpoch,
+  isSameFounding,
   isSameOptions,
   type MeshState,
+  stateIn,
 } from '../model/configuration.ts';
 import type { PeerId } from '../model/ids.ts';
-import type { FixedReport } from '../model/message.ts';
-import type { Agreement, Reports } from './agreement.ts';
+import type { State } from '../model/message.ts';
+import type { Agreement, BallotRules, Reports } from './agreement.ts';
 import { SavedState, type SavedStateSnapshot } from './saved-state.ts';
 import { Start, type StartSnapshot, type StartWait } from './start.ts';
 import { type Obstacle, Wishes } from './wishes.ts';
@@ -25,6 +27,9 @@ export interface FixedIdsParts extends NodeParts {
   readonly reports: Reports;
   /** What this peer must not forget (rule 12.16). */
   readonly kept: () => AgreementState;
+  readonly adopt: (state: MeshState) => void;
+  /** Makes `Changes` review the agreement at the end of this step. */
+  readonly awaken: () => void;
 }
 
 /** What a peer with fixed ids wishes, and what it waits for. */
@@ -58,7 +63,21 @@ export interface FixedIdsSnapshot {
 const pauseLeasesMax = 8;
 
 export class FixedIds {
-  readonly saved: SavedState;
+  static readonly ballotRules: BallotRules = {
+    // Each voter of the target can then inform a voter that restarts (rule 16.4).
+    needsWholeTarget: true,
+    mayAskToDrop: true,
+    // The last process may have proposed with the ballot that it has saved (rule 16.8).
+    floorOf: ({ promised }) => promised,
+    // The clock has passed the ballots that this voter has forgotten (rule 16.8).
+    takeLeastBallot: ({ at, clock }) => clock.tick(at.wall),
+    // Of two foundings, the one with the later change wins (rule 16.2).
+    stampOf: (decidedAt) => ({ decidedAt }),
+  };
+
+  /** Other peers need the wish, so this peer sends STATE even before any change (rule 16.1). */
+  readonly hasWish = true;
+  readonly #saved: SavedState;
   readonly #parts: FixedIdsParts;
   readonly #wishes: Wishes;
   readonly #start: Start;
@@ -75,7 +94,7 @@ export class FixedIds {
     this.#parts = parts;
     this.#wishes = new Wishes(parts, wish);
     this.#start = new Start(parts, parts.agreement, this.#wishes);
-    this.saved = new SavedState(parts.context, this.isInformed ? parts.kept() : null);
+    this.#saved = new SavedState(parts.context, this.isInformed ? parts.kept() : null);
   }
 
   get isInformed(): boolean {
@@ -96,20 +115,15 @@ export class FixedIds {
   }
 
   get isSaved(): boolean {
-    return !this.#saves || this.saved.has(this.#parts.kept());
+    return !this.#saves || this.#saved.has(this.#parts.kept());
   }
 
   /** The part of STATE that only peers with fixed ids send. */
-  get report(): FixedReport {
+  get report(): Pick<State, 'fixed'> {
     const { isSaved, isStarting: isRecovering } = this;
     const isStranded = isRecovering && this.#start.data.isStranded;
-    return {
-      wish: this.#wishes.own,
-      isRecovering,
-      isStranded,
-      isSaved,
-      isDrained: this.#isDrained,
-    };
+    const wish = this.#wishes.own;
+    return { fixed: { wish, isRecovering, isStranded, isSaved, isDrained: this.#isDrained } };
   }
 
   /** On the monotonic clock. */
@@ -151,8 +165,19 @@ export class FixedIds {
     };
   }
 
+  /** A voter that skips its lease waits for acknowledgements even without a target (16.12). */
+  get awaitsAcknowledgement(): boolean {
+    return this.#parts.agreement.state.ballot > 0;
+  }
+
+  /** The state of a newer report; `null` if this peer must stay apart from that mesh. */
+  stateToAdopt(report: State): MeshState | null {
+    const mayAdopt = isSameFounding(report, this.#parts.agreement.state) || this.#mayMoveTo(report);
+    return mayAdopt ? stateIn(report) : null;
+  }
+
   /** Whether this peer may move to another founding. It may be another service (rule 16.2). */
-  mayMoveTo({ configuration, target }: MeshState): boolean {
+  #mayMoveTo({ configuration, target }: MeshState): boolean {
     const { agreement, context, reports } = this.#parts;
     // A peer of a later founding takes no ballot of this one, so it drops no vote (rule 16.12).
     if (context.at.now < this.#staysUntil && context.stateOf(context.options.id) === 'voting')
@@ -186,20 +211,30 @@ export class FixedIds {
     this.#wishes.staysOpenUntil = context.at.now + voter.leaseMs;
   }
 
-  /** Ends the recovery if it may end. @returns a state that this peer founds first */
-  checkRecovery(): MeshState | null {
-    const { agreement, roles } = this.#parts;
-    const next = roles.recovery === null ? 'wait' : this.#start.review(roles.recovery);
-    if (next === 'wait') return null;
-    if (next !== 'vote') return next;
+  /** No peer waits for the recovery of a member, so only a `wake` reviews that (rule 16.5). */
+  reviewRecovery(): void {
+    if (this.isStarting) this.reviewStart();
+  }
+
+  /** Founds a mesh if this peer must, and ends the recovery if it may end (rules 16.5 to 16.7). */
+  reviewStart(): void {
+    const { adopt, agreement, awaken, roles } = this.#parts;
+    const { recovery } = roles;
+    awaken();
+    if (recovery === null) return;
+    let next = this.#start.review(recovery);
+    if (next !== 'vote' && next !== 'wait') {
+      adopt(next);
+      next = this.#start.review(recovery);
+    }
+    if (next !== 'vote') return;
     roles.endRecovery();
     agreement.onRecovered(this.isInformed);
     this.#start.data.isInformed = true;
-    return null;
   }
 
   /** Proposes what the peers wish (rule 16.3), and notes what this voter may report (16.12). */
-  review(): void {
+  proposeWish(): void {
     const { agreement, context, reports } = this.#parts;
     const { ballot, configuration, target } = agreement.state;
     if (target !== null || !agreement.isActive) return;
@@ -224,7 +259,11 @@ export class FixedIds {
   }
 
   save(): void {
-    if (this.#saves) this.saved.save(this.#parts.kept());
+    if (this.#saves) this.#saved.save(this.#parts.kept());
+  }
+
+  onSaved(number: number): void {
+    this.#saved.onSaved(number);
   }
 
   /** Closes the links of members if the mesh takes none (rule 16.10). */
@@ -248,14 +287,14 @@ export class FixedIds {
   get #saves(): boolean {
     const { context, roles } = this.#parts;
     if (context.options.durableMark === null || !this.isInformed) return false;
-    return roles.isVoter || this.saved.data.asked !== null;
+    return roles.isVoter || this.#saved.data.asked !== null;
   }
 
   snapshot(now: number): FixedIdsSnapshot {
     const { data } = this.#start;
     return {
       start: { ...data, strandedAt: data.strandedAt - now, waitsUntil: data.waitsUntil - now },
-      saved: { ...this.saved.data },
+      saved: { ...this.#saved.data },
       staysOpenForMs: this.#wishes.staysOpenUntil - now,
       isDrained: this.#isDrained,
       staysForMs: this.#staysUntil - now,
@@ -264,7 +303,8 @@ export class FixedIds {
     };
   }
 
-  restore(snapshot: FixedIdsSnapshot): void {
+  restore(snapshot: FixedIdsSnapshot | null): void {
+    if (snapshot === null) return;
     const { start, saved, staysOpenForMs, wishedForMs, isDrained, pause } = snapshot;
     const { now } = this.#parts.context.at;
     this.#start.data = {
@@ -272,7 +312,7 @@ export class FixedIds {
       strandedAt: start.strandedAt + now,
       waitsUntil: start.waitsUntil + now,
     };
-    this.saved.data = { ...saved };
+    this.#saved.data = { ...saved };
     this.#wishes.staysOpenUntil = staysOpenForMs + now;
     this.#staysUntil = snapshot.staysForMs + now;
     this.#isDrained = isDrained;

@@ -181,8 +181,8 @@ export class VoterRoles {
     }
   }
 
-  /** Rule 7.3. */
-  checkRecovery(): void {
+  /** A recovery is over once no peer can count a forgotten vote (rule 7.3). */
+  endRecoveryIfOver(): void {
     if (this.recovery?.isOver(this.#parts.context.at.now)) this.endRecovery();
   }
 
