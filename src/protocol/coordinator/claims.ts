@@ -57,7 +57,7 @@ export class Claims {
   readonly #byId = new Table<ClaimId, Claim>();
   readonly #queues = new ClaimQueues();
   readonly #timeouts = new Deadlines<Claim>(isWaiting);
-  /** These deadlines leave out the pauses of this process (rule 5.7). */
+  /** By the time listened (rule 5.7). Unlike in `Unanswered`, each has a length of its own. */
   readonly #tryTimeouts = new Deadlines<Claim>(isWaiting);
   /** The non-blocking claims whose time starts when the waiting messages have left. */
   readonly #unsentTries: Claim[] = [];

@@ -11,6 +11,7 @@ import { unreachable } from '../model/assert.ts';
 import { noStamp } from '../model/clock.ts';
 import {
   type ClaimId,
+  type LookNumber,
   later,
   type PeerId,
   type RoundNumber,
@@ -36,6 +37,7 @@ import {
   tally,
 } from './round.ts';
 import { Rounds, type RoundsSnapshot } from './rounds.ts';
+import type { UnansweredSnapshot } from './unanswered.ts';
 import type { SessionId } from './vote-leases.ts';
 import { VoterStates, type VoterStatesSnapshot } from './voter-states.ts';
 
@@ -51,6 +53,7 @@ export interface ClaimView {
 export interface CoordinatorSnapshot extends ClaimsSnapshot, RoundsSnapshot, VoterStatesSnapshot {
   readonly leaders: LeadersSnapshot;
   readonly queries: readonly QuerySnapshot[];
+  readonly unansweredQueries: UnansweredSnapshot<LookNumber>;
 }
 
 export class Coordinator {
@@ -244,13 +247,13 @@ export class Coordinator {
     const { listened } = this.#context.at;
     this.rounds.unanswered.start(listened);
     this.claims.startTries(listened);
-    this.#queries.startTimers(listened);
+    this.#queries.unanswered.start(listened);
   }
 
   /** The next deadline, except `rounds.lossAt`. `deafMs` is how far the time listened is behind. */
   nextDueAt(deafMs: number): number {
     const { claims, leaders, rounds } = this;
-    const silenceAt = Math.min(rounds.unanswered.nextDueAt(), this.#queries.nextDueAt());
+    const silenceAt = Math.min(rounds.unanswered.nextDueAt(), this.#queries.unanswered.nextDueAt());
     return Math.min(silenceAt + deafMs, claims.nextDueAt(deafMs), rounds.retryAt, leaders.dueAt);
   }
 
@@ -339,7 +342,8 @@ export class Coordinator {
       ...this.rounds.snapshot(at),
       ...this.voterStates.snapshot(),
       leaders: this.leaders.snapshot(at.now),
-      queries: this.#queries.snapshot(at.listened),
+      queries: this.#queries.snapshot(),
+      unansweredQueries: this.#queries.unanswered.snapshot(at.listened),
     };
   }
 
@@ -349,5 +353,6 @@ export class Coordinator {
     this.voterStates.restore(snapshot);
     this.leaders.restore(snapshot.leaders);
     this.#queries.restore(snapshot.queries);
+    this.#queries.unanswered.restore(snapshot.unansweredQueries, this.#context.at.listened);
   }
 }

@@ -6,12 +6,11 @@ import { type LookNumber, type PeerId, type RoundId, roundId } from '../model/id
 import type { LookAround } from '../model/input.ts';
 import type { RoundInfo, View } from '../model/message.ts';
 import type { NodeContext } from './node-context.ts';
+import { Unanswered } from './unanswered.ts';
 
 /** A query that waits for replies. */
 export interface QuerySnapshot {
   readonly look: LookNumber;
-  /** By the time listened. Infinity until LOOK has left (rule 5.7). */
-  until: number;
   awaited: readonly PeerId[];
   /** The voters whose reply is missing or incomplete. */
   unanswered: readonly PeerId[];
@@ -19,15 +18,13 @@ export interface QuerySnapshot {
 }
 
 export class Queries {
+  readonly unanswered: Unanswered<LookNumber>;
   readonly #context: NodeContext;
   readonly #open = new Table<LookNumber, QuerySnapshot>();
 
   constructor(context: NodeContext) {
     this.#context = context;
-  }
-
-  nextDueAt(): number {
-    return this.#open.firstValue()?.until ?? Infinity;
+    this.unanswered = new Unanswered(context.options.prepareTimeoutMs);
   }
 
   ask({ look, name }: LookAround): void {
@@ -35,19 +32,11 @@ export class Queries {
     const asked = name === null ? voters.all : voters.votersOf(name);
     const awaited = asked.filter((voter) => stateOf(voter) !== 'unlinked');
     const unanswered = asked.filter((voter) => stateOf(voter) !== 'voting');
-    const query = { look, until: Infinity, awaited, unanswered, replies: [] };
+    const query = { look, awaited, unanswered, replies: [] };
     this.#open.set(look, query);
+    this.unanswered.add(look);
     for (const voter of awaited) post(voter, { type: 'look', look, name });
     if (awaited.length === 0) this.#finish(query);
-  }
-
-  /** Starts the time of the newest queries, whose LOOK has just left. */
-  startTimers(listened: number): void {
-    if (this.#open.size === 0) return;
-    for (const query of this.#open.valuesFromLast()) {
-      if (query.until !== Infinity) return;
-      query.until = listened + this.#context.options.prepareTimeoutMs;
-    }
   }
 
   onView(voter: PeerId, view: View): void {
@@ -67,7 +56,7 @@ export class Queries {
 
   expire(): void {
     for (let query = this.#open.firstValue(); query; query = this.#open.firstValue()) {
-      if (query.until > this.#context.at.listened) return;
+      if (this.unanswered.nextDueAt() > this.#context.at.listened) return;
       this.#finish(query);
     }
   }
@@ -79,6 +68,7 @@ export class Queries {
 
   #finish({ look, awaited, unanswered, replies }: QuerySnapshot): void {
     this.#open.delete(look);
+    this.unanswered.delete(look);
     const rounds = new Map<RoundId, RoundInfo>();
     for (const info of replies.flatMap(({ sights }) => sights)) {
       const id = roundId(info.peer, info.incarnation, info.round);
@@ -94,14 +84,12 @@ export class Queries {
     });
   }
 
-  snapshot(listened: number): QuerySnapshot[] {
-    return [...this.#open.values()].map((query) => ({ ...query, until: query.until - listened }));
+  snapshot(): QuerySnapshot[] {
+    return [...this.#open.values()].map((query) => ({ ...query }));
   }
 
   restore(queries: readonly QuerySnapshot[]): void {
-    for (const query of queries) {
-      this.#open.set(query.look, { ...query, until: query.until + this.#context.at.listened });
-    }
+    for (const query of queries) this.#open.set(query.look, { ...query });
   }
 }
 

@@ -69,7 +69,7 @@ export class Rounds {
   readonly changed: Round[] = [];
   readonly leases: VoteLeases;
   readonly endings: Endings;
-  readonly unanswered: Unanswered;
+  readonly unanswered: Unanswered<RoundNumber>;
   readonly #context: NodeContext;
   #tickets: TicketPlace;
   readonly #byNumber = new Table<RoundNumber, Round>();

@@ -1,17 +1,20 @@
-/** The rounds that fewer than a quorum have answered. Times are the time listened (5.6, 5.7). */
+/**
+ * The rounds or queries that wait for answers (rules 5.6, 10.5). The time of a question starts when
+ * it has left, and is the time listened, so a busy peer blames no voter for silence (rule 5.7).
+ */
 
 import { Table } from '../collections/table.ts';
 import type { RoundNumber } from '../model/ids.ts';
 
-/** When each round times out, the earliest first. */
-export type UnansweredSnapshot = readonly (readonly [RoundNumber, dueInMs: number])[];
+/** When each question times out, the earliest first. */
+export type UnansweredSnapshot<Key = RoundNumber> = readonly (readonly [Key, dueInMs: number])[];
 
-export class Unanswered {
+export class Unanswered<Key extends number> {
   readonly #timeoutMs: number;
   /** Infinity until `start`. */
-  readonly #dueAt = new Table<RoundNumber, number>();
-  readonly #unstarted: RoundNumber[] = [];
-  /** No round times out before this time. */
+  readonly #dueAt = new Table<Key, number>();
+  readonly #unstarted: Key[] = [];
+  /** No question times out before this time. */
   #graceUntil = -Infinity;
 
   constructor(timeoutMs: number) {
@@ -22,41 +25,41 @@ export class Unanswered {
     return Math.max(this.#dueAt.firstValue() ?? Infinity, this.#graceUntil);
   }
 
-  firstOverdue(now: number): RoundNumber | undefined {
+  firstOverdue(now: number): Key | undefined {
     return this.nextDueAt() <= now ? this.#dueAt.firstKey() : undefined;
   }
 
-  add(round: RoundNumber): void {
-    if (this.#dueAt.has(round)) return;
-    this.#dueAt.set(round, Infinity);
-    this.#unstarted.push(round);
+  add(key: Key): void {
+    if (this.#dueAt.has(key)) return;
+    this.#dueAt.set(key, Infinity);
+    this.#unstarted.push(key);
   }
 
-  /** Starts the time of the rounds that were added since the last call. */
+  /** Starts the time of the questions that were added since the last call. */
   start(now: number): void {
-    for (let round = this.#unstarted.pop(); round !== undefined; round = this.#unstarted.pop()) {
-      if (this.#dueAt.has(round)) this.#dueAt.set(round, now + this.#timeoutMs);
+    for (let key = this.#unstarted.pop(); key !== undefined; key = this.#unstarted.pop()) {
+      if (this.#dueAt.has(key)) this.#dueAt.set(key, now + this.#timeoutMs);
     }
   }
 
-  /** Voters answer in order. So an answer to the oldest round restarts the time for all. */
-  answer(round: RoundNumber, now: number): void {
-    if (this.#dueAt.firstKey() === round) this.#graceUntil = now + this.#timeoutMs;
-    this.#dueAt.delete(round);
+  /** Voters answer in order. So an answer to the oldest question restarts the time for all. */
+  answer(key: Key, now: number): void {
+    if (this.#dueAt.firstKey() === key) this.#graceUntil = now + this.#timeoutMs;
+    this.#dueAt.delete(key);
   }
 
-  delete(round: RoundNumber): void {
-    this.#dueAt.delete(round);
+  delete(key: Key): void {
+    this.#dueAt.delete(key);
   }
 
-  snapshot(now: number): UnansweredSnapshot {
-    return [...this.#dueAt].map(([round, at]) => [round, Math.max(at, this.#graceUntil) - now]);
+  snapshot(now: number): UnansweredSnapshot<Key> {
+    return [...this.#dueAt].map(([key, at]) => [key, Math.max(at, this.#graceUntil) - now]);
   }
 
-  restore(snapshot: UnansweredSnapshot, now: number): void {
-    for (const [round, dueInMs] of snapshot) {
-      if (dueInMs === Infinity) this.add(round);
-      else this.#dueAt.set(round, now + dueInMs);
+  restore(snapshot: UnansweredSnapshot<Key>, now: number): void {
+    for (const [key, dueInMs] of snapshot) {
+      if (dueInMs === Infinity) this.add(key);
+      else this.#dueAt.set(key, now + dueInMs);
     }
   }
 }
