@@ -10,9 +10,8 @@
 
 export type { AgreementSnapshot } from './change/agreement.ts';
 export type { ChangesSnapshot } from './change/changes.ts';
-export type { FixedIdsSnapshot, WishView } from './change/fixed-ids.ts';
+export type { FixedIdsSnapshot, SavedStateSnapshot, WishView } from './change/fixed-ids.ts';
 export type { ProposalSnapshot } from './change/proposer.ts';
-export type { SavedStateSnapshot } from './change/saved-state.ts';
 export type { StartSnapshot, StartWait } from './change/start.ts';
 export type { Obstacle } from './change/wishes.ts';
 export type { BatchesSnapshot } from './coordinator/batches.ts';

@@ -5,16 +5,20 @@
  *                                  (messages to itself stay inside)
  */
 
-import { Changes } from './change/changes.ts';
+import { Changes, type ChangesSnapshot } from './change/changes.ts';
 import type { WishView } from './change/fixed-ids.ts';
 import { coordinatorOptions, voterOptions } from './change/joint-options.ts';
-import { type ClaimView, Coordinator } from './coordinator/coordinator.ts';
+import {
+  type ClaimView,
+  Coordinator,
+  type CoordinatorSnapshot,
+} from './coordinator/coordinator.ts';
 import type { NodeContext } from './coordinator/node-context.ts';
 import type { Link } from './links/link.ts';
-import { LinkTable } from './links/link-table.ts';
+import { type LinksSnapshot, LinkTable } from './links/link-table.ts';
 import { delayedBy } from './links/record-ages.ts';
 import { VoterRoles } from './links/voter-roles.ts';
-import { greater, HybridClock, noStamp, stampAt } from './model/clock.ts';
+import { greater, HybridClock, type Now, noStamp, stampAt } from './model/clock.ts';
 import {
   type AgreementState,
   firstState,
@@ -34,20 +38,57 @@ import type { Carry, FrameArrived, Input, Time } from './model/input.ts';
 import { type LeaseClock, leaseNow, startLeaseClock, stepLeaseClock } from './model/lease-clock.ts';
 import { ListeningClock } from './model/listening-clock.ts';
 import { isRecordMessage, type Message } from './model/message.ts';
-import type { Now } from './model/now.ts';
 import type { NodeOptions } from './model/options.ts';
 import type { Output, VoterState } from './model/output.ts';
 import type { Precedence } from './model/precedence.ts';
 import { type Slots, VoterSet } from './model/voter-set.ts';
-import type { NodeSizes, NodeSnapshot } from './node-state.ts';
 import type { RecordTable } from './records/record-table.ts';
-import { Records } from './records/records.ts';
+import { Records, type RecordsSnapshot } from './records/records.ts';
 import { holdersAhead } from './voter/answers.ts';
-import { Recovery } from './voter/recovery.ts';
+import { Recovery, type RecoverySnapshot } from './voter/recovery.ts';
 import type { Sender } from './voter/sessions.ts';
-import { Voter } from './voter/voter.ts';
+import { Voter, type VoterSnapshot } from './voter/voter.ts';
 
-export type { NodeSizes, NodeSnapshot };
+/**
+ * The whole state of a node as plain data. Its times are relative to the time of the snapshot. Its
+ * fields are opaque: they follow the inner structure of the core, and change with it.
+ */
+export interface NodeSnapshot extends LinksSnapshot {
+  readonly clock: Stamp;
+  /** The lease clock itself is absolute, because stamps in transit refer to it. */
+  readonly lease: LeaseTimeMs;
+  readonly steppedInMs: number;
+  readonly leadMs: number;
+  /** How much of the current turn has counted as listening time. */
+  readonly countedMs: number;
+  readonly voter: VoterSnapshot;
+  readonly coordinator: CoordinatorSnapshot;
+  readonly recovery: RecoverySnapshot | null;
+  readonly persistAsked: Stamp;
+  readonly slots: Slots;
+  readonly changes: ChangesSnapshot;
+  readonly records: RecordsSnapshot;
+}
+
+/** How many things a node keeps. */
+export interface NodeSizes {
+  /** The entries of the voter. */
+  readonly entries: number;
+  /** The voter's buckets of ended tokens. */
+  readonly tracked: number;
+  /** The sessions of the voter, its own included. */
+  readonly sessions: number;
+  /** The claims of this peer, cached locks included. */
+  readonly rounds: number;
+  /** The endings of rounds that the coordinator remembers. */
+  readonly endings: number;
+  /** The endings that its votes wait for. */
+  readonly awaiting: number;
+  /** The elections that this peer observes. */
+  readonly elections: number;
+  /** The elections that the voter reports, counted for each observer. */
+  readonly observed: number;
+}
 
 const nothing: readonly Output[] = Object.freeze([]);
 

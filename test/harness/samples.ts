@@ -13,7 +13,7 @@ import {
   timeMs,
   wallMs,
 } from '../../src/protocol/index.ts';
-import type { Now } from '../../src/protocol/model/now.ts';
+import type { Now } from '../../src/protocol/model/clock.ts';
 
 const forever = timeMs(Number.POSITIVE_INFINITY);
 

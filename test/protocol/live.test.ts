@@ -2,7 +2,7 @@
 
 import { afterEach, expect, test, vi } from 'vitest';
 import { Table } from '../../src/protocol/collections/table.ts';
-import { liveOf } from '../../src/protocol/coordinator/live.ts';
+import { liveOf } from '../../src/protocol/coordinator/rounds.ts';
 import { type Message, roundNumber } from '../../src/protocol/index.ts';
 import type { Voter } from '../../src/protocol/voter/voter.ts';
 import { exclusively } from '../harness/samples.ts';

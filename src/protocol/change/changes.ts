@@ -11,6 +11,7 @@
 
 import type { Link } from '../links/link.ts';
 import type { NodeParts, VoterRoles } from '../links/voter-roles.ts';
+import type { Now } from '../model/clock.ts';
 import {
   type AgreementState,
   type Configuration,
@@ -25,7 +26,6 @@ import {
 import type { Incarnation, PeerId } from '../model/ids.ts';
 import { freshMs } from '../model/lease-times.ts';
 import type { State } from '../model/message.ts';
-import type { Now } from '../model/now.ts';
 import type { Records } from '../records/records.ts';
 import type { Sender } from '../voter/sessions.ts';
 import { Agreement, type AgreementSnapshot, type Reports } from './agreement.ts';

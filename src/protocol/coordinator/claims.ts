@@ -6,9 +6,9 @@
 import { Deadlines } from '../collections/deadlines.ts';
 import { Table } from '../collections/table.ts';
 import { assert } from '../model/assert.ts';
+import type { Now } from '../model/clock.ts';
 import { type ClaimId, later, type RoundNumber, type TimeMs, timeMs } from '../model/ids.ts';
 import type { Acquire, CarriedLock } from '../model/input.ts';
-import type { Now } from '../model/now.ts';
 import type { Failure, Lost, WaitReport } from '../model/output.ts';
 import { isExclusive } from '../model/resources.ts';
 import { Batches, type BatchesSnapshot, batchSize, isBatched } from './batches.ts';

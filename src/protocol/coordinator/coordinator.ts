@@ -8,7 +8,7 @@
  */
 
 import { unreachable } from '../model/assert.ts';
-import { noStamp } from '../model/clock.ts';
+import { type Now, noStamp } from '../model/clock.ts';
 import {
   type ClaimId,
   type LookNumber,
@@ -20,7 +20,6 @@ import {
 } from '../model/ids.ts';
 import type { Call, CarriedLock, LinkUp } from '../model/input.ts';
 import type { Abort, Chase, Release, Resource, VoterMessage } from '../model/message.ts';
-import type { Now } from '../model/now.ts';
 import { type Claim, isWaiting, roundOf } from './claim.ts';
 import { behindFromLast, hasWaiterAhead, withAllBehind } from './claim-queues.ts';
 import { Claims, type ClaimsSnapshot } from './claims.ts';

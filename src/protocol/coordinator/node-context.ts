@@ -1,9 +1,8 @@
 /** What the parts of a coordinator need from their node. */
 
-import type { HybridClock } from '../model/clock.ts';
+import type { HybridClock, Now } from '../model/clock.ts';
 import type { PeerId, RoundNumber } from '../model/ids.ts';
 import type { Holder, Message } from '../model/message.ts';
-import type { Now } from '../model/now.ts';
 import type { CoreOptions } from '../model/options.ts';
 import type { Output, VoterState } from '../model/output.ts';
 import type { VoterSet } from '../model/voter-set.ts';

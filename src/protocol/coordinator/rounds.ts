@@ -6,7 +6,15 @@
 import { Deadlines } from '../collections/deadlines.ts';
 import { Table } from '../collections/table.ts';
 import { assert } from '../model/assert.ts';
-import { greater, nextStamp, noStamp, stampsOn, type TicketPlace } from '../model/clock.ts';
+import {
+  greater,
+  type Now,
+  nextStamp,
+  noStamp,
+  stampsOn,
+  type TicketPlace,
+} from '../model/clock.ts';
+import type { VoterGroups } from '../model/groups.ts';
 import {
   type Generation,
   generation,
@@ -19,14 +27,11 @@ import {
   roundNumber,
   type Stamp,
 } from '../model/ids.ts';
-import type { Message, Queued, Refuse, Vote } from '../model/message.ts';
-import type { Now } from '../model/now.ts';
+import type { Live, Message, Queued, Refuse, Vote } from '../model/message.ts';
 import { conflicts, sharedOnly } from '../model/resources.ts';
 import type { Claim } from './claim.ts';
 import { Endings } from './endings.ts';
-import { liveOf } from './live.ts';
 import type { NodeContext } from './node-context.ts';
-import { Regrouping } from './regrouping.ts';
 import {
   type CastVote,
   copyOf,
@@ -59,6 +64,9 @@ export interface RoundsSnapshot {
   readonly kept: KeptSnapshot;
   readonly unanswered: UnansweredSnapshot;
 }
+
+/** A peer accepts no more rounds in one LIVE. */
+const liveMax = 10_000;
 
 const none: readonly never[] = [];
 const undecided: Phase = Object.freeze({ state: 'undecided' });
@@ -382,17 +390,42 @@ export class Rounds {
     this.leases.keepDeadlines(this.#byNumber.values());
   }
 
-  /** Moves all rounds to the new voters (rule 12.6). @returns the slots that get further rounds */
+  /**
+   * Gives all rounds the groups of a new voter set (rule 12.6).
+   *
+   * @param freed the slots that have lost their voter. Another voter may have them now.
+   * @returns the slots that get further rounds
+   */
   onVoterSet(freed: readonly number[]): ReadonlySet<number> {
+    const { voters } = this.#context;
     this.#tickets = ticketPlaceOf(this.#context);
     this.leases.forgetEchoes(freed);
-    const regrouping = new Regrouping(this.#context.voters, freed, this.endings);
+    const asked = new Set<number>();
+    // Most rounds have the same voters, and share one object for them.
+    let last: { before: VoterGroups; after: VoterGroups } | undefined;
     for (const round of this.#byNumber.values()) {
-      regrouping.move(round);
+      for (const index of freed) this.#forgetReply(round, index);
+      if (last?.before !== round.voters || voters.whole === null) {
+        const { groups, indexes } = voters.groupsOf(round.resources);
+        // A voter that leaves the groups still gets the messages, so that it removes the entry.
+        const kept = round.voters.indexes.filter((index) => !freed.includes(index));
+        const added = indexes.filter((index) => !kept.includes(index));
+        for (const index of added) asked.add(index);
+        const after = { groups, indexes: [...kept, ...added].sort((one, other) => one - other) };
+        last = { before: round.voters, after };
+      }
+      round.voters = last.after;
       if (!isCommitted(round)) this.#countAnswers(round);
       this.changed.push(round);
     }
-    return regrouping.added;
+    return asked;
+  }
+
+  #forgetReply(round: Round, index: number): void {
+    const reply = round.replies[index];
+    if (reply === undefined) return;
+    this.endings.setVote(round, reply, null);
+    round.replies[index] = undefined;
   }
 
   /** New voters do not know the old tokens, but the clock has passed them (rule 12.7). */
@@ -478,4 +511,18 @@ export class Rounds {
       }
     }
   }
+}
+
+/** The LIVE messages for all numbers up to `lastNumber` (rule 3.4). `numbers` must be sorted. */
+export function liveOf(numbers: readonly RoundNumber[], lastNumber: number): Live[] {
+  const parts: Live[] = [];
+  let first = 1;
+  for (let index = 0; first <= lastNumber; index += liveMax) {
+    const rounds = numbers.slice(index, index + liveMax);
+    const isLast = index + liveMax >= numbers.length;
+    const last = isLast ? lastNumber : (rounds.at(-1) ?? lastNumber);
+    parts.push({ type: 'live', first: roundNumber(first), last: roundNumber(last), rounds });
+    first = last + 1;
+  }
+  return parts;
 }

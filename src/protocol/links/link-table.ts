@@ -3,7 +3,7 @@
  * frames, and gives up links that are silent or broken (section 3, rule 6.2).
  */
 
-import type { HybridClock } from '../model/clock.ts';
+import type { HybridClock, Now } from '../model/clock.ts';
 import type { PeerId, Stamp } from '../model/ids.ts';
 import type { LinkUp } from '../model/input.ts';
 import {
@@ -14,7 +14,6 @@ import {
   type Offer,
   type State,
 } from '../model/message.ts';
-import type { Now } from '../model/now.ts';
 import type { CoreOptions } from '../model/options.ts';
 import type { Output, UnlinkReason } from '../model/output.ts';
 import type { VoterSet } from '../model/voter-set.ts';
@@ -65,6 +64,29 @@ export class LinkTable {
   /** Whether messages wait only for the end of a turn. */
   get isSending(): boolean {
     return this.#unsent.length > 0 && !this.#isHeldBack;
+  }
+
+  /** Whether a message about records reaches a peer now, which may be this one (rule 14.10). */
+  takesRecords(peer: PeerId): boolean {
+    const link = this.byPeer.get(peer);
+    return peer === this.#context.options.id || (link?.greeted === true && link.version >= 3);
+  }
+
+  /**
+   * Whether a peer may get records unasked. It cannot tell how late the first frames of a link are,
+   * so it must have read one (rule 14.8). Its OFFER brings that echo.
+   */
+  canDateRecords(peer: PeerId): boolean {
+    return this.takesRecords(peer) && this.byPeer.get(peer)?.echoReceived !== 0;
+  }
+
+  /** The other peers that take records, in the order in which they linked. */
+  recordTakers(countMax: number = Infinity): PeerId[] {
+    const peers: PeerId[] = [];
+    for (const peer of this.byPeer.keys()) {
+      if (this.takesRecords(peer) && peers.push(peer) === countMax) break;
+    }
+    return peers;
   }
 
   /** HELLO is the first message on a link (rule 3.1). */

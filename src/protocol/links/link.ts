@@ -4,6 +4,7 @@
  */
 
 import { Table } from '../collections/table.ts';
+import type { Now } from '../model/clock.ts';
 import {
   type Incarnation,
   type LeaseTimeMs,
@@ -16,7 +17,6 @@ import {
 } from '../model/ids.ts';
 import { leadSlackMs } from '../model/lease-clock.ts';
 import type { Frame, Hop, Message, State, Vote } from '../model/message.ts';
-import type { Now } from '../model/now.ts';
 import { sizeOf } from '../model/record.ts';
 import { bytesOfSight } from '../voter/views.ts';
 import { carriesRecords, delayedBy } from './record-ages.ts';

@@ -7,7 +7,16 @@
  * The counter overflows into the milliseconds: only the order matters.
  */
 
-import { type Stamp, stamp, type WallMs } from './ids.ts';
+import { type LeaseTimeMs, type Stamp, stamp, type TimeMs, type WallMs } from './ids.ts';
+import type { Time } from './input.ts';
+
+/** One moment on each clock of a node. */
+export interface Now extends Time {
+  /** The lease clock (rule 6.7). */
+  readonly lease: LeaseTimeMs;
+  /** `now`, less most of the time in which this peer was busy or paused (rule 5.7). */
+  readonly listened: TimeMs;
+}
 
 const epochMs = 1_704_067_200_000;
 const countsPerMs = 4_096;

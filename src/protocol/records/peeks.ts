@@ -8,7 +8,7 @@ import { noStamp } from '../model/clock.ts';
 import type { PeerId } from '../model/ids.ts';
 import type { PeekRecord } from '../model/input.ts';
 import type { RecordAnswer } from '../model/message.ts';
-import { isReachable, type RecordParts } from './record-parts.ts';
+import type { RecordParts } from './record-table.ts';
 
 export interface OpenPeek extends PeekRecord {
   readonly request: number;
@@ -30,7 +30,7 @@ export class Peeks {
     const { name, peek } = call;
     const asked = voters
       .votersOf(name)
-      .filter((voter) => isReachable(this.#parts, voter) && stateOf(voter) === 'voting');
+      .filter((voter) => this.#parts.links.takesRecords(voter) && stateOf(voter) === 'voting');
     if (!this.#isQuorum(name, asked)) return emit({ type: 'peeked', peek });
     this.#open.set(request, { ...call, request, askedAt: at.now, answered: [] });
     for (const voter of asked) post(voter, { type: 'read', request, name, token: noStamp });

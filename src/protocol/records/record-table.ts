@@ -9,22 +9,33 @@
 
 import { Deadlines } from '../collections/deadlines.ts';
 import { Table } from '../collections/table.ts';
-import { greater, noStamp } from '../model/clock.ts';
+import type { NodeParts, VoterRoles } from '../links/voter-roles.ts';
+import { greater, type Now, noStamp } from '../model/clock.ts';
 import type { Stamp } from '../model/ids.ts';
-import type { Now } from '../model/now.ts';
 import { type CoreOptions, defaultLimits } from '../model/options.ts';
 import {
+  aged,
   compareVersions,
+  type DatedRecord,
+  dated,
+  newer,
   type RecordContent,
   type RecordSlot,
   type StoredRecord,
   sizeOf,
 } from '../model/record.ts';
-import { aged, type DatedRecord, dated, newer } from './dated-record.ts';
+import type { OldPeers } from './old-peers.ts';
 
 export interface TableContext {
   readonly options: CoreOptions;
   readonly at: Now;
+}
+
+/** What the parts of section 14 share. */
+export interface RecordParts extends NodeParts {
+  readonly roles: VoterRoles;
+  readonly table: RecordTable;
+  readonly oldPeers: OldPeers;
 }
 
 interface Slot {

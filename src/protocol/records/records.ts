@@ -17,8 +17,7 @@ import type { Read, RecordAnswer, RecordMessage, Write } from '../model/message.
 import type { RecordSlot } from '../model/record.ts';
 import { OldPeers, type OldPeersSnapshot } from './old-peers.ts';
 import { type OpenPeek, Peeks } from './peeks.ts';
-import { canDateRecords, type RecordParts, reachablePeers } from './record-parts.ts';
-import { RecordTable, type SlotSnapshot } from './record-table.ts';
+import { type RecordParts, RecordTable, type SlotSnapshot } from './record-table.ts';
 import { Requests, type RequestsSnapshot } from './requests.ts';
 import { Restoration, type RestorationSnapshot } from './restoration.ts';
 import { Transfers, type TransfersSnapshot } from './transfers.ts';
@@ -204,7 +203,7 @@ export class Records {
 
   #offer(isFirst: boolean): void {
     const { post } = this.#parts.context;
-    for (const peer of reachablePeers(this.#parts)) post(peer, { type: 'offer', isFirst });
+    for (const peer of this.#parts.links.recordTakers()) post(peer, { type: 'offer', isFirst });
   }
 
   /** Rule 14.3. A peer that must not answer still keeps a write. OFFER repeats the request. */
@@ -242,14 +241,14 @@ export class Records {
     const { context } = this.#parts;
     if (!context.voters.decidesAlone) return;
     for (const heir of this.#heirs()) {
-      if (heir === writer || !canDateRecords(this.#parts, heir)) continue;
+      if (heir === writer || !this.#parts.links.canDateRecords(heir)) continue;
       context.post(heir, { ...write, request: 0 });
       if (write.record.keepMs > 0) context.sendAtOnce(heir);
     }
   }
 
   #heirs(): PeerId[] {
-    return reachablePeers(this.#parts, heirsMax);
+    return this.#parts.links.recordTakers(heirsMax);
   }
 
   snapshot(now: number): RecordsSnapshot {

@@ -14,10 +14,17 @@ import type { ClaimId, PeerId, Stamp } from '../model/ids.ts';
 import type { ReadRecord, WriteRecord } from '../model/input.ts';
 import type { RecordAnswer } from '../model/message.ts';
 import type { Recorded } from '../model/output.ts';
-import { compareVersions, type RecordVersion, type StoredRecord } from '../model/record.ts';
+import {
+  aged,
+  compareVersions,
+  type DatedRecord,
+  dated,
+  newer,
+  type RecordVersion,
+  type StoredRecord,
+} from '../model/record.ts';
 import { isExclusive } from '../model/resources.ts';
-import { aged, type DatedRecord, dated, newer } from './dated-record.ts';
-import { canDateRecords, isReachable, type RecordParts } from './record-parts.ts';
+import type { RecordParts } from './record-table.ts';
 
 /** A voter's answer on its present link. `version` is that of the record that a reader got. */
 export interface CountedAnswer {
@@ -162,9 +169,9 @@ export class Requests {
 
   #ask({ name, number: request, phase, record, token }: Request, voter: PeerId): void {
     const { at, post } = this.#parts.context;
-    if (!isReachable(this.#parts, voter)) return;
+    if (!this.#parts.links.takesRecords(voter)) return;
     if (phase === 'read' || record === null) post(voter, { type: 'read', request, name, token });
-    else if (canDateRecords(this.#parts, voter)) {
+    else if (this.#parts.links.canDateRecords(voter)) {
       post(voter, { type: 'write', request, name, record: aged(record, at.now) });
     }
   }
@@ -197,7 +204,7 @@ export class Requests {
     const isFull = (peer: PeerId): boolean => answers.some((it) => it.voter === peer && it.isFull);
     // The lock of an old peer may end while the request waits for a recovery (rule 14.10).
     const mayAnswer = (peer: PeerId): boolean =>
-      isReachable(this.#parts, peer) && !(hasOld && context.stateOf(peer) === 'recovering');
+      this.#parts.links.takesRecords(peer) && !(hasOld && context.stateOf(peer) === 'recovering');
     if (this.#hasQuorum(group, (voter) => mayAnswer(voter) && !isFull(voter))) return null;
     if (voters.some(isFull)) return 'full';
     return hasOld ? 'old-voters' : null;

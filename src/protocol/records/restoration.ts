@@ -8,7 +8,7 @@
 
 import type { Groups } from '../model/groups.ts';
 import type { PeerId } from '../model/ids.ts';
-import { isReachable, type RecordParts, reachablePeers } from './record-parts.ts';
+import type { RecordParts } from './record-table.ts';
 
 /** `partial`: the peer has sent what it has, and is not complete itself. */
 export type CopyState = 'asked' | 'partial' | 'complete';
@@ -95,13 +95,13 @@ export class Restoration {
   /** If one voter decides, no other voter needs to have its records. So all peers are asked. */
   #sources(): PeerId[] {
     const { context, oldPeers } = this.#parts;
-    const others = context.voters.decidesAlone ? reachablePeers(this.#parts) : [];
+    const others = context.voters.decidesAlone ? this.#parts.links.recordTakers() : [];
     const all = new Set([...context.voters.all, ...this.#survivors, ...others]);
     return [...all].filter((peer) => peer !== context.options.id && !oldPeers.has(peer)).sort();
   }
 
   #ask(peer: PeerId): void {
-    if (!isReachable(this.#parts, peer)) return;
+    if (!this.#parts.links.takesRecords(peer)) return;
     this.#copies.set(peer, 'asked');
     this.#parts.context.post(peer, { type: 'fetch' });
   }

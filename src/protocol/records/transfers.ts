@@ -6,7 +6,7 @@
 
 import type { PeerId } from '../model/ids.ts';
 import { copySlotsMax, type RecordSlot, sizeOf } from '../model/record.ts';
-import { canDateRecords, type RecordParts } from './record-parts.ts';
+import type { RecordParts } from './record-table.ts';
 
 /** A transfer always has one COPY that waits for its COPIED. */
 export interface Transfer {
@@ -46,7 +46,7 @@ export class Transfers {
   serve(peers: readonly PeerId[]): void {
     for (const peer of peers) {
       if (peer === this.#parts.context.options.id || this.#served.has(peer)) continue;
-      if (!canDateRecords(this.#parts, peer)) continue;
+      if (!this.#parts.links.canDateRecords(peer)) continue;
       this.#served.add(peer);
       this.start(peer, { isAsked: false, isComplete: true });
     }
