@@ -23,8 +23,8 @@ A change to an ended process blocks all grants for a third of a lease.
     ...parseBug(`lease-skipped-beside-an-old-peer: check old-peer-keeps-the-lease, rules 16.12
 A restarted voter skips the lease although a peer of version 2 is linked to it.
 @ src/protocol/change/start.ts
-- .some(({ version }) => version < 3)
-+ .some(({ version }) => version < 2)`),
+- .oldPeers().length > 0
++ .oldPeers().length < 0`),
   },
   {
     wrong: /^a adopts[\s\S]*^run 10000$/m,
@@ -39,8 +39,8 @@ A voter moves to a later founding although another voter has just skipped the le
     ...parseBug(`assumes-a-quorum-for-each-steal: check steal-waits-long-for-a-quorum, rules 8.8
 A voter revokes a lock after half a lease, although the stealing peer would report its quorum.
 @ src/protocol/voter/voter.ts
-- versionOf(entry) < 3
-+ versionOf(entry) < 4`),
+- this.sessions.isOld(entry)
++ true`),
   },
   {
     wrong: /^run 1100\n----\n\(nothing\)/m,

@@ -101,9 +101,7 @@ export class Changes {
         return senders.filter((sender) => !this.#hasAcknowledged(sender)).map(({ peer }) => peer);
       },
       hasHandedOver: () => records.hasHandedOver,
-      ofVersion2: () => {
-        return [...links.byPeer.values()].filter(isOfVersion2).map(({ peer }) => peer);
-      },
+      ofVersion2: () => links.oldPeers(),
       isSaved: (peer) => {
         if (peer === context.options.id) return this.ids.isSaved;
         return links.byPeer.get(peer)?.report?.fixed?.isSaved ?? true;
@@ -143,7 +141,7 @@ export class Changes {
   agrees(link: Link): boolean {
     const { report } = link;
     if (report !== null) return compareStates(report, this.state) === 0 || this.#isTwin(report);
-    return isOfVersion2(link) || isFirstState(this.state);
+    return link.isOld || isFirstState(this.state);
   }
 
   /** Whether another voter has founded the same options, and only the stamp differs (16.2). */
@@ -307,7 +305,6 @@ export class Changes {
   }
 
   #send(link: Link): void {
-    if (isOfVersion2(link)) return;
     const { state, promised, isBound, hasAccepted } = this.#agreement;
     const own = { promised, isBound, hasAccepted, hasAcknowledged: this.#isAcknowledged };
     const fields = { ...state, ...own, session: link.ownSession, ...this.ids.report };
@@ -336,12 +333,10 @@ export class Changes {
     }
   }
 
-  /** Rule 12.13. */
+  /** Such a peer would never learn of other voters or options (rule 12.13). */
   #closeVersion2(): void {
     const { links } = this.#parts;
-    for (const link of links.byPeer.values()) {
-      if (isOfVersion2(link)) links.close(link.peer, 'version');
-    }
+    for (const peer of links.oldPeers()) links.close(peer, 'version');
   }
 
   /** Whether this peer has nothing to say in a STATE. */
@@ -369,8 +364,4 @@ export class Changes {
     this.ids.restore(snapshot.fixedIds);
     this.#isAwake ||= snapshot.call !== null;
   }
-}
-
-function isOfVersion2({ version }: Link): boolean {
-  return version < 3;
 }

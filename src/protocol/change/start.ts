@@ -204,7 +204,7 @@ export class Start {
     const { state } = this.#agreement;
     if (!state.configuration.members || state.target !== null) return false;
     // A peer of version 2 may have linked before this process knew of an earlier proposal.
-    if ([...this.#parts.links.byPeer.values()].some(({ version }) => version < 3)) return false;
+    if (this.#parts.links.oldPeers().length > 0) return false;
     const reportOf = (voter: PeerId) => {
       const report = this.#votes(voter) ? this.#linkTo(voter)?.report : null;
       return report && compareStates(report, state) === 0 ? report : null;

@@ -100,8 +100,8 @@ export class Wishes {
 
   absenceIn({ voters }: Configuration): Obstacle | null {
     const { context, links } = this.#parts;
-    const old = [...links.byPeer.values()].filter(({ version }) => version < 3);
-    if (old.length > 0) return { reason: 'old-version', peers: old.map(({ peer }) => peer) };
+    const old = links.oldPeers();
+    if (old.length > 0) return { reason: 'old-version', peers: old };
     const peers = voters.filter((voter) => {
       if (voter === context.options.id) return false;
       const fixed = links.byPeer.get(voter)?.report?.fixed;

@@ -36,12 +36,8 @@ export class VoterStates {
     return this.#context.voters.groupsOf(resources).groups.every((group) => this.wasSeenIn(group));
   }
 
-  wasSeenIn({ indexes, quorum }: Group): boolean {
-    const { voters } = this.#context;
-    return (
-      indexes.filter((index) => this.#seen?.includes(voters.voterAt(index)) ?? true).length >=
-      quorum
-    );
+  wasSeenIn(group: Group): boolean {
+    return this.#context.voters.hasQuorumIn(group, (voter) => this.#seen?.includes(voter) ?? true);
   }
 
   /** Reports each change once. @returns whether a group may have its first quorum now */

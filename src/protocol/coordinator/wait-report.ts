@@ -18,10 +18,11 @@ const walkMax = 256;
 export function isBlocked({ resources, round, state }: Claim, context: NodeContext): boolean {
   if (state === 'following' || (round !== null && hasOthersAhead(round))) return true;
   const { voters } = context;
-  return voters.groupsOf(resources).groups.some(({ indexes, quorum }) => {
-    const voting = indexes.filter((index) => context.stateOf(voters.voterAt(index)) === 'voting');
-    return indexes.length < voters.all.length && voting.length < quorum;
-  });
+  const votes = (voter: PeerId): boolean => context.stateOf(voter) === 'voting';
+  const { groups } = voters.groupsOf(resources);
+  return groups.some(
+    (it) => it.indexes.length < voters.all.length && !voters.hasQuorumIn(it, votes),
+  );
 }
 
 /** A follower gets the answers to the round that it follows. */

@@ -3,7 +3,8 @@
  * frames, and gives up links that are silent or broken (section 3, rule 6.2).
  */
 
-import type { HybridClock, Now } from '../model/clock.ts';
+import type { NodeContext } from '../coordinator/node-context.ts';
+import type { Now } from '../model/clock.ts';
 import type { PeerId, Stamp } from '../model/ids.ts';
 import type { LinkUp } from '../model/input.ts';
 import {
@@ -14,20 +15,10 @@ import {
   type Offer,
   type State,
 } from '../model/message.ts';
-import type { CoreOptions } from '../model/options.ts';
-import type { Output, UnlinkReason } from '../model/output.ts';
-import type { VoterSet } from '../model/voter-set.ts';
+import type { UnlinkReason } from '../model/output.ts';
 import { ClockBound } from './clock-bound.ts';
 import { Link, type LinkSnapshot } from './link.ts';
 import { carriesRecords } from './record-ages.ts';
-
-interface LinksContext {
-  readonly options: CoreOptions;
-  readonly voters: VoterSet;
-  readonly clock: HybridClock;
-  readonly at: Now;
-  readonly emit: (output: Output) => void;
-}
 
 export interface LinksSnapshot {
   readonly links: readonly LinkSnapshot[];
@@ -43,7 +34,7 @@ export class LinkTable {
   dueAt: number = Infinity;
   /** Whether all unsent messages wait for full connections (rule 3.6). */
   #isHeldBack = false;
-  readonly #context: LinksContext;
+  readonly #context: NodeContext;
   readonly #onRemoved: (link: Link) => void;
   readonly #clockBound: ClockBound;
   /** The links that need a frame at the end of the turn. */
@@ -51,7 +42,7 @@ export class LinkTable {
   /** The peers that need a frame at the end of this step. */
   readonly #atOnce: PeerId[] = [];
 
-  constructor(context: LinksContext, onRemoved: (link: Link) => void) {
+  constructor(context: NodeContext, onRemoved: (link: Link) => void) {
     this.#context = context;
     this.#onRemoved = onRemoved;
     this.#clockBound = new ClockBound(context.options, context.voters);
@@ -66,10 +57,15 @@ export class LinkTable {
     return this.#unsent.length > 0 && !this.#isHeldBack;
   }
 
+  /** The linked peers of version 2. They cannot acknowledge, so they stop a change (12.13). */
+  oldPeers(): PeerId[] {
+    return [...this.byPeer.values()].filter(({ isOld }) => isOld).map(({ peer }) => peer);
+  }
+
   /** Whether a message about records reaches a peer now, which may be this one (rule 14.10). */
   takesRecords(peer: PeerId): boolean {
     const link = this.byPeer.get(peer);
-    return peer === this.#context.options.id || (link?.greeted === true && link.version >= 3);
+    return peer === this.#context.options.id || (link?.greeted === true && !link.isOld);
   }
 
   /**
@@ -123,7 +119,7 @@ export class LinkTable {
 
   /** STATE does not wait for the peer's HELLO (rule 12.2). OFFER is the first answer to it. */
   postState(link: Link, message: State | Offer): void {
-    this.#queue(link, message);
+    if (!link.isOld) this.#queue(link, message);
   }
 
   /** Rule 12.8. */

@@ -89,6 +89,11 @@ export class Link extends LinkState {
   /** The position of each round's COMMIT, counted since the outbox was last empty. */
   readonly #commits = new Table<RoundNumber, number>();
 
+  /** Whether the peer speaks version 2, which has no STATE and no records (rules 12.13, 14.10). */
+  get isOld(): boolean {
+    return this.version < 3;
+  }
+
   get hasUnsent(): boolean {
     return this.#outbox.length > 0;
   }

@@ -92,6 +92,11 @@ export class VoterSet {
     return voter;
   }
 
+  /** Whether the voters that pass `test` are a quorum of the group. */
+  hasQuorumIn({ indexes, quorum }: Group, test: (voter: PeerId) => boolean): boolean {
+    return indexes.filter((index) => test(this.voterAt(index))).length >= quorum;
+  }
+
   groupsOf(resources: readonly Resource[]): VoterGroups {
     if (this.whole !== null) return this.whole;
     return joined(this.inForce.groupsOf(resources), this.target?.groupsOf(resources));

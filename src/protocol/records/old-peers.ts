@@ -25,8 +25,8 @@ export class OldPeers {
     return this.#until.get(peer) === Infinity;
   }
 
-  onHello({ peer, version }: Link): void {
-    if (version < 3) this.#until.set(peer, Infinity);
+  onHello({ peer, isOld }: Link): void {
+    if (isOld) this.#until.set(peer, Infinity);
     else this.#end(peer);
   }
 

@@ -57,9 +57,8 @@ export class Peeks {
 
   #isQuorum(name: string, peers: readonly PeerId[]): boolean {
     const { voters } = this.#parts.context;
-    return voters.groupsOf([{ name, mode: 'shared' }]).groups.every(({ indexes, quorum }) => {
-      return indexes.filter((index) => peers.includes(voters.voterAt(index))).length >= quorum;
-    });
+    const { groups } = voters.groupsOf([{ name, mode: 'shared' }]);
+    return groups.every((group) => voters.hasQuorumIn(group, (voter) => peers.includes(voter)));
   }
 
   snapshot(now: number): OpenPeek[] {

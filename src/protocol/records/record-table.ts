@@ -9,10 +9,11 @@
 
 import { Deadlines } from '../collections/deadlines.ts';
 import { Table } from '../collections/table.ts';
+import type { NodeContext } from '../coordinator/node-context.ts';
 import type { NodeParts, VoterRoles } from '../links/voter-roles.ts';
-import { greater, type Now, noStamp } from '../model/clock.ts';
+import { greater, noStamp } from '../model/clock.ts';
 import type { Stamp } from '../model/ids.ts';
-import { type CoreOptions, defaultLimits } from '../model/options.ts';
+import { defaultLimits } from '../model/options.ts';
 import {
   aged,
   compareVersions,
@@ -25,11 +26,6 @@ import {
   sizeOf,
 } from '../model/record.ts';
 import type { OldPeers } from './old-peers.ts';
-
-export interface TableContext {
-  readonly options: CoreOptions;
-  readonly at: Now;
-}
 
 /** What the parts of section 14 share. */
 export interface RecordParts extends NodeParts {
@@ -66,7 +62,7 @@ const historyShare = 1 / 5;
 const smallBytesMax = 4_096;
 
 export class RecordTable {
-  readonly #context: TableContext;
+  readonly #context: Pick<NodeContext, 'at' | 'options'>;
   readonly #isLocked: (name: string) => boolean;
   readonly #live = new Table<string, Slot>();
   /** In the order of expiry. */
@@ -77,7 +73,7 @@ export class RecordTable {
   #bytes = 0;
   #historyBytes = 0;
 
-  constructor(context: TableContext, isLocked: (name: string) => boolean) {
+  constructor(context: Pick<NodeContext, 'at' | 'options'>, isLocked: (name: string) => boolean) {
     this.#context = context;
     this.#isLocked = isLocked;
   }

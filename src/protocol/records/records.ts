@@ -122,8 +122,7 @@ export class Records {
   /** OFFER goes before SETTLED, so a voter knows of the records when its recovery ends. */
   beforeHello(link: Link): void {
     this.#parts.oldPeers.onHello(link);
-    if (!this.isInUse || link.version < 3) return;
-    this.#parts.links.postState(link, { type: 'offer', isFirst: false });
+    if (this.isInUse) this.#parts.links.postState(link, { type: 'offer', isFirst: false });
   }
 
   afterHello({ incarnation, peer, recovering }: Link): void {

@@ -205,20 +205,16 @@ export class Requests {
     // The lock of an old peer may end while the request waits for a recovery (rule 14.10).
     const mayAnswer = (peer: PeerId): boolean =>
       this.#parts.links.takesRecords(peer) && !(hasOld && context.stateOf(peer) === 'recovering');
-    if (this.#hasQuorum(group, (voter) => mayAnswer(voter) && !isFull(voter))) return null;
+    if (context.voters.hasQuorumIn(group, (voter) => mayAnswer(voter) && !isFull(voter)))
+      return null;
     if (voters.some(isFull)) return 'full';
     return hasOld ? 'old-voters' : null;
   }
 
   #isQuorum(groups: readonly Group[], answers: readonly CountedAnswer[]): boolean {
+    const { voters } = this.#parts.context;
     const hasAnswer = (peer: PeerId): boolean => answers.some(({ voter }) => voter === peer);
-    return groups.every((it) => answers.length >= it.quorum && this.#hasQuorum(it, hasAnswer));
-  }
-
-  #hasQuorum({ indexes, quorum }: Group, test: (voter: PeerId) => boolean): boolean {
-    return (
-      indexes.filter((index) => test(this.#parts.context.voters.voterAt(index))).length >= quorum
-    );
+    return groups.every((it) => answers.length >= it.quorum && voters.hasQuorumIn(it, hasAnswer));
   }
 
   /** An answer counts as long as a vote does (rule 14.4). */

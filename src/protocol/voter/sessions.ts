@@ -124,12 +124,13 @@ export class Sessions {
    * version 2 also grants a round with stale votes.
    */
   staleAt(sender: Sender): TimeMs {
-    const { expiresAt, leaseMs, version } = this.#sessionOf(sender);
-    return version < 3 ? never : later(expiresAt, this.#staleMs - leaseMs);
+    const { expiresAt, leaseMs } = this.#sessionOf(sender);
+    return this.isOld(sender) ? never : later(expiresAt, this.#staleMs - leaseMs);
   }
 
-  versionOf(sender: Sender): number {
-    return this.#sessionOf(sender).version;
+  /** Whether the links of the session have version 2 of the wire. */
+  isOld(sender: Sender): boolean {
+    return this.#sessionOf(sender).version < 3;
   }
 
   has({ peer, incarnation }: Sender): boolean {

@@ -360,7 +360,7 @@ export class Voter {
 
   /** A peer of version 2 may not report that a quorum has the claim, so half a lease must do. */
   #delaySteal(entry: Entry, now: TimeMs): void {
-    const isOld = entry.peer !== this.#options.id && this.sessions.versionOf(entry) < 3;
+    const isOld = entry.peer !== this.#options.id && this.sessions.isOld(entry);
     entry.recordedBy ??= isOld ? later(now, Math.ceil(this.#options.leaseMs / 2)) : never;
     this.#unrecorded.add(entry);
     this.#expireBy(entry.recordedBy);
