@@ -28,6 +28,7 @@ function judged(
   const bound = new ClockBound(options, new VoterSet(firstState(options)));
   return heard.map(([id, minutes]) => {
     const seen = { peer: peerId(id), theirs: ahead(minutes), ours: ahead(ours), wall };
+    bound.remember(seen.peer, seen.theirs);
     const found = bound.judge(seen);
     return found && `${found.peer} ${found.aheadMs / minuteMs}`;
   });

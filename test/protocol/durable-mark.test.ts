@@ -10,6 +10,7 @@ const token = stamp(1_000_000);
 describe('a durable mark', () => {
   test('covers a vote only once it has been written, a second ahead', () => {
     const mark = new DurableMark(noStamp);
+    mark.askFor(token);
     expect(mark.covers(token)).toBe(false);
     expect(mark.asked).toBe(stampAfter(token, 1_000));
     mark.raise(mark.asked);
@@ -20,7 +21,7 @@ describe('a durable mark', () => {
     const mark = new DurableMark(noStamp);
     const floor = stampAfter(token, 3_000_000);
     mark.startFrom(floor);
-    mark.covers(token);
+    mark.askFor(token);
     expect(mark.asked).toBeGreaterThan(floor);
     const restored = new DurableMark(noStamp);
     restored.restore(mark.snapshot());

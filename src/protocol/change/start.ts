@@ -89,17 +89,19 @@ export class Start {
   review(recovery: Recovery): MeshState | 'vote' | 'wait' {
     const { now } = this.#parts.context.at;
     const isOver = recovery.isOver(now) && now >= this.data.waitsUntil;
+    this.#noteQuorum();
     const canRun = isFounded(this.#agreement.state) && this.#canRun();
     this.#noteStranded(canRun, isOver);
     if (!isOver) {
-      const skips = canRun && recovery.maySkipLease && this.#areVotesDropped();
-      return skips ? 'vote' : this.#stay(forLease);
+      if (!canRun || !recovery.maySkipLease || !this.#mayAskToDrop()) return this.#stay(forLease);
+      if (this.data.ballot === 0) this.#askToDrop();
+      return this.#areVotesDropped() ? 'vote' : this.#stay(forLease);
     }
     const silent = this.#silentVoters(recovery);
     if (silent !== null) return this.#stay({ reason: 'start-quorum', peers: silent });
     if (canRun) return 'vote';
     const wait = this.#obstacleToFounding();
-    return wait === null ? this.#founding() : this.#stay(wait);
+    return wait === null ? this.#foundWish() : this.#stay(wait);
   }
 
   /** Rule 16.7. */
@@ -126,13 +128,21 @@ export class Start {
     return 'wait';
   }
 
+  get #hasWishedState(): boolean {
+    const { configuration, target } = this.#agreement.state;
+    return target === null && isSameOptions(configuration, this.#wishes.own);
+  }
+
+  /** A quorum that votes shows that the mesh has had no full stop (rule 16.7). */
+  #noteQuorum(): void {
+    if (!isFounded(this.#agreement.state) || this.#hasWishedState) return;
+    this.data.hasSeenQuorum ||= this.#parts.context.voters.inForce.hasQuorum(this.#votes);
+  }
+
   /** Whether the known state is the wish, or has the voters to change by section 12 (16.7). */
   #canRun(): boolean {
-    const { configuration, target } = this.#agreement.state;
     const { all, inForce, target: next } = this.#parts.context.voters;
-    if (target === null && isSameOptions(configuration, this.#wishes.own)) return true;
-    this.data.hasSeenQuorum ||= inForce.hasQuorum(this.#votes);
-    if (this.data.hasSeenQuorum) return true;
+    if (this.#hasWishedState || this.data.hasSeenQuorum) return true;
     // A voter that votes may need this one to abandon the target.
     const isTargetUp = next === null || next.hasQuorum(this.#isLinked) || all.some(this.#votes);
     return isTargetUp && inForce.hasQuorum(this.#isLinked);
@@ -189,7 +199,7 @@ export class Start {
   }
 
   /** Rule 16.2. */
-  #founding(): MeshState {
+  #foundWish(): MeshState {
     const { at, clock } = this.#parts.context;
     const { own } = this.#wishes;
     const foundedAt = Math.max(clock.tick(at.wall), lastChangeOf(this.#agreement.state) + 1);
@@ -198,24 +208,34 @@ export class Start {
     return { origin: hashOf(own), epoch: 0, configuration, ballot: 0, target: null, ...stamps };
   }
 
-  /** Opens a ballot, and says whether all coordinators have taken its proposal (rule 16.12). */
-  #areVotesDropped(): boolean {
+  /** Any proposal makes coordinators drop the forgotten votes, which saves the lease (16.12). */
+  #mayAskToDrop(): boolean {
     const { options, voters } = this.#parts.context;
     const { state } = this.#agreement;
     if (!state.configuration.members || state.target !== null) return false;
     // A peer of version 2 may have linked before this process knew of an earlier proposal.
     if (this.#parts.links.oldPeers().length > 0) return false;
-    const reportOf = (voter: PeerId) => {
-      const report = this.#votes(voter) ? this.#linkTo(voter)?.report : null;
-      return report && compareStates(report, state) === 0 ? report : null;
-    };
-    if (!voters.has(options.id) || !voters.inForce.hasQuorum((it) => !!reportOf(it))) return false;
-    if (this.data.ballot === 0) {
-      this.#agreement.open(Math.max(...voters.all.map((it) => reportOf(it)?.promised ?? 0)));
-      this.data.ballot = this.#agreement.promised;
-    }
-    if (state.ballot < this.data.ballot) return false;
-    return voters.inForce.hasQuorum((voter) => !!reportOf(voter)?.fixed?.isDrained);
+    return voters.has(options.id) && voters.inForce.hasQuorum((it) => !!this.#reportOf(it));
+  }
+
+  /** The ballot exceeds the reported promises, so it is new, whatever the clocks say (16.12). */
+  #askToDrop(): void {
+    const { all } = this.#parts.context.voters;
+    this.#agreement.open(Math.max(...all.map((voter) => this.#reportOf(voter)?.promised ?? 0)));
+    this.data.ballot = this.#agreement.promised;
+  }
+
+  /** Each lock has an entry in every quorum, so a quorum speaks for all holders (rule 16.12). */
+  #areVotesDropped(): boolean {
+    const { voters } = this.#parts.context;
+    if (this.#agreement.state.ballot < this.data.ballot) return false;
+    return voters.inForce.hasQuorum((voter) => !!this.#reportOf(voter)?.fixed?.isDrained);
+  }
+
+  /** The STATE of another voter that votes, and has the state of this peer. */
+  #reportOf(voter: PeerId): Link['report'] {
+    const report = this.#votes(voter) ? this.#linkTo(voter)?.report : null;
+    return report && compareStates(report, this.#agreement.state) === 0 ? report : null;
   }
 
   #linkTo(peer: PeerId): Link | undefined {

@@ -207,7 +207,7 @@ export class Claims {
     this.#queues.add(claim);
     // A claim that holds other locks needs a round, or no voter could see a deadlock (rule 9.1).
     const ahead = claim.holding.length === 0 ? equalAhead(claim) : undefined;
-    if (ahead !== undefined && this.#joins(claim, ahead)) {
+    if (ahead !== undefined && this.#tryToJoin(claim, ahead)) {
       const head = this.#follow(claim, ahead);
       this.#reportContended(head);
       return this.failBlockedTries(head);
@@ -223,8 +223,8 @@ export class Claims {
     this.#deferred.push(claim);
   }
 
-  /** Whether a new claim follows the claim ahead (rules 5.9, 8.5). */
-  #joins(claim: Claim, ahead: Claim): boolean {
+  /** @returns whether a new claim follows the claim ahead, which saves a round (5.9, 8.5) */
+  #tryToJoin(claim: Claim, ahead: Claim): boolean {
     return claim.lingerMs > 0 ? this.#canPassOn(ahead) : this.#batches.join(claim, ahead);
   }
 

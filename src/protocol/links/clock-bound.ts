@@ -36,7 +36,6 @@ export class ClockBound {
    */
   judge({ peer, theirs, ours, wall }: ClocksSeen): ClockAhead | undefined {
     const { id, maxClockAheadMs } = this.#options;
-    if (this.#voters.has(peer)) this.#remember(peer, theirs);
     const near = stampAfter(stampAt(wall), maxClockAheadMs);
     if (greater(theirs, ours) <= near) return undefined;
     const reached = this.#reachedByMost(ours);
@@ -48,7 +47,9 @@ export class ClockBound {
     return { type: 'clock-ahead', peer: id, aheadMs: aheadMs(ours, wall) };
   }
 
-  #remember(voter: PeerId, clock: Stamp): void {
+  /** Call this before `judge`, because the sender counts towards the majority. */
+  remember(voter: PeerId, clock: Stamp): void {
+    if (!this.#voters.has(voter)) return;
     if (this.shown.set(voter, clock).size <= this.#voters.all.length) return;
     for (const peer of this.shown.keys()) if (!this.#voters.has(peer)) this.shown.delete(peer);
   }

@@ -153,7 +153,7 @@ export class LinkTable {
   receive(peer: PeerId, frame: Frame): Link | undefined {
     const link = this.byPeer.get(peer);
     if (link === undefined) return undefined;
-    const fault = this.#faultOf(link, frame);
+    const fault = this.#screen(link, frame);
     if (fault !== undefined) {
       this.close(peer, fault);
       return undefined;
@@ -163,11 +163,13 @@ export class LinkTable {
     return link;
   }
 
-  #faultOf(link: Link, frame: Frame): UnlinkReason | undefined {
+  /** Notes the clock of a frame, and reports one that is ahead. @returns why the link must end */
+  #screen(link: Link, frame: Frame): UnlinkReason | undefined {
     if (frame.sequence !== link.sequenceReceived + 1) return 'sequence';
     const { at, clock, emit } = this.#context;
     const { peer } = link;
     const clocks = { peer, theirs: frame.clock, ours: clock.last, wall: at.wall };
+    this.#clockBound.remember(peer, frame.clock);
     const ahead = this.#clockBound.judge(clocks);
     if (ahead !== undefined) emit(ahead);
     if (ahead?.peer === peer) return 'clock-ahead';

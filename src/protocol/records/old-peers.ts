@@ -17,8 +17,8 @@ export class OldPeers {
 
   /** Whether an old peer runs, or may still hold a lock. */
   get isAny(): boolean {
-    if (this.#until.size > 0) this.#forgetEnded();
-    return this.#until.size > 0;
+    for (const until of this.#until.values()) if (until > this.#context.at.now) return true;
+    return false;
   }
 
   has(peer: PeerId): boolean {
@@ -37,11 +37,11 @@ export class OldPeers {
 
   #end(peer: PeerId): void {
     if (!this.has(peer)) return;
-    this.#forgetEnded();
+    this.expire();
     this.#until.set(peer, this.#context.at.now + this.#context.options.leaseMs);
   }
 
-  #forgetEnded(): void {
+  expire(): void {
     for (const [peer, until] of this.#until)
       if (until <= this.#context.at.now) this.#until.delete(peer);
   }

@@ -170,6 +170,7 @@ export class Records {
     const { options, voters } = this.#parts.context;
     this.table.expire();
     this.#peeks.expire();
+    this.#parts.oldPeers.expire();
     this.#requests.reviewStalled();
     const missing = this.#restoration?.review() ?? null;
     if (missing !== null) this.#complete(missing);

@@ -79,6 +79,8 @@ export class Answers {
         ? grantableAhead(entry, now, this.#lookAhead + 1)
         : conflictsAhead(entry, this.#lookAhead + 1);
       if (ahead.length <= this.#lookAhead && (isRanked(entry) || !awaitsYield(entry, ahead))) {
+        // After a restart, the clock must start above each token that has had a vote (rule 7.5).
+        this.mark.askFor(entry.token);
         if (this.mark.covers(entry.token)) {
           this.#vote(entry, ahead, now);
           return;

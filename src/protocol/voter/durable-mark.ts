@@ -37,13 +37,15 @@ export class DurableMark {
     this.#floor = floor;
   }
 
-  /** Whether a vote for `token` may be sent. Asks for a new mark if the token is near the last. */
+  /** Asks for a new mark if the token is near the last, so that the write ends in time. */
+  askFor(token: Stamp): void {
+    if (this.#durable === null || stampAfter(token, blockMs / 2) <= this.asked) return;
+    this.asked = stampAfter(greater(token, this.#floor), blockMs);
+  }
+
+  /** Whether a vote for `token` may be sent. */
   covers(token: Stamp): boolean {
-    if (this.#durable === null) return true;
-    if (stampAfter(token, blockMs / 2) > this.asked) {
-      this.asked = stampAfter(greater(token, this.#floor), blockMs);
-    }
-    return token <= this.#durable;
+    return this.#durable === null || token <= this.#durable;
   }
 
   /** Returns whether the durable mark has increased. */

@@ -65,7 +65,7 @@ export class Notices {
   /** Sends CONTENDED and REVOKE to the rounds ahead of an entry that is new or has yielded. */
   notifyAhead(entry: Entry): void {
     if (isFirst(entry)) return;
-    for (const holder of cacheableAhead(entry)) this.#sendContended(holder);
+    for (const holder of takeCacheableAhead(entry)) this.#sendContended(holder);
     this.revokeAhead(entry);
   }
 
@@ -114,7 +114,7 @@ export class Notices {
 }
 
 /** The rounds ahead that need CONTENDED. A writer takes them from a list, and reads no other. */
-function cacheableAhead(entry: Entry): readonly Entry[] {
+function takeCacheableAhead(entry: Entry): readonly Entry[] {
   const found = new Set<Entry>();
   for (let place = entry.place; place !== null; place = place.sibling) {
     const { cacheable, firstExclusive } = queueOf(place);
