@@ -421,7 +421,7 @@ export class Node {
     this.#links.echo(link);
   }
 
-  /** Rules 6.4 and 12.5. */
+  /** An echo shows that the voter has renewed the session, so its votes last longer (6.4). */
   #countEcho(link: Link, echo: LeaseTimeMs): void {
     if (link.countedSession !== 0 && this.#changes.agrees(link)) {
       this.#coordinator.rounds.onEcho(this.#voters.indexOf(link.peer), echo);

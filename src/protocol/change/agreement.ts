@@ -3,6 +3,10 @@
  * Each peer's latest STATE stands for all its messages, so a new link repairs every loss.
  *
  *     open a ballot ─▶ a quorum promises ─▶ propose ─▶ a quorum accepts ─▶ the next epoch
+ *
+ * A *ballot* numbers one attempt. A voter *promises* to accept no smaller ballot. A proposal names
+ * a *target*, the next configuration. A voter that has accepted the target is *bound*, and says so
+ * with each later promise. So no proposer replaces a target that a quorum may have accepted.
  */
 
 import type { NodeContext } from '../coordinator/node-context.ts';
@@ -103,7 +107,7 @@ export class Agreement implements AgreementState {
     return stateOf(options.id) === 'voting' && this.#reports.ofVersion2().length === 0;
   }
 
-  /** Rule 12.11: a voter stays bound until it adopts another target or epoch. */
+  /** A voter stays bound across ballots, because its acceptance may have decided (12.11). */
   adopt(state: MeshState): void {
     const isNewEpoch = !isSameEpoch(state, this.state);
     if (isNewEpoch || state.ballot >= this.promised) this.nextTarget = null;
@@ -114,7 +118,7 @@ export class Agreement implements AgreementState {
     this.#movedAt = this.#context.at.listened;
   }
 
-  /** Rule 12.9. The remainder of a ballot names its owner, so no two voters open the same one. */
+  /** The remainder of a ballot names its owner, so no two voters open the same one (12.9). */
   open(above: number = 0): void {
     const { clock } = this.#context;
     const now = this.#rules.takeLeastBallot(this.#context);
@@ -124,7 +128,10 @@ export class Agreement implements AgreementState {
     if (now > 0 && this.promised - now < ballotLeadMax) clock.merge(stamp(this.promised));
   }
 
-  /** Rule 16.8. @param wasSaved whether this peer started with its saved state */
+  /**
+   * The last process may have promised any ballot up to the clock. Unless it has saved its state,
+   * it may also have accepted the target (rule 16.8).
+   */
   onRecovered(wasSaved: boolean): void {
     this.#floor = Math.max(this.promised, this.#context.clock.last);
     if (!wasSaved && this.state.target !== null) this.isBound = true;
@@ -136,6 +143,7 @@ export class Agreement implements AgreementState {
     if (this.state.target === null && this.#asksToDrop(this.#context.options.id))
       return this.#proposal();
     if (!this.isActive) return this.#decision();
+    // A greater promise of another voter is the request to promise that ballot too (rule 12.9).
     for (const voter of this.state.configuration.voters) {
       const report = this.#reports.stateOf(voter);
       if (!this.#isOfThisEpoch(report)) continue;
@@ -143,6 +151,7 @@ export class Agreement implements AgreementState {
     }
     const { ballot, target } = this.state;
     const isPending = target !== null || this.promised > ballot;
+    // This voter must stay out of such a ballot, so it answers with a greater one (rule 16.8).
     if (isPending && Math.max(ballot, this.promised) <= this.#floor) this.open();
     this.#accept();
     return this.#decision() ?? this.#proposal();
@@ -160,7 +169,7 @@ export class Agreement implements AgreementState {
     return since + Math.floor(this.#silenceMs + delayMs);
   }
 
-  /** Rule 12.12. */
+  /** A stuck change blocks all grants. A new ballot can finish or abandon it (rule 12.12). */
   wake(): void {
     if (this.#context.at.listened >= this.dueAt && !this.#isOpen) this.open();
   }
@@ -188,19 +197,21 @@ export class Agreement implements AgreementState {
     this.#movedAt = this.#context.at.listened;
   }
 
-  /** Rule 12.11. A lock with only old votes has an entry in every quorum, so it blocks this. */
+  /** Accepts the target once the mesh can do without the old voters (rule 12.11). */
   #accept(): void {
     const { target } = this.#context.voters;
     if (this.hasAccepted || target === null || this.promised > this.state.ballot) return;
     if (!this.#isSupported(target)) return;
+    // A lock with only old votes has an entry in every quorum, so it delays the decision here.
     if (this.#reports.unacknowledged().length > 0) return;
+    // After the decision, no reader asks the old voters for records (rule 14.6).
     if (!this.#reports.hasHandedOver()) return;
     this.promised = this.state.ballot;
     this.hasAccepted = true;
     this.isBound = true;
   }
 
-  /** Rules 12.11 and 16.4. */
+  /** Whether the target can take over. A decision cannot be taken back (rules 12.11, 16.4). */
   #isSupported(target: Groups): boolean {
     if (!target.hasQuorum(this.#supports)) return false;
     if (!this.#rules.needsWholeTarget) return true;
@@ -209,7 +220,7 @@ export class Agreement implements AgreementState {
     return target.voters.every((voter) => this.#supports(voter) && this.#reports.isFresh(voter));
   }
 
-  /** Rule 12.12. */
+  /** The next epoch, if a quorum has accepted this ballot. Any peer may see that (12.12). */
   #decision(): MeshState | null {
     const { ballot, epoch, target } = this.state;
     if (target === null || !this.#context.voters.inForce.hasQuorum(this.#accepts)) return null;
@@ -217,16 +228,22 @@ export class Agreement implements AgreementState {
     return { ...this.state, ...next, ...this.#rules.stampOf(ballot) };
   }
 
-  /** Rule 12.10. This peer has adopted the newest proposal of all voters that have promised. */
+  /**
+   * What this voter proposes, once a quorum has promised its ballot. Each promise has come with a
+   * state, so this peer has adopted the newest proposal of them all (rule 12.10).
+   */
   #proposal(): MeshState | null {
     const { inForce } = this.#context.voters;
     if (!this.#isOpen || !inForce.hasQuorum((voter) => this.#promiseOf(voter) !== null))
       return null;
+    // A voter that has not promised may be bound. A target that may be decided must be repeated.
     const mayBeDecided = inForce.hasQuorum((voter) => this.#promiseOf(voter) !== 'unbound');
     const isMissing = (voter: PeerId): boolean =>
       this.#promiseOf(voter) === null && this.#context.stateOf(voter) === 'voting';
+    // Further promises may show that the target is not decided, so wait a moment for them.
     if (mayBeDecided && !this.#isOutOfPatience && inForce.voters.some(isMissing)) return null;
     const target = mayBeDecided ? this.state.target : this.#wanted();
+    // A proposal without a target only serves to end joint, or to drop votes (12.3, 16.12).
     if (target === null && this.state.target === null && !inForce.voters.some(this.#asksToDrop))
       return null;
     return { ...this.state, ballot: this.promised, target };
@@ -241,6 +258,7 @@ export class Agreement implements AgreementState {
   /** What a voter says with its promise of this voter's ballot; `null` without that promise. */
   #promiseOf(voter: PeerId): 'bound' | 'unbound' | null {
     const report = this.#reports.stateOf(voter);
+    // A restart would forget a promise that is not saved (rule 16.9).
     if (!this.#reports.isSaved(voter)) return null;
     if (voter === this.#context.options.id) {
       if (!this.isActive) return null;

@@ -6,6 +6,10 @@
  *        ▲                    │
  *        └──── abandoned ─────┘
  *
+ * In *joint*, a grant needs a quorum of the old voters and of the new ones. So it shares a voter
+ * with each grant before and after the change (rule 12.4). A peer *acknowledges* the proposal once
+ * its held locks have such votes too. Only then do the old voters accept it (agreement.ts).
+ *
  * With fixed ids, fixed-ids.ts adds its rules. Otherwise, a mesh that never changes sends no STATE.
  */
 
@@ -137,7 +141,10 @@ export class Changes {
     return this.#isAwake ? Math.min(this.#agreement.dueAt, this.#proposer.dueAt) : Infinity;
   }
 
-  /** Whether the peer has the state of this peer, so that its echoes count (rules 12.5, 12.13). */
+  /**
+   * Whether the peer has the state of this peer. Only then do its echoes count, because another
+   * state may have another lease (rule 12.5). An old peer links only with equal options (12.13).
+   */
   agrees(link: Link): boolean {
     const { report } = link;
     if (report !== null) return compareStates(report, this.state) === 0 || this.#isTwin(report);
@@ -175,11 +182,13 @@ export class Changes {
     this.#send(link);
   }
 
+  /** Adopts a newer state from any peer. This is how proposals and decisions spread (12.2). */
   onState(link: Link, report: State): void {
     this.#isAwake = true;
     link.report = report;
     link.session = report.session;
     if (report.fixed) this.#parts.roles.setRecovering(link, report.fixed.isRecovering);
+    // The state of a starting peer is only its wish, which no other peer adopts (rule 16.2).
     const order = isFounded(report) ? compareStates(report, this.state) : 0;
     if (order > 0) {
       const state = this.ids.stateToAdopt(report);
@@ -213,10 +222,12 @@ export class Changes {
       const next = agreement.review();
       if (next === null) break;
       const { state, promised, isBound } = agreement;
+      // A new core would lack the clocks of the accepting voters, so it decides again (12.16).
       if (next.epoch > state.epoch) this.#beforeDecision ??= { state, promised, isBound };
       this.#adopt(next);
       this.#parts.receiveOwn();
     }
+    // STATE says whether its steps are saved, so the save is asked for first (rule 16.9).
     this.ids.save();
     this.#publish();
     this.#closeIdleLinks();

@@ -187,6 +187,7 @@ export class FixedIds {
       context.stateOf(voter) === 'voting' &&
       isSameEpoch(reports.stateOf(voter) ?? agreement.state, agreement.state);
     const lists = [agreement.state.configuration.voters, this.#wishes.own.voters];
+    // Another service must not take over a running mesh, so one common id is not enough then.
     if (context.voters.inForce.hasQuorum(votesHere)) {
       return lists.some((voters) => voters.join() === configuration.voters.join());
     }
@@ -203,6 +204,7 @@ export class FixedIds {
     if (ballot > 0 && configuration.members) this.#staysUntil = context.at.now + voter.leaseMs;
     if (isSameEpoch(before, agreement.state)) {
       if (before.target === null || agreement.state.target !== null) return;
+      // A target that only some peers reach must not keep the others from all locks (rule 16.3).
       const leases = Math.min(2 * this.#pause.leases || 1, pauseLeasesMax);
       this.#pause = { leases, endsAt: context.at.now + leases * voter.leaseMs };
       return;
@@ -240,6 +242,7 @@ export class FixedIds {
     const { ballot, configuration, target } = agreement.state;
     if (target !== null || !agreement.isActive) return;
     this.#isDrained ||= ballot > 0 && reports.unacknowledged().length === 0;
+    // Only the first voter proposes, so that ballots seldom compete.
     const first = configuration.voters.find((voter) => context.stateOf(voter) === 'voting');
     const proposes = first === context.options.id && context.at.now >= this.#pause.endsAt;
     this.#wishes.noteOutsiders(configuration);

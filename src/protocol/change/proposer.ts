@@ -69,6 +69,7 @@ export class Proposer {
     if (call === null) return;
     const agreement = this.#agreement;
     if (this.#hasEnded(call)) {
+      // A removed voter may stop after the result, so a quorum must know the epoch by then.
       if (this.#context.voters.inForce.hasQuorum(this.#knowsEpoch)) this.#finish(null);
     } else if (call.ballot === 0 && agreement.state.target === null && !this.#obstacleOf(call)) {
       agreement.nextTarget = call.target;

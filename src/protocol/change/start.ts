@@ -2,6 +2,9 @@
  * With fixed ids, a peer that starts may have forgotten the state of its mesh. This file decides
  * when it knows enough to vote, and when it founds a mesh (rules 16.5 to 16.7, 16.12).
  *
+ * A *start quorum* is a quorum of the wished voters, but at most a majority. A peer is *stranded*
+ * if it knows a mesh whose voters have been gone for a lease.
+ *
  *     recovery ──the other voters have dropped its forgotten votes──────────────────▶ vote
  *        └──a lease, or SETTLED─▶ a start quorum is heard ──the voters in force run──▶ vote
  *                                        └──no state, or its voters are gone─▶ found ─┘
@@ -104,7 +107,7 @@ export class Start {
     return wait === null ? this.#foundWish() : this.#stay(wait);
   }
 
-  /** Rule 16.7. */
+  /** After a full stop, a state file or a member may bring voters that are gone (rule 16.7). */
   #noteStranded(canRun: boolean, isOver: boolean): void {
     const { context, voter } = this.#parts;
     if (canRun || context.voters.all.some(this.#votes))
@@ -148,7 +151,10 @@ export class Start {
     return isTargetUp && inForce.hasQuorum(this.#isLinked);
   }
 
-  /** Rule 16.5. */
+  /**
+   * After half a lease, no report of the last process counts for a change. So a later frame shows
+   * each change that relied on that process (rules 16.4, 16.5).
+   */
   #isHeard(peer: PeerId, recovery: Recovery): boolean {
     const link = this.#linkTo(peer);
     if (link === undefined) return peer === this.#parts.context.options.id;
@@ -163,7 +169,7 @@ export class Start {
     return voters.length - lacking.length >= needed ? null : lacking;
   }
 
-  /** Rules 16.6 and 16.7. */
+  /** Why a founding could give a second mesh; `null` if it cannot (rules 16.6, 16.7). */
   #obstacleToFounding(): StartWait | null {
     const { options, voters } = this.#parts.context;
     const wishes = this.#wishes;
@@ -182,6 +188,7 @@ export class Start {
       if (others.length === 0) return { reason: 'start-quorum', peers: lacking };
       return { reason: 'other-wishes', peers: others };
     }
+    // Two meshes must not begin at once (rule 16.6).
     const rivals = [...this.#parts.links.byPeer.values()].filter((link) => this.#isRival(link));
     if (rivals.length > 0) return { reason: 'other-wishes', peers: rivals.map(({ peer }) => peer) };
     const isStranded = (peer: PeerId): boolean =>
@@ -198,7 +205,7 @@ export class Start {
     return this.#lackOf(wish, mayAgree) === null;
   }
 
-  /** Rule 16.2. */
+  /** The stamp exceeds each known change, so no peer of an older mesh replaces this (16.2). */
   #foundWish(): MeshState {
     const { at, clock } = this.#parts.context;
     const { own } = this.#wishes;

@@ -79,13 +79,15 @@ export class Wishes {
     const staysOpen = present.members && at.now < this.staysOpenUntil;
     const isWelcome = (peer: PeerId): boolean =>
       present.members || present.voters.includes(peer) || this.wantsToVote(peer);
+    // Added and removed voters must hold locks during a rollout, so they need `members` (16.10).
     const members = base.members || staysOpen || this.outsidersOf(base).some(isWelcome);
     const target = this.withAddresses({ ...base, members }, present);
+    // A member with the old list must find a voter that has moved (rule 16.3).
     const hasMoved = members && target.addresses.join(' ') !== present.addresses.join(' ');
     return hasMoved || !isSameOptions(target, present) ? target : null;
   }
 
-  /** Rule 16.3. */
+  /** Most old and most new voters must agree, or the mesh could change back and forth (16.3). */
   obstacleOf(wish: Configuration, present: Configuration): Obstacle | null {
     const { size } = new Set([...present.voters, ...wish.voters]);
     const areDisjoint = size === present.voters.length + wish.voters.length;

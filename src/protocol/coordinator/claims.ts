@@ -203,6 +203,7 @@ export class Claims {
    * @param usedSpan how many tokens the last round on these resources has used up (rule 8.1)
    */
   admit(claim: Claim, usedSpan = 0): void {
+    // A round would get only a few votes, and block the peers that reach a quorum (rule 5.1).
     if (!this.#voterStates.wasSeenFor(claim.resources)) return;
     this.#queues.add(claim);
     // A claim that holds other locks needs a round, or no voter could see a deadlock (rule 9.1).
@@ -417,7 +418,7 @@ export class Claims {
     this.#context.emit({ type: 'wanted', claim: claim.request.claim });
   }
 
-  /** Rule 8.9. */
+  /** Makes a held lock shared. Its token stays, because no writer came between (rule 8.9). */
   downgrade(id: ClaimId): void {
     const claim = this.held(id);
     if (claim === undefined || !claim.resources.some(isExclusive)) return;

@@ -148,7 +148,10 @@ export class Coordinator {
     this.claims.beginDeferred();
   }
 
-  /** Rules 5.2 and 5.3. */
+  /**
+   * Grants a round with a quorum of votes. Two quorums share a voter, whose vote for the later
+   * round waits for the end of the earlier one. So no two rivals are granted at once (rule 5.2).
+   */
   #decide(round: Round): void {
     // An echo or an ending may have replaced its kept deadline (rule 12.6).
     if (this.rounds.leases.isKeeping && isCommitted(round)) this.rounds.scheduleLossIfValid(round);
@@ -156,9 +159,11 @@ export class Coordinator {
     const result = tally(round, this.#isFresh);
     if (result === 'short') return;
     const claim = this.claims.of(round);
+    // The claims of one peer are granted in the order asked (rule 5.2).
     if (hasWaiterAhead(claim)) return;
     // Otherwise a peer with slow round trips would keep the lock from all others (rule 5.10).
     if (result === 'stale') return this.rounds.unanswered.add(round.number);
+    // A fencing token must exceed those of all earlier holders (rule 5.3).
     if (result === 'token-too-low') return this.rounds.raise(round);
     this.rounds.commit(round);
     this.claims.grant(claim);
@@ -180,7 +185,7 @@ export class Coordinator {
     for (const round of rounds) if (isCommitted(round)) this.#lose(round);
   }
 
-  /** Rule 8.8. */
+  /** Gives way to a stealing claim. RELEASE follows the loss, so the holder knows first (8.8). */
   #onRevoke(claim: Claim, token: Stamp): void {
     const round = roundOf(claim);
     if (!isCommitted(round)) return this.rounds.yieldAll(round);

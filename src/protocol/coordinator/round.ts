@@ -134,7 +134,12 @@ export function renewed(vote: CastVote, before: CastVote | null): CastVote {
   return { incarnation, session, generation, token, pending, floor };
 }
 
-/** Counts the effective, fresh votes in each group (rules 5.2, 5.3, 5.10). */
+/**
+ * Counts the votes in each group. A vote is *effective* if it is for the current token, and waits
+ * for no other round (rule 5.2). It must also be *fresh*, with a recent echo, because a voter lets
+ * a holder pass an older vote (5.10). And the token must exceed its *floor*, the greatest earlier
+ * token that the voter knows (5.3).
+ */
 export function tally(
   round: Round,
   isFresh: (index: number, vote: CastVote) => boolean,

@@ -105,7 +105,10 @@ export class Rounds {
     return roundNumber(++this.#lastNumber);
   }
 
-  /** Rule 5.1. A batch, and a lock that may be cached, get several tokens (rules 5.9, 8.1). */
+  /**
+   * Takes a ticket, which is the round's priority and its first token, and sends PREPARE (rule
+   * 5.1). A batch, and a lock that may be cached, get several tokens (rules 5.9, 8.1).
+   */
   begin(claim: Claim, usedSpan: number): Round {
     const { number, lingerMs } = claim;
     const { at, clock } = this.#context;
@@ -157,13 +160,13 @@ export class Rounds {
     return round;
   }
 
-  /** Sends the current state of a round to all its voters at once (rule 5.8). */
+  /** Sends the round to all its voters at once, because any of them may be busy (rule 5.8). */
   prepare(round: Round): void {
     const message = prepareOf(round);
     for (const index of round.voters.indexes) this.#post(index, message);
   }
 
-  /** Takes the least token above all known floors (rule 5.3). */
+  /** Takes the least token above all floors. With more, the waiters would raise too (5.3). */
   raise(round: Round, floor: Stamp = noStamp): void {
     let token = greater(round.token, floor);
     for (const reply of round.replies) token = greater(token, reply?.vote?.floor ?? noStamp);
@@ -190,7 +193,7 @@ export class Rounds {
     }
   }
 
-  /** Rule 8.9. The readers of this peer need no new vote to pass the round. */
+  /** The readers of this peer need no new vote to pass a downgraded round (rule 8.9). */
   share(round: Round): void {
     round.resources = sharedOnly(round.resources);
     this.prepare(round);
@@ -234,6 +237,7 @@ export class Rounds {
 
   onVote(round: Round, index: number, message: Vote): void {
     const { generation, token, after: pending, floor } = message;
+    // This peer has given that vote back, so another round may have it now (rule 5.4).
     if (generation <= (round.replies[index]?.yielded ?? 0)) return;
     const current = this.leases.currentOf(index);
     assert(current !== undefined, 'a voter sends HELLO before it votes');
@@ -311,7 +315,10 @@ export class Rounds {
     }
   }
 
-  /** Rule 5.4. An INQUIRE for an older generation has been answered before. */
+  /**
+   * Gives a vote back, or two rounds with half of the votes would wait for each other (rule 5.4).
+   * An INQUIRE for an older generation has been answered before.
+   */
   onInquire(round: Round, index: number, asked: Generation): void {
     const reply = round.replies[index];
     const latest = Math.max(reply?.yielded ?? 0, reply?.vote?.generation ?? 0);
@@ -362,6 +369,7 @@ export class Rounds {
       .filter(({ voters }) => voters.indexes.includes(index))
       .sort((one, other) => one.number - other.number);
     const numbers = rounds.map(({ number }) => number);
+    // LIVE goes first, because it must clear the queues before anything is added.
     for (const live of liveOf(numbers, this.#lastNumber)) this.#post(index, live);
     for (const { number, replies } of rounds) {
       const reply = replies[index];
@@ -385,7 +393,7 @@ export class Rounds {
     }
   }
 
-  /** Rule 12.5. */
+  /** Held locks must stay valid until the voters of the next state have answered (12.5). */
   keepDeadlines(): void {
     this.leases.keepDeadlines(this.#byNumber.values());
   }
@@ -435,7 +443,7 @@ export class Rounds {
     }
   }
 
-  /** Rule 6.4. */
+  /** Extends all votes of a voter. Votes that were stale may grant a round now (5.10, 6.4). */
   onEcho(index: number, echo: number): void {
     if (!this.leases.renew(index, echo, this.#context.at.lease)) return;
     for (const round of this.#byNumber.values()) this.changed.push(round);

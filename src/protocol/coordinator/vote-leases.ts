@@ -126,7 +126,7 @@ export class VoteLeases {
     return this.isKeeping ? [...limits, ...this.#keptLimits] : limits;
   }
 
-  /** Rule 6.6. */
+  /** The deadline of a held lock. Until then, no rival can have a quorum (rule 6.6). */
   validUntil(round: Round): number {
     const { phase } = round;
     if (phase.state !== 'committed') return -Infinity;

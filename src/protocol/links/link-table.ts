@@ -122,7 +122,7 @@ export class LinkTable {
     if (!link.isOld) this.#queue(link, message);
   }
 
-  /** Rule 12.8. */
+  /** The other peer may not know a shorter lease yet, so its link keeps the old one (12.8). */
   onLeaseChanged(oldLeaseMs: number): void {
     for (const link of this.byPeer.values())
       link.oldLeaseMs = Math.max(link.oldLeaseMs, oldLeaseMs);
@@ -192,7 +192,7 @@ export class LinkTable {
     if (isOwed && !this.#unsent.includes(link)) this.#unsent.push(link);
   }
 
-  /** Rule 3.6. */
+  /** Ends a turn with one frame for each link. The messages for a full link wait (rule 3.6). */
   flush(full: readonly PeerId[] = []): void {
     const { leaseMs, limits } = this.#context.options;
     for (const link of this.#unsent) {

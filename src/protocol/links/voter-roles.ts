@@ -139,7 +139,7 @@ export class VoterRoles {
     if (session === 0) return true;
     // If this voter gives way, the others must wait too (rule 7.7).
     const mustSendSettled = link.recovering && context.voters.has(peer) && !this.recovery?.givesWay;
-    // SETTLED comes after all rounds (rule 3.4).
+    // SETTLED lets the voter vote, so it comes after all rounds (rule 3.4).
     coordinator.onLinked(peer, { incarnation, session });
     if (mustSendSettled) links.post(peer, { type: 'settled', incarnation });
     return true;
@@ -170,7 +170,7 @@ export class VoterRoles {
     if (countedSession !== 0) coordinator.onUnlinked(peer);
   }
 
-  /** Rule 7.7. A voter that has voted since its start continues. */
+  /** Two voters that cannot link must not both vote. One that has voted continues (rule 7.7). */
   onOptionsDiffer(input: OptionsDiffer): void {
     const { precedence } = this;
     if (this.recovery === null || precedence === null) return;

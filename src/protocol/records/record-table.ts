@@ -172,7 +172,7 @@ export class RecordTable {
     return false;
   }
 
-  /** Rules 14.8 and 14.9. */
+  /** A slot stays while its lock has entries, because a waiter may need it (14.8, 14.9). */
   expire(): void {
     const { at, options } = this.#context;
     for (let slot = this.#deadlines.takeDue(at.now); slot; slot = this.#deadlines.takeDue(at.now)) {

@@ -206,7 +206,7 @@ export class Records {
     for (const peer of this.#parts.links.recordTakers()) post(peer, { type: 'offer', isFirst });
   }
 
-  /** Rule 14.3. A peer that must not answer still keeps a write. OFFER repeats the request. */
+  /** A peer that must not answer still keeps a write. OFFER repeats the request (rule 14.3). */
   #serve(peer: PeerId, message: Read | Write): void {
     const { context, oldPeers, roles } = this.#parts;
     const { name, request } = message;
@@ -230,6 +230,7 @@ export class Records {
 
   #take(slot: RecordSlot): RecordAnswer['outcome'] {
     if (slot.promised === noStamp) return 'ok';
+    // A holder that was paused must not write after its successor has read (rule 14.3).
     if (slot.promised < this.table.promiseOf(slot.name)) return 'stale';
     if (!this.table.hasRoom(slot.name, slot.record)) return 'full';
     this.table.merge(slot);

@@ -74,10 +74,12 @@ export class Answers {
     }
     // On a new link, a vote could grant the round before INQUIRE arrives again (rule 4.11).
     if (isYielding(entry)) return;
+    // A vote fixes the entry's place, so the entries ahead get theirs first (rule 4.2).
     if (!this.recovering && (isRanked(entry) || !isBlocked(entry))) {
       const ahead = isCommitted(entry)
         ? grantableAhead(entry, now, this.#lookAhead + 1)
         : conflictsAhead(entry, this.#lookAhead + 1);
+      // The vote names all rounds ahead. Far back, the entry waits, to keep that list short.
       if (ahead.length <= this.#lookAhead && (isRanked(entry) || !awaitsYield(entry, ahead))) {
         // After a restart, the clock must start above each token that has had a vote (rule 7.5).
         this.mark.askFor(entry.token);
@@ -191,6 +193,10 @@ export class Answers {
     if (!isRanked(entry)) this.review(this.#context.drop(entry), noStamp, now);
   }
 
+  /**
+   * Reserves the names for the time after the rounds ahead. So a waiter has its votes early, and
+   * the RELEASE of the holder grants it with one message (rule 4.2).
+   */
   #vote(entry: Entry, ahead: readonly Entry[], now: TimeMs): void {
     const { round, token } = entry;
     const floor = greater(this.#table.endedFloor(entry), committedFloor(ahead));

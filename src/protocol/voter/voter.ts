@@ -112,7 +112,7 @@ export class Voter {
     return this.#answers.recovering;
   }
 
-  /** Rule 12.8. */
+  /** In joint, the sessions get the longer lease, which a holder may still count (12.8). */
   setOptions(options: CoreOptions): void {
     this.#options = options;
     this.sessions.setOptions(options);
@@ -161,7 +161,7 @@ export class Voter {
     return senders;
   }
 
-  /** Rule 4.1. */
+  /** Queues a round by its priority, and answers with VOTE, QUEUED or REFUSE (rule 4.1). */
   onPrepare(from: Sender, message: Prepare, now: TimeMs): void {
     const known = this.sessions.entriesOf(from).get(message.round);
     if (known !== undefined) {
@@ -169,6 +169,7 @@ export class Voter {
       return;
     }
     const entry = new Entry(from, this.#allowed(message));
+    // A committed round is never refused, because its lock is held anyway.
     if (!message.committed && !this.#makeRoom(entry, now)) {
       this.table.add(entry);
       this.#turnAway(entry, now);
@@ -186,7 +187,10 @@ export class Voter {
     this.#answers.watchTry(entry);
   }
 
-  /** Rule 4.4. Ignores a YIELD for an earlier generation, or for a committed round. */
+  /**
+   * The coordinator no longer counts the vote, so other rounds may pass (rule 4.4). A YIELD for an
+   * earlier generation, or for a committed round, is late.
+   */
   onYield(from: Sender, { round, generation }: Yield, now: TimeMs): void {
     const entry = this.sessions.entriesOf(from).get(round);
     if (entry === undefined || entry.generation !== generation || isCommitted(entry)) return;
@@ -203,7 +207,7 @@ export class Voter {
     this.#answers.refuseBehind(entry, now);
   }
 
-  /** Rule 4.5. */
+  /** The round is granted. It yields no more, and later rounds must exceed its token (4.5). */
   onCommit(from: Sender, { round, token }: Commit, now: TimeMs): void {
     const entry = this.sessions.entriesOf(from).get(round);
     if (entry === undefined) return;
@@ -222,7 +226,7 @@ export class Voter {
     this.#answers.reviewBehind(entry, entry.token, now);
   }
 
-  /** Rule 4.6. An aborted round was never granted, so it raises no floor. */
+  /** An aborted round was never granted, so it raises no floor (rule 4.6). */
   onEnd(from: Sender, message: Release | Abort, now: TimeMs): void {
     const entry = this.sessions.entriesOf(from).get(message.round);
     if (entry === undefined) return;
@@ -230,7 +234,7 @@ export class Voter {
     this.#answers.review(this.#end(entry, token), token ?? noStamp, now);
   }
 
-  /** Rule 4.6. A round that LIVE omits has ended, and may have been held. */
+  /** A round that LIVE omits has ended, and may have been held (rule 4.6). */
   onLive(from: Sender, { first, last, rounds }: Live, now: TimeMs): void {
     const live = new Set(rounds);
     for (const entry of this.sessions.entriesBetween(from, first, last)) {
@@ -254,7 +258,7 @@ export class Voter {
     }
   }
 
-  /** Rule 10.5. */
+  /** Answers a query in this step, so that the voter keeps no state for it (rule 10.5). */
   onLook(from: Sender, asked: Look, now: TimeMs): void {
     const { name } = asked;
     const entries =
@@ -262,13 +266,13 @@ export class Voter {
     for (const view of viewsOf(entries, asked, now)) this.#post(from, view);
   }
 
-  /** Rule 8.7. */
+  /** Starts or stops the reports of an election's leader (rule 8.7). */
   onObserve(from: Sender, { name, isOn }: Observe): void {
     if (isOn) this.leaderReports.observe(from, name);
     else this.leaderReports.unobserve(from, name);
   }
 
-  /** Rule 9.2. Forwards a deadlock probe to the rounds that block this round. */
+  /** Forwards a deadlock probe to the rounds that block this round (rule 9.2). */
   onProbe(from: Sender, { type: _, round, ...probe }: Probe, isDivided: boolean): void {
     const entry = this.sessions.entryOf(from, round);
     if (entry === undefined || isCommitted(entry)) return;
@@ -326,7 +330,7 @@ export class Voter {
     if (message.committed) this.#answers.reviewBehind(entry, entry.token, now);
   }
 
-  /** Rule 8.9. The entries behind that no longer conflict get new votes. */
+  /** The entries behind that no longer conflict get new votes (rule 8.9). */
   #downgrade(entry: Entry, now: TimeMs): void {
     const behind = this.table.share(entry);
     outdateVotes(behind.filter(({ resources }) => !conflicts(resources, entry.resources)));
@@ -339,6 +343,7 @@ export class Voter {
     this.#answers.unwatchTry(entry);
     this.leaderReports.onCommit(entry);
     this.#limitHold(entry);
+    // Other voters have granted the round, so all later votes must come after it (rule 4.5).
     if (!isRanked(entry)) this.table.rank(entry);
     if (!isFirst(entry)) {
       this.#notices.inquireForHolder(entry);
