@@ -64,6 +64,7 @@ import {
 } from './events/warnings.ts';
 import { forgottenWarning, recordsWarning } from './jobs/job-warnings.ts';
 import { createJobs, type PeerJobs } from './jobs/peer-jobs.ts';
+import { isStanding } from './jobs/singleton.ts';
 import { lazyPage, loadService } from './lazy-tools.ts';
 import { Calls } from './locks/calls.ts';
 import { Queries } from './locks/queries.ts';
@@ -158,7 +159,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     const { collector } = runtime;
     this.#unreleased = collector && watchUnreleased(calls, collector);
     this.#queries = new Queries(context, calls);
-    this.#elections = new Elections({ ...context, calls });
+    this.#elections = new Elections(context, calls);
     this.#jobs = createJobs({ ...context, calls }, journal.pauses);
     this.locks = new WebLocks(calls, this.#queries, mesh);
     const proposals = new Proposals(context, this.#core);
@@ -280,7 +281,9 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     work: ((lock: Lock) => unknown) | LeaderWork<unknown>,
     options: SingletonOptions | StandingSingletonOptions,
   ): SingletonFire<unknown> | RunningSingleton {
-    return this.#jobs.singletons.make(name, work, options);
+    return isStanding(work, options)
+      ? this.#elections.singleton(name, work, options)
+      : this.#jobs.singletons.singleton(name, work, options);
   }
 
   runCoordinator(options?: RunCoordinatorOptions): RunCoordinator {
@@ -507,7 +510,6 @@ export class MeshPeer extends CheckedEmitter implements Peer {
   #endServices(errorFor: (act: string) => LockmeshError): void {
     if (this.#discovery === null) this.#proposals.reject(errorFor('Cannot change the mesh'));
     this.#queries.close(errorFor('Cannot query'));
-    this.#elections.close(errorFor('Cannot lead'));
-    this.#jobs.singletons.close(errorFor('Cannot run'));
+    this.#elections.close(errorFor);
   }
 }

@@ -18,11 +18,15 @@ import type { HeldLock } from '../locks/held-lock.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
 import { isWithin, runHoldingNothing } from '../runtime/reentrancy.ts';
 import { wait } from '../runtime/wait.ts';
-import { RunningWorks } from './running-works.ts';
 import { type CampaignKind, Term } from './term.ts';
 
-export interface CampaignHost extends PeerContext {
+export interface CampaignContext extends PeerContext {
   readonly calls: Calls;
+  /**
+   * The terms of this peer whose work has not settled, by name. A work may outlast its lock, so the
+   * lock alone does not keep two campaigns of one name apart.
+   */
+  readonly working: Map<string, Set<Term>>;
 }
 
 /** How a term ended. `over`: lost, resigned or stopped. `released`: the work released the lock. */
@@ -35,18 +39,16 @@ export type Outcome<T> =
 const waits: Waits = { firstMs: 50, maxMs: 1_000 };
 
 export class Campaign {
-  readonly #host: CampaignHost;
+  readonly #context: CampaignContext;
   readonly #claim: ClaimRequest;
   readonly #kind: CampaignKind;
-  readonly #works: RunningWorks;
   readonly #stop = new AbortController();
   readonly #callSite = captureCallSite();
   #term: Term | null = null;
 
-  constructor(host: CampaignHost, claim: ClaimRequest, kind: CampaignKind) {
-    this.#host = host;
+  constructor(context: CampaignContext, claim: ClaimRequest, kind: CampaignKind) {
+    this.#context = context;
     this.#kind = kind;
-    this.#works = RunningWorks.of(host.calls);
     this.#claim = { ...claim, isCampaign: true, signal: this.#stop.signal };
   }
 
@@ -62,7 +64,7 @@ export class Campaign {
 
   /** Leads for one term. Rejects with the reason of `stop`, or if the peer has closed. */
   async lead<T>(work: LeaderWork<T>): Promise<Outcome<Awaited<T>>> {
-    const term = new Term(this.#host, await this.#obtain(), this.#kind);
+    const term = new Term(this.#context, await this.#obtain(), this.#kind);
     term.lock.grant.callSite = this.#callSite;
     const { signal } = this.#stop;
     if (signal.aborted) term.abort(signal.reason);
@@ -91,22 +93,18 @@ export class Campaign {
   /** Waits longer after more attempts. Rejects as soon as the campaign stops. */
   pause(grown: Waits, attempts: number): Promise<void> {
     const { signal } = this.#stop;
-    const { runtime } = this.#host;
+    const { runtime } = this.#context;
     signal.throwIfAborted();
     return wait({ runtime, signal, ms: delayMs(grown, { attempts, random: runtime.random() }) });
   }
 
   async #obtain(): Promise<HeldLock> {
-    const name = this.#claim.resources[0]?.name ?? '';
-    const { signal } = this.#stop;
     for (let attempts = 1; ; attempts++) {
-      while (this.#works.hasOverdue(name)) {
-        await this.#works.nextEnd(name, signal);
-        signal.throwIfAborted();
-      }
+      for (let term = this.#overdue; term; term = this.#overdue)
+        await term.settled.wait(this.#stop.signal);
       try {
-        const lock = await this.#host.calls.obtain(this.#claim);
-        if (!this.#works.hasOverdue(name)) return lock;
+        const lock = await this.#context.calls.obtain(this.#claim);
+        if (this.#overdue === undefined) return lock;
         // The other work may never settle, so let another peer lead.
         await lock.release();
       } catch (error) {
@@ -116,22 +114,32 @@ export class Campaign {
     }
   }
 
+  /** A term of this name that has lost its lock. Work around the caller may await the caller. */
+  get #overdue(): Term | undefined {
+    const terms = this.#context.working.get(this.#claim.resources[0]?.name ?? '') ?? [];
+    return [...terms].find(({ lock: { grant, held } }) => {
+      return !held && grant.state !== 'released' && !isWithin(grant);
+    });
+  }
+
   /** Never rejects. */
   async #work<T>(term: Term, work: LeaderWork<T>): Promise<Outcome<Awaited<T>>> {
     const { lock, signal } = term;
-    const { scope } = this.#host.calls;
-    const removeWork = this.#works.add(lock);
+    const { calls, working } = this.#context;
+    const terms = working.get(lock.name) ?? new Set();
+    working.set(lock.name, terms.add(term));
     try {
-      if (signal.aborted) return over;
-      const value = await scope.work(lock, () => work(signal, lock));
+      if (signal.aborted) return { state: 'over' };
+      const value = await calls.scope.work(lock, () => work(signal, lock));
       return signal.aborted ? overBy(lock) : { state: 'returned', value };
     } catch (error) {
       if (!signal.aborted) return { state: 'threw', error };
-      if (error !== signal.reason) scope.onLateFailure(lock, error);
+      if (error !== signal.reason) calls.scope.onLateFailure(lock, error);
       return overBy(lock);
     } finally {
       term.onSettled();
-      removeWork();
+      terms.delete(term);
+      if (terms.size === 0) working.delete(lock.name);
       // The outcome stands. Otherwise, work that always blocks for a lease would repeat for ever.
       lock.grant.endIfExpired();
       await lock.release();
@@ -141,8 +149,5 @@ export class Campaign {
 
 /** `released` if the work released the lock, before or after its signal aborted. */
 function overBy({ grant }: HeldLock): Outcome<never> {
-  return grant.state === 'released' ? released : over;
+  return { state: grant.state === 'released' ? 'released' : 'over' };
 }
-
-const over = Object.freeze({ state: 'over' });
-const released = Object.freeze({ state: 'released' });

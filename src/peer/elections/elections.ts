@@ -1,11 +1,15 @@
 /**
- * The elections that a peer observes. Reports each change of leader to their election objects.
+ * All that leads on one peer: its elections, and its singletons that always run. Reports each
+ * change of leader to the election objects.
  */
 
 import { stamp } from '../../protocol/model/ids.ts';
 import { isValue, valueBytesMax } from '../../protocol/model/resources.ts';
-import type { Election, ElectOptions, Leader } from '../api/election.ts';
+import type { Election, ElectOptions, Leader, LeaderWork } from '../api/election.ts';
 import { type LockmeshError, OverloadedError } from '../api/errors.ts';
+import type { RunningSingleton } from '../api/singleton.ts';
+import type { PeerContext } from '../driver/peer-context.ts';
+import type { Calls } from '../locks/calls.ts';
 import { acquireRequestOf } from '../locks/lock-request.ts';
 import {
   byteOrderMark,
@@ -15,8 +19,9 @@ import {
   optionsOf,
   refuse,
 } from '../options/call-checks.ts';
-import type { CampaignHost } from './campaign.ts';
+import type { CampaignContext } from './campaign.ts';
 import { MeshElection } from './mesh-election.ts';
+import { StandingSingleton } from './standing-singleton.ts';
 
 /** One election, with all objects that `peer.elect` has returned for it. */
 interface Observed {
@@ -27,13 +32,14 @@ interface Observed {
 }
 
 export class Elections {
-  readonly #host: CampaignHost;
+  readonly #context: CampaignContext;
   readonly #byName = new Map<string, Observed>();
   /** Each election object, until it is closed and its work has settled. */
   readonly #active = new Set<MeshElection>();
+  readonly #standing = new Set<StandingSingleton>();
 
-  constructor(host: CampaignHost) {
-    this.#host = host;
+  constructor(context: PeerContext, calls: Calls) {
+    this.#context = { ...context, calls, working: new Map() };
   }
 
   /** @throws as `peer.elect` */
@@ -41,18 +47,28 @@ export class Elections {
     const value = valueIn(options);
     const asked = acquireRequestOf(nameOf(name, { ...lockName, act }), { linger: 0 }, false);
     const claim = { ...asked, value };
-    const { life } = this.#host;
+    const { life } = this.#context;
     if (life.state !== 'open') throw life.closedError(`Cannot elect ${describeNames([name])}`);
     const observed = this.#observe(name);
-    const election = new MeshElection({
-      ...this.#host,
-      claim,
-      current: observed.current,
-      onClosed: (closed, settled) => this.#onClosed(closed, settled),
-    });
+    const onClosed = (settled: Promise<unknown>): void => this.#onClosed(election, settled);
+    const election = new MeshElection(this.#context, claim, onClosed);
+    election.onLeader(observed.current);
     observed.objects.add(election);
     this.#active.add(election);
     return election;
+  }
+
+  /** `peer.singleton` with `per: 'always'`. @throws `TypeError` for an invalid name or option */
+  singleton(name: string, work: LeaderWork<unknown>, options: object): RunningSingleton {
+    const act = 'make a singleton';
+    const given = Object.entries(options).filter(([, value]) => value !== undefined);
+    const unknown = given.map(([option]) => option).find((option) => option !== 'per');
+    if (unknown !== undefined) refuse(act, "per: 'always' allows no other option", unknown);
+    const claim = acquireRequestOf(nameOf(name, { ...lockName, act }), { linger: 0 }, false);
+    const standing = new StandingSingleton(this.#context, claim, work);
+    this.#standing.add(standing);
+    void standing.ended.then(() => this.#standing.delete(standing));
+    return standing;
   }
 
   /** @param leader `null` if no leader is known */
@@ -69,7 +85,7 @@ export class Elections {
   /** The core ends, so no leader is known, except this peer if it keeps its locks. */
   onRestarting(keepsLocks: boolean): void {
     for (const [name, { current }] of [...this.#byName]) {
-      const isKept = keepsLocks && current?.peer === this.#host.options.id;
+      const isKept = keepsLocks && current?.peer === this.#context.options.id;
       if (current !== null && !isKept) this.onLeader(name, null);
     }
   }
@@ -78,21 +94,23 @@ export class Elections {
   onRestarted(): void {
     for (const [name, observed] of this.#byName) {
       const { current: kept, floor } = observed;
-      this.#host.core.driver.tell({ type: 'observe', name, floor: stamp(floor) });
+      this.#context.core.driver.tell({ type: 'observe', name, floor: stamp(floor) });
       // A founder reports its own term within that call, unless the term has just ended.
       if (kept !== null && observed.current === kept) this.onLeader(name, null);
     }
   }
 
-  /** Ends all election objects, and their runs. */
-  close(error: LockmeshError): void {
-    for (const election of [...this.#active]) election.end(error);
+  /** Ends all election objects and singletons, and aborts their work. */
+  close(errorFor: (act: string) => LockmeshError): void {
+    const [cannotLead, cannotRun] = [errorFor('Cannot lead'), errorFor('Cannot run')];
+    for (const election of [...this.#active]) election.end(cannotLead);
+    for (const standing of this.#standing) standing.end(cannotRun);
   }
 
   #observe(name: string): Observed {
     const known = this.#byName.get(name);
     if (known !== undefined) return known;
-    const { core, options } = this.#host;
+    const { core, options } = this.#context;
     if (this.#byName.size >= options.limits.electionsMax) {
       const why =
         'this peer has reached limits.electionsMax. Close an election, or raise the limit';
@@ -112,7 +130,7 @@ export class Elections {
     const observed = this.#byName.get(name);
     if (!observed?.objects.delete(election) || observed.objects.size > 0) return;
     this.#byName.delete(name);
-    this.#host.core.driver.tell({ type: 'unobserve', name });
+    this.#context.core.driver.tell({ type: 'unobserve', name });
   }
 }
 

@@ -4,6 +4,7 @@
 
 import type { CampaignOptions, Election, Leader, LeaderWork } from '../api/election.ts';
 import type { LockmeshError } from '../api/errors.ts';
+import { CheckedEmitter } from '../events/checked-emitter.ts';
 import { isClosedByProgram, unawaited } from '../events/unawaited.ts';
 import { reentrantError } from '../locks/failures.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
@@ -11,32 +12,40 @@ import { describeNames, requireWork, signalIn } from '../options/call-checks.ts'
 import { bindMethods } from '../runtime/bind-methods.ts';
 import { listen } from '../runtime/listen.ts';
 import { nameHeldBy } from '../runtime/reentrancy.ts';
-import { Campaign, type CampaignHost } from './campaign.ts';
-import { LeaderEmitter } from './leader-emitter.ts';
+import { Campaign, type CampaignContext } from './campaign.ts';
 import { resignedFrom } from './term.ts';
 
-export interface MeshElectionSetup extends CampaignHost {
-  readonly claim: ClaimRequest;
-  readonly current: Leader | null;
-  /** @param settled resolves once no work of the election runs */
-  onClosed(election: MeshElection, settled: Promise<unknown>): void;
-}
+/** @param settled resolves once no work of the election runs */
+type OnClosed = (settled: Promise<unknown>) => void;
 
-export class MeshElection extends LeaderEmitter implements Election {
+export class MeshElection extends CheckedEmitter implements Election {
   readonly name: string;
-  readonly #setup: MeshElectionSetup;
+  readonly #context: CampaignContext;
+  readonly #claim: ClaimRequest;
+  readonly #onClosed: OnClosed;
+  #current: Leader | null = null;
+  /** The changes that the listeners have not received yet. */
+  #changes: (Leader | null)[] = [];
+  /** Changes wait while the program adds its first listeners, and while listeners run. */
+  #isDeferring = true;
   #campaign: Campaign | null = null;
   /** The last run. Never rejects. */
   #running: Promise<unknown> = Promise.resolve();
   /** Why this object is closed; `undefined` while it is open. */
   #closedBy: unknown;
 
-  constructor(setup: MeshElectionSetup) {
-    super(setup);
+  constructor(context: CampaignContext, claim: ClaimRequest, onClosed: OnClosed) {
+    super(['change'], context.log);
     bindMethods<Election>(this, ['run', 'resign', 'close']);
-    this.#setup = setup;
-    this.name = setup.claim.resources[0]?.name ?? '';
-    this.changeLeader(setup.current);
+    this.name = claim.resources[0]?.name ?? '';
+    this.#context = context;
+    this.#claim = claim;
+    this.#onClosed = onClosed;
+    context.runtime.endOfTurn(() => this.#emitChanges());
+  }
+
+  get current(): Leader | null {
+    return this.#current;
   }
 
   get isLeader(): boolean {
@@ -51,15 +60,14 @@ export class MeshElection extends LeaderEmitter implements Election {
   }
 
   async #start<T>(work: LeaderWork<T>, options?: CampaignOptions): Promise<Awaited<T>> {
-    const { claim, calls } = this.#setup;
     requireWork(work, 'run');
     const signal = signalIn(options, 'run');
     signal?.throwIfAborted();
     if (this.#closedBy !== undefined) throw this.#invalid('is closed');
     if (this.#campaign !== null) throw this.#invalid('already has an active run() on this peer');
-    const held = nameHeldBy(calls.scope.around(), claim.resources);
+    const held = nameHeldBy(this.#context.calls.scope.around(), this.#claim.resources);
     if (held !== undefined) throw reentrantError(held);
-    const campaign = new Campaign(this.#setup, claim, 'election');
+    const campaign = new Campaign(this.#context, this.#claim, 'election');
     this.#campaign = campaign;
     const running = this.#run(campaign, work, signal);
     this.#running = running.catch(() => {});
@@ -89,15 +97,25 @@ export class MeshElection extends LeaderEmitter implements Election {
 
   /** @param leader `null` if no leader is known */
   onLeader(leader: Leader | null): void {
-    if (this.#closedBy === undefined) this.changeLeader(leader);
+    if (this.#closedBy !== undefined || leader?.token === this.#current?.token) return;
+    this.#current = leader;
+    this.#changes.push(leader);
+    if (!this.#isDeferring) this.#emitChanges();
+  }
+
+  #emitChanges(): void {
+    this.#isDeferring = true;
+    while (this.#changes.length > 0) this.emit('change', this.#changes.shift());
+    this.#isDeferring = false;
   }
 
   /** Stops observing. An active run rejects with `reason`, unless the program closed the peer. */
   end(reason: DOMException | LockmeshError): void {
     if (this.#closedBy === undefined) {
       this.#closedBy = reason;
-      this.forgetLeader();
-      this.#setup.onClosed(this, this.#running);
+      this.#current = null;
+      this.#changes = [];
+      this.#onClosed(this.#running);
     }
     this.#campaign?.stop(reason);
   }
@@ -110,7 +128,7 @@ export class MeshElection extends LeaderEmitter implements Election {
     const stopListening = listen(signal, (reason) => campaign.stop(reason));
     const announced: LeaderWork<T> = (ended, lock) => {
       // A mesh of one grants the lock in the turn of `elect`, while the changes still wait.
-      this.emitChanges();
+      this.#emitChanges();
       ended.throwIfAborted();
       return work(ended, lock);
     };

@@ -10,23 +10,23 @@ import type { ClaimRequest } from '../locks/lock-request.ts';
 import { describeNames } from '../options/call-checks.ts';
 import { bindMethods } from '../runtime/bind-methods.ts';
 import { runHoldingNothing } from '../runtime/reentrancy.ts';
-import { Campaign, type CampaignHost } from './campaign.ts';
+import { Campaign, type CampaignContext } from './campaign.ts';
 
 /** The pauses between runs. Another instance may take over during a pause. */
 const waits: Waits = { firstMs: 100, maxMs: 10_000 };
 
 export class StandingSingleton implements RunningSingleton {
   readonly name: string;
-  readonly #host: CampaignHost;
+  readonly #context: CampaignContext;
   readonly #campaign: Campaign;
   /** Resolves when the work has stopped for good on this instance. Never rejects. */
   readonly ended: Promise<void>;
 
-  constructor(host: CampaignHost, claim: ClaimRequest, work: LeaderWork<unknown>) {
+  constructor(context: CampaignContext, claim: ClaimRequest, work: LeaderWork<unknown>) {
     this.name = claim.resources[0]?.name ?? '';
     bindMethods<RunningSingleton>(this, ['stop']);
-    this.#host = host;
-    this.#campaign = new Campaign(host, claim, 'singleton');
+    this.#context = context;
+    this.#campaign = new Campaign(context, claim, 'singleton');
     this.ended = runHoldingNothing(() => this.#run(work));
   }
 
@@ -44,7 +44,7 @@ export class StandingSingleton implements RunningSingleton {
   }
 
   async #run(work: LeaderWork<unknown>): Promise<void> {
-    const { runtime, warner } = this.#host;
+    const { runtime, warner } = this.#context;
     let startedAt = 0;
     const timed: LeaderWork<unknown> = (signal, lock) => {
       startedAt = runtime.monotonic();

@@ -12,6 +12,7 @@ import { describeNames } from '../options/call-checks.ts';
 import { messageOf } from '../options/option-checks.ts';
 import { createController } from '../runtime/listen.ts';
 import { runHoldingNothing } from '../runtime/reentrancy.ts';
+import { Waiters } from '../runtime/wait.ts';
 
 export type CampaignKind = 'election' | 'singleton';
 
@@ -22,20 +23,22 @@ export class Term {
   readonly lock: HeldLock;
   /** Resolves once the work has finished and the lock is released. */
   finished: Promise<unknown> = Promise.resolve();
-  readonly #host: PeerContext;
+  /** The campaigns of this name that wait for the work, because it has outlasted its lock. */
+  readonly settled: Waiters = new Waiters();
+  readonly #context: PeerContext;
   readonly #title: string;
   readonly #end = createController();
   #isWorking = true;
   #reminder: Reminder | null = null;
 
-  constructor(host: PeerContext, lock: HeldLock, kind: CampaignKind) {
+  constructor(context: PeerContext, lock: HeldLock, kind: CampaignKind) {
     this.lock = lock;
-    this.#host = host;
+    this.#context = context;
     this.#title = `the ${kind} ${describeNames(lock.names)}`;
     lock.grant.whenEnded((error) => {
       this.abort(error);
       if (!(error instanceof LockLostError)) return;
-      host.log.write('warn', `This peer no longer leads ${this.#title}. ${error.message}`);
+      context.log.write('warn', `This peer no longer leads ${this.#title}. ${error.message}`);
     });
     lock.grant.onReleased = () => this.abort(resignedFrom(lock.name));
   }
@@ -48,7 +51,7 @@ export class Term {
   /** Call this again when the peer closes, so that no timer keeps the process alive. */
   abort(reason: unknown): void {
     if (!this.#isWorking) return;
-    const { life, runtime } = this.#host;
+    const { life, runtime } = this.#context;
     const isBlocking = life.state === 'open' || (life.state === 'draining' && this.lock.held);
     if (!isBlocking) this.#reminder?.cancel();
     else if (!this.signal.aborted) {
@@ -61,6 +64,7 @@ export class Term {
   /** The work is done, so its signal need not abort any more. */
   onSettled(): void {
     this.#isWorking = false;
+    this.settled.resolve();
     this.#reminder?.cancel();
   }
 
@@ -73,7 +77,7 @@ export class Term {
       (this.lock.held ? 'This peer keeps the lock, so no other peer can lead. ' : '') +
       'Make the work return when its signal aborts: pass the signal to each call that waits. ' +
       'To recover now, restart this process.';
-    this.#host.warner.warn({ type: 'ignored-signal', message });
+    this.#context.warner.warn({ type: 'ignored-signal', message });
   }
 }
 

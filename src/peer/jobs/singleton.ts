@@ -5,17 +5,9 @@
 
 import { nameBytesMax } from '../../protocol/model/resources.ts';
 import type { LeaderWork } from '../api/election.ts';
-import type { LockmeshError } from '../api/errors.ts';
 import type { Lock } from '../api/lock.ts';
-import type {
-  RunningSingleton,
-  SingletonFire,
-  SingletonOptions,
-  StandingSingletonOptions,
-} from '../api/singleton.ts';
-import { StandingSingleton } from '../elections/standing-singleton.ts';
+import type { SingletonFire } from '../api/singleton.ts';
 import { unawaited } from '../events/unawaited.ts';
-import { acquireRequestOf } from '../locks/lock-request.ts';
 import {
   flagOf,
   lockName,
@@ -36,7 +28,6 @@ import type { Run } from './run.ts';
 export class Singletons {
   readonly #host: JobsHost;
   readonly #jobs: Jobs;
-  readonly #standing = new Set<StandingSingleton>();
 
   constructor(host: JobsHost, jobs: Jobs) {
     this.#host = host;
@@ -44,22 +35,7 @@ export class Singletons {
   }
 
   /** @throws `TypeError` for an invalid name, function or option */
-  make(
-    name: string,
-    work: ((lock: Lock) => unknown) | LeaderWork<unknown>,
-    options: SingletonOptions | StandingSingletonOptions,
-  ): SingletonFire<unknown> | RunningSingleton {
-    return isStanding(work, options)
-      ? this.#always(name, work, options)
-      : this.#perFire(name, work, options);
-  }
-
-  /** Aborts the work of standing singletons with `error`. */
-  close(error: LockmeshError): void {
-    for (const standing of this.#standing) standing.end(error);
-  }
-
-  #perFire<T>(name: string, work: (lock: Lock) => T, options: object): SingletonFire<T> {
+  singleton<T>(name: string, work: (lock: Lock) => T, options: object): SingletonFire<T> {
     const { core, mesh, runtime } = this.#host;
     const raw = recordOf(options, { act, known: ['overlap', 'per', 'remember'] });
     const { overlap = true, remember = mesh.options.leaseMs } = raw;
@@ -102,17 +78,6 @@ export class Singletons {
       if (!hasStarted) run.end('failed');
     }
   }
-
-  #always(name: string, work: LeaderWork<unknown>, options: object): RunningSingleton {
-    const given = Object.entries(options).filter(([, value]) => value !== undefined);
-    const unknown = given.map(([option]) => option).find((option) => option !== 'per');
-    if (unknown !== undefined) refuse(act, "per: 'always' allows no other option", unknown);
-    const claim = acquireRequestOf(nameOf(name, { ...lockName, act }), { linger: 0 }, false);
-    const standing = new StandingSingleton(this.#host, claim, work);
-    this.#standing.add(standing);
-    void standing.ended.then(() => this.#standing.delete(standing));
-    return standing;
-  }
 }
 
 const act = 'make a singleton';
@@ -131,7 +96,7 @@ const firedName: NameKind = Object.freeze({
 const withFire: NameKind = Object.freeze({ ...lockName, act: 'run', what: 'name and fire' });
 
 /** Whether `per` is `always`. @throws `TypeError` for an invalid `work` or `per` */
-function isStanding(work: unknown, options: unknown): work is LeaderWork<unknown> {
+export function isStanding(work: unknown, options: unknown): work is LeaderWork<unknown> {
   requireWork(work, act);
   const per = isRecord(options) ? options.per : options;
   if (per !== 'fire' && per !== 'always') refuse(act, "per must be 'fire' or 'always'", per);
