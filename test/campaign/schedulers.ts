@@ -1,8 +1,8 @@
 /** The program of each instance in a story of jobs: schedulers, late calls, and `runOnce`. */
 
-import { knownRuns } from '../../src/peer/jobs/last-run.ts';
 import { peerParts } from '../../src/peer/peer-parts.ts';
 import type { SimNode, SimProcess } from '../../src/sim/index.ts';
+import { knownRuns } from '../../src/tools/observer/voter-runs.ts';
 import { Job, type JobKind, type JobPlan } from './job.ts';
 import { isAlive, reach, type Terms } from './job-terms.ts';
 import { SharedWork } from './shared-work.ts';

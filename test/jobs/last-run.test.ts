@@ -1,7 +1,7 @@
 /** The voters know the last run of each job (rule 15.7). */
 
 import { expect, test } from 'vitest';
-import { knownRuns } from '../../src/peer/jobs/last-run.ts';
+import { knownRuns } from '../../src/tools/observer/voter-runs.ts';
 import { partsOf } from '../peer/change-world.ts';
 import { threeWithJob } from './job-world.ts';
 

@@ -1,6 +1,6 @@
 /** The calls of one job, with a `Map` in place of the voters. So weeks of fires take seconds. */
 
-import { Pauses } from '../../src/peer/events/pauses.ts';
+import { Pauses } from '../../src/peer/events/journal.ts';
 import { CallTally } from '../../src/peer/jobs/call-tally.ts';
 import { type CallSetup, JobCall, type Verdict } from '../../src/peer/jobs/job-call.ts';
 import type { HeldLock } from '../../src/peer/locks/held-lock.ts';

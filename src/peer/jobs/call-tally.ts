@@ -6,7 +6,7 @@
  *     calls of this peer     ✓   ✓   ↑ the next call matches run 3, unless that run is too old
  */
 
-import type { Pauses } from '../events/pauses.ts';
+import type { Pauses } from '../events/journal.ts';
 import { mayHave } from './due-times.ts';
 import { isRound, nowMsMax } from './fire.ts';
 import { dayMs, type JobRecord, numberAt, type RecentRun } from './job-record.ts';

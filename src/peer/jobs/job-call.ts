@@ -1,7 +1,7 @@
 /** One call of a job. It judges by the job's record whether its fire is new (section 15). */
 
 import type { RecordContent, StoredRecord } from '../../protocol/model/record.ts';
-import type { Pauses } from '../events/pauses.ts';
+import type { Pauses } from '../events/journal.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
 import type { CallTally } from './call-tally.ts';
 import { findInPages, hasTime, type Loss, type Pages, withRoom } from './due-times.ts';
@@ -19,7 +19,6 @@ import {
 import { noRoomError } from './job-warnings.ts';
 import type { CallStart, RecordAccess } from './record-access.ts';
 import { recordName } from './record-names.ts';
-import { contentOfTextRuns, textRunsOf } from './text-record.ts';
 
 export interface Job {
   readonly name: string;
@@ -187,4 +186,24 @@ export class JobCall implements FireOfJob {
   #ownIn({ runs }: JobRecord): number {
     return runs.findIndex(([, , , token]) => this.#tokens.includes(token));
   }
+}
+
+/** The length of its name tells the job; `null` stands for all. `keepMs` counts from the write. */
+export type TextRun = readonly [nameLength: number | null, token: number, keepMs: number];
+
+/** @param ms how long after the record's write `keepMs` begins */
+export function textRunsOf(
+  stored: StoredRecord | null,
+  ms: number = stored?.ageMs ?? 0,
+): TextRun[] {
+  if (!stored?.value) return [];
+  const value: number | TextRun[] = JSON.parse(stored.value);
+  // The third release writes only the token, and skips the text if the record has any value.
+  const runs: TextRun[] = typeof value === 'number' ? [[null, value, stored.keepMs]] : value;
+  return runs.map(([nameLength, token, keepMs]) => [nameLength, token, keepMs - ms]);
+}
+
+export function contentOfTextRuns(runs: readonly TextRun[]): RecordContent {
+  const keepMs = Math.max(0, ...runs.map((run) => run[2]));
+  return { value: runs.length === 0 ? '' : JSON.stringify(runs), keepMs, isHistory: false };
 }

@@ -27,8 +27,8 @@ import {
   skippedWarning,
 } from './job-warnings.ts';
 import { claimOn, type JobsHost, withLock } from './record-access.ts';
-import { type Run, startRun } from './run.ts';
-import { RunLocks, type Taken } from './run-locks.ts';
+import type { Taken } from './run.ts';
+import { type Run, RunLocks, startRun } from './run.ts';
 
 /** A text is the name of a lock that must end first. */
 type Decision = Run | null | string;

@@ -2,7 +2,7 @@
 
 import type { Recorded } from '../../protocol/model/output.ts';
 import type { RunCoordinator, RunCoordinatorOptions } from '../api/singleton.ts';
-import type { Pauses } from '../events/pauses.ts';
+import type { Pauses } from '../events/journal.ts';
 import { Jobs } from './jobs.ts';
 import { KeptResults } from './kept-results.ts';
 import { RecordAccess, type RecordHost } from './record-access.ts';

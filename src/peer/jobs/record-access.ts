@@ -12,7 +12,7 @@ import {
 import { NoQuorumError, OverloadedError } from '../api/errors.ts';
 import type { DriverSupervisor } from '../driver/driver-supervisor.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
-import type { Pauses } from '../events/pauses.ts';
+import type { Pauses } from '../events/journal.ts';
 import type { Calls } from '../locks/calls.ts';
 import { lostError } from '../locks/failures.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
@@ -208,7 +208,11 @@ export class RecordAccess {
   }
 }
 
-function writeOf({ grant: { claim } }: HeldLock, name: string, content: RecordContent): WriteRecord {
+function writeOf(
+  { grant: { claim } }: HeldLock,
+  name: string,
+  content: RecordContent,
+): WriteRecord {
   const { isHistory, keepMs, value } = content;
   return { type: 'write', claim, name, value, keepMs, isHistory };
 }

@@ -1,11 +1,33 @@
 /** A fire that this peer has won. It reports its start and its end as the last run (rule 15.7). */
 
+import type { RecordContent } from '../../protocol/model/record.ts';
+import { sharedOnly } from '../../protocol/model/resources.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
-import type { JobCall } from './job-call.ts';
+import type { ClaimRequest } from '../locks/lock-request.ts';
+import { Alarm } from '../runtime/alarm.ts';
+import type { Runtime } from '../runtime/runtime.ts';
+import type { FireOfJob, JobCall } from './job-call.ts';
 import { lateWarning } from './job-warnings.ts';
-import { contentOfLastRun, type LastRun, type RunOutcome } from './last-run.ts';
-import type { JobsHost } from './record-access.ts';
+import type { JobsHost, RecordHost } from './record-access.ts';
+import { claimOn } from './record-access.ts';
 import { recordName } from './record-names.ts';
+
+/** `completed`: node-cron does not tell whether the work has thrown. */
+export type RunOutcome = 'succeeded' | 'failed' | 'completed';
+
+export interface LastRun {
+  readonly peer: string;
+  /** The due time or the start of the text; `null` for a fire without either. */
+  readonly fire: number | string | null;
+  /** By the wall clock of `peer`. */
+  readonly startedAt: number;
+  /** `null` until the run has reported its end. */
+  readonly end: { readonly outcome: RunOutcome; readonly afterMs: number } | null;
+  /** The name of the lock that is held while the work runs. */
+  readonly lock: string;
+  /** The longest of the recent times between two fires; `null` if it is not known. */
+  readonly intervalMs: number | null;
+}
 
 export interface Run {
   readonly lock: HeldLock;
@@ -47,4 +69,134 @@ export function startRun(
     runtime.meter?.onFire(job.name, outcome);
   };
   return { lock, end };
+}
+
+function contentOfLastRun(run: LastRun): RecordContent {
+  return { value: JSON.stringify(run), keepMs: 0, isHistory: true };
+}
+
+export type Taken =
+  /** Another claim holds the lock of the fire, which has this name. */
+  | { readonly state: 'busy'; readonly name: string }
+  /** `main` is the lock for the work; `null` if the job must not overlap, and still runs. */
+  | {
+      readonly state: 'held';
+      readonly ofFire: RunLock | null;
+      readonly main: RunLock | null;
+      /** Ends the work under both locks. */
+      end(): void;
+    };
+
+export class RunLocks {
+  readonly #host: RecordHost;
+  /** The runs of this peer that have no time share one lock for each job. */
+  readonly #untimed = new Map<string, RunLock>();
+
+  constructor(host: RecordHost) {
+    this.#host = host;
+  }
+
+  async take(call: FireOfJob, hasOldPeer: boolean): Promise<Taken> {
+    const { fire, job, lockName } = call;
+    const isUntimed = fire.kind === 'untimed';
+    const name = isUntimed && !hasOldPeer ? recordName('run', job.name) : lockName;
+    let ofFire: RunLock | null = null;
+    if (job.overlap || name === lockName) {
+      ofFire = await (isUntimed ? this.#share(name, lockName) : this.#try(claimOfFire(call)));
+      if (ofFire === null) return { state: 'busy', name };
+    }
+    try {
+      const ofJob = job.overlap
+        ? null
+        : await this.#try(claimOn(recordName('running', job.name), lockName));
+      const end = (): void => {
+        ofFire?.end();
+        ofJob?.end();
+      };
+      return { state: 'held', ofFire, main: job.overlap ? ofFire : ofJob, end };
+    } catch (error) {
+      ofFire?.end();
+      throw error;
+    }
+  }
+
+  async #share(name: string, shownAs: string): Promise<RunLock | null> {
+    const last = this.#untimed.get(name);
+    if (last?.lock.held) return last.begin();
+    const next = await this.#try(claimOn(name, shownAs), () => {
+      if (this.#untimed.get(name)?.lock.held === false) this.#untimed.delete(name);
+    });
+    if (next !== null) this.#untimed.set(name, next);
+    return next;
+  }
+
+  /** A draining peer still serves the claim, because its call has begun. */
+  #try(claim: ClaimRequest, onOver?: () => void): Promise<RunLock | null> {
+    const { calls, runtime } = this.#host;
+    const tried = calls.obtain({ ...claim, patience: 'try', hasWaited: true }, true);
+    return tried.then((lock) => lock && new RunLock(runtime, lock, onOver).begin());
+  }
+}
+
+/** A name with two `@` may belong to two jobs. They share it, to keep older peers out (15.2). */
+function claimOfFire({ fire, job, lockName }: FireOfJob): ClaimRequest {
+  const claim = claimOn(lockName, lockName);
+  if (fire.kind !== 'text' || lockName.split('@').length < 3) return claim;
+  const name = recordName('run', `${job.name.length}:${lockName}`);
+  return { ...claim, resources: [{ name, mode: 'exclusive' }, ...sharedOnly(claim.resources)] };
+}
+
+/**
+ * A lock that is held while runs of a job work. While older peers are in the mesh, it is then held
+ * for `remember`, because they know of a fire only by this lock (rule 15.8).
+ */
+class RunLock {
+  readonly lock: HeldLock;
+  readonly #runtime: Runtime;
+  readonly #onOver: () => void;
+  readonly #alarm: Alarm;
+  #running = 0;
+  /** By the monotonic clock. */
+  #until = 0;
+
+  /** @param onOver called when the lock is released, or has ended */
+  constructor(runtime: Runtime, lock: HeldLock, onOver: () => void = () => {}) {
+    this.lock = lock;
+    this.#runtime = runtime;
+    this.#onOver = onOver;
+    this.#alarm = new Alarm(runtime, () => this.#review());
+    lock.grant.whenEnded(() => {
+      this.#alarm.cancel();
+      onOver();
+    });
+  }
+
+  /** A closing peer keeps the lock until `end`. */
+  begin(): this {
+    this.#running += 1;
+    this.lock.grant.isRemembered = false;
+    this.lock.grant.beginWork();
+    return this;
+  }
+
+  rememberFor(ms: number): void {
+    this.#until = this.#runtime.monotonic() + ms;
+  }
+
+  end(): void {
+    this.#running -= 1;
+    this.lock.grant.endWork();
+    this.#review();
+  }
+
+  #review(): void {
+    if (this.#running > 0) return;
+    if (this.lock.held && this.#runtime.monotonic() < this.#until) {
+      this.#alarm.set(this.#until);
+      return this.lock.grant.remember();
+    }
+    this.#alarm.cancel();
+    void this.lock.release();
+    this.#onOver();
+  }
 }

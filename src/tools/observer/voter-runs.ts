@@ -2,14 +2,19 @@
  * A voter counts the matching jobs that it knows, and lists the last runs of the most urgent ones.
  */
 
-import { type KnownRun, knownRuns } from '../../peer/jobs/last-run.ts';
+import type { Driver } from '../../peer/driver/driver.ts';
 import { prefixOf, recordName } from '../../peer/jobs/record-names.ts';
+import type { LastRun } from '../../peer/jobs/run.ts';
 import {
+  anyOf,
   isAmount,
   isCounts,
+  isText,
   isTime,
   listOf,
   objectOf,
+  oneOf,
+  orNull,
   type Shape,
 } from '../../peer/options/shapes.ts';
 import type { PeerParts } from '../../peer/peer-parts.ts';
@@ -17,6 +22,17 @@ import { Groups } from '../../protocol/model/groups.ts';
 import type { Selection } from './questions.ts';
 import type { JobReport } from './report.ts';
 import { isJob } from './report-shapes.ts';
+
+/** A last run as one peer knows it. */
+export interface KnownRun extends LastRun {
+  readonly job: string;
+  /** Of two runs, the one with the greater token is the later. */
+  readonly token: number;
+  /** The time since the start of the run. It needs no wall clock. */
+  readonly ageMs: number;
+  /** Whether this peer's voter has an entry for `lock`. Without any, a run has ended. */
+  readonly isLocked: boolean;
+}
 
 export interface ListedRun {
   /** The outcome is `unreported` also if only other voters have the lock of the run. */
@@ -109,4 +125,39 @@ function describe(run: KnownRun, wall: number): JobReport {
     intervalMs,
     overdue: intervalMs !== null && ageMs > lateness.factor * intervalMs + lateness.ms,
   };
+}
+
+/** A voter knows the jobs of its groups. A member knows only some runs of its own. */
+export function knownRuns(driver: Pick<Driver, 'parts' | 'time'>, now: number): KnownRun[] {
+  const { records, tables } = driver.parts.node;
+  const prefix = prefixOf('last');
+  const sinceMs = Math.max(0, Math.floor(now) - driver.time.now);
+  return records.names().flatMap((name) => {
+    const record = name.startsWith(prefix) ? records.get(name)?.record : null;
+    const run = record && parse(record.value);
+    if (!run) return [];
+    const ageMs = record.ageMs + sinceMs + (run.end?.afterMs ?? 0);
+    const isLocked = tables.queues.has(run.lock);
+    const known = { job: name.slice(prefix.length), token: record.token, ageMs, isLocked };
+    // In Node 20, a spread here doubles the time for all jobs.
+    return Object.assign(run, known);
+  });
+}
+
+const isLastRun = objectOf<LastRun>({
+  peer: isText,
+  fire: orNull(anyOf<number | string>(isAmount, isText)),
+  startedAt: isTime,
+  end: orNull(objectOf({ outcome: oneOf('succeeded', 'failed', 'completed'), afterMs: isAmount })),
+  lock: isText,
+  intervalMs: orNull(isAmount),
+});
+
+function parse(text: string): LastRun | null {
+  try {
+    const value: unknown = JSON.parse(text);
+    return isLastRun(value) ? value : null;
+  } catch {
+    return null;
+  }
 }
