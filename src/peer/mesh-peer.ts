@@ -63,8 +63,10 @@ import {
   Warner,
 } from './events/warnings.ts';
 import { forgottenWarning, recordsWarning } from './jobs/job-warnings.ts';
-import { createJobs, type PeerJobs } from './jobs/peer-jobs.ts';
-import { isStanding } from './jobs/singleton.ts';
+import { isStanding, Jobs } from './jobs/jobs.ts';
+import { RecordAccess } from './jobs/record-access.ts';
+import { createRunCoordinator } from './jobs/run-coordinator.ts';
+import { RunOnce } from './jobs/run-once.ts';
 import { lazyPage, loadService } from './lazy-tools.ts';
 import { Calls } from './locks/calls.ts';
 import { Queries } from './locks/queries.ts';
@@ -103,7 +105,9 @@ export class MeshPeer extends CheckedEmitter implements Peer {
   readonly #proposals: Proposals;
   readonly #discovery: DiscoveryDriver | null;
   readonly #elections: Elections;
-  readonly #jobs: PeerJobs;
+  readonly #records: RecordAccess;
+  readonly #jobs: Jobs;
+  readonly #runOnce: RunOnce;
   readonly #unreleased: Timer | null;
   /** Removes this peer from the list of peers that have no `voters`. */
   #leaveLonePeers: (() => void) | undefined;
@@ -160,7 +164,9 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     this.#unreleased = collector && watchUnreleased(calls, collector);
     this.#queries = new Queries(context, calls);
     this.#elections = new Elections(context, calls);
-    this.#jobs = createJobs({ ...context, calls }, journal.pauses);
+    this.#records = new RecordAccess(context);
+    this.#jobs = new Jobs({ ...context, calls, records: this.#records });
+    this.#runOnce = new RunOnce(this.#jobs.context);
     this.locks = new WebLocks(calls, this.#queries, mesh);
     const proposals = new Proposals(context, this.#core);
     this.#proposals = proposals;
@@ -283,15 +289,15 @@ export class MeshPeer extends CheckedEmitter implements Peer {
   ): SingletonFire<unknown> | RunningSingleton {
     return isStanding(work, options)
       ? this.#elections.singleton(name, work, options)
-      : this.#jobs.singletons.singleton(name, work, options);
+      : this.#jobs.singleton(name, work, options);
   }
 
   runCoordinator(options?: RunCoordinatorOptions): RunCoordinator {
-    return this.#jobs.runCoordinator(options);
+    return createRunCoordinator(this.#jobs, options);
   }
 
   runOnce<T>(name: string, work: (lock: Lock) => T, options?: RunOnceOptions): Promise<Awaited<T>> {
-    return this.#jobs.runOnce.run(name, work, options) as Promise<Awaited<T>>;
+    return this.#runOnce.run(name, work, options) as Promise<Awaited<T>>;
   }
 
   query(options?: QueryOptions): Promise<LocksSnapshot> {
@@ -380,7 +386,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     this.#readiness.onVoters();
     this.#changes.onRestarted();
     this.#calls.onRestarted(legacy);
-    this.#jobs.onRestarted();
+    this.#records.onRestarted();
     this.#queries.onRestarted();
     this.#elections.onRestarted();
   }
@@ -416,9 +422,9 @@ export class MeshPeer extends CheckedEmitter implements Peer {
         this.#readiness.onVoters();
         return this.#changes.onState();
       case 'recorded':
-        return this.#jobs.onRecorded(output);
+        return this.#records.onRecorded(output);
       case 'peeked':
-        return this.#jobs.kept.onPeeked(output);
+        return this.#runOnce.onPeeked(output);
       case 'forgotten':
         return this.#warner.warn(forgottenWarning(output.voters));
       case 'records':

@@ -2,7 +2,8 @@
 
 import { Pauses } from '../../src/peer/events/journal.ts';
 import { CallTally } from '../../src/peer/jobs/call-tally.ts';
-import { type CallSetup, JobCall, type Verdict } from '../../src/peer/jobs/job-call.ts';
+import { createCall, type Verdict } from '../../src/peer/jobs/job-call.ts';
+import type { JobContext } from '../../src/peer/jobs/record-access.ts';
 import type { HeldLock } from '../../src/peer/locks/held-lock.ts';
 import type { RecordContent, StoredRecord } from '../../src/protocol/model/record.ts';
 import { due } from './job-world.ts';
@@ -31,7 +32,7 @@ export class RecordedJob {
   /** @param crashes whether the caller ends before it writes the job's own record */
   async call(value: number, crashes = false): Promise<Verdict> {
     const records = {
-      start: () => ({ at: this.now }),
+      start: () => ({ at: this.now, wall: this.wall }),
       ageAt: (_: unknown, { ageMs }: StoredRecord) => ageMs,
       read: async (_: HeldLock, name: string) => this.#answer(name),
       write: async (_: HeldLock, name: string, content: RecordContent) => {
@@ -40,19 +41,15 @@ export class RecordedJob {
       },
     };
     const job = { name: 'job', rememberMs: this.rememberMs, overlap: true };
-    const setup = {
-      pauses: new Pauses(),
-      records,
-      tally: this.#tally,
-      wall: this.wall,
-    } as unknown as CallSetup;
+    const context = { journal: { pauses: new Pauses() }, records } as unknown as JobContext;
     const fire = { kind: 'time', value, isNow: false } as const;
-    const call = new JobCall({ job, fire, lockName: 'job' }, setup);
+    const call = createCall(context, { job, fire, lockName: 'job' }, this.#tally);
     const lock = { token: ++this.#token } as HeldLock;
     const { record } = await records.read(lock, call.recordName);
     const verdict = await call.judge(record, lock);
     if (verdict !== 'new') return verdict;
-    const content = await call.contentFor(record, lock);
+    call.tokens.push(lock.token);
+    const content = await call.addRun(record, lock);
     if (crashes) return verdict;
     await records.write(lock, call.recordName, content);
     call.onWritten();

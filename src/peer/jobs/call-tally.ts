@@ -78,7 +78,10 @@ export class CallTally {
     if (this.#matched >= count) this.#lag = 0;
   }
 
-  /** A scheduler that makes up for missed fires lowers its lag. Any other has dropped them. */
+  /**
+   * A scheduler that makes up for missed fires lowers its lag. Any other has dropped them, and its
+   * peer would skip as many fires once it is the last instance.
+   */
   #dropSteadyLag(record: JobRecord, call: TalliedCall): void {
     const lag = Math.max(0, record.count - this.#matched - this.waitingCalls);
     if (this.#lag === 0 || lag < this.#lag) [this.#lag, this.#lagSince] = [lag, call.at];

@@ -136,7 +136,7 @@ async function store(
       [leftMs, page, text] = [Math.ceil(pageLife.whole * keepMs), 0, ''];
       while (ranges.some((each) => each[3] === page)) page += 1;
       if (page === pagesMax) return [leftMs, 'no-room'];
-      // A writer reads first (rule 14.1).
+      // Each write must build on all earlier writes, so a writer reads first (rule 14.1).
       await ask(page);
     }
     const value = text === '' ? packed(moved) : `${text},${packed(moved)}`;

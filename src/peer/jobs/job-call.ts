@@ -1,7 +1,9 @@
-/** One call of a job. It judges by the job's record whether its fire is new (section 15). */
+/**
+ * One call of a job, and what it makes of a record: has its fire run, and which record says that
+ * it runs now? A text has a record of its own. All other fires share the record of their job.
+ */
 
 import type { RecordContent, StoredRecord } from '../../protocol/model/record.ts';
-import type { Pauses } from '../events/journal.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
 import type { CallTally } from './call-tally.ts';
 import { findInPages, hasTime, type Loss, type Pages, withRoom } from './due-times.ts';
@@ -17,7 +19,7 @@ import {
   withRun,
 } from './job-record.ts';
 import { noRoomError } from './job-warnings.ts';
-import type { CallStart, RecordAccess } from './record-access.ts';
+import type { CallStart, JobContext } from './record-access.ts';
 import { recordName } from './record-names.ts';
 
 export interface Job {
@@ -35,136 +37,133 @@ export interface FireOfJob {
   readonly lockName: string;
 }
 
-export interface CallSetup {
-  readonly records: RecordAccess;
-  readonly pauses: Pauses;
-  readonly tally: CallTally;
-  readonly wall: number;
-}
-
 /** `matched`: the fire has run, but with another time or with none (rule 15.4). */
 export type Verdict = 'new' | 'done' | 'matched' | Loss;
 
-export class JobCall implements FireOfJob {
+export function createCall(context: JobContext, of: FireOfJob, tally: CallTally): JobCall {
+  return new (of.fire.kind === 'text' ? TextCall : ScheduledCall)(context, of, tally);
+}
+
+export abstract class JobCall implements FireOfJob {
   readonly job: Job;
   readonly fire: JobFire;
   readonly lockName: string;
-  /** Each text has its own record, because a job may have any number of them at once. */
+  readonly tally: CallTally;
   readonly recordName: string;
   readonly start: CallStart;
-  readonly #setup: CallSetup;
+  /** Whether a run has begun since this call first found its fire new. */
+  isOvertaken = false;
+  /** For the last run. It is known once this call has recorded a job's second or later fire. */
+  intervalMs: number | null = null;
+  protected readonly context: JobContext;
   /** The tokens under which this call has tried to record its fire. */
-  readonly #tokens: number[] = [];
-  /** The record with this call's run. */
-  #written: JobRecord | null = null;
-  /** The count of runs at each time that this call has found its fire new. */
-  readonly #counts: number[] = [];
+  readonly tokens: number[] = [];
 
-  constructor({ job, fire, lockName }: FireOfJob, setup: CallSetup) {
+  constructor(context: JobContext, { job, fire, lockName }: FireOfJob, tally: CallTally) {
+    this.context = context;
     this.job = job;
     this.fire = fire;
     this.lockName = lockName;
-    this.recordName =
-      fire.kind === 'text' ? recordName('fire', lockName) : recordName('job', job.name);
-    this.#setup = setup;
-    this.start = setup.records.start(this.recordName);
+    this.tally = tally;
+    this.recordName = this.nameOfRecord();
+    this.start = context.records.start(this.recordName);
   }
 
-  get intervalMs(): number | null {
-    return this.#written && intervalOf(this.#written);
+  protected abstract nameOfRecord(): string;
+  /** Whether an earlier attempt of this call has written its run, and got no answer. */
+  abstract hasOwnRun(stored: StoredRecord | null): boolean;
+  /** Pairs this call with a run of its fire. It reads no other record, so it may miss a run. */
+  abstract matchIn(stored: StoredRecord): boolean;
+  /** A fire with this call's own run is still new, because all other calls skip it (rule 15.1). */
+  abstract judge(stored: StoredRecord | null, lock: HeldLock): Promise<Verdict>;
+  /** @returns the record with this call's run, to be written under `lock` */
+  abstract addRun(stored: StoredRecord | null, lock: HeldLock): Promise<RecordContent>;
+  /** The record as it was read, for a write that takes the run back. */
+  abstract unchanged(stored: StoredRecord | null): RecordContent;
+  onWritten(): void {}
+}
+
+/** A fire with a due time is looked up by that time. Fires without one can only be counted. */
+class ScheduledCall extends JobCall {
+  /** A fire without a time is known by the clock that its scheduler reads (rule 15.4). */
+  readonly #wall = Math.floor(
+    (this.fire.kind === 'untimed' && this.context.runtime.applicationWall?.()) || this.start.wall,
+  );
+  /** The record with this call's run. */
+  #written: JobRecord | null = null;
+  /** The count of runs when this call first found its fire new. */
+  #firstCount: number | undefined;
+
+  protected nameOfRecord(): string {
+    return recordName('job', this.job.name);
   }
 
-  /** Whether a run has begun since this call first found its fire new. */
-  get isOvertaken(): boolean {
-    return this.#counts[0] !== this.#counts.at(-1);
+  hasOwnRun(stored: StoredRecord | null): boolean {
+    return this.tokens.length > 0 && this.#ownIn(readJobRecord(stored)) >= 0;
   }
 
-  /** This call will still account for a run, so its peer is not behind meanwhile (15.10). */
-  whileWaiting<T>(wait: () => Promise<T>): Promise<T> {
-    const { tally } = this.#setup;
-    tally.waitingCalls += 1;
-    return wait().finally(() => {
-      tally.waitingCalls -= 1;
-    });
-  }
-
-  /** Reads no page, so it may miss a run. @returns whether the record has a run of this fire */
   matchIn(stored: StoredRecord): boolean {
-    const { fire, job } = this;
-    const ageMs = this.#setup.records.ageAt(this.start, stored);
-    if (fire.kind === 'text') {
-      const { length } = job.name;
-      return textRunsOf(stored, ageMs).some((run) => (run[0] ?? length) === length && run[2] > 0);
-    }
+    const { context, fire, start, tally } = this;
     const record = readJobRecord(stored);
-    if (fire.kind === 'untimed') return this.#matchRecent(record, ageMs);
+    if (fire.kind !== 'time')
+      return this.#matchRecent(record, context.records.ageAt(start, stored));
     const hasRun = hasTime(record.series, fire.value);
-    if (hasRun) this.#setup.tally.matchTime(record, fire.value);
+    if (hasRun) tally.matchTime(record, fire.value);
     return hasRun;
   }
 
   async judge(stored: StoredRecord | null, lock: HeldLock): Promise<Verdict> {
-    const { fire } = this;
-    if (stored === null || this.#isOwn(stored)) return 'new';
+    const { context, fire, start, tally } = this;
+    if (stored === null || this.hasOwnRun(stored)) return 'new';
     if (this.matchIn(stored)) return 'done';
-    if (fire.kind === 'text') return 'new';
     const record = readJobRecord(stored);
-    if (fire.kind === 'untimed') {
+    if (fire.kind !== 'time') {
       // These runs are too old, also if this call has to wait now.
-      this.#setup.tally.matchUpTo(record, record.count);
-      this.#counts.push(record.count);
+      tally.matchUpTo(record, record.count);
+      this.#firstCount ??= record.count;
+      this.isOvertaken = record.count !== this.#firstCount;
       return 'new';
     }
-    const ageMs = this.#setup.records.ageAt(this.start, stored);
-    const found = await findInPages(
-      olderBy(record, Math.max(0, ageMs)),
-      fire.value,
-      this.#pages(lock),
-    );
+    const ageMs = context.records.ageAt(start, stored);
+    const times = olderBy(record, Math.max(0, ageMs));
+    const found = await findInPages(times, fire.value, this.#pages(lock));
+    // Another instance may have passed its own clock for this fire, or no time (rules 15.4, 15.5).
     return found !== 'done' && this.#matchRecent(record, ageMs) ? 'matched' : found;
   }
 
-  #matchRecent(record: JobRecord, recordAgeMs: number): boolean {
-    const { fire, job, start } = this;
-    const { rememberMs } = job;
-    const { pauses, tally, wall } = this.#setup;
-    const due = fire.kind === 'time' && !fire.isNow ? fire.value : null;
-    return tally.matchRecent(record, { at: start.at, wall, due, rememberMs, recordAgeMs, pauses });
-  }
-
-  /** The record with this call's run, which is written under `lock`. May write a page. */
-  async contentFor(stored: StoredRecord | null, lock: HeldLock): Promise<RecordContent> {
-    const { token } = lock;
+  /** May first write a page, to make room for the due time. */
+  async addRun(stored: StoredRecord | null, lock: HeldLock): Promise<RecordContent> {
     const { fire, job } = this;
-    const isOwn = stored !== null && this.#isOwn(stored);
-    this.#tokens.push(token);
-    if (fire.kind === 'text') {
-      const others = textRunsOf(stored).filter(([length]) => length !== job.name.length);
-      return contentOfTextRuns([...others, [job.name.length, token, job.rememberMs]]);
-    }
     const before = olderBy(readJobRecord(stored), stored?.ageMs ?? 0);
-    const run = { fire, token, wall: this.#setup.wall };
+    const isOwn = this.#ownIn(before) >= 0;
+    const run = { fire, token: lock.token, wall: this.#wall };
     const addsTime = fire.kind === 'time' && !isOwn;
     const times = addsTime ? await withRoom(before, fire.value, this.#pages(lock)) : before;
     if (times === null) throw noRoomError(job.name, fire);
     this.#written = isOwn ? before : withRun({ ...before, ...times }, run);
+    this.intervalMs = intervalOf(this.#written);
     return contentOf(this.#written, job.rememberMs);
   }
 
-  /** The record as it was before this call's write; `null` if it had this call's run already. */
-  undoFor(stored: StoredRecord | null): RecordContent | null {
-    if (stored !== null && this.#isOwn(stored)) return null;
-    if (this.fire.kind === 'text') return contentOfTextRuns(textRunsOf(stored));
+  unchanged(stored: StoredRecord | null): RecordContent {
     return contentOf(olderBy(readJobRecord(stored), stored?.ageMs ?? 0), this.job.rememberMs);
   }
 
-  onWritten(): void {
+  /** Otherwise, the next call of this peer would be skipped for this call's run. */
+  override onWritten(): void {
     const record = this.#written;
-    if (record !== null) this.#setup.tally.matchUpTo(record, numberAt(record, this.#ownIn(record)));
+    if (record !== null) this.tally.matchUpTo(record, numberAt(record, this.#ownIn(record)));
+  }
+
+  #matchRecent(record: JobRecord, recordAgeMs: number): boolean {
+    const { context, fire, job, start, tally } = this;
+    const [wall, rememberMs, pauses] = [this.#wall, job.rememberMs, context.journal.pauses];
+    const due = fire.kind === 'time' && !fire.isNow ? fire.value : null;
+    return tally.matchRecent(record, { at: start.at, wall, due, rememberMs, recordAgeMs, pauses });
   }
 
   #pages(lock: HeldLock): Pages {
-    const { records, wall } = this.#setup;
+    const { records } = this.context;
     const ask: Pages['ask'] = async (page, content) => {
       const name = recordName('times', `${page}:${this.job.name}`);
       const asked = content ? records.write(lock, name, content) : records.read(lock, name);
@@ -172,30 +171,55 @@ export class JobCall implements FireOfJob {
       if (outcome !== 'ok') throw records.noQuorumError(lock, 'a voter has left');
       return record?.value ?? '';
     };
-    return { ask, wall, keepMs: Math.max(dayMs, this.job.rememberMs) };
-  }
-
-  /** Whether an earlier attempt of this call has recorded the fire, and did not learn it (15.1). */
-  #isOwn(stored: StoredRecord): boolean {
-    if (this.#tokens.length === 0) return false;
-    if (this.fire.kind === 'text')
-      return textRunsOf(stored).some(([, token]) => this.#tokens.includes(token));
-    return this.#ownIn(readJobRecord(stored)) >= 0;
+    return { ask, wall: this.#wall, keepMs: Math.max(dayMs, this.job.rememberMs) };
   }
 
   #ownIn({ runs }: JobRecord): number {
-    return runs.findIndex(([, , , token]) => this.#tokens.includes(token));
+    return runs.findIndex(([, , , token]) => this.tokens.includes(token));
+  }
+}
+
+/**
+ * Each text has its own record, because a job may have any number of them at once. The record's
+ * name has `job@text`, which several jobs may share: `a` with `b@c`, and `a@b` with `c`. So the
+ * record lists their runs, as JSON (rule 15.2).
+ */
+class TextCall extends JobCall {
+  protected nameOfRecord(): string {
+    return recordName('fire', this.lockName);
+  }
+
+  hasOwnRun(stored: StoredRecord | null): boolean {
+    const { tokens } = this;
+    return tokens.length > 0 && textRunsOf(stored).some(([, token]) => tokens.includes(token));
+  }
+
+  matchIn(stored: StoredRecord): boolean {
+    const { length } = this.job.name;
+    const runs = textRunsOf(stored, this.context.records.ageAt(this.start, stored));
+    return runs.some(([nameLength, , keepMs]) => (nameLength ?? length) === length && keepMs > 0);
+  }
+
+  async judge(stored: StoredRecord | null): Promise<Verdict> {
+    return stored === null || this.hasOwnRun(stored) || !this.matchIn(stored) ? 'new' : 'done';
+  }
+
+  async addRun(stored: StoredRecord | null, { token }: HeldLock): Promise<RecordContent> {
+    const { name, rememberMs } = this.job;
+    const others = textRunsOf(stored).filter(([length]) => length !== name.length);
+    return contentOfTextRuns([...others, [name.length, token, rememberMs]]);
+  }
+
+  unchanged(stored: StoredRecord | null): RecordContent {
+    return contentOfTextRuns(textRunsOf(stored));
   }
 }
 
 /** The length of its name tells the job; `null` stands for all. `keepMs` counts from the write. */
-export type TextRun = readonly [nameLength: number | null, token: number, keepMs: number];
+type TextRun = readonly [nameLength: number | null, token: number, keepMs: number];
 
 /** @param ms how long after the record's write `keepMs` begins */
-export function textRunsOf(
-  stored: StoredRecord | null,
-  ms: number = stored?.ageMs ?? 0,
-): TextRun[] {
+function textRunsOf(stored: StoredRecord | null, ms: number = stored?.ageMs ?? 0): TextRun[] {
   if (!stored?.value) return [];
   const value: number | TextRun[] = JSON.parse(stored.value);
   // The third release writes only the token, and skips the text if the record has any value.
@@ -203,7 +227,7 @@ export function textRunsOf(
   return runs.map(([nameLength, token, keepMs]) => [nameLength, token, keepMs - ms]);
 }
 
-export function contentOfTextRuns(runs: readonly TextRun[]): RecordContent {
+function contentOfTextRuns(runs: readonly TextRun[]): RecordContent {
   const keepMs = Math.max(0, ...runs.map((run) => run[2]));
   return { value: runs.length === 0 ? '' : JSON.stringify(runs), keepMs, isHistory: false };
 }

@@ -1,4 +1,7 @@
-/** Takes the lock of a record, and reads and writes the record through the core (rule 14.2). */
+/**
+ * A record is a small value that the voters keep after its writer has ended. Only the holder of a
+ * lock reads or writes it, each time at a quorum, so the next holder sees the write (rule 14.2).
+ */
 
 import { Table } from '../../protocol/collections/table.ts';
 import type { ClaimId } from '../../protocol/model/ids.ts';
@@ -10,9 +13,7 @@ import {
   type StoredRecord,
 } from '../../protocol/model/record.ts';
 import { NoQuorumError, OverloadedError } from '../api/errors.ts';
-import type { DriverSupervisor } from '../driver/driver-supervisor.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
-import type { Pauses } from '../events/journal.ts';
 import type { Calls } from '../locks/calls.ts';
 import { lostError } from '../locks/failures.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
@@ -21,14 +22,9 @@ import { describeNames } from '../options/call-checks.ts';
 import { Alarm } from '../runtime/alarm.ts';
 import { wait } from '../runtime/wait.ts';
 
-export interface RecordHost extends PeerContext {
-  readonly core: DriverSupervisor;
+export interface JobContext extends PeerContext {
   readonly calls: Calls;
-}
-
-export interface JobsHost extends RecordHost {
   readonly records: RecordAccess;
-  readonly pauses: Pauses;
 }
 
 /** What this peer had of a record when a call began. */
@@ -39,7 +35,7 @@ export interface CallStart {
   readonly known: StoredRecord | null;
   /** Whether a quorum has had `known`. */
   readonly isSure: boolean;
-  /** Whether this peer knew of a peer of version 2 (rule 14.10). */
+  /** Whether this peer knew of an old peer, which keeps no records (rule 14.10). */
   readonly hasOldPeer: boolean;
 }
 
@@ -101,18 +97,18 @@ export async function withLock<T>(
 }
 
 export class RecordAccess {
-  readonly #host: RecordHost;
+  readonly #context: PeerContext;
   /** The oldest call is the first, so one timer serves all. */
   readonly #waiting = new Table<ClaimId, OpenCall>();
   readonly #alarm: Alarm;
 
-  constructor(host: RecordHost) {
-    this.#host = host;
-    this.#alarm = new Alarm(host.runtime, () => this.#expire());
+  constructor(context: PeerContext) {
+    this.#context = context;
+    this.#alarm = new Alarm(context.runtime, () => this.#expire());
   }
 
   start(name: string): CallStart {
-    const { core, runtime } = this.#host;
+    const { core, runtime } = this.#context;
     const { hasOldPeer, records } = core.driver.parts.node;
     const at = runtime.monotonic();
     const record = records.get(name)?.record ?? null;
@@ -124,7 +120,7 @@ export class RecordAccess {
 
   /** The age of a record when the call began. It is negative for a later write (rule 14.8). */
   ageAt({ at, known, wall }: CallStart, record: StoredRecord): number {
-    const { mesh, runtime } = this.#host;
+    const { mesh, runtime } = this.#context;
     // The monotonic clock may stop while a machine is suspended.
     const elapsedMs = Math.max(runtime.monotonic() - at, runtime.wall() - wall);
     const waitedMs = elapsedMs / (1 - mesh.options.maxClockDrift);
@@ -134,8 +130,8 @@ export class RecordAccess {
 
   /** This voter's copy, unless the record's lock is taken: its holder may take a write back. */
   unlockedCopy(name: string): StoredRecord | null {
-    const { records, tables, voters } = this.#host.core.driver.parts.node;
-    const seesLock = voters.votersOf(name).includes(this.#host.options.id);
+    const { records, tables, voters } = this.#context.core.driver.parts.node;
+    const seesLock = voters.votersOf(name).includes(this.#context.options.id);
     return (seesLock && !tables.queues.has(name) && records.get(name)?.record) || null;
   }
 
@@ -152,9 +148,9 @@ export class RecordAccess {
     return this.#ask(lock, writeOf(lock, name, content));
   }
 
-  /** Writes a record that only people read, and waits for no answer. */
+  /** Writes a record, and waits for no answer. */
   send(lock: HeldLock, name: string, content: RecordContent): void {
-    this.#host.core.driver.tell(writeOf(lock, name, content));
+    this.#context.core.driver.tell(writeOf(lock, name, content));
   }
 
   onRecorded(result: Recorded): void {
@@ -166,20 +162,20 @@ export class RecordAccess {
   }
 
   /** A new core holds the carried locks, but knows none of their calls (rule 13.17). */
-  askAgain(): void {
-    const { driver } = this.#host.core;
+  onRestarted(): void {
+    const { driver } = this.#context.core;
     for (const { call } of [...this.#waiting.values()])
       if (driver.holds(call.claim)) driver.tell(call);
   }
 
   noQuorumError(lock: HeldLock, why: string): NoQuorumError {
-    const { quorum, voters: group } = this.#host.mesh.options;
+    const { quorum, voters: group } = this.#context.mesh.options;
     const details = { names: lock.names, quorum, group, voters: [] };
     return new NoQuorumError(`Cannot run ${describeNames(lock.names)}: ${why}`, details);
   }
 
   #ask(lock: HeldLock, call: ReadRecord | WriteRecord): Promise<Recorded> {
-    const { core, mesh, runtime } = this.#host;
+    const { core, mesh, runtime } = this.#context;
     return wait({}, (resolve, reject) => {
       lock.throwIfLost();
       const stopListening = lock.grant.whenEnded(reject);
@@ -197,7 +193,7 @@ export class RecordAccess {
 
   /** Ends the calls that have waited too long, and sets the timer for the next one. */
   #expire(): void {
-    const { mesh, runtime } = this.#host;
+    const { mesh, runtime } = this.#context;
     const waitMs = leasesMax * mesh.options.leaseMs;
     for (let open = this.#waiting.firstValue(); open; open = this.#waiting.firstValue()) {
       if (runtime.monotonic() < open.askedAt + waitMs)

@@ -8,7 +8,6 @@ import { Alarm } from '../runtime/alarm.ts';
 import { timeOfIso } from '../runtime/iso-time.ts';
 import type { FireOfJob } from './job-call.ts';
 import type { Jobs } from './jobs.ts';
-import type { JobsHost } from './record-access.ts';
 import { keptMs } from './record-access.ts';
 
 const cron = 'cron:';
@@ -24,10 +23,10 @@ const overdueMax = 10;
 
 /** @throws `TypeError` for an invalid option */
 export function createRunCoordinator(
-  { life, runtime }: JobsHost,
   jobs: Jobs,
   options: RunCoordinatorOptions | undefined,
 ): RunCoordinator {
+  const { life, runtime } = jobs.context;
   const act = 'make a run coordinator';
   const { overlap: given = true } = optionsOf(options, act, ['overlap']);
   const overlap = flagOf(given, 'overlap', act);

@@ -7,6 +7,7 @@
  */
 
 import { Table } from '../../protocol/collections/table.ts';
+import type { Peeked } from '../../protocol/model/output.ts';
 import { compareVersions } from '../../protocol/model/record.ts';
 import { LockLostError, type NoQuorumError } from '../api/errors.ts';
 import type { Lock } from '../api/lock.ts';
@@ -23,8 +24,7 @@ import {
 } from '../options/call-checks.ts';
 import { wait } from '../runtime/wait.ts';
 import { unsharedWarning } from './job-warnings.ts';
-import type { KeptResults } from './kept-results.ts';
-import { type CallStart, claimOn, type JobsHost, keptMs, withLock } from './record-access.ts';
+import { type CallStart, claimOn, type JobContext, keptMs, withLock } from './record-access.ts';
 import { recordName } from './record-names.ts';
 
 interface Call {
@@ -57,27 +57,43 @@ interface Follower {
   reject(error: unknown): void;
 }
 
+/** When this peer asked the voters whether its copy of a result is the latest. */
+interface Question extends Pick<CallStart, 'at' | 'wall'> {
+  readonly name: string;
+  wait: Promise<void> | null;
+}
+
+const askAfterMs = 500;
+
+/** With the longest wait, this is the second for which a replaced result may be served. */
+const waitAfterMs = 750;
+
+/** The wait has several steps, so that a blocked event loop uses up only one. */
+const answerWait = { steps: 5, stepMs: 50 };
+
 const act = 'run once';
 
 export class RunOnce {
-  readonly #host: JobsHost;
-  readonly #kept: KeptResults;
+  readonly #context: JobContext;
   /** A name is here while a call leads. Its line has the calls that wait for that call. */
   readonly #lines = new Map<string, Table<number, Follower>>();
   #lastFollower = 0;
+  /** The last question for each name, the oldest first. */
+  readonly #asked = new Table<string, Question>();
+  readonly #peeks = new Table<number, () => void>();
+  #lastPeek = 0;
 
-  constructor(host: JobsHost, kept: KeptResults) {
-    this.#host = host;
-    this.#kept = kept;
+  constructor(context: JobContext) {
+    this.#context = context;
   }
 
   async run(name: unknown, work: (lock: Lock) => unknown, options: unknown): Promise<unknown> {
     const call = this.#callOf(name, work, options);
-    const { life, calls, records } = this.#host;
+    const { life, calls, records } = this.#context;
     const { recordName, request, signal, start } = call;
     signal?.throwIfAborted();
     let kept = life.state === 'open' ? keptFor(call, start) : null;
-    const answer = kept === null ? null : this.#kept.check(recordName, start);
+    const answer = kept === null ? null : this.#confirm(recordName, start);
     if (answer !== null) {
       // A drain must not end before this call has made its claim, which follows `answer` at once.
       void calls.drain.include(answer.then());
@@ -101,8 +117,8 @@ export class RunOnce {
     const checked = { keepMs: keptMs(msOf(keep, 'keep', act)), signal: signalOf(signal, act) };
     const ofRecord = recordName('once', name);
     const claim = { ...claimOn(ofRecord, name), signal: checked.signal };
-    const request = this.#host.calls.scope.withHolding(claim, holding);
-    const start = this.#host.records.start(ofRecord);
+    const request = this.#context.calls.scope.withHolding(claim, holding);
+    const start = this.#context.records.start(ofRecord);
     return { name, recordName: ofRecord, work, ...checked, request, start, lock: null };
   }
 
@@ -140,7 +156,7 @@ export class RunOnce {
 
   #lead(call: Call): Promise<Result> {
     return withLock(
-      () => this.#host.calls.obtain(call.request),
+      () => this.#context.calls.obtain(call.request),
       (lock) => this.#readOrRun(call, lock),
       // One call never starts its work twice.
       (error) => call.lock === null && error instanceof LockLostError,
@@ -148,10 +164,10 @@ export class RunOnce {
   }
 
   async #readOrRun(call: Call, lock: HeldLock): Promise<Result> {
-    const { calls, records, runtime, warner } = this.#host;
+    const { calls, records, runtime, warner } = this.#context;
     const { outcome, record } = await records.read(lock, call.recordName);
     if (outcome === 'old-voters') throw this.#oldVotersError(lock);
-    this.#kept.noteRead(call.recordName, call.start);
+    this.#noteQuestion(call.recordName, call.start);
     // The work of another name may have blocked the event loop since the answer.
     const { known } = records.start(call.recordName);
     const latest = compareVersions(known, record) === 0 ? known : record;
@@ -180,9 +196,53 @@ export class RunOnce {
     return result;
   }
 
+  /**
+   * Another peer may replace a result that this peer keeps. So the calls that use a kept result
+   * also ask the voters: frequent calls in the background, and a rare call first (rule 15.9).
+   *
+   * @returns what the call must wait for, before it may use this peer's copy. It never rejects
+   */
+  #confirm(name: string, start: CallStart): Promise<void> | null {
+    const last = this.#asked.get(name);
+    // The monotonic clock may stop while a machine is suspended.
+    const sinceMs = last ? Math.max(start.at - last.at, start.wall - last.wall) : Infinity;
+    if (last && sinceMs < askAfterMs) return last.wait;
+    const [peek, question] = [++this.#lastPeek, this.#noteQuestion(name, start)];
+    if (sinceMs >= waitAfterMs || last?.wait) question.wait = this.#untilAnswer(peek, question);
+    this.#context.core.driver.tell({ type: 'peek', peek, name });
+    return question.wait;
+  }
+
+  #noteQuestion(name: string, { at, wall }: CallStart): Question {
+    const asked = this.#asked;
+    for (let it = asked.firstValue(); it && at - it.at >= waitAfterMs; it = asked.firstValue()) {
+      asked.delete(it.name);
+    }
+    const question = { name, at, wall, wait: null };
+    asked.delete(name);
+    asked.set(name, question);
+    return question;
+  }
+
+  onPeeked({ peek }: Peeked): void {
+    this.#peeks.get(peek)?.();
+  }
+
+  async #untilAnswer(peek: number, question: Question): Promise<void> {
+    const { life, runtime } = this.#context;
+    for (let step = 0; step < answerWait.steps && life.state !== 'closed'; step++) {
+      const isAnswered = await wait({ runtime, ms: answerWait.stepMs }, (resolve) => {
+        this.#peeks.set(peek, () => resolve(true));
+        return () => this.#peeks.delete(peek);
+      });
+      if (isAnswered) break;
+    }
+    question.wait = null;
+  }
+
   #oldVotersError(lock: HeldLock): NoQuorumError {
     const why = 'too many voters run an older lockmesh, which keeps no results. Upgrade them first';
-    return this.#host.records.noQuorumError(lock, why);
+    return this.#context.records.noQuorumError(lock, why);
   }
 }
 

@@ -1,4 +1,7 @@
-/** A fire that this peer has won. It reports its start and its end as the last run (rule 15.7). */
+/**
+ * A fire that this peer has won: the locks under which its work runs, and the record of the job's
+ * last run. Only people and monitoring read that record, so no write of it waits (rule 15.7).
+ */
 
 import type { RecordContent } from '../../protocol/model/record.ts';
 import { sharedOnly } from '../../protocol/model/resources.ts';
@@ -8,8 +11,7 @@ import { Alarm } from '../runtime/alarm.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { FireOfJob, JobCall } from './job-call.ts';
 import { lateWarning } from './job-warnings.ts';
-import type { JobsHost, RecordHost } from './record-access.ts';
-import { claimOn } from './record-access.ts';
+import { claimOn, type JobContext } from './record-access.ts';
 import { recordName } from './record-names.ts';
 
 /** `completed`: node-cron does not tell whether the work has thrown. */
@@ -35,75 +37,36 @@ export interface Run {
   end(outcome: RunOutcome): void;
 }
 
-/** So much of a text is shown as the last fire. */
-const shownTextMax = 100;
-
-/** Runs without a time share a lock. The end of an earlier run must not replace a later run. */
-const latestRuns = new WeakMap<HeldLock, LastRun>();
-
-export function startRun(
-  { mesh, options, records, runtime, warner }: JobsHost,
-  { fire, intervalMs, job, start }: JobCall,
-  { lock, end: endLocks }: { readonly lock: HeldLock; end(): void },
-): Run {
-  const value = fire.kind === 'untimed' ? null : fire.value;
-  const run: LastRun = {
-    peer: options.id,
-    fire: fire.kind === 'text' ? `${value}`.slice(0, shownTextMax) : value,
-    startedAt: Math.floor(runtime.wall()),
-    end: null,
-    lock: lock.grant.resources[0]?.name ?? '',
-    intervalMs,
-  };
-  const name = recordName('last', job.name);
-  const startedMs = runtime.monotonic();
-  const lateMs = Math.round(startedMs - start.at);
-  if (lateMs > mesh.options.leaseMs) warner.warnSeldom(lateWarning(job.name, fire, lateMs));
-  latestRuns.set(lock, run);
-  records.send(lock, name, contentOfLastRun(run));
-  const end = (outcome: RunOutcome): void => {
-    const afterMs = Math.round(runtime.monotonic() - startedMs);
-    if (latestRuns.get(lock) === run)
-      records.send(lock, name, contentOfLastRun({ ...run, end: { outcome, afterMs } }));
-    endLocks();
-    runtime.meter?.onFire(job.name, outcome);
-  };
-  return { lock, end };
+export interface Taken {
+  readonly ofFire: RunLock | null;
+  /** The lock that the work gets; `null` if the job must not overlap, and still runs. */
+  readonly main: RunLock | null;
+  /** Ends the work under both locks. */
+  end(): void;
 }
-
-function contentOfLastRun(run: LastRun): RecordContent {
-  return { value: JSON.stringify(run), keepMs: 0, isHistory: true };
-}
-
-export type Taken =
-  /** Another claim holds the lock of the fire, which has this name. */
-  | { readonly state: 'busy'; readonly name: string }
-  /** `main` is the lock for the work; `null` if the job must not overlap, and still runs. */
-  | {
-      readonly state: 'held';
-      readonly ofFire: RunLock | null;
-      readonly main: RunLock | null;
-      /** Ends the work under both locks. */
-      end(): void;
-    };
 
 export class RunLocks {
-  readonly #host: RecordHost;
+  readonly #context: JobContext;
   /** The runs of this peer that have no time share one lock for each job. */
   readonly #untimed = new Map<string, RunLock>();
 
-  constructor(host: RecordHost) {
-    this.#host = host;
+  constructor(context: JobContext) {
+    this.#context = context;
   }
 
-  async take(call: FireOfJob, hasOldPeer: boolean): Promise<Taken> {
+  /**
+   * Takes the lock of the fire, and with `overlap: false` the one lock of its job (rule 15.6).
+   *
+   * @param name that of the fire's lock; `null` for none
+   * @returns `null` if another claim holds the fire's lock
+   */
+  async take(call: FireOfJob, name: string | null): Promise<Taken | null> {
     const { fire, job, lockName } = call;
     const isUntimed = fire.kind === 'untimed';
-    const name = isUntimed && !hasOldPeer ? recordName('run', job.name) : lockName;
     let ofFire: RunLock | null = null;
-    if (job.overlap || name === lockName) {
+    if (name !== null) {
       ofFire = await (isUntimed ? this.#share(name, lockName) : this.#try(claimOfFire(call)));
-      if (ofFire === null) return { state: 'busy', name };
+      if (ofFire === null) return null;
     }
     try {
       const ofJob = job.overlap
@@ -113,7 +76,7 @@ export class RunLocks {
         ofFire?.end();
         ofJob?.end();
       };
-      return { state: 'held', ofFire, main: job.overlap ? ofFire : ofJob, end };
+      return { ofFire, main: job.overlap ? ofFire : ofJob, end };
     } catch (error) {
       ofFire?.end();
       throw error;
@@ -132,7 +95,7 @@ export class RunLocks {
 
   /** A draining peer still serves the claim, because its call has begun. */
   #try(claim: ClaimRequest, onOver?: () => void): Promise<RunLock | null> {
-    const { calls, runtime } = this.#host;
+    const { calls, runtime } = this.#context;
     const tried = calls.obtain({ ...claim, patience: 'try', hasWaited: true }, true);
     return tried.then((lock) => lock && new RunLock(runtime, lock, onOver).begin());
   }
@@ -199,4 +162,44 @@ class RunLock {
     void this.lock.release();
     this.#onOver();
   }
+}
+
+/** So much of a text is shown as the last fire. */
+const shownTextMax = 100;
+
+/** Runs without a time share a lock. The end of an earlier run must not replace a later run. */
+const latestRuns = new WeakMap<HeldLock, LastRun>();
+
+export function startRun(
+  { mesh, options, records, runtime, warner }: JobContext,
+  { fire, intervalMs, job, start }: JobCall,
+  { lock, end: endLocks }: { readonly lock: HeldLock; end(): void },
+): Run {
+  const value = fire.kind === 'untimed' ? null : fire.value;
+  const run: LastRun = {
+    peer: options.id,
+    fire: fire.kind === 'text' ? `${value}`.slice(0, shownTextMax) : value,
+    startedAt: Math.floor(runtime.wall()),
+    end: null,
+    lock: lock.grant.resources[0]?.name ?? '',
+    intervalMs,
+  };
+  const name = recordName('last', job.name);
+  const startedMs = runtime.monotonic();
+  const lateMs = Math.round(startedMs - start.at);
+  if (lateMs > mesh.options.leaseMs) warner.warnSeldom(lateWarning(job.name, fire, lateMs));
+  latestRuns.set(lock, run);
+  records.send(lock, name, contentOfLastRun(run));
+  const end = (outcome: RunOutcome): void => {
+    const afterMs = Math.round(runtime.monotonic() - startedMs);
+    if (latestRuns.get(lock) === run)
+      records.send(lock, name, contentOfLastRun({ ...run, end: { outcome, afterMs } }));
+    endLocks();
+    runtime.meter?.onFire(job.name, outcome);
+  };
+  return { lock, end };
+}
+
+function contentOfLastRun(run: LastRun): RecordContent {
+  return { value: JSON.stringify(run), keepMs: 0, isHistory: true };
 }
