@@ -2,7 +2,7 @@
  * The peer: builds its parts, gives each public call to one of them, and closes them in order.
  */
 
-import { assert, unreachable } from '../protocol/model/assert.ts';
+import { unreachable } from '../protocol/model/assert.ts';
 import type { Input } from '../protocol/model/input.ts';
 import type { Election, ElectOptions, LeaderWork } from './api/election.ts';
 import { ConfigError, type LockmeshError } from './api/errors.ts';
@@ -150,9 +150,11 @@ export class MeshPeer extends CheckedEmitter implements Peer {
       onQuorum: (quorum) => this.#onQuorum(quorum),
     });
     this.#rollout = new RolloutWatch(shared, () => this.#core.driver.parts.node.wishView);
-    this.#discovery = this.#createDiscovery(shared);
     this.#core = this.#createCore(shared);
     const context: PeerContext = { ...shared, core: this.#core };
+    const proposals = new Proposals(context);
+    this.#proposals = proposals;
+    this.#discovery = options.discovery && this.#createDiscovery(context);
     // The state file may show other voters than the options.
     this.#readiness.set({
       ownVote: !mesh.voters.includes(options.id),
@@ -168,8 +170,6 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     this.#jobs = new Jobs({ ...context, calls, records: this.#records });
     this.#runOnce = new RunOnce(this.#jobs.context);
     this.locks = new WebLocks(calls, this.#queries, mesh);
-    const proposals = new Proposals(context, this.#core);
-    this.#proposals = proposals;
     peerParts.set(this, { ...context, calls, proposals, changes: this.#changes, peer: this });
   }
 
@@ -177,7 +177,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     return new DriverSupervisor({
       ...shared,
       observers: new ObserverGate(() => loadService(this, shared.log)),
-      discovery: this.#discovery,
+      discoveryHooks: () => this.#discovery,
       onOutput: (output) => this.#onOutput(output),
       onTurnEnding: () => this.#calls.onTurnEnding(),
       onRestarting: (keepsLocks) => this.#onRestarting(keepsLocks),
@@ -187,15 +187,8 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     });
   }
 
-  #createDiscovery(context: SharedContext): DiscoveryDriver | null {
-    const { discovery: settings } = context.options;
-    if (settings === null) return null;
-    const { discovery: source } = context.runtime;
-    assert(source !== undefined, 'the runtime of a peer with discover has a source');
-    return new DiscoveryDriver({
-      ...{ ...context, settings, source },
-      core: () => this.#core,
-      proposals: () => this.#proposals,
+  #createDiscovery(context: PeerContext): DiscoveryDriver {
+    return new DiscoveryDriver(context, this.#proposals, {
       holdsLocks: () => this.#calls.grants.held.size > 0,
       onSettled: () => this.#readiness.set({ settled: true }),
       onCrash: (error) => this.#fail(crashError(error)),

@@ -4,39 +4,36 @@
  */
 
 import { Discovery } from '../../protocol/discovery/discovery.ts';
-import type { FoundedMesh, Note, Wish } from '../../protocol/discovery/report.ts';
+import type { FoundedMesh, Note, Report, Wish } from '../../protocol/discovery/report.ts';
 import type {
   DiscoveryInput,
   DiscoveryOutput,
   Standing,
 } from '../../protocol/discovery/standing.ts';
-import { unreachable } from '../../protocol/model/assert.ts';
+import { assert, unreachable } from '../../protocol/model/assert.ts';
 import { greater, noStamp } from '../../protocol/model/clock.ts';
 import type { PeerId, Stamp } from '../../protocol/model/ids.ts';
 import type { DiscoveryStatus } from '../api/status.ts';
-import type { DiscoveryHooks, SharedContext } from '../driver/core-context.ts';
-import type { DriverSupervisor } from '../driver/driver-supervisor.ts';
+import type { DiscoveryHooks } from '../driver/core-context.ts';
+import type { PeerContext } from '../driver/peer-context.ts';
 import type { Proposals } from '../driver/proposals.ts';
 import { unsettledWarning } from '../events/warnings.ts';
 import { ipOf } from '../options/ip-addresses.ts';
 import { isRecord, messageOf } from '../options/option-checks.ts';
-import type { ResolvedDiscovery } from '../options/resolve-discovery.ts';
 import { Alarm } from '../runtime/alarm.ts';
 import type { DiscoverySource } from '../runtime/discovery-source.ts';
 import type { Connection } from '../runtime/transport.ts';
+import { Waiters } from '../runtime/wait.ts';
 import { DiscoveryLog } from './discovery-log.ts';
 import { describeDiscovery } from './discovery-status.ts';
+import { isMismatch } from './explanations.ts';
 import type { Sender } from './messages.ts';
-import { Questions } from './questions.ts';
-import { Roster } from './roster.ts';
+import { Questions, urlAt } from './questions.ts';
+import { type DiscoveryContext, Roster } from './roster.ts';
 import { serviceOf } from './service.ts';
 
-export interface DiscoverySetup extends SharedContext {
-  readonly settings: ResolvedDiscovery;
-  readonly source: DiscoverySource;
-  /** These parts are built after discovery. */
-  core(): DriverSupervisor;
-  proposals(): Proposals;
+/** What discovery needs from the parts that it cannot import. */
+interface OwnPeer {
   holdsLocks(): boolean;
   /** Comes once, when the peer may become ready (rule 13.11). */
   onSettled(): void;
@@ -50,7 +47,8 @@ const choresMs = 1_000;
 export class DiscoveryDriver implements DiscoveryHooks {
   /** Whether the wait of rule 13.11 has ended. */
   isSettled: boolean;
-  readonly #setup: DiscoverySetup;
+  readonly #context: DiscoveryContext & { readonly source: DiscoverySource };
+  readonly #peer: OwnPeer;
   readonly #discovery: Discovery;
   readonly #questions: Questions;
   readonly #roster: Roster;
@@ -70,37 +68,27 @@ export class DiscoveryDriver implements DiscoveryHooks {
   #endedAt = 0;
   /** When the peer first had a quorum in this mesh. */
   #joinedAt = Infinity;
-  /** Set while `close()` waits for the hand-over. */
-  #onLeft: (() => void) | null = null;
+  /** `close()` waits here for the hand-over. */
+  readonly #left = new Waiters();
   #choresAt = 0;
   #state: 'new' | 'idle' | 'stepping' | 'closed' = 'new';
   #isWakeQueued = false;
 
-  constructor(setup: DiscoverySetup) {
-    const { core, options, proposals, runtime, settings } = setup;
-    this.#setup = setup;
+  constructor(context: PeerContext, proposals: Proposals, peer: OwnPeer) {
+    const { options, runtime } = context;
+    const [settings, source] = [options.discovery, runtime.discovery];
+    assert(settings !== null && source !== undefined, 'a peer with discover has a source');
+    this.#context = { ...context, settings, source };
+    this.#peer = peer;
     this.#startedAt = Math.floor(runtime.wall());
     this.#startedAtMs = runtime.monotonic();
     // No platform stops an instance when a command is ready.
     this.isSettled = settings.isCommand === true;
     this.#alarm = new Alarm(runtime, () => this.#wake());
-    this.#log = new DiscoveryLog(setup, settings.source);
-    const urlOf = (address: string): string => this.#urlOf(address);
-    this.#roster = new Roster(setup, settings, {
-      ...{ core, proposals, urlOf },
-      note: () => this.#note(),
-      onNews: () => this.onNews(),
-      onOneZone: () => this.#log.onOneZone(),
-    });
-    this.#questions = new Questions(setup, {
-      urlOf,
-      report: () => {
-        this.checkPause();
-        return { ...this.#discovery.report(this.#standing()), ...this.#sender() };
-      },
-      onAsked: (report) => this.#tell({ type: 'asked', report }),
-      onMismatch: (address, detail) => this.#hasQuorum && this.#log.onMismatch(address, detail),
-    });
+    this.#log = new DiscoveryLog(context, settings.source);
+    this.#roster = new Roster(this.#context, proposals, () => this.onNews());
+    const onAsked = (report: Report): void => this.#tell({ type: 'asked', report });
+    this.#questions = new Questions(context, () => this.#makeReport(), onAsked);
     const { advertise, delayMs, platform } = settings;
     const own = { id: options.id, startedAt: this.#startedAt, leaseMs: options.mesh.leaseMs };
     this.#discovery = new Discovery({ ...own, advertise, delayMs, platform }, this.#startedAtMs);
@@ -108,7 +96,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
 
   /** @throws {ConfigError} if the peer cannot listen, unless its port is in use */
   async start(): Promise<void> {
-    await this.#setup.port.openIfFree();
+    await this.#context.port.openIfFree();
     if (this.#state !== 'new') return;
     this.#state = 'idle';
     this.#wake();
@@ -116,7 +104,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
 
   status(): DiscoveryStatus {
     const own = { addresses: this.#addresses, foundedAt: this.#foundedAt };
-    const { options, runtime, settings } = this.#setup;
+    const { options, runtime, settings } = this.#context;
     const nowMs = runtime.monotonic();
     const links = { hasQuorum: this.#hasQuorum, peers: this.#roster.peers, nowMs };
     return describeDiscovery(this.#discovery, { ...settings, ...own, ...links, id: options.id });
@@ -143,7 +131,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
   onNews(): void {
     if (this.#isWakeQueued || this.#state === 'closed') return;
     this.#isWakeQueued = true;
-    this.#setup.runtime.endOfTurn(() => {
+    this.#context.runtime.endOfTurn(() => {
       this.#isWakeQueued = false;
       this.#wake();
     });
@@ -163,7 +151,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
   }
 
   hasSlept(): boolean {
-    const { runtime } = this.#setup;
+    const { runtime } = this.#context;
     return this.#state === 'idle' && this.#discovery.hasSlept(runtime.monotonic(), runtime.wall());
   }
 
@@ -181,11 +169,9 @@ export class DiscoveryDriver implements DiscoveryHooks {
   handOver(): Promise<void> {
     if (this.#state === 'new' || this.#state === 'closed') return Promise.resolve();
     this.#phase = 'leaving';
-    this.#endedAt = this.#setup.runtime.monotonic();
+    this.#endedAt = this.#context.runtime.monotonic();
     this.onNews();
-    return new Promise((resolve) => {
-      this.#onLeft = resolve;
-    });
+    return this.#left.wait();
   }
 
   /** Ends all questions and answers. */
@@ -195,15 +181,17 @@ export class DiscoveryDriver implements DiscoveryHooks {
     this.#stopped.abort();
     this.#questions.close();
     this.#roster.close();
-    this.#onLeft?.();
+    this.#left.resolve();
   }
 
   #wake(): void {
     this.#guard(() => {
       this.#doChores();
-      this.#setup.source.stayListed?.(this.#isVoter, () => this.#wake());
+      this.#context.source.stayListed?.(this.#isVoter, () => this.#wake());
       this.#step({ type: 'wake' });
-      this.#roster.review(this.#hasQuorum);
+      const wasOneZone = this.#roster.isOneZone;
+      this.#roster.review(this.#note(), this.#hasQuorum);
+      if (this.#roster.isOneZone && !wasOneZone) this.#log.onOneZone();
       // After a new epoch, the loss of the quorum would come up to a second late (change-watch.ts).
       if (this.#reachesVoters && this.#roster.hasLostVoters) this.onQuorum(false);
       this.#alarm.set(Math.min(this.#discovery.wakeAt, this.#roster.wakeAt));
@@ -216,7 +204,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
   #settle(): void {
     // A rollout without the Role or the port must stop, because no pod can vote (rule 13.18).
     if (this.isSettled || !this.#hasQuorum || this.#discovery.lacksPods) return;
-    const { mesh, onSettled, runtime, warner } = this.#setup;
+    const { mesh, runtime, warner } = this.#context;
     const now = runtime.monotonic();
     this.#joinedAt = Math.min(this.#joinedAt, now);
     if (!this.#roster.isSettled) {
@@ -226,13 +214,13 @@ export class DiscoveryDriver implements DiscoveryHooks {
       warner.warn(unsettledWarning(mesh.options.voters));
     }
     this.isSettled = true;
-    onSettled();
+    this.#peer.onSettled();
   }
 
   #leave(): void {
     const own = { endedAt: this.#endedAt, hasQuorum: this.#hasQuorum };
     const leavesAt = this.#roster.leavesAt({ ...own, successor: this.#discovery.successor });
-    if (leavesAt <= this.#setup.runtime.monotonic()) this.stop();
+    if (leavesAt <= this.#context.runtime.monotonic()) this.stop();
     else this.#alarm.set(leavesAt);
   }
 
@@ -257,15 +245,15 @@ export class DiscoveryDriver implements DiscoveryHooks {
     try {
       act();
     } catch (error) {
-      this.#setup.onCrash(error);
+      this.#peer.onCrash(error);
     }
     if (this.#state === 'stepping') this.#state = 'idle';
     else this.#alarm.cancel();
   }
 
   #doChores(): void {
-    const { mesh, runtime, source } = this.#setup;
-    const { url } = this.#setup.port;
+    const { mesh, runtime, source } = this.#context;
+    const { url } = this.#context.port;
     const now = runtime.monotonic();
     if (now < this.#choresAt && (this.#addresses.length > 0 || url === null)) return;
     this.#choresAt = now + choresMs;
@@ -279,15 +267,15 @@ export class DiscoveryDriver implements DiscoveryHooks {
 
   #retryPort(): void {
     this.#log.onPortInUse();
-    this.#setup.port.openIfFree().then(
+    this.#context.port.openIfFree().then(
       () => this.onNews(),
-      (error: unknown) => this.#setup.log.write('debug', messageOf(error)),
+      (error: unknown) => this.#context.log.write('debug', messageOf(error)),
     );
   }
 
   #perform(output: DiscoveryOutput): void {
     if (this.#state === 'closed') return;
-    const { onCrash, source } = this.#setup;
+    const { source } = this.#context;
     switch (output.type) {
       case 'list':
         return void source.list(this.#hasQuorum, this.#stopped.signal).then(
@@ -297,14 +285,8 @@ export class DiscoveryDriver implements DiscoveryHooks {
           },
           (error: unknown) => this.#tell(listFailure(error)),
         );
-      case 'ask': {
-        const { address } = output;
-        const asked = this.#questions.ask(address);
-        return void asked.then(
-          (result) => this.#tell({ type: 'result', address, result }),
-          onCrash,
-        );
-      }
+      case 'ask':
+        return void this.#ask(output.address).catch(this.#peer.onCrash);
       case 'resign':
         this.#log.onResign(output.reason);
         return this.#moveTo(null, noStamp);
@@ -313,6 +295,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
         return this.#moveTo(output.mesh, output.clock);
       case 'found':
         this.#log.onFound();
+        // The new mesh has no session of an ended peer, so it needs no proof of an end (13.16).
         source.removeRefusing?.(0);
         return this.#moveTo(this.#newMesh(output.address), output.clock, output.survivors);
       case 'two-meshes':
@@ -322,9 +305,24 @@ export class DiscoveryDriver implements DiscoveryHooks {
     }
   }
 
+  async #ask(address: string): Promise<void> {
+    const result = await this.#questions.ask(address);
+    // Without a quorum, the warning about the wait names that address.
+    if (this.#hasQuorum && result.kind === 'silent' && isMismatch(result.cause)) {
+      this.#log.onMismatch(address, result.detail);
+    }
+    this.#tell({ type: 'result', address, result });
+  }
+
+  /** After a long pause, the peer resigns first, so that it reports no old quorum (rule 13.9). */
+  #makeReport(): Report & Sender {
+    this.checkPause();
+    return { ...this.#discovery.report(this.#standing()), ...this.#sender() };
+  }
+
   /** The clock of the new core passes all tokens that this peer has heard of (rule 13.7). */
   #moveTo(mesh: FoundedMesh | null, clock: Stamp, survivors?: readonly PeerId[]): void {
-    const core = this.#setup.core();
+    const { core } = this.#context;
     if (mesh?.foundedAt !== this.#foundedAt) this.#joinedAt = Infinity;
     this.#foundedAt = mesh?.foundedAt ?? null;
     core.moveTo(mesh?.state ?? null, greater(clock, core.driver.parts.node.clock), survivors);
@@ -333,41 +331,38 @@ export class DiscoveryDriver implements DiscoveryHooks {
 
   /** Epoch 1, because the state of epoch 0 has no addresses. */
   #newMesh(address: string): FoundedMesh {
-    const { options, runtime } = this.#setup;
-    const voters = {
-      voters: [options.id],
-      addresses: [this.#urlOf(address)],
-      replicas: 1,
-      quorum: 1,
-    };
+    const { options, runtime } = this.#context;
+    const addresses = [urlAt(address, this.#context)];
+    const voters = { voters: [options.id], addresses, replicas: 1, quorum: 1 };
     const configuration = { ...this.#wish, ...voters, members: true };
+    // Only peers of one origin link, so no peer of an old mesh can bring its votes (rule 13.9).
     const origin = Buffer.from(runtime.randomBytes(4)).readUInt32BE() || 1;
     const state = { origin, epoch: 1, configuration, ballot: 0, target: null };
     return { foundedAt: Math.floor(runtime.wall()), state };
   }
 
   #standing(): Standing {
-    const { core, holdsLocks, mesh, runtime, source } = this.#setup;
+    const { core, mesh, runtime, source } = this.#context;
     const foundedAt = this.#foundedAt;
     return {
       now: runtime.monotonic(),
       wall: runtime.wall(),
       addresses: this.#addresses,
-      isPortInUse: this.#setup.port.url === null,
+      isPortInUse: this.#context.port.url === null,
       dialsFrom: this.#addresses.find((address) => ipOf(address) === runtime.transport.localIp),
       phase: this.#phase,
       isHidden: source.isHidden === true,
       mesh: foundedAt === null ? null : { foundedAt, state: mesh.state },
       hasQuorum: this.#hasQuorum,
-      clock: core().driver.parts.node.clock,
-      holdsLocks: holdsLocks(),
+      clock: core.driver.parts.node.clock,
+      holdsLocks: this.#peer.holdsLocks(),
       linked: this.#roster.addresses,
       linkedIds: this.#roster.ids,
     };
   }
 
   #note(): Note & Sender {
-    const { options, settings, source } = this.#setup;
+    const { options, settings, source } = this.#context;
     const own = { id: options.id, startedAt: this.#startedAt, address: this.#discovery.address };
     const { zone } = settings;
     return {
@@ -380,12 +375,12 @@ export class DiscoveryDriver implements DiscoveryHooks {
       isCommand: settings.isCommand === true,
       // The command of `lockmesh run` may outlast its peer (rule 13.16).
       ...(source.showsOwnEnd && !settings.isCommand && { takeoverMs: settings.delayMs }),
-      ageMs: this.#setup.runtime.monotonic() - this.#startedAtMs,
+      ageMs: this.#context.runtime.monotonic() - this.#startedAtMs,
     };
   }
 
   #sender(): Sender {
-    const { options, settings, source } = this.#setup;
+    const { options, settings, source } = this.#context;
     const service = serviceOf(options.mesh.name, settings.source, source.namespace);
     // From the port, a voter would make an address for a pod that is not listed (rule 13.18).
     if (!settings.platform.votesUnlisted) return { ...service, port: null };
@@ -393,12 +388,8 @@ export class DiscoveryDriver implements DiscoveryHooks {
     return { ...service, port: port ? Number(port) : null };
   }
 
-  #urlOf(address: string): string {
-    return `${this.#setup.options.tls === null ? 'ws' : 'wss'}://${address}`;
-  }
-
   get #isVoter(): boolean {
-    return this.#setup.mesh.voters.includes(this.#setup.options.id);
+    return this.#context.mesh.voters.includes(this.#context.options.id);
   }
 
   get #hasQuorum(): boolean {
@@ -406,7 +397,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
   }
 
   get #wish(): Wish {
-    const { mesh, settings } = this.#setup;
+    const { mesh, settings } = this.#context;
     const { allowSteal, leaseMs, maxClockDrift } = { ...mesh.options, ...settings.wish };
     return { allowSteal, leaseMs, maxClockDrift };
   }

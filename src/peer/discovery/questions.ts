@@ -8,16 +8,15 @@ import { Dial, DialError } from '../connections/dial.ts';
 import type { SharedContext } from '../driver/core-context.ts';
 import { readCause } from '../runtime/foreign-text.ts';
 import type { Connection } from '../runtime/transport.ts';
+import { wait } from '../runtime/wait.ts';
+import { isMismatch } from './explanations.ts';
 import { ReportCodec, type Sender } from './messages.ts';
 import { compareServices } from './service.ts';
 
-export interface QuestionsHost {
-  urlOf(address: string): string;
-  report(): Report & Sender;
-  /** The answer has left already. */
-  onAsked(report: Report): void;
-  /** A running peer cannot be asked, until an operator acts. */
-  onMismatch(address: string, detail: string): void;
+/** A connection that this peer has dialled. */
+interface Line {
+  readonly dial: Dial;
+  readonly reports: ReportCodec;
 }
 
 /** An address is silent if it takes longer to connect, or to answer. */
@@ -29,20 +28,28 @@ const idleMs = 5_000;
 /** A connection also ends with its process or its core. Only the next dial shows which. */
 const dialsMax = 3;
 
-const mismatches: readonly string[] = ['secret', 'tls', 'version', 'mesh'];
+export function urlAt(address: string, { options }: SharedContext): string {
+  return `${options.tls === null ? 'ws' : 'wss'}://${address}`;
+}
 
 export class Questions {
   readonly #context: SharedContext;
-  readonly #host: QuestionsHost;
-  readonly #dials = new Map<string, Dial>();
-  readonly #codecs = new WeakMap<Dial, ReportCodec>();
+  readonly #makeReport: () => Report & Sender;
+  readonly #onAsked: (report: Report) => void;
+  readonly #lines = new Map<string, Line>();
   /** When each connection, in either direction, is closed unless it is used. */
   readonly #expiries = new Map<Pick<Dial, 'connection'>, number>();
   #isClosed = false;
 
-  constructor(context: SharedContext, host: QuestionsHost) {
+  /** @param onAsked comes after the answer has left */
+  constructor(
+    context: SharedContext,
+    makeReport: () => Report & Sender,
+    onAsked: (report: Report) => void,
+  ) {
     this.#context = context;
-    this.#host = host;
+    this.#makeReport = makeReport;
+    this.#onAsked = onAsked;
   }
 
   /** One question at a time for each address. Never rejects, except for a bug. */
@@ -54,10 +61,7 @@ export class Questions {
         if (!(error instanceof DialError)) throw error;
         this.#hangUp(address);
         if (error.code === 'connection-refused') return { kind: 'refuses' };
-        if (mismatches.includes(error.code)) {
-          this.#context.runtime.meter?.onRefused(error.code);
-          this.#host.onMismatch(address, error.message);
-        }
+        if (isMismatch(error.code)) this.#context.runtime.meter?.onRefused(error.code);
         const isFinal = error.code !== 'closed' || dials === dialsMax || this.#isClosed;
         if (isFinal) return { kind: 'silent', detail: error.message, cause: error.code };
       }
@@ -80,9 +84,9 @@ export class Questions {
         const theirs = reports.parse(bytes);
         if (theirs === undefined) return connection.destroy(unreadable);
         this.#expiries.set(asker, runtime.monotonic() + 2 * idleMs);
-        const own = this.#host.report();
+        const own = this.#makeReport();
         connection.send(reports.encode(own));
-        if (compareServices(own, theirs) === 'same') this.#host.onAsked(theirs);
+        if (compareServices(own, theirs) === 'same') this.#onAsked(theirs);
       },
       onClose: () => this.#expiries.delete(asker),
     });
@@ -95,8 +99,8 @@ export class Questions {
       this.#expiries.delete(end);
       end.connection.destroy('Unused');
     }
-    for (const [address, dial] of this.#dials) {
-      if (!this.#expiries.has(dial)) this.#dials.delete(address);
+    for (const [address, { dial }] of this.#lines) {
+      if (!this.#expiries.has(dial)) this.#lines.delete(address);
     }
   }
 
@@ -104,17 +108,17 @@ export class Questions {
     this.#isClosed = true;
     for (const { connection } of this.#expiries.keys()) connection.destroy('Peer closed');
     this.#expiries.clear();
-    this.#dials.clear();
+    this.#lines.clear();
   }
 
   async #exchange(address: string): Promise<Result> {
     const { runtime } = this.#context;
-    const dial = this.#dials.get(address) ?? (await this.#dial(address));
+    const { dial, reports } = this.#lines.get(address) ?? (await this.#dial(address));
     this.#expiries.set(dial, Infinity);
-    const own = this.#host.report();
-    const reports = this.#codecs.get(dial) ?? new ReportCodec(address);
-    this.#codecs.set(dial, reports);
+    const own = this.#makeReport();
     const bytes = await this.#roundTrip(address, dial, reports.encode(own));
+    if (!bytes)
+      throw new DialError({ code: 'timeout', detail: `no answer within ${timeoutMs} ms` });
     this.#expiries.set(dial, runtime.monotonic() + idleMs);
     const theirs = reports.parse(bytes);
     if (theirs === undefined) throw new DialError({ code: 'other-service', detail: unreadable });
@@ -126,41 +130,30 @@ export class Questions {
     throw new DialError({ code: 'mesh', detail });
   }
 
-  async #dial(address: string): Promise<Dial> {
+  async #dial(address: string): Promise<Line> {
     const { options, runtime } = this.#context;
-    const { secrets } = options;
-    const dial = new Dial(this.#host.urlOf(address), {
-      runtime,
-      secrets,
-      timeoutMs,
-      role: 'seeker',
-    });
-    this.#dials.set(address, dial);
+    const url = urlAt(address, this.#context);
+    const dial = new Dial(url, { runtime, secrets: options.secrets, timeoutMs, role: 'seeker' });
+    const line = { dial, reports: new ReportCodec(address) };
+    this.#lines.set(address, line);
     this.#expiries.set(dial, Infinity);
+    // A peer with fixed voters may grant the same locks, so its address counts as silent (13.3).
     if ((await dial.greet()).founded === undefined) {
-      throw new DialError({
-        code: 'mesh',
-        detail: `${dial.peer} runs without the option discover`,
-      });
+      const detail = `${dial.peer} runs without the option discover`;
+      throw new DialError({ code: 'mesh', detail });
     }
     await dial.prove();
-    return dial;
+    return line;
   }
 
-  #roundTrip(address: string, dial: Dial, question: Uint8Array): Promise<Uint8Array> {
-    return new Promise((resolve, reject) => {
-      const timer = this.#context.runtime.setTimer(timeoutMs, () => {
-        reject(new DialError({ code: 'timeout', detail: `no answer within ${timeoutMs} ms` }));
-      });
+  #roundTrip(address: string, dial: Dial, question: Uint8Array): Promise<Uint8Array | undefined> {
+    return wait({ runtime: this.#context.runtime, ms: timeoutMs }, (resolve, reject): undefined => {
+      // These handlers stay after the answer, to notice an end between two questions.
       dial.connection.attach({
         onOpen() {},
-        onMessage: (bytes) => {
-          timer.cancel();
-          resolve(Buffer.from(bytes));
-        },
+        onMessage: (bytes) => resolve(Buffer.from(bytes)),
         onClose: (reason, _misused, cause = readCause(reason)) => {
-          timer.cancel();
-          if (this.#dials.get(address) === dial) this.#hangUp(address);
+          if (this.#lines.get(address)?.dial === dial) this.#hangUp(address);
           reject(new DialError({ ...cause, code: 'closed' }));
         },
       });
@@ -169,9 +162,9 @@ export class Questions {
   }
 
   #hangUp(address: string): void {
-    const dial = this.#dials.get(address);
+    const dial = this.#lines.get(address)?.dial;
     if (dial === undefined) return;
-    this.#dials.delete(address);
+    this.#lines.delete(address);
     this.#expiries.delete(dial);
     dial.connection.destroy('No more questions');
   }

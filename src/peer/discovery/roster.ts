@@ -14,25 +14,17 @@ import { type Departure, leavesAt } from '../../protocol/discovery/hand-over.ts'
 import type { Note } from '../../protocol/discovery/report.ts';
 import type { MeshOptions } from '../../protocol/model/configuration.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
+import { type Dial, dialFrom } from '../connections/dial.ts';
 import type { LinkStatus } from '../connections/remote.ts';
-import type { SharedContext } from '../driver/core-context.ts';
-import type { Driver } from '../driver/driver.ts';
+import type { PeerContext } from '../driver/peer-context.ts';
 import { ChangeError, type Proposals } from '../driver/proposals.ts';
 import { messageOf } from '../options/option-checks.ts';
 import type { ResolvedDiscovery } from '../options/resolve-discovery.ts';
-import { AddressTests } from './address-tests.ts';
 import { encodeMessage, parseNote, type Sender } from './messages.ts';
+import { urlAt } from './questions.ts';
 import { Takeovers } from './takeovers.ts';
 
-export interface RosterHost {
-  core(): { readonly driver: Pick<Driver, 'linkStatus' | 'parts' | 'tell'> };
-  proposals(): Proposals;
-  note(): Note & Sender;
-  urlOf(address: string): string;
-  /** A proposal or a test has ended, so `review` has work. */
-  onNews(): void;
-  onOneZone(): void;
-}
+export type DiscoveryContext = PeerContext & { readonly settings: ResolvedDiscovery };
 
 interface Linked {
   /** When the peer started at the latest, by the monotonic clock of this peer. */
@@ -41,6 +33,15 @@ interface Linked {
   /** The changing fields of the last note that was sent. */
   sent: string;
 }
+
+/** A url that has failed its test. It gets no vote until it passes. */
+interface Failure {
+  readonly url: string;
+  testedAt: number;
+  test: Dial | null;
+}
+
+const retestMs = 1_000;
 
 /** From a failed proposal to the next one. */
 const retryMs = 100;
@@ -59,14 +60,18 @@ export class Roster {
   wakeAt: number = Infinity;
   /** Whether so many voters refuse that no dial can bring a quorum. */
   hasLostVoters = false;
-  readonly #context: SharedContext;
-  readonly #settings: ResolvedDiscovery;
-  readonly #host: RosterHost;
+  /** Whether one zone had a quorum of the voters, when this peer last had nothing to propose. */
+  isOneZone = false;
+  readonly #context: DiscoveryContext;
+  readonly #proposals: Proposals;
+  readonly #onNews: () => void;
   readonly #linked = new Map<PeerId, Linked>();
   /** The last notes of the voters, which outlast their links. */
   #voterNotes = new Map<PeerId, Note | null>();
-  readonly #tests: AddressTests;
+  readonly #failures = new Map<PeerId, Failure>();
   readonly #takeovers: Takeovers;
+  /** Where this peer offers to vote. */
+  #address: string | null = null;
   /** The epoch that this voter finds settled; else 0. */
   #settledEpoch = 0;
   #proposal: MeshOptions | null = null;
@@ -74,16 +79,15 @@ export class Roster {
   #epoch = { key: '', atMs: 0 };
   /** Since when this peer is a voter in force, without a break. */
   #votesSinceMs = Infinity;
-  #isOneZone = false;
   /** Since when too few voters of the target have a link. */
   #blockedAtMs = Infinity;
 
-  constructor(context: SharedContext, settings: ResolvedDiscovery, host: RosterHost) {
+  /** @param onNews a proposal or a test has ended, so `review` has work */
+  constructor(context: DiscoveryContext, proposals: Proposals, onNews: () => void) {
     this.#context = context;
-    this.#settings = settings;
-    this.#host = host;
-    this.#tests = new AddressTests(context, () => host.onNews());
-    this.#takeovers = new Takeovers(context, () => host.core().driver);
+    this.#proposals = proposals;
+    this.#onNews = onNews;
+    this.#takeovers = new Takeovers(context);
   }
 
   /** The ids of the linked peers, by address. */
@@ -127,40 +131,18 @@ export class Roster {
     return true;
   }
 
-  review(hasQuorum: boolean): void {
-    const { mesh, options, runtime } = this.#context;
+  /** Call this after each change, and about once a second. @param own the note of this peer */
+  review(own: Note & Sender, hasQuorum: boolean): void {
+    const { core, mesh, runtime } = this.#context;
+    const { epoch, target } = mesh.state;
     const now = runtime.monotonic();
-    const links = new Map(
-      this.#host
-        .core()
-        .driver.linkStatus()
-        .map((link) => [link.peer, link]),
-    );
-    const noteOf = (id: PeerId) => this.#linked.get(id)?.note ?? this.#voterNotes.get(id) ?? null;
-    this.#voterNotes = new Map(mesh.voters.map((id) => [id, noteOf(id)]));
-    for (const [id, { note }] of this.#linked) {
-      if (links.get(id)?.state === 'up') continue;
-      this.#linked.delete(id);
-      if (note !== null) this.#takeovers.onLinkDown(note);
-    }
-    this.ids = new Set(this.#linked.keys());
-    this.addresses = new Set([...this.#linked.values()].flatMap(({ note }) => note?.address ?? []));
-    const key = `${mesh.state.origin} ${mesh.state.epoch}`;
-    if (key !== this.#epoch.key) this.#epoch = { key, atMs: now };
-    const { configuration, epoch, target } = mesh.state;
-    // A founder knows all members, and a folder lists them all.
-    const knowsAll = epoch === 1 || !this.#settings.platform.hasUnlistedPeers;
-    const sinceMs = knowsAll ? -Infinity : Math.min(this.#votesSinceMs, now);
-    this.#votesSinceMs = configuration.voters.includes(options.id) ? sinceMs : Infinity;
-    const isThere = (id: PeerId): boolean => id === options.id || this.#linked.has(id);
-    const isBlocked = target !== null && target.voters.filter(isThere).length < target.quorum;
-    this.#blockedAtMs = isBlocked ? Math.min(this.#blockedAtMs, now) : Infinity;
-    const left = configuration.voters.filter((id) => !isRefusing(links.get(id)));
-    this.hasLostVoters = left.length < configuration.quorum;
-    const own = this.#host.note();
+    const links = new Map(core.driver.linkStatus().map((link) => [link.peer, link]));
+    this.#address = own.address;
+    this.#updatePeers(links);
+    this.#updateVotes(links, now);
     this.wakeAt = this.#retryAt > now ? this.#retryAt : Infinity;
-    const isVoter = hasQuorum && mesh.voters.includes(options.id);
-    this.#tests.review((id) => (isVoter ? this.#offeredUrl(id) : null));
+    const isVoter = hasQuorum && mesh.voters.includes(own.id);
+    this.#reviewFailures(isVoter, now);
     const electorate = isVoter && target === null ? this.#electorate(own, links) : null;
     this.#settledEpoch = electorate && isSettled(electorate) ? epoch : 0;
     if (electorate && this.#proposal === null && this.#retryAt <= now) this.#choose(electorate);
@@ -177,12 +159,62 @@ export class Roster {
   }
 
   close(): void {
-    this.#tests.close();
+    for (const { test } of this.#failures.values()) test?.cancel();
     this.#takeovers.close();
   }
 
+  #updatePeers(links: ReadonlyMap<PeerId, LinkStatus>): void {
+    const noteOf = (id: PeerId) => this.#linked.get(id)?.note ?? this.#voterNotes.get(id) ?? null;
+    this.#voterNotes = new Map(this.#context.mesh.voters.map((id) => [id, noteOf(id)]));
+    for (const [id, { note }] of this.#linked) {
+      if (links.get(id)?.state === 'up') continue;
+      this.#linked.delete(id);
+      if (note !== null) this.#takeovers.onLinkDown(note);
+    }
+    this.ids = new Set(this.#linked.keys());
+    this.addresses = new Set([...this.#linked.values()].flatMap(({ note }) => note?.address ?? []));
+  }
+
+  #updateVotes(links: ReadonlyMap<PeerId, LinkStatus>, now: number): void {
+    const { mesh, options } = this.#context;
+    const key = `${mesh.state.origin} ${mesh.state.epoch}`;
+    if (key !== this.#epoch.key) this.#epoch = { key, atMs: now };
+    const { configuration, epoch, target } = mesh.state;
+    // A founder knows all members, and a folder lists them all.
+    const knowsAll = epoch === 1 || !this.#context.settings.platform.hasUnlistedPeers;
+    const sinceMs = knowsAll ? -Infinity : Math.min(this.#votesSinceMs, now);
+    this.#votesSinceMs = configuration.voters.includes(options.id) ? sinceMs : Infinity;
+    const isThere = (id: PeerId): boolean => id === options.id || this.#linked.has(id);
+    const isBlocked = target !== null && target.voters.filter(isThere).length < target.quorum;
+    this.#blockedAtMs = isBlocked ? Math.min(this.#blockedAtMs, now) : Infinity;
+    const left = configuration.voters.filter((id) => !isRefusing(links.get(id)));
+    this.hasLostVoters = left.length < configuration.quorum;
+  }
+
+  /** A peer that has failed the test of its url may only be busy, so it is tested again (13.10). */
+  #reviewFailures(isVoter: boolean, now: number): void {
+    for (const [id, failure] of this.#failures) {
+      if (!isVoter || this.#offeredUrl(id) !== failure.url) {
+        failure.test?.cancel();
+        this.#failures.delete(id);
+      } else if (failure.test === null && now >= failure.testedAt + retestMs) {
+        failure.testedAt = now;
+        void this.#retest(id, failure);
+      }
+    }
+  }
+
+  async #retest(id: PeerId, failure: Failure): Promise<void> {
+    failure.test = dialFrom(this.#context, failure.url);
+    const fault = await failure.test.probe(id);
+    failure.test = null;
+    if (fault !== null) return;
+    this.#failures.delete(id);
+    this.#onNews();
+  }
+
   #awaitsListing({ address, ageMs = 0, phase }: Note): boolean {
-    const { delayMs, platform } = this.#settings;
+    const { delayMs, platform } = this.#context.settings;
     if (platform.votesUnlisted || address !== null) return false;
     return phase === 'open' && ageMs < delayMs + listingMs;
   }
@@ -192,14 +224,16 @@ export class Roster {
     const { address, phase, port, takeoverMs, wish } = own;
     const common = [address, port, phase, takeoverMs, ...Object.values(wish)].join();
     for (const [peer, linked] of this.#linked) {
+      // A leaving member waits for this, because a target with an ended peer blocks grants (13.12).
       const mayVote = voters.includes(peer) || this.#proposal?.voters.includes(peer);
       const dismisses = linked.note?.phase === 'leaving' && !mayVote;
+      // Only after its first note has this voter counted that peer (rule 13.11).
       const settledEpoch = linked.note === null ? 0 : this.#settledEpoch;
       const fields = `${common} ${dismisses} ${settledEpoch}`;
       if (fields === linked.sent) continue;
       linked.sent = fields;
       const note = encodeMessage({ ...own, dismisses, settledEpoch });
-      this.#host.core().driver.parts.links.send(peer, note);
+      this.#context.core.driver.parts.links.send(peer, note);
     }
   }
 
@@ -216,9 +250,9 @@ export class Roster {
     const members = [...this.#linked].flatMap(([id, { note, startedAtMs }]) => {
       if (note === null || configuration.voters.includes(id)) return [];
       // Two killed commands must not end the mesh of a service, on any platform (rule 13.10).
-      const leases = note.isCommand ? 1 : this.#settings.platform.probationLeases;
+      const leases = note.isCommand ? 1 : this.#context.settings.platform.probationLeases;
       const isProven = now - startedAtMs >= leases * configuration.leaseMs;
-      return { id, note, isProven, isUnreachable: this.#tests.hasFailed(id) };
+      return { id, note, isProven, isUnreachable: this.#failures.has(id) };
     });
     return { self: own.id, configuration, voters, members };
   }
@@ -235,23 +269,22 @@ export class Roster {
   }
 
   #offeredUrl(id: PeerId): string | null {
-    const note = id === this.#context.options.id ? this.#host.note() : this.#linked.get(id)?.note;
-    return note?.address ? this.#host.urlOf(note.address) : null;
+    const isOwn = id === this.#context.options.id;
+    const address = isOwn ? this.#address : this.#linked.get(id)?.note?.address;
+    return address ? urlAt(address, this.#context) : null;
   }
 
   /** A voter keeps its url while a new one fails the test. */
   #urlOf(id: PeerId): string {
     const { addresses, voters } = this.#context.mesh.state.configuration;
-    const offered = this.#tests.hasFailed(id) ? null : this.#offeredUrl(id);
+    const offered = this.#failures.has(id) ? null : this.#offeredUrl(id);
     return offered ?? addresses[voters.indexOf(id)] ?? '';
   }
 
   #choose(electorate: Electorate): void {
     const choice = chooseTarget(electorate);
-    if (choice !== null) return void this.#propose(choice);
-    const isOneZone = dependsOnOneZone(electorate);
-    if (isOneZone && !this.#isOneZone) this.#host.onOneZone();
-    this.#isOneZone = isOneZone;
+    if (choice !== null) void this.#propose(choice);
+    else this.isOneZone = dependsOnOneZone(electorate);
   }
 
   async #propose(choice: MeshOptions): Promise<void> {
@@ -260,18 +293,19 @@ export class Roster {
     const addresses = choice.voters.map((id) => this.#urlOf(id));
     this.#proposal = choice;
     try {
-      await this.#host.proposals().propose({ ...choice, addresses });
+      await this.#proposals.propose({ ...choice, addresses });
     } catch (error) {
       log.write('info', messageOf(error));
       this.#retryAt = runtime.monotonic() + retryMs;
       const absent =
         error instanceof ChangeError && error.reason === 'unreachable' ? error.peers : [];
       for (const [at, id] of choice.voters.entries()) {
-        if (absent.includes(id)) this.#tests.onFailed(id, addresses[at] ?? '', beganAt);
+        if (!absent.includes(id) || this.#failures.has(id)) continue;
+        this.#failures.set(id, { url: addresses[at] ?? '', testedAt: beganAt, test: null });
       }
     }
     this.#proposal = null;
-    this.#host.onNews();
+    this.#onNews();
   }
 }
 

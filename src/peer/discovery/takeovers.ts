@@ -8,8 +8,7 @@
 
 import type { Note } from '../../protocol/discovery/report.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
-import type { SharedContext } from '../driver/core-context.ts';
-import type { Driver } from '../driver/driver.ts';
+import type { PeerContext } from '../driver/peer-context.ts';
 import type { Timer } from '../runtime/runtime.ts';
 
 interface Suspect {
@@ -23,13 +22,11 @@ interface Suspect {
 const retryMs = 100;
 
 export class Takeovers {
-  readonly #context: SharedContext;
-  readonly #driver: () => Pick<Driver, 'parts' | 'tell'>;
+  readonly #context: PeerContext;
   readonly #suspects = new Map<PeerId, Suspect>();
 
-  constructor(context: SharedContext, driver: () => Pick<Driver, 'parts' | 'tell'>) {
+  constructor(context: PeerContext) {
     this.#context = context;
-    this.#driver = driver;
   }
 
   /** @param note the last note on the link */
@@ -51,15 +48,15 @@ export class Takeovers {
 
   async #test(suspect: Suspect, hasRefused: boolean): Promise<void> {
     const { address, id, takeoverMs } = suspect;
-    const { mesh, options, runtime } = this.#context;
+    const { core, mesh, options, runtime } = this.#context;
     // Only its entries, or a change that names it, make this peer wait for the suspect.
     const bothVote = mesh.voters.includes(id) && mesh.voters.includes(options.id);
-    if (!bothVote && !this.#driver().parts.node.hasEntriesOf(id)) return this.forget(id);
+    if (!bothVote && !core.driver.parts.node.hasEntriesOf(id)) return this.forget(id);
     const refuses = (await runtime.discovery?.showsEndOf?.(address)) === true;
     if (this.#suspects.get(id) !== suspect) return;
     if (refuses && hasRefused) {
       this.forget(id);
-      return this.#driver().tell({ type: 'peer-ended', peer: id });
+      return core.driver.tell({ type: 'peer-ended', peer: id });
     }
     const again = (): void => void this.#test(suspect, refuses);
     suspect.timer = runtime.setTimer(refuses ? takeoverMs : retryMs, again);

@@ -35,8 +35,8 @@ export interface SharedContext {
 /** What the cores of a peer need, and where they report. */
 export interface CoreContext extends SharedContext {
   readonly observers: ObserverGate;
-  /** `null` without `discover`. */
-  readonly discovery: DiscoveryHooks | null;
+  /** `null` without `discover`. Discovery is built after the first core, and before its start. */
+  discoveryHooks(): DiscoveryHooks | null;
   /** Never called for a core that has ended. */
   onOutput(output: PeerOutput): void;
   /** The remaining messages of this turn are about to leave. New claims still go with them. */

@@ -57,11 +57,11 @@ export class DriverSupervisor {
   /** Sends the waiting messages, and closes all links and the port. Never rejects. */
   close(): Promise<void> {
     this.#closing ??= this.#starting.then(async () => {
-      const { discovery, port, runtime } = this.#context;
+      const { options, port, runtime } = this.#context;
       this.driver.close();
       // The next process with a fixed id waits for the port. But a founder takes a closed port for
       // an ended process, so the last messages must leave before (rule 13.2).
-      if (discovery === null) await port.close();
+      if (options.discovery === null) await port.close();
       await port.drain(runtime);
       await port.close();
     });
@@ -157,9 +157,9 @@ export class DriverSupervisor {
   }
 
   async #beginNext(next: Driver): Promise<void> {
-    const { discovery, port, runtime } = this.#context;
+    const { options, port, runtime } = this.#context;
     // A peer that still has the old link would report a fixed id as a duplicate.
-    if (discovery === null) await port.drain(runtime);
+    if (options.discovery === null) await port.drain(runtime);
     try {
       if (this.#closing === undefined) await this.#begin(next);
     } catch (error) {

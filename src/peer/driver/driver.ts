@@ -138,10 +138,10 @@ export class Driver implements WatchedCore {
    */
   async start(): Promise<void> {
     this.tell({ type: 'wake' });
-    const { discovery, options, port } = this.#context;
+    const { options, port } = this.#context;
     // The old process may still have the port, and no dial must take its links. Discovery has
     // unique ids, and opens the port when it can.
-    if (options.listen !== null && discovery === null) await port.open();
+    if (options.listen !== null && options.discovery === null) await port.open();
     this.#links.start();
     this.#openTurn();
   }
@@ -251,13 +251,13 @@ export class Driver implements WatchedCore {
   }
 
   #linksEvents(): ConnectionsEvents {
-    const { discovery, journal, log, warner } = this.#context;
+    const { discoveryHooks, journal, log, options, warner } = this.#context;
     return {
-      onSeeker: (connection) => discovery?.onSeeker(connection),
+      onSeeker: (connection) => discoveryHooks()?.onSeeker(connection),
       onUp: (peer, of, version) =>
         this.#guard(() => {
           log.write('debug', 'Linked', { other: peer });
-          discovery?.onLinkUp(peer);
+          discoveryHooks()?.onLinkUp(peer);
           this.tell({ type: 'link-up', peer, incarnation: of, version });
         }),
       onDown: (peer, reason) =>
@@ -269,7 +269,7 @@ export class Driver implements WatchedCore {
       onRefused: (refusal) =>
         this.#guard(() => {
           // With discovery, voters end and addresses are reused all the time.
-          if (discovery && (refusal.code === 'wrong-peer' || refusal.code === 'mesh')) return;
+          if (options.discovery && ['wrong-peer', 'mesh'].includes(refusal.code)) return;
           journal.noteRefusal(refusal);
           warner.warn(refusedWarning(refusal));
         }),
@@ -282,7 +282,7 @@ export class Driver implements WatchedCore {
       onDuplicate: (detail) =>
         this.#guard(() => {
           // With discovery, only an older core of this process can have this id.
-          if (discovery !== null) return;
+          if (options.discovery !== null) return;
           this.#context.onFatal(new ConfigError(`Closed this peer: ${detail}`, { field: 'id' }));
         }),
       onStale: (newest) => this.#guard(() => this.#start.onStale(newest)),
@@ -290,13 +290,14 @@ export class Driver implements WatchedCore {
       onScheduled: () =>
         this.#guard(() => {
           this.#openTurn();
-          if (this.#context.mesh.founded !== 0) discovery?.onNews();
+          if (this.#context.mesh.founded !== 0) discoveryHooks()?.onNews();
         }),
     };
   }
 
   #receive(peer: PeerId, bytes: Uint8Array, remote: string): void {
-    if (bytes[0] === noteMark && this.#context.discovery?.onNote(peer, bytes, remote)) return;
+    const isNote = bytes[0] === noteMark;
+    if (isNote && this.#context.discoveryHooks()?.onNote(peer, bytes, remote)) return;
     const parsed = parseFrame(bytes);
     if (parsed.ok) {
       this.tell({ type: 'frame', peer, frame: parsed.frame });
@@ -456,12 +457,12 @@ export class Driver implements WatchedCore {
 
   /** A read of `lock.held` must call no listener, so this does not end the driver. */
   get #mayHold(): boolean {
-    return !this.#hasEnded && this.#context.discovery?.hasSlept() !== true;
+    return !this.#hasEnded && this.#context.discoveryHooks()?.hasSlept() !== true;
   }
 
   /** After a long pause, discovery ends this driver before it can grant a lock (rule 13.9). */
   #isRunning(): boolean {
-    if (!this.#hasEnded) this.#context.discovery?.checkPause();
+    if (!this.#hasEnded) this.#context.discoveryHooks()?.checkPause();
     return !this.#hasEnded;
   }
 

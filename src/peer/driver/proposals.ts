@@ -8,7 +8,7 @@ import type { PeerId } from '../../protocol/model/ids.ts';
 import type { ProposalFailure, Proposed } from '../../protocol/model/output.ts';
 import { type Dial, type DialError, dialFrom } from '../connections/dial.ts';
 import { describeUrl, isWebSocketUrl } from '../options/voter-url.ts';
-import type { DriverSupervisor } from './driver-supervisor.ts';
+import { wait } from '../runtime/wait.ts';
 import type { PeerContext } from './peer-context.ts';
 
 type Reason = ProposalFailure['reason'] | 'restarted';
@@ -59,12 +59,10 @@ function explainUrl({ voter, url, cause }: BadUrl): string {
 
 export class Proposals {
   readonly #context: PeerContext;
-  readonly #core: DriverSupervisor;
   #call: Call | null = null;
 
-  constructor(context: PeerContext, core: DriverSupervisor) {
+  constructor(context: PeerContext) {
     this.#context = context;
-    this.#core = core;
   }
 
   /**
@@ -81,9 +79,14 @@ export class Proposals {
     if (!isOpen) throw life.closedError('Cannot change the mesh');
     checkUrls(configuration);
     if (this.#call !== null) throw new ChangeError('busy');
-    return await new Promise((resolve, reject) => {
-      this.#call = { probes: [], resolve, reject };
-      this.#begin(this.#call, configuration).catch((error) => this.reject(error));
+    return await wait<MeshState>({}, (resolve, reject) => {
+      const call: Call = { probes: [], resolve, reject };
+      this.#call = call;
+      this.#begin(call, configuration).catch(reject);
+      return () => {
+        this.#call = null;
+        for (const dial of call.probes) dial.cancel();
+      };
     });
   }
 
@@ -98,7 +101,7 @@ export class Proposals {
     });
     const bad = (await Promise.all(checks)).flat();
     if (this.#call !== call) return;
-    if (bad.length === 0) return this.#core.driver.tell({ type: 'propose', configuration });
+    if (bad.length === 0) return this.#context.core.driver.tell({ type: 'propose', configuration });
     const voters = bad.map(({ voter }) => voter);
     this.reject(new ChangeError('unreachable', voters, bad[0]));
   }
@@ -112,13 +115,10 @@ export class Proposals {
   onResult({ failure }: Proposed): void {
     if (failure !== null) return this.reject(new ChangeError(failure.reason, failure.peers));
     this.#call?.resolve(this.#context.mesh.state);
-    this.#call = null;
   }
 
   reject(error: unknown): void {
-    for (const each of this.#call?.probes ?? []) each.cancel();
     this.#call?.reject(error);
-    this.#call = null;
   }
 }
 
