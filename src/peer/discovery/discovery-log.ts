@@ -2,19 +2,12 @@
 
 import type { FoundedMesh, Wait } from '../../protocol/discovery/report.ts';
 import type { ResignReason } from '../../protocol/discovery/standing.ts';
-import type { PeerWarning } from '../api/events.ts';
+import type { PeerWarning, WarningType } from '../api/events.ts';
 import type { SharedContext } from '../driver/core-context.ts';
-import type { Source } from '../options/resolve-discovery.ts';
+import { describeMs } from '../events/missing-quorum.ts';
+import { describeSource, type Source } from '../options/resolve-discovery.ts';
 import { RateLimit } from '../runtime/rate-limit.ts';
-import {
-  hiddenWarning,
-  mismatchWarning,
-  oneZoneWarning,
-  pauseWarning,
-  portWarning,
-  twoMeshesWarning,
-  warningTypeOf,
-} from './explanations.ts';
+import { portCure, zoneCure } from './explanations.ts';
 
 /** A shorter fault is normal while instances start and stop. */
 const faultMsMin = 1_500;
@@ -51,7 +44,10 @@ export class DiscoveryLog {
   }
 
   onPortInUse(): void {
-    if (!this.#hasToldPort) this.#context.warner.warn(portWarning());
+    const message =
+      'The port of this peer is in use. The peer takes locks, but cannot vote, and tries the ' +
+      `port every second. ${portCure}.`;
+    if (!this.#hasToldPort) this.#context.warner.warn({ type: 'port-in-use', message });
     this.#hasToldPort = true;
   }
 
@@ -61,24 +57,44 @@ export class DiscoveryLog {
   }
 
   onMismatch(address: string, detail: string): void {
-    this.#warnSeldom(address, mismatchWarning(address, detail));
+    const message =
+      `The listed peer at ${address} cannot join this mesh: ${detail}. Give all instances the ` +
+      'same discover, mesh, secret and tls.';
+    this.#warnSeldom(address, { type: 'refused', message });
   }
 
-  /** All peers of a folder share one machine, and the user knows that. */
   onOneZone(): void {
-    if (this.#source.kind !== 'folder') this.#warnSeldom('one-zone', oneZoneWarning());
+    // All peers of a folder share one machine, and the user knows that.
+    if (this.#source.kind === 'folder') return;
+    const message =
+      'Most voters run in one zone. If it fails, no lock is granted until a new mesh has formed. ' +
+      `${zoneCure}.`;
+    this.#warnSeldom('one-zone', { type: 'one-zone', message });
   }
 
   onTwoMeshes(since: number): void {
-    const lastedMs = Math.max(0, this.#context.runtime.wall() - since);
-    this.#warnSeldom(`two-meshes ${since}`, twoMeshesWarning(lastedMs, this.#source), 'error');
+    const forMs = Math.max(0, this.#context.runtime.wall() - since);
+    const message =
+      `Two meshes ran in the last ${describeMs(forMs)}, so locks may have had two holders. The ` +
+      `newer mesh stays. Check that ${describeSource(this.#source)} lists every running instance.`;
+    this.#warnSeldom(`two-meshes ${since}`, { type: 'two-meshes', message }, 'error');
   }
 
   onResign(reason: ResignReason): void {
-    if (reason === 'pause') return this.#context.warner.warn(pauseWarning());
-    if (reason === 'hidden') return this.#context.warner.warn(hiddenWarning(this.#source));
-    const why = reason === 'founding' ? 'it has no quorum' : 'a newer mesh runs';
-    this.#context.log.write('info', `Left the mesh, because ${why}`);
+    const { log, warner } = this.#context;
+    const why = {
+      founding: 'it has no quorum',
+      'newer-mesh': 'a newer mesh runs',
+      pause:
+        'it was paused for longer than both discoveryDelay and the lease, or its wall clock ' +
+        'jumped ahead as far. Other instances may have replaced it. It now looks for a mesh.',
+      hidden:
+        `it cannot restore its socket file in ${describeSource(this.#source)}, so other ` +
+        'instances cannot find it. Check that folder. The peer returns once it can write there.',
+    }[reason];
+    const message = `This peer leaves its mesh, and loses its locks: ${why}`;
+    if (reason === 'pause' || reason === 'hidden') warner.warn({ type: 'restarted', message });
+    else log.write('info', `Left the mesh, because ${why}`);
   }
 
   onJoin({ foundedAt }: FoundedMesh): void {
@@ -93,4 +109,10 @@ export class DiscoveryLog {
     const { runtime, warner } = this.#context;
     if (this.#limit.pass(kind, runtime.monotonic()) !== null) warner.warn(warning, level);
   }
+}
+
+/** The warning for a wait that does not end by itself. */
+function warningTypeOf({ code }: Wait): WarningType | null {
+  const isStep = code === 'asking' || code === 'joining' || code === 'discovery-delay';
+  return isStep || code === 'old-locks' ? null : code;
 }

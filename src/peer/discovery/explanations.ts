@@ -2,7 +2,6 @@
 
 import type { Wait } from '../../protocol/discovery/report.ts';
 import { unreachable } from '../../protocol/model/assert.ts';
-import type { PeerWarning, WarningType } from '../api/events.ts';
 import { describeMs } from '../events/missing-quorum.ts';
 import { isLoopback } from '../options/resolve-access.ts';
 import { describeSource, type Source } from '../options/resolve-discovery.ts';
@@ -121,12 +120,6 @@ export function describeObstacle(obstacle: string, hasQuorum: boolean): string {
   return `${hasQuorum ? 'A second mesh can form' : 'Cannot form a mesh'}: ${obstacle}`;
 }
 
-/** The warning for a wait that does not end by itself. */
-export function warningTypeOf({ code }: Wait): WarningType | null {
-  const isStep = code === 'asking' || code === 'joining' || code === 'discovery-delay';
-  return isStep || code === 'old-locks' ? null : code;
-}
-
 // The faults of `lockmesh doctor` and of the page give these cures, too.
 
 const natCure = 'Behind NAT or a mapped port, set advertise to the address of this instance alone';
@@ -191,50 +184,6 @@ export function silentCure(cause: string | undefined, isInFolder: boolean): stri
     'A proxy, a sidecar or another program may answer there, or only one side has tls. Exclude ' +
     'the port from the sidecar. If no instance runs there, remove the address from the list'
   );
-}
-
-export function portWarning(): PeerWarning {
-  const message =
-    'The port of this peer is in use. The peer takes locks, but cannot vote, and tries the port ' +
-    `every second. ${portCure}.`;
-  return { type: 'port-in-use', message };
-}
-
-export function mismatchWarning(address: string, detail: string): PeerWarning {
-  const message =
-    `The listed peer at ${address} cannot join this mesh: ${detail}. Give all instances the same ` +
-    'discover, mesh, secret and tls.';
-  return { type: 'refused', message };
-}
-
-export function oneZoneWarning(): PeerWarning {
-  const message =
-    'Most voters run in one zone. If it fails, no lock is granted until a new mesh has formed. ' +
-    `${zoneCure}.`;
-  return { type: 'one-zone', message };
-}
-
-export function twoMeshesWarning(forMs: number, source: Source): PeerWarning {
-  const message =
-    `Two meshes ran in the last ${describeMs(forMs)}, so locks may have had two holders. ` +
-    `The newer mesh stays. Check that ${describeSource(source)} lists every running instance.`;
-  return { type: 'two-meshes', message };
-}
-
-export function pauseWarning(): PeerWarning {
-  const message =
-    'This peer leaves its mesh, and loses its locks: it was paused for longer than both ' +
-    'discoveryDelay and the lease, or its wall clock jumped ahead as far. Other instances may ' +
-    'have replaced it. It now looks for a mesh.';
-  return { type: 'restarted', message };
-}
-
-export function hiddenWarning(source: Source): PeerWarning {
-  const message =
-    'This peer leaves its mesh, and loses its locks: it cannot restore its socket file in ' +
-    `${describeSource(source)}, so other instances cannot find it. Check that folder. The peer ` +
-    'returns once it can write there.';
-  return { type: 'restarted', message };
 }
 
 function isFolder({ source }: Setting): boolean {
