@@ -5,7 +5,7 @@ import type { PageHandler } from './api/page.ts';
 import type { Peer } from './api/peer.ts';
 import type { ObserverService } from './connections/observer-gate.ts';
 import type { Log } from './events/log.ts';
-import { optionsOf, refuse } from './options/call-checks.ts';
+import { optionsOf, refuse } from './options/checks.ts';
 import { isPlaceholder } from './options/placeholder.ts';
 import { peerParts } from './peer-parts.ts';
 

@@ -73,7 +73,7 @@ import { Queries } from './locks/queries.ts';
 import { MeshSemaphore } from './locks/semaphore.ts';
 import { watchUnreleased } from './locks/unreleased.ts';
 import { WebLocks } from './locks/web-locks.ts';
-import { isMs, optionsOf, refuse } from './options/call-checks.ts';
+import { isMs, optionsOf, refuse } from './options/checks.ts';
 import { CurrentMesh } from './options/current-mesh.ts';
 import type { ResolvedOptions } from './options/resolve-options.ts';
 import { peerMethods, peerParts } from './peer-parts.ts';

@@ -1,6 +1,6 @@
 /** Checks of arguments. Each returns the value, or throws a `TypeError` with the valid values. */
 
-import { describeValue } from '../peer/options/option-checks.ts';
+import { describeValue } from '../peer/api/words.ts';
 
 /** A number within bounds. */
 interface Bounds {

@@ -3,8 +3,8 @@
 import { createServer } from 'node:http';
 import { parentPort } from 'node:worker_threads';
 import type { PeerOptions } from '../../src/peer/api/options.ts';
+import { messageOf } from '../../src/peer/api/words.ts';
 import { createPeer } from '../../src/peer/create-peer.ts';
-import { messageOf } from '../../src/peer/options/option-checks.ts';
 
 export interface WorkerSetup extends PeerOptions {
   /** The peer listens on an HTTP server with this port. */

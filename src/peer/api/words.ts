@@ -1,7 +1,38 @@
 /** The phrases that messages share. Like printable.ts, this file also runs in a browser. */
 
+import { printable } from './printable.ts';
+
 /** `a`, `a and b`, `a, b and c`. */
 export function describeList(items: readonly string[], joint: 'and' | 'or' = 'and'): string {
   const last = items.at(-1) ?? '';
   return items.length > 1 ? `${items.slice(0, -1).join(', ')} ${joint} ${last}` : last;
+}
+
+/** `"a"`, `"a" and "b"`, `"a", "b" and 3 more`; short enough for a message. */
+export function describeNames(names: readonly string[]): string {
+  const quoted = names.slice(0, names.length === 3 ? 3 : 2).map(describeValue);
+  const more = names.length - quoted.length;
+  return describeList(more > 0 ? [...quoted, `${more} more`] : quoted);
+}
+
+/** Describes a value briefly for a message. Never pass a secret. */
+export function describeValue(value: unknown): string {
+  if (typeof value === 'string') {
+    return printable(JSON.stringify(value.slice(0, 60))) + (value.length > 60 ? '…' : '');
+  }
+  if (Array.isArray(value)) return `an array of ${value.length}`;
+  if (typeof value === 'function') return 'a function';
+  if (typeof value === 'object' && value !== null) return 'an object';
+  return String(value);
+}
+
+/** The message of any thrown value. */
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+/** `900 ms`, `7.5 s`, `12 s`. */
+export function describeMs(ms: number): string {
+  if (ms < 1_000) return `${Math.round(ms)} ms`;
+  return `${ms < 10_000 ? Math.round(ms / 100) / 10 : Math.round(ms / 1_000)} s`;
 }

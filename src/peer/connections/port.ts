@@ -3,7 +3,7 @@
  * free port means an ended process: to a founder (rule 13.2), and to the next process with this id.
  */
 
-import { isRecord } from '../options/option-checks.ts';
+import { isRecord } from '../options/checks.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { Connection, Listener, OnRefused, Transport } from '../runtime/transport.ts';
 import { Waiters } from '../runtime/wait.ts';

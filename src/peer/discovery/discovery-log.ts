@@ -3,8 +3,8 @@
 import type { FoundedMesh, Wait } from '../../protocol/discovery/report.ts';
 import type { ResignReason } from '../../protocol/discovery/standing.ts';
 import type { PeerWarning, WarningType } from '../api/events.ts';
+import { describeMs } from '../api/words.ts';
 import type { SharedContext } from '../driver/core-context.ts';
-import { describeMs } from '../events/missing-quorum.ts';
 import { describeSource, type Source } from '../options/resolve-discovery.ts';
 import { RateLimit } from '../runtime/rate-limit.ts';
 import { portCure, zoneCure } from './explanations.ts';

@@ -2,7 +2,7 @@
 
 import type { Wait } from '../../protocol/discovery/report.ts';
 import { unreachable } from '../../protocol/model/assert.ts';
-import { describeMs } from '../events/missing-quorum.ts';
+import { describeMs } from '../api/words.ts';
 import { isLoopback } from '../options/resolve-access.ts';
 import { describeSource, type Source } from '../options/resolve-discovery.ts';
 

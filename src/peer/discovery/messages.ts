@@ -25,6 +25,7 @@ import {
   anyOf,
   type Fields,
   isAmount,
+  isCount,
   isFlag,
   isText,
   isTime,
@@ -92,7 +93,6 @@ function parse<T extends Instance & Sender>(
   return { ...message, address: `${remote.replace(/:\d+$/, '')}:${message.port}` };
 }
 
-const isCount = (value: unknown): value is number => isAmount(value) && Number.isInteger(value);
 const isStamp = (value: unknown): value is Stamp => isCount(value);
 const isLease = (value: unknown): value is number => isCount(value) && within(100, 3.6e6)(value);
 

@@ -14,11 +14,11 @@ import { type Departure, leavesAt } from '../../protocol/discovery/hand-over.ts'
 import type { Note } from '../../protocol/discovery/report.ts';
 import type { MeshOptions } from '../../protocol/model/configuration.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
+import { messageOf } from '../api/words.ts';
 import { type Dial, dialFrom } from '../connections/dial.ts';
 import type { LinkStatus } from '../connections/remote.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import { ChangeError, type Proposals } from '../driver/proposals.ts';
-import { messageOf } from '../options/option-checks.ts';
 import type { ResolvedDiscovery } from '../options/resolve-discovery.ts';
 import { encodeMessage, parseNote, type Sender } from './messages.ts';
 import { urlAt } from './questions.ts';

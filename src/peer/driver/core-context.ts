@@ -6,6 +6,7 @@ import type { PeerId } from '../../protocol/model/ids.ts';
 import type { Input } from '../../protocol/model/input.ts';
 import type { Output } from '../../protocol/model/output.ts';
 import { InternalError, type LockmeshError, PeerClosedError } from '../api/errors.ts';
+import { messageOf } from '../api/words.ts';
 import type { ObserverGate } from '../connections/observer-gate.ts';
 import type { Port } from '../connections/port.ts';
 import type { Emitter } from '../events/emitter.ts';
@@ -91,7 +92,7 @@ export class Life {
 }
 
 export function crashError(cause: unknown): InternalError {
-  const why = cause instanceof Error ? cause.message : String(cause);
+  const why = messageOf(cause);
   const message = `Closed this peer because of a bug in lockmesh. Please report it: ${why}`;
   return new InternalError(message, { cause });
 }

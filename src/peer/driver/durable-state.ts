@@ -14,9 +14,11 @@ import { type Incarnation, incarnation, type Stamp, stamp } from '../../protocol
 import type { Persisted, Saved } from '../../protocol/model/input.ts';
 import type { Persist, Save } from '../../protocol/model/output.ts';
 import { ConfigError } from '../api/errors.ts';
+import { messageOf } from '../api/words.ts';
 import { decode, encode } from '../codec/codec.ts';
-import { isRecord, refuse } from '../options/option-checks.ts';
+import { isRecord, refuseOption } from '../options/checks.ts';
 import type { ResolvedOptions } from '../options/resolve-options.ts';
+import { isCount } from '../options/shapes.ts';
 import type { Runtime, Storage } from '../runtime/runtime.ts';
 
 /** The format of the file. A file of another format is refused. */
@@ -213,7 +215,7 @@ const nothing: Content = { incarnation: incarnation(0), mark: stamp(0) };
 
 async function read(storage: Storage, owner: string): Promise<Content> {
   const bytes = await storage.load().catch((error: unknown) => {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = messageOf(error);
     throw new ConfigError(`Cannot create peer: ${why}`, { field: 'stateFile', cause: error });
   });
   if (bytes === undefined) return nothing;
@@ -239,7 +241,7 @@ function contentOf(value: unknown, owner: string): Content {
   }
   if (value.owner === owner) return content;
   const mend = 'Give each peer its own file. If you renamed the peer or the mesh, delete the file';
-  return refuse('stateFile', `the state file of ${owner}`, `that of ${value.owner}. ${mend}`);
+  return refuseOption('stateFile', `the state file of ${owner}`, `that of ${value.owner}. ${mend}`);
 }
 
 function keptOf({ kept, keptChecksum }: Record<string, unknown>): AgreementState | undefined {
@@ -262,9 +264,5 @@ function hashOf(text: string): string {
 function refuseContent(received: string): never {
   const expected = 'absent or a state file that this version of lockmesh can read';
   const mend = 'Check the path. Delete a damaged state file only if the wall clocks are right';
-  return refuse('stateFile', expected, `${received}. ${mend}`);
-}
-
-function isCount(value: unknown): value is number {
-  return Number.isSafeInteger(value) && typeof value === 'number' && value >= 0;
+  return refuseOption('stateFile', expected, `${received}. ${mend}`);
 }

@@ -13,9 +13,9 @@ import type {
   RolloutStatus,
   VoterStatus,
 } from '../api/status.ts';
+import { describeMs } from '../api/words.ts';
 import type { LinkStatus } from '../connections/remote.ts';
 import type { VoterView } from '../events/missing-quorum.ts';
-import { describeMs } from '../events/missing-quorum.ts';
 import type { CurrentMesh } from '../options/current-mesh.ts';
 import type { ResolvedOptions } from '../options/resolve-options.ts';
 import type { Driver } from './driver.ts';

@@ -8,17 +8,11 @@ import { isValue, valueBytesMax } from '../../protocol/model/resources.ts';
 import type { Election, ElectOptions, Leader, LeaderWork } from '../api/election.ts';
 import { type LockmeshError, OverloadedError } from '../api/errors.ts';
 import type { RunningSingleton } from '../api/singleton.ts';
+import { describeNames } from '../api/words.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import type { Calls } from '../locks/calls.ts';
 import { acquireRequestOf } from '../locks/lock-request.ts';
-import {
-  byteOrderMark,
-  describeNames,
-  lockName,
-  nameOf,
-  optionsOf,
-  refuse,
-} from '../options/call-checks.ts';
+import { byteOrderMark, lockName, nameOf, optionsOf, refuse } from '../options/checks.ts';
 import type { CampaignContext } from './campaign.ts';
 import { MeshElection } from './mesh-election.ts';
 import { StandingSingleton } from './standing-singleton.ts';

@@ -4,11 +4,12 @@
 
 import type { CampaignOptions, Election, Leader, LeaderWork } from '../api/election.ts';
 import type { LockmeshError } from '../api/errors.ts';
+import { describeNames } from '../api/words.ts';
 import { CheckedEmitter } from '../events/checked-emitter.ts';
 import { isClosedByProgram, unawaited } from '../events/unawaited.ts';
 import { reentrantError } from '../locks/failures.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
-import { describeNames, requireWork, signalIn } from '../options/call-checks.ts';
+import { requireWork, signalIn } from '../options/checks.ts';
 import { bindMethods } from '../runtime/bind-methods.ts';
 import { listen } from '../runtime/listen.ts';
 import { nameHeldBy } from '../runtime/reentrancy.ts';

@@ -4,10 +4,10 @@
 
 import type { LeaderWork } from '../api/election.ts';
 import type { RunningSingleton } from '../api/singleton.ts';
+import { describeNames } from '../api/words.ts';
 import type { Waits } from '../connections/backoff.ts';
 import { singletonWarning } from '../events/warnings.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
-import { describeNames } from '../options/call-checks.ts';
 import { bindMethods } from '../runtime/bind-methods.ts';
 import { runHoldingNothing } from '../runtime/reentrancy.ts';
 import { Campaign, type CampaignContext } from './campaign.ts';

@@ -4,12 +4,10 @@
  */
 
 import { LockLostError } from '../api/errors.ts';
+import { describeMs, describeNames, messageOf } from '../api/words.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
-import { describeMs } from '../events/missing-quorum.ts';
 import { Reminder } from '../events/reminder.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
-import { describeNames } from '../options/call-checks.ts';
-import { messageOf } from '../options/option-checks.ts';
 import { createController } from '../runtime/listen.ts';
 import { runHoldingNothing } from '../runtime/reentrancy.ts';
 import { Waiters } from '../runtime/wait.ts';

@@ -5,7 +5,7 @@
 
 import { EventEmitter } from 'node:events';
 import { describeList } from '../api/words.ts';
-import { refuse } from '../options/call-checks.ts';
+import { refuse } from '../options/checks.ts';
 import { runHoldingNothing } from '../runtime/reentrancy.ts';
 import type { Log } from './log.ts';
 

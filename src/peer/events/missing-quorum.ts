@@ -3,7 +3,7 @@
  */
 
 import type { VoterStatus } from '../api/status.ts';
-import { describeList } from '../api/words.ts';
+import { describeList, describeMs } from '../api/words.ts';
 import type { FaultCode } from '../runtime/cause.ts';
 
 /** A voter, and what keeps it from voting. */
@@ -58,12 +58,6 @@ function isMissing({ votesInMs, why }: Candidate): boolean {
 const becauseOfMembers =
   'because unknown members may still hold locks from before the start (members: true). To wait ' +
   'for a shorter time, set a shorter lease, or members: false if the mesh has no members';
-
-/** `900 ms`, `7.5 s`, `12 s`. */
-export function describeMs(ms: number): string {
-  if (ms < 1_000) return `${Math.round(ms)} ms`;
-  return `${ms < 10_000 ? Math.round(ms / 100) / 10 : Math.round(ms / 1_000)} s`;
-}
 
 /** A voter as this peer sees it, with what keeps it from voting. */
 export interface VoterView extends VoterStatus, Candidate {

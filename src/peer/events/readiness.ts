@@ -4,11 +4,11 @@
  */
 
 import { votersForAll } from '../../protocol/model/groups.ts';
-import { signalIn } from '../options/call-checks.ts';
+import { describeMs } from '../api/words.ts';
+import { signalIn } from '../options/checks.ts';
 import { Waiters } from '../runtime/wait.ts';
 import type { WatchContext } from './change-watch.ts';
-import type { VoterView } from './missing-quorum.ts';
-import { describeMissing, describeMs } from './missing-quorum.ts';
+import { describeMissing, type VoterView } from './missing-quorum.ts';
 import { Reminder } from './reminder.ts';
 import { noQuorumWarning } from './warnings.ts';
 

@@ -7,9 +7,9 @@ import type { WishView } from '../../protocol/change/fixed-ids.ts';
 import { isFounded } from '../../protocol/model/configuration.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { RolloutStatus } from '../api/status.ts';
+import { describeMs } from '../api/words.ts';
 import type { Timer } from '../runtime/runtime.ts';
 import type { WatchContext } from './change-watch.ts';
-import { describeMs } from './missing-quorum.ts';
 import { Reminder } from './reminder.ts';
 import { differencesOfWish, type RolloutSources, rolloutOf } from './rollout.ts';
 

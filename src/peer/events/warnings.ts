@@ -6,10 +6,9 @@
 import type { PeerWarning } from '../api/events.ts';
 import { printable } from '../api/printable.ts';
 import { cureOfRefusal } from '../api/rollout-text.ts';
+import { describeNames, messageOf } from '../api/words.ts';
 import type { Refusal } from '../connections/refusal-reports.ts';
-import { describeNames } from '../options/call-checks.ts';
 import { folderLine } from '../options/cluster-worker.ts';
-import { messageOf } from '../options/option-checks.ts';
 import { RateLimit } from '../runtime/rate-limit.ts';
 import type { OtherLonePeer } from '../runtime/runtime.ts';
 import type { Emitter } from './emitter.ts';

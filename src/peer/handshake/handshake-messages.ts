@@ -17,6 +17,7 @@ import { type Precedence, precedences } from '../../protocol/model/precedence.ts
 import type { VersionRange } from '../../protocol/wire/version.ts';
 import { decode, encode } from '../codec/codec.ts';
 import type { MeshFingerprint } from '../options/resolve-mesh.ts';
+import { isCount } from '../options/shapes.ts';
 import { nonceBytes, proofBytes, secretsMax } from './authentication.ts';
 
 /** The sender's identity, and a fresh challenge. */
@@ -139,8 +140,8 @@ export function encodeGreeting(greeting: Greeting): Uint8Array {
 
 export function parseGreeting(body: Uint8Array): Greeting | undefined {
   const [min, max, id, started, nonce, role, isExposed, founded] = parseArray(body);
-  if (!isCount(min) || !isCount(max) || !isPeerId(id)) return undefined;
-  if (!isCount(started) || !(nonce instanceof Uint8Array)) return undefined;
+  if (!isPositive(min) || !isPositive(max) || !isPeerId(id)) return undefined;
+  if (!isPositive(started) || !(nonce instanceof Uint8Array)) return undefined;
   if (nonce.length !== nonceBytes) return undefined;
   return {
     versions: { min, max },
@@ -195,7 +196,7 @@ function parseObjectionFields(value: unknown): Objection | undefined {
   if (!Array.isArray(value)) return undefined;
   const [code, detail, newest, shown]: readonly unknown[] = value;
   if (!isOneOf(refusalCodes, code) || typeof detail !== 'string') return undefined;
-  if (newest !== null && !isCount(newest)) return undefined;
+  if (newest !== null && !isPositive(newest)) return undefined;
   const options = Array.isArray(shown) ? parseShownOptions(shown) : undefined;
   return {
     code,
@@ -230,7 +231,7 @@ function parseMesh(value: unknown): MeshFingerprint | undefined {
   if (!Array.isArray(voters) || voters.length > votersMax || !voters.every(isPeerId)) {
     return undefined;
   }
-  if (!isCount(quorum) || !isCount(replicas)) return undefined;
+  if (!isPositive(quorum) || !isPositive(replicas)) return undefined;
   if (typeof leaseMs !== 'number' || typeof maxClockDrift !== 'number') return undefined;
   if (typeof members !== 'boolean' || typeof allowSteal !== 'boolean') return undefined;
   const ids: readonly string[] = voters;
@@ -252,6 +253,6 @@ function isProof(value: unknown): value is Uint8Array {
   return value instanceof Uint8Array && value.length === proofBytes;
 }
 
-function isCount(value: unknown): value is number {
-  return typeof value === 'number' && Number.isSafeInteger(value) && value >= 1;
+function isPositive(value: unknown): value is number {
+  return isCount(value) && value >= 1;
 }

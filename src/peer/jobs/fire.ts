@@ -1,8 +1,7 @@
 /** Tells what a scheduler has passed to a job: a time, a text, or nothing (rule 15.2). */
 
 import type { DateLike, Fire, UntimedFire } from '../api/singleton.ts';
-import { refuse } from '../options/call-checks.ts';
-import { isRecord } from '../options/option-checks.ts';
+import { isRecord, refuse } from '../options/checks.ts';
 
 export type JobFire =
   | { readonly kind: 'untimed' }

@@ -2,8 +2,7 @@
 
 import { OverloadedError } from '../api/errors.ts';
 import type { PeerWarning } from '../api/events.ts';
-import { describeNames } from '../options/call-checks.ts';
-import { describeValue, messageOf } from '../options/option-checks.ts';
+import { describeNames, describeValue, messageOf } from '../api/words.ts';
 import { isoOf } from '../runtime/iso-time.ts';
 import { pageBytesMax, pagesMax } from './due-times.ts';
 import type { JobFire } from './fire.ts';

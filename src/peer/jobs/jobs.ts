@@ -17,6 +17,7 @@ import type { SingletonFire } from '../api/singleton.ts';
 import { unawaited } from '../events/unawaited.ts';
 import {
   flagOf,
+  isRecord,
   lockName,
   msOf,
   type NameKind,
@@ -24,8 +25,7 @@ import {
   recordOf,
   refuse,
   requireWork,
-} from '../options/call-checks.ts';
-import { isRecord } from '../options/option-checks.ts';
+} from '../options/checks.ts';
 import { wait } from '../runtime/wait.ts';
 import { CallTally } from './call-tally.ts';
 import { type Decided, Decision } from './decision.ts';

@@ -13,12 +13,12 @@ import {
   type StoredRecord,
 } from '../../protocol/model/record.ts';
 import { NoQuorumError, OverloadedError } from '../api/errors.ts';
+import { describeNames } from '../api/words.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import type { Calls } from '../locks/calls.ts';
 import { lostError } from '../locks/failures.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
-import { describeNames } from '../options/call-checks.ts';
 import { Alarm } from '../runtime/alarm.ts';
 import { wait } from '../runtime/wait.ts';
 

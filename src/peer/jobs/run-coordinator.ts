@@ -3,7 +3,7 @@
 import { nameBytesMax } from '../../protocol/model/resources.ts';
 import type { RunCoordinator, RunCoordinatorOptions } from '../api/singleton.ts';
 import { isClosedByProgram } from '../events/unawaited.ts';
-import { flagOf, isMs, type NameKind, nameOf, optionsOf, refuse } from '../options/call-checks.ts';
+import { flagOf, isMs, type NameKind, nameOf, optionsOf, refuse } from '../options/checks.ts';
 import { Alarm } from '../runtime/alarm.ts';
 import { timeOfIso } from '../runtime/iso-time.ts';
 import type { FireOfJob } from './job-call.ts';

@@ -14,14 +14,7 @@ import type { Lock } from '../api/lock.ts';
 import { decodeResult, encodeResult } from '../codec/result-codec.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
-import {
-  lockName,
-  msOf,
-  nameOf,
-  optionsOf,
-  requireWork,
-  signalOf,
-} from '../options/call-checks.ts';
+import { lockName, msOf, nameOf, optionsOf, requireWork, signalOf } from '../options/checks.ts';
 import { wait } from '../runtime/wait.ts';
 import { unsharedWarning } from './job-warnings.ts';
 import { type CallStart, claimOn, type JobContext, keptMs, withLock } from './record-access.ts';

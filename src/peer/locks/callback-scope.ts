@@ -4,9 +4,9 @@
  */
 
 import type { Lock } from '../api/lock.ts';
+import { describeNames, describeValue } from '../api/words.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
-import { describeNames, refuse } from '../options/call-checks.ts';
-import { describeValue } from '../options/option-checks.ts';
+import { refuse } from '../options/checks.ts';
 import { locksAround, nameHeldBy, runHolding } from '../runtime/reentrancy.ts';
 import { type CallSite, captureCallSite } from './call-site.ts';
 import { reentrantError } from './failures.ts';

@@ -2,7 +2,7 @@
 
 import type { Table } from '../../protocol/collections/table.ts';
 import type { ClaimId } from '../../protocol/model/ids.ts';
-import { describeNames } from '../options/call-checks.ts';
+import { describeNames } from '../api/words.ts';
 import { after } from '../runtime/alarm.ts';
 import { nameHeldBy } from '../runtime/reentrancy.ts';
 import { wait } from '../runtime/wait.ts';

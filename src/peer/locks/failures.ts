@@ -18,10 +18,9 @@ import {
   ReentrantError,
   type VoterAnswer,
 } from '../api/errors.ts';
+import { describeMs, describeNames } from '../api/words.ts';
 import type { Interruption } from '../driver/interruptions.ts';
-import type { VoterView } from '../events/missing-quorum.ts';
-import { type Candidate, describeMissing, describeMs } from '../events/missing-quorum.ts';
-import { describeNames } from '../options/call-checks.ts';
+import { type Candidate, describeMissing, type VoterView } from '../events/missing-quorum.ts';
 import { type ClaimRequest, describeRequest, namesAskedBy } from './lock-request.ts';
 
 type Reply = WaitReport['voters'][number];

@@ -6,19 +6,20 @@
 import type { ClaimId } from '../../protocol/model/ids.ts';
 import type { Mode, Patience, Resource } from '../../protocol/model/message.ts';
 import { namesMax } from '../../protocol/model/resources.ts';
+import { describeNames, describeValue } from '../api/words.ts';
 import {
-  describeNames,
   flagOf,
   isMs,
+  isRecord,
   msOf,
   nameOf,
   optionsOf,
+  type RawOptions,
   type RecordKind,
   recordOf,
   refuse,
   signalOf,
-} from '../options/call-checks.ts';
-import { describeValue, isRecord, type RawOptions } from '../options/option-checks.ts';
+} from '../options/checks.ts';
 import type { HeldByCaller } from '../runtime/reentrancy.ts';
 
 export interface SemaphoreShape {

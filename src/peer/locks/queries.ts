@@ -8,7 +8,7 @@ import type { RoundInfo } from '../../protocol/model/message.ts';
 import type { Looked } from '../../protocol/model/output.ts';
 import type { LockInfo, LocksSnapshot, QueryOptions, QueryScope } from '../api/web-locks.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
-import { lockName, nameOf, optionsOf, refuse } from '../options/call-checks.ts';
+import { lockName, nameOf, optionsOf, refuse } from '../options/checks.ts';
 import { Waiters } from '../runtime/wait.ts';
 import type { Calls } from './calls.ts';
 

@@ -7,7 +7,7 @@
 import { nameBytesMax } from '../../protocol/model/resources.ts';
 import type { Permit, PermitOptions, Semaphore, TryPermitOptions } from '../api/semaphore.ts';
 import { unawaited } from '../events/unawaited.ts';
-import { callbackOf, nameOf, refuse } from '../options/call-checks.ts';
+import { callbackOf, nameOf, refuse } from '../options/checks.ts';
 import type { Calls } from './calls.ts';
 import type { HeldLock } from './held-lock.ts';
 import {

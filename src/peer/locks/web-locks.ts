@@ -4,10 +4,10 @@
 
 import type { Lock } from '../api/lock.ts';
 import type { Locks, LocksSnapshot, QueryOptions } from '../api/web-locks.ts';
+import { describeValue } from '../api/words.ts';
 import { unawaited } from '../events/unawaited.ts';
-import { callbackOf } from '../options/call-checks.ts';
+import { callbackOf } from '../options/checks.ts';
 import type { CurrentMesh } from '../options/current-mesh.ts';
-import { describeValue } from '../options/option-checks.ts';
 import { bindMethods } from '../runtime/bind-methods.ts';
 import type { CallSite } from './call-site.ts';
 import { type Calls, unlessAborted } from './calls.ts';

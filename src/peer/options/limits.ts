@@ -3,7 +3,7 @@
  */
 
 import { defaultLimits, type Limits } from '../../protocol/model/options.ts';
-import { numberOf, type RawOptions, recordOf } from './option-checks.ts';
+import { numberOf, optionGroupOf, type RawOptions } from './checks.ts';
 export interface LinkLimits {
   /** Unauthenticated inbound connections. Beyond this limit, the oldest is closed. */
   readonly strangersMax: number;
@@ -51,7 +51,7 @@ export interface ResolvedLimits {
 const open: Partial<LinkLimits> = { strangersMax: 1_024 };
 
 export function limitsOf(raw: RawOptions): ResolvedLimits {
-  const given = raw.limits === undefined ? {} : recordOf('limits', raw.limits, limitNames);
+  const given = raw.limits === undefined ? {} : optionGroupOf('limits', raw.limits, limitNames);
   const checked: Record<string, number> = {};
   for (const [name, value] of Object.entries(given)) {
     if (value === undefined) continue;

@@ -5,14 +5,8 @@
 import { isIPv4, isIPv6 } from 'node:net';
 import { ConfigError } from '../api/errors.ts';
 import type { ListenAddress, ListenServer, TlsOptions } from '../api/options.ts';
-import {
-  describeValue,
-  isRecord,
-  numberOf,
-  type RawOptions,
-  recordOf,
-  refuse,
-} from './option-checks.ts';
+import { describeValue } from '../api/words.ts';
+import { isRecord, numberOf, optionGroupOf, type RawOptions, refuseOption } from './checks.ts';
 import { isPlaceholder } from './placeholder.ts';
 
 /** An HTTP server that the application creates, starts and closes. */
@@ -31,10 +25,10 @@ const secretLengthMax = 1_024;
 
 export function listenOf(value: unknown): ResolvedListen | null {
   if (value === undefined) return null;
-  const listen = recordOf('listen', value, ['host', 'path', 'port', 'server']);
+  const listen = optionGroupOf('listen', value, ['host', 'path', 'port', 'server']);
   if (listen.server !== undefined) return onServer(listen);
   if (listen.path !== undefined) {
-    return refuse('listen.path', 'set together with listen.server only', 'no listen.server');
+    return refuseOption('listen.path', 'set together with listen.server only', 'no listen.server');
   }
   const port = numberOf('listen.port', listen.port, { min: 0, max: 65_535, whole: true });
   const { host } = listen;
@@ -42,19 +36,20 @@ export function listenOf(value: unknown): ResolvedListen | null {
   if (typeof host === 'string' && (isIPv6(host) || /^[^\s:/[\]]+$/.test(host)))
     return { host, port };
   const wanted = 'the name or address of this machine, without a scheme, a port or brackets';
-  return refuse('listen.host', wanted, describeValue(host));
+  return refuseOption('listen.host', wanted, describeValue(host));
 }
 
 function onServer(listen: RawOptions): SharedServer {
   if (listen.port !== undefined || listen.host !== undefined) {
-    return refuse('listen', 'either an address (host, port) or a server', 'both');
+    return refuseOption('listen', 'either an address (host, port) or a server', 'both');
   }
   const { server } = listen;
-  if (!isServer(server)) return refuse('listen.server', 'an HTTP server', describeValue(server));
+  if (!isServer(server))
+    return refuseOption('listen.server', 'an HTTP server', describeValue(server));
   const path = listen.path ?? '/';
   if (typeof path === 'string' && isPath(path)) return { server, path };
   const wanted = 'a URL path, which begins with / and has no space, ? or #';
-  return refuse('listen.path', wanted, describeValue(path));
+  return refuseOption('listen.path', wanted, describeValue(path));
 }
 
 /** Whether a url keeps `path` unchanged. No other path can reach the server. */
@@ -69,14 +64,14 @@ function isServer(value: unknown): value is ListenServer['server'] {
 
 export function tlsOf(value: unknown): TlsOptions | null {
   if (value === undefined) return null;
-  const tls = recordOf('tls', value, ['ca', 'cert', 'key']);
+  const tls = optionGroupOf('tls', value, ['ca', 'cert', 'key']);
   const own = { cert: pemOf('tls.cert', tls.cert), key: pemOf('tls.key', tls.key) };
   return tls.ca === undefined ? own : { ca: authoritiesOf(tls.ca), ...own };
 }
 
 function authoritiesOf(value: unknown): readonly (string | Buffer)[] {
   if (!Array.isArray(value)) return [pemOf('tls.ca', value)];
-  if (value.length === 0) return refuse('tls.ca', 'at least one certificate', 'none');
+  if (value.length === 0) return refuseOption('tls.ca', 'at least one certificate', 'none');
   return value.map((item, index) => pemOf(`tls.ca[${index}]`, item));
 }
 
@@ -86,7 +81,7 @@ function pemOf(field: string, value: unknown): string | Buffer {
   if (Buffer.isBuffer(value) && value.includes('-----BEGIN ')) return value;
   const isText = typeof value === 'string' || Buffer.isBuffer(value);
   const received = isText ? 'text that is not PEM' : describeValue(value);
-  return refuse(field, 'a string or Buffer in PEM', received);
+  return refuseOption(field, 'a string or Buffer in PEM', received);
 }
 
 /** Never shows a secret in a message. */
@@ -94,22 +89,26 @@ export function secretsOf(value: unknown): readonly string[] {
   if (value === undefined) return [];
   if (!Array.isArray(value)) return [secretOf('secret', value)];
   if (value.length < 1 || value.length > secretsMax) {
-    return refuse('secret', `a string or a list of 1 to ${secretsMax} strings`, `${value.length}`);
+    return refuseOption(
+      'secret',
+      `a string or a list of 1 to ${secretsMax} strings`,
+      `${value.length}`,
+    );
   }
   const secrets = value.map((item, index) => secretOf(`secret[${index}]`, item));
   if (new Set(secrets).size === secrets.length) return secrets;
-  return refuse('secret', 'a list without repeats', 'the same secret twice');
+  return refuseOption('secret', 'a list without repeats', 'the same secret twice');
 }
 
 function secretOf(field: string, value: unknown): string {
   const wanted = `a string of ${secretLengthMin} to ${secretLengthMax} characters`;
-  if (typeof value !== 'string') return refuse(field, wanted, describeValue(value));
+  if (typeof value !== 'string') return refuseOption(field, wanted, describeValue(value));
   if (value.length < secretLengthMin || value.length > secretLengthMax) {
-    return refuse(field, wanted, `a string of length ${value.length}`);
+    return refuseOption(field, wanted, `a string of length ${value.length}`);
   }
   if (!isPlaceholder(value)) return value;
   const received = 'a placeholder for a missing value, such as undefined, <no value> or $NAME';
-  return refuse(field, 'a private text, as from npx lockmesh keygen', received);
+  return refuseOption(field, 'a private text, as from npx lockmesh keygen', received);
 }
 
 /**

@@ -6,8 +6,9 @@ import { folder, kubernetes, network, type Platform } from '../../protocol/disco
 import type { Wish } from '../../protocol/discovery/report.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { ListAddresses } from '../api/options.ts';
+import { describeValue } from '../api/words.ts';
+import { numberOf, type RawOptions, refuseOption } from './checks.ts';
 import { parseAddress } from './ip-addresses.ts';
-import { describeValue, numberOf, type RawOptions, refuse } from './option-checks.ts';
 import { listenOf, type ResolvedListen } from './resolve-access.ts';
 
 export interface KubernetesSource {
@@ -70,9 +71,10 @@ export function discoveryOf(raw: RawOptions, zone: string): Omit<ResolvedDiscove
   const source = sourceOf(raw.discover);
   for (const [name, why] of Object.entries(excluded)) {
     if (raw[name] === undefined) continue;
-    refuse(name, `left out if discover is set, because ${why}`, describeValue(raw[name]));
+    refuseOption(name, `left out if discover is set, because ${why}`, describeValue(raw[name]));
   }
-  if (raw.members === false) refuse('members', 'true or left out if discover is set', 'false');
+  if (raw.members === false)
+    refuseOption('members', 'true or left out if discover is set', 'false');
   const { defaultMs, platform } = kinds[source.kind];
   const delay = raw.discoveryDelay ?? defaultMs;
   const delayMs = Math.ceil(numberOf('discoveryDelay', delay, { min: 0, max: 3_600_000 }));
@@ -89,17 +91,21 @@ export function discoveryOf(raw: RawOptions, zone: string): Omit<ResolvedDiscove
 function advertiseOf(value: unknown, source: Source): string | undefined {
   if (value === undefined) return undefined;
   const received = describeAddress(value);
-  if (source.kind === 'folder') return refuse('advertise', notInFolder, received);
+  if (source.kind === 'folder') return refuseOption('advertise', notInFolder, received);
   const address = typeof value === 'string' ? parseAddress(value) : null;
   if (address === null) {
     const wanted =
       'the IP address and port at which discover lists this instance, such as 10.0.0.1:7400 or ' +
       '[fd00::1]:7400';
-    return refuse('advertise', wanted, received);
+    return refuseOption('advertise', wanted, received);
   }
   if (source.kind === 'function' || address.endsWith(`:${source.port}`)) return address;
   const wanted = `an address with the port ${source.port}, as in discover`;
-  return refuse('advertise', wanted, `${received}. For different ports, list them in a function`);
+  return refuseOption(
+    'advertise',
+    wanted,
+    `${received}. For different ports, list them in a function`,
+  );
 }
 
 /** A url may contain a password. */
@@ -118,14 +124,14 @@ export function sourceOf(value: unknown): Source {
   const port = Number(digits);
   if (isIP(name) !== 0) {
     const wanted = 'a DNS name that lists all instances. For fixed addresses, use a function';
-    return refuse('discover', wanted, describeValue(value));
+    return refuseOption('discover', wanted, describeValue(value));
   }
   if (port >= 1 && port <= 65_535) return { kind: 'name', name: name.toLowerCase(), port };
   const wanted =
     'a DNS name with a port, such as billing-peers:7400, the absolute path of a folder, such as ' +
     '/run/billing/locks, pods, such as kubernetes:app=billing:7400, or a function that lists ' +
     'addresses';
-  return refuse('discover', wanted, describeValue(value));
+  return refuseOption('discover', wanted, describeValue(value));
 }
 
 /** The API server checks the grammar of the selector. An empty selector would match all pods. */
@@ -134,21 +140,21 @@ function podsOf(text: string): KubernetesSource {
   const [selector, port] = [terms.trim(), Number(digits)];
   if (selector !== '' && port >= 1 && port <= 65_535) return { kind: 'kubernetes', selector, port };
   const wanted = 'a label selector and a port, in the form kubernetes:app=billing:7400';
-  return refuse('discover', wanted, describeAddress(text));
+  return refuseOption('discover', wanted, describeAddress(text));
 }
 
 /** Each of these slips names another folder than was meant, and so gives a second mesh. */
 function folderOf(text: string): string {
   if (process.platform !== 'win32' && !text.startsWith('/')) {
     const wanted = 'a path that begins with / on this system, such as /run/billing/locks';
-    refuse('discover', wanted, `the Windows path ${describeValue(text)}`);
+    refuseOption('discover', wanted, `the Windows path ${describeValue(text)}`);
   }
   const [slip] =
     /[\p{Cc}\u200b\u200e\u200f\u202a-\u202e\u2060\ufeff]|\s(?=\/|#\s|$)/u.exec(text) ?? [];
   if (slip === undefined) return resolve(text);
   const wanted = 'a path without a hidden character, a comment, or a space at the end of a name';
   const cure = `Remove ${describeValue(slip)} and any comment. Save env files with LF line ends`;
-  return refuse('discover', wanted, `${describeValue(text)}. ${cure}`);
+  return refuseOption('discover', wanted, `${describeValue(text)}. ${cure}`);
 }
 
 function isFunction(value: unknown): value is ListAddresses {
@@ -164,34 +170,35 @@ export function describeSource(source: Source): string {
 
 function zoneOf(value: unknown): string {
   if (typeof value === 'string' && value.length >= 1 && value.length <= 256) return value;
-  return refuse('zone', 'a text of 1 to 256 characters', describeValue(value));
+  return refuseOption('zone', 'a text of 1 to 256 characters', describeValue(value));
 }
 
 /** The peer's own port (rule 13.2); `null` in a folder, where it has a socket file. */
 export function listenFor(source: Source, raw: RawOptions): ResolvedListen | null {
   if (source.kind === 'folder') {
     for (const name of ['listen', 'tls']) {
-      if (raw[name] !== undefined) refuse(name, notInFolder, 'an object');
+      if (raw[name] !== undefined) refuseOption(name, notInFolder, 'an object');
     }
     return null;
   }
   const listen = listenOf(raw.listen) ?? ('port' in source ? { port: source.port } : null);
   if (listen === null) {
-    return refuse('listen', 'set if discover is a function, as in { port: 7400 }', 'none');
+    return refuseOption('listen', 'set if discover is a function, as in { port: 7400 }', 'none');
   }
   if ('server' in listen) {
     const wanted = 'left out if discover is set, because each peer needs its own port';
-    return refuse('listen.server', wanted, 'a server');
+    return refuseOption('listen.server', wanted, 'a server');
   }
   if (source.kind === 'function' || listen.port === source.port) return listen;
   // The platform maps the advertised port to this one.
   if (raw.advertise !== undefined) return listen;
-  return refuse('listen.port', `${source.port}, as in discover`, String(listen.port));
+  return refuseOption('listen.port', `${source.port}, as in discover`, String(listen.port));
 }
 
 /** These options would do nothing, so they are probably a mistake. */
 export function requireNoDiscovery(raw: RawOptions): void {
   for (const name of ['advertise', 'discoveryDelay', 'zone']) {
-    if (raw[name] !== undefined) refuse(name, 'set together with discover only', 'no discover');
+    if (raw[name] !== undefined)
+      refuseOption(name, 'set together with discover only', 'no discover');
   }
 }

@@ -4,14 +4,8 @@
 
 import { isPeerId, type PeerId } from '../../protocol/model/ids.ts';
 import type { MeshOptions } from '../../protocol/model/options.ts';
-import {
-  booleanOf,
-  describeValue,
-  idWanted,
-  numberOf,
-  type RawOptions,
-  refuse,
-} from './option-checks.ts';
+import { describeValue } from '../api/words.ts';
+import { booleanOf, idWanted, numberOf, type RawOptions, refuseOption } from './checks.ts';
 
 /** The options that must be equal on all peers. The handshake compares them. */
 export interface MeshFingerprint extends MeshOptions {
@@ -33,7 +27,7 @@ export function meshOf(raw: RawOptions, voters: readonly PeerId[]): MeshFingerpr
     maxClockDrift: numberOf('maxClockDrift', drift, { min: 0, max: 0.2 }),
     members: booleanOf('members', raw.members),
     // A name follows the rules for ids, so it looks the same in every log and on the wire.
-    name: isPeerId(name) ? name : refuse('mesh', idWanted, describeValue(name)),
+    name: isPeerId(name) ? name : refuseOption('mesh', idWanted, describeValue(name)),
     quorum: quorumOf(raw, replicas),
     replicas,
     voters,
@@ -45,7 +39,7 @@ function replicasOf({ replicas }: RawOptions, voterCount: number): number {
   const isOdd = typeof replicas === 'number' && Number.isInteger(replicas) && replicas % 2 === 1;
   if (isOdd && replicas >= 1 && replicas <= voterCount) return replicas;
   const wanted = `an odd number, with ${countOf(voterCount)} from 1 to ${voterCount}`;
-  return refuse('replicas', wanted, describeValue(replicas));
+  return refuseOption('replicas', wanted, describeValue(replicas));
 }
 
 function quorumOf(raw: RawOptions, voterCount: number): number {
@@ -58,7 +52,7 @@ function quorumOf(raw: RawOptions, voterCount: number): number {
   const numbers = majority === voterCount ? `${majority}` : `${majority} to ${voterCount}`;
   const of = raw.replicas === undefined ? countOf(voterCount) : `replicas: ${voterCount}`;
   const wanted = `'majority', 'unanimous' or, with ${of}, ${numbers}`;
-  return refuse('quorum', wanted, describeValue(quorum));
+  return refuseOption('quorum', wanted, describeValue(quorum));
 }
 
 function countOf(voters: number): string {

@@ -11,18 +11,18 @@ import type { Logger } from '../api/logger.ts';
 import type { PeerOptions, TlsOptions } from '../api/options.ts';
 import type { TraceListener } from '../api/trace-record.ts';
 import type { QueryScope } from '../api/web-locks.ts';
-import { withWorkerAdvice } from './cluster-worker.ts';
-import { limitsOf, type ResolvedLimits } from './limits.ts';
+import { describeValue } from '../api/words.ts';
 import {
   booleanOf,
-  describeValue,
   idWanted,
   isRecord,
   numberOf,
+  optionGroupOf,
   type RawOptions,
-  recordOf,
-  refuse,
-} from './option-checks.ts';
+  refuseOption,
+} from './checks.ts';
+import { withWorkerAdvice } from './cluster-worker.ts';
+import { limitsOf, type ResolvedLimits } from './limits.ts';
 import {
   listenOf,
   type ResolvedListen,
@@ -122,7 +122,7 @@ export function resolveOptions(
   options: unknown,
   identify = (): Identity => unnamed,
 ): ResolvedOptions {
-  const raw = recordOf('options', options ?? {}, Object.keys(optionNames));
+  const raw = optionGroupOf('options', options ?? {}, Object.keys(optionNames));
   const { urls, ...place } =
     raw.discover === undefined ? fixedPlaceOf(raw) : openPlaceOf(raw, identify());
   const { id, mesh } = place;
@@ -179,25 +179,25 @@ function deadlockProbeOf(raw: RawOptions): number {
 
 function idOf(raw: RawOptions): PeerId {
   if (raw.id === undefined && raw.voters !== undefined) {
-    return refuse('id', `set together with voters (${idWanted})`, 'none');
+    return refuseOption('id', `set together with voters (${idWanted})`, 'none');
   }
   const id = raw.id ?? defaultId;
-  return isPeerId(id) ? id : refuse('id', idWanted, describeValue(id));
+  return isPeerId(id) ? id : refuseOption('id', idWanted, describeValue(id));
 }
 
 /** The voters in the order of their ids, each with its url; '' if no peer dials that voter. */
 function votersOf(raw: RawOptions, id: PeerId): ReadonlyMap<PeerId, string> {
   if (raw.voters === undefined) return new Map([[id, '']]);
   if (!isRecord(raw.voters)) {
-    return refuse('voters', 'an object of urls by id', describeValue(raw.voters));
+    return refuseOption('voters', 'an object of urls by id', describeValue(raw.voters));
   }
   const entries = Object.entries(raw.voters).sort(([one], [other]) => (one < other ? -1 : 1));
   if (entries.length < 1 || entries.length > votersMax) {
-    return refuse('voters', `1 to ${votersMax} urls by id`, String(entries.length));
+    return refuseOption('voters', `1 to ${votersMax} urls by id`, String(entries.length));
   }
   const urls = new Map<PeerId, string>();
   for (const [voter, url] of entries) {
-    if (!isPeerId(voter)) return refuse('an id among voters', idWanted, describeValue(voter));
+    if (!isPeerId(voter)) return refuseOption('an id among voters', idWanted, describeValue(voter));
     urls.set(voter, voter === id && url === '' ? '' : voterUrlOf(`voters.${voter}`, url));
   }
   requireDistinct(urls);
@@ -212,7 +212,7 @@ function requireDistinct(urls: ReadonlyMap<PeerId, string>): void {
     const other = seen.get(key);
     if (other !== undefined && key !== '') {
       const received = withWorkerAdvice(describeUrl(url));
-      refuse(`voters.${voter}`, `different from the url of ${other}`, received);
+      refuseOption(`voters.${voter}`, `different from the url of ${other}`, received);
     }
     seen.set(key, voter);
   }
@@ -223,7 +223,7 @@ function prepareTimeoutOf(raw: RawOptions, leaseMs: number): number {
   const bounds = { min: 10, max: 1_800_000, whole: true };
   const ms = numberOf('prepareTimeout', raw.prepareTimeout ?? fallback, bounds);
   if (leaseMs > 2 * ms) return ms;
-  return refuse('lease', `more than twice prepareTimeout (${ms})`, String(leaseMs));
+  return refuseOption('lease', `more than twice prepareTimeout (${ms})`, String(leaseMs));
 }
 
 function maxClockAheadOf(raw: RawOptions): number {
@@ -233,14 +233,14 @@ function maxClockAheadOf(raw: RawOptions): number {
 
 function queryScopeOf({ queryScope = 'local' }: RawOptions): QueryScope {
   if (queryScope === 'local' || queryScope === 'mesh') return queryScope;
-  return refuse('queryScope', "'local' or 'mesh'", describeValue(queryScope));
+  return refuseOption('queryScope', "'local' or 'mesh'", describeValue(queryScope));
 }
 
 function stateFileOf({ stateFile: path }: RawOptions): string | null {
   if (path === undefined) return null;
   // Absolute, because the program may change its folder.
   if (typeof path === 'string' && path !== '') return resolve(path);
-  return refuse('stateFile', 'the path of a file', describeValue(path));
+  return refuseOption('stateFile', 'the path of a file', describeValue(path));
 }
 
 function loggerOf({ logger }: RawOptions): Logger | false | null {
@@ -248,7 +248,7 @@ function loggerOf({ logger }: RawOptions): Logger | false | null {
   if (isRecord(logger) && isWinston(logger)) return fromWinston(logger);
   if (logger === false || isLogger(logger)) return logger;
   const wanted = 'false, or an object with the methods debug, info, warn and error';
-  return refuse('logger', wanted, describeValue(logger));
+  return refuseOption('logger', wanted, describeValue(logger));
 }
 
 /** A winston logger takes the message first, so it needs an adapter. */
@@ -276,7 +276,7 @@ function traceOf({ trace }: RawOptions): ResolvedOptions['trace'] {
   if (trace === undefined) return null;
   if (isListener(trace) || trace instanceof Writable) return trace;
   if (typeof trace === 'string' && trace !== '') return trace;
-  return refuse('trace', 'the path of a file, a stream or a function', describeValue(trace));
+  return refuseOption('trace', 'the path of a file, a stream or a function', describeValue(trace));
 }
 
 function isListener(value: unknown): value is TraceListener {
@@ -296,7 +296,7 @@ function requireRole({ id, listen, mesh }: ResolvedOptions): void {
   }
   const isReached = members || voters.length > 1;
   if (isReached && listen === null) {
-    refuse('listen', 'set, so that other peers can reach this voter', 'none');
+    refuseOption('listen', 'set, so that other peers can reach this voter', 'none');
   }
 }
 
@@ -304,7 +304,7 @@ function requireSchemes(urls: ReadonlyMap<PeerId, string>, tls: TlsOptions | nul
   if (tls === null) return;
   for (const [voter, url] of urls) {
     if (url !== '' && new URL(url).protocol !== 'wss:') {
-      refuse(`voters.${voter}`, 'a wss url, since tls is set', describeUrl(url));
+      refuseOption(`voters.${voter}`, 'a wss url, since tls is set', describeUrl(url));
     }
   }
 }

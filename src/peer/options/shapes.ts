@@ -2,7 +2,7 @@
  * Checks the shape of received JSON. Unknown fields are allowed, because later versions add some.
  */
 
-import { isRecord } from './option-checks.ts';
+import { isRecord } from './checks.ts';
 
 export type Shape<T> = (value: unknown) => value is T;
 
@@ -13,6 +13,8 @@ export const isText = (value: unknown): value is string => typeof value === 'str
 export const isFlag = (value: unknown): value is boolean => typeof value === 'boolean';
 
 export const isAmount: Shape<number> = within(0, Number.MAX_SAFE_INTEGER);
+
+export const isCount = (it: unknown): it is number => isAmount(it) && Number.isInteger(it);
 
 /** Leaves room to shift a time within the range of `Date`. */
 export const isTime: Shape<number> = within(-1e15, 1e15);

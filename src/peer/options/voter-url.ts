@@ -2,17 +2,18 @@
  * Checks the URL of a voter, for the option `voters` and for observers.
  */
 
-import { describeValue, refuse } from './option-checks.ts';
+import { describeValue } from '../api/words.ts';
+import { refuseOption } from './checks.ts';
 
 /** Returns the URL with its scheme in lower case. */
 export function voterUrlOf(field: string, value: unknown): string {
   const url = typeof value === 'string' ? value.trim() : '';
   if (isList(url)) {
     const wanted = 'the url of one voter, without a backslash or a second url';
-    return refuse(field, wanted, describeUrl(value));
+    return refuseOption(field, wanted, describeUrl(value));
   }
   if (isWebSocketUrl(url)) return url.replace(/^wss?/i, (scheme) => scheme.toLowerCase());
-  return refuse(field, 'a url such as ws://10.0.0.1:7400', describeUrl(value));
+  return refuseOption(field, 'a url such as ws://10.0.0.1:7400', describeUrl(value));
 }
 
 /** A valid URL without its user, password and query, which may hold the credentials of a proxy. */

@@ -7,8 +7,8 @@
  */
 
 import { BroadcastChannel, threadId } from 'node:worker_threads';
+import { isRecord } from '../options/checks.ts';
 import { isClusterWorker } from '../options/cluster-worker.ts';
-import { isRecord } from '../options/option-checks.ts';
 import type { LonePeers } from './runtime.ts';
 
 const channelName = 'lockmesh: peers without voters';

@@ -6,7 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import { mkdir, open, readdir, readFile, readlink, realpath, rename, rm } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join, sep } from 'node:path';
-import { messageOf } from '../options/option-checks.ts';
+import { messageOf } from '../api/words.ts';
 import type { Storage } from './runtime.ts';
 
 /** The last user of each file in this process. Two at a time would undo each other's saves. */

@@ -4,8 +4,9 @@ import type { LookupAddress } from 'node:dns';
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { ConfigError } from '../api/errors.ts';
+import { describeValue } from '../api/words.ts';
+import { refuseOption } from '../options/checks.ts';
 import { addressOf } from '../options/ip-addresses.ts';
-import { describeValue, refuse } from '../options/option-checks.ts';
 import { isLoopback } from '../options/resolve-access.ts';
 import type { SourceAnswer } from '../runtime/discovery-source.ts';
 import { isPoolFull, probePool } from '../runtime/thread-pool.ts';
@@ -37,12 +38,13 @@ export async function checkName({ name, port }: DnsName): Promise<void> {
   const received = describeValue(`${name}:${port}`);
   const own = hostname().toLowerCase();
   if ([own, own.split('.')[0]].includes(name.replace(/\.$/, ''))) {
-    refuse('discover', wanted, `${received}, which is the host name of this machine`);
+    refuseOption('discover', wanted, `${received}, which is the host name of this machine`);
   }
   const answer = await inTime(lookUp(name), firstAnswerMs);
   if (!Array.isArray(answer)) return;
   const loopback = loopbackIn(answer);
-  if (loopback) refuse('discover', wanted, `${received}, which resolves to loopback (${loopback})`);
+  if (loopback)
+    refuseOption('discover', wanted, `${received}, which resolves to loopback (${loopback})`);
   const fault = faultOfHostsFile(name, answer);
   if (fault) throw new ConfigError(`Cannot create peer: ${fault}`, { field: 'discover' });
 }

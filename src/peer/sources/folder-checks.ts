@@ -3,7 +3,7 @@
 import { mkdirSync, readdirSync, readFileSync, realpathSync, statfsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { printable } from '../api/printable.ts';
-import { messageOf } from '../options/option-checks.ts';
+import { messageOf } from '../api/words.ts';
 
 /** Node 20 cuts a longer path of a socket without an error. */
 const pathBytesMax = 100;

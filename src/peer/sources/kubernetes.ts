@@ -8,8 +8,9 @@ import { Agent, get } from 'node:https';
 import { hostname } from 'node:os';
 import { TLSSocket } from 'node:tls';
 import { printable } from '../api/printable.ts';
+import { messageOf } from '../api/words.ts';
+import { isRecord } from '../options/checks.ts';
 import { addressOf } from '../options/ip-addresses.ts';
-import { isRecord, messageOf } from '../options/option-checks.ts';
 import { describeSource, type KubernetesSource } from '../options/resolve-discovery.ts';
 import {
   isAmount,

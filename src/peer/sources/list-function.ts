@@ -2,8 +2,8 @@
 
 import type { ListAddresses } from '../api/options.ts';
 import { printable } from '../api/printable.ts';
+import { messageOf } from '../api/words.ts';
 import { parseAddress } from '../options/ip-addresses.ts';
-import { messageOf } from '../options/option-checks.ts';
 import { describeAddress } from '../options/resolve-discovery.ts';
 import type { SourceAnswer } from '../runtime/discovery-source.ts';
 import { answerMsMax, inTime, nextTurn } from './answer-time.ts';

@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { ConfigError } from '../api/errors.ts';
-import { messageOf } from '../options/option-checks.ts';
+import { messageOf } from '../api/words.ts';
 
 const folder = '/var/run/secrets/kubernetes.io/serviceaccount';
 

@@ -9,8 +9,8 @@ import { stat } from 'node:fs/promises';
 import type { Writable } from 'node:stream';
 import { ConfigError } from '../api/errors.ts';
 import type { TraceListener, TraceRecord } from '../api/trace-record.ts';
+import { messageOf } from '../api/words.ts';
 import type { TraceLimits } from '../options/limits.ts';
-import { messageOf } from '../options/option-checks.ts';
 import type { TraceSink } from './tracer.ts';
 
 /** @throws {ConfigError} if the file cannot be opened */

@@ -1,7 +1,7 @@
 /** The text format of histories: one operation to a line, as JSON, with its validation. */
 
 import { printableJson } from '../../peer/api/printable.ts';
-import { isRecord } from '../../peer/options/option-checks.ts';
+import { isRecord } from '../../peer/options/checks.ts';
 import { type JsonLine, linesOf, parseLine, showValue } from '../json-lines.ts';
 import { HistoryError } from './history-error.ts';
 import type { HistoryAct, HistoryOperation, HistoryResult } from './operation.ts';

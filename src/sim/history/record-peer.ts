@@ -23,8 +23,7 @@ import type {
 } from '../../peer/api/web-locks.ts';
 import { CheckedEmitter } from '../../peer/events/checked-emitter.ts';
 import { peerEvents } from '../../peer/events/emitter.ts';
-import { callbackOf } from '../../peer/options/call-checks.ts';
-import { isRecord } from '../../peer/options/option-checks.ts';
+import { callbackOf, isRecord } from '../../peer/options/checks.ts';
 import { peerMethods, peerParts } from '../../peer/peer-parts.ts';
 import { bindMethods } from '../../peer/runtime/bind-methods.ts';
 import { knownOptions } from '../refusals.ts';

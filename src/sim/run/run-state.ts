@@ -1,6 +1,7 @@
 /** The parts of one run behind `Sim`: the world, the faults, the judge and the first failure. */
 
 import { ConfigError } from '../../peer/api/errors.ts';
+import { messageOf } from '../../peer/api/words.ts';
 import { Violation } from '../checks/checker.ts';
 import { Judge } from '../checks/judge.ts';
 import type { Fault, FaultStep, PlanMesh } from '../faults/fault.ts';
@@ -128,7 +129,7 @@ export class RunState {
   fail(source: string, error: unknown): void {
     if (this.#failure !== null) return;
     this.#failure = { source, error, atMs: this.nowMs };
-    this.#recorder?.onViolation(source, error instanceof Error ? error.message : String(error));
+    this.#recorder?.onViolation(source, messageOf(error));
   }
 
   /** Starts the timing of the scheduled faults. */

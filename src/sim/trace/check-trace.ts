@@ -5,7 +5,7 @@
  */
 
 import { printable } from '../../peer/api/printable.ts';
-import { isRecord } from '../../peer/options/option-checks.ts';
+import { isRecord } from '../../peer/options/checks.ts';
 import { timeMs, wallMs } from '../../protocol/model/ids.ts';
 import { coreVersion } from '../../protocol/wire/version.ts';
 import { Answers } from '../checks/answers.ts';

@@ -1,6 +1,6 @@
 /** Building blocks that validate parsed JSON and give it a type. */
 
-import { isRecord } from '../../peer/options/option-checks.ts';
+import { isRecord } from '../../peer/options/checks.ts';
 import { showValue } from '../json-lines.ts';
 
 /** Returns the value with its type, or throws {@link InvalidValue}. `name` is for the message. */

@@ -1,13 +1,14 @@
 /** Finds the peers, the secret and the certificates in flags or environment variables. */
 
 import type { TlsOptions } from '../../peer/api/options.ts';
+import { messageOf } from '../../peer/api/words.ts';
 import { sourceOf } from '../../peer/options/resolve-discovery.ts';
 import { describeUrl, isList } from '../../peer/options/voter-url.ts';
 import { secretsFromEnv, tlsFromEnv } from '../env/access-from-env.ts';
 import { type Environment, parseList, readVariable, refuseVariable } from '../env/values.ts';
 import { requireIntactNames } from '../env/variables.ts';
 import { voterUrlsFromEnv } from '../env/voters-from-env.ts';
-import { Failure, messageOf } from './failure.ts';
+import { Failure } from './failure.ts';
 import type { OutputFlags } from './output.ts';
 
 /** The flags of each command that asks a mesh. */

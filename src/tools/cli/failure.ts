@@ -1,5 +1,6 @@
 /** Why a command has no answer: one line on stderr, and an exit code. */
 
+import { messageOf } from '../../peer/api/words.ts';
 import { type OutputFlags, print, printJson } from './output.ts';
 
 const exitCodes = {
@@ -36,8 +37,4 @@ export function printFailure(error: unknown, flags: OutputFlags): void {
   process.exitCode = exitCodes[code];
   print([`${message} ${mend}`], process.stderr);
   if (flags.json) printJson({ error: { code, what: message, mend } });
-}
-
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

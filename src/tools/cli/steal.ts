@@ -2,12 +2,13 @@
 
 import { createInterface } from 'node:readline';
 import { printableName } from '../../peer/api/printable.ts';
+import { describeList } from '../../peer/api/words.ts';
 import type { LockReport, Observer, StealReport } from '../observer/index.ts';
 import { describeHolders } from '../report/explain-lock.ts';
 import { withProcesses } from '../report/faults-model.ts';
 import { holderIds, lockRows } from '../report/lock-rows.ts';
 import { describeUnanswered, verdictOf } from '../report/summary.ts';
-import { commandFor, formatDuration, formatList } from '../report/text.ts';
+import { commandFor, formatDuration } from '../report/text.ts';
 import { Failure } from './failure.ts';
 import { findLock } from './locks.ts';
 import { type Answer, print } from './output.ts';
@@ -87,7 +88,7 @@ function answerOf(json: StealReport): Answer {
     const mend = `The holder may have lost the lock all the same. ${lookAgain(json.name)}`;
     throw notTaken(reason ?? outcome, mend);
   }
-  const taken = `Took ${name} from ${formatList(from)} in ${formatDuration(tookMs)}.`;
+  const taken = `Took ${name} from ${describeList(from)} in ${formatDuration(tookMs)}.`;
   const waiter = token === null ? `${next} is next.` : `${next} holds it now, with token ${token}.`;
   return { exitCode: 0, lines: [`${taken} ${next === null ? 'No call waits.' : waiter}`], json };
 }

@@ -1,23 +1,22 @@
 /** `lockmesh trace`: draws and checks traces, and checks histories. */
 
 import { basename } from 'node:path';
+import { describeList, messageOf } from '../../peer/api/words.ts';
 import { traceToShiviz } from '../../sim/deprecated/to-shiviz.ts';
 import { checkHistory } from '../../sim/history/check-history.ts';
 import type { HistoryModelName } from '../../sim/history/lock-rules.ts';
 import { readOperations } from '../../sim/history/ndjson.ts';
 import type { HistoryOperation } from '../../sim/history/operation.ts';
 import { type JsonLine, parseLine } from '../../sim/json-lines.ts';
-import type { TraceReport } from '../../sim/trace/check-trace.ts';
-import { checkTrace } from '../../sim/trace/check-trace.ts';
+import { checkTrace, type TraceReport } from '../../sim/trace/check-trace.ts';
 import { formatTrace } from '../../sim/trace/format-trace.ts';
 import { mergeTraces } from '../../sim/trace/merge.ts';
 import { readRecords } from '../../sim/trace/read-trace.ts';
 import { traceToHtml } from '../../sim/trace/to-html.ts';
 import { traceToMermaid } from '../../sim/trace/to-mermaid.ts';
-import type { Trace } from '../../sim/trace/trace-event.ts';
-import { isOfPeer } from '../../sim/trace/trace-event.ts';
-import { formatCount, formatList } from '../report/text.ts';
-import { Failure, messageOf } from './failure.ts';
+import { isOfPeer, type Trace } from '../../sim/trace/trace-event.ts';
+import { formatCount } from '../report/text.ts';
+import { Failure } from './failure.ts';
 import type { Answer } from './output.ts';
 import { type Recording, readRecordings } from './recordings.ts';
 import { requireDistinct, requireWritable, writePrivately } from './trace-files.ts';
@@ -129,7 +128,7 @@ function showTrace(input: ReadTrace, paths: readonly string[], flags: TraceFlags
   const written = files.map(({ path }) => path);
   const processes = new Set(events.filter(isOfPeer).map((event) => event.process));
   const lines = [
-    `${formatCount(events.length, 'event')} of ${formatList([...processes]) || 'no process'}`,
+    `${formatCount(events.length, 'event')} of ${describeList([...processes]) || 'no process'}`,
     ...notes.map((note) => `Left out: ${note}`),
     ...written.map((path) => `Written: ${path}`),
   ];

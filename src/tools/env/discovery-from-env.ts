@@ -2,7 +2,7 @@
  * Completes the option `discover`, and refuses the variables that it excludes.
  */
 
-import { isRecord, type RawOptions } from '../../peer/options/option-checks.ts';
+import { isRecord, type RawOptions } from '../../peer/options/checks.ts';
 import { sourceOf } from '../../peer/options/resolve-discovery.ts';
 import { type Environment, refuseVariable } from './values.ts';
 

@@ -5,7 +5,7 @@
 import { isUtf8 } from 'node:buffer';
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { ConfigError } from '../../peer/api/errors.ts';
-import { isRecord } from '../../peer/options/option-checks.ts';
+import { isRecord } from '../../peer/options/checks.ts';
 import { type Environment, parsePath, readVariable, refuseVariable } from './values.ts';
 
 /** Long enough to unlock the password manager that writes into a pipe. */

@@ -4,7 +4,7 @@
 
 import { isIPv6 } from 'node:net';
 import { ConfigError } from '../../peer/api/errors.ts';
-import { describeValue } from '../../peer/options/option-checks.ts';
+import { describeValue } from '../../peer/api/words.ts';
 import { isPlaceholder } from '../../peer/options/placeholder.ts';
 
 /** Environment variables by name, as in `process.env`. */

@@ -3,8 +3,8 @@
  */
 
 import type { PeerOptions } from '../../peer/api/options.ts';
+import { nearest } from '../../peer/options/checks.ts';
 import { limitNames } from '../../peer/options/limits.ts';
-import { nearest } from '../../peer/options/option-checks.ts';
 import {
   type Environment,
   type Parser,

@@ -6,7 +6,7 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Peer } from '../../peer/api/peer.ts';
-import { describeValue } from '../../peer/options/option-checks.ts';
+import { describeValue } from '../../peer/api/words.ts';
 
 /**
  * A request listener of node:http, a middleware of Express, and an `onRequest` hook of Fastify.

@@ -6,7 +6,7 @@
 
 import type { Registry } from 'prom-client';
 import type { Peer } from '../../peer/api/peer.ts';
-import { describeValue } from '../../peer/options/option-checks.ts';
+import { describeValue } from '../../peer/api/words.ts';
 import { peerParts } from '../../peer/peer-parts.ts';
 import type { Runtime } from '../../peer/runtime/runtime.ts';
 import { type Client, clientFor } from './client.ts';

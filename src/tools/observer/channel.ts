@@ -9,7 +9,7 @@
  */
 
 import { observerMark } from '../../peer/connections/observer-gate.ts';
-import { isRecord } from '../../peer/options/option-checks.ts';
+import { isRecord } from '../../peer/options/checks.ts';
 import { isAmount, isTime, type Shape } from '../../peer/options/shapes.ts';
 import type { Runtime } from '../../peer/runtime/runtime.ts';
 import { wait } from '../../peer/runtime/wait.ts';

@@ -4,7 +4,12 @@
 
 import { ConfigError } from '../../peer/api/errors.ts';
 import type { DialOptions } from '../../peer/connections/dial.ts';
-import { numberOf, type RawOptions, recordOf, refuse } from '../../peer/options/option-checks.ts';
+import {
+  numberOf,
+  optionGroupOf,
+  type RawOptions,
+  refuseOption,
+} from '../../peer/options/checks.ts';
 import { secretsOf, tlsOf } from '../../peer/options/resolve-access.ts';
 import { describeSource, sourceOf } from '../../peer/options/resolve-discovery.ts';
 import { describeUrl, voterUrlOf } from '../../peer/options/voter-url.ts';
@@ -42,7 +47,9 @@ export async function createObserver(
 /** @throws `ConfigError` for an invalid option */
 export function setupOf(options: unknown): ObserverSetup {
   try {
-    return resolve(recordOf('options', options, ['discover', 'secret', 'timeout', 'tls', 'url']));
+    return resolve(
+      optionGroupOf('options', options, ['discover', 'secret', 'timeout', 'tls', 'url']),
+    );
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     // The checks are those of a peer.
@@ -65,14 +72,14 @@ function resolve(raw: RawOptions): ObserverSetup {
   };
   if (raw.discover === undefined) {
     const given: readonly unknown[] = Array.isArray(raw.url) ? raw.url : [raw.url];
-    if (given.length === 0) refuse('url', 'at least one url', 'none');
+    if (given.length === 0) refuseOption('url', 'at least one url', 'none');
     const urls = given.map((url) => urlOf(url, tls !== null));
     return { urls, ...dialling(new WebSocketTransport(access)) };
   }
-  if (raw.url !== undefined) refuse('url', 'left out if discover is set', 'both');
+  if (raw.url !== undefined) refuseOption('url', 'left out if discover is set', 'both');
   const source = sourceOf(raw.discover);
   if (source.kind === 'folder' && tls !== null) {
-    refuse('tls', 'left out if discover is a folder', 'certificates');
+    refuseOption('tls', 'left out if discover is a folder', 'certificates');
   }
   const { discovery, transport } = openSource(source, access);
   const scheme = tls === null ? 'ws' : 'wss';
@@ -85,8 +92,8 @@ function resolve(raw: RawOptions): ObserverSetup {
 function urlOf(value: unknown, hasTls: boolean): string {
   const url = voterUrlOf('url', value);
   if (!/^wss?:\/\/[^\s\p{Cc}#]+$/u.test(url)) {
-    return refuse('url', 'a url such as ws://10.0.0.1:7400', describeUrl(url));
+    return refuseOption('url', 'a url such as ws://10.0.0.1:7400', describeUrl(url));
   }
   if (!hasTls || url.startsWith('wss:')) return url;
-  return refuse('url', 'a wss url, since tls is set', describeUrl(url));
+  return refuseOption('url', 'a wss url, since tls is set', describeUrl(url));
 }

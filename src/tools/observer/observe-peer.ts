@@ -3,7 +3,7 @@
  */
 
 import type { Peer } from '../../peer/api/peer.ts';
-import { refuse } from '../../peer/options/call-checks.ts';
+import { refuse } from '../../peer/options/checks.ts';
 import { isFlag, type Shape } from '../../peer/options/shapes.ts';
 import { peerParts } from '../../peer/peer-parts.ts';
 import type { Asker } from './asker.ts';

@@ -2,7 +2,7 @@
  * The questions that a peer answers, made from the arguments of a call or from received JSON.
  */
 
-import { lockName, nameOf, optionsOf, refuse } from '../../peer/options/call-checks.ts';
+import { lockName, nameOf, optionsOf, refuse } from '../../peer/options/checks.ts';
 import {
   anyOf,
   isAmount,

@@ -3,7 +3,7 @@
  */
 
 import type { DialOptions } from '../../peer/connections/dial.ts';
-import { lockName, nameOf } from '../../peer/options/call-checks.ts';
+import { lockName, nameOf } from '../../peer/options/checks.ts';
 import { isAmount, type Shape } from '../../peer/options/shapes.ts';
 import { hasQuorum } from './has-quorum.ts';
 import {

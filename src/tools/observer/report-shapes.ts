@@ -10,7 +10,7 @@ import type {
   RolloutStatus,
   WaitCode,
 } from '../../peer/api/status.ts';
-import { isRecord } from '../../peer/options/option-checks.ts';
+import { isRecord } from '../../peer/options/checks.ts';
 import {
   anyOf,
   isAmount,

@@ -2,7 +2,7 @@
  * Steals a lock for an observer, and releases it at once.
  */
 
-import { describeValue, messageOf } from '../../peer/options/option-checks.ts';
+import { describeValue, messageOf } from '../../peer/api/words.ts';
 import type { PeerParts } from '../../peer/peer-parts.ts';
 import { Groups } from '../../protocol/model/groups.ts';
 import type { Asker } from './asker.ts';

@@ -3,8 +3,8 @@
  */
 
 import { printable } from '../../peer/api/printable.ts';
+import { messageOf } from '../../peer/api/words.ts';
 import type { DialOptions } from '../../peer/connections/dial.ts';
-import { messageOf } from '../../peer/options/option-checks.ts';
 import type { Timer } from '../../peer/runtime/runtime.ts';
 import { wait } from '../../peer/runtime/wait.ts';
 import { KubernetesError } from '../../peer/sources/service-account.ts';

@@ -4,6 +4,7 @@
  */
 
 import type { IncomingMessage, OutgoingHttpHeaders, RequestListener } from 'node:http';
+import { messageOf } from '../../peer/api/words.ts';
 import { nameBytesMax } from '../../protocol/model/resources.ts';
 import type { MeshView } from '../observer/observer.ts';
 import { type Access, Guard } from './access.ts';
@@ -74,5 +75,5 @@ async function answer(request: IncomingMessage, feed: Feed): Promise<Answer> {
 }
 
 function describeFailure(error: unknown): Answer {
-  return { status: 503, body: error instanceof Error ? error.message : String(error) };
+  return { status: 503, body: messageOf(error) };
 }

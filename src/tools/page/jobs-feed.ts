@@ -1,7 +1,7 @@
 /** Makes the card of jobs. A failure here does not take the rest of the page with it. */
 
 import { printable } from '../../peer/api/printable.ts';
-import { messageOf } from '../../peer/options/option-checks.ts';
+import { messageOf } from '../../peer/api/words.ts';
 import type { MeshView } from '../observer/observer.ts';
 import type { JobReport, JobsReport } from '../observer/report.ts';
 import { describeJobs, jobCells, noEndMeans } from '../report/job-rows.ts';

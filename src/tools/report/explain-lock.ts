@@ -1,6 +1,7 @@
 /** Says who holds one lock, why its waiters do not get it, and how to free it. */
 
 import { printable, printableName } from '../../peer/api/printable.ts';
+import { describeList } from '../../peer/api/words.ts';
 import type { LockReport, LocksReport, MeshReport } from '../observer/report.ts';
 import { withProcesses } from './faults-model.ts';
 import {
@@ -13,7 +14,7 @@ import {
 } from './lock-rows.ts';
 import { purposeOf } from './own-locks.ts';
 import { countWaiters, verdictOf } from './summary.ts';
-import { commandFor, formatCount, formatDuration, formatList, formatTime } from './text.ts';
+import { commandFor, formatCount, formatDuration, formatTime } from './text.ts';
 
 /** All sentences are printable. */
 export interface LockExplanation {
@@ -43,7 +44,7 @@ export function explainLock(
 
 function noteOnSizes({ permits = [] }: LockRow): string {
   if (permits.length < 2) return '';
-  const sizes = formatList(permits.map(String));
+  const sizes = describeList(permits.map(String));
   return ` Callers use different numbers of permits: ${sizes}. The greatest number is the limit.`;
 }
 

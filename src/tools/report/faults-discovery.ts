@@ -1,11 +1,12 @@
 /** Finds the faults that peers with `discover` know of, or that their reports show together. */
 
 import type { DiscoveryStatus } from '../../peer/api/status.ts';
+import { describeList } from '../../peer/api/words.ts';
 import { listingCures, portCure, zoneCure } from '../../peer/discovery/explanations.ts';
 import { hasQuorum } from '../observer/has-quorum.ts';
 import type { PeerReport } from '../observer/report.ts';
 import { type Fault, formatPeers } from './faults-model.ts';
-import { formatDuration, formatList } from './text.ts';
+import { formatDuration } from './text.ts';
 
 /** The report of a peer with `discover`. */
 export interface Seeker extends DiscoveryStatus {
@@ -169,7 +170,7 @@ function findOneZone(seekers: readonly Seeker[]): Fault[] {
     return !isFolder(voter.source) && voters.some(isBeside);
   });
   if (count < 3 || together.length <= count / 2) return [];
-  const ids = formatList(together.map(({ id }) => id).sort());
+  const ids = describeList(together.map(({ id }) => id).sort());
   const what = `${together.length} of ${count} voters run in one zone: ${ids}.`;
   const why = 'If that zone fails, all locks are lost, and none is granted until a new mesh forms.';
   const mend = `${zoneCure}.`;

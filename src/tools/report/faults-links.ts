@@ -1,6 +1,7 @@
 /** Describes why peers cannot link. */
 
 import { cureOfRefusal } from '../../peer/api/rollout-text.ts';
+import { describeList } from '../../peer/api/words.ts';
 import type { MeshReport } from '../observer/report.ts';
 import {
   type Fault,
@@ -18,7 +19,7 @@ import {
   type Symptoms,
   withoutSecretOf,
 } from './faults-symptoms.ts';
-import { formatDuration, formatList } from './text.ts';
+import { formatDuration } from './text.ts';
 
 /** The symptoms of one cause. */
 interface Case {
@@ -131,7 +132,7 @@ function describeOneWay({ first, symptoms, witnesses, targets }: Case): Descript
 function describeDeadName({ symptoms, witnesses, targets }: Case): Description {
   const hosts = new Set(symptoms.map(({ address }) => authorityOf(address).replace(/:\d+$/, '')));
   return {
-    what: `${witnesses} cannot resolve ${formatList([...hosts])}, in the url of ${targets}.`,
+    what: `${witnesses} cannot resolve ${describeList([...hosts])}, in the url of ${targets}.`,
     mend:
       `Correct DNS, or voters on ${witnesses}. ` +
       'If the name belongs to a stopped container, start the container.',
@@ -171,7 +172,7 @@ function describeCertificate({ first, witnesses, targets }: Case): Description {
 
 function describeDuplicate({ first }: Case): Description {
   const { id = first.target, addresses } = first.facts.duplicate ?? {};
-  const places = addresses ? ` at ${formatList(addresses)}` : '';
+  const places = addresses ? ` at ${describeList(addresses)}` : '';
   return {
     peer: id,
     what: `Two processes used the id ${id}${places}, ${formatDuration(first.ageMs)} ago.`,

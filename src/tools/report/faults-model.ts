@@ -1,8 +1,8 @@
 /** What a fault is. docs/doctor.md has a row for each code. */
 
 import type { PeerStatus } from '../../peer/api/status.ts';
+import { describeList } from '../../peer/api/words.ts';
 import type { MeshReport, PeerEntry, PeerReport } from '../observer/report.ts';
-import { formatList } from './text.ts';
 
 /** The worst first. */
 export const faultKinds = [
@@ -78,7 +78,7 @@ export function isSilent(peer: string, { from, peers }: MeshReport): boolean {
 /** Names each peer once. Of a long list, it names the first three. */
 export function formatPeers(ids: readonly string[]): string {
   const all = [...new Set(ids)];
-  return formatList(all.length > 5 ? [...all.slice(0, 3), `${all.length - 3} more peers`] : all);
+  return describeList(all.length > 5 ? [...all.slice(0, 3), `${all.length - 3} more peers`] : all);
 }
 
 const processesShown = 10;
@@ -89,5 +89,5 @@ export function withProcesses(advice: string, ids: readonly string[], report: Me
     return own?.pid && ids.includes(id) ? `${id} is process ${own.pid}` : [];
   });
   if (known.length === 0) return advice;
-  return `${advice.replace(/\.$/, '')}. ${formatList(known.slice(0, processesShown))}.`;
+  return `${advice.replace(/\.$/, '')}. ${describeList(known.slice(0, processesShown))}.`;
 }

@@ -1,8 +1,9 @@
 /** Describes the last runs of jobs, for the command and the page. All texts are printable. */
 
 import { printable, printableName } from '../../peer/api/printable.ts';
+import { describeList } from '../../peer/api/words.ts';
 import type { JobReport, JobsReport } from '../observer/report.ts';
-import { formatCount, formatDuration, formatList, formatMoment } from './text.ts';
+import { formatCount, formatDuration, formatMoment } from './text.ts';
 
 export interface JobCells {
   readonly name: string;
@@ -52,5 +53,5 @@ export function describeJobs({ jobs, total, truncated }: JobsReport): string {
   const troubles = Object.entries(counts)
     .filter(([, { length }]) => length > 0)
     .map(([words, { length }]) => `${least}${formatCount(length, words, words)}`);
-  return `${formatCount(total, 'job')}${troubles.length > 0 ? `: ${formatList(troubles)}` : ''}.`;
+  return `${formatCount(total, 'job')}${troubles.length > 0 ? `: ${describeList(troubles)}` : ''}.`;
 }

@@ -1,10 +1,11 @@
 /** Turns a report of locks into the rows of a list. */
 
 import { printable, printableName } from '../../peer/api/printable.ts';
+import { describeList } from '../../peer/api/words.ts';
 import type { HolderReport, LockReport, LocksReport } from '../observer/report.ts';
 import { purposeOf } from './own-locks.ts';
 import { joinPermits } from './permits.ts';
-import { formatCount, formatDuration, formatList } from './text.ts';
+import { formatCount, formatDuration } from './text.ts';
 
 /** One lock, or a whole semaphore. */
 export interface LockRow extends LockReport {
@@ -68,7 +69,7 @@ export function holderIds({ holders }: LockReport): string[] {
 /** `a`, `a and b`, or `5 peers`. */
 export function nameHolders(lock: LockReport): string {
   const ids = holderIds(lock);
-  return ids.length > 3 ? formatCount(ids.length, 'peer') : printable(formatList(ids));
+  return ids.length > 3 ? formatCount(ids.length, 'peer') : printable(describeList(ids));
 }
 
 function noteOn(lock: LockReport): string {

@@ -2,11 +2,12 @@
 
 import { describeConfiguration } from '../../peer/api/configuration-text.ts';
 import { printable, printableName } from '../../peer/api/printable.ts';
+import { describeList } from '../../peer/api/words.ts';
 import type { LocksReport, MeshReport, PeerEntry } from '../observer/report.ts';
 import { askedStatus, isDiscovered } from './faults-model.ts';
 import type { Line } from './line.ts';
 import { formatLongestWait, isBlocking, lockRows } from './lock-rows.ts';
-import { commandFor, formatCount, formatDuration, formatList } from './text.ts';
+import { commandFor, formatCount, formatDuration } from './text.ts';
 
 export interface VoterRow extends PeerEntry {
   readonly state: 'votes' | 'recovers' | 'cannot write' | 'silent' | 'unreachable' | 'refused';
@@ -87,7 +88,7 @@ export function verdictOf(report: MeshReport): Verdict {
 function describeRecovery(report: MeshReport): string {
   const ids = voterRows(report).flatMap(({ id, state }) => (state === 'recovers' ? id : []));
   if (ids.length === 0) return '';
-  const who = `${printable(formatList(ids))} ${ids.length === 1 ? 'waits' : 'wait'}`;
+  const who = `${printable(describeList(ids))} ${ids.length === 1 ? 'waits' : 'wait'}`;
   return ` ${who} after a start, normally for up to ${formatDuration(report.mesh.lease)}.`;
 }
 
@@ -140,5 +141,5 @@ export function describeUnanswered(
   if (unanswered.length === 0) return null;
   // The asked peer has no mesh, or still recovers.
   if (unanswered.join() === from) return `${printable(from)} may not know all ${what} yet.`;
-  return `${printable(formatList(unanswered))} did not answer, and may know more.`;
+  return `${printable(describeList(unanswered))} did not answer, and may know more.`;
 }

@@ -3,7 +3,7 @@
  * for what comes next.
  */
 
-import { formatList } from '../../report/text.ts';
+import { describeList } from '../../../peer/api/words.ts';
 import { Child, trouble } from './children.ts';
 import { moment, type RegisterRequest, type WorkerNews } from './messages.ts';
 import { Register, type Visitor } from './register.ts';
@@ -85,7 +85,7 @@ export class Stage {
       return this.voters.length === count && this.voters.every((name) => this.#workers.has(name));
     };
     if (!isSo()) await this.next('voters', isSo);
-    say('mesh', `${count === 1 ? 'the voter is' : 'the voters are'} ${formatList(this.voters)}`);
+    say('mesh', `${count === 1 ? 'the voter is' : 'the voters are'} ${describeList(this.voters)}`);
   }
 
   #worker(name: string): Worker {

@@ -1,6 +1,7 @@
 /** Makes the options of the peer of `lockmesh run` from flags and the variables of a service. */
 
 import type { PeerOptions } from '../../../peer/api/options.ts';
+import { messageOf } from '../../../peer/api/words.ts';
 import type { Identity } from '../../../peer/options/resolve-discovery.ts';
 import { newIdentity } from '../../../peer/runtime/identity.ts';
 import { peerId } from '../../../protocol/model/ids.ts';
@@ -8,7 +9,7 @@ import { optionsFromEnv } from '../../env/options-from-env.ts';
 import type { Environment } from '../../env/values.ts';
 import { requireIntactNames, variableOf } from '../../env/variables.ts';
 import type { MeshFlags } from '../access.ts';
-import { Failure, messageOf } from '../failure.ts';
+import { Failure } from '../failure.ts';
 
 export interface RunFlags extends Omit<MeshFlags, 'json' | 'timeout' | 'url'> {
   readonly voters?: string;

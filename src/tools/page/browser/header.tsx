@@ -1,6 +1,7 @@
 /** Says which mesh the page shows, and how fresh the figures are. */
 
-import { formatList, formatTime } from '../../report/text.ts';
+import { describeList } from '../../../peer/api/words.ts';
+import { formatTime } from '../../report/text.ts';
 import { Sign } from './sign.tsx';
 import type { Latest } from './use-snapshot.ts';
 
@@ -42,7 +43,7 @@ export function Failure({ snapshot, failure }: Latest) {
         <b>{failure}</b>
         {snapshot && `The figures below are from ${formatTime(snapshot.at)}. `}
         The page tries again by itself.
-        {others.length > 0 && ` You can also ask ${formatList(others)}.`}
+        {others.length > 0 && ` You can also ask ${describeList(others)}.`}
       </p>
     </div>
   );

@@ -1,6 +1,7 @@
 /** The mesh as a picture: voters on the inner ring, members on the outer ring. */
 
-import { formatCount, formatList } from '../../report/text.ts';
+import { describeList } from '../../../peer/api/words.ts';
+import { formatCount } from '../../report/text.ts';
 import type { MapPeer, Snapshot } from '../snapshot.ts';
 import { Shape } from './sign.tsx';
 import { formatRoundTrip } from './voters.tsx';
@@ -100,8 +101,8 @@ function layOut({ voters, members }: Snapshot, involved: readonly string[]) {
 
 function describe({ voters, members, votes, chosen }: Snapshot, holders: string[]): string {
   const peers = [formatCount(voters.length, 'voter'), formatCount(members.length, 'member')];
-  const held = holders.length > 0 ? ` ${chosen?.name} is held by ${formatList(holders)}.` : '';
-  return `The mesh has ${formatList(peers)}. ${votes}${held}`;
+  const held = holders.length > 0 ? ` ${chosen?.name} is held by ${describeList(holders)}.` : '';
+  return `The mesh has ${describeList(peers)}. ${votes}${held}`;
 }
 
 /** A voter keeps its own sign, so its badge stands beside it. */

@@ -1,6 +1,7 @@
 /** The table of voters. */
 
-import { formatCount, formatDuration, formatList } from '../../report/text.ts';
+import { describeList } from '../../../peer/api/words.ts';
+import { formatCount, formatDuration } from '../../report/text.ts';
 import type { Overview } from '../snapshot.ts';
 import { Sign } from './sign.tsx';
 
@@ -40,7 +41,7 @@ export function Voters({ at, from, voters, members }: Overview) {
           <summary>
             {formatCount(members.length, 'member takes', 'members take')} locks without voting
           </summary>
-          {formatList(members.map(({ id }) => id))}
+          {describeList(members.map(({ id }) => id))}
         </details>
       )}
     </section>
