@@ -4,7 +4,7 @@ import { nameBytesMax } from '../../protocol/model/resources.ts';
 import type { RunCoordinator, RunCoordinatorOptions } from '../api/singleton.ts';
 import { isClosedByProgram } from '../events/unawaited.ts';
 import { flagOf, isMs, type NameKind, nameOf, optionsOf, refuse } from '../options/checks.ts';
-import { Alarm } from '../runtime/alarm.ts';
+import { after } from '../runtime/alarm.ts';
 import { timeOfIso } from '../runtime/iso-time.ts';
 import type { FireOfJob } from './job-call.ts';
 import type { Jobs } from './jobs.ts';
@@ -54,24 +54,23 @@ export function createRunCoordinator(
         running.delete(key);
         overdue.delete(key);
         stopListening();
-        alarm.cancel();
+        cancel?.();
         run.end('completed');
       };
-      const endsAt = runtime.monotonic() + ttlMs;
-      const alarm = new Alarm(runtime, () => {
-        if (runtime.monotonic() < endsAt) return alarm.set(endsAt);
+      const onOverdue = (): void => {
         // A text may run again now. A task of node-cron still runs, until `onComplete`.
         if (fire.kind === 'text') return complete();
         overdue.set(key, name);
         const ofTask = [...overdue].filter(([, task]) => task === name);
         for (const [oldest] of ofTask.slice(0, -overdueMax)) running.get(oldest)?.();
-      });
+      };
+      // Without overlap, the lock must keep the next run out for as long as this run takes.
+      const cancel = overlap && ttlMs < Infinity ? after(runtime, ttlMs, onOverdue) : null;
       let stopListening = (): void => {};
       running.set(key, complete);
-      if (overlap && endsAt < Infinity) alarm.set(endsAt);
       // A closing peer waits for `onComplete`.
       stopListening = run.lock.grant.whenEnded(() =>
-        life.state === 'open' ? complete() : alarm.cancel(),
+        life.state === 'open' ? complete() : cancel?.(),
       );
       return true;
     },

@@ -52,7 +52,7 @@ export class CurrentMesh {
     return this.options.replicas < this.options.voters.length;
   }
 
-  /** Rule 12.4. */
+  /** During a change, a holder may follow either configuration, so both must agree (rule 12.4). */
   get allowsSteal(): boolean {
     return this.options.allowSteal && this.state.target?.allowSteal !== false;
   }
