@@ -51,6 +51,13 @@ A round that reaches too few voters keeps their votes, so two such rounds block 
 + aheadAt(reply) < 0`),
   },
   {
+    wrong: /^d → a prepare round=\d+ x/m,
+    ...parseBug(`repeats-without-a-quorum: check repeated-claim-awaits-a-quorum, rules 13.15
+A peer without a quorum asks for votes again and again, and each attempt delays other peers.
+@ src/protocol/coordinator/coordinator.ts
+- if (stalls) this.claims.stalled.add(claim.request);`),
+  },
+  {
     wrong: /^a does not hold/m,
     ...parseBug(`holder-misses-a-lost-vote: check holder-gets-a-lost-vote, rules 3.5
 A vote that was lost with its link is not repeated if the round has been granted since.

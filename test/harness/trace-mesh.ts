@@ -206,10 +206,10 @@ export class TraceMesh {
     }
   }
 
-  acquire(member: Member, wish: Omit<Acquire, 'type' | 'claim'>): void {
-    this.#lastClaim += 1;
-    this.print(`claim ${this.#lastClaim}`);
-    this.step(member, { type: 'acquire', claim: claimId(this.#lastClaim), ...wish });
+  acquire(member: Member, wish: Omit<Acquire, 'type' | 'claim'>, again = 0): void {
+    const claim = claimId(again || ++this.#lastClaim);
+    this.print(`claim ${claim}`);
+    this.step(member, { type: 'acquire', claim, ...wish });
   }
 
   release(member: Member, claim: number): void {

@@ -8,6 +8,7 @@
  *         [discover]                waiting claims outlast a missing quorum
  *     a acquire x y:shared [try|steal] [timeout=500]
  *         [maxHold=500] [linger=500] [value=here] [holding=1,2 [guess]] [anyOf=1,2]
+ *         [again=1]                 repeats a claim that has failed
  *         answers with the claim's number
  *     a release 1 · a heed 1 · a downgrade 1 · a holds 1 · state a
  *     a read 1 x · a write 1 x VALUE [keep=60000] [history]      the record x, for claim 1
@@ -294,7 +295,7 @@ class Player {
       const [name = '', mode] = word.split(':');
       return { name, mode: mode === 'shared' ? 'shared' : 'exclusive' };
     });
-    this.#mesh.acquire(member, {
+    const wish: Parameters<TraceMesh['acquire']>[1] = {
       resources,
       patience: (['try', 'steal'] as const).find((word) => plain.includes(word)) ?? 'wait',
       timeoutMs: Number(named.get('timeout') ?? Number.POSITIVE_INFINITY),
@@ -304,7 +305,8 @@ class Player {
       holding: claimsOf(named.get('holding')),
       ...(plain.includes('guess') && { isGuess: true }),
       alternatives: claimsOf(named.get('anyOf')),
-    });
+    };
+    this.#mesh.acquire(member, wish, Number(named.get('again') ?? 0));
   }
 }
 

@@ -52,7 +52,7 @@ export interface VoterAnswer {
    * - `busy`: it refused, because the lock is held and the claim does not wait.
    * - `overloaded`: it refused, because it has reached a limit of claims.
    * - `silent`: it is linked, and has not answered.
-   * - `unasked`: it is linked, and was not asked. No quorum has voted since this peer started, or
+   * - `unasked`: it is linked, and was not asked. The claim waits for a quorum of voters, or
    *   an older claim of this peer comes first.
    * - `unreachable`: there is no link to it.
    */

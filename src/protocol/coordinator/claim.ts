@@ -14,7 +14,7 @@ import type { Place } from '../queue/queue.ts';
 import type { Round } from './round.ts';
 
 export type ClaimState =
-  /** This peer has not yet seen a quorum for the names. The claim is in no queue (rule 5.1). */
+  /** The claim waits for a quorum of voters, and is in no queue (rules 5.1, 13.15). */
   | 'parked'
   /** The claim waits to take over the round of the claim ahead (rules 5.9, 8.5). */
   | 'following'

@@ -33,6 +33,7 @@ import type { Leaders } from './leaders.ts';
 import type { NodeContext } from './node-context.ts';
 import { grantedToken, hasOthersAhead, isAnswered, type Round } from './round.ts';
 import type { Rounds } from './rounds.ts';
+import { StalledClaims } from './stalled-claims.ts';
 import type { VoterStates } from './voter-states.ts';
 import { isBlocked, waitReportOf } from './wait-report.ts';
 
@@ -40,6 +41,7 @@ export interface ClaimsSnapshot {
   readonly claims: readonly ClaimData[];
   readonly hot: BatchesSnapshot;
   readonly isRetired: boolean;
+  readonly stalled: readonly Acquire[];
   readonly probesPassed: readonly (readonly [string, number])[];
 }
 
@@ -49,6 +51,7 @@ const noClaims: readonly ClaimId[] = [];
 
 export class Claims {
   readonly deadlocks: Deadlocks;
+  readonly stalled: StalledClaims = new StalledClaims();
   readonly #context: NodeContext;
   readonly #rounds: Rounds;
   readonly #voterStates: VoterStates;
@@ -203,6 +206,7 @@ export class Claims {
    * @param usedSpan how many tokens the last round on these resources has used up (rule 8.1)
    */
   admit(claim: Claim, usedSpan = 0): void {
+    if (this.stalled.blocks(claim.request)) return this.stalled.add(claim.request);
     // A round would get only a few votes, and block the peers that reach a quorum (rule 5.1).
     if (!this.#voterStates.wasSeenFor(claim.resources)) return;
     this.#queues.add(claim);
@@ -222,6 +226,14 @@ export class Claims {
     if (claim.request.patience !== 'steal') return this.#begin(claim, usedSpan);
     claim.state = 'deferred';
     this.#deferred.push(claim);
+  }
+
+  /** The quorum is back (rule 13.15). */
+  admitStalled(): void {
+    for (const id of this.stalled.takeAll()) {
+      const claim = this.#byId.get(id);
+      if (claim?.state === 'parked') this.admit(claim);
+    }
   }
 
   /** @returns whether a new claim follows the claim ahead, which saves a round (5.9, 8.5) */
@@ -315,7 +327,9 @@ export class Claims {
   /** Releases a held claim, or gives up a waiting claim (rule 5.5). */
   release(id: ClaimId): void {
     const claim = this.#byId.get(id);
-    if (claim === undefined || claim.state === 'cached') return;
+    // A call may end before its failed claim is made again.
+    if (claim === undefined) return this.stalled.delete(id);
+    if (claim.state === 'cached') return;
     const next = followerOf(claim);
     const passesOn = (next && isBatched(next)) || this.#canPassOn(claim);
     if (claim.state !== 'held' || !passesOn) return this.end(claim);
@@ -344,7 +358,7 @@ export class Claims {
     const next = followerOf(claim);
     if (isWaiting(claim)) this.#stopWaiting(claim);
     const hasOthers = this.#remove(claim);
-    if (round === null) return;
+    if (round === null) return this.stalled.delete(claim.request.claim);
     this.#rounds.end(round, hasOthers);
     if (round.given > 0) this.#leaders.onOwnRound(round);
     if (next !== undefined) this.#begin(next, usedSpan);
@@ -467,10 +481,13 @@ export class Claims {
       return { ...shifted(data, at, -1), order: orders.get(claim) ?? 0 };
     });
     const hot = this.#batches.snapshot(at.now);
-    return { claims, hot, isRetired: this.#isRetired, probesPassed: this.deadlocks.snapshot() };
+    const stalled = [...this.stalled.byId.values()];
+    const probesPassed = this.deadlocks.snapshot();
+    return { claims, hot, isRetired: this.#isRetired, probesPassed, stalled };
   }
 
-  restore({ claims, hot, isRetired, probesPassed }: ClaimsSnapshot): void {
+  restore({ claims, hot, isRetired, probesPassed, stalled }: ClaimsSnapshot): void {
+    for (const request of stalled) this.stalled.add(request);
     this.#batches.restore(hot);
     this.#isRetired = isRetired;
     this.deadlocks.restore(probesPassed);

@@ -241,6 +241,7 @@ export class Coordinator {
   onVoterStates(): void {
     const mayAdmit = this.voterStates.update();
     if (!this.voterStates.isComplete) this.claims.beginBatches(Infinity);
+    if (this.voterStates.hasQuorum) this.claims.admitStalled();
     if (!mayAdmit) return;
     for (const claim of this.claims.all()) if (claim.state === 'parked') this.claims.admit(claim);
     this.decideChanged();
@@ -290,7 +291,14 @@ export class Coordinator {
     }
     this.claims.expireWaits();
     // The peer makes these claims again. Without the claims behind, their order would change.
-    for (const claim of withAllBehind(stuck)) if (isWaiting(claim)) this.#failUnanswered(claim);
+    const failing = withAllBehind(stuck).filter(isWaiting);
+    for (const claim of failing) {
+      // A follower has failed with the claim ahead.
+      if (isWaiting(claim)) this.#failUnanswered(claim);
+      // Without a quorum, each further attempt would only delay other peers.
+      const stalls = !this.voterStates.hasQuorum && claim.request.patience === 'wait';
+      if (stalls) this.claims.stalled.add(claim.request);
+    }
     this.decideChanged();
     this.#queries.expire();
   }

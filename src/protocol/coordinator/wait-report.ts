@@ -43,10 +43,12 @@ export function waitReportOf(
   });
   const decides = (group: Group, resource: Resource): boolean =>
     context.voters.groupsOf([resource]).groups.some((other) => isSameGroup(group, other));
+  // Such a claim waits for a quorum as it would at a start (rule 13.15).
+  const isStalled = claim.state === 'parked' && voterStates.wasSeenFor(claim.resources);
   const groups = asked.groups.map((group) => ({
     names: claim.resources.filter((it) => decides(group, it)).map(({ name }) => name),
     voters: group.indexes.map((index) => context.voters.voterAt(index)),
-    seen: voterStates.wasSeenIn(group),
+    seen: !isStalled && voterStates.wasSeenIn(group),
     ...(context.voters.target !== null && { quorum: group.quorum }),
   }));
   const local = context.holdersAhead(head.number);

@@ -17,7 +17,10 @@ export type RoundNumber = Branded<number, 'RoundNumber'>;
 /** Names a round for the whole mesh: `peer/incarnation/number`, the last two in base 36. */
 export type RoundId = Branded<string, 'RoundId'>;
 
-/** Chosen by the driver, unique in one incarnation. A claim that has failed may ask again. */
+/**
+ * Chosen by the driver, unique in one incarnation. A claim that has failed may ask again. Claims
+ * that wait for the return of a quorum begin in the order of their ids (rule 13.15).
+ */
 export type ClaimId = Branded<number, 'ClaimId'>;
 
 /** Names a query. Chosen by the driver, unique in one incarnation. */

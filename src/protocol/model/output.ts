@@ -248,7 +248,7 @@ export interface WaitReport {
 export interface GroupAsked {
   readonly names: readonly string[];
   readonly voters: readonly PeerId[];
-  /** Whether this peer has seen a quorum of the group voting since its start (rule 5.1). */
+  /** Whether this peer has seen the quorum that the claim needs to begin (rules 5.1, 13.15). */
   readonly seen: boolean;
   /** Only during a change, because then the groups may differ in it (rule 12.4). */
   readonly quorum?: number;

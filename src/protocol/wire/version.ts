@@ -25,7 +25,8 @@ export const protocolVersions: VersionRange = Object.freeze({ min: 2, max: 3 });
  * The version of the core's behaviour, which traces and replay tokens name. Raise it if the core
  * answers an input in another way than the last release. Up to 3, it was `protocolVersions.max`.
  *
- * - 4: each voter that has not voted gets a committed PREPARE at a grant (rule 5.2).
+ * - 4: each voter that has not voted gets a committed PREPARE at a grant (rule 5.2). A claim that
+ *   has failed with a minority of votes waits for a quorum if it is made again (rule 13.15).
  */
 export const coreVersion = 4;
 

@@ -48,6 +48,21 @@ test.each([0, 10_000])(
   },
 );
 
+test('their calls delay others only once, and time out as calls without a quorum', () =>
+  runSim(options, async (sim) => {
+    const calls = (await cutMembers(sim)).map((member) =>
+      member.run(({ peer }) => peer.acquire('x', { timeout: 21_000 }).catch((it) => it.message)),
+    );
+    await sim.sleep(10_000);
+    for (const voter of sim.deployment.voters) {
+      await voter.run(({ peer }) => peer.locks.request('x', { timeout: 100 }, () => {}));
+      await sim.sleep(700);
+    }
+    for (const message of await Promise.all(calls)) {
+      expect(message).toMatch(/^Cannot acquire "x": not granted within 21000 ms\. No quorum: /);
+    }
+  }));
+
 test('calls that began before the links ended let others pass too', () =>
   runSim(options, async (sim) => {
     for (const member of await cutMembers(sim, 0)) void member.run(({ peer }) => peer.acquire('x'));
