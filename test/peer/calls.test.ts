@@ -1,5 +1,5 @@
 /**
- * The calls of a peer, on a core that grants a claim in the same step in which another is withdrawn.
+ * Calls on a core that grants a claim in the same step in which another is withdrawn.
  */
 
 import { expect, test } from 'vitest';

@@ -152,12 +152,12 @@ export class Driver implements WatchedCore {
    * @param maySend whether a frame may leave within this call. Not if a signal has yet to abort
    */
   tell(input: Input, maySend = true): void {
-    if (!this.#isRunning()) return;
+    if (!this.#tryToEnter()) return;
     try {
       const hasOutputs = this.#step(input);
       // The application must get all outputs of a step, such as losses, before a frame leaves.
       const mayLeave = maySend && !hasOutputs && !this.#isCarryingOut && this.#node.unsent;
-      if (mayLeave && this.#early.isDueAfter(input, this.#links)) this.#flush();
+      if (mayLeave && this.#early.countInput(input, this.#links)) this.#flush();
       this.#openTurn();
     } catch (error) {
       this.#crash(error);
@@ -461,14 +461,14 @@ export class Driver implements WatchedCore {
   }
 
   /** After a long pause, discovery ends this driver before it can grant a lock (rule 13.9). */
-  #isRunning(): boolean {
+  #tryToEnter(): boolean {
     if (!this.#hasEnded) this.#context.discoveryHooks()?.checkPause();
     return !this.#hasEnded;
   }
 
   /** An exception in `act` is a bug in lockmesh. It ends this driver, and not the process. */
   #guard(act: () => void): void {
-    if (!this.#isRunning()) return;
+    if (!this.#tryToEnter()) return;
     try {
       act();
     } catch (error) {

@@ -16,7 +16,7 @@ export class EarlyFrames {
   #hadOneCall = true;
 
   /** Counts an input that has left messages to send. @returns whether they should leave now */
-  isDueAfter({ type }: Input, links: Pick<Connections, 'hasBacklog' | 'writesAtOnce'>): boolean {
+  countInput({ type }: Input, links: Pick<Connections, 'hasBacklog' | 'writesAtOnce'>): boolean {
     if (type !== 'acquire' && type !== 'release' && type !== 'frame') return false;
     const counts = this.#counts;
     counts[type] += 1;

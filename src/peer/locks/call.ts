@@ -41,8 +41,8 @@ export class Call {
   /** Whether the line of a semaphore makes this call, and not the application. */
   isOfLine = false;
   /**
-   * When the call was made, by the monotonic clock. It begins in the future, because the first claim
-   * may replace the core after a pause, and the call has not waited by then.
+   * When the call was made, by the monotonic clock. It begins in the future, because the first
+   * claim may replace the core after a pause, and the call has not waited by then.
    */
   askedAt: number = Number.POSITIVE_INFINITY;
   /** The same moment, in milliseconds since 1970; `null` while the call has no claim. */
