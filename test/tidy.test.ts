@@ -95,7 +95,7 @@ describe('src', () => {
     [
       'src/peer',
       'api codec options runtime sockets sources trace handshake connections events driver ' +
-        'discovery locks elections jobs',
+        'status discovery locks elections jobs',
     ],
   ])('a folder of %s imports only the folders before it: %s', (root, folders) => {
     // The files at the top come last. Imports of types count, too.

@@ -37,23 +37,12 @@ import { DriverSupervisor } from './driver/driver-supervisor.ts';
 import { DurableState } from './driver/durable-state.ts';
 import type { PeerContext } from './driver/peer-context.ts';
 import { ChangeError, Proposals } from './driver/proposals.ts';
-import {
-  describeChange,
-  describeHealth,
-  describeStatus,
-  publicState,
-  type ViewSources,
-  viewVoters,
-} from './driver/status.ts';
 import { Elections } from './elections/elections.ts';
-import { ChangeWatch } from './events/change-watch.ts';
 import { CheckedEmitter } from './events/checked-emitter.ts';
 import { Emitter, peerEvents } from './events/emitter.ts';
 import { Journal } from './events/journal.ts';
 import { Log } from './events/log.ts';
 import type { VoterView } from './events/missing-quorum.ts';
-import { Readiness } from './events/readiness.ts';
-import { RolloutWatch } from './events/rollout-watch.ts';
 import { unawaited } from './events/unawaited.ts';
 import {
   certificateWarning,
@@ -82,6 +71,17 @@ import { createController } from './runtime/listen.ts';
 import type { Exit } from './runtime/process-exit.ts';
 import type { Runtime, Timer } from './runtime/runtime.ts';
 import { isForServersOnly } from './sockets/secure-options.ts';
+import { ChangeWatch } from './status/change-watch.ts';
+import { Readiness } from './status/readiness.ts';
+import { RolloutWatch } from './status/rollout-watch.ts';
+import {
+  describeChange,
+  describeHealth,
+  describeStatus,
+  publicState,
+  type ViewSources,
+  viewVoters,
+} from './status/status.ts';
 
 export class MeshPeer extends CheckedEmitter implements Peer {
   readonly id: string;

@@ -3,8 +3,8 @@
 import type { Peer } from './api/peer.ts';
 import type { PeerContext } from './driver/peer-context.ts';
 import type { Proposals } from './driver/proposals.ts';
-import type { ChangeWatch } from './events/change-watch.ts';
 import type { Calls } from './locks/calls.ts';
+import type { ChangeWatch } from './status/change-watch.ts';
 
 export interface PeerParts extends PeerContext {
   readonly peer: Peer;

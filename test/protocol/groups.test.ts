@@ -2,7 +2,7 @@
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { countGroups, groupsWithout } from '../../src/peer/driver/group-counts.ts';
+import { countGroups, groupsWithout } from '../../src/peer/status/group-counts.ts';
 import { type Groups, votersForAll } from '../../src/protocol/model/groups.ts';
 import { type PeerId, peerId } from '../../src/protocol/model/ids.ts';
 import type { Resource } from '../../src/protocol/model/message.ts';

@@ -5,12 +5,12 @@
 
 import { votersForAll } from '../../protocol/model/groups.ts';
 import { describeMs } from '../api/words.ts';
+import { describeMissing, type VoterView } from '../events/missing-quorum.ts';
+import { Reminder } from '../events/reminder.ts';
+import { noQuorumWarning } from '../events/warnings.ts';
 import { signalIn } from '../options/checks.ts';
 import { Waiters } from '../runtime/wait.ts';
 import type { WatchContext } from './change-watch.ts';
-import { describeMissing, type VoterView } from './missing-quorum.ts';
-import { Reminder } from './reminder.ts';
-import { noQuorumWarning } from './warnings.ts';
 
 /** What a peer needs to be ready. */
 interface Needs {

@@ -9,12 +9,12 @@ import {
 import { describeConfiguration } from '../api/configuration-text.ts';
 import type { ChangeStatus } from '../api/events.ts';
 import { differencesOf } from '../api/option-differences.ts';
+import type { Emitter } from '../events/emitter.ts';
+import type { Log } from '../events/log.ts';
+import type { Warner } from '../events/warnings.ts';
 import type { CurrentMesh } from '../options/current-mesh.ts';
 import type { ResolvedOptions } from '../options/resolve-options.ts';
 import type { Runtime, Timer } from '../runtime/runtime.ts';
-import type { Emitter } from './emitter.ts';
-import type { Log } from './log.ts';
-import type { Warner } from './warnings.ts';
 
 export interface WatchContext {
   readonly options: ResolvedOptions;

@@ -15,11 +15,11 @@ import type {
 } from '../api/status.ts';
 import { describeMs } from '../api/words.ts';
 import type { LinkStatus } from '../connections/remote.ts';
+import type { Driver } from '../driver/driver.ts';
+import type { DurableState } from '../driver/durable-state.ts';
 import type { VoterView } from '../events/missing-quorum.ts';
 import type { CurrentMesh } from '../options/current-mesh.ts';
 import type { ResolvedOptions } from '../options/resolve-options.ts';
-import type { Driver } from './driver.ts';
-import type { DurableState } from './durable-state.ts';
 import { countGroups, groupsWithout } from './group-counts.ts';
 
 /** The most groups without a quorum that a status names. */

@@ -8,9 +8,9 @@ import { isFounded } from '../../protocol/model/configuration.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { RolloutStatus } from '../api/status.ts';
 import { describeMs } from '../api/words.ts';
+import { Reminder } from '../events/reminder.ts';
 import type { Timer } from '../runtime/runtime.ts';
 import type { WatchContext } from './change-watch.ts';
-import { Reminder } from './reminder.ts';
 import { differencesOfWish, type RolloutSources, rolloutOf } from './rollout.ts';
 
 const lookEveryMs = 1_000;
