@@ -9,22 +9,8 @@ import {
 import { describeConfiguration } from '../api/configuration-text.ts';
 import type { ChangeStatus } from '../api/events.ts';
 import { differencesOf } from '../api/option-differences.ts';
-import type { Emitter } from '../events/emitter.ts';
-import type { Log } from '../events/log.ts';
-import type { Warner } from '../events/warnings.ts';
-import type { CurrentMesh } from '../options/current-mesh.ts';
-import type { ResolvedOptions } from '../options/resolve-options.ts';
-import type { Runtime, Timer } from '../runtime/runtime.ts';
-
-export interface WatchContext {
-  readonly options: ResolvedOptions;
-  readonly mesh: CurrentMesh;
-  readonly runtime: Runtime;
-  readonly log: Log;
-  readonly emitter: Emitter;
-  readonly warner: Warner;
-  readonly life: { readonly state: string };
-}
+import type { SharedContext } from '../driver/core-context.ts';
+import type { Timer } from '../runtime/runtime.ts';
 
 export interface ChangeListener {
   change(): ChangeStatus | null;
@@ -35,7 +21,7 @@ export interface ChangeListener {
 const linkingMs = 1_000;
 
 export class ChangeWatch {
-  readonly #context: WatchContext;
+  readonly #context: SharedContext;
   readonly #listener: ChangeListener;
   #reported: MeshState;
   /** The last state that this peer has run with. The wish of a starting peer is none. */
@@ -45,7 +31,7 @@ export class ChangeWatch {
   #linking: Timer | undefined;
   #isQuorumMissing = false;
 
-  constructor(context: WatchContext, listener: ChangeListener) {
+  constructor(context: SharedContext, listener: ChangeListener) {
     this.#context = context;
     this.#listener = listener;
     this.#reported = context.mesh.state;

@@ -5,12 +5,12 @@
 
 import { votersForAll } from '../../protocol/model/groups.ts';
 import { describeMs } from '../api/words.ts';
+import type { SharedContext } from '../driver/core-context.ts';
 import { describeMissing, type VoterView } from '../events/missing-quorum.ts';
 import { Reminder } from '../events/reminder.ts';
 import { noQuorumWarning } from '../events/warnings.ts';
 import { signalIn } from '../options/checks.ts';
 import { Waiters } from '../runtime/wait.ts';
-import type { WatchContext } from './change-watch.ts';
 
 /** What a peer needs to be ready. */
 interface Needs {
@@ -40,7 +40,7 @@ export interface Causes {
 const warnAfterMs = [2_500, 60_000, 600_000] as const;
 
 export class Readiness {
-  readonly #context: WatchContext;
+  readonly #context: SharedContext;
   readonly #causes: Causes;
   readonly #waiters = new Waiters();
   #needs: Needs = { quorum: false, ownVote: false, stateFile: true, records: true, settled: true };
@@ -51,7 +51,7 @@ export class Readiness {
   #reminder: Reminder | null = null;
   #warnedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(context: WatchContext, causes: Causes) {
+  constructor(context: SharedContext, causes: Causes) {
     this.#context = context;
     this.#causes = causes;
     this.#onNoQuorum();

@@ -8,9 +8,9 @@ import { isFounded } from '../../protocol/model/configuration.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { RolloutStatus } from '../api/status.ts';
 import { describeMs } from '../api/words.ts';
+import type { SharedContext } from '../driver/core-context.ts';
 import { Reminder } from '../events/reminder.ts';
 import type { Timer } from '../runtime/runtime.ts';
-import type { WatchContext } from './change-watch.ts';
 import { differencesOfWish, type RolloutSources, rolloutOf } from './rollout.ts';
 
 const lookEveryMs = 1_000;
@@ -19,7 +19,7 @@ const lookEveryMs = 1_000;
 const warnAfterMs = { blocking: 30_000, other: 600_000 } as const;
 
 export class RolloutWatch {
-  readonly #context: WatchContext;
+  readonly #context: SharedContext;
   readonly #view: () => WishView | null;
   #timer: Timer | undefined;
   #wasInForce = false;
@@ -30,7 +30,7 @@ export class RolloutWatch {
   /** The present wait. One that begins or ceases to block the peer is a new wait. */
   #wait: { readonly blocking: boolean; readonly reminder: Reminder } | null = null;
 
-  constructor(context: WatchContext, view: () => WishView | null) {
+  constructor(context: SharedContext, view: () => WishView | null) {
     this.#context = context;
     this.#view = view;
   }
