@@ -125,6 +125,7 @@ export class Decision {
     const isUntimed = fire.kind === 'untimed';
     const name = isUntimed ? recordName('run', job.name) : lockName;
     const taken = await this.#locks.take(this.#call, isUntimed && !job.overlap ? null : name);
+    // `null`: another run has the lock, so nothing is recorded.
     // The work of a text may outlast its record, and is still the same fire.
     if (taken === null) return fire.kind === 'text' ? null : name;
     await this.#record(lock, read, taken);

@@ -74,7 +74,10 @@ export abstract class JobCall implements FireOfJob {
   abstract hasOwnRun(stored: StoredRecord | null): boolean;
   /** Pairs this call with a run of its fire. It reads no other record, so it may miss a run. */
   abstract matchIn(stored: StoredRecord): boolean;
-  /** A fire with this call's own run is still new, because all other calls skip it (rule 15.1). */
+  /**
+   * An earlier attempt of this call may have written its run, and started no work. That fire is
+   * still new for this call, because all other calls skip it (rule 15.1).
+   */
   abstract judge(stored: StoredRecord | null, lock: HeldLock): Promise<Verdict>;
   /** @returns the record with this call's run, to be written under `lock` */
   abstract addRun(stored: StoredRecord | null, lock: HeldLock): Promise<RecordContent>;

@@ -139,6 +139,8 @@ export function renewed(vote: CastVote, before: CastVote | null): CastVote {
  * for no other round (rule 5.2). It must also be *fresh*, with a recent echo, because a voter lets
  * a holder pass an older vote (5.10). And the token must exceed its *floor*, the greatest earlier
  * token that the voter knows (5.3).
+ *
+ * A *group* is the voters of one name. During a change, the old and the new groups both count.
  */
 export function tally(
   round: Round,
