@@ -2,6 +2,7 @@
 
 import { expect, test, vi } from 'vitest';
 import { observePeer } from '../../src/tools/observer/index.ts';
+import { urlOf } from '../harness/manual-network.ts';
 import { meshOf, openPeer, voterOptions, World } from '../harness/world.ts';
 import { answered, observable, observedMesh, observerIn } from './observed-mesh.ts';
 
@@ -56,6 +57,21 @@ test('both sides of a refusal name the option that differs', async () => {
     { code: 'mesh', peer: 'a', option: { name: 'members', here: 'true', there: 'false' } },
   ]);
 });
+
+test.each([0, 6_000])(
+  'idle time before a connection is no part of a stall of %i ms',
+  async (ms) => {
+    const { world, a } = await observedMesh(['a']);
+    await world.advance(60_000);
+    const connection = world.network.join('client').dial(urlOf('a'));
+    connection.attach({ onOpen() {}, onMessage() {}, onClose() {} });
+    await world.step();
+    await world.network.deliver(); // The turn stays open.
+    world.stall(ms);
+    await world.run(a.acquire('x'));
+    expect(observePeer(a).own().stalls).toMatchObject(ms === 0 ? [] : [{ ms }]);
+  },
+);
 
 test('a stall is recorded, and its many losses push out no other event', async () => {
   const { world, a } = await observedMesh(ids);

@@ -158,7 +158,7 @@ export class Driver implements WatchedCore {
       // The application must get all outputs of a step, such as losses, before a frame leaves.
       const mayLeave = maySend && !hasOutputs && !this.#isCarryingOut && this.#node.unsent;
       if (mayLeave && this.#early.countInput(input, this.#links)) this.#flush();
-      this.#openTurn();
+      this.#openTurn(this.#lastTime);
     } catch (error) {
       this.#crash(error);
     }
@@ -392,11 +392,15 @@ export class Driver implements WatchedCore {
     warner.warnSeldom(clockAheadWarning(peer, { aheadMs, allowedMs: options.maxClockAheadMs }));
   }
 
-  /** Sends the waiting messages and sets the timer, at the end of this turn. */
-  #openTurn(): void {
+  /**
+   * Sends the waiting messages and sets the timer, at the end of this turn.
+   *
+   * @param begun when the turn began. The idle time before it must not count as a pause
+   */
+  #openTurn(begun: Time = this.#time()): void {
     if (this.#isTurnOpen || this.#hasEnded) return;
     this.#isTurnOpen = true;
-    this.#expectedAt = this.#lastTime.now;
+    this.#expectedAt = Math.min(this.#expectedAt, begun.now);
     this.#runtime.endOfTurn(() => this.#guard(() => this.#endTurn()));
   }
 
