@@ -32,8 +32,12 @@ const anyId = fc
   .tuple(anyPeer, fromOne, anyRound)
   .map(([peer, of, round]) => roundId(peer, incarnation(of), round));
 
-const anyName = fc.string({ unit: 'binary', minLength: 1, maxLength: 300 }).filter(isName);
-const anyValue = fc.string({ unit: 'binary', maxLength: 300 }).filter(isValue);
+/** The peer refuses a text that begins with a byte order mark, before the core gets it. */
+const anyText = fc
+  .string({ unit: 'binary', maxLength: 300 })
+  .filter((text) => !text.startsWith('\ufeff'));
+const anyName = anyText.filter(isName);
+const anyValue = anyText.filter(isValue);
 
 const anyResources: fc.Arbitrary<Resource[]> = fc.uniqueArray(
   fc.record({
