@@ -1,4 +1,12 @@
-/** Makes an OpenTelemetry span for each wait for a lock, as a child of the caller's span. */
+/**
+ * Makes an OpenTelemetry span for each wait for a lock, as a child of the caller's span. Copy this
+ * file, and call `traceLocks(trace.getTracer('lockmesh'))` once, after the start of your SDK.
+ *
+ * lockmesh publishes each call on `tracingChannel('lockmesh:acquire')`. The span ends at the grant
+ * or the failure. A call that `peer.close()` ends does not get the status `ERROR`.
+ *
+ * If your lock names contain personal data, remove the names and the error from your copy.
+ */
 
 import { channel } from 'node:diagnostics_channel';
 import { type Span, SpanStatusCode, type Tracer } from '@opentelemetry/api';

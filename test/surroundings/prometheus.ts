@@ -10,6 +10,7 @@ import { projectRoot } from '../project-root.ts';
 import { answers, pay, Recipes, secret, until } from './recipes.ts';
 
 const rulesFile = join(projectRoot(), 'examples/monitoring/alerts.yaml');
+const jobRuleFile = join(projectRoot(), 'examples/monitoring/job-alert.yaml');
 const testsFile = join(projectRoot(), 'test/surroundings/alerts-test.yaml');
 const rules = readFileSync(rulesFile, 'utf8');
 const manual = readFileSync(join(projectRoot(), 'docs/monitoring.md'), 'utf8');
@@ -27,18 +28,16 @@ interface Voter {
 
 export function withPromtool(): Promise<void> {
   return Recipes.use([], async (recipes) => {
-    await recipes.run('promtool', 'check', 'rules', rulesFile);
+    await recipes.run('promtool', 'check', 'rules', rulesFile, jobRuleFile);
     await recipes.run('promtool', 'test', 'rules', testsFile);
     const tested = readFileSync(testsFile, 'utf8').match(/(?<=alertname: )\w+/g);
     assert.deepEqual([...new Set(tested)], rules.match(/(?<=alert: )\w+/g));
-    await testRuleOfManual(recipes);
+    await testJobRule(recipes);
   });
 }
 
 /** The rule for one job fires if its last run is too old, and if no run is known. */
-async function testRuleOfManual(recipes: Recipes): Promise<void> {
-  const [, rule = ''] = /```yaml\n(.*?)```/s.exec(manual) ?? [];
-  recipes.write('own.yaml', `groups:\n- name: own\n  rules:\n${rule.replace(/^/gm, '  ')}`);
+async function testJobRule(recipes: Recipes): Promise<void> {
   const series = 'lockmesh_job_last_start_timestamp_seconds{job_name="payroll"}';
   const firesAfter = (hours: number, isFiring: boolean) => {
     const exp_alerts = isFiring ? [{ exp_labels: { job_name: 'payroll' } }] : [];
@@ -53,7 +52,7 @@ async function testRuleOfManual(recipes: Recipes): Promise<void> {
     },
     { interval: '5m', alert_rule_test: [firesAfter(1, true)] },
   ];
-  const file = { rule_files: ['own.yaml'], evaluation_interval: '5m', tests };
+  const file = { rule_files: [jobRuleFile], evaluation_interval: '5m', tests };
   recipes.write('own-test.yaml', JSON.stringify(file));
   await recipes.run('promtool', 'test', 'rules', join(recipes.folder, 'own-test.yaml'));
 }
