@@ -3,11 +3,20 @@
  * Markdown. With `--check`, it writes nothing there, and fails if the pages are stale.
  */
 
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Application, Converter, ReflectionKind as Kind, makeRecursiveVisitor } from 'typedoc';
 import { MarkdownTheme, MarkdownThemeContext } from 'typedoc-plugin-markdown';
+import { lists, withLinks } from './docs-lists.js';
 
 const folder = 'docs/api';
 const methodKinds = Kind.Method | Kind.Constructor;
@@ -16,6 +25,9 @@ const methodKinds = Kind.Method | Kind.Constructor;
 const ofProtocol = ['Node', 'NodeOptions', 'NodeSizes', 'Time', 'Input', 'Call', 'Output'];
 
 const introduction = `# API reference
+
+Look up [errors](errors.md), [warnings](warnings.md), [findings of \`doctor\`](findings.md),
+[metrics](metrics.md) and [events](lockmesh.md#type-peerevents) in their lists.
 
 One page for each entry of the package. \`npm run docs\` writes these pages from the doc comments.
 A test runs each example, and compares each result after \`// =>\`. The examples use these names:
@@ -166,8 +178,7 @@ class CompactContext extends MarkdownThemeContext {
   }
 
   text(parts = []) {
-    const text = this.helpers.getCommentParts(parts).trim();
-    return text.replaceAll(/(?<=\s)docs\/([\w/-]+\.md)/g, '[$1](../$1)');
+    return withLinks(this.helpers.getCommentParts(parts).trim());
   }
 
   link = (target) => `[${target.name}](${this.urlTo(target)})`;
@@ -197,7 +208,9 @@ function isConstant(model) {
 
 function definitionOf(model) {
   if (model.kindOf(Kind.Variable)) return `const ${model.name}: ${constantTypeOf(model)};`;
-  const text = syntax.get(model).getText();
+  const source = syntax.get(model).getText();
+  // warnings.md has the comments of these members.
+  const text = model.name === 'WarningType' ? source.replaceAll(/\s*\/\*\*.*?\*\//gs, '') : source;
   return isConstant(model) ? `const ${text};` : text.replace(/^export /, '');
 }
 
@@ -256,6 +269,7 @@ async function write(fresh) {
   }
   await app.generateOutputs(project);
   if (app.logger.hasErrors() || app.logger.hasWarnings()) return 'Mend the doc comments above';
+  for (const [file, text] of await lists()) writeFileSync(join(fresh, file), text);
   if (process.argv.includes('--check')) {
     const stale = staleFiles(fresh).join(', ');
     return stale && `${folder} is stale: ${stale}. Run \`npm run docs\`, and commit the result`;

@@ -17,6 +17,7 @@ import {
 import {
   anchorsOf,
   codesIn,
+  entriesOf,
   filesNamed,
   membersOfInterface,
   section,
@@ -259,29 +260,30 @@ describe('the pages for look-up', () => {
     expect(textOf('docs/testing.md')).toContain(`\n\`\`\`ts\n${code}\`\`\`\n`);
   });
 
-  test('have a row for every error code', () => {
+  test('have an entry for every error code', () => {
     const codes = codesIn(peerSources.filter(({ path }) => path === 'src/peer/api/errors.ts'));
     expect(codes).not.toEqual(none);
-    expect(tableKeys(section(textOf('docs/errors-and-events.md'), 'Errors')).toSorted()).toEqual(
-      codes,
-    );
+    expect(entriesOf(textOf('docs/api/errors.md'))).toEqual(codes);
   });
 
-  test.each([
-    ['PeerOptions', 'src/peer/api/options.ts', 'docs/options.md', 'Options'],
-    ['PeerEvents', 'src/peer/api/events.ts', 'docs/errors-and-events.md', 'Events'],
-  ])('have a row for every member of %s, in the same order', (type, file, page, title) => {
-    const names = membersOfInterface(sourceOf(file, textOf(file)), type);
+  test('have a row for every option, in the same order', () => {
+    const file = 'src/peer/api/options.ts';
+    const names = membersOfInterface(sourceOf(file, textOf(file)), 'PeerOptions');
     expect(names).not.toEqual(none);
-    expect(tableKeys(section(textOf(page), title))).toEqual(names);
+    expect(tableKeys(section(textOf('docs/options.md'), 'Options'))).toEqual(names);
   });
 
-  test('have a row for every warning', () => {
-    const [, union = ''] =
-      /type WarningType =([^;]+);/.exec(textOf('src/peer/api/events.ts')) ?? [];
-    const types = [...union.matchAll(/'([a-z-]+)'/g)].map((match) => match[1]);
-    expect(types).not.toEqual(none);
-    expect(tableKeys(section(textOf('docs/errors-and-events.md'), 'Warnings'))).toEqual(types);
+  test('explain every event', () => {
+    const file = 'src/peer/api/events.ts';
+    const names = membersOfInterface(sourceOf(file, textOf(file)), 'PeerEvents');
+    const list = section(textOf('docs/api/lockmesh.md'), 'type PeerEvents');
+    expect(list.match(/(?<=^- \*\*`)\w+(?=.*\n {2}\S)/gm)).toEqual(names);
+  });
+
+  test('have an entry for every warning', () => {
+    const [union = ''] = /^type WarningType =.*/m.exec(textOf('test/tidy/exports.txt')) ?? [];
+    const types = union.match(/(?<=')[a-z-]+/g);
+    expect(entriesOf(textOf('docs/api/warnings.md'))).toEqual(types);
   });
 });
 

@@ -6,6 +6,7 @@ import type * as reports from '../../src/tools/observer/report.ts';
 import { findFaults } from '../../src/tools/report/faults.ts';
 import { findAddressFaults, findingsOf } from '../../src/tools/report/faults-addresses.ts';
 import { faultKinds } from '../../src/tools/report/faults-model.ts';
+import { entriesOf } from '../tidy/readme.ts';
 import { textOf } from '../tidy/sources.ts';
 import { summaryOf } from './ward.ts';
 
@@ -214,7 +215,6 @@ test('a fault fails its own check, and no other', async () => {
   expect(JSON.stringify(lines)).not.toContain('✓ No event loop');
 });
 
-test('the docs have a row for each fault, the worst first', () => {
-  const table = textOf('docs/doctor.md').split('\n## ')[1];
-  expect(table?.match(/(?<=^\| `)[a-z-]+/gm)).toEqual(faultKinds);
+test('the docs have an entry for each fault, the worst first', () => {
+  expect(entriesOf(textOf('docs/api/findings.md'))).toEqual(faultKinds);
 });

@@ -254,10 +254,14 @@ test('refuse wrong arguments, and two open peers with the same labels', async ()
   await twin.close();
 });
 
-test('docs/monitoring.md has a row for every metric and alert', async () => {
+test('docs/api/metrics.md has a row for every metric', async () => {
   const { registry } = await measuredMesh();
-  const alerts = textOf('examples/monitoring/alerts.yaml').match(/(?<=alert: )\w+/g) ?? [];
-  const names = [...registry.getMetricsAsArray().map(({ name }) => name), ...alerts];
-  const rows = textOf('docs/monitoring.md').match(/(?<=^\| `)lockmesh\w+/gim);
-  expect(rows?.toSorted()).toEqual(names.toSorted());
+  const rows = textOf('docs/api/metrics.md').match(/(?<=^\| `)\w+/gm);
+  expect(rows).toEqual(registry.getMetricsAsArray().map(({ name }) => name));
+});
+
+test('a comment explains every alert', () => {
+  const rules = textOf('examples/monitoring/alerts.yaml');
+  const explained = rules.match(/(?<=# .+\n +- alert: )\w+/g) ?? [];
+  expect(explained).toEqual(rules.match(/(?<=alert: )\w+/g));
 });

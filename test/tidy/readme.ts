@@ -25,6 +25,11 @@ export function anchorsOf(markdown: string): readonly string[] {
   });
 }
 
+/** The headings of a list in docs/api that have a text below them. */
+export function entriesOf(markdown: string): readonly string[] {
+  return markdown.match(/(?<=^## ).+(?=\n\n[^#\n])/gm) ?? [];
+}
+
 /** The code in the first cells of the tables in `markdown`: `` | `lease` | … `` gives `lease`. */
 export function tableKeys(markdown: string): readonly string[] {
   return markdown.split('\n').flatMap((line) => /^\|\s*`([^`]+)`/.exec(line)?.[1] ?? []);

@@ -1,12 +1,19 @@
-/**
- * The error classes of this library. A call may also reject with the caller's own abort reason, or
- * with a `TypeError` for an invalid argument. The stable `code` and the fields are for programs.
- * The message is for people.
- */
+/** The error classes of this library. `npm run docs` makes docs/api/errors.md of the comments. */
 
 import { printable } from './printable.ts';
 
-/** The stable codes of {@link LockmeshError}s. */
+/**
+ * The `code` of a {@link LockmeshError} is stable, so use it in your program. The message is for
+ * people. lockmesh throws no error from a timer or a socket, and its own promises never reject
+ * unhandled.
+ *
+ * These errors have no such code:
+ *
+ * - If your `signal` aborts, the call rejects with `signal.reason`.
+ * - An invalid name, mode or option of a call causes a `TypeError`. In `peer.locks`, some cause a
+ *   `NotSupportedError`, as in browsers.
+ * - Elections can cause an `AbortError` or an `InvalidStateError`.
+ */
 export type ErrorCode =
   | 'ERR_CONFIG'
   | 'ERR_DEADLOCK'
@@ -19,7 +26,7 @@ export type ErrorCode =
   | 'ERR_PEER_CLOSED'
   | 'ERR_REENTRANT';
 
-/** The base class of the errors that have an {@link ErrorCode}. */
+/** The base class of the errors that have an {@link ErrorCode}. docs/api/errors.md lists them. */
 export abstract class LockmeshError extends Error {
   /** Stable: use it in your program, not the message. */
   abstract readonly code: ErrorCode;
@@ -80,8 +87,12 @@ export interface LockTimeoutDetails {
 }
 
 /**
- * The lock was not granted within the `timeout` of the call. Try later. `holders` says who holds
- * it.
+ * The lock was not granted within the `timeout` of the call. Try later, raise `timeout`, or limit
+ * the holder by `maxHold`.
+ *
+ * `holders` names the holders, and `ahead` estimates the earlier claims. In the message,
+ * `held or requested by b` means that the claim of `b` is ahead, but may still wait.
+ * `npx lockmesh locks NAME` then shows the holder. If the holder hangs, restart its process.
  */
 export class LockTimeoutError extends LockmeshError implements LockTimeoutDetails {
   override readonly name = 'LockTimeoutError';
@@ -121,7 +132,15 @@ export interface NoQuorumDetails {
 
 /**
  * Too few voters answered within `prepareTimeout`, or this peer has had no quorum since its start.
- * `voters` says which voters are missing, and why. The peer continues to dial them.
+ * `voters` says which voters are missing, and why. The peer continues to dial them. Try later, and
+ * see docs/api/warnings.md#no-quorum.
+ *
+ * With `discover`, a waiting call outlasts a missing quorum, up to its `timeout`. With fixed
+ * voters, it does so only until the peer was ready once. These calls still fail:
+ *
+ * - `tryAcquire` rejects after `prepareTimeout`, and the fire of a job within about one lease.
+ * - A `steal` may reject if its peer reaches no quorum, or if round trips take over two fifths of
+ *   the lease.
  */
 export class NoQuorumError extends LockmeshError implements NoQuorumDetails {
   override readonly name = 'NoQuorumError';
@@ -169,8 +188,11 @@ export interface LockLostDetails {
 export type LostReason = 'lease' | 'max-hold' | 'restarted' | 'stolen' | 'failed';
 
 /**
- * A held lock was lost before its release. Stop the protected work. This error is the `reason` of
- * the lock's `signal`. `throwIfLost()` throws it, and `locks.request()` rejects with it.
+ * A held lock was lost before its release. Stop the protected work. The field `reason` says why,
+ * and the message says how to prevent the next loss.
+ *
+ * This error is the `reason` of the lock's `signal`. `throwIfLost()` throws it, and
+ * `locks.request()` rejects with it.
  */
 export class LockLostError extends LockmeshError implements LockLostDetails {
   override readonly name: 'LockLostError' | 'AbortError' = 'LockLostError';
@@ -191,8 +213,8 @@ export class LockLostError extends LockmeshError implements LockLostDetails {
 }
 
 /**
- * A stealing claim took the lock (`allowSteal`). Its `name` is `AbortError`, as in the Web Locks
- * API.
+ * A stealing claim took the lock (`allowSteal`). Stop the protected work. The error is also a
+ * {@link LockLostError}. Its `name` is `AbortError`, as in the Web Locks API.
  */
 export class LockStolenError extends LockLostError {
   override readonly name = 'AbortError';
@@ -212,9 +234,13 @@ export interface DeadlockedClaim {
 }
 
 /**
- * Callers hold locks, and wait for each other. This claim is the youngest of the cycle, and fails
+ * Callers hold locks, and wait for each other. This claim is the youngest of the `cycle`, and fails
  * so that the others can continue. Release your locks, and begin again. To prevent a deadlock,
  * request all locks in one call, or always in the same order.
+ *
+ * lockmesh finds a deadlock only if the calls name their locks in `holding`, or run within a
+ * callback of `locks.request`. Otherwise, set a `timeout`. Also set one for `acquireAny`, because
+ * its deadlocks with other callers are not found.
  */
 export class DeadlockError extends LockmeshError {
   override readonly name = 'DeadlockError';
@@ -235,8 +261,8 @@ export class DeadlockError extends LockmeshError {
 }
 
 /**
- * A limit was reached: the claims of this peer, or the claims at too many voters. Make fewer calls
- * at once, or raise `limits`.
+ * A limit was reached, at this peer or at too many voters. `by` says where. Make fewer calls at
+ * once, or raise the limit that the message names.
  */
 export class OverloadedError extends LockmeshError {
   override readonly name = 'OverloadedError';
@@ -254,7 +280,9 @@ export class OverloadedError extends LockmeshError {
 }
 
 /**
- * The peer is closed or closing, and takes no new claims. If a fault closed it, `cause` says which.
+ * The peer is closed or closing, and takes no new claims. Make no calls after `close()`. If a fault
+ * closed the peer, `cause` says which: restart the process.
+ *
  * This error is also the `reason` of `peer.closing`, and of the `signal` of a lock that `close()`
  * ended.
  */
@@ -280,15 +308,22 @@ export class ReentrantError extends LockmeshError {
   }
 }
 
-/** lockmesh found a bug of its own. The peer has closed, and all its locks are lost. */
+/**
+ * lockmesh found a bug of its own. The peer has closed, and all its locks are lost. Restart the
+ * process, and report the bug.
+ */
 export class InternalError extends LockmeshError {
   override readonly name = 'InternalError';
   readonly code = 'ERR_INTERNAL';
 }
 
 /**
- * An option is invalid, or another process uses the `id` of this peer. The message says what was
- * received, and what is valid.
+ * An option is unknown or invalid, conflicts with another option, or names an unusable file or
+ * folder. Correct the option that `field` names. The message says what is valid.
+ *
+ * - `discover` is refused if each machine would find only itself: the name is the host name,
+ *   resolves to loopback, or stands for this machine alone in `/etc/hosts`.
+ * - With fixed voters, this error also means that another process has the port or the `id`.
  */
 export class ConfigError extends LockmeshError {
   override readonly name = 'ConfigError';

@@ -22,6 +22,24 @@ export type HealthHandler = (
  * Makes a handler that answers `/livez` and `/readyz` with 200 or 503, by `peer.health()`. An
  * answer names no lock, peer or address, so the probes need no authentication.
  *
+ * `/livez` fails only if a fault has closed the peer. It never depends on the quorum, because an
+ * orchestrator would then restart all peers during an outage, and make the outage longer.
+ *
+ * `/readyz` answers 200 `ready`, or 503 with the reason:
+ *
+ * - `this peer has no mesh yet`: a peer with `discover` still looks for a mesh, or forms one.
+ * - `the mesh still chooses its voters`: a new peer takes locks, but a crash could end its mesh.
+ * - `the Kubernetes API shows this peer no instance`: the log has the cause.
+ * - `1 of 3 voters vote, 2 must`: the quorum is missing.
+ * - `this voter copies the records of jobs`: it has just started.
+ * - `this voter does not vote`: a fixed voter recovers from a restart, cannot write its state file,
+ *   or has other mesh options.
+ * - `closing`, `closed`: your code has called `close()`.
+ * - `a fault closed the peer`: only a restart helps.
+ *
+ * A new instance has the `state` `starting`. So an update also waits for it if your own probe
+ * accepts both `ready` and `unready` in `peer.status().state`.
+ *
  * @throws `TypeError` if `peer` is not a peer
  * @example
  * ```ts

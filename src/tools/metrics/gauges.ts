@@ -24,7 +24,7 @@ export interface MeasuredPeer {
 
 interface Reading {
   readonly help: string;
-  /** The labels for the ids in the values; `voter` by default. */
+  /** The labels for the ids in the values. */
   readonly labels?: readonly string[];
   read(measured: MeasuredPeer): Values | Promise<Values>;
 }
@@ -32,23 +32,35 @@ interface Reading {
 /** One value, or a value for each peer or job. Further ids are for further labels. */
 type Values = number | readonly (readonly [id: string, value: number, ...ids: string[]])[];
 
+/** In docs/api/metrics.md, the comment of each member follows its help. */
 const readings: Readonly<Record<string, Reading>> = {
+  /** The locks of leaders and singletons count, too. */
   locks_held: {
     help: 'Locks that this peer holds.',
     read: ({ peer }) => peer.status().held,
   },
+  /**
+   * Calls for permits count, too. The metrics of calls leave out the candidates of elections and of
+   * singletons with `per: 'always'`, because their long wait is normal.
+   */
   calls_waiting: {
     help: 'Calls of this peer that wait for a lock.',
     read: ({ meter }) => meter.waitingCount,
   },
+  /** It is 0 if no call waits. */
   longest_wait_seconds: {
     help: 'Age of the oldest waiting call.',
     read: ({ meter }) => meter.longestWaitMs / 1_000,
   },
+  /** Then `/readyz` answers 200. */
   ready: {
     help: '1 if this peer is ready.',
     read: ({ peer }) => Number(peer.health().ready),
   },
+  /**
+   * After `close()`, this metric and `lockmesh_voter_voting` have no series, so their alerts stay
+   * silent. If a fault has closed the peer, both are 0 until you register its successor.
+   */
   voters_voting: {
     help: 'Voters that vote, as this peer sees them.',
     read: ofVoters((voters) => voters.filter(({ state }) => state === 'voting').length),
@@ -57,8 +69,10 @@ const readings: Readonly<Record<string, Reading>> = {
     help: 'Voters that must vote, so that every name has a quorum.',
     read: ({ mesh }) => votersForAll(mesh.options),
   },
+  /** The series ends when that peer is no longer a voter. */
   voter_voting: {
     help: '1 if the voter votes, as this peer sees it.',
+    labels: ['voter'],
     read: ofVoters((voters) => voters.map(({ id, state }) => [id, Number(state === 'voting')])),
   },
   links: {
@@ -71,20 +85,26 @@ const readings: Readonly<Record<string, Reading>> = {
   },
   round_trip_seconds: {
     help: 'Round trip to a linked voter.',
+    labels: ['voter'],
     read: ({ peer }) => secondsByVoter(peer, 'roundTripMs'),
   },
+  /** It is negative if that clock is behind. */
   clock_offset_seconds: {
     help: 'How far the wall clock of a linked voter is ahead.',
+    labels: ['voter'],
     read: ({ peer }) => secondsByVoter(peer, 'clockOffsetMs'),
   },
+  /** This is the value in force, for the thresholds of alerts. */
   lease_seconds: {
     help: 'The option lease.',
     read: ({ mesh }) => mesh.options.leaseMs / 1_000,
   },
+  /** A mesh with `discover` starts at 1, and fixed voters start at 0. */
   epoch: {
     help: 'Changes of the configuration that were decided.',
     read: ({ mesh }) => mesh.state.epoch,
   },
+  /** It has no series without a mesh. */
   founded_timestamp_seconds: {
     help: 'When the mesh of a peer with discover was founded.',
     read: ({ peer }) => {
@@ -96,15 +116,27 @@ const readings: Readonly<Record<string, Reading>> = {
     help: '1 while a change of the configuration is under way.',
     read: ({ peer }) => Number(peer.status().change !== null),
   },
+  /** It has no series between changes. */
   change_waiting_for: {
     help: '1 for each peer that the change waits for.',
     labels: ['other'],
     read: ({ peer }) => peer.status().change?.waitingFor.map((id) => [id, 1] as const) ?? [],
   },
+  /**
+   * At most 1,000 jobs have series: overdue jobs first, then failed runs, then the others. In each
+   * part, a job comes last if it has run only once and its fire is no text. Prometheus still stores
+   * each name that it has seen. So pass the id of an order as the fire, not in the name, or drop
+   * such names with `metric_relabel_configs`.
+   */
   jobs: {
     help: 'Jobs whose last run is known, with or without a series.',
     read: async ({ jobs }) => (await jobs())?.total ?? [],
   },
+  /**
+   * Each voter reports the runs of all peers, so take the `max` of each gauge of jobs. Members, and
+   * voters that keep no record with `replicas`, report none. The label is `job_name`, because
+   * Prometheus sets `job`.
+   */
   job_last_start_timestamp_seconds: {
     help: 'When the last run of a job started.',
     ...secondsByJob('startedAt'),
@@ -113,10 +145,15 @@ const readings: Readonly<Record<string, Reading>> = {
     help: 'How long the last run of a job took, if it has ended.',
     ...secondsByJob('tookMs'),
   },
+  /** The last 8 times count. It has no series until the second fire. */
   job_interval_seconds: {
     help: 'The longest of the recent times between two fires of a job.',
     ...secondsByJob('intervalMs'),
   },
+  /**
+   * `outcome` is `running`, `succeeded`, `failed`, `completed` or `unreported`: see
+   * docs/api/lockmesh.observer.md#type-jobreport.
+   */
   job_last_run_info: {
     help: '1, with the peer and the outcome of the last run of a job.',
     labels: ['job_name', 'ran_on', 'outcome'],
@@ -157,7 +194,7 @@ export function registerGauges(
   { Gauge }: Client,
   peers: ReadonlyMap<string, MeasuredPeer>,
 ): void {
-  for (const [name, { help, labels: names = ['voter'], read }] of Object.entries(readings)) {
+  for (const [name, { help, labels: names = [], read }] of Object.entries(readings)) {
     new Gauge({
       name: `lockmesh_${name}`,
       help,

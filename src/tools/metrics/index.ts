@@ -1,5 +1,5 @@
 /**
- * Metrics for Prometheus, by prom-client or @prometheus-io/client. docs/monitoring.md lists them.
+ * Metrics for Prometheus, by prom-client or @prometheus-io/client. docs/api/metrics.md lists them.
  *
  * @module lockmesh/metrics
  */
@@ -37,6 +37,10 @@ const sampleEveryMs = 100;
 /**
  * Adds the metrics of a peer to your registry. Call it right after `createPeer`, because earlier
  * calls for locks are not measured. Several peers can share a registry.
+ *
+ * Install `prom-client` 13.2 or newer, or its successor `@prometheus-io/client`, which needs Node
+ * 22. If both are installed, lockmesh uses the package of your registry. Without this call, a peer
+ * keeps no metrics.
  *
  * @throws `TypeError` for invalid arguments, if the peer is closed or has metrics already, or if
  * the registry has an open peer with the same `mesh` and `id`

@@ -5,18 +5,45 @@
 import type { Counter, Histogram, Registry } from 'prom-client';
 import type { Client } from './client.ts';
 
-/** Every metric has these labels. No label contains a lock name. */
+/**
+ * Each metric describes one peer, and has the labels `mesh` and `peer`. No label contains the name
+ * of a lock. `registerMetrics` adds the metrics: see docs/api/lockmesh.metrics.md.
+ *
+ * With `discover`, each process has a new `peer` label. Counters go on if the peer joins or founds
+ * a new mesh. If you register a new peer, the series of the closed peers of its mesh end.
+ */
 export type PeerLabels = Readonly<Record<'mesh' | 'peer', string>>;
 
+/** In docs/api/metrics.md, the comment of each member follows its help. */
 export interface Instruments {
+  /** Permits and the locks of leaders count, too. */
   readonly grants: Counter;
+  /**
+   * `reason` is `timeout`, `no-quorum`, `deadlock`, `overloaded`, `closed`, `aborted`, or `busy`
+   * for a `null`.
+   */
   readonly failures: Counter;
+  /** `reason` is `lease`, `max-hold`, `stolen`, `restarted` or `failed`. */
   readonly losses: Counter;
+  /**
+   * Either side may have refused, for a `reason` such as `secret`, `mesh` or `version`. In
+   * discovery, the side that dials counts them.
+   */
   readonly refusals: Counter;
+  /**
+   * A run on this peer is `succeeded`, `failed` or `completed`. A fire that this peer skipped for
+   * all peers is `overlap` or `too-old`, and the log names its job. Take the `sum` of all peers.
+   */
   readonly fires: Counter;
   readonly acquire: Histogram;
   readonly hold: Histogram;
+  /**
+   * Each voter times the hand-overs of all peers, so do not add up their counts. A sample can be
+   * off by one network trip. A takeover after a crash is not timed. Neither is a hand-over within
+   * another peer that sends no message.
+   */
   readonly handOver: Histogram;
+  /** The timer runs every 100 ms. */
   readonly eventLoop: Histogram;
 }
 

@@ -1,0 +1,120 @@
+/**
+ * The lists of the API reference: errors, warnings, findings of `doctor`, and metrics. Each text is
+ * a doc comment, or the help of a metric. A member without a text fails `npm run docs`.
+ */
+
+import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { compileFunction } from 'node:vm';
+import * as client from 'prom-client';
+import { build } from 'rolldown';
+import ts from 'typescript';
+
+/** @returns the Markdown of each list, by the name of its file */
+export async function lists() {
+  const pages = Object.entries({
+    'errors.md': ['# Errors', ...errors()],
+    'warnings.md': ['# Warnings', ...warnings()],
+    'findings.md': ['# Findings of `doctor`', ...findings()],
+    'metrics.md': ['# Metrics', ...(await metrics())],
+  });
+  return new Map(pages.map(([file, blocks]) => [file, `${withLinks(blocks.join('\n\n'))}\n`]));
+}
+
+/** Makes a link of each page that a comment names, such as docs/api/warnings.md#no-list. */
+export function withLinks(text) {
+  return text
+    .replaceAll(/(?<=\s)docs\/api\/([\w.-]+\.md(#[\w-]+)?)/g, '[$1]($1)')
+    .replaceAll(/(?<=\s)docs\/([\w/-]+\.md(#[\w-]+)?)/g, '[$1](../$1)');
+}
+
+function errors() {
+  const declared = declarationsIn('src/peer/api/errors.ts');
+  const classes = Object.values(declared).filter(ts.isClassDeclaration);
+  const entries = declared.ErrorCode.type.types.flatMap(({ literal: { text: code } }) => {
+    const type = classes.find(({ members }) => byName(members).code?.initializer?.text === code);
+    if (type === undefined) throw new Error(`No class has the code ${code}`);
+    const name = type.name.text;
+    const link = `[${name}](lockmesh.md#class-${name.toLowerCase()})`;
+    return [...entry(code, type), `Class: ${link}.`];
+  });
+  return [commentOf(declared.ErrorCode), ...entries];
+}
+
+function warnings() {
+  const { PeerWarning, WarningType } = declarationsIn('src/peer/api/events.ts');
+  // The comment of a member stands before its `|`.
+  const tokens = WarningType.type.getChildAt(0).getChildren();
+  const entries = WarningType.type.types.flatMap((member) => {
+    return entry(member.literal.text, tokens[tokens.indexOf(member) - 1]);
+  });
+  return [commentOf(PeerWarning), ...entries];
+}
+
+function findings() {
+  const { faultKinds } = declarationsIn('src/tools/report/faults-model.ts');
+  const entries = initializerOf(faultKinds).expression.elements.flatMap((it) => entry(it.text, it));
+  return [commentOf(faultKinds), ...entries];
+}
+
+/** Registers the real metrics. The doc comment of a metric continues its help. */
+async function metrics() {
+  const [counted, read] = ['src/tools/metrics/instruments.ts', 'src/tools/metrics/gauges.ts'];
+  const registry = new client.Registry();
+  const instruments = (await load(counted)).createInstruments(registry, client);
+  (await load(read)).registerGauges(registry, client, new Map());
+  const { Instruments, PeerLabels } = declarationsIn(counted);
+  const gauges = initializerOf(declarationsIn(read).readings).properties;
+  const notes = new Map([
+    ...Instruments.members.map((it) => [instruments[it.name.text].name, commentOf(it)]),
+    ...gauges.map((it) => [`lockmesh_${it.name.text}`, commentOf(it)]),
+  ]);
+  // prom-client refuses a metric without a help.
+  const rows = registry.getMetricsAsArray().map(({ name, type, labelNames, help }) => {
+    const labels = labelNames.filter((it) => it !== 'mesh' && it !== 'peer');
+    const meaning = `${help} ${notes.get(name)}`.replaceAll(/\s+/g, ' ').trim();
+    return `| \`${name}\` | ${type} | ${labels.map((it) => `\`${it}\``).join(', ')} | ${meaning} |`;
+  });
+  const head = ['| name | type | further labels | meaning |', '| --- | --- | --- | --- |'];
+  return [commentOf(PeerLabels), [...head, ...rows].join('\n')];
+}
+
+function entry(key, node) {
+  const text = commentOf(node);
+  if (text === '') throw new Error(`${node.getSourceFile().fileName}: ${key} needs a doc comment`);
+  return [`## ${key}`, text];
+}
+
+/** The last doc comment before `node`, as Markdown; `''` if there is none. */
+function commentOf(node) {
+  const before = node.getFullText().slice(0, node.getLeadingTriviaWidth());
+  const [, text = ''] = /.*\/\*\*(.*?)\*\//s.exec(before.replaceAll('\r', '')) ?? [];
+  return text
+    .replaceAll(/^ *\* ?/gm, '')
+    .replaceAll(/\{@link (\S+)\}/g, '`$1`')
+    .trim();
+}
+
+function declarationsIn(path) {
+  const text = readFileSync(path, 'utf8');
+  return byName(ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true).statements);
+}
+
+function byName(nodes) {
+  const nameOf = (node) => (node.declarationList?.declarations[0] ?? node).name?.text;
+  return Object.fromEntries(nodes.map((node) => [nameOf(node), node]));
+}
+
+function initializerOf(constant) {
+  return constant.declarationList.declarations[0].initializer;
+}
+
+/** Node 20 cannot import TypeScript, and `dist` may be stale. */
+async function load(input) {
+  const output = { format: 'cjs', codeSplitting: false };
+  const built = await build({ input, output, platform: 'node', write: false });
+  const run = compileFunction(built.output[0].code, ['exports', 'require']);
+  const exported = {};
+  run(exported, createRequire(import.meta.url));
+  return exported;
+}
