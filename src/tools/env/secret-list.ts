@@ -64,7 +64,8 @@ function isComment(entry: string): boolean {
 
 function checkOneLine(text: string, secrets: readonly string[], variable: string): void {
   if ([text, ...secrets].some(isQuoted)) {
-    const mend = 'Remove them. If running peers have them too, see "Secrets" in docs/options.md';
+    const mend =
+      'Remove them. If running peers have them too, see "Secrets" in docs/api/lockmesh.env.md';
     refuseVariable(variable, `the secret has quotes, which would be part of it. ${mend}`);
   }
   for (const [index, secret] of secrets.entries()) {
