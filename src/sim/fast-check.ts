@@ -1,6 +1,8 @@
 /**
  * Arbitraries for testing simulations with fast-check.
  *
+ * Install fast-check 3, 4 or 5. Version 5 needs Node 22.12.
+ *
  * @module lockmesh/sim/fast-check
  */
 

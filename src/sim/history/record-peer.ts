@@ -48,11 +48,12 @@ export interface RecordPeerOptions {
  *
  * @example
  * ```ts
- * import { HistoryRecorder, recordPeer } from 'lockmesh/sim';
+ * import { checkHistory, HistoryRecorder, recordPeer } from 'lockmesh/sim';
  *
  * const recorder = new HistoryRecorder({ now: () => performance.now() });
  * await recordPeer(peer, recorder).locks.request('invoice:42', () => work());
  * console.log(recorder.operations[0]?.op); // => 'acquire'
+ * console.log(checkHistory(recorder.operations).verdict); // => 'ok'
  * ```
  */
 export function recordPeer(

@@ -142,8 +142,8 @@ export interface SimDiscoveryOptions {
 /** How to run a simulation. */
 export interface SimOptions {
   /**
-   * Whether the run checks the guarantees of lockmesh, such as exclusion and fencing. `'promises'`
-   * means the same as `true`.
+   * Whether the run checks the guarantees of lockmesh, such as exclusion and fencing. It leaves out
+   * those that the wrong clocks of the run can break. `'promises'` means the same as `true`.
    *
    * @default true
    */

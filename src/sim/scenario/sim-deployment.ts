@@ -76,7 +76,34 @@ interface DeploymentSetup {
 /** A process that has not ended this long after its stop is killed, as in Kubernetes. */
 const graceMs = 30_000;
 
-/** The instances of a simulation with the option `discovery`. Each instance is a node. */
+/**
+ * The instances of a simulation with the option `discovery`. Each instance is a node.
+ *
+ * @example
+ * ```ts
+ * import { runSim } from 'lockmesh/sim';
+ *
+ * await runSim({ nodes: 2, discovery: {} }, async (sim) => {
+ *   const { deployment } = sim;
+ *   let [imports, losses] = [0, 0];
+ *   deployment.run(async ({ peer, signal, sleep }) => {
+ *     peer.on('lost', () => losses++);
+ *     while (!signal.aborted) {
+ *       await using _lock = await peer.acquire('import');
+ *       imports++;
+ *       await sleep(1_000);
+ *     }
+ *   });
+ *   await deployment.roll({ drain: 5_000 });
+ *   console.log(losses); // => 0
+ *
+ *   // The service also outlives its only voter.
+ *   for (const { id } of deployment.voters) deployment.kill(id);
+ *   const before = imports;
+ *   await sim.until(() => imports > before + 1, { timeout: 120_000 });
+ * });
+ * ```
+ */
 export class SimDeployment {
   readonly #setup: DeploymentSetup;
   readonly #runState: RunState;

@@ -221,6 +221,9 @@ export class SimNode {
    * first, so resume a paused one before. This also starts a spare node. To join fixed voters, it
    * needs `peer.voters` that include it, or a mesh with members.
    *
+   * The node keeps changed options for later restarts. Two holders of a lock fail the run, even if
+   * your rollout has broken an assumption of fixed voters.
+   *
    * @returns the new peer, once it is open; it then connects to the other peers
    * @throws `TypeError` for invalid options
    * @throws {ConfigError} for invalid peer options
@@ -229,6 +232,20 @@ export class SimNode {
    * ```ts
    * for (const node of sim.nodes) await (await node.restart({ peer: { lease: 5_000 } })).ready();
    * await sim.until(() => sim.node('a').peer.status().lease === 5_000);
+   * ```
+   * @example
+   * ```ts
+   * import { runSim } from 'lockmesh/sim';
+   *
+   * // Replaces the voter c by d.
+   * await runSim({ nodes: ['a', 'b', 'c', { id: 'd', spare: true }] }, async (sim) => {
+   *   for (const id of ['d', 'a', 'b']) {
+   *     const peer = await sim.node(id).restart({ peer: { voters: ['a', 'b', 'd'] } });
+   *     await peer.ready();
+   *   }
+   *   await sim.node('c').remove();
+   *   await sim.converge(30_000);
+   * });
    * ```
    */
   async restart(options: SimRestartOptions = {}): Promise<Peer> {
@@ -311,11 +328,16 @@ export class SimNode {
   /**
    * Runs a program on this node: the part of your service that uses locks. The program starts from
    * its beginning each time the process starts. Its waits through {@link SimProcess} return late
-   * after a pause, and never after a crash. If the program or a listener of its peer throws, the
-   * run fails. After a stop, they may throw the reason of `signal`, or a `PeerClosedError`.
+   * after a pause, and never after a crash.
+   *
+   * The run fails if the program throws, or a listener of a peer, an election or a signal. After a
+   * stop, they may throw the reason of `signal`, or a `PeerClosedError`. A singleton with
+   * `per: 'always'`, a logger, and a callback that has lost its lock may throw, as in production. A
+   * failed assertion in them still fails the run.
    *
    * Virtual time advances only while the program waits. A loop that never waits fails the run, or
-   * blocks the test forever. Sleep before each retry. Return when `signal` aborts.
+   * blocks the test forever. Sleep before each retry. Return when `signal` aborts. An endless wait
+   * fails the run only if the scenario awaits the program.
    *
    * @returns the first result that the program returns
    * @throws `TypeError` if `service` is not a function

@@ -17,6 +17,13 @@ export interface SimSleepOptions {
 /**
  * The environment of a program, from the start of its process to the end. The functions do not use
  * `this`, so you can pass them separately to the service under test.
+ *
+ * `Date`, `performance.now()`, `performance.timeOrigin` and `AbortSignal.timeout()` follow the
+ * clocks of the node. Such a timeout fires late after a pause, and never after a crash. The
+ * scenario and the function of a `request` read true time, which begins at 2026-01-01T00:00Z.
+ *
+ * pino works with stdout, stderr, a stream in memory or `pino.destination(file)`, but not with a
+ * `transport`. If you create the destination within a run, set `sync: true`.
  */
 export interface SimProcess {
   /** The id of the node. */

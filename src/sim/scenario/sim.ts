@@ -93,6 +93,9 @@ export class Sim {
   /**
    * What has gone wrong so far, by kind: `{ 'messages lost': 12, … }`. A run without faults can
    * also lose a few connections and messages, while its peers link.
+   *
+   * If a quorum of a job's voters crashes at once, a fire may run again. The run does not fail for
+   * that, but counts `records lost with a quorum` or `records lost in a founding`.
    */
   get effects(): Readonly<Record<string, number>> {
     return this.#runState.world.effects.all();
@@ -229,8 +232,9 @@ export class Sim {
   }
 
   /**
-   * Stops automatic delivery between nodes. Use the returned object to deliver messages one by one.
-   * Its `open()`, or `sim.heal()`, restores automatic delivery.
+   * Stops automatic delivery between nodes, also for instances that you add later. Use the returned
+   * object to deliver messages one by one. Its `open()`, or `sim.heal()`, restores automatic
+   * delivery.
    *
    * @example
    * ```ts
