@@ -30,7 +30,7 @@ import { Tracer } from './trace/tracer.ts';
  * `discover`. Without options, the peer is a mesh of one, and excludes only its own callers.
  *
  * If its port is in use, a peer with `discover` starts at once, and does not vote until it has the
- * port. Any other peer waits up to 40 s for the old process to end.
+ * port. Any other peer waits up to 40 s for the old process to end: see {@link PeerOptions.id}.
  *
  * @returns the peer, once it listens. It links with the other peers by itself (see `ready()`)
  * @throws {ConfigError} if an option is invalid, the peer cannot listen on the address, or it
@@ -39,7 +39,8 @@ import { Tracer } from './trace/tracer.ts';
  * ```ts
  * import { createPeer } from 'lockmesh';
  *
- * // A folder, for one machine. For several: { discover: 'billing-peers:7400', secret }
+ * // For one machine: a folder that this user owns, or may create.
+ * // For several: { discover: 'billing-peers:7400', secret }
  * const peer = await createPeer({ discover: '/run/billing/locks' });
  * await peer.locks.request('invoice:42', (lock) => work({ signal: lock.signal }));
  * await peer.close();

@@ -50,7 +50,19 @@ export type LeaderListener = (leader: Leader | null) => void;
 
 /**
  * An election: this peer sees who leads, and may campaign; see `peer.elect`. It is an
- * `EventEmitter`, so `once` and `on` of node:events accept it.
+ * `EventEmitter`, so `once` and `on` of node:events accept it. Give them a `signal`, because a
+ * closed election emits nothing.
+ *
+ * @example
+ * ```ts
+ * import { once } from 'node:events';
+ *
+ * const election = peer.elect('scheduler');
+ * void election.run((signal) => once(signal, 'abort')); // on the instances that may lead
+ *
+ * const signal = AbortSignal.timeout(10_000); // waits for a leader
+ * while (election.current === null) await once(election, 'change', { signal });
+ * ```
  */
 export interface Election extends AsyncDisposable, EventEmitter {
   /** The name of the election, and of the lock that its leader holds. */
@@ -71,12 +83,15 @@ export interface Election extends AsyncDisposable, EventEmitter {
    * Campaigns until this peer leads, and then runs `work`. If the peer loses the lead, the signal
    * aborts. `run` then waits until `work` has settled, ignores its result, and campaigns again.
    * Work that blocks the event loop until it returns gets no abort, so its result counts. `run`
-   * continues while the mesh has no quorum, or is overloaded. Work that still runs a second after
-   * its signal aborted causes the warning `ignored-signal`.
+   * continues while the mesh has no quorum, or is overloaded.
    *
-   * Other objects of this election on this peer also wait until `work` has settled. They start
-   * earlier only if the work releases a lock that it still holds, or calls their `run` after a
-   * loss.
+   * Work that still runs a second after its signal aborted causes the warning `ignored-signal`.
+   * Until it settles, this peer does not campaign, and `resign()` and `close()` do not resolve.
+   * `peer.close()` does. If this peer still holds the lock, no other peer can lead either.
+   *
+   * If you call `peer.elect` again with this name, the second `run` also waits until `work` has
+   * settled. It starts earlier only if `work` releases its held lock, or itself calls the second
+   * `run` after a loss.
    *
    * A program may start it without awaiting it: no promise rejects unhandled because the program
    * closes the election or its peer.
@@ -134,7 +149,7 @@ export interface Election extends AsyncDisposable, EventEmitter {
   /**
    * Calls `listener` each time `current` changes, but not because the election or its peer closes.
    * A listener that is added right after `elect()` also receives a leader that exists already. If
-   * a listener throws, the error is logged.
+   * you add it later, read `current` first. If a listener throws, the error is logged.
    *
    * @example
    * ```ts

@@ -154,6 +154,9 @@ export interface Lock extends AsyncDisposable {
    * the lock was released before, or is lost. You may pass it as a callback, as in
    * `.finally(lock.release)`.
    *
+   * A loop is faster with `void lock.release()`, because the release and the next claim then share
+   * one write. Await the last release before you exit or block the event loop.
+   *
    * @returns a promise that resolves once the release has been sent to the other peers. Then the
    * process may exit. It never rejects
    * @example

@@ -22,7 +22,30 @@ export interface ListenAddress {
   readonly port: number;
 }
 
-/** An HTTP server of the application, on which the peer accepts WebSocket upgrades. */
+/**
+ * An HTTP server of the application, on which the peer accepts WebSocket upgrades. Several peers
+ * can share a server, each with its own path.
+ *
+ * The peer takes the upgrades to its path before any `upgrade` listener runs. So your
+ * authentication does not protect that path.
+ *
+ * One second after `server.close()`, the peer closes the links that came through the server, and
+ * dials the other voters itself. It keeps its locks, unless all voters close their servers at once.
+ *
+ * @example
+ * ```ts
+ * import { once } from 'node:events';
+ * import { createServer } from 'node:http';
+ * import { createPeer } from 'lockmesh';
+ *
+ * const server = createServer((_request, response) => response.end('hello'));
+ * const peer = await createPeer({ listen: { server, path: '/locks' }, secret: 'only-for-a-test' });
+ * await once(server.listen(0, '127.0.0.1'), 'listening'); // before peer.ready()
+ *
+ * await once(server.close(), 'close');
+ * await peer.close();
+ * ```
+ */
 export interface ListenServer {
   /** The server. The application starts and closes it. */
   readonly server: HttpServer | HttpsServer;
@@ -35,8 +58,25 @@ export interface ListenServer {
 }
 
 /**
- * Lists the addresses of all running instances, each as `ip:port` or `[ipv6]:port`. It must throw
- * if it has no complete list. A voter calls it every second, and so does a peer without a quorum.
+ * Lists the addresses of all running instances, each once, as `ip:port` or `[ipv6]:port`. It must
+ * answer within 5 s, and throw if it has no complete list. A voter calls it every second, and so
+ * does a peer without a quorum.
+ *
+ * @example
+ * ```ts
+ * import type { PeerOptions } from 'lockmesh';
+ *
+ * export const options: PeerOptions = {
+ *   async discover() {
+ *     const response = await fetch('http://registry.internal/billing');
+ *     if (!response.ok) throw new Error(`The registry answers with ${response.status}`);
+ *     return (await response.json()) as string[]; // ['10.0.0.1:7400', '[fd00::2]:7400']
+ *   },
+ *   discoveryDelay: 5_000, // the registry lists a new instance within this time
+ *   listen: { port: 7400 },
+ *   secret: process.env['LOCKMESH_SECRET'],
+ * };
+ * ```
  */
 export type ListAddresses = () => readonly string[] | Promise<readonly string[]>;
 
@@ -45,13 +85,24 @@ export interface TlsOptions {
   /**
    * The authorities that must have signed the certificates of both sides. With `ca`, peers that
    * dial must show a certificate, too, so `cert` must allow client and server authentication.
-   * Without a `secret`, a server in `listen.server` must ask for them, by `requestCert: true`.
    * Without `ca`, only the certificates of listeners are checked, by the authorities that Node
    * comes with, and a `secret` is needed. `NODE_EXTRA_CA_CERTS` adds authorities, and the flag
    * `--use-openssl-ca` takes those of the system.
+   *
+   * Without a `secret`, create a server in `listen.server` with this `ca` and `requestCert: true`.
+   * Add `rejectUnauthorized: false` if its other clients have no certificate. The peer admits only
+   * certificates from this `ca`, whatever else the server trusts.
    */
   readonly ca?: string | Buffer | readonly (string | Buffer)[] | undefined;
-  /** This peer's certificate. */
+  /**
+   * This peer's certificate. It must be valid for the name that other peers and commands expect:
+   *
+   * - With a DNS name in `discover`: that name.
+   * - With `kubernetes:`: the first DNS name in the dialler's own certificate, other than
+   *   `localhost`. Without such a name: the pod's IP address.
+   * - With a function: the listed IP address.
+   * - For a fixed voter: the host in its URL.
+   */
   readonly cert: string | Buffer;
   /** The key of `cert`. */
   readonly key: string | Buffer;
@@ -124,7 +175,9 @@ export interface PeerLimits {
   readonly recordBytesMax?: number | undefined;
   /**
    * Records that this peer keeps: two for each job, and one for each remembered text and each
-   * result of `runOnce`. Beyond this number, a call with a new name fails with `ERR_OVERLOADED`.
+   * result of `runOnce`. Beyond this number, a call with a new name fails with `ERR_OVERLOADED`. A
+   * job that the voters know still runs, except for fires that are texts, because each text needs a
+   * new record.
    *
    * @default 100_000
    */
@@ -163,7 +216,8 @@ export interface PeerLimits {
  *
  * Those marked *mesh* have one value in force for the whole mesh. A new peer takes the values in
  * force, and the mesh changes once most of its voters have the new values. So a rolling update
- * changes them. See docs/change-options.md.
+ * changes them. A peer is ready before its new values are in force. So use `steal` only after the
+ * rollout of `allowSteal` has ended. See docs/change-options.md.
  */
 export interface PeerOptions {
   /**
@@ -195,13 +249,26 @@ export interface PeerOptions {
    * Where the instances find each other. They form a mesh by themselves, and choose its voters.
    *
    * - `'billing-peers:7400'`: a DNS name that lists every instance, and the port of the peers.
+   *   Peers take a longer form, such as `billing-peers.prod.svc.cluster.local`, for the same name.
    * - `'kubernetes:app=billing:7400'`: a label selector for pods of this namespace, and their
-   *   `containerPort`. The service account needs a Role with the verb `list` on `pods`.
-   * - `'/run/billing/locks'`: a folder, for one machine. It needs no port and no secret.
-   * - A function that lists the addresses. It needs `listen`.
+   *   `containerPort`. The service account needs a Role with the verb `list` on `pods`. Leave its
+   *   token mounted. The peer sends the token only to a server that the pod's `ca.crt` certifies,
+   *   and uses no proxy.
+   * - `'/home/app/.billing-locks'`: a local folder, for the processes and worker threads of one
+   *   machine. Its absolute path has at most 84 bytes. It needs no port and no secret, because only
+   *   its user may write there.
+   * - A {@link ListAddresses} function. It needs `listen`. On Windows, a folder does not work.
+   *   There, list one loopback port for each process, and set `listen.host: '127.0.0.1'`.
    *
-   * It excludes `id`, `voters`, `quorum`, `replicas`, `stateFile` and `listen.server`. A waiting
-   * call then outlasts a missing quorum, until its own `timeout`. See docs/discovery.md.
+   * Give each service its own source, because a listed instance with another `mesh` blocks a
+   * founding.
+   *
+   * A rolling update may add terms to a selector, or remove terms. Peers with any other difference
+   * in the selector share no mesh. An update may also move between `kubernetes:` and a name or a
+   * function. Roll out the label, the `containerPort`, the Role and the upgrade of lockmesh first.
+   *
+   * This option excludes `id`, `voters`, `quorum`, `replicas`, `stateFile` and `listen.server`. A
+   * waiting call then outlasts a missing quorum, until its own `timeout`. See docs/discovery.md.
    *
    * @default none: the mesh has fixed `voters`, or only this peer
    */
@@ -221,12 +288,25 @@ export interface PeerOptions {
    * This peer's name: 1 to 64 of `A-Z a-z 0-9 _ . -`. Only one process at a time may use it. It is
    * one of the `voters`, or the name of a member that does not vote (see `members`).
    *
+   * If the old process with this id still runs, the new peer waits up to 40 s:
+   *
+   * - If its own port is in use, `createPeer` waits, and then rejects with `ERR_CONFIG`.
+   * - For a member, or with `listen.server`, `createPeer` resolves. The peer joins when the old
+   *   process has ended, or closes with `ERR_CONFIG`. If a link of the old peer breaks meanwhile,
+   *   the old peer can lose its locks, and one of the two closes. To avoid that, give a voter its
+   *   own port, and each process of a member its own id.
+   *
+   * A peer does not wait if its own port is free, or if it decides alone, as with `replicas: 1`. It
+   * closes after half a lease of refusals. The only voter of a mesh notices the old process only by
+   * its port. So if that voter uses `listen.server`, stop the old process first.
+   *
    * @default 'local', allowed only without `voters`. With `discover`, each process makes its own id
    */
   readonly id?: string | undefined;
   /**
    * Lets the peer listen on an address that other machines can reach, without a `secret` or `tls`.
-   * Any client that reaches it can then take and hold any lock.
+   * Any client that reaches it can then take and hold any lock. Use it in a test network, or behind
+   * a proxy that checks certificates.
    *
    * @default false
    */
@@ -236,6 +316,15 @@ export interface PeerOptions {
    * crash, the next holder gets the lock about one lease later. A smaller value makes this takeover
    * faster. A larger one survives longer pauses of the event loop and of the network. Must be more
    * than twice `prepareTimeout`.
+   *
+   * With a lease of at least 1 s and the default `maxClockDrift`:
+   *
+   * - A holder keeps its lock through a pause of less than three quarters of the lease. Check your
+   *   longest event-loop pause before you lower the lease.
+   * - A holder keeps its lock when a minority of the voters fails. Round trips must stay below a
+   *   twelfth of the lease, and the lease must not change meanwhile. A pause of over 15 % of the
+   *   lease can then end the lock.
+   * - Grants need round trips below about two fifths of the lease.
    *
    * @default 10_000
    */
@@ -252,6 +341,8 @@ export interface PeerOptions {
   /**
    * Where this peer accepts others: its own port, or a server of the application. A fixed voter
    * needs it, unless it is the only peer. So does a function in `discover`. A folder excludes it.
+   *
+   * The peer refuses each upgrade with an `Origin` header, so that no web page can join.
    *
    * @default the port in `discover`, on every address; otherwise none
    */
@@ -280,7 +371,12 @@ export interface PeerOptions {
   /**
    * *Mesh.* Whether peers that are not `voters` may take locks. They need no address, and their
    * number may change. In exchange, a voter waits for one lease after its start, unless a quorum of
-   * other voters votes and all peers with locks answer. Its own crashed process does not answer.
+   * other voters votes and all peers with locks answer. Its own crashed process does not answer. So
+   * it always waits at a cold start, with one or two voters, or with a unanimous quorum.
+   *
+   * While an added or removed voter runs outside the voters in force, the mesh turns this option on
+   * by itself. So `false` is no access control. It comes into force one lease after the last member
+   * has stopped.
    *
    * @default false; always true with `discover`
    */
@@ -326,6 +422,10 @@ export interface PeerOptions {
    * replicas make each lock cheaper, and the whole mesh faster with each voter. If the quorum of
    * one name is missing, other names can still be locked.
    *
+   * With nine voters and 3 replicas, each voter has a third of the work, but a single caller gets
+   * no faster. A call for several names needs a quorum for each. Only the voters of a job's name
+   * keep its runs, so a fire can run again after most of them crash.
+   *
    * @default all voters
    */
   readonly replicas?: number | undefined;
@@ -335,6 +435,12 @@ export interface PeerOptions {
    * change the secret, add the new one on all peers, then remove the old one.
    *
    * Make it with `npx lockmesh keygen`. Any client that reaches the port can test guesses offline.
+   * Only client certificates prevent that.
+   *
+   * On `ws://` beyond loopback, peers and commands *seal* each message: they encrypt and sign it
+   * with keys from the secret. A changed, repeated or reordered message closes the link. Unlike
+   * with TLS, the ids, the mesh options and the reason for closing a link stay readable. An
+   * attacker who learns the secret later can read recorded traffic.
    *
    * @default none. A peer that other machines can reach needs it, `tls` with a `ca`, or `insecure`
    */
@@ -342,8 +448,9 @@ export interface PeerOptions {
   /**
    * A file in which a voter keeps its highest token and its last start, so that tokens never
    * decrease, whatever restarts and whatever clocks show. In use, costs about two writes a second.
-   * Each peer needs its own file. In a container, mount the folder of the file. See
-   * docs/fixed-voters.md.
+   * `createPeer` refuses the file of another peer or mesh, but the file does not keep out a second
+   * process with the same `id`. In a container, mount the folder of the file. A symbolic link
+   * works. See docs/fixed-voters.md.
    *
    * @default none: after a restart, tokens depend on the wall clocks. See docs/guarantees.md
    */
@@ -366,7 +473,16 @@ export interface PeerOptions {
   /**
    * *Mesh* (the ids, not the addresses). Fixed voters, instead of `discover`: each id with the URL
    * at which other peers reach it. Use 1, 3, 5 or 7 of them; up to 32 are allowed. With two, no
-   * lock is granted while one is down.
+   * lock is granted while one is down. Keep a majority near each other, because each grant takes a
+   * round trip to the nearest majority.
+   *
+   * Each voter sends its own URL to the other peers, so that URL must work for them too. It does
+   * not send a URL with a password or a query. The commands and the page leave out both parts, but
+   * `status()` has the whole URL.
+   *
+   * A proxy must pass WebSocket upgrades, and add no `Origin` header. If it ends TLS, use `wss://`
+   * URLs and a `secret`, without `tls`. A peer sends on each link at least every 3 s, so an idle
+   * timeout of 10 s is safe. A short break of a link loses no lock.
    *
    * @default this peer alone
    */

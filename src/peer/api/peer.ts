@@ -32,12 +32,13 @@ import type { Locks, LocksSnapshot, QueryOptions } from './web-locks.ts';
 export interface CloseOptions {
   /**
    * How long the application may finish its work with locks, in milliseconds. Until then, held
-   * locks stay held, and waiting claims may still be granted. New claims reject at once. No
-   * campaign of an election begins to lead. The signal of a leader's work aborts at once, and the
-   * work may finish. The peer closes as soon as no lock is held and no claim waits. At the end of
-   * this time, waiting claims reject with {@link PeerClosedError}, and the signals of held locks
-   * abort. A larger value keeps a process alive for longer if a lock that it waits for is busy. A
-   * smaller value interrupts more work.
+   * locks stay held, and waiting claims may still be granted. New claims reject at once, also a
+   * holder's claim for a second lock. So does a query of the mesh. No campaign of an election
+   * begins to lead. The signal of a leader's work aborts at once, and the work may finish. The peer
+   * closes as soon as no lock is held and no claim waits. At the end of this time, waiting claims
+   * reject with {@link PeerClosedError}, and the signals of held locks abort. A larger value keeps
+   * a process alive for longer if a lock that it waits for is busy. A smaller value interrupts more
+   * work.
    *
    * @default 0, the signals abort at once
    */
@@ -80,6 +81,14 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * Waits for one lock, or for several at once: all of them or none. Such calls never deadlock with
    * each other.
    *
+   * Conflicting claims of one peer are granted in the order of the calls. The exceptions are a
+   * `steal`, and a nested reader of {@link Locks.request}. Across peers, the order is about first
+   * come, first served, and every claim gets its turn.
+   *
+   * On a busy lock, several callers of one peer may share one place in the queue, as a *batch*.
+   * They may pass claims of other peers that are up to 10 ms older. A batch takes at most ten turns
+   * in a row with three voters, and six with five. See rule 5.9 of docs/internals/protocol.md.
+   *
    * @returns the lock, held; release it, or declare it with `await using`
    * @throws {LockTimeoutError} if it is not granted within `options.timeout`
    * @throws {NoQuorumError} if too few fixed voters answer, once the peer was ready. With
@@ -111,7 +120,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * @returns the lock, held; `null` if another claim holds or waits for any of the names in a
    * conflicting mode. A shared call within the callback of that shared lock may pass waiters
    * @throws {NoQuorumError} if too few voters answer within `prepareTimeout`, also with `discover`
-   * and before the peer is ready. After a start, await `ready()` first
+   * and before the peer is ready. The lock may then be free. After a start, await `ready()` first
    * @throws what `acquire` throws, except `LockTimeoutError`
    * @example
    * ```ts
@@ -158,7 +167,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * @param name up to 1,019 bytes, or 1,021 for at most 100 permits. The permits are locks with the
    * names `name#0` and so on
    * @param permits 1 to 1,024. A call uses only the slots below its own number. So if calls differ,
-   * the largest number applies
+   * the largest number applies. A lowered number applies only once all peers use it
    * @throws `TypeError` for an invalid name or number
    * @example
    * ```ts
@@ -192,6 +201,12 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * Returns a function that runs `work` at most once for each fire, on one of the instances that
    * call it. Pass it to the scheduler of every instance. The voters remember the runs, in memory.
    *
+   * The winner records the fire at a quorum before the work starts. If it crashes before that,
+   * another instance runs the fire, up to about one lease late. If it fails after that, the fire is
+   * lost. A fire is also lost if all its calls reject for lack of a quorum.
+   *
+   * {@link Fire} says which calls count as one fire, and has the limits of a backfill.
+   *
    * @param name up to 992 bytes, and about 1,000 together with the text of a fire. An application's
    * lock may have the same name
    * @param work receives the lock, which is held while it runs. It does not run again for the same
@@ -214,6 +229,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * `warning` reports it. If the lock is lost, another instance runs the work, and this one waits
    * until its own work has settled.
    *
+   * If the work ignores its signal, the peer waits for it, as in {@link Election.run}.
+   *
    * @param name also the name of the lock that is held while the work runs
    * @throws `TypeError` for an invalid name, function or option
    * @example
@@ -231,7 +248,12 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   ): RunningSingleton;
 
   /**
-   * Makes a `runCoordinator` for node-cron, so that one instance runs each fire.
+   * Makes a `runCoordinator` for node-cron, so that one instance runs each fire. node-cron passes
+   * the due time, and logs errors itself.
+   *
+   * A run lasts until its task ends, also beyond node-cron's `distributedLease`. A closing peer
+   * waits for the run, so set a finite `drain` if the task may hang.
+   * {@link RunCoordinator.onComplete} has the exceptions.
    *
    * @throws `TypeError` for an invalid option
    * @example
@@ -249,15 +271,23 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   runCoordinator(options?: RunCoordinatorOptions): RunCoordinator;
 
   /**
-   * Runs `work` for one caller in the mesh. All callers get its result, until `options.keep` has
-   * passed. If the work throws or its instance crashes, the next caller that waits runs its work.
+   * Runs `work` for one caller in the mesh. Each caller gets its own copy of the result, until
+   * `options.keep` has passed. If the work throws, the next waiter runs its own work. If the
+   * instance crashes, that happens within about one lease.
+   *
+   * So the work must be safe to repeat. If it uses up a refresh token, and crashes before it saves
+   * the next token, you must authorize again.
+   *
+   * A result travels to other peers. It can stay in their memory for up to 35 days after a renewal.
+   * The page, the commands and traces never show a result.
    *
    * @param name identifies the result. An application's lock may have the same name
    * @param work receives a lock that is held while it runs. Its result must be plain data of at
-   * most 64 KiB as MessagePack, which may have dates, maps, sets and bytes. Any other result
-   * reaches only the callers on this instance, with the `warning` `run-once`. The work may then
-   * run again
-   * @throws what this caller's work throws; {@link LockLostError} if the lock is lost while it runs
+   * most 64 KiB as MessagePack, which may have dates, maps, sets and bytes, but no functions or
+   * instances of your classes. Any other result reaches only the callers on this instance, as one
+   * shared object, with the `warning` `run-once`. The work may then run again
+   * @throws what this caller's work throws; {@link LockLostError} at once if the lock is lost while
+   * it runs
    * @throws {OverloadedError} if the voters have no room for the name
    * @throws what `acquire` throws, except `LockTimeoutError`
    * @example
@@ -276,7 +306,22 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * it. With `discover` and a DNS name, a cold start takes `discoveryDelay` and one lease.
    *
    * With `discover`, a new peer also waits until the mesh has all its voters, for at most two
-   * leases. It takes locks meanwhile, so the signal ends that wait without an error.
+   * leases. It takes locks meanwhile, so the signal ends that wait without an error. The wait
+   * usually takes milliseconds, except in these cases:
+   *
+   * - An instance has just crashed while it held or awaited a lock. The peer waits until those
+   *   claims have ended.
+   * - Outside a folder, two new instances join a single one. They wait until one of the two has run
+   *   for a lease.
+   * - A future voter is paused or unreachable. After two leases, the peer warns `unsettled`, and is
+   *   ready anyway.
+   * - Kubernetes does not list the pod yet. That costs up to 3 s. While the API shows the peer no
+   *   instance at all, it stays unready, so a rollout without the Role stops.
+   *
+   * A restarted fixed voter usually needs a few round trips. It waits for up to one lease if
+   * another voter is missing, if its options differ from those in force, or with `replicas: 1`. The
+   * option `members` has more cases. A single voter with `id`, `voters` and `listen` waits for up
+   * to 1.5 s, because the voters of an earlier mesh may dial it.
    *
    * @throws {PeerClosedError} if the peer is closed, before or during the call
    * @throws {ConfigError} if another running process has this peer's id
@@ -334,6 +379,23 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   /**
    * Makes an HTTP handler for a web page that shows the mesh and its locks. The page only reads.
    * The browser must give `options.password`, or else the secret. With neither, it must be local.
+   * {@link PageOptions} has the rules.
+   *
+   * The page shows the names of locks and jobs, fires, tokens, ids and addresses. It never shows
+   * the secret, the value of an election, or a result of `runOnce`. Its content security policy
+   * allows only its own script and style, and forbids framing.
+   *
+   * - It lists 13 locks and 20 jobs, and its searches cover all. A wait of over one lease is amber,
+   *   except in an election. A `+` after a count means that a peer did not report.
+   * - Its faults are the findings of `doctor`, except those that need new connections.
+   * - A round trip in the picture includes the time that a peer takes to report.
+   * - Hand-overs cover the first 200 names. The page misses a hold between two updates.
+   * - `/` searches, `↑` and `↓` choose a lock, and `Esc` clears both. The address of the tab links
+   *   to the chosen lock.
+   *
+   * The peer loads the page's code at the first request, and asks the mesh only while a tab is
+   * open. All tabs of a handler share one update per second. Searches add up to 16 questions per
+   * second.
    *
    * @throws `TypeError` for invalid options
    * @example
@@ -368,20 +430,43 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   /**
    * Leaves the mesh. {@link Peer.closing} aborts, and new claims reject at once. For
    * `options.drain`, held locks and waiting claims may finish. Then the signals of the remaining
-   * locks abort, and the peer releases these locks.
+   * locks abort, and the peer releases these locks. It does not wait for work under a lock from
+   * `acquire`.
    *
    * It releases the lock of a callback (`locks.request`, a permit, a job or a leader) only once the
-   * callback has ended. If that takes more than a second, the peer closes without that release, and
-   * the lock expires after about one lease.
+   * callback and all callbacks within it have ended. If that takes more than a second, the peer
+   * closes without that release, and the lock expires after about one lease. A restart of this peer
+   * can end that lock sooner if too few other voters know it, as in a mesh of one.
    *
    * Call it at `SIGTERM`. A voter with `discover` first moves its vote to another instance. That
-   * takes milliseconds, but up to a lease if another instance has just ended with a lock.
+   * usually takes milliseconds. If the successor is busy, or an instance has just crashed with a
+   * lock, the voter tries for a lease and a second. A change of the voters can double that time. A
+   * voter without a successor waits 5 s for a silent address, and an unanswered DNS look-up can
+   * delay the exit. If all instances close, one that still drains gets the vote, and keeps its
+   * locks.
    *
-   * A callback may await `close()`. The call then takes its `drain` and that second, and the lock
-   * of the callback expires. A `drain` of `Infinity` does not wait for the calling callback. Either
-   * way, its `request` rejects with {@link PeerClosedError}.
+   * Within a callback, call `void peer.close({ drain: 10_000 })` and return. If the callback awaits
+   * `close()`, the call takes its `drain` and that second, and the lock of the callback expires. A
+   * `drain` of `Infinity` does not wait for the calling callback. If the callback awaits the call
+   * or sets no `drain`, its `request` rejects with {@link PeerClosedError}.
    *
    * A closed peer does not keep the process alive. Further calls return the same promise.
+   *
+   * **Without `close()`,** the peer tries to release its locks at `process.exit()`, after your own
+   * `exit` listeners. No `signal` aborts, and a write may still be on its way, so give your writes
+   * the `token`. A lock stays taken, as after a crash, in cases such as these:
+   *
+   * - An uncaught exception or an unhandled signal ends the process.
+   * - A file operation or a child process runs, or has just ended. Or a worker thread or a message
+   *   port is open. After `unref()`, these do not count.
+   * - The program uses the package `signal-exit`, whose handlers run later.
+   * - A job or `runOnce` holds the lock.
+   * - A socket cannot take the message at once, or a listener of lockmesh calls `process.exit()`.
+   *
+   * Such an exit moves no vote. With `discover`, the mesh can end if its only voter exits, or if
+   * two voters exit within a lease (in a folder, about 250 ms). So a rolling update without
+   * `close()` needs two or more instances. Each old instance must also end before the next new one
+   * starts, which a long `preStop` hook can prevent.
    *
    * @returns a promise that resolves once all links are closed
    * @throws `TypeError` for invalid options, and then does nothing

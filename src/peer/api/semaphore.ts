@@ -6,7 +6,10 @@ import type { AcquireOptions, Lock, TryAcquireOptions } from './lock.ts';
 
 /** A granted permit of a semaphore: a lock with a slot. */
 export interface Permit extends Omit<Lock, 'downgrade'> {
-  /** The number of the permit, from 0. No other holder has the same one. */
+  /**
+   * The number of the permit, from 0. No other holder has the same one. Tokens increase for each
+   * slot, so fence by the name and the slot.
+   */
   readonly slot: number;
 }
 
@@ -16,7 +19,18 @@ export type PermitOptions = Omit<AcquireOptions, 'mode' | 'steal'>;
 /** Options of a call that does not wait for a permit. */
 export type TryPermitOptions = Omit<TryAcquireOptions, 'mode'>;
 
-/** A lock with several permits; see `peer.semaphore`. */
+/**
+ * A lock with several permits; see `peer.semaphore`.
+ *
+ * A free permit costs about as much as a free lock. If most permits are taken, a call needs up to a
+ * dozen round trips to find a free one.
+ *
+ * While its calls wait, a peer queues for up to all permits. Each place counts against
+ * `limits.claimsMax`. If that peer crashes, all permits may be unavailable for one lease.
+ *
+ * Holders that wait for a second permit may deadlock. The peer can warn of such a call only within
+ * `request`, or with `holding`.
+ */
 export interface Semaphore {
   /** The name of the semaphore. */
   readonly name: string;
@@ -56,7 +70,8 @@ export interface Semaphore {
   request<T>(options: PermitOptions, callback: (permit: Permit) => T): Promise<Awaited<T>>;
 
   /**
-   * Takes a permit if one is free.
+   * Takes a permit if one is free. Before it returns `null`, the peer asks for each permit that it
+   * does not hold. Simultaneous calls share that search.
    *
    * @returns the permit, held; `null` when all are held by others
    * @throws what `peer.tryAcquire` throws

@@ -12,16 +12,19 @@ export interface SingletonOptions {
    * How long the mesh remembers a run, in milliseconds. A due time that has come is remembered for
    * at least a day. For a text, this value must be longer than any call can be late. For
    * `setInterval`, it must be longer than the interval, because the instances start their intervals
-   * at different times. If fires without a time come more often than this, a deploy may cost one.
+   * at different times. When the running instance stops, one gap can be longer by this value, plus
+   * the difference between the clocks.
    *
    * @default the lease that is in force when `singleton` is called
    */
   readonly remember?: number | undefined;
   /**
    * With `false`, a fire is skipped while an earlier run works on any instance. The `warning`
-   * `job-skipped` reports that. With `true`, runs of calls without an argument still overlap only
-   * on one instance: a call on another instance waits for the run, and is skipped if that takes
-   * more than about a lease.
+   * `job-skipped` reports that. The fire does not run later. A crashed run blocks the job for up to
+   * about one lease.
+   *
+   * With `true`, runs of calls without an argument still overlap only on one instance: a call on
+   * another instance waits for the run, and is skipped if that takes more than about a lease.
    *
    * @default true
    */
@@ -44,9 +47,17 @@ export interface RunOnceOptions {
   /** As for `acquire`: the locks that the caller keeps while it waits. */
   readonly holding?: readonly Omit<Lock, 'downgrade'>[] | undefined;
   /**
-   * For how long after the end of the work later callers get its result, in milliseconds. The time
-   * in which a machine is suspended may not count. A caller with a smaller value takes only a
-   * younger result, and its run replaces the result for all callers.
+   * For how long after the end of the work later callers get its result, in milliseconds. Later
+   * calls need `keep` too, and the smaller value applies. For an access token, choose less than its
+   * life.
+   *
+   * - A result is younger than `keep` at the time of the call, also after a pause. On a local
+   *   network, allow 0.1 s more. For the drift of clocks, add 2 % of `keep` and of the call's wait.
+   *   The time in which a machine is suspended may not count.
+   * - A new run replaces the result and its `keep`, within a second on all instances. So a call
+   *   with a short `keep` renews a revoked token.
+   * - A result that this peer has needs no quorum. A call may wait up to 250 ms while the peer asks
+   *   the voters for a newer result. See rule 15.9 of docs/internals/protocol.md.
    *
    * @default 0, only the callers that wait for the work get its result
    */
@@ -80,19 +91,37 @@ export type UntimedFire = { currentRun(): DateLike | null } | ((...args: never[]
 /**
  * When the work was due: a date, milliseconds since 1970, a text, or an object with a `date`. It
  * must be the same on all instances. The arguments that croner and cron pass to a job are valid,
- * and count as no time. Do not pass `new Date()`. A number below 10^11 counts as a text.
+ * and count as no time. A number below 10^11 counts as a text.
+ *
+ * **A due time** may be passed when it is due, or later. Do not pass `new Date()`, because each
+ * instance reads another time. lockmesh may take several times near the present for one fire, so
+ * pass the time of an event as a text.
+ *
+ * **Without a time,** an instance skips one call for each run of another instance within
+ * `remember`. The clocks must differ by less than `remember`, or than the gap between two fires. If
+ * that gap is below `remember` plus the difference between the clocks, a deploy may skip one fire.
+ * That is because a new instance cannot know which fire the last run was for. See rule 15.4 of
+ * docs/internals/protocol.md.
+ *
+ * **A backfill** may pass due times in any order, also beside the live schedule. A job keeps up to
+ * 768 kB of times, in up to 16 further records. Rising times with equal gaps take almost no room.
+ * Of other times, 80,000 fit if their gaps are near an hour, and more with shorter gaps. Their room
+ * is free again after 1.3 days, or 1.3 × `remember` if that is longer.
+ *
+ * If the job or the voters are full, the mesh keeps only the range of further past times. A call
+ * for an unknown time in that range rejects with `ERR_OVERLOADED`, because its fire may have run. A
+ * future time that does not fit is refused too. The live schedule goes on.
  */
 export type Fire = DateLike | number | string | { readonly date: DateLike } | UntimedFire;
 
 /**
  * Runs the work, unless another instance runs it or has run it.
  *
- * @param fire when the work was due. Without a time, each call of an instance accounts for one
- * recent run of another instance. A call that finds no such run is a new fire
+ * @param fire when the work was due. Leave it out if your scheduler passes no time
  * @returns what the work returns; `undefined` if this instance does not run the fire
  * @throws what the work throws; {@link LockLostError} at once if the lock is lost while the work
- * runs; {@link NoQuorumError} if too few voters answer; {@link OverloadedError} if the voters have
- * no room for the job's record, or had none for the due times around this one;
+ * runs; {@link NoQuorumError} if the quorum is missing for over a lease; {@link OverloadedError} if
+ * the voters have no room for the job's record, or had none for the due times around this one;
  * {@link PeerClosedError}; `TypeError` for an invalid fire
  */
 export type SingletonFire<T> = (fire?: Fire) => Promise<Awaited<T> | undefined>;
@@ -104,7 +133,8 @@ export type SingletonFire<T> = (fire?: Fire) => Promise<Awaited<T> | undefined>;
 export interface RunCoordinator {
   /**
    * Whether this instance runs the fire `key`. True on one instance. A key that ends with the due
-   * time, as node-cron's keys do, is remembered for a day. Any other is remembered for `ttlMs`.
+   * time, as node-cron's keys do, is remembered for a day. Any other is remembered for `ttlMs`,
+   * which is node-cron's `distributedLease`.
    *
    * @throws as a {@link SingletonFire} does before its work. node-cron then skips the fire
    * @example

@@ -124,7 +124,12 @@ export type RolloutCode =
   | ('pending' | 'outdated' | 'removed' | 'outsiders')
   | ('not-admitted' | 'mixed-start' | 'start-quorum' | 'lost-voters' | 'running-voters');
 
-/** What a peer with fixed `voters` waits for, while its mesh options are not in force. */
+/**
+ * What a peer with fixed `voters` waits for, while its mesh options are not in force.
+ *
+ * The log has the `message` at the level `info`. It becomes the warning `mesh-options` after 10
+ * min, or after 30 s if the wait is `blocking`.
+ */
 export interface RolloutStatus {
   /** Why it waits. */
   readonly code: RolloutCode;

@@ -89,7 +89,8 @@ export interface QueryOptions {
 
 /**
  * Locks in the shape of the standard `LockManager` (`navigator.locks`), to which this can be
- * assigned. Each lock is held while a callback runs.
+ * assigned. Each lock is held while a callback runs. See docs/internals/web-locks.md for the
+ * differences from browsers.
  */
 export interface Locks {
   /**
@@ -99,8 +100,17 @@ export interface Locks {
    *
    * A request for the same name within the callback waits until the callback has ended, and causes
    * a `reentrant` warning. After one lease or more, it fails with a {@link ReentrantError}, except
-   * with `holding: []` or `deadlockProbeAfter: Infinity`. A shared request within the callback
-   * of a shared lock does not wait.
+   * with `holding: []` or `deadlockProbeAfter: Infinity`.
+   *
+   * A *nested reader* is a shared call within the callback of a shared lock that has all its names.
+   * It passes a waiting writer, because that writer waits for the callback. `acquireAny` and
+   * `tryAcquireAny` never do. If a writer waits:
+   *
+   * - The nested reader gets the `token` of the outer lock. It is lost with the outer lock, also by
+   *   the outer `maxHold`.
+   * - All names of the outer lock stay held until both locks are released.
+   * - After the outermost reader has released, readers may nest three levels deeper. The next level
+   *   waits, so that the writer gets its turn.
    *
    * @returns what the callback returns
    * @throws what the callback throws; the reason of `options.signal`; {@link LockTimeoutError},

@@ -93,6 +93,15 @@ export interface MeshView {
    * const { locks } = await observer.locks({ name: lock.name });
    * for (const { holders, waiterCount } of locks) console.log(holders[0]?.peer, waiterCount);
    * ```
+   * @example
+   * ```ts
+   * // The locks for which a call has waited for over a minute:
+   * const { at, locks } = await observer.locks({ limit: 10_000 });
+   * const stuck = locks
+   *   .filter(({ holders }) => holders[0]?.kind !== 'leader') // candidates always wait
+   *   .filter(({ waiters }) => waiters.some(({ since }) => at - since > 60_000));
+   * console.log(stuck.map(({ name }) => name)); // => []
+   * ```
    */
   locks(options?: LocksOptions): Promise<LocksReport>;
   /**
