@@ -55,6 +55,15 @@ test('help goes to stdout only if it was asked for', async () => {
   expect(await run([])).toEqual({ code: 2, stdout: '', stderr: help });
 });
 
+test.each(['demo', 'status', 'locks', 'jobs', 'watch', 'doctor', 'steal', 'run', 'trace'])(
+  'the help of %s has its exit codes, and fits a terminal',
+  async (name) => {
+    const { code, stdout } = await run([name, '--help']);
+    expect([code, stdout]).toEqual([0, expect.stringContaining('\nExit codes:')]);
+    expect(stdout.split('\n').filter((line) => line.length > 80)).toEqual([]);
+  },
+);
+
 test.each(['status', 'locks', 'watch', 'doctor', 'steal x --yes'])(
   '%s needs an answer',
   async (line) => {

@@ -1,4 +1,4 @@
-/** The commands and their flags. docs/operating.md shows them at work. */
+/** The commands and their flags. help.ts has the rest of their `--help`. */
 
 import { randomBytes } from 'node:crypto';
 import { Command, InvalidArgumentError, Option } from 'commander';
@@ -10,6 +10,7 @@ import { observing, withObserver, withSetup } from './connect.ts';
 import { doctor } from './doctor.ts';
 import { doctorOfAll } from './doctor-discover.ts';
 import { Failure } from './failure.ts';
+import * as help from './help.ts';
 import { listJobs, showJob } from './jobs.ts';
 import { type LocksFlags, listLocks, showLock } from './locks.ts';
 import { type Answer, type OutputFlags, print, printAnswer } from './output.ts';
@@ -17,28 +18,21 @@ import { status } from './status.ts';
 import { steal } from './steal.ts';
 import { watch } from './watch.ts';
 
-const exitCodes = `
-Exit codes: 0 yes, 1 no, 2 invalid call, 3 no answer.
-For the flags of a command: npx lockmesh COMMAND --help`;
-
-const runExitCodes = `
-The command gets the fencing token in LOCK_TOKEN. No shell reads its arguments.
-Exit codes: that of the command, 128 + a signal, 2 invalid call, 69 no mesh,
-75 the lock is held, 76 the lock was lost, 126 cannot start, 127 not found.`;
-
 /** @param args what the program will parse */
 export function createProgram(args: readonly string[]): Command {
   const program = new Command('lockmesh')
     .description('Shows the locks, jobs and voters of a mesh, or runs a command under a lock.')
     .version(packageVersion, '-V, --version', 'print the version of lockmesh')
     .enablePositionalOptions() // `--search -V` is a search
-    .addHelpText('after', exitCodes)
+    .addHelpText('after', help.program)
     .configureOutput({ outputError: () => {} }) // main.ts prints errors
     .exitOverride();
   addDemo(program);
   addMeshCommands(program);
   addRun(program, args);
-  addCommand(program, 'keygen', 'print a new secret for a mesh').action(keygen);
+  addCommand(program, 'keygen', 'print a new secret for a mesh')
+    .addHelpText('after', help.keygen)
+    .action(keygen);
   addTrace(program);
   return program;
 }
@@ -64,10 +58,11 @@ function addCommand(program: Command, usage: string, description: string): Comma
 
 function addMeshCommands(program: Command): void {
   const search = ['--search <text>', 'only names that contain this text'] as const;
-  addMeshCommand(program, 'status', 'say whether the mesh grants locks').action((flags) =>
-    ask(flags, status),
-  );
+  addMeshCommand(program, 'status', 'say whether the mesh grants locks')
+    .addHelpText('after', help.status)
+    .action((flags) => ask(flags, status));
   addMeshCommand(program, 'locks [name]', 'list holders and waiters, or explain one lock')
+    .addHelpText('after', help.locks)
     .option('--all', 'list up to 10,000 names, cached locks included')
     .option(...search)
     .action((name, flags) => {
@@ -76,6 +71,7 @@ function addMeshCommands(program: Command): void {
       return ask(flags, (observer) => showLock(observer, name));
     });
   addMeshCommand(program, 'jobs [name]', 'list the last run of each job, or explain one job')
+    .addHelpText('after', help.jobs)
     .option('--all', 'list up to 10,000 jobs')
     .option(...search)
     .action((name, flags) => {
@@ -84,12 +80,14 @@ function addMeshCommands(program: Command): void {
       return ask(flags, (observer) => showJob(observer, name));
     });
   addMeshCommand(program, 'watch', 'follow voters and locks as they change')
+    .addHelpText('after', help.watch)
     .option(...search)
     .action((flags) => ask(flags, (observer) => watch(observer, flags)));
-  addMeshCommand(program, 'doctor', 'find faults, and say how to mend them').action((flags) =>
-    examine(flags),
-  );
+  addMeshCommand(program, 'doctor', 'find faults, and say how to mend them')
+    .addHelpText('after', help.doctor)
+    .action((flags) => examine(flags));
   addMeshCommand(program, 'steal <name>', 'take a lock from its holder, for the next waiter')
+    .addHelpText('after', help.steal)
     .option('--yes', 'do not ask first')
     .action((name, flags) => ask(flags, (observer) => steal(observer, name, flags.yes === true)));
 }
@@ -106,7 +104,7 @@ function addMeshCommand(program: Command, usage: string, description: string): C
   return addAccess(command)
     .option(
       '--timeout <time>',
-      'the longest wait for an answer: 500ms, 10s',
+      'the longest wait for each connection and answer: 500ms, 10s',
       warnBelow(100, '--timeout', time(1, 600_000)),
       5_000,
     )
@@ -132,7 +130,7 @@ function addRun(program: Command, args: readonly string[]): void {
     .description('hold a lock while a command runs')
     .usage('[options] <name> -- <command> [args...]')
     .argument('[words...]')
-    .addHelpText('after', runExitCodes)
+    .addHelpText('after', help.run)
     .option('--shared', 'share the lock with other shared holders')
     .option(
       '--timeout <time>',
@@ -179,6 +177,7 @@ async function examine(flags: MeshFlags): Promise<void> {
 
 function addDemo(program: Command): void {
   addCommand(program, 'demo', 'run instances that come and go, and show them on a page')
+    .addHelpText('after', help.demo)
     .option('--port <port>', 'the port of the page (7480, or a free port)', wholeNumber(1, 65_535))
     .addOption(
       new Option('--once', 'run at full speed without the page, and end').conflicts('port'),
@@ -194,6 +193,7 @@ function addDemo(program: Command): void {
 
 function addTrace(program: Command): void {
   addCommand(program, 'trace', 'check or draw recorded traces, or check histories')
+    .addHelpText('after', help.trace)
     .argument('<files...>', 'one file of each peer, or - for the standard input')
     .optionsGroup('For traces:')
     .option('--html <file>', 'draw a page for a browser', fileName)

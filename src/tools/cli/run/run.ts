@@ -1,4 +1,4 @@
-/** `lockmesh run`: holds a lock while a command runs. docs/run.md says what it guarantees. */
+/** `lockmesh run`: holds a lock while a command runs. Its `--help` says what it guarantees. */
 
 import { createHash } from 'node:crypto';
 import { realpathSync } from 'node:fs';
