@@ -84,6 +84,11 @@ export class Recipes {
   }
 }
 
+/** A file of examples/libraries. Only these checks have the packages to check its types. */
+export function libraryExample(file: string): string {
+  return readFileSync(join(projectRoot(), 'examples/libraries', file), 'utf8');
+}
+
 export async function until(what: string, isTrue: () => boolean | Promise<boolean>): Promise<void> {
   for (let ms = 0; !(await isTrue()); ms += 50) {
     assert.ok(ms < waitMsMax, `Waited ${ms} ms for this in vain: ${what}`);

@@ -1,19 +1,21 @@
-/** The S3 recipe of docs/guarantees.md runs with the real SDK, against a bucket on loopback. */
+/** examples/libraries/s3.ts runs with the real SDK, against a bucket on loopback. */
 
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import ts from 'typescript';
 import { freePorts } from '../harness/free-ports.ts';
-import { projectRoot } from '../project-root.ts';
-import { Recipes } from './recipes.ts';
+import { compileFolder } from './frameworks.ts';
+import { libraryExample, Recipes } from './recipes.ts';
 
 const stale = 5;
 const later = 7;
+
+const holder = `
+import { pay } from './s3.js';
+process.on('uncaughtException', (error) => console.log(error.Code ?? error.message));
+console.log('found', await pay(Number(process.argv[2])));`;
 
 /** Has one object. As in S3, the `ETag` is a hash of the content alone. */
 class Bucket {
@@ -53,7 +55,7 @@ export function withS3(): Promise<void> {
     const server = createServer((request, response) => bucket.serve(request, response));
     await once(server.listen(port, '127.0.0.1'), 'listening');
     try {
-      const hold = holderOf(recipes, `http://127.0.0.1:${port}`);
+      const hold = await holderOf(recipes, `http://127.0.0.1:${port}`);
       await overlap(renew, hold);
       await conflict(renew, hold);
     } finally {
@@ -94,17 +96,10 @@ async function conflict(renew: () => Bucket, hold: Hold): Promise<void> {
   assert.equal(await hold(later), 'ConditionalRequestConflict');
 }
 
-function holderOf(recipes: Recipes, endpoint: string): Hold {
-  const page = readFileSync(join(projectRoot(), 'docs/guarantees.md'), 'utf8');
-  const [, code = ''] = /### S3.*?```ts\n(.*?)```/s.exec(page) ?? [];
-  const program = `
-    const lock = { token: Number(process.argv[2]) };
-    process.on('uncaughtException', (error) => console.log(error.Code ?? error.message));
-    ${code}
-    console.log('found', invoice.state);
-  `;
-  const compilerOptions = { module: ts.ModuleKind.ESNext, target: ts.ScriptTarget.ES2022 };
-  recipes.write('holder.mjs', ts.transpileModule(program, { compilerOptions }).outputText);
+async function holderOf(recipes: Recipes, endpoint: string): Promise<Hold> {
+  recipes.write('s3.ts', libraryExample('s3.ts'));
+  recipes.write('holder.mjs', holder);
+  await compileFolder(recipes);
   // The SDK finds all that it needs here, so it asks no other address and reads no user's files.
   const env = {
     AWS_ACCESS_KEY_ID: 'test',

@@ -40,7 +40,7 @@ describe('package.json', () => {
   }
 
   test('ships all files that its documents link to', () => {
-    const documents = ['README.md', ...filesIn('docs', '.md')].filter(isShipped);
+    const documents = ['README.md', 'CHANGELOG.md', ...filesIn('docs', '.md')].filter(isShipped);
     const links = documents.flatMap((path) => {
       return [...textOf(path).matchAll(/\]\((?!\w+:|#)([^)#]+)/g)].map(([, link = '']) => {
         return posix.join(posix.dirname(path), link);

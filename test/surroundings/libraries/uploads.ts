@@ -3,25 +3,25 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { type IncomingMessage, request } from 'node:http';
-import { type Recipes, until } from '../recipes.ts';
-import { type Files, type Service, snippet } from './service.ts';
+import { libraryExample, type Recipes, until } from '../recipes.ts';
+import type { Files, Service } from './service.ts';
 
 const server = `
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { FileStore } from '@tus/file-store';
 import { Server } from '@tus/server';
-import { locker } from './locker.js';
+import { meshLocker } from './locker.js';
 export async function listen() {
   const datastore = new FileStore({ directory: 'uploads' });
-  const tus = new Server({ path: '/files', datastore, locker });
+  const tus = new Server({ path: '/files', datastore, locker: meshLocker(peer) });
   const server = tus.listen({ host: '127.0.0.1', port: 0 });
   await once(server, 'listening');
   return 'http://127.0.0.1:' + (server.address() as AddressInfo).port + '/files';
 }`;
 
 export function uploadFiles(): Files {
-  return { 'locker.ts': snippet('recipes.md', '## Uploads with tus'), 'tus.ts': server };
+  return { 'locker.ts': libraryExample('tus.ts'), 'tus.ts': server };
 }
 
 const content = randomBytes(100_000).toString('hex');

@@ -1,8 +1,8 @@
-/** The store for verrou passes verrou's own driver tests, and has the limits of its page. */
+/** The store for verrou passes verrou's own driver tests, and has the limits that it states. */
 
 import assert from 'node:assert/strict';
-import { until } from '../recipes.ts';
-import { type Files, type Service, snippet } from './service.ts';
+import { libraryExample, until } from '../recipes.ts';
+import type { Files, Service } from './service.ts';
 
 /** The tests leave their locks held. */
 const suite = `
@@ -46,8 +46,7 @@ type Method = 'extend' | 'forceRelease' | 'isExpired' | 'isLocked' | 'release';
 export const restored = (lock: SerializedLock, name: Method) => verrou.restoreLock(lock)[name]();`;
 
 export function verrouFiles(): Files {
-  const store = snippet('recipes.md', '## A store for verrou');
-  return { 'store.ts': store, 'suite.ts': suite, 'verrou.ts': user };
+  return { 'store.ts': libraryExample('verrou.ts'), 'suite.ts': suite, 'verrou.ts': user };
 }
 
 const notOwned = { code: 'E_LOCK_NOT_OWNED' };
