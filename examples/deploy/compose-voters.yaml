@@ -1,3 +1,9 @@
+# Three fixed voters, one service for each. Do not use `--scale`, because each process needs its
+# own id. Do not use `depends_on` between them, because no voter is ready without a quorum.
+#
+# To update, run this for a, then for b, and then for c:
+#
+#   docker compose -f compose-voters.yaml up --build --wait a
 x-environment: &environment
   LOCKMESH_VOTERS: a=ws://a:7400,b=ws://b:7400,c=ws://c:7400
   LOCKMESH_LISTEN_PORT: '7400'

@@ -1,5 +1,26 @@
 # Any number of identical pods, which find each other by a DNS name, without rights in the API.
 # They need the Secret `billing`, with the key LOCKMESH_SECRET.
+#
+# A founding takes longer if DNS has cached an old answer. Crashed pods and the pods of a Job
+# block it if they are half of the listed addresses, or more.
+#
+# You can move between this file and kubernetes.yaml while the locks stay held. Keep the port,
+# `mesh` and `secret`. Let each rollout end before the next step.
+#
+# From the DNS name to the API:
+#   1. Roll out lockmesh 0.2.0 or later, the label and the `containerPort`, still with the name.
+#      Older peers refuse a peer with another source.
+#   2. Run `kubectl apply -f kubernetes.yaml`. It creates the Role, and then changes the source.
+#   3. Run `kubectl delete service billing-peers`.
+#
+# Back to the name, also before a rollback to an older lockmesh:
+#   1. Run `kubectl apply -f kubernetes-dns.yaml`.
+#   2. Run `kubectl delete role,rolebinding billing-peers`. Keep the service account, because the
+#      Deployment still names it.
+#
+# A pod that uses the name can vote before the API has its address, as during a `postStart` hook.
+# If your pods have such a delay, set LOCKMESH_DISCOVERY_DELAY=30000 in all pods while both
+# sources are in use.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,4 +1,6 @@
 # Members take locks and do not vote. Their number may change at any time.
+# They need the ConfigMap and the Secret of kubernetes-voters.yaml.
+# An update may restart any number of members at once.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

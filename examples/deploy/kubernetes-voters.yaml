@@ -1,4 +1,33 @@
 # Three voters. They need the Secret `billing`, with the key LOCKMESH_SECRET.
+# Keep `podManagementPolicy` and `publishNotReadyAddresses`, or no quorum forms.
+# Force the deletion of a voter's pod only if its machine is off, or a lock can have two holders.
+#
+# Update only while all voters are ready. This command fails if one stays unready:
+#
+#   kubectl rollout status statefulset/billing --timeout=1m
+#
+# With `Parallel`, an update deletes billing-2 even while billing-0 is down, which ends the quorum
+# (https://github.com/kubernetes/kubernetes/issues/96218). Five voters, the `updateStrategy`
+# `OnDelete` or the feature gate `MaxUnavailableStatefulSet` also help.
+#
+# If a voter's disk is gone, the other voters still grant locks. Make sure that its process has
+# ended, and check the clocks. Then delete its PersistentVolumeClaim, and then its pod.
+#
+# The steps below change the size. They are untested in a cluster, and ran only with local peers.
+# Read docs/fixed-voters.md first. A pod reads the ConfigMap only when it starts.
+#
+# From 3 to 5 voters:
+#   1. Set LOCKMESH_STATEFULSET_SIZE to 5.
+#   2. Set `replicas` to 5, and wait for the new pods.
+#   3. Run `kubectl rollout restart statefulset/billing`.
+#
+# From 5 to 3 voters:
+#   1. Set LOCKMESH_STATEFULSET_SIZE to 3.
+#   2. Delete the pods 0, 1 and 2, one at a time. Wait until each is ready again.
+#   3. When `npx lockmesh status` lists three voters, set `replicas` to 3.
+#
+# Do not shrink with `rollout restart`. It restarts the leaving pods first. They then no longer
+# listen, so members can lose their locks.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -7,7 +36,7 @@ data:
   LOCKMESH_MEMBERS: 'true' # 'false' if you do not use kubernetes-members.yaml
   LOCKMESH_STATEFULSET_NAME: billing
   LOCKMESH_STATEFULSET_SERVICE: billing-peers
-  LOCKMESH_STATEFULSET_SIZE: '3' # to change it, follow docs/change-options.md
+  LOCKMESH_STATEFULSET_SIZE: '3' # to change it, follow the steps above
   LOCKMESH_STATEFULSET_PORT: '7400'
 ---
 apiVersion: v1

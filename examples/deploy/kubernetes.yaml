@@ -1,5 +1,15 @@
 # Any number of identical pods, which find each other through the API of Kubernetes.
 # They need the Secret `billing`, with the key LOCKMESH_SECRET.
+#
+# - Each peer lists the matching pods of its own namespace. Leave the token of the service account
+#   mounted. Without the token or the Role, a new pod logs why and stays unready, so a rollout
+#   stops.
+# - The Role shows a pod the plain `env` values of the other pods. Keep secrets in a Secret.
+# - The selector in LOCKMESH_DISCOVER must match every running instance, or two meshes can form.
+#   A rollout may add terms to it, or remove terms. Any other change of it needs a full stop.
+# - A `postStart` hook must not wait for the peer, because the hook delays the pod's `podIP`.
+#
+# To move from or to a DNS name, see kubernetes-dns.yaml.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -1,7 +1,8 @@
 /**
- * Three processes of a service under load, restarted one after the other. Ends
+ * Three processes of service.ts under load, restarted one after the other. Ends
  * with 0 only if no request failed, and the database shows that no work was done twice.
  *
+ * In a clone, run `npm run build && node dist/examples/service/main.js`.
  * `--restarts 10` says how many restarts there are.
  */
 
