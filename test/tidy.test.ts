@@ -230,6 +230,14 @@ describe('documents', () => {
     expect(missing.map(([link]) => link)).toEqual(none);
   });
 
+  test('messages, comments and recipes name pages that exist', () => {
+    const code = ['src', 'examples'].flatMap((folder) => filesIn(folder, '.ts'));
+    const files = [...code, ...filesIn('examples/deploy', ''), ...filesIn('examples', '.yaml')];
+    const named = files.flatMap((path) => textOf(path).match(/\bdocs\/[\w/.-]+\.md/g) ?? []);
+    expect(named).not.toEqual(none);
+    expect(named.filter((page) => !exists(page))).toEqual(none);
+  });
+
   test('protocol.md names traces that exist', () => {
     const protocol = textOf('docs/internals/protocol.md');
     const named = [...protocol.matchAll(/traces? ((?:`[a-z-]+`(?:, )?)+)/g)];
@@ -254,23 +262,19 @@ describe('README.md', () => {
 });
 
 describe('the pages for look-up', () => {
-  test('show the test of examples/simulate-vitest', () => {
-    const example = textOf('examples/simulate-vitest/poster.test.ts');
-    const code = example.slice(example.indexOf('const options = '));
-    expect(textOf('docs/testing.md')).toContain(`\n\`\`\`ts\n${code}\`\`\`\n`);
-  });
-
   test('have an entry for every error code', () => {
     const codes = codesIn(peerSources.filter(({ path }) => path === 'src/peer/api/errors.ts'));
     expect(codes).not.toEqual(none);
     expect(entriesOf(textOf('docs/api/errors.md'))).toEqual(codes);
   });
 
-  test('have a row for every option, in the same order', () => {
+  test('have a row for every option', () => {
     const file = 'src/peer/api/options.ts';
     const names = membersOfInterface(sourceOf(file, textOf(file)), 'PeerOptions');
     expect(names).not.toEqual(none);
-    expect(tableKeys(section(textOf('docs/options.md'), 'Options'))).toEqual(names);
+    const pages = ['docs/options.md', 'docs/fixed-voters.md'];
+    const rows = pages.flatMap((page) => tableKeys(section(textOf(page), 'Options')));
+    expect(rows.toSorted()).toEqual(names.toSorted());
   });
 
   test('explain every event', () => {

@@ -1,6 +1,6 @@
 /**
  * By when a run of discovery must grant a lock again. That follows from the faults that happen, and
- * from the times in docs/discovery.md. The budget never asks a peer what it waits for.
+ * from the times in README.md. The budget never asks a peer what it waits for.
  */
 
 import type { Host } from '../../src/sim/world/host.ts';

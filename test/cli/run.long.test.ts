@@ -16,7 +16,8 @@ import { startJob } from './run-jobs.ts';
 const inFolder = () => ({ LOCKMESH_DISCOVER: newFolder() });
 
 test('the lines of the manual run', async () => {
-  const [snippet] = snippetsOf('run.md', readFileSync('docs/run.md', 'utf8'));
+  const snippets = snippetsOf('operating.md', readFileSync('docs/operating.md', 'utf8'));
+  const snippet = snippets.find(({ code }) => code.startsWith('npx lockmesh run'));
   const npx = `npx() { shift; "$NODE" dist/package/cli.cjs "$@"; }`;
   const env = { HOME: newFolder(), NODE: process.execPath };
   expect(await new Running('sh', ['-ec', `${npx}\n${snippet?.code}`], env).ended).toEqual({

@@ -313,8 +313,9 @@ test('real peers link with certificates and secrets from files', async () => {
   expect(await b?.tryAcquire('x')).toBeNull();
 });
 
-test('docs/options.md has every variable', () => {
-  const page = readFileSync('docs/options.md', 'utf8');
+test('docs/options.md has every variable, or a page that it links to', () => {
+  const names = ['options', 'fixed-voters', 'api/lockmesh.env'];
+  const page = names.map((name) => readFileSync(`docs/${name}.md`, 'utf8')).join('');
   expect(variables.filter((variable) => !page.includes(`\`${variable}\``))).toEqual([]);
 });
 

@@ -52,6 +52,8 @@ export function inFastify(): Promise<void> {
   return Recipes.use([], async (recipes) => {
     symlinkSync(join(installed, 'fastify'), join(recipes.folder, 'node_modules/fastify'));
     recipes.write('main.ts', blocksOf('Fastify').join('') + work);
+    // libraries/migrations.ts runs this recipe with the real umzug.
+    recipes.write('app.ts', 'export const umzug = { on(..._: unknown[]) {}, async up() {} };');
     await compileFolder(recipes);
     await serveAndStop(recipes, { args: ['main.js'], probe: '/readyz', end: 0 });
   });

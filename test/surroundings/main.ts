@@ -39,7 +39,7 @@ const checks = {
   'NestJS as CommonJS does the same': () => inNest('commonjs'),
   'the recipe for Next.js does the same, and keeps one peer through a reload': inNext,
   'the snippets for schedulers run each fire once, through an update and a crash': withSchedulers,
-  'the recipes for umzug, tokens, tus and verrou work, and so does migrating.md': withLibraries,
+  'the recipes for umzug, tokens, tus, verrou and a move from Redis work': withLibraries,
   'the recipe for S3 refuses a stale holder, and repeats a write after a conflict': withS3,
   'promtool accepts the alert rules, and each rule passes its test': withPromtool,
   'Prometheus scrapes three peers, and alerts while they have no quorum': underPrometheus,

@@ -13,7 +13,7 @@ const rulesFile = join(projectRoot(), 'examples/monitoring/alerts.yaml');
 const jobRuleFile = join(projectRoot(), 'examples/monitoring/job-alert.yaml');
 const testsFile = join(projectRoot(), 'test/surroundings/alerts-test.yaml');
 const rules = readFileSync(rulesFile, 'utf8');
-const manual = readFileSync(join(projectRoot(), 'docs/monitoring.md'), 'utf8');
+const manual = readFileSync(join(projectRoot(), 'docs/operating.md'), 'utf8');
 const host = '127.0.0.1';
 
 const jobThatStops = `
@@ -96,7 +96,7 @@ export function underPrometheus(): Promise<void> {
   });
 }
 
-/** The server of examples/deploy, with the metrics of docs/monitoring.md. */
+/** The server of examples/deploy, with the metrics of docs/operating.md. */
 function writeServer(recipes: Recipes, name: string, metricsPort: number | undefined): void {
   const [, code = ''] = /## Metrics.*?```ts\n[^\n]*'node:http';\n(.*?)```/s.exec(manual) ?? [];
   recipes.write(`${name}.mjs`, recipes.read('server.mjs') + code.replace('9464', `${metricsPort}`));

@@ -1,6 +1,6 @@
 /**
- * One instance of a service, which runs the compiled snippets of docs/leaders-and-jobs.md in its
- * working folder. It gives them `peer`, `work` and `log`, and notes what they do in a shared file.
+ * One instance of a service, which runs the compiled snippets of docs/jobs.md in its
+ * working folder. It gives them `peer` and `work`, and notes what they do in a shared file.
  */
 
 import { AsyncLocalStorage } from 'node:async_hooks';
@@ -71,7 +71,8 @@ async function refreshToken(): Promise<string> {
   return `the token of ${instance}`;
 }
 
-Object.assign(globalThis, { peer: observed, log: { error: fail }, refreshToken, work });
+Object.assign(globalThis, { peer: observed, refreshToken, work });
+console.error = fail;
 await peer.ready();
 const service: Service = await import(pathToFileURL('main.js').href);
 note({ type: 'token', instance, token: await service.accessToken() });

@@ -5,12 +5,10 @@
 
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { projectRoot } from '../project-root.ts';
 import { compileFolder } from './frameworks.ts';
+import { codeInRow, snippet } from './libraries/service.ts';
 import { nest } from './nest.ts';
 import { Recipes, terminate, until } from './recipes.ts';
 import { judge, type Note, notesFile, ofType, periodMs, schedulers } from './scheduled-notes.ts';
@@ -28,7 +26,6 @@ const packages = [
 const files = {
   'names.d.ts': `
 declare const peer: import('lockmesh').Peer;
-declare const log: Console;
 declare function work(): Promise<void>;
 declare function refreshToken(signal: AbortSignal): Promise<string>;`,
   'locks.module.ts': `
@@ -48,7 +45,7 @@ import { NestFactory } from '@nestjs/core';
 import { ScheduleModule } from '@nestjs/schedule';
 import { LocksModule } from './locks.module.js';
 import { Digest } from './nestjsschedule.js';
-export { accessToken } from './Workthatisdoneonce.js';
+export { accessToken } from './token.js';
 @Module({ imports: [LocksModule, ScheduleModule.forRoot()], providers: [Digest] })
 class AppModule {}
 export const app = await NestFactory.createApplicationContext(AppModule, { logger: ['error'] });`,
@@ -75,14 +72,26 @@ export function withSchedulers(): Promise<void> {
   });
 }
 
+/** A row of the table of schedulers, as a module with a job of its own. */
+function moduleOfRow(title: string, job: string): string {
+  const [start = '', stop] = codeInRow('jobs.md', title);
+  return `import { ${/(?:new )?(\w+)/.exec(start)?.[1]} } from '${title}';
+${snippet('jobs.md', '### Other schedulers').replace("'backup'", `'${job}'`)}
+const scheduled = ${start};
+process.once('SIGTERM', () => scheduled${stop});`;
+}
+
 function writeProgram(recipes: Recipes): void {
-  const sections = ['leaders-and-jobs.md', 'frameworks.md']
-    .flatMap((page) => readFileSync(join(projectRoot(), 'docs', page), 'utf8').split(/\n#+ /))
-    .filter((text) => text.includes('```'));
-  const titles = [...schedulers.map(({ title }) => title), 'setInterval', 'Work that is done once'];
-  for (const title of titles) {
-    const section = sections.find((text) => text.startsWith(`${title}\n`)) ?? '';
-    const code = /^```\w+\n(.*?)^```/ms.exec(section)?.[1] ?? assert.fail(`No snippet: ${title}`);
+  const blocks = {
+    'node-cron': snippet('jobs.md', '### node-cron'),
+    '@nestjs/schedule': snippet('frameworks.md', '### @nestjs/schedule'),
+    setInterval: snippet('jobs.md', '### setInterval'),
+    token: snippet('jobs.md', '## Work that is done once'),
+  };
+  const rows = schedulers
+    .filter(({ title }) => !(title in blocks))
+    .map(({ job, title }) => [title, moduleOfRow(title, job)] as const);
+  for (const [title, code] of [...Object.entries(blocks), ...rows]) {
     const faster = code
       .replace("console.log('sends the digest')", 'work()')
       .replace(/'(0 3|\*\/15)[ *]+'/, `'*/${periodMs / 1_000} * * * * *'`)

@@ -9,14 +9,12 @@ import { answers, pay, Recipes, terminate } from '../surroundings/recipes.ts';
 import { snippetsOf } from './snippets.ts';
 import { filesIn, textOf } from './sources.ts';
 
-const deploy = ['docs/deploy.md', 'docs/fixed-voters.md'].flatMap((path) => {
-  return snippetsOf(path, textOf(path)).filter(({ language }) => language !== 'text');
-});
+const deploy = snippetsOf('docs/deploy.md', textOf('docs/deploy.md'));
 const [serve = '', bundle = '', ...otherCommands] = deploy
   .filter(({ language }) => language === 'sh')
   .map(({ code }) => code);
 
-test('the pages quote whole files, or lines of a manifest', () => {
+test('deploy.md quotes whole files, or lines of a manifest', () => {
   const files = filesIn('examples/deploy', '').map(textOf);
   const quotes = deploy.filter(({ language }) => language !== 'ts' && language !== 'sh');
   expect(quotes[0]?.code).toBe(textOf('examples/deploy/server.mjs'));

@@ -3,14 +3,8 @@
  */
 
 import { expect, test } from 'vitest';
-import { describeRollout } from '../../src/peer/api/rollout-text.ts';
 import { describeMissing } from '../../src/peer/events/missing-quorum.ts';
-import {
-  lonePeersWarning,
-  nestedWarning,
-  noQuorumWarning,
-  unreleasedWarning,
-} from '../../src/peer/events/warnings.ts';
+import { noQuorumWarning } from '../../src/peer/events/warnings.ts';
 import { errorOf, type FailureContext, lostError } from '../../src/peer/locks/failures.ts';
 import { acquireRequestOf } from '../../src/peer/locks/lock-request.ts';
 import { incarnation, peerId, roundNumber } from '../../src/protocol/model/ids.ts';
@@ -40,19 +34,8 @@ const standing = {
   ...{ voters: [], groups: [], ahead: 4 },
   holders: [{ peer: peerId('a'), heldForMs: 120_000 }],
 };
-const rollout = describeRollout({
-  ...{ code: 'old-voters', blocking: false, peers: ['d'], voters: ['a', 'b', 'd'] },
-  ...{ inForce: ['a', 'b', 'c'], waitingFor: ['a', 'b', 'c'] },
-  differences: [{ name: 'voters', here: 'a b d', there: 'a b c' }],
-});
 const messages = [
-  noQuorum([
-    { id: 'a', why: null, votesInMs: null },
-    { id: 'b', why: `unreachable for 12 s, ${refused} 10.0.0.2:7400`, votesInMs: null },
-    { id: 'c', why: 'unreachable for 12 s, getaddrinfo ENOTFOUND c.locks', votesInMs: null },
-  ]),
   errorOf({ reason: 'timeout', standing }, contextOf('invoice:42')).message,
-  unreleasedWarning(['invoice:42'], null).message,
   errorOf(
     {
       reason: 'deadlock',
@@ -60,25 +43,15 @@ const messages = [
     },
     contextOf('account:1'),
   ).message,
-  nestedWarning({
-    wanted: '"invoice:42"',
-    held: ['invoice:42'],
-    inner: 'send (/app/mail.js:9:14)',
-    outer: 'bill (/app/billing.js:21:20)',
-    isOwn: true,
-  }).message,
-  lonePeersWarning('worker').message,
-  lonePeersWarning('this-thread').message,
   noQuorum([
     { id: 'a', why: 'recovers from a restart', votesInMs: 7_500 },
     { id: 'b', why: 'recovers from a restart', votesInMs: 7_500 },
     { id: 'c', why: `unreachable for 2.5 s, ${refused} 10.0.0.3:7400`, votesInMs: null },
   ]),
-  `${rollout.what} ${rollout.why} ${rollout.mend}`,
 ];
 
 test('quotes messages as the peer writes them', () => {
-  const quoted = ['troubleshooting', 'fixed-voters', 'change-options']
+  const quoted = ['troubleshooting', 'fixed-voters']
     .flatMap((name) => snippetsOf(name, textOf(`docs/${name}.md`)))
     .filter(({ language }) => language === 'text');
   expect(quoted.map(({ code }) => code.trimEnd())).toEqual(messages);

@@ -4,13 +4,14 @@
  */
 
 import { execFile } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import ts from 'typescript';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
+import { inFolder, runCode, runInMesh } from './example-runs.ts';
 import { snippetNames } from './snippet-names.ts';
-import { isProgram, snippetsOf, typeErrors } from './snippets.ts';
+import { snippetsOf, typeErrors } from './snippets.ts';
 import { exists, filesIn, root, textOf } from './sources.ts';
 
 const pages = ['README.md', ...filesIn('docs', '.md')].filter((path) => {
@@ -41,12 +42,68 @@ test('blocks for a shell name scripts and files that exist', () => {
   expect(missing).toEqual([]);
 });
 
-test.each(snippets.filter(isProgram))('$path:$line runs', async ({ code, line, path }) => {
-  const folder = join(root, 'dist/snippets');
-  const file = join(folder, `${path.replaceAll(/\W/g, '-')}-${line}.mjs`);
+/** Saves a file where it can import lockmesh, and runs Node there. */
+function runNode(file: string, code: string, args = [file]) {
+  mkdirSync(join(root, 'dist/snippets'), { recursive: true });
+  const cwd = mkdtempSync(join(root, 'dist/snippets/run-'));
+  const locks = mkdtempSync('/tmp/lockmesh-');
+  onTestFinished(() => {
+    for (const folder of [cwd, locks]) rmSync(folder, { recursive: true });
+  });
+  writeFileSync(join(cwd, file), code);
+  const options = { cwd, env: { LOCKMESH_DISCOVER: locks, NO_COLOR: '1' }, timeout: 55_000 };
+  return promisify(execFile)(process.execPath, args, options);
+}
+
+/** The first pattern that matches a block of TypeScript says which test runs it. */
+const kinds = Object.entries({
+  // test/surroundings has the real packages, and gives the work a chance to go wrong.
+  surroundings: /'(fastify|node-cron|prom-client)'|setInterval|const run =|runOnce/,
+  unit: /'vitest'/,
+  program: /\b(createPeer|runSim)\(/,
+  page: /peer\.page\(/,
+  election: /election\.run\(/,
+  call: /./,
+});
+
+function blocksOf(kind: string) {
+  const found = inLanguage('ts').filter(({ code }) => {
+    return kinds.find(([, pattern]) => pattern.test(code))?.[0] === kind;
+  });
+  expect(found).not.toEqual([]);
+  return found;
+}
+
+test.each(blocksOf('program'))('$path:$line runs, and ends by itself', async ({ code }) => {
   const compilerOptions = { module: ts.ModuleKind.ESNext, target: ts.ScriptTarget.ES2022 };
-  mkdirSync(folder, { recursive: true });
-  writeFileSync(file, ts.transpileModule(code, { compilerOptions }).outputText);
-  const { stderr } = await promisify(execFile)(process.execPath, [file], { timeout: 30_000 });
-  expect(stderr).toBe('');
+  const { outputText } = ts.transpileModule(code, { compilerOptions });
+  expect((await runNode('main.mjs', outputText)).stderr).toBe('');
+});
+
+test.each(blocksOf('unit'))('$path:$line passes', ({ code }) => runCode(code));
+
+test.concurrent.each(blocksOf('call'))('$path:$line works on three instances', ({ code }) => {
+  return runInMesh(code, inFolder);
+});
+
+test.each(blocksOf('election'))('$path:$line lets three instances lead in turn', ({ code }) => {
+  const work = 'let hasLed = false; const work = () => { hasLed = true; void peer.close(); };';
+  return runInMesh(`${work}\n${code}console.log(hasLed); // => true`, inFolder);
+});
+
+test.each(blocksOf('page'))('$path:$line serves the page', ({ code }) => {
+  const serve = code.replace('\ncreateServer', '\nconst server = createServer');
+  const visit = `const { status } = await fetch('http://127.0.0.1:7480');
+    server.close().closeAllConnections();
+    console.log(status); // => 200`;
+  return runInMesh((serve + visit).replaceAll('7480', '8080'), inFolder);
+});
+
+test('the file for vitest passes, and fails without its fence', async () => {
+  const code = inLanguage('js').find(({ path }) => path === 'docs/testing.md')?.code ?? '';
+  const config = join(root, 'examples/simulate-vitest/vitest.config.ts');
+  const args = [join(root, 'node_modules/vitest/vitest.mjs'), 'run', '--root=.', '-c', config];
+  expect((await runNode('prices.test.mjs', code, args)).stdout).toContain('1 passed');
+  const careless = runNode('prices.test.mjs', code.replace(/.*\/\/ the fence\n/, ''), args);
+  await expect(careless).rejects.toThrow('Repeat it: LOCKMESH_SIM_REPLAY=');
 });

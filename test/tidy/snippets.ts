@@ -72,9 +72,3 @@ function describe({ file, messageText, start = 0 }: ts.Diagnostic, snippet?: Sni
   const line = file?.getLineAndCharacterOfPosition(start).line ?? 0;
   return `${snippet.path}:${snippet.line + line} ${message}`;
 }
-
-/** Whether a block is a whole program: it imports lockmesh, and ends by itself. */
-export function isProgram({ code, language }: Snippet): boolean {
-  const hasEnd = /\n(await peer\.close\(\);|console\.log\(.*\);.*)\n$/.test(code);
-  return language === 'ts' && hasEnd && /^import .* from 'lockmesh/m.test(code);
-}

@@ -217,7 +217,7 @@ export interface PeerLimits {
  * Those marked *mesh* have one value in force for the whole mesh. A new peer takes the values in
  * force, and the mesh changes once most of its voters have the new values. So a rolling update
  * changes them. A peer is ready before its new values are in force. So use `steal` only after the
- * rollout of `allowSteal` has ended. See docs/change-options.md.
+ * rollout of `allowSteal` has ended. See docs/fixed-voters.md.
  */
 export interface PeerOptions {
   /**
@@ -268,7 +268,7 @@ export interface PeerOptions {
    * function. Roll out the label, the `containerPort`, the Role and the upgrade of lockmesh first.
    *
    * This option excludes `id`, `voters`, `quorum`, `replicas`, `stateFile` and `listen.server`. A
-   * waiting call then outlasts a missing quorum, until its own `timeout`. See docs/discovery.md.
+   * waiting call then outlasts a missing quorum, until its own `timeout`. See docs/deploy.md.
    *
    * @default none: the mesh has fixed `voters`, or only this peer
    */

@@ -63,5 +63,5 @@ const weakSecretWarning: PeerWarning = {
   message:
     'A secret of this peer does not look like a long random key. Any client that reaches the ' +
     'port can test guesses of it offline. Rotate to a key from npx lockmesh keygen: see ' +
-    'docs/security.md.',
+    'docs/deploy.md.',
 };

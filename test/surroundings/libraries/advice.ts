@@ -1,8 +1,8 @@
-/** The snippets and the advice of docs/migrating.md hold across three instances. */
+/** The snippets and the advice of docs/comparison.md hold across three instances. */
 
 import assert from 'node:assert/strict';
 import { until } from '../recipes.ts';
-import { type Files, type Instance, type Service, snippet } from './service.ts';
+import { codeInRow, type Files, type Instance, type Service, snippet } from './service.ts';
 
 /** Work lasts until the check finishes it, or until its signal aborts. */
 const work = `
@@ -36,7 +36,10 @@ export function cancel(name: string) {
 }`;
 
 export function adviceFiles(): Files {
-  const after = (text: string): string => snippet('migrating.md', text);
+  const after = (text: string): string => snippet('comparison.md', text);
+  const insteadOf = (old: string, name: string): string => {
+    return `const name = '${name}';\nawait ${codeInRow('comparison.md', `\`${old}\``)[0]};\n`;
+  };
   const asFunction = (name: string, code: string): string => {
     return `export async function ${name}() {\n${code}}\n`;
   };
@@ -46,8 +49,8 @@ export function adviceFiles(): Files {
     asFunction('steps', steps),
     asFunction('shortSteps', steps.replace('60_000', '100')),
     asFunction('background', after('**Priorities.**')),
-    asFunction('redlock', after('(signal) => work({ signal }));\n```')),
-    asFunction('semaphore', after('semaphore.release());\n```').replace('10_000', '60_000')),
+    asFunction('redlock', insteadOf('redlock.using([name], ms, work)', 'invoice:42')),
+    asFunction('semaphore', insteadOf('new Semaphore(redis, name, 5)', 'exports')),
   ];
   return { 'work.ts': work, 'advice.ts': calls + functions.join('') };
 }

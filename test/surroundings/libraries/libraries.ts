@@ -1,5 +1,5 @@
 /**
- * The code of docs/recipes.md and docs/migrating.md runs from the text of these pages, with the
+ * The recipes for other libraries run from the text of the manual and of the examples, with the
  * real packages. The checks share one install. They mostly wait, so they run in three lanes.
  */
 
@@ -26,8 +26,9 @@ const packages = [
 
 export function withLibraries(): Promise<void> {
   return Recipes.use(packages, async (recipes) => {
-    const libsql = 'node_modules/libsql';
-    symlinkSync(join(projectRoot(), libsql), join(recipes.folder, libsql));
+    for (const path of ['node_modules/fastify', 'node_modules/libsql']) {
+      symlinkSync(join(projectRoot(), path), join(recipes.folder, path));
+    }
     const files = [serviceFiles, migrationFiles(), tokenFiles(), uploadFiles(), verrouFiles()];
     for (const [file, text] of [...files, adviceFiles()].flatMap(Object.entries)) {
       recipes.write(file, text);
@@ -44,7 +45,7 @@ export function withLibraries(): Promise<void> {
         'a stop ends a wait or a run of migrations, without an error': () => stopTwo(recipes),
       },
       {
-        "the store passes verrou's driver tests, and has the limits of its page": () => {
+        "the store passes verrou's driver tests, and has the limits that it names": () => {
           return withService(recipes, (it) => passDriverTests(it).then(() => showLimits(it)));
         },
         'tus resumes a stalled upload on another instance': () => {

@@ -1,4 +1,4 @@
-/** The recipe for umzug is the start of three processes, which migrate one SQLite database. */
+/** Three processes run the recipe for Fastify, and migrate one SQLite database with umzug. */
 
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
@@ -11,23 +11,22 @@ import { once } from 'node:events';
 import { appendFileSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import Database from 'libsql';
-import { createPeer } from 'lockmesh';
+import type { Peer } from 'lockmesh';
 import { Umzug } from 'umzug';
 import { voters, waiters } from './peer.js';
 
 const fault = process.argv[2];
 const note = (what: string) => appendFileSync(fault + '.log', what + ' ' + process.pid + '\\n');
-const options = { discover: process.cwd() + '/' + fault, lease: ${leaseMs} };
-Object.assign(globalThis, { peer: await createPeer({ ...options, logger: false }) });
 process.on('uncaughtException', (error: Error & { code?: string }) => {
   note(error.code ?? error.name);
   process.exit(1);
 });
-process.once('SIGTERM', () => peer.close({ drain: 60_000 }).then(() => process.exit()));
 
-const probes = await import('./probes.js');
-if (!probes.server.listening) await once(probes.server, 'listening');
-const origin = 'http://127.0.0.1:' + (probes.server.address() as { port: number }).port;
+let origin = '';
+export function listens(own: Peer, url: string) {
+  Object.assign(globalThis, { peer: own });
+  origin = url;
+}
 async function expectStatus(path: string, expected: number) {
   const { status } = await fetch(origin + path);
   if (status !== expected) note(path + '=' + status);
@@ -73,20 +72,23 @@ export const umzug = new Umzug({
   },
 });
 
-export async function serve() {
+export async function serves() {
   db.prepare('SELECT amount FROM invoices').all();
-  probes.serve();
   if (fault === 'none') await peer.ready();
-  await expectStatus(fault === 'none' ? '/readyz' : '/', 200);
+  await (fault === 'none' ? expectStatus('/readyz', 200) : expectStatus('/', 404));
   note('serve');
 }`;
 
 export function migrationFiles(): Files {
-  return {
-    'app.ts': app,
-    'migrate.ts': snippet('recipes.md', '## Migrations at start'),
-    'probes.ts': snippet('recipes.md', '### Probes during a migration'),
-  };
+  const main = [
+    "import { listens, serves } from './app.js';",
+    "import { work } from './work.js';",
+    snippet('frameworks.md', '## Fastify').replace("mesh: 'billing'", 'logger: false'),
+    'listens(peer, app.listeningOrigin);',
+    snippet('frameworks.md', '### Migrations at start'),
+    'if (isMigrated) await serves();',
+  ];
+  return { 'app.ts': app, 'migrate.ts': main.join('\n') };
 }
 
 type Fault = 'none' | 'error' | 'SIGKILL' | 'SIGSTOP';
@@ -109,7 +111,8 @@ function startThree(recipes: Recipes, fault: Fault | 'stop') {
   recipes.write(`${fault}.log`, '');
   const lines = () => recipes.read(`${fault}.log`).split('\n').slice(0, -1);
   const notes = () => lines().map((line) => line.split(' ')[0]);
-  const env = { HOST: '127.0.0.1', PORT: '0' };
+  const mesh = { LOCKMESH_DISCOVER: `${recipes.folder}/${fault}`, LOCKMESH_LEASE: `${leaseMs}` };
+  const env = { ...mesh, HOST: '127.0.0.1', PORT: '0' };
   const children = [1, 2, 3].map(() => recipes.start(['migrate.js', fault], env));
   return { children, lines, notes };
 }

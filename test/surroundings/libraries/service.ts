@@ -24,6 +24,13 @@ export const waiters = async (name?: string) => {
 };`,
 };
 
+/** The code in the row of a table that begins with `start`, after that text. */
+export function codeInRow(page: string, start: string): string[] {
+  const [, rest] = readFileSync(join(projectRoot(), 'docs', page), 'utf8').split(`\n| ${start} |`);
+  const [row = ''] = rest?.split('\n') ?? assert.fail(`${page} has no row for ${start}`);
+  return [...row.matchAll(/`(.+?)`/g)].map(([, code = '']) => code);
+}
+
 /** The first block of code after `text` in a page of the manual. */
 export function snippet(page: string, text: string): string {
   const [, rest = ''] = readFileSync(join(projectRoot(), 'docs', page), 'utf8').split(text);

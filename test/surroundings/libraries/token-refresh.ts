@@ -8,7 +8,7 @@ import { text } from 'node:stream/consumers';
 import { type Recipes, until } from '../recipes.ts';
 import { type Files, type Instance, type Service, snippet } from './service.ts';
 
-/** As docs/recipes.md advises. A file stands for the database. */
+/** As docs/jobs.md advises. A file stands for the database. */
 const refresh = `
 import { readFile, writeFile } from 'node:fs/promises';
 export async function refreshToken(signal: AbortSignal): Promise<string> {
@@ -21,7 +21,7 @@ export async function refreshToken(signal: AbortSignal): Promise<string> {
 }`;
 
 export function tokenFiles(): Files {
-  const code = snippet('leaders-and-jobs.md', '## Work that is done once');
+  const code = snippet('jobs.md', '## Work that is done once');
   const token = `import { refreshToken } from './refresh.js';\n${code}`;
   // For a caller with a short `keep`, the token has expired.
   const expired = token.replace(/keep: [^}]+/, 'keep: 1');
