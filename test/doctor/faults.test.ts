@@ -215,6 +215,14 @@ test('a fault fails its own check, and no other', async () => {
   expect(JSON.stringify(lines)).not.toContain('✓ No event loop');
 });
 
+test.each([
+  ['first', { b: diskFull }],
+  ['second', { b: diskFull, c: diskFull }],
+])('the next step is the %s fault, which is the cause', async (which, changes) => {
+  const { lines } = await doctor({ report: async () => reportWith(changes) });
+  expect(JSON.stringify(lines)).toContain(`Mend the ${which} fault`);
+});
+
 test('the docs have an entry for each fault, the worst first', () => {
   expect(entriesOf(textOf('docs/api/findings.md'))).toEqual(faultKinds);
 });

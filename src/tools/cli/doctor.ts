@@ -69,7 +69,9 @@ function jsonOf(listing: Listing | undefined): object {
 
 function nextStep(report: MeshReport, faults: readonly Fault[]): string {
   const isForming = isDiscovered(report) && faults.every(({ code }) => code === 'no-quorum');
-  return `${isForming ? 'Wait' : 'Mend the first fault'}, and run this command again.`;
+  // A missing quorum is a symptom, and its advice points to the other faults.
+  const which = faults.length > 1 && faults[0]?.code === 'no-quorum' ? 'second' : 'first';
+  return `${isForming ? 'Wait' : `Mend the ${which} fault`}, and run this command again.`;
 }
 
 function describeListing(listing: Listing, report: MeshReport, faults: readonly Fault[]): Lines {
