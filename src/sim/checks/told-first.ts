@@ -5,6 +5,7 @@
 
 import type { Lock } from '../../peer/api/lock.ts';
 import type { Peer } from '../../peer/api/peer.ts';
+import type { Grant } from '../../peer/locks/held-lock.ts';
 import { peerParts } from '../../peer/peer-parts.ts';
 import { type Stamp, stamp } from '../../protocol/model/ids.ts';
 import type { Claim } from '../model/core-view.ts';
@@ -23,6 +24,9 @@ export class ToldFirst extends Checker {
   readonly #pending = new Map<Host, Map<Stamp, Claim>>();
   /** Losses of this turn that a resigning peer has reported before its core (rule 13.9). */
   readonly #notifiedEarly = new Set<Stamp>();
+  /** With discovery: the claims that were granted in this turn, and the locks of earlier ones. */
+  readonly #granted: Claim[] = [];
+  readonly #locks = new WeakMap<Claim, Grant>();
 
   watch(model: MeshModel): void {
     model.granted.push((claim) => this.#onGranted(claim));
@@ -51,6 +55,11 @@ export class ToldFirst extends Checker {
   }
 
   #onTurn(): void {
+    for (let claim = this.#granted.pop(); claim; claim = this.#granted.pop()) {
+      const { peer } = claim.core.host;
+      const lock = peer && peerParts.get(peer)?.calls.grants.held.get(claim.asked.claim);
+      if (lock) this.#locks.set(claim, lock);
+    }
     if (this.#notifiedEarly.size > 0) this.#notifiedEarly.clear();
     if (this.#pending.size === 0) return;
     for (const pending of this.#pending.values()) {
@@ -64,6 +73,7 @@ export class ToldFirst extends Checker {
 
   #onGranted(claim: Claim): void {
     this.#listenAt(claim.core.host);
+    if (claim.core.origin !== null) this.#granted.push(claim);
     for (const rival of this.model.claims.rivals(claim, 'held')) {
       // The check `exclusion` reports two holders.
       if (rival.core.core.holds(rival.asked.claim)) continue;
@@ -95,12 +105,21 @@ export class ToldFirst extends Checker {
     this.violate(`${describeClaim(claim)}, was reported as lost, but ${odd}`);
   }
 
+  #isReleased(claim: Claim): boolean {
+    const lock = this.#locks.get(claim);
+    if (lock?.state !== 'released') return false;
+    // A nested reader may still use the claim.
+    return ![...lock.owner.held.values()].some((other) => other.claim === lock.claim);
+  }
+
   #expect(claim: Claim): void {
     const { core, grant } = claim;
     const { peer } = core.host;
     if (peer === null || grant === null || this.#notifiedEarly.has(grant.token)) return;
     // A peer that waits for its hand-over has taken all locks back already (rule 13.12).
     if (core.origin !== null && peerParts.get(peer)?.life.state === 'closing') return;
+    // After a long pause, a release ends the core before that core hears of it (rule 13.9).
+    if (this.#isReleased(claim)) return;
     const pending = this.#pending.get(core.host) ?? new Map();
     this.#pending.set(core.host, pending.set(grant.token, claim));
   }

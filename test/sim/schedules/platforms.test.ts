@@ -19,6 +19,21 @@ test.each([
   expect(await failureOf(`${story}/1`)).toBe(null);
 });
 
+test('a holder needs no notice of a loss if its own release ends a long pause', async () => {
+  await runSim({ nodes: 3, discovery: { source: 'kubernetes' } }, async (sim) => {
+    const node = sim.node(0);
+    const done = node.run(async ({ peer, sleep }) => {
+      const [first, second] = [await peer.acquire('x'), await peer.acquire('y')];
+      await sleep(100);
+      await first.release();
+      expect([first.signal.aborted, second.signal.aborted]).toEqual([false, true]);
+    });
+    await sim.sleep(99);
+    node.pause(40_000);
+    await done;
+  });
+});
+
 test('the trace of a carry and of a takeover is read, replayed and drawn', async () => {
   let text = '';
   const options = { nodes: 2, trace: (events: Trace) => (text = formatTrace(events)) };
