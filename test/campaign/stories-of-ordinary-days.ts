@@ -54,6 +54,22 @@ const stories: Readonly<Record<string, DeployedStory>> = {
       await run.sim.sleep(ms);
     },
   },
+  'close-beside-silent-voter': {
+    severity: 'minor',
+    async play(run) {
+      const { deployment, sim } = run;
+      await run.warm(sim.random.pick([3, 3, 4, 5]));
+      const silent = run.pick('voter');
+      const others = deployment.voters.filter((node) => node !== silent);
+      const closing = sim.random.pick(others);
+      const lock = await others.find((node) => node !== closing)?.peer.acquire('kept');
+      silent.pause(40_000);
+      await run.pass(0, sim.random.pick([0, 0, 3, 9]));
+      await Promise.all([close(run, closing), sim.sleep(40_000)]);
+      run.check('kept', lock?.held === true, 'The third voter has lost its lock');
+      await lock?.release();
+    },
+  },
   'cold-with-pauses': { play: startWithPauses },
   'cold-beside-crash-loop': { discovery: exactList, play: startBesideCrashLoop },
   'fault-in-a-founding': {

@@ -62,6 +62,8 @@ describe('the first linked voter proposes', () => {
     ['a proven successor before an older new one', 'a b c:gone', 'd:new e', 'a b e'],
     ['nothing for a voter whose link has just broken', 'a b c:down', 'd', null],
     ['one voter if no successor exists', 'a b c:gone', '', 'a'],
+    ['no silent voter as the only voter', 'a:leaving b:busy c', '', 'c'],
+    ['a silent voter if no other stays', 'a:leaving b:busy c:leaving', '', 'b'],
     ['no unlinked peer as the only voter', 'a:leaving b:leaving c:down', 'd', 'd'],
     ['a move to an unused zone', 'a b:zone=a c', 'd:zone=c e', 'a c e'],
     ['no move to a new peer, or within a zone', 'a b:zone=a c', 'd:zone=c e:new', null],
@@ -110,7 +112,7 @@ test.each([
 test.each([
   ['a member that was dismissed', 'b', 'b:dismisses', 0, 0],
   ['a member that was not', 'b', 'b', 0, 1_000],
-  ['one of three voters', 'a b c', 'b c', 0, 1_000],
+  ['one of three voters', 'a b c', 'b c', 0, 11_000],
   ['one of two closing voters', 'a b c', 'b:leaving c', 0, 11_000],
   ['the only voter', 'a', 'b', 0, 11_000],
   ['the only voter, after a new epoch', 'a', 'b', 5_000, 16_000],

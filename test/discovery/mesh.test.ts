@@ -162,6 +162,29 @@ describe('close()', () => {
     expect([votersOf(b), lock.held, service.warnings]).toEqual([['b2'], true, []]);
   });
 
+  test.each([
+    ['a', 'b'],
+    ['b', 'a'],
+    ['b', 'e'],
+  ])(
+    'keeps the mesh if voter %s has just fallen silent, and %s closes',
+    async (silent, closing) => {
+      const service = new Service({ lease: 10_000 });
+      const { world } = service;
+      const machines = ['a', 'b', 'c', 'd', 'e'];
+      const peers = new Map();
+      for (const machine of machines) peers.set(machine, await service.start(machine));
+      await world.advance(30_000);
+      expect(votersOf(peers.get('d'))).toEqual(['a1', 'b2', 'e5']);
+      const lock = await world.run(peers.get('d').acquire('x'));
+      await world.run(peers.get(silent).acquire('y'));
+      world.network.silence(silent, ...machines);
+      await world.run(peers.get(closing).close(), 30_000);
+      expect(lock.held).toBe(true);
+      await world.run(peers.get('d').acquire('y'));
+    },
+  );
+
   test('of all peers but one leaves that peer a mesh', async () => {
     const service = new Service();
     const [a, b, c, d, e] = await service.form('a', 'b', 'c', 'd', 'e');

@@ -439,7 +439,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * can end that lock sooner if too few other voters know it, as in a mesh of one.
    *
    * Call it at `SIGTERM`. A voter with `discover` first moves its vote to another instance. That
-   * usually takes milliseconds. If the successor is busy, or an instance has just crashed with a
+   * usually takes milliseconds. If another instance is busy or silent, or has just crashed with a
    * lock, the voter tries for a lease and a second. A change of the voters can double that time. A
    * voter without a successor waits 5 s for a silent address, and an unanswered DNS look-up can
    * delay the exit. If all instances close, one that still drains gets the vote, and keeps its

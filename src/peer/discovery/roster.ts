@@ -243,9 +243,10 @@ export class Roster {
     const now = runtime.monotonic();
     const voters = configuration.voters.map((id, at): Voter => {
       const hasMoved = this.#urlOf(id) !== configuration.addresses[at];
-      if (id === own.id) return { id, link: 'up', note: own, hasMoved };
+      const voter = { id, hasMoved, isUnreachable: this.#failures.has(id) };
+      if (id === own.id) return { ...voter, link: 'up', note: own };
       const note = this.#voterNotes.get(id) ?? null;
-      return { id, link: this.#linkOf(links.get(id), note !== null, now), note, hasMoved };
+      return { ...voter, link: this.#linkOf(links.get(id), note !== null, now), note };
     });
     const members = [...this.#linked].flatMap(([id, { note, startedAtMs }]) => {
       if (note === null || configuration.voters.includes(id)) return [];
@@ -292,17 +293,19 @@ export class Roster {
     const beganAt = runtime.monotonic();
     const addresses = choice.voters.map((id) => this.#urlOf(id));
     this.#proposal = choice;
+    let absent: readonly string[] = [];
     try {
-      await this.#proposals.propose({ ...choice, addresses });
+      const { voters } = (await this.#proposals.propose({ ...choice, addresses })).configuration;
+      // The mesh has abandoned a change to one voter, so that voter may be silent (rule 13.10).
+      if (choice.voters.length === 1 && voters.length > 1) absent = choice.voters;
     } catch (error) {
       log.write('info', messageOf(error));
       this.#retryAt = runtime.monotonic() + retryMs;
-      const absent =
-        error instanceof ChangeError && error.reason === 'unreachable' ? error.peers : [];
-      for (const [at, id] of choice.voters.entries()) {
-        if (!absent.includes(id) || this.#failures.has(id)) continue;
-        this.#failures.set(id, { url: addresses[at] ?? '', testedAt: beganAt, test: null });
-      }
+      if (error instanceof ChangeError && error.reason === 'unreachable') absent = error.peers;
+    }
+    for (const [at, id] of choice.voters.entries()) {
+      if (!absent.includes(id) || this.#failures.has(id)) continue;
+      this.#failures.set(id, { url: addresses[at] ?? '', testedAt: beganAt, test: null });
     }
     this.#proposal = null;
     this.#onNews();

@@ -13,6 +13,8 @@ export interface Voter {
   readonly note: Note | null;
   /** Whether it offers another address than the configuration has (rule 13.2). */
   readonly hasMoved: boolean;
+  /** Whether it has failed to answer, and has not passed the test of its address since. */
+  readonly isUnreachable: boolean;
 }
 
 /** A linked peer that does not vote. */
@@ -82,6 +84,8 @@ function chooseVoters({ members, voters }: Electorate, phase: Note['phase']): re
   const lasting = spare.filter((it) => !isBrief(it));
   const size = mayBeMany && staying.length + lasting.length >= manyVoters ? manyVoters : 1;
   const linked = staying.filter(({ link }) => link === 'up').sort(byNote);
+  // A silent voter keeps its link for a lease, and must not get the only vote (rule 13.10).
+  linked.sort((one, other) => Number(one.isUnreachable) - Number(other.isUnreachable));
   const chosen: Chosen[] = size === 1 ? linked.slice(0, 1) : staying;
   // A proven peer comes first, then one in an unused zone, then the oldest.
   const rank = (it: Member): number => 2 * Number(!it.isProven) + Number(sharesZone(it, chosen));

@@ -1,6 +1,6 @@
 /** Decides when a closing peer may end its links (rule 13.12). */
 
-import type { Configuration, MeshState } from '../model/configuration.ts';
+import type { MeshState } from '../model/configuration.ts';
 import type { PeerId } from '../model/ids.ts';
 import { type Note, votersIn } from './report.ts';
 
@@ -22,7 +22,7 @@ export interface Departure {
   readonly voteAt: number;
 }
 
-/** How long a peer waits if the mesh can go on without it. */
+/** How long a peer waits for the answers of running peers. */
 const graceMs = 1_000;
 
 /** How long a voter without a successor waits for a silent address, or for its list. */
@@ -55,10 +55,8 @@ export function leavesAt(departure: Departure): number {
     if (state.target !== null) return until(graceMs);
     return Math.min(Math.max(endedAt, voteAt + graceMs), until(graceMs));
   }
-  const stays = (voter: PeerId): boolean => linked.get(voter)?.phase === 'open';
-  const goesOn = ({ quorum, voters }: Configuration): boolean =>
-    voters.filter(stays).length >= quorum;
-  return until(goesOn(configuration) && goesOn(target) ? graceMs : changeMs);
+  // Even one of three voters waits, because a linked voter may have failed without a sign.
+  return until(changeMs);
 }
 
 /** Whether a peer can take a vote, or still finishes its work. */
