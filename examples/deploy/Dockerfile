@@ -1,7 +1,9 @@
 FROM node:24-slim
 WORKDIR /app
 COPY package.json package-lock.json lockmesh-*.tgz ./
+# Only fixed voters need the folder, for their state file.
 RUN npm ci --omit=dev && install -d -o node -g node /var/lib/billing
+# Copy your own code here.
 COPY server.mjs ./
 USER node
 # Node runs without npm or a shell around it, so it receives SIGTERM itself.

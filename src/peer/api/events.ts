@@ -57,6 +57,8 @@ export type WarningType =
    * schedule it less often. `npx lockmesh jobs` shows that run.
    *
    * Or an instance with an older lockmesh may have run the fire. Then upgrade all instances.
+   *
+   * The warning comes at most once in 10 s for each job and reason.
    */
   | 'job-skipped'
   /**
@@ -234,7 +236,7 @@ export type WarningType =
    * closes, or for its `maxHold`. Call `release()` in a `finally` block, or use `locks.request()`.
    *
    * The warning comes 10 s after the grant at the earliest. From then on, the peer records where
-   * each lock is requested, and later warnings name that place. This costs about 7 µs a call.
+   * each lock is requested, and later warnings name that place. This costs a stack trace a call.
    */
   | 'unreleased'
   /**

@@ -383,7 +383,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    *
    * The page shows the names of locks and jobs, fires, tokens, ids and addresses. It never shows
    * the secret, the value of an election, or a result of `runOnce`. Its content security policy
-   * allows only its own script and style, and forbids framing.
+   * allows only its own script and style, and forbids framing. It loads nothing from other places.
    *
    * - It lists 13 locks and 20 jobs, and its searches cover all. A wait of over one lease is amber,
    *   except in an election. A `+` after a count means that a peer did not report.

@@ -49,6 +49,8 @@ Results of an address (status shows the first 10, and doctor dials all):
 The epoch counts the changes of the voters and of the other mesh options.
 During a change, a lock needs the old and the new voters, and an added voter
 counts as a member. A silent holder delays a change for up to one lease.
+The log calls a change slow after a quarter of a lease, and abandoned if the old
+voters stay. Neither line is a warning event.
 
 Exit codes:
   0  locks are granted
