@@ -4,6 +4,7 @@
 
 import { setImmediate } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import type { Cause } from '../../src/peer/runtime/cause.ts';
 import type {
   Connection,
   ConnectionHandlers,
@@ -24,6 +25,7 @@ export interface TransportsUnderTest {
 export class Recorder implements ConnectionHandlers {
   readonly events: string[] = [];
   readonly messages: Uint8Array[] = [];
+  code: string | undefined;
   drains = 0;
   misused: boolean | undefined;
   reason: string | undefined;
@@ -41,7 +43,8 @@ export class Recorder implements ConnectionHandlers {
     this.drains += 1;
   }
 
-  onClose(reason: string, misused: boolean): void {
+  onClose(reason: string, misused: boolean, cause?: Cause): void {
+    this.code = cause?.code;
     this.events.push('close');
     this.reason = reason;
     this.misused = misused;
@@ -147,6 +150,7 @@ function testOpening(fixture: Fixture): void {
     await events.until('close');
     expect(events.events).toEqual(['close']);
     expect(events.reason).toMatch(/ECONNREFUSED/);
+    expect(events.code).toBe('connection-refused');
   });
 
   test('leaves connections alone when it stops listening', async () => {

@@ -26,9 +26,20 @@ export function describeValue(value: unknown): string {
   return String(value);
 }
 
+/** Tests by fields, because under Jest an error that Node makes is no instance of `Error`. */
+export function isError(value: unknown): value is Error {
+  if (typeof value !== 'object' || value === null) return false;
+  return 'name' in value && 'message' in value && typeof value.message === 'string';
+}
+
+/** The code of any thrown value, such as `ENOENT`. */
+export function codeOf(error: unknown): unknown {
+  return isError(error) && 'code' in error ? error.code : undefined;
+}
+
 /** The message of any thrown value. */
 export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+  return isError(error) ? error.message : String(error);
 }
 
 /** `900 ms`, `7.5 s`, `12 s`. */

@@ -5,8 +5,8 @@
 
 import type { Cause, FaultCode, FaultFacts } from './cause.ts';
 
+/** No text may give `connection-refused`, because a founder takes that for the end of a peer. */
 const patterns: readonly (readonly [RegExp, FaultCode])[] = [
-  [/ECONNREFUSED/, 'connection-refused'],
   [/ENOTFOUND|EAI_[A-Z]+/, 'unresolved'],
   [/EHOSTUNREACH|ENETUNREACH|EHOSTDOWN|EADDRNOTAVAIL/, 'no-route'],
   [/ETIMEDOUT|timed out|(^|: )silent$/, 'timeout'],

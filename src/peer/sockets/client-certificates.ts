@@ -5,8 +5,8 @@
  * The event `keylog` serves only as a sign of progress in the TLS handshake. Its key is not read.
  */
 
-import type { ClientRequest } from 'node:http';
 import type { Server } from 'node:https';
+import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { Cause } from '../runtime/cause.ts';
 import type { OnRefused } from '../runtime/transport.ts';
@@ -14,23 +14,15 @@ import type { OnRefused } from '../runtime/transport.ts';
 /** Explains the errors of one dial. */
 export class CertificateWatch {
   readonly #hasCertificate: boolean;
-  /** Whether the listener has asked for a certificate, and has not answered the request yet. */
+  /** Whether the listener has asked for a certificate. */
   #isAsked = false;
 
-  constructor(hasCertificate: boolean) {
+  constructor(socket: Socket, hasCertificate: boolean) {
     this.#hasCertificate = hasCertificate;
-  }
-
-  watch(request: ClientRequest): void {
-    request.once('socket', (socket) => {
-      if (!(socket instanceof TLSSocket)) return;
-      // A client learns these algorithms only from a request for its certificate.
-      socket.on('keylog', () => {
-        this.#isAsked ||= socket.getSharedSigalgs().length > 0;
-      });
-    });
-    request.prependOnceListener('upgrade', () => {
-      this.#isAsked = false;
+    if (!(socket instanceof TLSSocket)) return;
+    // A client learns these algorithms only from a request for its certificate.
+    socket.on('keylog', () => {
+      this.#isAsked ||= socket.getSharedSigalgs().length > 0;
     });
   }
 

@@ -1,19 +1,21 @@
 /**
- * The transport over binary WebSocket messages. The only file that imports ws. No socket listener
- * throws: each error becomes the reason of `onClose`.
+ * The transport over binary WebSocket messages. No socket listener throws: each error becomes the
+ * reason of `onClose`.
  */
 
 import type { X509Certificate } from 'node:crypto';
 import { lookup } from 'node:dns';
-import type { LookupFunction, Socket } from 'node:net';
-import { type ClientOptions, type ServerOptions, WebSocket, WebSocketServer } from 'ws';
+import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import { URL } from 'node:url';
 import type { ListenAddress, TlsOptions } from '../api/options.ts';
-import { messageOf } from '../api/words.ts';
+import { codeOf, messageOf } from '../api/words.ts';
 import { oldProcessMsMax } from '../options/limits.ts';
 import { isLoopback, type SharedServer } from '../options/resolve-access.ts';
-import { redactUrl } from '../options/voter-url.ts';
+import { isWebSocketUrl, redactUrl } from '../options/voter-url.ts';
 import type { Cause } from '../runtime/cause.ts';
 import { readCause } from '../runtime/foreign-text.ts';
+import { monotonicNow } from '../runtime/node-runtime.ts';
 import type {
   Connection,
   ConnectionHandlers,
@@ -23,10 +25,14 @@ import type {
 } from '../runtime/transport.ts';
 import { CertificateWatch } from './client-certificates.ts';
 import { faultOfClient, readAuthorities } from './client-chain.ts';
+import { causeOfDial } from './dial-cause.ts';
 import { HostLookups } from './host-lookups.ts';
-import { listenOnFile, listenOnPort, type OnUpgrade, remoteOf } from './own-port.ts';
+import { listenOnFile, listenOnPort, remoteOf } from './own-port.ts';
 import { checkRenewal, secureOptions } from './secure-options.ts';
 import { listenOnServer } from './shared-server.ts';
+import { unmocked } from './unmocked.ts';
+import { requestUpgrade } from './upgrade-request.ts';
+import { createUpgrader, type FrameOptions, openClient, type WebSocket } from './ws-library.ts';
 
 export interface WebSocketTransportOptions {
   /** Where to listen; absent for a peer that only dials. */
@@ -84,18 +90,6 @@ const attemptMs = 1_500;
  */
 const smallBytes = 32 * 1_024;
 
-/** The types of ws do not know `closeTimeout` yet. */
-interface CloseTimeout {
-  readonly closeTimeout: number;
-}
-
-/** What ws passes on to Node's sockets, though its types do not say so. */
-interface ConnectOptions {
-  readonly lookup: LookupFunction;
-  readonly servername: string | undefined;
-  readonly autoSelectFamilyAttemptTimeout: number;
-}
-
 type OtherEnd = Pick<Connection, 'remote' | 'isExposed' | 'isTls'>;
 
 type OnConnection = (connection: Connection) => void;
@@ -117,19 +111,12 @@ export class WebSocketTransport implements Transport {
   }
 
   async listen(onConnection: OnConnection, onRefused: OnRefused = () => {}): Promise<Listener> {
-    const serverOptions: ServerOptions & CloseTimeout = {
-      ...this.#shared(),
-      clientTracking: false,
-      noServer: true,
-      // Browsers always send Origin. A web page must not join a mesh on its visitor's machine.
-      verifyClient: ({ req }, decide) => {
-        const isPage = req.headers.origin !== undefined;
-        decide(!isPage, 403, isPage ? 'Web pages are refused (Origin)' : undefined);
-      },
-    };
     const { files, listen: address, onWait } = this.#options;
-    const upgrader = new WebSocketServer(serverOptions);
-    const onUpgrade = acceptWith(upgrader, onConnection, files && onThisMachine);
+    const onUpgrade = createUpgrader(this.#frameOptions(), (webSocket, { socket }) => {
+      const connection = new WebSocketConnection(files ? onThisMachine : clientOf(socket));
+      connection.open(webSocket);
+      connection.guard(() => onConnection(connection));
+    });
     if (files) return files.listen((path) => listenOnFile(path, this.#limits, onUpgrade));
     if (address === undefined) throw new TypeError('Cannot listen: no listen address was given');
     if ('server' in address) {
@@ -154,50 +141,59 @@ export class WebSocketTransport implements Transport {
   }
 
   dial(url: string): Connection {
-    const certificate = new CertificateWatch(Boolean(this.#tls?.cert));
-    const options: ClientOptions & CloseTimeout & ConnectOptions = {
-      ...this.#shared(),
-      ...(this.#tls && secureOptions(this.#tls)),
-      finishRequest(request) {
-        certificate.watch(request);
-        request.end();
-      },
-      followRedirects: false,
-      handshakeTimeout: this.#limits.handshakeTimeoutMs,
-      lookup: findHost,
-      servername: this.#options.servername,
-      autoSelectFamilyAttemptTimeout: attemptMs,
-    };
     try {
-      const { host, hostname, protocol } = new URL(url);
-      const { files } = this.#options;
-      if (files) options.createConnection = () => files.connect(host);
-      const isTls = protocol === 'wss:';
-      const end = { remote: host, isExposed: !files && !isTls && !isLoopback(hostname), isTls };
-      const webSocket = new WebSocket(url, options).once('upgrade', ({ socket }) => {
-        this.localIp = socket.localAddress;
-      });
-      return new WebSocketConnection(webSocket, end, certificate);
+      if (!isWebSocketUrl(url)) throw new Error('the url must be like ws://host:port');
+      return this.#dial(new URL(url));
     } catch (error) {
-      const shown = redactUrl(url);
-      return new FailedConnection(shown, `Cannot dial ${shown}: ${reasonOf(error)}`);
+      const remote = redactUrl(url);
+      const connection = new WebSocketConnection({ remote, isExposed: false, isTls: false });
+      const cause = readCause(`Cannot dial ${remote}: ${messageOf(error)}`);
+      void Promise.resolve().then(() => connection.fail(cause));
+      return connection;
     }
   }
 
-  #shared(): Pick<ServerOptions, keyof ServerOptions & keyof ClientOptions> & CloseTimeout {
+  #dial(url: URL): Connection {
+    const { files } = this.#options;
+    const isTls = url.protocol === 'wss:';
+    const isExposed = !files && !isTls && !isLoopback(url.hostname);
+    const socket = files ? files.connect(url.host) : unmocked(() => this.#connect(url, isTls));
+    const certificate = new CertificateWatch(socket, Boolean(this.#tls?.cert));
+    const connection = new WebSocketConnection({ remote: url.host, isExposed, isTls }, socket);
+    requestUpgrade(socket, {
+      url,
+      timeoutMs: this.#limits.handshakeTimeoutMs,
+      onUpgraded: (head) => {
+        this.localIp = socket.localAddress;
+        connection.open(openClient(socket, head, this.#frameOptions()));
+      },
+      onFailed: (error) => connection.fail(certificate.causeOf(error) ?? causeOfDial(error)),
+    });
+    return connection;
+  }
+
+  #connect(url: URL, isTls: boolean): Socket {
+    const host = url.hostname.replace(/^\[(.*)\]$/, '$1');
+    const port = Number(url.port || (isTls ? 443 : 80));
+    const options = { host, port, lookup: findHost, autoSelectFamilyAttemptTimeout: attemptMs };
+    if (!isTls) return connect(options);
+    const servername = this.#options.servername ?? (isIP(host) ? '' : host);
+    return connectTls({ ...options, ...(this.#tls && secureOptions(this.#tls)), servername });
+  }
+
+  #frameOptions(): FrameOptions {
     return {
       closeTimeout: this.#limits.closeTimeoutMs,
       // We never send fragments; a few are tolerated for the sake of proxies.
       maxBufferedChunks: 4_096,
       maxFragments: 64,
       maxPayload: this.#limits.messageBytesMax,
-      perMessageDeflate: false,
     };
   }
 }
 
 /** One for the process, because all peers share Node's thread pool. */
-export const hostLookups: HostLookups = new HostLookups(lookup, () => performance.now());
+export const hostLookups: HostLookups = new HostLookups(lookup, monotonicNow);
 
 /** Answers with one address, or with all addresses for `autoSelectFamily`. */
 const findHost: LookupFunction = (host, { all }, callback) => {
@@ -211,25 +207,10 @@ const findHost: LookupFunction = (host, { all }, callback) => {
 /** The client of a socket file has no address. */
 const onThisMachine: OtherEnd = { remote: 'this machine', isExposed: false, isTls: false };
 
-function acceptWith(
-  upgrader: WebSocketServer,
-  onConnection: OnConnection,
-  known?: OtherEnd,
-): OnUpgrade {
-  return (request, socket, head) => {
-    const isTls = 'encrypted' in socket;
-    const isExposed = !isTls && !isLoopback(request.socket.remoteAddress ?? '');
-    const end = known ?? { remote: remoteOf(request.socket), isExposed, isTls };
-    try {
-      upgrader.handleUpgrade(request, socket, head, (webSocket) => {
-        const connection = new WebSocketConnection(webSocket, end);
-        connection.guard(() => onConnection(connection));
-      });
-    } catch {
-      // The application passed this socket to two upgraders, so neither can use it.
-      socket.destroy();
-    }
-  };
+function clientOf(socket: Socket): OtherEnd {
+  const isTls = 'encrypted' in socket;
+  const isExposed = !isTls && !isLoopback(socket.remoteAddress ?? '');
+  return { remote: remoteOf(socket), isExposed, isTls };
 }
 
 class WebSocketConnection implements Connection {
@@ -237,7 +218,9 @@ class WebSocketConnection implements Connection {
   readonly isExposed: boolean;
   readonly isTls: boolean;
   onGone?: () => void;
-  readonly #socket: WebSocket;
+  /** The socket of a dial, until its upgrade. */
+  #dialling: Socket | undefined;
+  #socket: WebSocket | undefined;
   #handlers: ConnectionHandlers = noHandlers;
   /** Why the connection closes, once known. The first cause stays: it causes the later ones. */
   #cause: Cause | undefined;
@@ -247,22 +230,34 @@ class WebSocketConnection implements Connection {
   /** Whether the operating system has not taken all that was sent. */
   #isBehind = false;
 
-  constructor(socket: WebSocket, end: OtherEnd, certificate?: CertificateWatch) {
+  constructor(end: OtherEnd, dialling?: Socket) {
     this.remote = end.remote;
     this.isExposed = end.isExposed;
     this.isTls = end.isTls;
+    this.#dialling = dialling;
+  }
+
+  /** The upgrade has succeeded. An accepted connection has no handlers yet. */
+  open(socket: WebSocket): void {
+    this.#dialling = undefined;
     this.#socket = socket;
-    socket.on('open', () => this.guard(() => this.#handlers.onOpen()));
     socket.on('message', (data, isBinary) => this.#onMessage(data, isBinary));
     socket.on('error', (error) => {
       this.#misused ||= isMisuse(error);
-      this.#cause ??= certificate?.causeOf(error) ?? causeOf(error);
+      this.#cause ??= readCause(messageOf(error));
     });
-    socket.on('close', (code, reason) => this.#onClose(code, reason));
+    socket.on('close', (code, reason) => this.#onClose(describeClose(code, reason)));
+    this.guard(() => this.#handlers.onOpen());
+  }
+
+  /** The dial has ended without an upgrade. */
+  fail(cause: Cause): void {
+    this.#cause ??= cause;
+    this.#onClose(cause.detail);
   }
 
   get backlog(): number {
-    return this.#socket.bufferedAmount;
+    return this.#socket?.bufferedAmount ?? 0;
   }
 
   attach(handlers: ConnectionHandlers): void {
@@ -270,7 +265,7 @@ class WebSocketConnection implements Connection {
   }
 
   send(bytes: Uint8Array): void {
-    if (this.#socket.readyState !== WebSocket.OPEN) return;
+    if (this.#socket === undefined || this.#socket.readyState !== this.#socket.OPEN) return;
     const isIdle = !this.#isBehind && this.#socket.bufferedAmount === 0;
     // Without a copy: ws may keep the bytes until the socket drains.
     if (isIdle && bytes.length <= smallBytes) return this.#socket.send(bytes);
@@ -280,7 +275,7 @@ class WebSocketConnection implements Connection {
 
   /** Shared by all sends, to save an allocation. After a failed send, the socket closes. */
   readonly #onSent = (): void => {
-    if (!this.#isBehind || this.#closing || this.#socket.bufferedAmount > 0) return;
+    if (!this.#isBehind || this.#closing || this.backlog > 0) return;
     this.#isBehind = false;
     this.guard(() => this.#handlers.onDrain?.());
   };
@@ -289,13 +284,15 @@ class WebSocketConnection implements Connection {
     if (this.#closing) return;
     this.#closing = true;
     this.#cause ??= { code: 'closed', detail: reason };
-    this.#socket.close(1000, closeReason(reason));
+    this.#dialling?.destroy();
+    this.#socket?.close(1000, closeReason(reason));
   }
 
   destroy(reason: string): void {
     this.#closing = true;
     this.#cause ??= { code: 'closed', detail: reason };
-    this.#socket.terminate();
+    this.#dialling?.destroy();
+    this.#socket?.terminate();
   }
 
   #onMessage(data: unknown, isBinary: boolean): void {
@@ -305,14 +302,14 @@ class WebSocketConnection implements Connection {
     this.destroy('The other end sent text');
   }
 
-  #onClose(code: number, reason: Buffer): void {
+  #onClose(reason: string): void {
     this.#closing = true;
     const handlers = this.#handlers;
     this.#handlers = noHandlers;
     this.onGone?.();
     try {
       const cause = this.#cause;
-      handlers.onClose(cause?.detail ?? describeClose(code, reason), this.#misused, cause);
+      handlers.onClose(cause?.detail ?? reason, this.#misused, cause);
     } catch {
       // The connection is already gone, and the handler that threw could report its own error.
     }
@@ -323,41 +320,14 @@ class WebSocketConnection implements Connection {
     try {
       call();
     } catch (error) {
-      this.destroy(reasonOf(error));
+      this.destroy(messageOf(error));
     }
   }
 }
 
-/** A dial that failed before there was a socket. */
-class FailedConnection implements Connection {
-  readonly backlog = 0;
-  readonly isExposed = false;
-  readonly isTls = false;
-  readonly remote: string;
-  onGone?: () => void;
-  #handlers: ConnectionHandlers = noHandlers;
-
-  constructor(remote: string, reason: string) {
-    this.remote = remote;
-    queueMicrotask(() => {
-      this.onGone?.();
-      this.#handlers.onClose(reason, false);
-    });
-  }
-
-  attach(handlers: ConnectionHandlers): void {
-    this.#handlers = handlers;
-  }
-
-  send(): void {}
-  close(): void {}
-  destroy(): void {}
-}
-
 /** The codes that ws gives to what its receiver refuses: too large, malformed, too many parts. */
 function isMisuse(error: unknown): boolean {
-  if (!(error instanceof Error) || !('code' in error)) return false;
-  return typeof error.code === 'string' && error.code.startsWith('WS_ERR_');
+  return String(codeOf(error)).startsWith('WS_ERR_');
 }
 
 const noHandlers: ConnectionHandlers = { onClose() {}, onMessage() {}, onOpen() {} };
@@ -367,31 +337,9 @@ function describeClose(code: number, reason: Buffer): string {
   return code === 1006 ? 'Connection lost' : `Closed by the other end with code ${code}`;
 }
 
-/** Explains a refused upgrade, which usually comes from another HTTP server or a proxy. */
-function causeOf(error: Error): Cause {
-  const cause = readCause(reasonOf(error));
-  // A socket file that is gone is like a port on which nothing listens.
-  if ('code' in error && error.code === 'ENOENT') return { ...cause, code: 'connection-refused' };
-  const { httpStatus: status } = cause;
-  if (status === undefined) return cause;
-  const what = status === 404 ? 'path' : 'url';
-  return {
-    ...cause,
-    detail: `another service answers there with HTTP ${status}; check the ${what}`,
-  };
-}
-
 /** WebSocket allows at most 123 bytes of UTF-8. */
 function closeReason(reason: string): string {
   let short = reason.slice(0, 123);
   while (Buffer.byteLength(short) > 123) short = short.slice(0, -1);
   return short;
-}
-
-/** A dial to several addresses fails with several errors and no message of its own. */
-function reasonOf(error: unknown): string {
-  if (error instanceof AggregateError && error.message === '') {
-    return error.errors.map(reasonOf).join('; ');
-  }
-  return messageOf(error);
 }

@@ -3,8 +3,8 @@
  * list (rule 13.18). This file loads at its first use.
  */
 
-import type { IncomingMessage } from 'node:http';
-import { Agent, get } from 'node:https';
+import { ClientRequest, type IncomingMessage } from 'node:http';
+import { Agent } from 'node:https';
 import { hostname } from 'node:os';
 import { TLSSocket } from 'node:tls';
 import { printable } from '../api/printable.ts';
@@ -24,6 +24,7 @@ import {
   type Shape,
 } from '../options/shapes.ts';
 import type { SourceAnswer } from '../runtime/discovery-source.ts';
+import { unmocked } from '../sockets/unmocked.ts';
 import { answerMsMax, inTime } from './answer-time.ts';
 import type { OwnAddresses } from './own-addresses.ts';
 import {
@@ -206,7 +207,9 @@ function send(query: PodQuery, agent: Agent, token: string): Promise<IncomingMes
   const authorization = `Bearer ${token}`;
   const headers = { accept: 'application/json', authorization, 'user-agent': 'lockmesh' };
   return new Promise((resolve, reject) => {
-    const request = get({ agent, headers, host, path, port, signal }, resolve);
+    // global-agent replaces `https.get`, and would swap this agent for that of its proxy.
+    const options = { agent, headers, host, path, port, protocol: 'https:', signal };
+    const request = unmocked(() => new ClientRequest(options, resolve).end());
     request.on('error', (error: NodeJS.ErrnoException) => {
       const why = error.code ?? messageOf(error);
       if (request.socket instanceof TLSSocket && request.socket.authorizationError) {

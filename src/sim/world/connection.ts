@@ -3,6 +3,7 @@
  * socket, one end may notice the break later than the other, or never.
  */
 
+import type { FaultCode } from '../../peer/runtime/cause.ts';
 import type { Connection, ConnectionHandlers } from '../../peer/runtime/transport.ts';
 import type { Effects } from './effects.ts';
 import type { Kernel } from './kernel.ts';
@@ -159,11 +160,11 @@ export class End implements Connection {
   }
 
   /** Breaks this end. Its messages in transit are lost, and it closes after `delayUs`. */
-  break(reason: string, delayUs: number): void {
+  break(reason: string, delayUs: number, code?: FaultCode): void {
     if (this.#state === 'closed') return;
     this.#isDeaf = true;
     this.#loseTail();
-    this.#closeLater(delayUs, reason);
+    this.#closeLater(delayUs, reason, code);
   }
 
   /** Breaks the connection. The other end closes after the messages that were already sent. */
@@ -188,20 +189,20 @@ export class End implements Connection {
     this.#state = 'closed';
   }
 
-  #closeLater(delayUs: number, detail: string): void {
+  #closeLater(delayUs: number, detail: string, code?: FaultCode): void {
     this.#state = 'closing';
-    const run = (): void => this.#ended(detail);
+    const run = (): void => this.#ended(detail, false, code);
     this.#wire.kernel.after(delayUs, { kind: 'close', actor: this.actor, detail, run });
   }
 
   /** Closes this end, and calls `onClose`. */
-  #ended(reason: string, misused = false): void {
+  #ended(reason: string, misused = false, code?: FaultCode): void {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
     this.#wire.kernel.noteMicrotasks();
     this.#wire.effects.count('connections lost');
     this.onGone?.();
-    this.#handlers.onClose(reason, misused);
+    this.#handlers.onClose(reason, misused, code && { code, detail: reason });
     if (this.#other?.isGone !== false) this.#wire.onGone();
   }
 

@@ -229,7 +229,7 @@ export class Network {
     if (listening === undefined || there.refusesDials) {
       if (there.refusesDials) effects.count('dials refused');
       back.whenOpen(dialParcel('answer', wire, end), () => {
-        end.break(`connect ECONNREFUSED ${url}`, back.delayUs(back.next()));
+        end.break(`connect ECONNREFUSED ${url}`, back.delayUs(back.next()), 'connection-refused');
       });
       return;
     }

@@ -1,0 +1,36 @@
+/** Says why a dial has failed. No other file may find that an address refuses. */
+
+import { messageOf } from '../api/words.ts';
+import type { Cause } from '../runtime/cause.ts';
+import { readCause } from '../runtime/foreign-text.ts';
+
+type SocketError = NodeJS.ErrnoException & { readonly errors?: readonly SocketError[] };
+
+/** @param error of the peer's own socket, or of its upgrade */
+export function causeOfDial(error: SocketError): Cause {
+  // A dial to several addresses fails with several errors and no message of its own.
+  const errors = error.errors ?? [error];
+  const cause = readCause(errors.map(messageOf).join('; '));
+  const tried = errors.filter((it) => !lacksFamily(it));
+  if (tried.length > 0 && tried.every(isRefusal)) return { ...cause, code: 'connection-refused' };
+  const { httpStatus: status } = cause;
+  if (status === undefined) return cause;
+  const what = status === 404 ? 'path' : 'url';
+  return {
+    ...cause,
+    detail: `another service answers there with HTTP ${status}; check the ${what}`,
+  };
+}
+
+/**
+ * A founder takes a refusal for the end of a peer. So only the kernel's answer to `connect` counts,
+ * and neither a text nor the refusal of a name server. A socket file that is gone counts too.
+ */
+function isRefusal({ code, syscall }: SocketError): boolean {
+  return syscall === 'connect' && (code === 'ECONNREFUSED' || code === 'ENOENT');
+}
+
+/** `localhost` has an IPv6 address also on a machine without IPv6. */
+function lacksFamily({ code }: SocketError): boolean {
+  return code === 'EADDRNOTAVAIL' || code === 'EAFNOSUPPORT' || code === 'ENETUNREACH';
+}
