@@ -1,6 +1,7 @@
 /** The default logger of the built package, in a process of its own. */
 
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { expect, test } from 'vitest';
 import { projectRoot } from '../project-root.ts';
 
@@ -51,4 +52,22 @@ test('a warning is written although pino cannot be loaded', () => {
     ${warn}`);
   expect(lines).toMatchObject([{ ...warning, time: expect.any(Number) }]);
   expect(lines[0]).not.toHaveProperty('hostname');
+});
+
+test('a warning reaches a host that collects process.stderr, as PM2 does', () => {
+  const { lines, stdout } = run(`process.stderr.write = (line) => console.log(line); ${warn}`);
+  expect(JSON.parse(stdout)).toMatchObject(warning);
+  expect(lines).toEqual([]);
+});
+
+test('warnings to a closed stderr do not end the process', async () => {
+  const program = `const { createPeer } = require('lockmesh');
+    process.stdin.once('data', async () => {
+      for (let turn = 0; turn < 3; turn++) { ${warn}; await new Promise(setImmediate); }
+      process.exit(42 + process.stderr.listenerCount('error'));
+    });`;
+  const child = spawn(process.execPath, ['-e', program], { cwd: projectRoot() });
+  await once(child.stderr.destroy(), 'close');
+  child.stdin.write('go');
+  expect(await once(child, 'exit')).toEqual([42, null]);
 });

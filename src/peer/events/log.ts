@@ -2,15 +2,13 @@
  * The log of a peer. It accepts any logger with pino's methods. The only file that imports pino.
  */
 
-import { Console } from 'node:console';
-import { writeSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type Pino from 'pino';
 import type { Logger } from '../api/logger.ts';
 import { printable } from '../api/printable.ts';
+import { isError } from '../api/words.ts';
 import { wallNow } from '../runtime/node-runtime.ts';
 import type { StepWatcher } from '../runtime/runtime.ts';
-import { isPoolFull } from '../runtime/thread-pool.ts';
 import { printableFields } from './printable-fields.ts';
 
 /** Adds the peer's fields, escapes hidden characters, and ignores a logger that throws. */
@@ -53,8 +51,8 @@ function writeToStderr(level: 'warn' | 'error', fields: object, message: string)
     // A deploy may have removed the files, or the process has no file descriptor left.
     const own = { time: wallNow(), pid: process.pid, name: 'lockmesh' };
     const line = { level: level === 'warn' ? 40 : 50, ...own, ...fields, msg: message };
-    const json = JSON.stringify(line, (_, value) => (value instanceof Error ? value.stack : value));
-    writeSync(2, `${json}\n`);
+    const json = JSON.stringify(line, (_, value) => (isError(value) ? value.stack : value));
+    write(`${json}\n`);
     return;
   }
   shared[level](fields, message);
@@ -71,12 +69,19 @@ const preloaded = typeof jest === 'undefined' ? undefined : loadPino();
 
 function createPino(): Logger {
   const pino = preloaded ?? loadPino();
-  // The log goes to stderr, because stdout belongs to the application.
-  const stderr = pino.destination(2);
-  // A closed or full stderr must not bring the application down.
-  stderr.on('error', () => {});
-  // pino writes in the thread pool. A console does not, but may block the event loop instead.
-  const write = (line: string): unknown =>
-    isPoolFull() ? new Console(process.stderr).log(line.trimEnd()) : stderr.write(line);
   return pino({ name: 'lockmesh' }, { write });
 }
+
+/**
+ * The log goes to stderr, because stdout belongs to the application. PM2 and test runners collect
+ * it by replacing `process.stderr.write`, so a write to the descriptor would miss their log.
+ */
+function write(line: string): void {
+  const { stderr } = process;
+  stderr.write(line, 'utf8', (error) => {
+    // The event follows this callback. A closed or full stderr must not bring the application down.
+    if (error && !stderr.listeners('error').includes(ignore)) stderr.once('error', ignore);
+  });
+}
+
+function ignore(): void {}
