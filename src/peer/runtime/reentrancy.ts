@@ -5,6 +5,7 @@
 
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Resource } from '../../protocol/model/message.ts';
+import { nodeTimers } from './node-timers.ts';
 
 /** The part of a lock that matters for its holder's next request. */
 export interface HeldByCaller {
@@ -25,6 +26,29 @@ interface Scope {
 
 const scopes = new AsyncLocalStorage<Scope | undefined>();
 
+/**
+ * Before Node 24, a storage that is on hooks every promise of the process, and makes each `await`
+ * of the application dearer. Only that kind of storage has this field.
+ */
+const hooksPromises = 'kResourceStore' in scopes;
+
+/** A switch takes as long as several locks, so a loop of locks must not switch for each lock. */
+const switchOffMs = 20;
+
+let runningCallbacks = 0;
+let isSwitchDue = false;
+
+/** The next callback switches the storage on again. All scopes that it forgets are over. */
+function switchOffSoon(): void {
+  if (!hooksPromises || isSwitchDue) return;
+  isSwitchDue = true;
+  const switchOff = (): void => {
+    isSwitchDue = false;
+    if (runningCallbacks === 0) scopes.disable();
+  };
+  nodeTimers.setTimeout(switchOff, switchOffMs).unref();
+}
+
 /** Runs `callback` as the holder of `lock`, which `owner`, a peer, has granted. */
 export async function runHolding<T>(
   owner: object,
@@ -32,10 +56,12 @@ export async function runHolding<T>(
   callback: () => T,
 ): Promise<Awaited<T>> {
   const scope: Scope = { owner, lock, outer: innermost() };
+  runningCallbacks++;
   try {
     return await scopes.run(scope, callback);
   } finally {
     scope.lock = null;
+    if (--runningCallbacks === 0) switchOffSoon();
   }
 }
 
