@@ -55,14 +55,14 @@ function importsUpwards(sources: readonly Source[], rankOf: (path: string) => nu
 describe('src', () => {
   test.each([
     ['fast-check', ['src/sim/commands/lock-commands.ts', 'src/sim/deprecated/plan-arbitrary.ts']],
-    ['msgpackr', ['src/peer/codec/codec.ts', 'src/peer/codec/result-codec.ts']],
+    ['msgpackr', ['src/peer/codec/msgpack.ts']],
     ['pino', ['src/peer/events/log.ts']],
     [
       'prom-client',
       ['client', 'gauges', 'index', 'instruments'].map((file) => `src/tools/metrics/${file}.ts`),
     ],
     ['vitest', ['src/sim/vitest.ts']],
-    ['ws', ['src/peer/sockets/websocket-transport.ts']],
+    ['ws', ['src/peer/sockets/ws-library.ts']],
   ])('imports %s only in %j', (name, owners) => {
     const others = src.filter(({ path }) => !owners.includes(path));
     expect(importsOf(others, name)).toEqual(none);

@@ -1,6 +1,7 @@
 /** A result of `runOnce` is shared only if it arrives with equal data. */
 
 import { parse } from 'node:querystring';
+import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
 import { decodeResult, encodeResult } from '../../src/peer/codec/result-codec.ts';
 
@@ -29,4 +30,15 @@ test.each([
     },
   };
   expect(() => encodeResult(result)).toThrow('it has over 262144 bytes');
+});
+
+test('values of another realm, as Node makes them under Jest, arrive as they are', () => {
+  const result = runInNewContext(
+    '({ rows: [new Map([[new Date(7), new Set([Uint8Array.of(1)])]])] })',
+  );
+  expect(decodeResult(encodeResult(result))).toStrictEqual({
+    rows: [new Map([[new Date(7), new Set([Uint8Array.of(1)])]])],
+  });
+  const subclass = runInNewContext('new (class Tags extends Set {})([1])');
+  expect(() => encodeResult(subclass)).toThrow('would arrive changed');
 });

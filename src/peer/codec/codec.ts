@@ -7,8 +7,8 @@
  */
 
 import { isUtf8 } from 'node:buffer';
-// This entry omits msgpackr's optional native code, so all machines behave alike.
-import { Packr, Unpackr } from 'msgpackr/pack';
+import { types } from 'node:util';
+import { Packr, Unpackr } from './msgpack.ts';
 
 export type Decoded =
   | { readonly ok: true; readonly value: unknown }
@@ -52,8 +52,8 @@ function read(passed: Uint8Array): Decoded {
 /** Makes each key an own property. msgpackr would assign the keys, and rename `__proto__`. */
 function withObjects(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withObjects);
-  if (!(value instanceof Map)) return value;
-  const entries: [string, unknown][] = [];
+  if (!types.isMap(value)) return value;
+  const entries: [unknown, unknown][] = [];
   for (const [key, item] of value) entries.push([key, withObjects(item)]);
   return Object.fromEntries(entries);
 }

@@ -4,7 +4,7 @@
  */
 
 import { isDeepStrictEqual, types } from 'node:util';
-import { Packr } from 'msgpackr/pack';
+import { inOwnRealm, Packr } from './msgpack.ts';
 
 /** The most bytes of an encoded result. */
 export const resultBytesMax: number = 64 * 1_024;
@@ -48,7 +48,9 @@ function* partsOf(value: object): Iterable<unknown> {
 }
 
 /** The path of the first value that `copy` does not have. It ignores the sign of 0. */
-function changedIn(value: unknown, copy: unknown, path: string): string | null {
+function changedIn(sent: unknown, received: unknown, path: string): string | null {
+  const value = inOwnRealm(sent);
+  const copy = inOwnRealm(received);
   if (value === copy) return null;
   if (isCollection(value) && isCollection(copy)) return changedIn([...value], [...copy], path);
   if (!isPlain(value) || !isPlain(copy)) return isDeepStrictEqual(value, copy) ? null : path;

@@ -6,6 +6,7 @@
  * must never change, so that any two versions can name each other in a refusal.
  */
 
+import { types } from 'node:util';
 import {
   type Incarnation,
   incarnation,
@@ -125,7 +126,7 @@ export function encodeEnvelope(envelope: Envelope): Uint8Array {
 export function parseEnvelope(bytes: Uint8Array): Envelope | undefined {
   if (bytes.length > handshakeBytesMax) return undefined;
   const [word, kind, body, proofs] = parseArray(bytes);
-  if (word !== magic || !isOneOf(kinds, kind) || !(body instanceof Uint8Array)) return undefined;
+  if (word !== magic || !isOneOf(kinds, kind) || !types.isUint8Array(body)) return undefined;
   if (!Array.isArray(proofs) || proofs.length > secretsMax || !proofs.every(isProof)) {
     return undefined;
   }
@@ -141,7 +142,7 @@ export function encodeGreeting(greeting: Greeting): Uint8Array {
 export function parseGreeting(body: Uint8Array): Greeting | undefined {
   const [min, max, id, started, nonce, role, isExposed, founded] = parseArray(body);
   if (!isPositive(min) || !isPositive(max) || !isPeerId(id)) return undefined;
-  if (!isPositive(started) || !(nonce instanceof Uint8Array)) return undefined;
+  if (!isPositive(started) || !types.isUint8Array(nonce)) return undefined;
   if (nonce.length !== nonceBytes) return undefined;
   return {
     versions: { min, max },
@@ -170,7 +171,7 @@ export function parseProveBody(body: Uint8Array): ProveBody | undefined {
     ...(typeof origin === 'number' && { origin }),
     ...(typeof wantsToVote === 'boolean' && { wantsToVote }),
   };
-  const addresses = marks instanceof Uint8Array ? marks : new Uint8Array(0);
+  const addresses = types.isUint8Array(marks) ? marks : new Uint8Array(0);
   if (refusal === null) return { ...options, addresses, objection: null };
   const objection = parseObjectionFields(refusal);
   return objection === undefined ? undefined : { ...options, addresses, objection };
@@ -250,7 +251,7 @@ function isOneOf<T>(values: readonly T[], value: unknown): value is T {
 }
 
 function isProof(value: unknown): value is Uint8Array {
-  return value instanceof Uint8Array && value.length === proofBytes;
+  return types.isUint8Array(value) && value.length === proofBytes;
 }
 
 function isPositive(value: unknown): value is number {

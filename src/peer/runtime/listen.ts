@@ -43,6 +43,10 @@ function share(signal: AbortSignal): Shared {
 /** A controller whose signal accepts any number of listeners. */
 export function createController(): AbortController {
   const controller = new AbortController();
-  setMaxListeners(0, controller.signal);
+  try {
+    setMaxListeners(0, controller.signal);
+  } catch {
+    // jsdom and happy-dom bring their own signals. Node refuses them, and they have no limit.
+  }
   return controller;
 }

@@ -56,7 +56,7 @@ export class SimChannel implements AsyncIterable<unknown> {
 
   /** Sends a JSON value. The message is lost if the channel closes before the message arrives. */
   send(message: unknown): void {
-    const bytes = new TextEncoder().encode(JSON.stringify(message ?? null));
+    const bytes = Buffer.from(JSON.stringify(message ?? null));
     if (this.#state === 'open') this.#connection.send(bytes);
     else if (this.#state === 'connecting') this.#unsent.push(bytes);
   }
@@ -138,7 +138,7 @@ const ended = Symbol('ended');
 /** Returns `ended` for invalid JSON, which is what `send` makes of a function or a symbol. */
 function parsed(bytes: Uint8Array): unknown {
   try {
-    return JSON.parse(new TextDecoder().decode(bytes));
+    return JSON.parse(Buffer.from(bytes).toString());
   } catch {
     return ended;
   }

@@ -1,10 +1,10 @@
 /** Runs all microtasks. This is the simulator's only wait for the real event loop. */
 
-const { setImmediate: atNextTurn } = globalThis;
+import { nodeTimers } from '../../peer/runtime/node-timers.ts';
 
 /** Resolves in another turn of the event loop, when the microtasks of this one are done. */
 export function microtasks(): Promise<void> {
   return new Promise((resolve) => {
-    atNextTurn(resolve);
+    nodeTimers.setImmediate(resolve);
   });
 }

@@ -8,6 +8,7 @@ import type { Registry } from 'prom-client';
 import type { Peer } from '../../peer/api/peer.ts';
 import { describeValue } from '../../peer/api/words.ts';
 import { peerParts } from '../../peer/peer-parts.ts';
+import { nodeTimers } from '../../peer/runtime/node-timers.ts';
 import type { Runtime } from '../../peer/runtime/runtime.ts';
 import { type Client, clientFor } from './client.ts';
 import { type MeasuredPeer, registerGauges } from './gauges.ts';
@@ -114,12 +115,14 @@ function registeredIn(registry: Registry, client: Client): Registered {
 /** Returns a function that stops the sampling. The timer does not keep the process alive. */
 function sampleEventLoop(runtime: Runtime, observe: (ms: number) => void): () => void {
   let ranAt = runtime.monotonic();
-  const timer = setInterval(() => {
-    const now = runtime.monotonic();
-    observe(Math.max(0, now - ranAt - sampleEveryMs));
-    ranAt = now;
-  }, sampleEveryMs).unref();
-  return () => clearInterval(timer);
+  const timer = nodeTimers
+    .setInterval(() => {
+      const now = runtime.monotonic();
+      observe(Math.max(0, now - ranAt - sampleEveryMs));
+      ranAt = now;
+    }, sampleEveryMs)
+    .unref();
+  return () => nodeTimers.clearInterval(timer);
 }
 
 function refuse(why: string): never {

@@ -35,7 +35,8 @@ export class Guesses {
       next.resolve(true);
       if (next.isRight) continue;
       this.#lines.set(key, line);
-      setTimeout(() => this.#advance(key, line), pauseMs).unref();
+      // A timer of jsdom is a number.
+      setTimeout(() => this.#advance(key, line), pauseMs).unref?.();
       return;
     }
     this.#lines.delete(key);
