@@ -60,14 +60,15 @@ export function prepareFolder(folder: string): void {
 
 /** A container keeps the mount of a folder that was deleted outside. @throws if so */
 export function checkNotDeleted(folder: string): void {
-  if (statSync(folder, { throwIfNoEntry: false })?.nlink !== 0) return;
+  if (statSync(folder, { bigint: true, throwIfNoEntry: false })?.nlink !== 0n) return;
   const fault = 'was deleted while it was mounted here. Restart this container or service.';
   throw new FolderError(folder, fault);
 }
 
 /** Node's recursive `mkdirSync` never returns below /proc, where each new folder gives ENOENT. */
 function makeFolder(path: string, folder: string): void {
-  const exists = (): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
+  const exists = (): boolean =>
+    statSync(path, { bigint: true, throwIfNoEntry: false })?.isDirectory() === true;
   if (exists()) return;
   makeFolder(dirname(path), folder);
   try {
@@ -98,7 +99,9 @@ function isShared(folder: string, mode: number): boolean {
 }
 
 function faultOf(folder: string): string | null {
-  const { mode, uid } = statSync(folder);
+  const stats = statSync(folder, { bigint: true });
+  const mode = Number(stats.mode);
+  const uid = Number(stats.uid);
   const user = process.geteuid?.();
   // Other programs may need the owner and the mode, as those of /tmp and /run.
   const cure = (own: string): string =>
@@ -165,7 +168,8 @@ export function listenersUnder(folder: string): readonly string[] {
 
 function realPathOf(path: string): string {
   try {
-    return realpathSync(path);
+    // A stat of a socket by the application can mislead the other variant.
+    return realpathSync.native(path);
   } catch {
     return path;
   }

@@ -2,15 +2,18 @@
  * A folder in which each peer listens on its own socket file (rule 13.13). A peer's address is the
  * name of its file. All file calls are synchronous: they are short on a local disk, and a busy
  * thread pool must not delay the return of a deleted file.
+ *
+ * Each stat has `bigint: true`. After any other stat of a socket, Node's module loader stops
+ * following links (nodejs/node#51142).
  */
 
 import {
+  type BigIntStats,
   chmodSync,
   existsSync,
   lstatSync,
   readdirSync,
   renameSync,
-  type Stats,
   unlinkSync,
 } from 'node:fs';
 import { connect, type Socket } from 'node:net';
@@ -92,7 +95,7 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
       socket.once('connect', resolve).on('error', (error) => resolve(codeOf(error)));
     });
     socket.destroy();
-    const mode = (statsOf(join(this.#path, name))?.mode ?? 0) & 0o777;
+    const mode = Number(statsOf(join(this.#path, name))?.mode ?? 0) & 0o777;
     return code === 'ECONNREFUSED' && mode === fileMode;
   }
 
@@ -204,10 +207,10 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
   /** A process that is killed between `listen` and the rename leaves its temporary file. */
   #removeLeftOvers(): void {
     // The own file is new, so it has the time of the file system.
-    const nowMs = lstatSync(join(this.#path, this.#name)).mtimeMs;
+    const nowMs = lstatSync(join(this.#path, this.#name), { bigint: true }).mtimeMs;
     for (const name of this.#sockets(temporaryName)) {
       const path = join(this.#path, name);
-      const stats = lstatSync(path, { throwIfNoEntry: false });
+      const stats = lstatSync(path, { bigint: true, throwIfNoEntry: false });
       if (stats && nowMs - stats.mtimeMs > temporaryMsMax) removeSocket(path);
     }
   }
@@ -220,7 +223,7 @@ class OwnFile {
   readonly #path: string;
   readonly #open: Open;
   readonly #user = process.geteuid?.();
-  #placed: { readonly listener: Listener; readonly inode: number } | null = null;
+  #placed: { readonly listener: Listener; readonly inode: bigint } | null = null;
   #placing: Promise<void> | null = null;
 
   constructor(folder: string, name: string, open: Open) {
@@ -258,7 +261,7 @@ class OwnFile {
 
   #isThere(): boolean {
     try {
-      return lstatSync(this.#path).ino === this.#placed?.inode;
+      return lstatSync(this.#path, { bigint: true }).ino === this.#placed?.inode;
     } catch (error) {
       // A process that has given up root cannot see its file, but the next instance can.
       return this.isPlaced && codeOf(error) === 'EACCES' && !this.isOwner;
@@ -297,7 +300,7 @@ class OwnFile {
     let unused: Listener | undefined = listener;
     try {
       chmodSync(temporary, fileMode);
-      const inode = lstatSync(temporary).ino;
+      const inode = lstatSync(temporary, { bigint: true }).ino;
       renameSync(temporary, this.#path);
       unused = this.#placed?.listener;
       this.#placed = { listener, inode };
@@ -315,9 +318,9 @@ class OwnFile {
   }
 }
 
-function statsOf(path: string): Stats | undefined {
+function statsOf(path: string): BigIntStats | undefined {
   try {
-    return lstatSync(path);
+    return lstatSync(path, { bigint: true });
   } catch {
     return undefined;
   }
@@ -326,12 +329,12 @@ function statsOf(path: string): Stats | undefined {
 /** A new file may reuse the inode of a deleted file. */
 function identityOf(path: string): string {
   const stats = statsOf(path);
-  return `${stats?.ino} ${stats?.mtimeMs}`;
+  return `${stats?.ino} ${stats?.mtimeNs}`;
 }
 
 function removeSocket(path: string): void {
   try {
-    if (lstatSync(path).isSocket()) unlinkSync(path);
+    if (lstatSync(path, { bigint: true }).isSocket()) unlinkSync(path);
   } catch {
     // Another peer was first, or this process may only read.
   }

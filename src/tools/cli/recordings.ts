@@ -28,7 +28,9 @@ export async function readRecordings(
 ): Promise<readonly Recording[]> {
   const budget = new Budget(paths);
   // A pipe has the size 0, and is refused when it has delivered too much.
-  const sizes = paths.map((path) => (path === '-' ? 0 : statSync(path).size));
+  const sizes = paths.map((path) =>
+    path === '-' ? 0 : Number(statSync(path, { bigint: true }).size),
+  );
   if (period === null) budget.require(sizes.reduce((sum, size) => sum + size));
   const recordings: Recording[] = [];
   for (const path of paths) {

@@ -56,7 +56,7 @@ export function writePrivately(path: string, parts: Iterable<string>): void {
 /** An existing file would keep its mode. A terminal or a pipe must keep it. */
 function restrict(file: number): void {
   try {
-    if (fstatSync(file).isFile()) fchmodSync(file, 0o600);
+    if (fstatSync(file, { bigint: true }).isFile()) fchmodSync(file, 0o600);
   } catch {
     // The file belongs to another user, or its file system has no modes.
   }

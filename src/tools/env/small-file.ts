@@ -43,7 +43,8 @@ function readStart(path: string, length: number, variable: string): Buffer {
   const file = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   try {
     // A named pipe seems to end until its writer has opened it. The pipe of a shell has its writer.
-    const isNamedPipe = fstatSync(file).isFIFO() && !/^\/(dev\/(fd|stdin)|proc)\b/.test(path);
+    const isNamedPipe =
+      fstatSync(file, { bigint: true }).isFIFO() && !/^\/(dev\/(fd|stdin)|proc)\b/.test(path);
     const buffer = Buffer.alloc(length);
     let [filled, waitedMs] = [0, 0];
     while (filled < length) {
