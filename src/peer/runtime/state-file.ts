@@ -7,6 +7,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdir, open, readdir, readFile, readlink, realpath, rename, rm } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join, sep } from 'node:path';
 import { messageOf } from '../api/words.ts';
+import { describeDenial } from './permission-model.ts';
 import type { Storage } from './runtime.ts';
 
 /** The last user of each file in this process. Two at a time would undo each other's saves. */
@@ -161,6 +162,8 @@ function explain(error: unknown): string {
     case 'EROFS':
       return 'the file system is read-only';
     default:
-      return messageOf(error);
+      return (
+        describeDenial(error, 'write', 'its whole folder, which must exist') ?? messageOf(error)
+      );
   }
 }

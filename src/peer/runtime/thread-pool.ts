@@ -1,6 +1,6 @@
 /** Notices that libuv's thread pool is full. Look-ups and the default logger then wait for it. */
 
-import { access } from 'node:fs';
+import { randomBytes } from 'node:crypto';
 import { nodeTimers } from './node-timers.ts';
 
 /** A free thread answers within this time. */
@@ -23,6 +23,7 @@ export function probePool(): Promise<void> {
       resolve();
     };
     const timer = nodeTimers.setTimeout(() => end(true), answerMs).unref();
-    access(process.execPath, () => end(false));
+    // Node's permission model could deny a file call before it reaches the pool.
+    randomBytes(1, () => end(false));
   });
 }

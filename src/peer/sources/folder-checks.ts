@@ -4,6 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, realpathSync, statfsSync, statSyn
 import { dirname } from 'node:path';
 import { printable } from '../api/printable.ts';
 import { messageOf } from '../api/words.ts';
+import { describeDenial } from '../runtime/permission-model.ts';
 
 /** Node 20 cuts a longer path of a socket without an error. */
 const pathBytesMax = 100;
@@ -70,7 +71,12 @@ function makeFolder(path: string, folder: string): void {
   const exists = (): boolean =>
     statSync(path, { bigint: true, throwIfNoEntry: false })?.isDirectory() === true;
   if (exists()) return;
-  makeFolder(dirname(path), folder);
+  try {
+    makeFolder(dirname(path), folder);
+  } catch (error) {
+    // Node's permission model may hide a folder above that exists.
+    if (codeOf(error) !== 'ERR_ACCESS_DENIED') throw error;
+  }
   try {
     mkdirSync(path, { mode: 0o700 });
   } catch (error) {
@@ -127,6 +133,8 @@ function faultOf(folder: string): string | null {
 /** Explains an error of the file system. */
 export function folderErrorOf(folder: string, error: unknown): FolderError {
   if (error instanceof FolderError) return error;
+  const denial = describeDenial(error, 'write', `${printable(folder)}/*`);
+  if (denial) return new FolderError(folder, `cannot be used: ${denial}.`, error);
   return new FolderError(folder, explain(codeOf(error), printable(messageOf(error))), error);
 }
 

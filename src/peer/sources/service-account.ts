@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { ConfigError } from '../api/errors.ts';
 import { messageOf } from '../api/words.ts';
+import { describeDenial } from '../runtime/permission-model.ts';
 
 const folder = '/var/run/secrets/kubernetes.io/serviceaccount';
 
@@ -55,7 +56,8 @@ export function readAccountFile(name: 'ca.crt' | 'namespace' | 'token'): string 
   } catch (error) {
     throw new KubernetesError(
       `the service account of this pod is unreadable (${messageOf(error)})`,
-      'Set automountServiceAccountToken: true in the pod, and let its user read that file',
+      describeDenial(error, 'read', `${folder}/*`) ??
+        'Set automountServiceAccountToken: true in the pod, and let its user read that file',
     );
   }
 }

@@ -11,6 +11,7 @@ import { ConfigError } from '../api/errors.ts';
 import type { TraceListener, TraceRecord } from '../api/trace-record.ts';
 import { messageOf } from '../api/words.ts';
 import type { TraceLimits } from '../options/limits.ts';
+import { describeDenial } from '../runtime/permission-model.ts';
 import type { TraceSink } from './tracer.ts';
 
 /** @throws {ConfigError} if the file cannot be opened */
@@ -34,7 +35,7 @@ async function openFile(path: string, limits: TraceLimits): Promise<TraceSink> {
     return new StreamSink(file, limits, limits.traceFileBytesMax - size);
   } catch (error) {
     file.destroy();
-    const why = messageOf(error);
+    const why = describeDenial(error, 'write', path) ?? messageOf(error);
     const message = `Cannot create peer: trace must be a file that can be written: ${why}`;
     throw new ConfigError(message, { field: 'trace', cause: error });
   }

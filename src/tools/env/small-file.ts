@@ -6,6 +6,7 @@ import { isUtf8 } from 'node:buffer';
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { ConfigError } from '../../peer/api/errors.ts';
 import { isRecord } from '../../peer/options/checks.ts';
+import { describeDenial } from '../../peer/runtime/permission-model.ts';
 import { type Environment, parsePath, readVariable, refuseVariable } from './values.ts';
 
 /** Long enough to unlock the password manager that writes into a pipe. */
@@ -21,7 +22,9 @@ export function readSmallFile(env: Environment, variable: string, bytesMax: numb
     bytes = readStart(parsePath(path, variable), bytesMax + 1, variable);
   } catch (error) {
     if (error instanceof ConfigError) throw error;
-    const mend = 'Set the path of a file that this process may read';
+    const mend =
+      describeDenial(error, 'read', 'that file') ??
+      'Set the path of a file that this process may read';
     return refuseVariable(variable, `cannot read the file (${codeOf(error)}). ${mend}`);
   }
   if (bytes.length > bytesMax) {

@@ -93,6 +93,7 @@ function resolveLinks(path: string): string {
   try {
     return realpathSync(path);
   } catch {
+    if (path === dirname(path)) return path; // Node's permission model may deny even the root
     return join(resolveLinks(dirname(path)), basename(path));
   }
 }

@@ -1,0 +1,21 @@
+/** Explains a denial by Node's permission model, which no change on the disk can mend. */
+
+import { isRecord } from '../options/checks.ts';
+
+/**
+ * The cause and its cure, without the last full stop. `undefined` for any other error.
+ *
+ * @param place what the flags must allow, such as `that file`
+ */
+export function describeDenial(
+  error: unknown,
+  use: 'read' | 'write',
+  place: string,
+): string | undefined {
+  if (!isRecord(error) || error.code !== 'ERR_ACCESS_DENIED') return undefined;
+  const flags = use === 'read' ? '--allow-fs-read' : '--allow-fs-read and --allow-fs-write';
+  // Since Node 25, a socket file also needs the permission for the network.
+  const isNetwork = error.permission === 'Net' || String(error.message).includes('--allow-net');
+  const cure = isNetwork ? '--allow-net' : `${flags} for ${place}`;
+  return `Node's permission model denies the access. Start Node with ${cure}`;
+}
