@@ -6,8 +6,8 @@ import os from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { sourceOf } from '../../src/peer/options/resolve-discovery.ts';
-import { isInPrivateTmp } from '../../src/peer/sources/folder-checks.ts';
 import { openSource } from '../../src/peer/sources/open-source.ts';
+import { privateScopeOf } from '../../src/peer/sources/private-folder.ts';
 import { eventually, expectOneMesh, foundedAt, start } from './real-peers.ts';
 import { answerLookUps, temporaryFolder } from './real-sources.ts';
 
@@ -95,8 +95,8 @@ test.each([
   ['/ /tmp rw shared:7 master:2 - tmpfs', '/tmp/locks', false],
   ['/ /tmp rw - tmpfs x\n3 2 8:1 /srv/locks /tmp/locks rw - ext4', '/tmp/locks', false],
 ])('with the mount %j, %s is private: %s', (mount, path, expected) => {
-  expect(isInPrivateTmp(path, `1 0 8:1 / / rw master:1 - ext4 x\n2 1 8:1 ${mount} x\n`)).toBe(
-    expected,
+  expect(privateScopeOf(path, `1 0 8:1 / / rw master:1 - ext4 x\n2 1 8:1 ${mount} x\n`, {})).toBe(
+    expected ? 'service' : null,
   );
 });
 

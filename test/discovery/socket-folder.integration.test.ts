@@ -81,6 +81,21 @@ test.each(['file', 'folder'])('a deleted %s returns, and connections stay', asyn
   });
 });
 
+test.runIf(process.platform === 'linux')('each listener of a file shows its process', async () => {
+  const folder = temporaryFolder();
+  const { discovery, file, name } = await listenIn(folder);
+  // Peers of earlier releases count only listeners with such a name.
+  const pattern = new RegExp(`${folder}/[\\da-f]{10}\\.temp$`, 'gm');
+  const bound = () => fs.readFileSync('/proc/net/unix', 'utf8').match(pattern);
+  const first = bound();
+  rmSync(file);
+  await discovery.list();
+  expect([first?.length, bound()?.length]).toEqual([1, 1]);
+  expect(bound()).not.toEqual(first);
+  expect(discovery.pidAt?.(name)).toBe(process.pid);
+  expect(discovery.pidAt?.('0123456789.sock')).toBeUndefined();
+});
+
 test('the list says why the file cannot return, until it can', async () => {
   const folder = temporaryFolder();
   const { discovery, file, name } = await listenIn(folder);

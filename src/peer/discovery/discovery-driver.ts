@@ -108,7 +108,9 @@ export class DiscoveryDriver implements DiscoveryHooks {
     const { options, runtime, settings } = this.#context;
     const nowMs = runtime.monotonic();
     const links = { hasQuorum: this.#hasQuorum, peers: this.#roster.peers, nowMs };
-    return describeDiscovery(this.#discovery, { ...settings, ...own, ...links, id: options.id });
+    const pidAt = (address: string) => runtime.discovery?.pidAt?.(address);
+    const view = { ...settings, ...own, ...links, id: options.id, pidAt };
+    return describeDiscovery(this.#discovery, view);
   }
 
   /** Why a peer with a quorum is not ready yet. */

@@ -16,6 +16,7 @@ export interface Setting {
   /** The listed addresses that refuse, or whose first answer is missing. */
   readonly unanswered: readonly string[];
   readonly hasQuorum: boolean;
+  readonly pidAt?: (address: string) => number | undefined;
 }
 
 /** One or more sentences, the last without its full stop. */
@@ -78,7 +79,7 @@ export function describeWait(wait: Wait, setting: Setting): string {
         : `is silent for ${describeMs(forMs)}`;
       return (
         `${start}: ${named(address)} ${what} (${detail}), and may still grant locks. ` +
-        silentCure(cause, isFolder(setting))
+        silentCure(cause, isFolder(setting), setting.pidAt?.(address))
       );
     }
     default:
@@ -166,14 +167,18 @@ export function isMismatch(cause: string | undefined): boolean {
 }
 
 /** @param cause the code of the fault. An older founder does not report it */
-export function silentCure(cause: string | undefined, isInFolder: boolean): string {
+export function silentCure(cause: string | undefined, isInFolder: boolean, pid?: number): string {
   const cure = mismatchCures.get(cause);
   if (cure !== undefined) return cure;
   if (cause === 'crowded') return 'Look for a flood of connections, or raise limits.strangersMax';
   const isMute = cause === 'timeout' || cause === 'no-route';
   const isHangUp = cause === 'closed' || cause === 'other-service';
   if (!isMute && !isHangUp) return 'Check the log and the options of the process there';
-  if (isInFolder) return 'That process may be busy or paused. If this lasts, resume or end it';
+  if (isInFolder) {
+    const advice = 'may be busy or paused. If this lasts, resume or end it';
+    if (pid !== undefined) return `The process with pid ${pid} ${advice}`;
+    return `That process ${advice}. To find it, look for the folder in ss -xlp or lsof -U`;
+  }
   if (isMute) {
     return (
       'Open the port in the firewall or network policy, and check that the process is not ' +

@@ -32,6 +32,8 @@ export interface DiscoverySource {
   readonly showsOwnEnd?: boolean;
   /** Whether that socket file refuses, and its owner has left no work running. Never rejects. */
   showsEndOf?(address: string): Promise<boolean>;
+  /** The process that listens on that socket file, if the system shows it. */
+  pidAt?(address: string): number | undefined;
   /** Deletes the socket files that have refused for so long. */
   removeRefusing?(ageMs: number): void;
 }

@@ -17,7 +17,7 @@ import {
   unlinkSync,
 } from 'node:fs';
 import { connect, type Socket } from 'node:net';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { ConfigError } from '../api/errors.ts';
 import type { DiscoverySource, SourceAnswer } from '../runtime/discovery-source.ts';
 import { isMainThread, monotonicNow, randomHex } from '../runtime/node-runtime.ts';
@@ -30,12 +30,16 @@ import {
   checkNotDeleted,
   checkPath,
   codeOf,
-  describeHiddenListener,
-  doubtAbout,
   folderErrorOf,
-  listenersUnder,
   prepareFolder,
 } from './folder-checks.ts';
+import {
+  describeHiddenListener,
+  findPid,
+  firstNameOf,
+  listenersUnder,
+} from './folder-listeners.ts';
+import { doubtAbout } from './private-folder.ts';
 
 const socketName = /^[\da-f]{10}\.sock$/;
 const temporaryName = /^[\da-f]{10}\.temp$/;
@@ -64,6 +68,8 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
   /** Runs only in a voter. Hundreds of members would keep the machine busy. */
   #timer: NodeJS.Timeout | undefined;
   #doubt: string | undefined;
+  /** Each `status()` asks again, and a search is costly. */
+  #lastSearch: { readonly name: string; readonly pid: number | undefined } | undefined;
   /** The files that have refused this process. They stay a while, as a proof for other voters. */
   readonly #refusing = new Map<string, { readonly identity: string; readonly since: number }>();
 
@@ -97,6 +103,12 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
     socket.destroy();
     const mode = Number(statsOf(join(this.#path, name))?.mode ?? 0) & 0o777;
     return code === 'ECONNREFUSED' && mode === fileMode;
+  }
+
+  pidAt(name: string): number | undefined {
+    if (this.#lastSearch?.name !== name)
+      this.#lastSearch = { name, pid: findPid(this.#path, name) };
+    return this.#lastSearch.pid;
   }
 
   removeRefusing(ageMs: number): void {
@@ -225,6 +237,7 @@ class OwnFile {
   readonly #user = process.geteuid?.();
   #placed: { readonly listener: Listener; readonly inode: bigint } | null = null;
   #placing: Promise<void> | null = null;
+  #listenerCount = 0;
 
   constructor(folder: string, name: string, open: Open) {
     this.#folder = folder;
@@ -295,7 +308,7 @@ class OwnFile {
   async #place(): Promise<void> {
     prepareFolder(this.#folder);
     // Between `bind` and `listen`, a file refuses. Under its final name, that shows an end.
-    const temporary = join(this.#folder, `${randomHex(5)}.temp`);
+    const temporary = join(this.#folder, firstNameOf(basename(this.#path), this.#listenerCount++));
     const listener = await this.#open(temporary);
     let unused: Listener | undefined = listener;
     try {

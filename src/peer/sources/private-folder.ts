@@ -1,0 +1,90 @@
+/** Notices that one path stands for several folders, each of which would get its own mesh. */
+
+import { printable } from '../api/printable.ts';
+import { readProc, realPathOf } from './system-files.ts';
+
+/** A line of /proc/self/mountinfo. */
+interface Mount {
+  /** The mounted folder, within its file system. */
+  readonly root: string;
+  readonly point: string;
+  readonly line: string;
+}
+
+/** Kubernetes, ECS, Cloud Run, Container Apps and Nomad set these. They run replicas. */
+const platformVariables = [
+  'KUBERNETES_SERVICE_HOST',
+  'ECS_CONTAINER_METADATA_URI_V4',
+  'K_SERVICE',
+  'CONTAINER_APP_NAME',
+  'NOMAD_ALLOC_ID',
+];
+
+const containerCure =
+  'Set discover to a DNS name or to kubernetes:SELECTOR:PORT. If all instances run on one ' +
+  'machine, mount one folder of that machine in each.';
+
+const doubts = {
+  service:
+    'as with PrivateTmp or DynamicUser of systemd. Instances in other units form their own mesh, ' +
+    'and can hold the same locks. Choose a folder that all instances share, for example in the ' +
+    'home of their user.',
+  container:
+    'because it is on no volume. If other containers or pods run this service, each forms its ' +
+    `own mesh, and can hold the same locks. ${containerCure}`,
+  pod:
+    'as with an emptyDir. If other pods run this service, each forms its own mesh, and can hold ' +
+    `the same locks. ${containerCure}`,
+};
+
+/** A warning if the folder is private. The workers of one service or pod may still share it. */
+export function doubtAbout(folder: string): string | undefined {
+  const scope = privateScopeOf(realPathOf(folder), readProc('self/mountinfo'), process.env);
+  if (scope === null) return undefined;
+  return `The folder ${printable(folder)} is private to this ${scope}, ${doubts[scope]}`;
+}
+
+/** What the path is private to. `null` if it may be shared, or if no other instance is likely. */
+export function privateScopeOf(
+  path: string,
+  mountinfo: string,
+  env: NodeJS.ProcessEnv,
+): 'service' | 'container' | 'pod' | null {
+  const mounts = mountsAbove(path, mountinfo);
+  const own = mounts.at(-1);
+  if (own === undefined) return null;
+  if (isPrivateTmp(own, mounts[0] ?? own)) return 'service';
+  if (env.NODE_ENV === 'test') return null;
+  if (own.root.includes('/kubernetes.io~empty-dir/')) return 'pod';
+  const isContainer =
+    / - \S*overlay/.test(mounts[0]?.line ?? '') || / \/etc\/hosts /.test(mountinfo);
+  if (!isContainer) return null;
+  if (env.KUBERNETES_SERVICE_HOST && isMemoryOfPod(own)) return 'pod';
+  // A container for development or CI has no replica.
+  const isDeployed = env.NODE_ENV === 'production' || platformVariables.some((name) => env[name]);
+  return own.point === '/' && isDeployed ? 'container' : null;
+}
+
+/** The last mount has the path. Of two at one point, the later one covers the other. */
+function mountsAbove(path: string, mountinfo: string): readonly Mount[] {
+  const mounts = mountinfo.split('\n').flatMap((line) => {
+    const [, , , root = '', escaped] = line.split(' ');
+    if (escaped === undefined) return [];
+    const point = escaped.replaceAll('\\040', ' ').replaceAll('\\134', '\\');
+    return point === '/' || `${path}/`.startsWith(`${point}/`) ? { root, point, line } : [];
+  });
+  return mounts.sort((one, other) => one.point.length - other.point.length);
+}
+
+function isPrivateTmp({ line, point, root }: Mount, top: Mount): boolean {
+  if (!['/tmp', '/var/tmp'].includes(point)) return false;
+  if (/\/(systemd-private-|snap-private-tmp|tmp-inst)/.test(root)) return true;
+  // PrivateTmp=disconnected mounts a new tmpfs, while the other mounts come from the machine.
+  return line.includes(' - tmpfs ') && !line.includes(' master:') && top.line.includes(' master:');
+}
+
+/** The pod's /dev/shm, or an emptyDir in memory. A node mounts its own tmpfs with `nosuid`. */
+function isMemoryOfPod({ line, root }: Mount): boolean {
+  if (root !== '/' || !line.includes(' - tmpfs ')) return false;
+  return line.includes(' - tmpfs shm ') || !line.includes('nosuid');
+}
