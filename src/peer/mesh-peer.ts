@@ -45,6 +45,7 @@ import { Log } from './events/log.ts';
 import type { VoterView } from './events/missing-quorum.ts';
 import { unawaited } from './events/unawaited.ts';
 import {
+  authorityWarning,
   certificateWarning,
   lonePeersWarning,
   traceWarning,
@@ -70,7 +71,7 @@ import { bindMethods } from './runtime/bind-methods.ts';
 import { createController } from './runtime/listen.ts';
 import type { Exit } from './runtime/process-exit.ts';
 import type { Runtime, Timer } from './runtime/runtime.ts';
-import { isForServersOnly } from './sockets/secure-options.ts';
+import { hasUnreadableAuthority, isForServersOnly } from './sockets/secure-options.ts';
 import { ChangeWatch } from './status/change-watch.ts';
 import { Readiness } from './status/readiness.ts';
 import { RolloutWatch } from './status/rollout-watch.ts';
@@ -220,6 +221,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     if (options.tls !== null && isForServersOnly(options.tls)) {
       peer.#warner.warn(certificateWarning());
     }
+    if (options.tls && hasUnreadableAuthority(options.tls)) peer.#warner.warn(authorityWarning());
     peer.#leaveLonePeers = runtime.lonePeers?.join(options.mesh.name, (other) => {
       peer.#warner.warn(lonePeersWarning(other));
     });
@@ -235,6 +237,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
       throw new ConfigError(message, { field: 'tls' });
     }
     this.#runtime.transport.setSecureContext?.(tls);
+    if (hasUnreadableAuthority(tls)) this.#warner.warn(authorityWarning());
   }
 
   get url(): string | null {

@@ -1,6 +1,7 @@
 /** Options that are valid, but unsafe in most deployments, give a warning at the start. */
 
 import { EventEmitter, once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { PeerOptions } from '../../src/peer/api/options.ts';
 import { createPeer } from '../../src/peer/create-peer.ts';
@@ -28,7 +29,17 @@ test.each<[PeerOptions, string[]]>([
   [{ discover: undefined, secret, id: 'local', voters: { local: '' } }, []],
   [optionsFromEnv({ secret }, { LOCKMESH_VOTERS: 'alone' }), []],
   [{ id: 'c', members: true, voters: { local: 'ws://a', b: 'ws://b' } }, ['mesh-options']],
+  [{ ...optionsFromEnv({}, { LOCKMESH_VOTERS: 'alone' }), secret }, []],
+  [{ voters: undefined }, []],
+  [{ voters: undefined, secret }, ['no-voters']],
+  [{ voters: undefined, secret, listen: { port: 7400 } }, ['no-voters']],
   [{ discover, secret }, []],
+  [{ discover, secret: `${secret},${secret}` }, ['secret-format']],
+  [{ discover, secret: `${secret}\n` }, ['secret-format']],
+  [{ discover, secret: `${secret}\n${secret}` }, ['secret-format']],
+  [{ discover, secret: [secret, ` ${secret}`] }, ['secret-format']],
+  [{ discover, secret: 'sunshine\n' }, ['secret-format', 'weak-secret']],
+  [{ discover, secret: `a,${secret}` }, []],
   [{ discover, secret: 'sunshine' }, ['weak-secret']],
   [{ discover, secret: 'P4ssw0rd!' }, ['weak-secret']],
   [{ discover, secret: [secret, 'billing-production-secret'] }, ['weak-secret']],
@@ -55,4 +66,30 @@ test('the program can listen for such a warning', async () => {
   await using peer = await createPeer({ discover: undefined, secret, logger: false });
   const message = expect.stringContaining('discover is undefined');
   expect(await once(peer, 'warning')).toEqual([{ type: 'no-voters', message }]);
+});
+
+test('the error for a missing secret says how to make one', () => {
+  expect(() => resolveOptions({ discover })).toThrow('npx lockmesh keygen');
+});
+
+const cert = readFileSync('test/peer/certificates/cert.pem', 'utf8');
+const key = readFileSync('test/peer/certificates/key.pem', 'utf8');
+const escaped = cert.replaceAll('\n', '\\n');
+
+test.each([
+  ['escaped line breaks', 1, escaped],
+  ['indentation', 1, cert.replaceAll(/^/gm, '  ')],
+  ['only a key', 1, key],
+  ['a damaged second entry', 1, [cert, Buffer.from(escaped)]],
+  ['a bundle that is cut off', 1, cert + cert.slice(0, 200)],
+  ['no line break between two certificates', 1, cert.trim() + cert],
+  ['comments, a key and CRLF', 0, `# a\n${key}${cert}# b\n${cert}`.replaceAll('\n', '\r\n')],
+])('tls.ca with %s gives %d warnings, at the start and at a renewal', async (_, count, ca) => {
+  const messages: string[] = [];
+  const warn = (_: object, message: string) => message.includes('tls.ca') && messages.push(message);
+  const tls = { ca, cert, key };
+  await using peer = await createPeer({ tls, logger: { debug() {}, info() {}, warn, error() {} } });
+  expect(messages).toHaveLength(count);
+  peer.setSecureContext(tls);
+  expect(messages).toHaveLength(2 * count);
 });

@@ -19,8 +19,12 @@ export type VoterState = 'voting' | 'recovering' | 'unreachable';
 /** What a {@link PeerWarning} is about. docs/api/warnings.md explains each type. */
 export type WarningType =
   /**
-   * Other peers refuse the certificate in `tls.cert`, because it is for servers only. Use a
-   * certificate that also allows client authentication.
+   * The option `tls` can keep peers from linking.
+   *
+   * - Other peers refuse the certificate in `tls.cert`, because it is for servers only. Use a
+   *   certificate that also allows client authentication.
+   * - Node ignores an unreadable certificate in `tls.ca`. Pass complete PEM, with real line breaks
+   *   and no indentation.
    */
   | 'certificate'
   /**
@@ -115,7 +119,8 @@ export type WarningType =
   /**
    * This peer has neither `discover` nor `voters`, so it shares no locks. That looks like a
    * mistake: it runs in a worker of a cluster or beside another such peer, its `discover` is
-   * `undefined`, or it has a `secret` and no port. Give all instances the same `discover`.
+   * `undefined`, or it has a `secret` with no port or with `voters: undefined`. Give all instances
+   * the same `discover`.
    */
   | 'no-voters'
   /**
@@ -208,6 +213,12 @@ export type WarningType =
    * says why. Return plain data of at most 64 KiB.
    */
   | 'run-once'
+  /**
+   * The option `secret` looks like a list, as `OLD,NEW` does, or has white space at one end. The
+   * peer takes the whole text for one secret. Use `optionsFromEnv`, or pass an array of trimmed
+   * secrets. If running peers have the whole text, keep it in that array until all have restarted.
+   */
+  | 'secret-format'
   /**
    * No mesh can form, because a voter at a listed address may still grant locks.
    *

@@ -74,7 +74,7 @@ export interface ListenServer {
  *   },
  *   discoveryDelay: 5_000, // the registry lists a new instance within this time
  *   listen: { port: 7400 },
- *   secret: process.env['LOCKMESH_SECRET'],
+ *   secret: process.env['LOCKMESH_SECRET']?.trim().split(','), // OLD,NEW during a rotation
  * };
  * ```
  */
@@ -432,7 +432,8 @@ export interface PeerOptions {
   /**
    * A text that only the peers of the mesh know, at least 8 characters. They prove to each other
    * that they know it, without sending it. In a list of up to 4, one common secret is enough. To
-   * change the secret, add the new one on all peers, then remove the old one.
+   * change the secret, add the new one on all peers, then remove the old one. A string is always
+   * one secret: only `optionsFromEnv` splits `OLD,NEW`, and removes a final line break.
    *
    * Make it with `npx lockmesh keygen`. Any client that reaches the port can test guesses offline.
    * Only client certificates prevent that.

@@ -2,8 +2,9 @@
 
 import type { PeerWarning } from '../api/events.ts';
 import type { ListenServer, PeerOptions } from '../api/options.ts';
+import { aloneMark } from '../options/alone-mark.ts';
 import { isGeneratedKey } from '../options/generated-key.ts';
-import { isLoopback, isPrivate } from '../options/resolve-access.ts';
+import { isLoopback, isPrivate, secretLengthMin } from '../options/resolve-access.ts';
 import { defaultId, type ResolvedOptions } from '../options/resolve-options.ts';
 
 /** A shorter text has too few values, even if it is random. */
@@ -15,7 +16,8 @@ export function warnOfOptions(
   warn: (warning: PeerWarning) => void,
 ): void {
   const { listen, mesh, secrets, tls } = resolved;
-  if (lacksDiscover(given)) warn(aloneWarning);
+  if (lacksDiscover(given)) warn(aloneWarning('voters' in given ? 'voters' : 'discover'));
+  if (secrets.some(isUnparsed)) warn(secretFormatWarning);
   if (mesh.voters.length > 1 && mesh.voters.includes(defaultId)) warn(defaultIdWarning);
   // A listener proves that it knows each secret before the client proves anything.
   if (listen === null || !secrets.some(isWeak)) return;
@@ -26,17 +28,37 @@ export function warnOfOptions(
 /** As with `discover: process.env.PEERS`, if that variable is not set. */
 function lacksDiscover(given: PeerOptions): boolean {
   if (given.discover !== undefined || given.voters !== undefined) return false;
+  if (aloneMark in given) return false;
   if ('discover' in given) return true;
-  // `LOCKMESH_VOTERS=alone` gives `voters: undefined`. With a port, the secret serves the commands.
-  return !('voters' in given) && !given.listen && Boolean(given.secret ?? given.tls);
+  // With a port, the secret may serve only the commands.
+  return ('voters' in given || !given.listen) && Boolean(given.secret ?? given.tls);
 }
 
-const aloneWarning: PeerWarning = {
-  type: 'no-voters',
+function aloneWarning(option: 'discover' | 'voters'): PeerWarning {
+  return {
+    type: 'no-voters',
+    message:
+      `The option ${option} is undefined, so this peer is a mesh of its own. Other instances can ` +
+      `hold the same lock at once. Set ${option}, or the variable that it comes from. If this ` +
+      "peer must run alone, set id: 'local' and voters: { local: '' }.",
+  };
+}
+
+/** Whether `optionsFromEnv` would take other secrets from this text. */
+function isUnparsed(secret: string): boolean {
+  if (secret !== secret.trim() || secret.includes('\n')) return true;
+  // A comma beside a short part belongs to a password.
+  const parts = secret.split(',');
+  return parts.length > 1 && parts.every((part) => part === '' || part.length >= secretLengthMin);
+}
+
+const secretFormatWarning: PeerWarning = {
+  type: 'secret-format',
   message:
-    'The option discover is undefined, so this peer is a mesh of its own. Other instances can ' +
-    'hold the same lock at once. Set discover, or the variable that it comes from. If this peer ' +
-    "must run alone, set id: 'local' and voters: { local: '' }.",
+    'The option secret has a comma, a line break, or a space at one end. This peer takes the ' +
+    'whole text for one secret, while optionsFromEnv and the commands split and trim it. Use ' +
+    'optionsFromEnv, or pass an array of trimmed secrets. If running peers have the whole text, ' +
+    'keep it in that array until all have restarted.',
 };
 
 /** A peer without `id` and `voters` waits for no other voter (rule 16.6). */
@@ -48,7 +70,9 @@ const defaultIdWarning: PeerWarning = {
 };
 
 function isWeak(secret: string): boolean {
-  return secret.length < keyLengthMin || !isGeneratedKey(secret);
+  // White space around a key has its own warning.
+  const lines = secret.trim().split(/\s*\n\s*/);
+  return lines.every((line) => line.length < keyLengthMin || !isGeneratedKey(line));
 }
 
 /** Calls back if the server listens beyond loopback. The application may start it later. */

@@ -249,3 +249,11 @@ function withSuppressed(message: string, suppressed: number): string {
   const more = `${suppressed} more like it`;
   return message.endsWith('.') ? `${message} There were ${more}.` : `${message}, and ${more}`;
 }
+
+export function authorityWarning(): PeerWarning {
+  const message =
+    'All or part of tls.ca is unreadable, and Node ignores that part. So this peer may refuse ' +
+    'valid certificates of other peers. Pass complete certificates in PEM, with real line breaks ' +
+    'instead of \\n, and no indentation.';
+  return { type: 'certificate', message };
+}

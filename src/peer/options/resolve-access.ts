@@ -121,7 +121,8 @@ export function requireProtection(options: Protected): void {
   if (tls?.ca !== undefined) return requireCertificates(listen);
   const message =
     `Cannot create peer: the listener on ${describePlace(listen)} accepts any client. Set ` +
-    'secret, tls with a ca, or host 127.0.0.1. To accept any client, set insecure: true.';
+    'secret, tls with a ca, or host 127.0.0.1. To accept any client, set insecure: true. ' +
+    'Make a secret with: npx lockmesh keygen';
   throw new ConfigError(message, { field: 'secret' });
 }
 

@@ -60,3 +60,23 @@ export function allowsClients(certificate: X509Certificate): boolean {
   const usages: readonly string[] | undefined = certificate.keyUsage;
   return usages?.includes(clientAuth) ?? true;
 }
+
+const certificateStart = /^(?=.*-----BEGIN [A-Z\d ]*CERTIFICATE-----)/m;
+
+/** Node ignores an authority that it cannot read, and the rest of its bundle. */
+export function hasUnreadableAuthority({ ca }: TlsOptions): boolean {
+  return [ca || []].flat().some((bundle) => {
+    const parts = String(bundle).split(certificateStart);
+    const certificates = parts.filter((part) => certificateStart.test(part));
+    return certificates.length === 0 || !certificates.every(isCertificate);
+  });
+}
+
+function isCertificate(text: string): boolean {
+  try {
+    new X509Certificate(text);
+    return true;
+  } catch {
+    return false;
+  }
+}

@@ -9,6 +9,7 @@ import { limitNames } from '../../peer/options/limits.ts';
 import { resolveOptions } from '../../peer/options/resolve-options.ts';
 import { secretsFromEnv, tlsFromEnv } from './access-from-env.ts';
 import { discoveryFromEnv } from './discovery-from-env.ts';
+import { warnOfMissingUnits } from './missing-units.ts';
 import {
   type Environment,
   type Parser,
@@ -27,7 +28,8 @@ import { votersFromEnv } from './voters-from-env.ts';
  *
  * ### Formats
  *
- * - A time is milliseconds, or has a unit: `5000`, `500ms`, `10s`, `2m`, `1h`.
+ * - A time is milliseconds, or has a unit: `5000`, `500ms`, `10s`, `2m`, `1h`. Node prints a
+ *   warning for a small number without a unit, such as `60`.
  * - A number is written as `100000`, `100_000` or `1e+06`.
  * - A switch is `true`, `yes`, `on` or `1`, or else `false`, `no`, `off` or `0`, in any case.
  *   `LOCKMESH_TRACE=false` turns off a trace that your code sets.
@@ -136,6 +138,7 @@ export function optionsFromEnv(
   } catch (error) {
     blameVariable(error, env);
   }
+  warnOfMissingUnits(env);
   return options;
 }
 

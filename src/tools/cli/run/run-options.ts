@@ -51,6 +51,8 @@ export function readOptions(flags: RunFlags): PeerOptions {
     const mapped = process.env.LOCKMESH_ADVERTISE === undefined ? [] : [/^LOCKMESH_LISTEN_PORT$/];
     const ignored = [ofService, ...mapped, ...outrankedBy(flags)];
     const env = { ...without(process.env, ignored), ...ofFlags };
+    // The flag has warned of a missing unit already.
+    if (/^\d+$/.test(flags.lease ?? '')) env.LOCKMESH_LEASE = `${flags.lease}ms`;
     // `--secret` is taken as it is, as in the other commands.
     const own = { secret: flags.secret, logger: false } as const;
     if (env.LOCKMESH_DISCOVER !== undefined) return optionsFromEnv(own, env);

@@ -101,7 +101,8 @@ function watchMesh(peer: Peer, giveUp: () => void): () => string {
     noQuorum = undefined;
   });
   peer.on('warning', ({ type, message }: PeerWarning) => {
-    if (type === 'isolated' || type === 'weak-secret') printNotice(message);
+    if (['certificate', 'isolated', 'secret-format', 'weak-secret'].includes(type))
+      printNotice(message);
     if (type === 'refused') refusal = message;
     if (type === 'no-quorum') noQuorum = message;
     // With `discover`, the refusal may concern one wrong process beside the service.
