@@ -129,7 +129,7 @@ export function sourceOf(value: unknown): Source {
   if (port >= 1 && port <= 65_535) return { kind: 'name', name: name.toLowerCase(), port };
   const wanted =
     'a DNS name with a port, such as billing-peers:7400, the absolute path of a folder, such as ' +
-    '/run/billing/locks, pods, such as kubernetes:app=billing:7400, or a function that lists ' +
+    '/home/billing/locks, pods, such as kubernetes:app=billing:7400, or a function that lists ' +
     'addresses';
   return refuseOption('discover', wanted, describeValue(value));
 }
@@ -146,7 +146,7 @@ function podsOf(text: string): KubernetesSource {
 /** Each of these slips names another folder than was meant, and so gives a second mesh. */
 function folderOf(text: string): string {
   if (process.platform !== 'win32' && !text.startsWith('/')) {
-    const wanted = 'a path that begins with / on this system, such as /run/billing/locks';
+    const wanted = 'a path that begins with / on this system, such as /home/billing/locks';
     refuseOption('discover', wanted, `the Windows path ${describeValue(text)}`);
   }
   const [slip] =

@@ -109,9 +109,9 @@ import { votersFromEnv } from './voters-from-env.ts';
  * import { optionsFromEnv } from 'lockmesh/env';
  *
  * // In a service: await createPeer(optionsFromEnv({ mesh: 'billing' }))
- * const env = { LOCKMESH_DISCOVER: '/run/billing/locks', LOCKMESH_LEASE: '5000' };
+ * const env = { LOCKMESH_DISCOVER: '/home/billing/locks', LOCKMESH_LEASE: '5000' };
  * const options = optionsFromEnv({ mesh: 'billing', lease: 20_000 }, env);
- * console.log(options); // => { mesh: 'billing', lease: 5_000, discover: '/run/billing/locks' }
+ * console.log(options); // => { mesh: 'billing', lease: 5_000, discover: '/home/billing/locks' }
  * ```
  */
 export function optionsFromEnv(
