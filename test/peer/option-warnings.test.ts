@@ -2,7 +2,7 @@
 
 import { EventEmitter, once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { PeerOptions } from '../../src/peer/api/options.ts';
 import { createPeer } from '../../src/peer/create-peer.ts';
 import { warnOfOptions } from '../../src/peer/events/option-warnings.ts';
@@ -29,7 +29,6 @@ test.each<[PeerOptions, string[]]>([
   [{ discover: undefined, secret, id: 'local', voters: { local: '' } }, []],
   [optionsFromEnv({ secret }, { LOCKMESH_VOTERS: 'alone' }), []],
   [{ id: 'c', members: true, voters: { local: 'ws://a', b: 'ws://b' } }, ['mesh-options']],
-  [{ ...optionsFromEnv({}, { LOCKMESH_VOTERS: 'alone' }), secret }, []],
   [{ voters: undefined }, []],
   [{ voters: undefined, secret }, ['no-voters']],
   [{ voters: undefined, secret, listen: { port: 7400 } }, ['no-voters']],
@@ -66,6 +65,11 @@ test('the program can listen for such a warning', async () => {
   await using peer = await createPeer({ discover: undefined, secret, logger: false });
   const message = expect.stringContaining('discover is undefined');
   expect(await once(peer, 'warning')).toEqual([{ type: 'no-voters', message }]);
+});
+
+test('a copy of the options from LOCKMESH_VOTERS=alone gives no warning', () => {
+  vi.stubEnv('LOCKMESH_VOTERS', 'alone');
+  expect(typesFor({ ...optionsFromEnv(), secret })).toEqual([]);
 });
 
 test('the error for a missing secret says how to make one', () => {

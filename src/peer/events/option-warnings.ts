@@ -2,8 +2,8 @@
 
 import type { PeerWarning } from '../api/events.ts';
 import type { ListenServer, PeerOptions } from '../api/options.ts';
-import { aloneMark } from '../options/alone-mark.ts';
 import { isGeneratedKey } from '../options/generated-key.ts';
+import { isMeantAlone } from '../options/meant-alone.ts';
 import { isLoopback, isPrivate, secretLengthMin } from '../options/resolve-access.ts';
 import { defaultId, type ResolvedOptions } from '../options/resolve-options.ts';
 
@@ -28,7 +28,7 @@ export function warnOfOptions(
 /** As with `discover: process.env.PEERS`, if that variable is not set. */
 function lacksDiscover(given: PeerOptions): boolean {
   if (given.discover !== undefined || given.voters !== undefined) return false;
-  if (aloneMark in given) return false;
+  if (isMeantAlone(given)) return false;
   if ('discover' in given) return true;
   // With a port, the secret may serve only the commands.
   return ('voters' in given || !given.listen) && Boolean(given.secret ?? given.tls);

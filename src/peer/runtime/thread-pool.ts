@@ -1,10 +1,13 @@
 /** Notices that libuv's thread pool is full. Look-ups and the default logger then wait for it. */
 
-import { randomBytes } from 'node:crypto';
+import { pbkdf2 } from 'node:crypto';
 import { nodeTimers } from './node-timers.ts';
 
 /** A free thread answers within this time. */
 const answerMs = 500;
+
+/** With this text and 1,000 rounds, the task meets the minimum of OpenSSL's FIPS mode. */
+const filler = 'a small task for the pool';
 
 let isFull = false;
 
@@ -24,6 +27,6 @@ export function probePool(): Promise<void> {
     };
     const timer = nodeTimers.setTimeout(() => end(true), answerMs).unref();
     // Node's permission model could deny a file call before it reaches the pool.
-    randomBytes(1, () => end(false));
+    pbkdf2(filler, filler, 1_000, 32, 'sha256', () => end(false));
   });
 }

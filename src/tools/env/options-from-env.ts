@@ -6,6 +6,7 @@ import { ConfigError } from '../../peer/api/errors.ts';
 import type { PeerOptions } from '../../peer/api/options.ts';
 import { isRecord, type RawOptions } from '../../peer/options/checks.ts';
 import { limitNames } from '../../peer/options/limits.ts';
+import { aloneOptions } from '../../peer/options/meant-alone.ts';
 import { resolveOptions } from '../../peer/options/resolve-options.ts';
 import { secretsFromEnv, tlsFromEnv } from './access-from-env.ts';
 import { discoveryFromEnv } from './discovery-from-env.ts';
@@ -138,6 +139,7 @@ export function optionsFromEnv(
   } catch (error) {
     blameVariable(error, env);
   }
+  if (options.discover === undefined && options.voters === undefined) aloneOptions.add(options);
   warnOfMissingUnits(env);
   return options;
 }

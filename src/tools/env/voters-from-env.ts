@@ -4,7 +4,6 @@
 
 import { ConfigError } from '../../peer/api/errors.ts';
 import { describeValue } from '../../peer/api/words.ts';
-import { aloneMark } from '../../peer/options/alone-mark.ts';
 import { isRecord, type RawOptions } from '../../peer/options/checks.ts';
 import { isList } from '../../peer/options/voter-url.ts';
 import { votersMax } from '../../protocol/model/configuration.ts';
@@ -23,10 +22,7 @@ export function votersFromEnv(env: Environment, options: RawOptions): RawOptions
     if (list === undefined) return readStatefulSet(env, options);
     return refuseVariable('LOCKMESH_VOTERS', `${ofSet} is set, too. Unset one of them`);
   }
-  if (list !== undefined) {
-    const voters = parseVoters(list);
-    return voters === undefined ? { voters, [aloneMark]: undefined } : { voters };
-  }
+  if (list !== undefined) return { voters: parseVoters(list) };
   if (options.voters !== undefined) return {};
   // If the variables got lost, each instance would be a mesh of one, and grant every lock.
   const message =
