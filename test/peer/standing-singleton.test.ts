@@ -105,3 +105,37 @@ describe('a singleton that runs always', () => {
     expect([runs, peer.status().held]).toEqual([1, 0]);
   });
 });
+
+describe('work of one name on one peer', () => {
+  const always = { per: 'always' } as const;
+  const starts = {
+    singleton: (peer: MeshPeer) => peer.singleton('queue', untilAborted, always).stop,
+    election(peer: MeshPeer) {
+      const election = peer.elect('queue');
+      void election.run(untilAborted).catch(() => {});
+      return election.close;
+    },
+  };
+
+  test.each(Object.entries(starts))('warns once if a new %s waits', async (kind, start) => {
+    const { world, peer } = await onePeer();
+    const warnings = warningsOf(peer);
+    for (let reloads = 0; reloads < 3; reloads++) {
+      start(peer);
+      await world.settle();
+    }
+    const message = expect.stringContaining(`The ${kind} "queue" waits`);
+    expect(warnings).toEqual([{ type: 'same-name', message }]);
+  });
+
+  test.each(Object.entries(starts))('is silent if a %s follows ended work', async (_, start) => {
+    const { world, peer } = await onePeer();
+    const warnings = warningsOf(peer);
+    await world.run(peer.elect('queue').run(() => {}));
+    const stopOld = start(peer);
+    await world.settle();
+    start(peer);
+    await world.run(stopOld());
+    expect(warnings).toEqual([]);
+  });
+});

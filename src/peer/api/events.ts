@@ -214,6 +214,12 @@ export type WarningType =
    */
   | 'run-once'
   /**
+   * A singleton with `per: 'always'`, or the `run` of an election, waits behind earlier work of
+   * that name on the same peer. After a hot reload, the old code still runs. Restart the process,
+   * or keep the old object in `globalThis`, and stop it first.
+   */
+  | 'same-name'
+  /**
    * The option `secret` looks like a list, as `OLD,NEW` does, or has white space at one end. The
    * peer takes the whole text for one secret. Use `optionsFromEnv`, or pass an array of trimmed
    * secrets. If running peers have the whole text, keep it in that array until all have restarted.

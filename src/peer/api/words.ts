@@ -32,6 +32,11 @@ export function isError(value: unknown): value is Error {
   return 'name' in value && 'message' in value && typeof value.message === 'string';
 }
 
+/** jsdom and happy-dom have such a class beside that of Node. */
+export function isDomException(value: unknown): value is DOMException {
+  return isError(value) && value.constructor?.name === 'DOMException';
+}
+
 /** The code of any thrown value, such as `ENOENT`. */
 export function codeOf(error: unknown): unknown {
   return isError(error) && 'code' in error ? error.code : undefined;

@@ -18,10 +18,12 @@ import type { HeldLock } from '../locks/held-lock.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
 import { isWithin, runHoldingNothing } from '../runtime/reentrancy.ts';
 import { wait } from '../runtime/wait.ts';
+import type { Namesakes } from './namesakes.ts';
 import { type CampaignKind, Term } from './term.ts';
 
 export interface CampaignContext extends PeerContext {
   readonly calls: Calls;
+  readonly namesakes: Namesakes;
   /**
    * The terms of this peer whose work has not settled, by name. A work may outlast its lock, so the
    * lock alone does not keep two campaigns of one name apart.
@@ -50,6 +52,7 @@ export class Campaign {
     this.#context = context;
     this.#kind = kind;
     this.#claim = { ...claim, isCampaign: true, signal: this.#stop.signal };
+    context.namesakes.add(claim.resources[0]?.name ?? '', kind, this.#stop.signal);
   }
 
   /** Whether this campaign holds the lock now, by the clock. */

@@ -15,6 +15,7 @@ import { acquireRequestOf } from '../locks/lock-request.ts';
 import { byteOrderMark, lockName, nameOf, optionsOf, refuse } from '../options/checks.ts';
 import type { CampaignContext } from './campaign.ts';
 import { MeshElection } from './mesh-election.ts';
+import { Namesakes } from './namesakes.ts';
 import { StandingSingleton } from './standing-singleton.ts';
 
 /** One election, with all objects that `peer.elect` has returned for it. */
@@ -33,7 +34,12 @@ export class Elections {
   readonly #standing = new Set<StandingSingleton>();
 
   constructor(context: PeerContext, calls: Calls) {
-    this.#context = { ...context, calls, working: new Map() };
+    this.#context = {
+      ...context,
+      calls,
+      namesakes: new Namesakes(context.warner),
+      working: new Map(),
+    };
   }
 
   /** @throws as `peer.elect` */

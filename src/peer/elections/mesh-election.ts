@@ -4,7 +4,7 @@
 
 import type { CampaignOptions, Election, Leader, LeaderWork } from '../api/election.ts';
 import type { LockmeshError } from '../api/errors.ts';
-import { describeNames } from '../api/words.ts';
+import { describeNames, isDomException } from '../api/words.ts';
 import { CheckedEmitter } from '../events/checked-emitter.ts';
 import { isClosedByProgram, unawaited } from '../events/unawaited.ts';
 import { reentrantError } from '../locks/failures.ts';
@@ -141,6 +141,7 @@ export class MeshElection extends CheckedEmitter implements Election {
       }
     } finally {
       stopListening?.();
+      campaign.stop(null);
       this.#campaign = null;
     }
   }
@@ -153,5 +154,5 @@ export class MeshElection extends CheckedEmitter implements Election {
 
 /** Whether the program, and not a fault, closed the election or its peer. */
 function isByProgram(reason: unknown): boolean {
-  return reason instanceof DOMException || isClosedByProgram(reason);
+  return isDomException(reason) || isClosedByProgram(reason);
 }

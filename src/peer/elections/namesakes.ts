@@ -1,0 +1,37 @@
+/**
+ * Warns if one peer campaigns twice for a name. A hot reload does that: it runs a module again, and
+ * does not stop the work of the old copy.
+ */
+
+import { describeNames } from '../api/words.ts';
+import type { Warner } from '../events/warnings.ts';
+import type { CampaignKind } from './term.ts';
+
+export class Namesakes {
+  readonly #warner: Warner;
+  readonly #byName = new Map<string, { count: number; hasWarned: boolean }>();
+
+  constructor(warner: Warner) {
+    this.#warner = warner;
+  }
+
+  /** Counts a campaign until `stopped` aborts. */
+  add(name: string, kind: CampaignKind, stopped: AbortSignal): void {
+    const entry = this.#byName.get(name) ?? { count: 0, hasWarned: false };
+    this.#byName.set(name, entry);
+    stopped.addEventListener('abort', () => {
+      if (--entry.count === 0) this.#byName.delete(name);
+    });
+    if (++entry.count === 1) return;
+    // The program may stop the earlier campaign in its next line.
+    void Promise.resolve().then(() => {
+      if (entry.count < 2 || entry.hasWarned) return;
+      entry.hasWarned = true;
+      const message =
+        `The ${kind} ${describeNames([name])} waits behind earlier work of that name on this ` +
+        'peer, as after a hot reload. Restart the process, or end the earlier work first: call ' +
+        'stop() of a singleton, or close() of an election.';
+      this.#warner.warn({ type: 'same-name', message });
+    });
+  }
+}
