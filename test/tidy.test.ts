@@ -111,6 +111,12 @@ describe('src', () => {
     expect(matches(src, /\bimport\('[^']+'\)\.[A-Z]/)).toEqual(none);
   });
 
+  test('knows no value by a global class, which Jest and jsdom replace', () => {
+    const classes = Object.getOwnPropertyNames(globalThis).filter((name) => /^[A-Z]/.test(name));
+    const inHosts = src.filter(({ path }) => !/^src\/tools\/(cli|page\/browser)\//.test(path));
+    expect(matches(inHosts, new RegExp(`instanceof (${classes.join('|')})\\b`))).toEqual(none);
+  });
+
   test('never suspends in src/protocol', () => {
     expect(suspensions(protocolSources)).toEqual(none);
   });

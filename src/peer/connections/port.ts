@@ -3,6 +3,7 @@
  * free port means an ended process: to a founder (rule 13.2), and to the next process with this id.
  */
 
+import { isError } from '../api/words.ts';
 import { isRecord } from '../options/checks.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { Connection, Listener, OnRefused, Transport } from '../runtime/transport.ts';
@@ -46,7 +47,7 @@ export class Port {
   /** Like `open`, but a port in use is no fault: `url` stays `null`. */
   openIfFree(): Promise<void> {
     return this.open().catch((error: unknown) => {
-      const cause = error instanceof Error ? error.cause : undefined;
+      const cause = isError(error) ? error.cause : undefined;
       if (!isRecord(cause) || cause.code !== 'EADDRINUSE') throw error;
     });
   }

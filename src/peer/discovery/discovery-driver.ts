@@ -14,7 +14,7 @@ import { assert, unreachable } from '../../protocol/model/assert.ts';
 import { greater, noStamp } from '../../protocol/model/clock.ts';
 import type { PeerId, Stamp } from '../../protocol/model/ids.ts';
 import type { DiscoveryStatus } from '../api/status.ts';
-import { messageOf } from '../api/words.ts';
+import { isError, messageOf } from '../api/words.ts';
 import type { DiscoveryHooks } from '../driver/core-context.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import type { Proposals } from '../driver/proposals.ts';
@@ -408,7 +408,7 @@ export class DiscoveryDriver implements DiscoveryHooks {
 
 /** A name does not resolve until its first instance is listed. That is an answer of discovery. */
 function listFailure(error: unknown): DiscoveryInput {
-  const cause = error instanceof Error ? error.cause : undefined;
+  const cause = isError(error) ? error.cause : undefined;
   const isEmpty = isRecord(cause) && cause.code === 'ENOTFOUND';
   return { type: 'list-failed', detail: messageOf(error), isEmpty };
 }

@@ -14,7 +14,7 @@ import { type Incarnation, incarnation, type Stamp, stamp } from '../../protocol
 import type { Persisted, Saved } from '../../protocol/model/input.ts';
 import type { Persist, Save } from '../../protocol/model/output.ts';
 import { ConfigError } from '../api/errors.ts';
-import { messageOf } from '../api/words.ts';
+import { isError, messageOf } from '../api/words.ts';
 import { decode, encode } from '../codec/codec.ts';
 import { isRecord, refuseOption } from '../options/checks.ts';
 import type { ResolvedOptions } from '../options/resolve-options.ts';
@@ -173,7 +173,7 @@ export class DurableState {
       await this.#storage?.save(this.#encode(content));
       this.#noteFault(null);
     } catch (error) {
-      this.#noteFault(error instanceof Error ? error : new Error(String(error)));
+      this.#noteFault(isError(error) ? error : new Error(String(error)));
       throw error;
     }
     this.#incarnation = content.incarnation;

@@ -2,6 +2,7 @@
 
 import { types } from 'node:util';
 import { printable } from '../api/printable.ts';
+import { isError } from '../api/words.ts';
 
 const depthMax = 8;
 
@@ -14,7 +15,8 @@ function printableValue(value: unknown, parents: readonly object[]): unknown {
   if (typeof value === 'string') return printable(value);
   if (typeof value !== 'object' || value === null) return value;
   if (parents.includes(value) || parents.length >= depthMax) return '[Left out]';
-  if (value instanceof Error || types.isNativeError(value)) return printableError(value, parents);
+  if (types.isNativeError(value) || (isError(value) && 'stack' in value))
+    return printableError(value, parents);
   // An object of another class, such as a socket, may be huge, and a copy of it may not work.
   const isPlain = [Object.prototype, null].includes(Object.getPrototypeOf(value));
   return isPlain || Array.isArray(value) ? printableObject(value, parents) : value;

@@ -6,7 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import { mkdir, open, readdir, readFile, readlink, realpath, rename, rm } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join, sep } from 'node:path';
-import { messageOf } from '../api/words.ts';
+import { codeOf, messageOf } from '../api/words.ts';
 import { describeDenial } from './permission-model.ts';
 import type { Storage } from './runtime.ts';
 
@@ -139,10 +139,6 @@ async function syncFolder(path: string): Promise<void> {
   } catch (error) {
     if (!['EINVAL', 'EISDIR', 'EPERM'].includes(String(codeOf(error)))) throw error;
   }
-}
-
-function codeOf(error: unknown): unknown {
-  return error instanceof Error && 'code' in error ? error.code : undefined;
 }
 
 function explain(error: unknown): string {

@@ -1,4 +1,4 @@
-/** Notices that libuv's thread pool is full. Look-ups and the default logger then wait for it. */
+/** Notices that libuv's thread pool is full. Look-ups then wait for it. */
 
 import { pbkdf2 } from 'node:crypto';
 import { nodeTimers } from './node-timers.ts';

@@ -3,7 +3,7 @@
 import { mkdirSync, readdirSync, statfsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { printable } from '../api/printable.ts';
-import { messageOf } from '../api/words.ts';
+import { codeOf, messageOf } from '../api/words.ts';
 import { describeDenial } from '../runtime/permission-model.ts';
 
 /** Node 20 cuts a longer path of a socket without an error. */
@@ -85,10 +85,6 @@ function makeFolder(path: string, folder: string): void {
     if (codeOf(error) !== 'ENOENT') throw error;
     throw new FolderError(folder, 'cannot be created there. Choose another folder.', error);
   }
-}
-
-export function codeOf(error: unknown): unknown {
-  return error instanceof Error && 'code' in error ? error.code : undefined;
 }
 
 const ownerCure =

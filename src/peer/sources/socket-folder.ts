@@ -19,20 +19,16 @@ import {
 import { connect, type Socket } from 'node:net';
 import { basename, join } from 'node:path';
 import { ConfigError } from '../api/errors.ts';
+import { codeOf } from '../api/words.ts';
 import type { DiscoverySource, SourceAnswer } from '../runtime/discovery-source.ts';
 import { isMainThread, monotonicNow, randomHex } from '../runtime/node-runtime.ts';
 import { nodeTimers } from '../runtime/node-timers.ts';
 import { atExit } from '../runtime/process-exit.ts';
 import type { Listener } from '../runtime/transport.ts';
+import { unmocked } from '../sockets/unmocked.ts';
 import type { SocketFiles } from '../sockets/websocket-transport.ts';
 import { nextTurn } from './answer-time.ts';
-import {
-  checkNotDeleted,
-  checkPath,
-  codeOf,
-  folderErrorOf,
-  prepareFolder,
-} from './folder-checks.ts';
+import { checkNotDeleted, checkPath, folderErrorOf, prepareFolder } from './folder-checks.ts';
 import {
   describeHiddenListener,
   findPid,
@@ -193,7 +189,7 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
     if (!socketName.test(name)) throw new Error('the address is not the name of a socket file');
     const path = join(this.#path, name);
     const identity = identityOf(path);
-    return connect(path).once('error', (error: NodeJS.ErrnoException) => {
+    return unmocked(() => connect(path)).once('error', (error: NodeJS.ErrnoException) => {
       // A file gets its name only after `listen`, so its listener has ended.
       if (error.code !== 'ECONNREFUSED' || this.#hasRefused(name)) return;
       // On other systems, the owner may only be busy. It then restores its file.

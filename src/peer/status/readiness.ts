@@ -4,7 +4,7 @@
  */
 
 import { votersForAll } from '../../protocol/model/groups.ts';
-import { describeMs } from '../api/words.ts';
+import { describeMs, isDomException } from '../api/words.ts';
 import type { SharedContext } from '../driver/core-context.ts';
 import { describeMissing, type VoterView } from '../events/missing-quorum.ts';
 import { Reminder } from '../events/reminder.ts';
@@ -176,7 +176,7 @@ export class Readiness {
 
   /** Adds a cause to the error of `AbortSignal.timeout()`, which does not mention the peer. */
   #explain(reason: unknown): void {
-    if (!(reason instanceof DOMException) || Object.hasOwn(reason, 'cause')) return;
+    if (!isDomException(reason) || Object.hasOwn(reason, 'cause')) return;
     const value = new Error(`Peer ${this.#context.options.id} is not ready: ${this.#whyNot()}`);
     Object.defineProperty(reason, 'cause', { value, configurable: true, writable: true });
   }

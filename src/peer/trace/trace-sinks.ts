@@ -7,6 +7,7 @@ import { once } from 'node:events';
 import { createWriteStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import type { Writable } from 'node:stream';
+import { types } from 'node:util';
 import { ConfigError } from '../api/errors.ts';
 import type { TraceListener, TraceRecord } from '../api/trace-record.ts';
 import { messageOf } from '../api/words.ts';
@@ -53,7 +54,7 @@ class FunctionSink implements TraceSink {
     try {
       const result = this.#listener(record);
       // No other code awaits the promise of an async listener.
-      if (result instanceof Promise) result.catch((error: unknown) => this.onTrouble(error));
+      if (types.isPromise(result)) result.catch((error: unknown) => this.onTrouble(error));
     } catch (error) {
       this.onTrouble(error);
     }

@@ -5,6 +5,7 @@
 import type { Time } from '../../protocol/model/input.ts';
 import { coreVersion } from '../../protocol/wire/version.ts';
 import type { TraceHead, TraceRecord } from '../api/trace-record.ts';
+import { isError } from '../api/words.ts';
 import type {
   CoreEnd,
   CoreStart,
@@ -59,7 +60,7 @@ export class Tracer implements StepWatcher {
   onEnd(core: WatchedCore, { time, error, input }: CoreEnd): void {
     const head = this.#head(core, time);
     this.#counts.delete(core);
-    const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
+    const text = isError(error) ? (error.stack ?? error.message) : String(error);
     this.#sink.take({
       ...head,
       type: 'end',

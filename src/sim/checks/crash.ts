@@ -1,6 +1,7 @@
 /** No peer has an internal error. */
 
 import { InternalError } from '../../peer/api/errors.ts';
+import { isError } from '../../peer/api/words.ts';
 import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClocks } from './wording.ts';
@@ -10,7 +11,7 @@ export class Crash extends Checker {
     model.turned.push(() => {
       for (const { host, error } of model.world.failures) {
         if (!(error instanceof InternalError)) continue;
-        const stack = error.cause instanceof Error ? error.cause.stack : undefined;
+        const stack = isError(error.cause) ? error.cause.stack : undefined;
         this.violate(`${host.name} (${describeClocks(host)}): ${stack ?? error.message}`);
       }
     });

@@ -21,6 +21,7 @@ import type {
   LocksSnapshot,
   QueryOptions,
 } from '../../peer/api/web-locks.ts';
+import { isError } from '../../peer/api/words.ts';
 import { CheckedEmitter } from '../../peer/events/checked-emitter.ts';
 import { peerEvents } from '../../peer/events/emitter.ts';
 import { callbackOf, isRecord } from '../../peer/options/checks.ts';
@@ -259,7 +260,7 @@ class RecordedPeer extends CheckedEmitter implements Peer {
     const failed = (error: unknown): never => {
       const isTimeout = isRecord(error) && error.code === 'ERR_LOCK_TIMEOUT';
       for (const { call } of calls) {
-        if (error instanceof TypeError) call.cancel();
+        if (isError(error) && error.name === 'TypeError') call.cancel();
         else call.answer(isTimeout ? 'timeout' : 'failed');
       }
       throw error;

@@ -1,5 +1,6 @@
 /** Conditions that a scenario waits for. Each is tested at once, and after every turn. */
 
+import { types } from 'node:util';
 import type { Kernel } from '../world/kernel.ts';
 
 interface Waiting {
@@ -47,7 +48,7 @@ export class Conditions {
   #look({ isMet, resolve, reject }: Waiting): boolean {
     try {
       const answer = isMet();
-      if (answer instanceof Promise) throw asyncCondition();
+      if (types.isPromise(answer)) throw asyncCondition();
       if (!answer) return false;
       resolve();
     } catch (error) {

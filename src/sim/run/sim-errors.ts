@@ -1,5 +1,6 @@
 /** The errors of a simulation. */
 
+import { isError } from '../../peer/api/words.ts';
 import { formatMs } from './waits.ts';
 
 /** A wait of the scenario timed out, in virtual time. */
@@ -118,7 +119,7 @@ export class SimFailure extends Error implements Omit<SimFailureDetails, 'cause'
 }
 
 function messageOf({ at, cause, events, faults, repeat, seed, source }: SimFailureDetails): string {
-  const what = cause instanceof Error ? cause.message : String(cause);
+  const what = isError(cause) ? cause.message : String(cause);
   return [
     `Seed ${seed} fails after ${formatMs(at)} (${source}): ${what}`,
     ...(faults.length > 0 ? ['Faults:', ...indented(faults)] : []),

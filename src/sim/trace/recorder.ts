@@ -1,5 +1,6 @@
 /** Records a simulated run: the steps of all cores, the faults and the violations, in true time. */
 
+import { isError } from '../../peer/api/words.ts';
 import type { CoreEnd, CoreStart, WatchedCore } from '../../peer/runtime/runtime.ts';
 import { hideInInput, hideInOutput } from '../../peer/trace/hide-records.ts';
 import { traceVersion } from '../../peer/trace/tracer.ts';
@@ -44,7 +45,7 @@ export class TraceRecorder implements WorldListener {
 
   onEnd(host: Host, core: WatchedCore, { time, error, input }: CoreEnd): void {
     if (!this.#sequences.has(core)) return;
-    const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
+    const text = isError(error) ? (error.stack ?? error.message) : String(error);
     const head = this.#nextHead(host, core, time);
     const last = input && hideInInput(input);
     this.#events.push({ type: 'end', ...head, input: last, error: error === null ? null : text });

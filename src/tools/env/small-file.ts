@@ -5,7 +5,7 @@
 import { isUtf8 } from 'node:buffer';
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { ConfigError } from '../../peer/api/errors.ts';
-import { isRecord } from '../../peer/options/checks.ts';
+import { codeOf } from '../../peer/api/words.ts';
 import { describeDenial } from '../../peer/runtime/permission-model.ts';
 import { type Environment, parsePath, readVariable, refuseVariable } from './values.ts';
 
@@ -77,8 +77,4 @@ function readReady(file: number, buffer: Buffer): number | null {
     if (codeOf(error) === 'EOF') return 0; // a pipe on Windows
     throw error;
   }
-}
-
-function codeOf(error: unknown): unknown {
-  return isRecord(error) ? error.code : 'unknown error';
 }

@@ -3,6 +3,7 @@
  */
 
 import { type ErrorCode, LockmeshError, type LostReason } from '../../peer/api/errors.ts';
+import { isDomException } from '../../peer/api/words.ts';
 import { refusalCodes } from '../../peer/handshake/handshake-messages.ts';
 import { HeldLock } from '../../peer/locks/held-lock.ts';
 import type { PeerParts } from '../../peer/peer-parts.ts';
@@ -182,5 +183,5 @@ export class LockMeter implements Meter {
 function reasonOf(error: unknown): string {
   if (error instanceof LockmeshError) return failureReasons[error.code] ?? 'aborted';
   // `AbortSignal.timeout()` is how callers of the Web Locks API set a timeout.
-  return error instanceof DOMException && error.name === 'TimeoutError' ? 'timeout' : 'aborted';
+  return isDomException(error) && error.name === 'TimeoutError' ? 'timeout' : 'aborted';
 }
