@@ -125,9 +125,14 @@ describe('beside a running mesh, doctor reports', () => {
     await service.startSettled(2);
     const { id } = await service.start({ secret: 'a wrong secret' });
     await finds(service.discover, ['✕ secret'], `${id} at ${service.list[2]} has`);
+    const beside = await examine(service.discover, { secret, timeout: 40_000 });
+    expect(beside.text).toMatch(/2 of 3 peers answered.* and \S+ grant locks without it/s);
     const { text } = await examine(service.discover, { secret: 'a wrong secret', timeout: 40_000 });
-    expect(text).toMatch(`(${id}) grants no locks, and may be the wrong one`);
-    expect(text).not.toMatch(/restart/i);
+    expect(text).toMatch('1 of 3 peers answered');
+    expect(text).toMatch(
+      `${id} accepts this command, but grants no locks, and may be the wrong one`,
+    );
+    expect(text).not.toMatch(/restart|other side/i);
     const asking = examine(service.discover, { secret: 'a third secret', timeout: 40_000 });
     await expect(asking).rejects.toMatchObject({ code: 'secret' });
   });

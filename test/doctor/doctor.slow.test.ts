@@ -113,6 +113,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     await ward.startReady('a', 'b', 'c');
     await ward.start('cron', { options: { secret: 'another secret' } });
     await ward.finds(['✕ secret cron', 'why', '127.0.0.1']);
+    expect((await ward.doctor()).stdout).toContain('3 of 4 peers answered');
     await ward.restart('cron');
     await ward.finds();
   });

@@ -3,8 +3,15 @@
 import { hasQuorum } from '../observer/has-quorum.ts';
 import type { MeshView } from '../observer/observer.ts';
 import type { MeshReport } from '../observer/report.ts';
+import { addressesOfPeers, silentAddresses } from '../report/absences.ts';
 import { type Fault, findFaults, stallAgeMsMax, votingVoters } from '../report/faults.ts';
-import { addressesOf, type Listing, reportsOf, withLinked } from '../report/faults-addresses.ts';
+import {
+  addressesOf,
+  type Listing,
+  reportsOf,
+  strangerKinds,
+  withLinked,
+} from '../report/faults-addresses.ts';
 import { isFolder } from '../report/faults-discovery.ts';
 import {
   askedStatus,
@@ -13,6 +20,7 @@ import {
   isDiscovered,
   reportingPeers,
 } from '../report/faults-model.ts';
+import { groupSymptoms } from '../report/faults-symptoms.ts';
 import type { Line } from '../report/line.ts';
 import { describeEpoch } from '../report/summary.ts';
 import { formatCount, formatDuration } from '../report/text.ts';
@@ -106,7 +114,8 @@ function summarize(report: MeshReport, faults: readonly Fault[], listing?: Listi
   const heard = listing ? reportsOf(listing).map(({ status }) => status.id) : [];
   const count = (peers: MeshReport['peers']) =>
     new Set([...heard, ...peers.map(({ id }) => id)]).size;
-  const [answered, all] = [count(reportingPeers(report)), count(report.peers)];
+  const answered = count(reportingPeers(report));
+  const all = count(report.peers) + countOutsiders(report, listing);
   const none = answered === all ? 'Nothing to mend' : 'Found no fault so far';
   const found = faults.length === 0 ? none : `Found ${formatCount(faults.length, 'fault')}`;
   const text = `${found}. ${answered} of ${formatCount(all, 'peer')} answered.`;
@@ -117,6 +126,17 @@ function summarize(report: MeshReport, faults: readonly Fault[], listing?: Listi
         ? 'bad'
         : 'strong',
   };
+}
+
+/** The peers that the report lacks, because the mesh refuses them or gets no answer. */
+function countOutsiders(report: MeshReport, listing?: Listing): number {
+  if (listing) {
+    const known = addressesOfPeers(report);
+    return addressesOf(listing, 'silent', ...strangerKinds).filter((it) => !known.has(it)).length;
+  }
+  if (isDiscovered(report)) return silentAddresses(report).length;
+  const targets = new Set(groupSymptoms(report).flatMap((all) => all.map(({ target }) => target)));
+  return [...targets].filter((target) => !report.peers.some(({ id }) => id === target)).length;
 }
 
 function describeFault({ urgent, what, why, mend }: Fault): Lines {
@@ -190,13 +210,14 @@ function passedChecks(report: MeshReport, faults: readonly Fault[]): Lines {
       'options',
       'version',
       'fixed-voters',
+      'silent-address',
     ),
     ...(areSealed ? pass('Each link is sealed, or uses TLS or loopback') : []),
     ...(isDiscovered(report)
       ? pass('No peer knows of a second mesh', 'two-meshes')
       : pass('No voter sees two processes with one id', 'duplicate-id')),
     ...pass(`The clocks are at most ${formatDuration(clockSpreadMs(report))} apart`, 'clock'),
-    ...pass(`No peer noticed a pause of half a lease ${lately}`, 'stall'),
+    ...pass(`No peer noticed a pause of half a lease ${lately}`, 'stall', 'silent-address'),
     ...(hasStateFile ? pass('The latest write of each state file succeeded', 'state-file') : []),
   ];
 }

@@ -3,6 +3,7 @@
 import { printable } from '../../peer/api/printable.ts';
 import type { AddressStatus } from '../../peer/api/status.ts';
 import type { MeshReport } from '../observer/report.ts';
+import { silentAddresses } from './absences.ts';
 import { askedStatus } from './faults-model.ts';
 import { formatCount, formatDuration, formatTime } from './text.ts';
 
@@ -28,12 +29,13 @@ export function describeDiscovery(report: MeshReport): string | null {
 
 const order = ['silent', 'refuses', 'unasked', 'answers'];
 
-/** The addresses that the asked peer knows. Those in trouble come first. */
+/** The addresses that the asked peer knows, or that are silent to a voter. Trouble comes first. */
 export function addressRows(report: MeshReport): AddressRow[] {
   const ids = new Map(
     report.peers.map((peer) => [peer.report?.status.discovery?.address, peer.id]),
   );
-  return (askedStatus(report)?.discovery?.addresses ?? [])
+  const all = [...(askedStatus(report)?.discovery?.addresses ?? []), ...silentAddresses(report)];
+  return [...new Map(all.map((each) => [each.address, each])).values()]
     .map(({ address, result, detail }): AddressRow => {
       const id = ids.get(address);
       const row = { address: printable(address), result, detail: printable(detail ?? '') };

@@ -1,14 +1,15 @@
-/** Finds the faults that show when `doctor` dials each listed address. */
+/** Finds the faults that show when `doctor` or a voter dials each listed address. */
 
 import type { PeerStatus } from '../../peer/api/status.ts';
 import { describeObstacle, refusingCure, silentCure } from '../../peer/discovery/explanations.ts';
 import { isSameSource } from '../../peer/discovery/service.ts';
 import { hasQuorum } from '../observer/has-quorum.ts';
 import type { ObserverError } from '../observer/observer.ts';
-import type { PeerReport } from '../observer/report.ts';
+import type { MeshReport, PeerReport } from '../observer/report.ts';
 import type { Sighting } from '../observer/survey.ts';
+import { silentAddresses } from './absences.ts';
 import { harms, isFolder } from './faults-discovery.ts';
-import { type Fault, formatPeers } from './faults-model.ts';
+import { askedStatus, type Fault, formatPeers } from './faults-model.ts';
 
 /** What a listed address is to the peers of the service. */
 export type Finding =
@@ -145,6 +146,20 @@ export function findAddressFaults(listing: Listing): Fault[] {
   return faults;
 }
 
+/** What the voters have found at the addresses that the command has not dialled itself. */
+export function findSilentAddresses(report: MeshReport, { findings }: Listing): Fault[] {
+  const silent = silentAddresses(report).filter(({ address }) => {
+    return !findings.some((finding) => finding.address === address);
+  });
+  if (silent[0] === undefined) return [];
+  const { cause, detail } = silent[0];
+  const where = formatPeers(silent.map(({ address }) => address));
+  const what = `No peer of this mesh answers at ${where}: ${detail}.`;
+  const mend = `${silentCure(cause, isFolder(askedStatus(report)?.discovery?.source ?? ''))}.`;
+  const code = 'silent-address';
+  return [{ code, peer: null, urgent: false, what, why: harms[code], mend }];
+}
+
 /** @param isDown whether no peer on the side of the command has a quorum */
 function findStrangers(listing: Listing, kind: Stranger, isDown: boolean): Fault[] {
   const [first, ...others] = listing.findings.flatMap((each) => (each.kind === kind ? each : []));
@@ -156,12 +171,20 @@ function findStrangers(listing: Listing, kind: Stranger, isDown: boolean): Fault
       ? ''
       : ` The same holds at ${formatPeers(others.map(({ address }) => address))}.`;
   const what = `${first.id ?? 'The peer'} at ${first.address} ${wrong}${detail}.${more}`;
-  const ours = formatPeers(reportsOf(listing).map(({ status }) => status.id));
-  // The command may run in the shell of the one wrong instance.
-  const why = isDown
-    ? `The other side (${ours || 'this command'}) grants no locks, and may be the wrong one.`
-    : `The other side (${ours}) grants locks. No new mesh forms while both sides are listed.`;
+  const why = describeAccepting(listing, isDown);
   const mend = `${silentCure(first.cause, isFolder(listing.source))}.`;
   const peer = isDown && kind !== 'fixed-voters' ? null : first.id;
   return [{ code, peer, urgent: true, what, why, mend }];
+}
+
+/** The command may run in the shell of the one wrong instance. */
+function describeAccepting(listing: Listing, isDown: boolean): string {
+  const ids = new Set(reportsOf(listing).map(({ status }) => status.id));
+  if (ids.size === 0) return 'No peer accepts this command, so its own options may be wrong.';
+  const who = formatPeers([...ids]);
+  const s = ids.size === 1 ? 's' : '';
+  const wrong = ids.size === 1 ? 'the wrong one' : 'the wrong ones';
+  return isDown
+    ? `${who} accept${s} this command, but grant${s} no locks, and may be ${wrong}.`
+    : `${who} grant${s} locks without it. No new mesh forms while it is listed.`;
 }

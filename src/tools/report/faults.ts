@@ -6,6 +6,7 @@ import type { MeshReport } from '../observer/report.ts';
 import {
   addressesOf,
   findAddressFaults,
+  findSilentAddresses,
   type Listing,
   reportsOf,
   strangerKinds,
@@ -47,6 +48,7 @@ export function findFaults(report: MeshReport, listing: Listing = noListing): re
     ...findNoQuorum(report),
     ...findAddressFaults(listing),
     ...findDiscoveryFaults(seekers, addressesOf(listing, ...strangerKinds)),
+    ...findSilentAddresses(report, listing),
     ...peers.flatMap((peer) => findIsolation(peer, report)).slice(0, 1),
     ...findLinkFaults(report),
     ...findRolloutFaults(report),

@@ -4,6 +4,7 @@ import { describeConfiguration } from '../../peer/api/configuration-text.ts';
 import { printable, printableName } from '../../peer/api/printable.ts';
 import { describeList } from '../../peer/api/words.ts';
 import type { LocksReport, MeshReport, PeerEntry } from '../observer/report.ts';
+import { countAbsent } from './absences.ts';
 import { askedStatus, isDiscovered } from './faults-model.ts';
 import type { Line } from './line.ts';
 import { formatLongestWait, isBlocking, lockRows } from './lock-rows.ts';
@@ -71,10 +72,16 @@ export function verdictOf(report: MeshReport): Verdict {
   }
   const granted = { grants: 'all', spare, tone: 'strong' } as const;
   if (voters.length === 1) {
+    const alone = 'Locks are granted by one voter alone.';
+    const absent = countAbsent(report);
+    if (absent > 0) {
+      const who = formatCount(absent, 'listed instance takes', 'listed instances take');
+      return { ...granted, tone: 'warning', text: `${alone} ${who} no part.` };
+    }
     const advice = isDiscovered(report)
       ? 'Three or more instances get three voters.'
       : 'In production, run three.';
-    return { ...granted, text: `Locks are granted by one voter alone. ${advice}` };
+    return { ...granted, text: `${alone} ${advice}` };
   }
   if (spare > 0) return { ...granted, text: `Locks are granted. ${votes} ${spare} may fail.` };
   return {
