@@ -12,17 +12,57 @@ import * as sim from '../../../src/sim/index.ts';
 import { storyOf } from '../../../src/sim/trace/story.ts';
 import { Disk } from '../../harness/world.ts';
 
+const [voter, member, survivor] = ['vm-728dda1472', 'vm-9cc88b1d5e', 'vm-a408dedf87'];
+
 const releases = [
-  { commit: '7da2199', format: 1, state: { incarnation: 385782594600072, mark: 385782611009588 } },
-  { commit: '40e1636', format: 2, state: { incarnation: 385782594257020, mark: 385782616522804 } },
+  {
+    commit: '7da2199',
+    format: 1,
+    grants: 18,
+    state: { incarnation: 385782594600072, mark: 385782611009588 },
+  },
+  {
+    commit: '40e1636',
+    format: 2,
+    grants: 18,
+    state: { incarnation: 385782594257020, mark: 385782616522804 },
+  },
   {
     commit: '4c293409',
     format: 3,
+    grants: 24,
     state: {
       incarnation: 386555964547294,
       mark: 386555988205652,
       kept: { state: { configuration: { leaseMs: 2_000, members: true, voters: [...'abc'] } } },
     },
+  },
+  {
+    commit: 'd64ef6bf',
+    format: 3,
+    grants: 16,
+    state: {
+      incarnation: 387044375828844,
+      mark: 387044408234004,
+      kept: { state: { configuration: { leaseMs: 2_000, members: true, voters: [...'abc'] } } },
+    },
+    more: [
+      // The voter is killed with x, and its survivor founds with a lock. A member is killed with x.
+      {
+        name: 'folder',
+        grants: 5,
+        holders: [voter, survivor, member, survivor].join(''),
+        processes: [
+          voter,
+          `${voter}#2`,
+          member,
+          `${member}#2`,
+          survivor,
+          `${survivor}#2`,
+          `${survivor}#3`,
+        ],
+      },
+    ],
   },
 ];
 
@@ -34,7 +74,7 @@ function recordsByPlace(text: string): Record<string, unknown> {
   return Object.fromEntries(records.map((record) => [placeOf(record), record]));
 }
 
-describe.each(releases)('what $commit stored', ({ commit, format, state }) => {
+describe.each(releases)('what $commit stored', ({ commit, format, grants, more = [], state }) => {
   const read = (name: string): Buffer =>
     readFileSync(new URL(`${commit}/${name}`, import.meta.url));
 
@@ -42,12 +82,13 @@ describe.each(releases)('what $commit stored', ({ commit, format, state }) => {
     // Three voters and a member make each kind of call. Then c restarts. Format 3 also has jobs.
     {
       name: 'peers',
-      grants: format < 3 ? 18 : 24,
+      grants,
       holders: 'abmc',
       processes: ['a', 'b', 'c', 'c#2', 'm'],
     },
     // a holds x and is paused, b gets x and crashes, c gets x, and the scenario throws.
     { name: 'simulation', grants: 3, holders: 'abc', processes: ['a', 'b', 'c'] },
+    ...more,
   ])('the trace of $name', ({ name, grants, holders, processes }) => {
     const text = String(gunzipSync(read(`${name}.ndjson.gz`)));
 
@@ -113,6 +154,16 @@ describe.each(releases)('what $commit stored', ({ commit, format, state }) => {
     const options = resolveOptions({ id: 'a', listen: { host: '127.0.0.1', port: 1 }, voters });
     expect(await DurableState.load(disk, options)).toMatchObject(state);
   });
+});
+
+test.each([
+  ['peers', 'peek'],
+  ['folder', 'carry'],
+  ['folder', 'peer-ended'],
+])('the trace of %s that d64ef6bf stored has the input %s', (name, input) => {
+  const bytes = readFileSync(new URL(`d64ef6bf/${name}.ndjson.gz`, import.meta.url));
+  const trace = sim.readTrace(String(gunzipSync(bytes)));
+  expect(trace.map((event) => event.type === 'step' && event.input.type)).toContain(input);
 });
 
 test('a replay token of wire 2 is refused with the reason, and nothing runs', async () => {
