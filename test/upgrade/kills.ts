@@ -1,4 +1,4 @@
-/** Kills in a folder that today's peers share with those of a release without takeovers. */
+/** Kills in a folder that today's peers share with those of a release. */
 
 import assert from 'node:assert/strict';
 import { type Holder, Machine, settled } from '../discovery/machine.ts';
@@ -16,6 +16,7 @@ interface Kill {
 }
 
 const lease = 6_000;
+/** The results with a release that has no takeovers. */
 const kills: readonly Kill[] = [
   // An old holder has not allowed a takeover.
   { peers: ['new', 'old'], killed: 1, waits: 'a lease' },
@@ -28,8 +29,11 @@ const kills: readonly Kill[] = [
   { peers: ['new', 'old'], killed: 0, waits: 'a lease', losesLocks: true },
 ];
 
-export async function requireKills({ entry }: BuiltRelease): Promise<void> {
-  for (const kill of kills) await play(kill, entry);
+export async function requireKills({ canTakeOver, entry }: BuiltRelease): Promise<void> {
+  for (const kill of kills) {
+    const { peers, killed } = kill;
+    await play(canTakeOver ? { peers, killed, waits: 'a moment' } : kill, entry);
+  }
 }
 
 async function play({ peers, killed, waits, losesLocks }: Kill, library: string): Promise<void> {

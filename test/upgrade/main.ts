@@ -64,9 +64,12 @@ function addChecks(release: Release): void {
     for (const [title, way] of Object.entries(ways)) {
       add(`a round trip with ${title}`, async (old) => requireRoundTrip(old, await way()));
     }
-    add('half of its peers are upgraded and rolled back', async (old) => {
-      await requireRoundTrip(old, await ways['a folder'](), ['a', 'b']);
-    });
+    // The short form, which runs for each change. A whole round trip passes through the same mix.
+    if (release === releases.at(-1)) {
+      add('half of its peers are upgraded and rolled back', async (old) => {
+        await requireRoundTrip(old, await ways['a folder'](), ['a', 'b']);
+      });
+    }
     add('small fleets by DNS', (old) => requireFleets(old, false));
     add('small fleets in a folder', (old) => requireFleets(old, true));
     add('kills of either version in a folder', requireKills);

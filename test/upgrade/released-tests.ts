@@ -161,7 +161,7 @@ function replacePackage(folder: string): void {
   const released = JSON.parse(read(folder, 'package.json'));
   write(folder, 'package.json', JSON.stringify({ ...released, exports, version }));
   // Tests compare the version with that of a running peer, and with these pages.
-  for (const page of ['README.md', 'docs/deploy.md']) {
+  for (const page of ['README.md', 'docs/deploy.md', 'docs/frameworks.md']) {
     if (!existsSync(join(folder, page))) continue;
     write(folder, page, read(folder, page).replaceAll(`${released.version}.tgz`, `${version}.tgz`));
   }

@@ -17,6 +17,10 @@ export interface Release {
   readonly canReport: boolean;
   /** Whether it has `discover`, and records of jobs. */
   readonly canDiscover: boolean;
+  /** Whether its peers in a folder take over the locks of an ended process (rule 13.16). */
+  readonly canTakeOver: boolean;
+  /** Whether its `discover` takes `kubernetes:`. */
+  readonly canAskKubernetes: boolean;
   /** The folder of ids.ts, input.ts and output.ts. */
   readonly model: string;
   /** The folder of events.ts. */
@@ -36,6 +40,8 @@ export const releases: readonly Release[] = [
     commit: '7da2199',
     canReport: false,
     canDiscover: false,
+    canTakeOver: false,
+    canAskKubernetes: false,
     model: 'src/protocol',
     api: 'src/peer',
     // What examples/simulate.ts prints has the wording of messages, which may change. And leader.ts
@@ -46,6 +52,8 @@ export const releases: readonly Release[] = [
     commit: '40e1636',
     canReport: true,
     canDiscover: false,
+    canTakeOver: false,
+    canAskKubernetes: false,
     model: 'src/protocol/model',
     api: 'src/peer/api',
     skipped: [],
@@ -54,6 +62,18 @@ export const releases: readonly Release[] = [
     commit: '4c293409',
     canReport: true,
     canDiscover: true,
+    canTakeOver: false,
+    canAskKubernetes: false,
+    model: 'src/protocol/model',
+    api: 'src/peer/api',
+    skipped: [],
+  },
+  {
+    commit: 'd64ef6bf',
+    canReport: true,
+    canDiscover: true,
+    canTakeOver: true,
+    canAskKubernetes: true,
     model: 'src/protocol/model',
     api: 'src/peer/api',
     skipped: [],
