@@ -70,6 +70,8 @@ const configOfPrograms = {
     verbatimModuleSyntax: false,
   },
   include: ['examples', 'exports'],
+  // These need packages that the project does not install.
+  exclude: ['examples/libraries'],
 };
 
 /** Writes the types of the release to its `dist/src/peer`. */

@@ -160,7 +160,9 @@ function replacePackage(folder: string): void {
   const { exports, version } = JSON.parse(read(projectRoot(), 'package.json'));
   const released = JSON.parse(read(folder, 'package.json'));
   write(folder, 'package.json', JSON.stringify({ ...released, exports, version }));
-  // Tests compare the version with that of a running peer, and with these pages.
+  // Tests compare the version with that of a running peer, the lock file, and these pages.
+  const lockFile = JSON.parse(read(folder, 'package-lock.json'));
+  write(folder, 'package-lock.json', JSON.stringify({ ...lockFile, version }));
   for (const page of ['README.md', 'docs/deploy.md', 'docs/frameworks.md']) {
     if (!existsSync(join(folder, page))) continue;
     write(folder, page, read(folder, page).replaceAll(`${released.version}.tgz`, `${version}.tgz`));
