@@ -17,6 +17,9 @@ export interface Exit {
 /** File operations, child processes and threads outlast the listeners of `exit`. */
 const outlasting = /^(FSReq|FileHandle|ProcessWrap|MessagePort)/;
 
+/** Bun and Deno list no such work, even while it runs. */
+const listsWork = !('bun' in process.versions || 'deno' in process.versions);
+
 /** Marks the listener, because a process may have several copies of this module. */
 const mark = Symbol.for('lockmesh.exit');
 
@@ -35,7 +38,8 @@ function onExit(): void {
   // The package signal-exit replaces this function, and runs its handlers after all listeners.
   const isNative = String(Reflect.get(process, 'reallyExit')).includes('[native code]');
   const isLast = isNative && mark in (process.listeners('exit').at(-1) ?? {});
-  const isQuiet = !process.getActiveResourcesInfo().some((kind) => outlasting.test(kind));
+  const isQuiet =
+    listsWork && !process.getActiveResourcesInfo().some((kind) => outlasting.test(kind));
   for (const callback of callbacks) callback({ isCrashing, isLast, isQuiet });
 }
 Object.assign(onExit, { [mark]: true });

@@ -4,8 +4,10 @@
  */
 
 import { randomUUID } from 'node:crypto';
+import { fsync } from 'node:fs';
 import { mkdir, open, readdir, readFile, readlink, realpath, rename, rm } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join, sep } from 'node:path';
+import { promisify } from 'node:util';
 import { codeOf, messageOf } from '../api/words.ts';
 import { describeDenial } from './permission-model.ts';
 import type { Storage } from './runtime.ts';
@@ -112,11 +114,16 @@ async function removeHalfWritten(path: string): Promise<void> {
   }
 }
 
+/** Yarn's Plug'n'Play replaces `FileHandle` with a class whose `sync` throws. */
+function sync(fd: number): Promise<void> {
+  return promisify(fsync)(fd);
+}
+
 async function writeDurably(path: string, bytes: Uint8Array): Promise<void> {
   const file = await open(path, 'w', 0o600);
   try {
     await file.writeFile(bytes);
-    await file.sync();
+    await sync(file.fd);
   } finally {
     await file.close();
   }
@@ -135,7 +142,7 @@ async function makeFolder(path: string): Promise<void> {
 async function syncFolder(path: string): Promise<void> {
   try {
     const folder = await open(path, 'r');
-    await folder.sync().finally(() => folder.close());
+    await sync(folder.fd).finally(() => folder.close());
   } catch (error) {
     if (!['EINVAL', 'EISDIR', 'EPERM'].includes(String(codeOf(error)))) throw error;
   }

@@ -6,6 +6,9 @@ import { readCause } from '../runtime/foreign-text.ts';
 
 type SocketError = NodeJS.ErrnoException & { readonly errors?: readonly SocketError[] };
 
+/** Bun 1.3 also reports a full backlog and an unreachable network as refusals. Bun 1.5 does not. */
+const isOldBun = /^1\.[0-4]\./.test(process.versions.bun ?? '');
+
 /** @param error of the peer's own socket, or of its upgrade */
 export function causeOfDial(error: SocketError): Cause {
   // A dial to several addresses fails with several errors and no message of its own.
@@ -27,7 +30,7 @@ export function causeOfDial(error: SocketError): Cause {
  * and neither a text nor the refusal of a name server. A socket file that is gone counts too.
  */
 function isRefusal({ code, syscall }: SocketError): boolean {
-  return syscall === 'connect' && (code === 'ECONNREFUSED' || code === 'ENOENT');
+  return !isOldBun && syscall === 'connect' && (code === 'ECONNREFUSED' || code === 'ENOENT');
 }
 
 /** `localhost` has an IPv6 address also on a machine without IPv6. */

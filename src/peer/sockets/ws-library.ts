@@ -41,7 +41,7 @@ interface Receiver {
  */
 function load(): Library {
   const named = imported as unknown as Library;
-  if (typeof named.WebSocket?.prototype?.setSocket === 'function') return named;
+  if (typeof named.Sender?.frame === 'function') return named;
   const requireHere = createRequire(import.meta.url);
   return requireHere(join(requireHere.resolve('ws/package.json'), '../index.js'));
 }

@@ -10,6 +10,7 @@
 import {
   type BigIntStats,
   chmodSync,
+  type Dirent,
   existsSync,
   lstatSync,
   readdirSync,
@@ -207,7 +208,7 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
   #sockets(pattern: RegExp): readonly string[] {
     return readdirSync(this.#path, { withFileTypes: true })
       .filter(
-        (entry) => entry.isSocket() && pattern.test(entry.name) && !this.#hasRefused(entry.name),
+        (entry) => mayBeSocket(entry) && pattern.test(entry.name) && !this.#hasRefused(entry.name),
       )
       .map(({ name }) => name);
   }
@@ -339,6 +340,12 @@ function statsOf(path: string): BigIntStats | undefined {
 function identityOf(path: string): string {
   const stats = statsOf(path);
   return `${stats?.ino} ${stats?.mtimeNs}`;
+}
+
+/** Deno knows only three types of entries, and its `isSocket` is always false. */
+function mayBeSocket(entry: Dirent): boolean {
+  if (!('deno' in process.versions)) return entry.isSocket();
+  return !entry.isFile() && !entry.isDirectory() && !entry.isSymbolicLink();
 }
 
 function removeSocket(path: string): void {
