@@ -52,6 +52,7 @@ test('a frozen instance of three shows on each peer, until it resumes', async ()
   }
   const { stdout } = await run(['doctor', '--discover', discover]);
   expect(stdout).toContain('2 of 3 peers answered');
+  expect(stdout).toContain(`pid ${child.pid}`);
   expect(stdout.match(/No peer answers/g)).toHaveLength(1);
   expect(stdout).not.toMatch(/✓ (Secrets|No peer noticed a pause)/);
 

@@ -1,5 +1,6 @@
 /** `lockmesh doctor --discover`: asks each listed address, and then examines the mesh. */
 
+import { findPid } from '../../peer/sources/folder-listeners.ts';
 import { hasQuorum } from '../observer/has-quorum.ts';
 import { ObserverError } from '../observer/observer.ts';
 import { RemoteObserver } from '../observer/remote-observer.ts';
@@ -29,6 +30,7 @@ export async function doctorOfAll(setup: SurveySetup): Promise<Answer> {
     findings: findingsOf(sightings, source),
     obstacle: survey.answer.obstacle,
     stopped: survey.answer.stopped,
+    pidAt: (address) => findPid(source, address),
   };
   const answering = addressesOf(listing, 'answers');
   if (answering.length === 0) {

@@ -39,6 +39,8 @@ export interface Listing {
   readonly obstacle?: string | undefined;
   /** The addresses whose container does not run. Their refusals block no founding. */
   readonly stopped?: readonly string[] | undefined;
+  /** The process behind a socket file, if the system shows it. */
+  pidAt?(address: string): number | undefined;
 }
 
 /** @param source that of the command */
@@ -131,9 +133,9 @@ export function findAddressFaults(listing: Listing): Fault[] {
   }
   const silent = findings.flatMap((finding) => (finding.kind === 'silent' ? finding : []));
   if (silent[0] !== undefined) {
-    const { cause, detail } = silent[0];
+    const { address, cause, detail } = silent[0];
     const what = `No peer answers at ${formatPeers(addressesOf(listing, 'silent'))}: ${detail}.`;
-    add('silent-address', what, silentCure(cause, isFolder(source)));
+    add('silent-address', what, silentCure(cause, isFolder(source), listing.pidAt?.(address)));
   }
   // A socket file that refuses is left from an ended process, and the peers delete it.
   const closed = isFolder(source) ? [] : addressesOf(listing, 'refuses', 'foreign');
