@@ -33,7 +33,7 @@ async function serve(answer: (socket: Socket, upgrade: string, request: string) 
       .once('data', (bytes) => {
         const key = `${/Key: (\S+)/.exec(`${bytes}`)?.[1]}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`;
         const accept = createHash('sha1').update(key).digest('base64');
-        const upgrade = `HTTP/1.1 101 OK\r\nupgrade: WebSocket\r\nsec-websocket-accept: ${accept}\r\n`;
+        const upgrade = `HTTP/1.1 101\r\nupgrade: WebSocket\r\nsec-websocket-accept:${accept}\r\n`;
         answer(socket, upgrade, `${bytes}`);
       });
   });
