@@ -60,3 +60,14 @@ export function requireQuietInstall(folder: string, printed: string): void {
   const scripted = Object.keys(packages).filter((name) => packages[name].hasInstallScript);
   if (scripted.length > 0) fail(`These have an install script: ${scripted.join(', ')}`);
 }
+
+/** Gives pnpm and Yarn the registry of npm, without telemetry or checks for updates. */
+export function shareRegistry(): void {
+  const registry = run('.', 'npm', 'config', 'get', 'registry', '--silent').trim();
+  Object.assign(env, { npm_config_registry: registry, YARN_NPM_REGISTRY_SERVER: registry });
+  Object.assign(env, { pnpm_config_update_notifier: 'false', YARN_ENABLE_TELEMETRY: '0' });
+  // Yarn 1 would otherwise take an earlier tarball with the same name from its cache.
+  const cache = `cache-folder "${join(place, 'yarn-cache')}"`;
+  const settings = [`registry "${registry}"`, 'disable-self-update-check true', cache];
+  writeFileSync(join(place, '.yarnrc'), settings.join('\n'));
+}

@@ -9,7 +9,15 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { firstLock, programIn, requireTurns } from './first-lock.ts';
-import { createProject, env, fail, place, requireQuietInstall, run } from './place.ts';
+import {
+  createProject,
+  env,
+  fail,
+  place,
+  requireQuietInstall,
+  run,
+  shareRegistry,
+} from './place.ts';
 
 const clients = {
   'npm-10': { npm: '10' },
@@ -64,14 +72,7 @@ function installClients(): void {
     run(client, 'npm', 'install');
     printVersions(client, packages);
   }
-  // Yarn has a registry of its own.
-  const registry = run('.', 'npm', 'config', 'get', 'registry', '--silent').trim();
-  Object.assign(env, { npm_config_registry: registry, YARN_NPM_REGISTRY_SERVER: registry });
-  Object.assign(env, { pnpm_config_update_notifier: 'false', YARN_ENABLE_TELEMETRY: '0' });
-  // Yarn 1 would otherwise take an earlier tarball with the same name from its cache.
-  const cache = `cache-folder "${join(place, 'yarn-cache')}"`;
-  const settings = [`registry "${registry}"`, 'disable-self-update-check true', cache];
-  writeFileSync(join(place, '.yarnrc'), settings.join('\n'));
+  shareRegistry();
 }
 
 /** @param command what starts Node in this project */

@@ -1,0 +1,1 @@
+export default { build: { ssr: 'main.mjs' }, ssr: { noExternal: true } };
