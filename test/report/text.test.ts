@@ -1,7 +1,7 @@
 /** Any name can be shown and pasted safely. */
 
 import { execFileSync } from 'node:child_process';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { printable, printableJson, printableName } from '../../src/peer/api/printable.ts';
 import { commandFor, formatDuration } from '../../src/tools/report/text.ts';
 
@@ -45,4 +45,12 @@ test.each([
   [532_800_000, '6 d 4 h'],
 ])('%d ms are written as %s', (ms, text) => {
   expect(formatDuration(ms)).toBe(text);
+});
+
+test('a command quotes hidden characters without TextEncoder, which Jest with jsdom lacks', () => {
+  vi.stubGlobal('TextEncoder', undefined);
+  onTestFinished(() => void vi.unstubAllGlobals());
+  expect(commandFor('locks', "a:'%\n\u202e\ud800")).toBe(
+    String.raw`npx lockmesh locks $'a:\x27\x25\x0a\xe2\x80\xae\xef\xbf\xbd'`,
+  );
 });

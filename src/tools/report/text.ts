@@ -14,11 +14,19 @@ function shellWord(text: string): string {
   if (/^[\w./:@+-]+$/.test(text)) return text;
   if (printable(text) === text) return `'${text.replaceAll("'", "'\\''")}'`;
   // Bytes mean the same in every locale. Without a quote inside, an old shell runs nothing either.
-  const bytes = [...new TextEncoder().encode(text)].map((byte) => {
+  const bytes = utf8Of(text).map((byte) => {
     const character = String.fromCharCode(byte);
     return /[\w./:@+-]/.test(character) ? character : `\\x${byte.toString(16).padStart(2, '0')}`;
   });
   return `$'${bytes.join('')}'`;
+}
+
+/** A browser has no `Buffer`, and Jest with jsdom has no `TextEncoder`. */
+function utf8Of(text: string): number[] {
+  const escaped = encodeURIComponent(text.replace(/\p{Surrogate}/gu, '\ufffd'));
+  return [...escaped.matchAll(/%(..)|./g)].map(([character, hex]) => {
+    return hex === undefined ? character.charCodeAt(0) : Number.parseInt(hex, 16);
+  });
 }
 
 /** `4 ms`, `2.0 s`, `34 s`, `47 min`, `2 h 51 min` or `6 d 4 h`. */
