@@ -2,7 +2,7 @@
 
 import { parse } from 'node:querystring';
 import { runInNewContext } from 'node:vm';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { decodeResult, encodeResult } from '../../src/peer/codec/result-codec.ts';
 
 test('maps and sets may hold what arrays may hold', () => {
@@ -41,4 +41,13 @@ test('values of another realm, as Node makes them under Jest, arrive as they are
   });
   const subclass = runInNewContext('new (class Tags extends Set {})([1])');
   expect(() => encodeResult(subclass)).toThrow('would arrive changed');
+});
+
+test('a date from before the fake timers is a result, unless it would lose a field or a class', () => {
+  const date = new Date(5);
+  const special = [Object.assign(new Date(5), { zone: 'UTC' }), new (class Day extends Date {})(5)];
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  expect(Number(decodeResult(encodeResult(date)))).toBe(5);
+  for (const each of special) expect(() => encodeResult(each)).toThrow('would arrive changed');
 });

@@ -51,7 +51,7 @@ function* partsOf(value: object): Iterable<unknown> {
 function changedIn(sent: unknown, received: unknown, path: string): string | null {
   const value = inOwnRealm(sent);
   const copy = inOwnRealm(received);
-  if (value === copy) return null;
+  if (value === copy || isSameDate(value, copy)) return null;
   if (isCollection(value) && isCollection(copy)) return changedIn([...value], [...copy], path);
   if (!isPlain(value) || !isPlain(copy)) return isDeepStrictEqual(value, copy) ? null : path;
   for (const key of Object.keys(value)) {
@@ -59,6 +59,13 @@ function changedIn(sent: unknown, received: unknown, path: string): string | nul
     if (changed !== null) return changed;
   }
   return null;
+}
+
+/** Under fake timers, the copy of a real date has the fake class. */
+function isSameDate(value: unknown, copy: unknown): boolean {
+  if (!types.isDate(value) || !types.isDate(copy)) return false;
+  const isBare = value.constructor.name === 'Date' && Reflect.ownKeys(value).length === 0;
+  return isBare && value.getTime() === copy.getTime();
 }
 
 /** A subclass, or a field beside the entries, would be lost. */
