@@ -102,14 +102,15 @@ test('no text counts as a refusal', () => {
 test.each([
   [['connect ECONNREFUSED'], true],
   [['connect ENOENT'], true],
-  [['connect EADDRNOTAVAIL', 'connect ECONNREFUSED'], true],
-  [['connect EADDRNOTAVAIL'], false],
+  [['connect EADDRNOTAVAIL ::1', 'connect ECONNREFUSED'], true],
+  [['connect ENETUNREACH 10.0.0.2', 'connect ECONNREFUSED'], false],
+  [['connect EADDRNOTAVAIL ::1'], false],
   [['connect ETIMEDOUT', 'connect ECONNREFUSED'], false],
   [['queryA ECONNREFUSED'], false],
 ])('the errors %j are a refusal: %s', (texts, isRefusal) => {
   const errors = texts.map((text) => {
-    const [syscall, code] = text.split(' ');
-    return Object.assign(new Error(text), { syscall, code });
+    const [syscall, code, address] = text.split(' ');
+    return Object.assign(new Error(text), { syscall, code, address });
   });
   expect(causeOfDial(new AggregateError(errors)).code === 'connection-refused').toBe(isRefusal);
 });

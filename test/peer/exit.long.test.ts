@@ -116,6 +116,13 @@ test.each([
   expect(await peer.tryAcquire('held')).toBe(null);
 });
 
+test('under Deno, which lists no running work, an exit releases no lock', async () => {
+  const asDeno = `import 'data:text/javascript,process.versions.deno = "2"';`;
+  const { code, peer } = await afterExit('ws', `${asDeno} ${holder} process.exit(3);`);
+  expect(code).toBe(3);
+  expect(await peer.tryAcquire('held')).toBe(null);
+});
+
 test('a mesh of one ends with 0 while a call waits, and its program does not go on', async () => {
   const program = `
     import { createPeer } from 'lockmesh';

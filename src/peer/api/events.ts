@@ -48,7 +48,7 @@ export type WarningType =
    * - The folder is in an `emptyDir`, or in a container without a volume. Use a DNS name or
    *   Kubernetes, or mount one folder of the machine in all containers. A container without a
    *   volume warns only with `NODE_ENV=production`, or in Kubernetes, ECS, Cloud Run, Container
-   *   Apps or Nomad. With `NODE_ENV=test`, neither warns.
+   *   Apps or Nomad. With `NODE_ENV=test`, no container or `emptyDir` warns.
    * - The peer listens on all addresses, but is listed only on loopback. List another address. If
    *   all instances run on one machine, set `listen.host`.
    * - The peer has joined a mesh, but Kubernetes lists no pod for it. Correct the selector or the

@@ -4,6 +4,7 @@
  */
 
 import { nodeTimers } from './node-timers.ts';
+import { listsWork } from './other-runtimes.ts';
 
 export interface Exit {
   /** Whether an uncaught exception ends the process. */
@@ -16,9 +17,6 @@ export interface Exit {
 
 /** File operations, child processes and threads outlast the listeners of `exit`. */
 const outlasting = /^(FSReq|FileHandle|ProcessWrap|MessagePort)/;
-
-/** Bun and Deno list no such work, even while it runs. */
-const listsWork = !('bun' in process.versions || 'deno' in process.versions);
 
 /** Marks the listener, because a process may have several copies of this module. */
 const mark = Symbol.for('lockmesh.exit');

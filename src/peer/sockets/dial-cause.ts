@@ -3,11 +3,12 @@
 import { messageOf } from '../api/words.ts';
 import type { Cause } from '../runtime/cause.ts';
 import { readCause } from '../runtime/foreign-text.ts';
+import { isOldBun } from '../runtime/other-runtimes.ts';
 
-type SocketError = NodeJS.ErrnoException & { readonly errors?: readonly SocketError[] };
-
-/** Bun 1.3 also reports a full backlog and an unreachable network as refusals. Bun 1.5 does not. */
-const isOldBun = /^1\.[0-4]\./.test(process.versions.bun ?? '');
+type SocketError = NodeJS.ErrnoException & {
+  readonly address?: string;
+  readonly errors?: readonly SocketError[];
+};
 
 /** @param error of the peer's own socket, or of its upgrade */
 export function causeOfDial(error: SocketError): Cause {
@@ -33,7 +34,8 @@ function isRefusal({ code, syscall }: SocketError): boolean {
   return !isOldBun && syscall === 'connect' && (code === 'ECONNREFUSED' || code === 'ENOENT');
 }
 
-/** `localhost` has an IPv6 address also on a machine without IPv6. */
-function lacksFamily({ code }: SocketError): boolean {
+/** A name such as `localhost` has an IPv6 address also on a machine without IPv6. */
+function lacksFamily({ address, code }: SocketError): boolean {
+  if (!address?.includes(':')) return false;
   return code === 'EADDRNOTAVAIL' || code === 'EAFNOSUPPORT' || code === 'ENETUNREACH';
 }

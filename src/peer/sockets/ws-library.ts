@@ -9,6 +9,7 @@ import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import type { ServerOptions, WebSocket } from 'ws';
 import * as imported from 'ws';
+import { isOldBun } from '../runtime/other-runtimes.ts';
 import type { OnUpgrade } from './own-port.ts';
 
 export type { WebSocket };
@@ -111,7 +112,9 @@ export function createUpgrader(
       decide(!isPage, 403, isPage ? 'Web pages are refused (Origin)' : undefined);
     },
   };
-  const server = new ws.WebSocketServer(options);
+  // There, only Bun's own module can write to an accepted socket.
+  const { WebSocketServer } = isOldBun ? imported : ws;
+  const server = new WebSocketServer(options);
   return (request, socket, head) => {
     try {
       server.handleUpgrade(request, socket, head, (webSocket) => {
