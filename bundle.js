@@ -51,6 +51,7 @@ const common = {
   external: [
     '@prometheus-io/client',
     'commander',
+    'croner',
     'fast-check',
     'pino',
     'prom-client',

@@ -54,6 +54,7 @@ function importsUpwards(sources: readonly Source[], rankOf: (path: string) => nu
 
 describe('src', () => {
   test.each([
+    ['croner', ['src/peer/jobs/timetable.ts']],
     ['fast-check', ['src/sim/commands/lock-commands.ts', 'src/sim/deprecated/plan-arbitrary.ts']],
     ['msgpackr', ['src/peer/codec/msgpack.ts']],
     ['pino', ['src/peer/events/log.ts']],

@@ -13,6 +13,7 @@ export type * from './api/logger.ts';
 export type * from './api/options.ts';
 export type * from './api/page.ts';
 export type * from './api/peer.ts';
+export type * from './api/schedule.ts';
 export type * from './api/semaphore.ts';
 export type * from './api/singleton.ts';
 export type * from './api/status.ts';

@@ -17,6 +17,7 @@ import type {
 import type { TlsOptions } from './api/options.ts';
 import type { PageHandler, PageOptions } from './api/page.ts';
 import type { CloseOptions, Peer, ReadyOptions } from './api/peer.ts';
+import type { Schedule } from './api/schedule.ts';
 import type { Semaphore } from './api/semaphore.ts';
 import type {
   RunCoordinator,
@@ -57,6 +58,7 @@ import { isStanding, Jobs } from './jobs/jobs.ts';
 import { RecordAccess } from './jobs/record-access.ts';
 import { createRunCoordinator } from './jobs/run-coordinator.ts';
 import { RunOnce } from './jobs/run-once.ts';
+import { Schedules } from './jobs/schedules.ts';
 import { lazyPage, loadService } from './lazy-tools.ts';
 import { Calls } from './locks/calls.ts';
 import { Queries } from './locks/queries.ts';
@@ -109,6 +111,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
   readonly #records: RecordAccess;
   readonly #jobs: Jobs;
   readonly #runOnce: RunOnce;
+  readonly #schedules: Schedules;
   readonly #unreleased: Timer | null;
   /** Removes this peer from the list of peers that have no `voters`. */
   #leaveLonePeers: (() => void) | undefined;
@@ -170,6 +173,7 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     this.#records = new RecordAccess(context);
     this.#jobs = new Jobs({ ...context, calls, records: this.#records });
     this.#runOnce = new RunOnce(this.#jobs.context);
+    this.#schedules = new Schedules(this.#jobs.context);
     this.locks = new WebLocks(calls, this.#queries, mesh);
     peerParts.set(this, { ...context, calls, proposals, changes: this.#changes, peer: this });
   }
@@ -286,6 +290,10 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     return isStanding(work, options)
       ? this.#elections.singleton(name, work, options)
       : this.#jobs.singleton(name, work, options);
+  }
+
+  schedule(...call: Parameters<Peer['schedule']>): Schedule {
+    return this.#schedules.add(...call);
   }
 
   runCoordinator(options?: RunCoordinatorOptions): RunCoordinator {
@@ -508,10 +516,11 @@ export class MeshPeer extends CheckedEmitter implements Peer {
     this.#core.driver.retire();
   }
 
-  /** Queries, elections and singletons end at once, even if the peer drains. */
+  /** Queries, elections, singletons and schedules end at once, even if the peer drains. */
   #endServices(errorFor: (act: string) => LockmeshError): void {
     if (this.#discovery === null) this.#proposals.reject(errorFor('Cannot change the mesh'));
     this.#queries.close(errorFor('Cannot query'));
     this.#elections.close(errorFor);
+    this.#schedules.close();
   }
 }

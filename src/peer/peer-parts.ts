@@ -19,5 +19,5 @@ export const peerParts: WeakMap<Peer, PeerParts> = new WeakMap();
 export const peerMethods: readonly (keyof Peer)[] = [
   ...(['acquire', 'tryAcquire', 'acquireAny', 'tryAcquireAny', 'semaphore', 'query'] as const),
   ...(['elect', 'runCoordinator', 'ready', 'status', 'health', 'page', 'close'] as const),
-  ...(['singleton', 'runOnce', 'setSecureContext'] as const),
+  ...(['singleton', 'runOnce', 'schedule', 'setSecureContext'] as const),
 ];

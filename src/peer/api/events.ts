@@ -56,13 +56,22 @@ export type WarningType =
    */
   | 'isolated'
   /**
-   * The work of a fire started more than a lease after its call. If this repeats, check the load of
-   * the instances and the network, or schedule the job less often.
+   * An attempt of a schedule has thrown, crashed or lost its lock. `cause` has the error, and the
+   * message says whether another attempt follows. The log has this warning at the level `error`.
+   * If the instance of the run could not record its end, the next instance warns too.
+   */
+  | 'job-failed'
+  /**
+   * The work of a fire started more than a lease after its call or due time. If this repeats, check
+   * the load of the instances and the network, or schedule the job less often.
+   *
+   * Or a schedule cannot use its record, and tries again each second. `cause` says why.
    */
   | 'job-late'
   /**
    * No instance runs a fire, because an earlier run has not ended. Make the work faster, or
-   * schedule it less often. `npx lockmesh jobs` shows that run.
+   * schedule it less often. `npx lockmesh jobs` shows that run. A schedule also skips the due times
+   * of an outage, and runs only the latest one.
    *
    * Or an instance with an older lockmesh may have run the fire. Then upgrade all instances.
    *

@@ -15,6 +15,7 @@ import type {
 } from './lock.ts';
 import type { TlsOptions } from './options.ts';
 import type { PageHandler, PageOptions } from './page.ts';
+import type { Schedule, ScheduledRun, ScheduleOptions } from './schedule.ts';
 import type { Semaphore } from './semaphore.ts';
 import type {
   RunCoordinator,
@@ -196,6 +197,37 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * ```
    */
   elect(name: string, options?: ElectOptions): Election;
+
+  /**
+   * Runs `work` on one instance at each due time. Make the same call on every instance.
+   *
+   * Without `retries`, a due time starts at most once. With them, it is tried until it succeeds,
+   * all attempts have failed, or the next due time comes. Both need the mesh's records, which end
+   * when all instances stop, and clocks that differ by less than an hour.
+   *
+   * The work holds the lock `name`, so runs never overlap, and `locks.request(name, …)` runs the
+   * job by hand. After a long run or an outage, only the latest due time runs. A failed attempt
+   * gives the warning `job-failed`, and rejects nothing. The instance with the fastest clock tends
+   * to get the runs.
+   *
+   * @param when a cron text of five fields, or of six that begin with the second. Or an interval
+   * of 100 or more whole milliseconds, whose due times are its multiples since 1970
+   * @throws `TypeError` for an invalid argument, a text that is never due, or a name that this peer
+   * already schedules; {@link PeerClosedError}
+   * @example
+   * ```ts
+   * const job = peer.schedule('nightly', '0 3 * * *', ({ signal }) => work({ signal }), {
+   *   retries: 2,
+   * });
+   * console.log(job.next?.getUTCHours()); // => 3
+   * ```
+   */
+  schedule(
+    name: string,
+    when: string | number,
+    work: (run: ScheduledRun) => unknown,
+    options?: ScheduleOptions,
+  ): Schedule;
 
   /**
    * Returns a function that runs `work` at most once for each fire, on one of the instances that

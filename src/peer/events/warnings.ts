@@ -39,7 +39,7 @@ export class Warner {
       ...(cause !== undefined && { err: cause }),
     };
     this.#log.write(level, message, fields);
-    if (type === 'singleton') this.#log.onCaught?.(cause, 'work');
+    if (type === 'singleton' || type === 'job-failed') this.#log.onCaught?.(cause, 'work');
     this.#emitter.emit('warning', { ...warning, message: printable(message) });
   }
 

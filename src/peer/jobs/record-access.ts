@@ -148,6 +148,14 @@ export class RecordAccess {
     return this.#ask(lock, writeOf(lock, name, content));
   }
 
+  /**
+   * Like `write`, but goes on after `close` has ended the lock for its holder. The caller must have
+   * begun work under the lock, so that the core keeps it for a moment.
+   */
+  writeThroughClose(lock: HeldLock, name: string, content: RecordContent): Promise<Recorded> {
+    return this.#ask(lock, writeOf(lock, name, content), whenGone);
+  }
+
   /** Writes a record, and waits for no answer. */
   send(lock: HeldLock, name: string, content: RecordContent): void {
     this.#context.core.driver.tell(writeOf(lock, name, content));
@@ -174,11 +182,10 @@ export class RecordAccess {
     return new NoQuorumError(`Cannot run ${describeNames(lock.names)}: ${why}`, details);
   }
 
-  #ask(lock: HeldLock, call: ReadRecord | WriteRecord): Promise<Recorded> {
+  #ask(lock: HeldLock, call: ReadRecord | WriteRecord, when = whenEnded): Promise<Recorded> {
     const { core, mesh, runtime } = this.#context;
     return wait({}, (resolve, reject) => {
-      lock.throwIfLost();
-      const stopListening = lock.grant.whenEnded(reject);
+      const stopListening = when(lock, reject);
       const askedAt = runtime.monotonic();
       this.#waiting.set(call.claim, { call, lock, askedAt, resolve, reject });
       if (this.#waiting.size === 1) this.#alarm.set(askedAt + leasesMax * mesh.options.leaseMs);
@@ -202,6 +209,23 @@ export class RecordAccess {
       open.reject(this.noQuorumError(open.lock, why));
     }
   }
+}
+
+/** @returns stops listening. @throws if the lock has ended already */
+function whenEnded(lock: HeldLock, reject: (error: Error) => void): () => void {
+  lock.throwIfLost();
+  return lock.grant.whenEnded(reject);
+}
+
+/** Like `whenEnded`, for the moment at which the peer forgets the lock. */
+function whenGone(lock: HeldLock, reject: (error: Error) => void): () => void {
+  const { grant } = lock;
+  if (!grant.owner.unfinished.has(grant) || !grant.owner.held.has(grant.id)) lock.throwIfLost();
+  // The reason of a loss is set just afterwards.
+  grant.onGone = () => grant.whenEnded(reject);
+  return () => {
+    grant.onGone = null;
+  };
 }
 
 function writeOf(

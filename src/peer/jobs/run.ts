@@ -1,6 +1,6 @@
 /**
  * A fire that this peer has won: the locks under which its work runs, and the record of the job's
- * last run. Only people and monitoring read that record, so no write of it waits (rule 15.7).
+ * last run. No singleton reads that record, so no write of it waits (rule 15.7).
  */
 
 import type { RecordContent } from '../../protocol/model/record.ts';
@@ -17,6 +17,13 @@ import { recordName } from './record-names.ts';
 /** `completed`: node-cron does not tell whether the work has thrown. */
 export type RunOutcome = 'succeeded' | 'failed' | 'completed';
 
+export interface RunEnd {
+  readonly outcome: RunOutcome;
+  readonly afterMs: number;
+  /** The start of the message, if an attempt of a schedule has failed. */
+  readonly error?: string | undefined;
+}
+
 export interface LastRun {
   readonly peer: string;
   /** The due time or the start of the text; `null` for a fire without either. */
@@ -24,11 +31,15 @@ export interface LastRun {
   /** By the wall clock of `peer`. */
   readonly startedAt: number;
   /** `null` until the run has reported its end. */
-  readonly end: { readonly outcome: RunOutcome; readonly afterMs: number } | null;
+  readonly end: RunEnd | null;
   /** The name of the lock that is held while the work runs. */
   readonly lock: string;
   /** The longest of the recent times between two fires; `null` if it is not known. */
   readonly intervalMs: number | null;
+  /** Only a schedule writes these three. `next` is the due time after `fire`. */
+  readonly attempt?: number | undefined;
+  readonly retries?: number | undefined;
+  readonly next?: number | undefined;
 }
 
 export interface Run {

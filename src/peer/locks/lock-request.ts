@@ -283,10 +283,10 @@ function timeoutOf(timeout: unknown): number {
   return timeout === undefined ? Infinity : wholeMs(msOf(timeout, 'timeout', act));
 }
 
-function maxHoldOf(maxHold: unknown): number {
+export function maxHoldOf(maxHold: unknown, ofAct: string = act): number {
   if (maxHold === undefined) return Number.POSITIVE_INFINITY;
   if (isMs(maxHold) && maxHold > 0) return wholeMs(maxHold);
-  return refuse(act, 'maxHold must be a positive number of ms', maxHold);
+  return refuse(ofAct, 'maxHold must be a positive number of ms', maxHold);
 }
 
 /** The core counts whole milliseconds. A time too long to count becomes Infinity. */

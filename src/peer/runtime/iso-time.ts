@@ -1,4 +1,8 @@
-/** Converts between milliseconds since 1970 and the text of ISO 8601. It reads no clock. */
+/** Converts between milliseconds since 1970, dates and ISO 8601. It reads no clock. */
+
+export function dateOf(time: number): Date {
+  return new Date(time);
+}
 
 export function isoOf(time: number): string {
   return new Date(time).toISOString();

@@ -177,6 +177,10 @@ class RecordedPeer extends CheckedEmitter implements Peer {
     return this.#peer.runCoordinator(options);
   }
 
+  get schedule(): Peer['schedule'] {
+    return this.#peer.schedule;
+  }
+
   get runOnce(): Peer['runOnce'] {
     return (name, work, options) => this.#peer.runOnce(name, work, withOwnLocks(options));
   }

@@ -4,7 +4,7 @@
 
 import type { Driver } from '../../peer/driver/driver.ts';
 import { prefixOf, recordName } from '../../peer/jobs/record-names.ts';
-import type { LastRun } from '../../peer/jobs/run.ts';
+import type { LastRun, RunEnd } from '../../peer/jobs/run.ts';
 import {
   anyOf,
   isAmount,
@@ -14,6 +14,7 @@ import {
   listOf,
   objectOf,
   oneOf,
+  orAbsent,
   orNull,
   type Shape,
 } from '../../peer/options/shapes.ts';
@@ -148,9 +149,18 @@ const isLastRun = objectOf<LastRun>({
   peer: isText,
   fire: orNull(anyOf<number | string>(isAmount, isText)),
   startedAt: isTime,
-  end: orNull(objectOf({ outcome: oneOf('succeeded', 'failed', 'completed'), afterMs: isAmount })),
+  end: orNull(
+    objectOf<RunEnd>({
+      outcome: oneOf('succeeded', 'failed', 'completed'),
+      afterMs: isAmount,
+      error: orAbsent(isText),
+    }),
+  ),
   lock: isText,
   intervalMs: orNull(isAmount),
+  attempt: orAbsent(isAmount),
+  retries: orAbsent(isAmount),
+  next: orAbsent(isAmount),
 });
 
 function parse(text: string): LastRun | null {

@@ -1,0 +1,75 @@
+/** The schedules of one peer: checks each call of `peer.schedule`, and stops all at the close. */
+
+import { Table } from '../../protocol/collections/table.ts';
+import type { Peer } from '../api/peer.ts';
+import type { Schedule } from '../api/schedule.ts';
+import { describeNames } from '../api/words.ts';
+import { maxHoldOf } from '../locks/lock-request.ts';
+import { lockName, msOf, nameOf, optionsOf, refuse, requireWork } from '../options/checks.ts';
+import { MeshSchedule, type ScheduledJob } from './mesh-schedule.ts';
+import type { JobContext } from './record-access.ts';
+import { type Timetable, timetableOf } from './timetable.ts';
+
+const act = 'schedule';
+
+const knownOptions = ['catchUp', 'maxHold', 'retries', 'timezone'];
+
+const timetablesMax = 1_000;
+
+export class Schedules {
+  readonly #context: JobContext;
+  readonly #byName = new Map<string, MeshSchedule>();
+  /** Jobs with one cron text share a timetable, because croner takes longer than a run. */
+  readonly #timetables = new Table<string, Timetable>();
+
+  constructor(context: JobContext) {
+    this.#context = context;
+  }
+
+  /** @throws as `peer.schedule` */
+  add(...[given, when, work, options]: Parameters<Peer['schedule']>): Schedule {
+    const name = nameOf(given, { ...lockName, act });
+    requireWork(work, act);
+    const { catchUp = 0, maxHold, retries = 0, timezone } = optionsOf(options, act, knownOptions);
+    const job: ScheduledJob = {
+      name,
+      work,
+      timetable: this.#timetableOf(when, timezone),
+      catchUpMs: msOf(catchUp, 'catchUp', act),
+      maxHoldMs: maxHoldOf(maxHold, act),
+      retries: retriesOf(retries),
+    };
+    const { life } = this.#context;
+    const cannot = `Cannot ${act} ${describeNames([name])}`;
+    if (life.state !== 'open') throw life.closedError(cannot);
+    if (this.#byName.has(name)) {
+      throw new TypeError(
+        `${cannot}: this peer has a schedule of that name. Choose another name, or call stop() ` +
+          'of that schedule first, as before a hot reload',
+      );
+    }
+    const schedule = new MeshSchedule(this.#context, job, () => this.#byName.delete(name));
+    this.#byName.set(name, schedule);
+    return schedule;
+  }
+
+  /** A running attempt goes on, for as long as the peer drains. */
+  close(): void {
+    for (const schedule of this.#byName.values()) void schedule.stop();
+  }
+
+  #timetableOf(when: unknown, timezone: unknown): Timetable {
+    const make = (): Timetable => timetableOf(when, timezone, this.#context.runtime.wall());
+    if (typeof when !== 'string' || typeof (timezone ?? '') !== 'string') return make();
+    const key = JSON.stringify({ when, timezone });
+    const timetable = this.#timetables.delete(key) ?? make();
+    this.#timetables.set(key, timetable);
+    this.#timetables.keepNewest(timetablesMax);
+    return timetable;
+  }
+}
+
+function retriesOf(retries: unknown): number {
+  if (typeof retries === 'number' && Number.isSafeInteger(retries) && retries >= 0) return retries;
+  return refuse(act, 'retries must be a whole number, 0 or more', retries);
+}

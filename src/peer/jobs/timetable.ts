@@ -1,0 +1,91 @@
+/** The due times of a schedule. They depend on no clock. The only file that imports croner. */
+
+import { createRequire } from 'node:module';
+import type * as Croner from 'croner';
+import { describeValue, messageOf } from '../api/words.ts';
+import { refuse } from '../options/checks.ts';
+import { dateOf } from '../runtime/iso-time.ts';
+
+/** The due times around a moment, in milliseconds since 1970. */
+export interface Span {
+  /** The latest one up to that moment. */
+  readonly due: number;
+  /** The first one after it. */
+  readonly next: number;
+}
+
+export type Timetable = (time: number) => Span;
+
+const act = 'schedule';
+
+/** A smaller number is probably meant as seconds. */
+const intervalMsMin = 100;
+
+/** A greater number is probably a date. */
+const intervalMsMax = 1e12;
+
+/** croner would also take a date, or a field for the year. Such a schedule would end. */
+const cronText = /^(@\w+|[^\s:]+(\s+[^\s:]+){4,5})$/;
+
+/** @throws `TypeError` for an invalid `when` or `timezone` */
+export function timetableOf(when: unknown, timezone: unknown, now: number): Timetable {
+  if (typeof when === 'number') return intervalTable(when, timezone);
+  if (typeof when !== 'string' || !cronText.test(when.trim())) {
+    const what = "a cron text of five or six fields, such as '0 3 * * *', or a number of ms";
+    return refuse(act, `when must be ${what}`, when);
+  }
+  const timetable = cronTable(when.trim(), zoneOf(timezone));
+  try {
+    timetable(now);
+  } catch (cause) {
+    throw new TypeError(`Cannot ${act} ${describeValue(when)}: ${messageOf(cause)}`, { cause });
+  }
+  return timetable;
+}
+
+function intervalTable(ms: number, timezone: unknown): Timetable {
+  if (!Number.isInteger(ms) || ms < intervalMsMin || ms > intervalMsMax) {
+    refuse(act, `an interval must be a whole number of ms, from ${intervalMsMin} to 10^12`, ms);
+  }
+  if (timezone !== undefined) refuse(act, 'only a cron text takes a timezone', timezone);
+  return (time) => {
+    const due = Math.floor(time / ms) * ms;
+    return { due, next: due + ms };
+  };
+}
+
+function zoneOf(timeZone: unknown): Croner.CronOptions {
+  // An offset spares the process the data of all time zones.
+  if (timeZone === undefined) return { utcOffset: 0 };
+  if (typeof timeZone === 'string' && isZone(timeZone)) return { timezone: timeZone };
+  return refuse(act, "timezone must be a name such as 'Europe/Berlin'", timeZone);
+}
+
+function isZone(timeZone: string): boolean {
+  try {
+    return Boolean(new Intl.DateTimeFormat('en', { timeZone }));
+  } catch {
+    return false;
+  }
+}
+
+/** A parsed text takes 83 kB, so only the last answer is kept. */
+function cronTable(text: string, zone: Croner.CronOptions): Timetable {
+  const { Cron } = loadCroner();
+  let span: Span = { due: 0, next: 0 };
+  return (time) => {
+    if (span.due <= time && time < span.next) return span;
+    const cron = new Cron(text, { ...zone });
+    const next = cron.nextRun(dateOf(time));
+    if (next === null) throw new Error('it is never due. Check its day and its month');
+    const [due] = cron.previousRuns(1, next);
+    span = { due: due?.getTime() ?? 0, next: next.getTime() };
+    return span;
+  };
+}
+
+/** `schedule` checks its text at once, so it cannot await. A bundler follows only `require`. */
+function loadCroner(): typeof Croner {
+  if (typeof require === 'function') return require('croner');
+  return createRequire(import.meta.url)('croner');
+}
