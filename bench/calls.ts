@@ -30,6 +30,12 @@ export interface Calls {
   readonly work: Call<Span & Wanted & Work, Grants>;
   /** Calls so many jobs at once, whose work does nothing. Returns how many ran here. */
   readonly fire: Call<{ readonly count: number; readonly due: number }, number>;
+  /** Schedules so many jobs, whose work only counts. */
+  readonly schedule: Call<{ readonly count: number; readonly when: string }, null>;
+  /** How often these jobs have run here. */
+  readonly scheduledRuns: Call<null, number>;
+  /** Bytes of the whole process in memory. */
+  readonly rss: Call<null, number>;
   /** Releases what `hold` and `burst` keep. Returns when it began, by the machine's clock. */
   readonly letGo: Call<null, number>;
   /** Waits until nothing that `queue` asked for is left. */

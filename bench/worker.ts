@@ -25,6 +25,7 @@ const role = await takeRole(setup);
 const held: Held[] = [];
 /** Each comes to the error of a claim that failed, or to `null`. */
 const queued: Promise<unknown>[] = [];
+let scheduledRuns = 0;
 
 const handlers: Handlers = {
   sequential: (order) => runSequential(client(), order),
@@ -63,6 +64,13 @@ const handlers: Handlers = {
     const calls = Array.from({ length: count }, (_, at) => client().fire?.(`job:${at}`, due));
     return (await Promise.all(calls)).filter(Boolean).length;
   },
+  schedule: async ({ count, when }) => {
+    for (let at = 0; at < count; at++)
+      client().schedule?.(`job:${at}`, when, () => scheduledRuns++);
+    return null;
+  },
+  scheduledRuns: async () => scheduledRuns,
+  rss: async () => process.memoryUsage.rss(),
   letGo: async () => {
     const beganMs = clockMs();
     await Promise.all(held.splice(0).map((lock) => lock.release()));

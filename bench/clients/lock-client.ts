@@ -15,6 +15,7 @@ export interface LockClient {
   acquirePermit?(key: string, permits: number): Promise<Held>;
   /** Calls a job. Resolves with `true` if it ran here. Absent if the client has no jobs. */
   fire?(job: string, due: number): Promise<boolean | undefined>;
+  schedule?(job: string, when: string, work: () => unknown): unknown;
   /** Rejects all calls that poll for a lock. Absent if claims wait in a queue. */
   giveUp?(): void;
   /** How many locks the client holds; absent if it does not count them. */

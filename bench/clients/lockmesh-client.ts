@@ -17,6 +17,7 @@ export async function connectLockmesh(setup: LockmeshSetup): Promise<LockClient>
     acquirePermit: (key, permits) => peer.semaphore(key, permits).acquire(),
     close: () => peer.close(),
     fire: (job, due) => peer.singleton(job, () => true, { per: 'fire' })(due),
+    schedule: peer.schedule,
     holding: () => peer.status().held,
     ...(setup.counts ? { messages: () => count.messages } : {}),
   };

@@ -17,6 +17,8 @@ export const figureNames = [
   'acquireHolding100kOverNone',
   'cpuMsFor2kJobs',
   'cpu5kJobsOver2k',
+  'cpuSchedulesOverSingletons',
+  'megabytesFor2kSchedules',
 ] as const;
 
 export type FigureName = (typeof figureNames)[number];
@@ -34,6 +36,8 @@ export const figureGoals: Readonly<Record<FigureName, Goal>> = {
   acquireHolding100kOverNone: { reach: 1.2, aim: 1.05, atMost: true },
   cpuMsFor2kJobs: { reach: 500, aim: null, atMost: true },
   cpu5kJobsOver2k: { reach: 3, aim: 2.5, atMost: true },
+  cpuSchedulesOverSingletons: { reach: 2, aim: null, atMost: true },
+  megabytesFor2kSchedules: { reach: 100, aim: null, atMost: true },
 };
 
 /** What the figures are called for people. */
@@ -49,6 +53,8 @@ export const figureTitles: Readonly<Record<FigureName, string>> = {
   acquireHolding100kOverNone: 'p50 of acquire: 100,000 others held ÷ none',
   cpuMsFor2kJobs: 'CPU of an instance, ms: 2,000 jobs due together',
   cpu5kJobsOver2k: 'CPU of an instance: 5,000 jobs due together ÷ 2,000',
+  cpuSchedulesOverSingletons: 'CPU of an instance, 2,000 due together: schedule ÷ singleton',
+  megabytesFor2kSchedules: 'collected heap of an instance, MB: 2,000 schedules',
 };
 
 /** `null` where something is missing. */
@@ -70,6 +76,8 @@ export function figuresOf(raw: Raw): Figures {
     acquireHolding100kOverNone: ratio('acquireHoldingP50Ms', 'acquireP50Ms'),
     cpuMsFor2kJobs: raw.jobs2000CpuMs ?? Number.NaN,
     cpu5kJobsOver2k: ratio('jobs5000CpuMs', 'jobs2000CpuMs'),
+    cpuSchedulesOverSingletons: ratio('schedulesCpuMs', 'singletonsCpuMs'),
+    megabytesFor2kSchedules: raw.schedulesHeapMb ?? Number.NaN,
   };
   const entries = figureNames.map((name) => {
     const figure = found[name];

@@ -11,6 +11,7 @@ const names = [
   'idle',
   'many',
   'jobs',
+  'schedules',
 ] as const;
 
 export type ScaleMeasure = (typeof names)[number];

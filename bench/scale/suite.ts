@@ -7,7 +7,7 @@ import type { ScaleFlags } from '../flags.ts';
 import { type Judged, judged } from '../goals.ts';
 import type { Stage } from '../stage.ts';
 import { type FigureName, figureGoals, figureNames, figuresOf } from './figures.ts';
-import { measureJobs } from './jobs.ts';
+import { measureJobs, measureSchedules } from './jobs.ts';
 import { measureMany, measureMemory } from './many.ts';
 import type { ScaleMeasure } from './names.ts';
 import { mediansOf, merged, type Raw } from './raw.ts';
@@ -37,6 +37,7 @@ const groups: readonly Group[] = [
   { measures: ['memory'], take: ({ rounds }) => measureMemory(rounds) },
   { measures: ['idle', 'many'], take: ({ rounds, measures }) => measureMany(rounds, measures) },
   { measures: ['jobs'], take: ({ rounds }) => measureJobs(rounds) },
+  { measures: ['schedules'], take: ({ rounds }) => measureSchedules(rounds) },
 ];
 
 export async function runScale(flags: ScaleFlags, { say }: Stage): Promise<ScaleSummary> {

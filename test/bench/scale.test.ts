@@ -31,6 +31,9 @@ const raw: Raw = {
   acquireHoldingP50Ms: 0.21,
   jobs2000CpuMs: 400,
   jobs5000CpuMs: 1_100,
+  schedulesCpuMs: 600,
+  singletonsCpuMs: 400,
+  schedulesHeapMb: 90,
 };
 
 describe('figures', () => {
@@ -47,6 +50,8 @@ describe('figures', () => {
       acquireHolding100kOverNone: 1.05,
       cpuMsFor2kJobs: 400,
       cpu5kJobsOver2k: 2.75,
+      cpuSchedulesOverSingletons: 1.5,
+      megabytesFor2kSchedules: 90,
     };
     const figures = figuresOf(raw);
     expect(Object.keys(figures)).toEqual(Object.keys(expected));
@@ -71,6 +76,8 @@ describe('figures', () => {
       'short',
       'reached',
       'aim',
+      'reached',
+      'reached',
       'reached',
       'reached',
     ]);
