@@ -75,5 +75,6 @@ function checkNotes(notes: string): void {
     assert.ok(rise, `The tokens of "${lock}" do not rise`);
     const results = find(`. shares ${lock} (.*)`).map(([, result]) => result);
     assert.match(results.join(), /^(8000 of [ab]),\1$/, 'The instances share no result');
+    assert.equal(find(`. runs ${lock} .*`).length, 1, 'The scheduled job has not run once');
   }
 }

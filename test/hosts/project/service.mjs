@@ -60,6 +60,10 @@ async function work(peer, name) {
   }
   const result = await peer.runOnce('prices', () => id.repeat(8_000), { keep: lease });
   note(`shares ${name} ${result.length} of ${[...new Set(result)]}`);
+  const run = ({ due }) => note(`runs ${name} ${due.toISOString().slice(5)} of the job`);
+  const job = peer.schedule('yearly', '0 0 1 1 *', run, { catchUp: Infinity });
+  await noted(`runs ${name} 01-01T00:00:00.000Z of the job`);
+  await job.stop();
   await meet(`is through with ${name}`);
 }
 
