@@ -3,6 +3,7 @@
 import { Registry } from 'prom-client';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { PeerOptions } from '../../src/peer/index.ts';
+import { nodeTimers } from '../../src/peer/runtime/node-timers.ts';
 import { HistoryRecorder, recordPeer } from '../../src/sim/index.ts';
 import { registerMetrics } from '../../src/tools/metrics/index.ts';
 import { errorOf, untilAborted, warningsOf } from '../harness/waiting.ts';
@@ -227,7 +228,9 @@ test('count every refusal, also those without a warning', async () => {
 
 test('sample the event loop until the peer closes', async () => {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
-  onTestFinished(() => void vi.useRealTimers());
+  vi.spyOn(nodeTimers, 'setInterval').mockImplementation(setInterval);
+  vi.spyOn(nodeTimers, 'clearInterval').mockImplementation(clearInterval);
+  onTestFinished(() => void vi.restoreAllMocks().useRealTimers());
   const { world, peer } = await onePeer();
   const registry = new Registry();
   registerMetrics(peer, registry);
