@@ -39,7 +39,8 @@ groups:
           summary: '{{ $labels.peer }} gets no votes from {{ $labels.voter }}.'
           description: Run npx lockmesh doctor. Do not stop another voter.
 
-      # A peer lost a lock in the last 10 minutes, except by steal.
+      # A peer lost a lock in the last 10 minutes, except by steal. The lock of a schedule counts
+      # even if a retry succeeds, because the interrupted work may go on beside that retry.
       - alert: LockmeshLocksLost
         expr: increase(lockmesh_losses_total{reason!="stolen"}[10m]) > 0
         labels: { severity: warning }
@@ -58,7 +59,7 @@ groups:
           summary: 'Many claims of {{ $labels.peer }} fail.'
           description: Look at the reasons in lockmesh_failures_total. Run npx lockmesh locks.
 
-      # A call waits long. Candidates of elections do not count.
+      # A call waits long. Candidates of elections, and schedules, do not count.
       - alert: LockmeshLongWait
         expr: lockmesh_longest_wait_seconds > 600
         labels: { severity: warning }
@@ -66,6 +67,8 @@ groups:
           summary: 'A call on {{ $labels.peer }} has waited for over 10 minutes.'
           description: Run npx lockmesh locks, and check the holder.
 
+      # For jobs of singleton and runCoordinator. Schedules have the two rules after this one.
+      #
       # The last run of a job started more than 1.1 intervals, plus one minute, ago. So the alert
       # fires about 7 minutes after the last run of a job for each minute, and 26.5 hours after that
       # of a daily job. Only ready voters count, because the others may have old runs.
@@ -88,6 +91,7 @@ groups:
             lockmesh_job_last_start_timestamp_seconds and ignoring (job_name) lockmesh_ready == 1
           )
           > 1.1 * max by (job, namespace, mesh, job_name) (lockmesh_job_interval_seconds) + 60
+          unless on (job, namespace, mesh, job_name) lockmesh_job_next_timestamp_seconds
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -95,6 +99,32 @@ groups:
           description: >-
             Run npx lockmesh jobs. Check that the instances still schedule the job, and that its
             last run does not hang. If you have removed the job, silence this alert.
+
+      # A schedule has not started 6 minutes after its due time: its last run still works, another
+      # caller holds its lock, or no instance schedules it. If you remove a job, or move it to a
+      # later time, the rule fires until its next run, or until the voters forget the job.
+      - alert: LockmeshJobOverdue
+        expr: >-
+          time() - max by (job, namespace, mesh, job_name) (
+            lockmesh_job_next_timestamp_seconds and ignoring (job_name) lockmesh_ready == 1
+          ) > 60
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The job {{ $labels.job_name }} was due {{ humanizeDuration $value }} ago.'
+          description: Run npx lockmesh jobs NAME. If you have removed the job, silence this alert.
+
+      # A schedule has failed, and no retry is expected. The alert lasts for 10 minutes after the
+      # next run has started, so a frequent job that always fails gives one alert.
+      - alert: LockmeshJobFailed
+        expr: >-
+          max by (job, namespace, mesh, job_name) (max_over_time(
+            (lockmesh_job_failed and ignoring (job_name) lockmesh_ready == 1)[10m:15s]
+          )) == 1
+        labels: { severity: warning }
+        annotations:
+          summary: 'The job {{ $labels.job_name }} has failed, and no retry is expected.'
+          description: Run npx lockmesh jobs NAME for the error, or search the logs for job-failed.
 
       # A round trip takes over a tenth of the lease.
       - alert: LockmeshSlowLink

@@ -1,5 +1,6 @@
 # An alert for one job, if LockmeshJobStopped of alerts.yaml does not fit its schedule. Use the
 # longest pause that the schedule allows. This job runs from Monday to Friday, so that is 72 hours.
+# A job of peer.schedule needs this rule only to notice a run that is missed in a full stop.
 #
 # Prometheus remembers the last run, also if all peers stop. The rule also fires before the first
 # run. To exclude the job from LockmeshJobStopped, add {job_name!="payroll"} to

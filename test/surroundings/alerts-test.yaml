@@ -176,6 +176,55 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: lockmesh_ready{peer="a"}
+        values: '1+0x40'
+      - series: lockmesh_ready{peer="cut"}
+        values: '0+0x40'
+      - series: lockmesh_job_next_timestamp_seconds{peer="a",job_name="stopped"}
+        values: '60+0x40'
+      - series: lockmesh_job_last_start_timestamp_seconds{peer="a",job_name="stopped"}
+        values: '0+0x40'
+      - series: lockmesh_job_interval_seconds{peer="a",job_name="stopped"}
+        values: '60+0x40'
+      - series: lockmesh_job_next_timestamp_seconds{peer="a",job_name="late"}
+        values: '60+0x5 3660+0x34'
+      - series: lockmesh_job_next_timestamp_seconds{peer="cut",job_name="missed"}
+        values: '60+0x40'
+      - series: lockmesh_job_failed{peer="cut",job_name="missed"}
+        values: '1+0x40'
+      - series: lockmesh_job_failed{peer="a",job_name="mended"}
+        values: '0+0x40'
+      - series: lockmesh_job_failed{peer="a",job_name="broken"}
+        values: '0 1 0 1 0+0x36'
+    alert_rule_test:
+      - alertname: LockmeshJobStopped
+        eval_time: 20m
+        exp_alerts: []
+      - alertname: LockmeshJobOverdue
+        eval_time: 6m
+        exp_alerts: []
+      - alertname: LockmeshJobOverdue
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: { job_name: stopped, severity: warning }
+            exp_annotations:
+              summary: The job stopped was due 8m 0s ago.
+              description: >-
+                Run npx lockmesh jobs NAME. If you have removed the job, silence this alert.
+      - alertname: LockmeshJobFailed
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: { job_name: broken, severity: warning }
+            exp_annotations:
+              summary: The job broken has failed, and no retry is expected.
+              description: >-
+                Run npx lockmesh jobs NAME for the error, or search the logs for job-failed.
+      - alertname: LockmeshJobFailed
+        eval_time: 15m
+        exp_alerts: []
+
+  - interval: 1m
+    input_series:
       - series: lockmesh_round_trip_seconds{peer="a",voter="c"}
         values: '1.1+0x20'
       - series: lockmesh_round_trip_seconds{peer="b",voter="c"}

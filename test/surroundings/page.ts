@@ -12,6 +12,7 @@ export const pageChecks: Readonly<Record<string, () => Promise<void>>> = {
   'the page works by keyboard, and survives a lost connection': () => inChromium(byKeyboard),
   'the page shows markup and control characters as text': () => inChromium(withOddNames),
   'the page shows the last runs of 300 jobs, and finds one': () => inChromium(withJobs),
+  'the page shows the attempt and the error of a schedule': () => inChromium(withSchedules),
   'the page stays small with 10,000 locks and 50 members': () => inChromium(atScale),
 };
 
@@ -194,7 +195,26 @@ async function withJobs(page: Page, site: Site): Promise<void> {
   await page.keyboard.press('Escape');
   await page.keyboard.type('Catalog');
   await page.reload();
-  await see(page, 'Jobs', /Fireimport:catalog running/);
+  await see(page, 'Jobs', /Nextimport:catalog running/);
+}
+
+async function withSchedules(page: Page, site: Site): Promise<void> {
+  const peers = await site.startVoters();
+  const options = { catchUp: 400 * 86_400_000, retries: 1 };
+  const error = new Error(`<img src=x>\u202e${'x'.repeat(300)}`);
+  for (const peer of peers) {
+    peer.schedule('invoices', '0 0 1 1 *', () => Promise.reject(error), options);
+    peer.schedule('archive', '0 0 1 1 *', ({ signal }) => untilAborted(signal), options);
+  }
+  await page.goto(await site.serve(peers[0].page({ trustLoopback: true })));
+  await see(
+    page,
+    'Jobs',
+    /invoices failed \(attempt 2\).*:00Error: <img src=x>\\u202ex{188}archive/,
+  );
+  await see(page, 'Locks', '2 candidates');
+  assert.equal(await page.locator('body img').count(), 0);
+  await inspectVariants(page, 'schedules');
 }
 
 async function atScale(page: Page, site: Site): Promise<void> {

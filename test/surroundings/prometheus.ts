@@ -16,7 +16,8 @@ const rules = readFileSync(rulesFile, 'utf8');
 const manual = readFileSync(join(projectRoot(), 'docs/operating.md'), 'utf8');
 const host = '127.0.0.1';
 
-const jobThatStops = `
+const troubledJobs = `
+peer.schedule('yearly', '0 0 1 1 *', () => Promise.reject(new Error('full')), { catchUp: 4e10 });
 const report = peer.singleton('report', () => {}, { per: 'fire' });
 await peer.ready().then(() => report()).then(() => report());`;
 
@@ -63,7 +64,7 @@ export function underPrometheus(): Promise<void> {
     const voters = votersOf(recipes, ports);
     // Only a peer with discover has the time of a founding, which one alert rule needs.
     writeServer(recipes, 'discover', metrics);
-    recipes.write('discover.mjs', recipes.read('discover.mjs') + jobThatStops);
+    recipes.write('discover.mjs', recipes.read('discover.mjs') + troubledJobs);
     const folder = join(recipes.folder, 'locks');
     recipes.start(['discover.mjs'], { HOST: host, PORT: `${http}`, LOCKMESH_DISCOVER: folder });
     const targets = [...voters.map(({ target }) => target), `${host}:${metrics}`];
@@ -74,7 +75,10 @@ export function underPrometheus(): Promise<void> {
     };
     recipes.write('prometheus.yaml', JSON.stringify(config));
     // promtool tests the real waiting times.
-    const hurried = rules.replaceAll(/for: \w+/g, 'for: 1s').replace(') + 60', ') + 1');
+    const hurried = rules
+      .replaceAll(/for: \w+/g, 'for: 1s')
+      .replace(') + 60', ') + 1')
+      .replace(':15s]', ':1s]');
     recipes.write('alerts.yaml', hurried);
     const flags = ['--config.file=prometheus.yaml', '--storage.tsdb.path=data', '--log.level=warn'];
     const prometheus = spawn('prometheus', [...flags, `--web.listen-address=${host}:${port}`], {
@@ -140,6 +144,7 @@ async function loseAndRegainQuorum(prometheus: string, voters: readonly Voter[])
   for (const metric of new Set(rules.match(/lockmesh_\w+/g))) await finds(metric);
   await finds(`absent(${firing('LockmeshNoQuorum')})`);
   await finds('ALERTS{alertname="LockmeshJobStopped",alertstate="firing",job_name="report"}');
+  await finds('ALERTS{alertname="LockmeshJobFailed",alertstate="firing",job_name="yearly"}');
 
   for (const child of children.slice(1)) child.kill('SIGKILL');
   await finds(firing('LockmeshNoQuorum'));

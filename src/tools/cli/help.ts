@@ -61,7 +61,8 @@ export const locks: string = `
 The list:
   - It has up to 20 rows, and the longest wait comes first. A cut list can miss
     a call with linger that waits behind its own peer.
-  - The candidates of an election do not count as waiting calls.
+  - The candidates of an election do not count as waiting calls. Nor do the
+    instances that wait during the run of a schedule.
   - A holder is "unconfirmed" if only voters know of it. Its process is busy,
     cut off or dead.
   - A semaphore is one row. "locks NAME" shows its oldest permits by number.
@@ -83,16 +84,18 @@ ${seeStatus}`;
 
 export const jobs: string = `
 The list has up to 20 rows, and jobs in trouble come first. A task of node-cron
-is named cron:NAME.
+is named cron:NAME. A schedule also shows its next due time and its attempt,
+and "jobs NAME" shows its error.
 
 Outcomes:
   running    the run holds its lock, also for up to a lease after a crash
   succeeded  the work has returned
-  failed     the work has thrown. The error is not recorded
+  failed     the work has thrown, or the attempt of a schedule was cut
   completed  the run has ended. node-cron does not report whether it failed
   no end     the process crashed or closed, or the run lost its lock. The fire
-             does not run again
-  overdue    the last run started over 1.1 intervals plus one minute ago. The
+             does not run again, except in a schedule with retries
+  overdue    a schedule has not started a minute after its next due time. Any
+             other job last started over 1.1 intervals plus one minute ago. Its
              interval is the longest of the last 8 gaps between runs, so a
              longer pause of your schedule also counts as overdue
 
@@ -103,7 +106,7 @@ counts twice. The list is empty after all peers have stopped.
 Exit codes:
   0  locks are granted. Without a name, a failed job also gives 0
   1  a quorum is missing. Or the named job is unknown or overdue, or its last
-     run failed or has no end
+     run failed or has no end, and no retry is expected
 ${failures}
 
 ${seeStatus}`;

@@ -3,14 +3,15 @@
 import { printableName } from '../../peer/api/printable.ts';
 import type { JobReport, JobsReport, MeshView } from '../observer/index.ts';
 import { limitMax } from '../observer/questions.ts';
-import { describeJobs, isTroubled, jobCells, noEndMeans } from '../report/job-rows.ts';
+import { describeJobs, hasFailed, isTroubled, jobCells, noEndMeans } from '../report/job-rows.ts';
 import type { Line } from '../report/line.ts';
 import { commandFor, formatCount, formatMoment } from '../report/text.ts';
 import { type LocksFlags, outageLines, rowsShown, unansweredLines } from './locks.ts';
 import type { Answer, Lines } from './output.ts';
 import { table } from './table.ts';
 
-const whatCounts = "A job is listed after its first run by runCoordinator, or with per: 'fire'.";
+const whatCounts =
+  "A job is listed after its first run by schedule, by runCoordinator, or with per: 'fire'.";
 
 export async function listJobs(view: MeshView, { all, search }: LocksFlags): Promise<Answer> {
   const [report, found] = await Promise.all([
@@ -40,7 +41,7 @@ export async function showJob(view: MeshView, name: string): Promise<Answer> {
   const outage = outageLines(report);
   const unknown = [`No run of ${printableName(name)} is known.`, 'For all jobs: npx lockmesh jobs'];
   const about = job ? jobLines(job, found.at) : unknown;
-  const isWell = job !== undefined && !isTroubled(job) && outage.length === 0;
+  const isWell = job !== undefined && !job.overdue && !hasFailed(job) && outage.length === 0;
   const lines = [...outage, ...about, ...unansweredLines(found, 'jobs')];
   return { exitCode: isWell ? 0 : 1, lines, json: found };
 }
@@ -57,15 +58,43 @@ async function findJob(view: MeshView, name: string): Promise<JobsReport> {
 }
 
 function jobTable(jobs: readonly JobReport[], at: number): Line[] {
+  const hasNext = jobs.some(({ next }) => next !== undefined);
   const rows = jobs.map((job) => {
-    const { name, fire, started, peer, took, outcome } = jobCells(job, at);
-    return [name, fire, started, peer, took, outcome, job.overdue ? 'overdue' : ''];
+    const { name, fire, started, peer, took, outcome, next } = jobCells(job, at);
+    const mark = job.overdue ? 'overdue' : '';
+    return [name, fire, started, peer, took, outcome, ...(hasNext ? [next] : []), mark];
   });
-  const head = ['JOB', 'LAST FIRE', 'STARTED', 'ON', 'TOOK', 'OUTCOME', ''];
+  const head = [
+    'JOB',
+    'LAST FIRE',
+    'STARTED',
+    'ON',
+    'TOOK',
+    'OUTCOME',
+    ...(hasNext ? ['NEXT'] : []),
+    '',
+  ];
   return table([head, ...rows], [2, 4]).map((line, index) => {
     const job = jobs[index - 1];
     return job && isTroubled(job) ? { ...line, tone: 'warning' } : line;
   });
+}
+
+function scheduleLines(job: JobReport, at: number): Lines {
+  const { error, fire, next } = jobCells(job, at);
+  const lines = [`This is attempt ${job.attempt} for the due time ${fire}.`];
+  if (error !== '') lines.push(`Error: ${error}`);
+  if (job.retrying) lines.push('Another attempt follows.');
+  if (hasFailed(job)) lines.push('No further attempt is expected for this due time.');
+  if (!job.overdue) return [...lines, `The next due time is ${next}.`];
+  const step =
+    job.outcome === 'running'
+      ? 'This run keeps the next one from starting. If it hangs, set maxHold.'
+      : `Check that the instances still schedule it, and see: ${commandFor('locks', job.lock)}`;
+  return [
+    ...lines,
+    { text: `The job is overdue: it was due at ${next}. ${step}`, tone: 'warning' },
+  ];
 }
 
 function jobLines(job: JobReport, at: number): Lines {
@@ -80,6 +109,7 @@ function jobLines(job: JobReport, at: number): Lines {
   const moment = formatMoment(job.startedAt, at);
   const start = `${name} last started ${started}, at ${moment}, on ${peer}.`;
   const lines: (Line | string)[] = [{ text: start, tone: 'strong' }, endings[job.outcome]];
+  if (job.next !== undefined) return [...lines, ...scheduleLines(job, at)];
   if (job.fire !== null) lines.push(`Its fire was ${fire}.`);
   if (job.intervalMs === null)
     return [...lines, 'Its interval is unknown, so it is never overdue.'];

@@ -11,6 +11,7 @@ import type { CurrentMesh } from '../../peer/options/current-mesh.ts';
 import { votersForAll } from '../../protocol/model/groups.ts';
 import { observePeer } from '../observer/observe-peer.ts';
 import type { JobReport, JobsReport } from '../observer/report.ts';
+import { hasFailed } from '../report/job-rows.ts';
 import type { Client } from './client.ts';
 import type { LockMeter } from './lock-meter.ts';
 
@@ -41,7 +42,7 @@ const readings: Readonly<Record<string, Reading>> = {
   },
   /**
    * Calls for permits count, too. The metrics of calls leave out the candidates of elections and of
-   * singletons with `per: 'always'`, because their long wait is normal.
+   * singletons with `per: 'always'`, and schedules, because their long wait is normal.
    */
   calls_waiting: {
     help: 'Calls of this peer that wait for a lock.',
@@ -145,7 +146,10 @@ const readings: Readonly<Record<string, Reading>> = {
     help: 'How long the last run of a job took, if it has ended.',
     ...secondsByJob('tookMs'),
   },
-  /** The last 8 times count. It has no series until the second fire. */
+  /**
+   * The last 8 times count. It has no series until the second fire. For a schedule, it is the time
+   * from the last due time to the next.
+   */
   job_interval_seconds: {
     help: 'The longest of the recent times between two fires of a job.',
     ...secondsByJob('intervalMs'),
@@ -159,12 +163,33 @@ const readings: Readonly<Record<string, Reading>> = {
     labels: ['job_name', 'ran_on', 'outcome'],
     read: ofJobs(({ name, peer, outcome }) => [[printableName(name), 1, peer, outcome]]),
   },
+  /** It stays in the past while the schedule is overdue. */
+  job_next_timestamp_seconds: {
+    help: 'The due time that follows the last run of a schedule.',
+    ...secondsByJob('next'),
+  },
+  job_last_attempt: {
+    help: 'The number of the last attempt of a schedule, from 1 for each due time.',
+    ...byJob(({ attempt }) => attempt),
+  },
+  /** No label has the error, because each text would be a series. `lockmesh jobs NAME` shows it. */
+  job_failed: {
+    help: '1 if the last attempt of a schedule failed or has no end, and no retry is expected.',
+    ...byJob((job) => (job.next === undefined ? undefined : Number(hasFailed(job)))),
+  },
 };
 
+function secondsByJob(
+  field: 'startedAt' | 'tookMs' | 'intervalMs' | 'next',
+): Omit<Reading, 'help'> {
+  return byJob(({ [field]: ms }) => (typeof ms === 'number' ? ms / 1_000 : undefined));
+}
+
 /** Prometheus sets the label `job` itself. */
-function secondsByJob(field: 'startedAt' | 'tookMs' | 'intervalMs'): Omit<Reading, 'help'> {
-  const read = ofJobs(({ name, [field]: ms }) => {
-    return ms === null ? [] : [[printableName(name), ms / 1_000]];
+function byJob(measure: (job: JobReport) => number | undefined): Omit<Reading, 'help'> {
+  const read = ofJobs((job) => {
+    const value = measure(job);
+    return value === undefined ? [] : [[printableName(job.name), value]];
   });
   return { labels: ['job_name'], read };
 }

@@ -33,6 +33,7 @@ export interface Instruments {
   /**
    * A run on this peer is `succeeded`, `failed` or `completed`. A fire that this peer skipped for
    * all peers is `overlap` or `too-old`, and the log names its job. Take the `sum` of all peers.
+   * Each attempt of a schedule counts, also if a retry mends it.
    */
   readonly fires: Counter;
   readonly acquire: Histogram;

@@ -2,7 +2,8 @@
  * Lists the last run of each job. A voter may have missed a write, so the latest run that any voter
  * knows counts. One question to the voters is enough, except in two cases:
  *
- * - With `replicas`, the lock of a run may have other voters than its record.
+ * - With `replicas`, the lock of a run may have other voters than its record. The token of a
+ *   schedule's lock may also be known only to other voters.
  * - If the lists are cut and differ, only a voter with an old run may have listed a job.
  */
 
@@ -10,7 +11,7 @@ import { isText, listOf } from '../../peer/options/shapes.ts';
 import type { Asker } from './asker.ts';
 import { type Answer, shiftOf } from './channel.ts';
 import { totalOf } from './locks-report.ts';
-import type { Question, Selection } from './questions.ts';
+import { limitMax, type Question, type Selection } from './questions.ts';
 import type { JobsReport } from './report.ts';
 import { isVoterRuns, type ListedRun, mostUrgent, type VoterRuns } from './voter-runs.ts';
 
@@ -23,7 +24,8 @@ export async function reportJobs(asker: Asker, selection: Selection): Promise<Jo
   const total = Math.max(known.length, totalOf([...first.values()]));
   let runs = mostUrgent(known, selection.limit);
   let heard = [...first.keys()];
-  const unlocked = replicas < voters.length ? await findUnlocked(asker, heard, runs) : null;
+  const mayBeElsewhere = replicas < voters.length || runs.some(isOfSchedule);
+  const unlocked = mayBeElsewhere ? await findUnlocked(asker, heard, runs) : null;
   const differ = [...first.values()].some(({ value }) => value.runs.length < known.length);
   if ((differ && runs.length < total) || unlocked?.size) {
     const names = runs.map(({ job }) => job.name);
@@ -34,7 +36,9 @@ export async function reportJobs(asker: Asker, selection: Selection): Promise<Jo
   // A run reports its end before it releases its lock. So the later answers have that end.
   const judged = runs.map((run): ListedRun => {
     const isRunning = run.job.outcome === 'unreported' && unlocked?.has(keyOf(run)) === false;
-    return isRunning ? { ...run, job: { ...run.job, outcome: 'running' } } : run;
+    if (!isRunning) return run;
+    const job = isOfSchedule(run) ? { ...run.job, retrying: false } : run.job;
+    return { ...run, job: { ...job, outcome: 'running' } };
   });
   const jobs = mostUrgent(judged, selection.limit).map(({ job }) => job);
   const silent = voters.filter((voter) => !heard.includes(voter));
@@ -68,10 +72,18 @@ async function findUnlocked(
 ): Promise<ReadonlySet<string>> {
   const open = runs.filter(({ job }) => job.outcome === 'unreported');
   if (open.length === 0) return new Set();
-  const question = { type: 'locked', names: open.map(({ job }) => job.lock) } as const;
+  const tokens = open.map((run) => (isOfSchedule(run) ? run.token : null));
+  const names = open.map(({ job }) => job.lock);
+  // A voter drops a question with too many values. Without tokens, any claim on a name counts.
+  const fits = names.length + tokens.length <= limitMax;
+  const question = { type: 'locked', names, ...(fits && { tokens }) } as const;
   const answers = await Promise.all(voters.map((voter) => ask(voter, question, listOf(isText))));
   const locked = new Set(answers.flatMap((answer) => answer?.value ?? []));
   return new Set(open.filter(({ job }) => !locked.has(job.lock)).map(keyOf));
+}
+
+function isOfSchedule({ job }: ListedRun): boolean {
+  return job.next !== undefined;
 }
 
 function keyOf({ job, token }: ListedRun): string {
@@ -89,7 +101,8 @@ function latestOf(
       const { job } = run;
       const known = byName.get(job.name);
       if (known && compareRuns(run, known) <= 0) continue;
-      byName.set(job.name, { ...run, job: { ...job, startedAt: job.startedAt + shiftMs } });
+      const startedAt = job.startedAt + (isOfSchedule(run) ? 0 : shiftMs);
+      byName.set(job.name, { ...run, job: { ...job, startedAt } });
     }
   }
   return [...byName.values()];
@@ -97,7 +110,9 @@ function latestOf(
 
 function compareRuns(one: ListedRun, other: ListedRun): number {
   const later = one.token - other.token || one.startedAt - other.startedAt;
-  return later || knowledgeOf(one) - knowledgeOf(other);
+  // An older voter lists a schedule as if it were a singleton.
+  const fuller = Number(isOfSchedule(one)) - Number(isOfSchedule(other));
+  return later || knowledgeOf(one) - knowledgeOf(other) || fuller;
 }
 
 /** Of one run, a voter with its end knows most, and then a voter with its lock. */

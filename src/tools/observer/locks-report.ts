@@ -200,7 +200,8 @@ function describeLock({ queue, shiftMs }: Chosen, explanations: Explanations): L
   const waiters = queue.waiters.map((listed): WaiterReport => {
     const own = explanationOf(listed)?.rounds.get(listed.round);
     const since = sinceOf(listed, own?.kind === null ? own : undefined);
-    return { peer: listed.peer, mode: listed.mode, since, holding: own?.holding ?? [] };
+    const waiter = { peer: listed.peer, mode: listed.mode, since, holding: own?.holding ?? [] };
+    return own?.candidate ? { ...waiter, candidate: true } : waiter;
   });
   const followers = followersIn(queue, explanations);
   return {

@@ -99,7 +99,7 @@ export interface MeshView {
    * const { at, locks } = await observer.locks({ limit: 10_000 });
    * const stuck = locks
    *   .filter(({ holders }) => holders[0]?.kind !== 'leader') // candidates always wait
-   *   .filter(({ waiters }) => waiters.some(({ since }) => at - since > 60_000));
+   *   .filter(({ waiters }) => waiters.some((it) => !it.candidate && at - it.since > 60_000));
    * console.log(stuck.map(({ name }) => name)); // => []
    * ```
    */

@@ -7,10 +7,12 @@ import type { Call } from '../../peer/locks/call.ts';
 import type { Grant } from '../../peer/locks/held-lock.ts';
 import {
   isAmount,
+  isFlag,
   isText,
   isTime,
   listOf,
   objectOf,
+  orAbsent,
   orNull,
   type Shape,
 } from '../../peer/options/shapes.ts';
@@ -29,6 +31,7 @@ export interface OwnRound {
   readonly token: number | null;
   readonly permits: number | null;
   readonly holding: readonly string[];
+  readonly candidate?: boolean | undefined;
 }
 
 /** The claims on one name that have no round. */
@@ -54,6 +57,7 @@ export const isOwnClaims: Shape<OwnClaims> = objectOf<OwnClaims>({
       token: orNull(isAmount),
       permits: orNull(isAmount),
       holding: listOf(isText),
+      candidate: orAbsent(isFlag),
     }),
   ),
   followers: listOf(objectOf({ name: isText, count: isAmount, listed: listOf(isWaiter) })),
@@ -81,8 +85,14 @@ export function listClaims(parts: PeerParts, names: readonly string[]): OwnClaim
         const count = isWaiting(claim) ? ++tally.asking : ++tally.held;
         if (count <= claimsMax) rounds.push(own());
       } else if (++tally.count <= claimsMax) {
-        const { since, holding } = own();
-        tally.listed.push({ peer: driver.peer, mode, since: since ?? driver.time.wall, holding });
+        const { since, holding, candidate } = own();
+        tally.listed.push({
+          peer: driver.peer,
+          mode,
+          since: since ?? driver.time.wall,
+          holding,
+          ...(candidate && { candidate }),
+        });
       }
       if (line === undefined) continue;
       tally.count += line.count - 1;
@@ -140,6 +150,7 @@ function describe(claim: Claim, { calls }: PeerParts): OwnRound {
   const kind = isWaiting(claim) ? null : kindOf(claim, lock);
   const names =
     kind === null ? holding.flatMap((held) => calls.grants.held.get(held)?.names ?? []) : [];
+  const candidate = calls.waiting.get(id)?.request.isCampaign;
   return {
     round: claim.round?.number ?? claim.number,
     kind,
@@ -147,6 +158,7 @@ function describe(claim: Claim, { calls }: PeerParts): OwnRound {
     token: lock?.token ?? null,
     permits: lock?.permits ?? null,
     holding: names.slice(0, holdingMax),
+    ...(candidate && { candidate }),
   };
 }
 

@@ -54,7 +54,13 @@ export type Question =
       readonly described?: Described | undefined;
     }
   | { readonly type: 'permits'; readonly semaphores: readonly KnownSemaphore[] }
-  | { readonly type: 'claims' | 'named-runs' | 'locked'; readonly names: readonly string[] };
+  | { readonly type: 'claims' | 'named-runs'; readonly names: readonly string[] }
+  | {
+      readonly type: 'locked';
+      readonly names: readonly string[];
+      /** For each name, as for `hasLock`. An older voter ignores them. */
+      readonly tokens?: readonly (number | null)[] | undefined;
+    };
 
 export const defaultTimeoutMs = 5_000;
 
@@ -88,7 +94,12 @@ export const isQuestion: Shape<Question> = anyOf<Question>(
   objectOf({ type: oneOf('runs', 'semaphores'), selection: isSelection }),
   objectOf({ type: oneOf('queues'), selection: isSelection, described: orAbsent(isDescribed) }),
   objectOf({ type: oneOf('permits'), semaphores: isSemaphores }),
-  objectOf({ type: oneOf('claims', 'named-runs', 'locked'), names: listOf(isShort) }),
+  objectOf({ type: oneOf('claims', 'named-runs'), names: listOf(isShort) }),
+  objectOf({
+    type: oneOf('locked'),
+    names: listOf(isShort),
+    tokens: orAbsent(listOf(orNull(isAmount))),
+  }),
 );
 
 /** An answer needs several exchanges in a row. A silent peer must not make the caller time out. */

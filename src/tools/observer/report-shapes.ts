@@ -265,6 +265,7 @@ export const isWaiter: Shape<WaiterReport> = objectOf({
   mode: isMode,
   since: isTime,
   holding: listOf(isText),
+  candidate: orAbsent(isFlag),
 });
 
 export const isHolder: Shape<HolderReport> = objectOf<HolderReport>({
@@ -305,6 +306,10 @@ export const isJob: Shape<JobReport> = objectOf<JobReport>({
   lock: isText,
   intervalMs: orNull(isAmount),
   overdue: isFlag,
+  attempt: orAbsent(isAmount),
+  next: orAbsent(isAmount),
+  error: orAbsent(isText),
+  retrying: orAbsent(isFlag),
 });
 
 export const isJobsReport: Shape<JobsReport> = objectOf<JobsReport>({

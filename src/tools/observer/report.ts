@@ -253,6 +253,8 @@ export interface WaiterReport {
   readonly since: number;
   /** Up to 32 names that the caller holds meanwhile, as far as its peer knows (`holding`). */
   readonly holding: readonly string[];
+  /** `true` if the claim waits to lead, or to run a schedule. Its long wait is normal. */
+  readonly candidate?: boolean | undefined;
 }
 
 /** The jobs that match a question. */
@@ -273,9 +275,12 @@ export interface JobsReport {
   readonly unanswered: readonly string[];
 }
 
-/** A job, with the run that started last. */
+/**
+ * A job, with the run that started last. Only a schedule has `attempt`, `next`, `error` and
+ * `retrying`. Its times are by the clock of the run's peer.
+ */
 export interface JobReport {
-  /** The name of the singleton. A task of node-cron has `cron:` before its name. */
+  /** The name of the schedule or singleton. A task of node-cron has `cron:` before its name. */
   readonly name: string;
   /** The due time as the scheduler passed it, or the start of the text; `null` without either. */
   readonly fire: number | string | null;
@@ -284,7 +289,8 @@ export interface JobReport {
   readonly peer: string;
   /**
    * - `running`: the run holds its lock. After a crash, that lasts for up to one lease.
-   * - `succeeded`, `failed`: the work has returned, or has thrown.
+   * - `succeeded`, `failed`: the work has returned, or has thrown. An attempt of a schedule is also
+   *   `failed` once another instance has found it without an end.
    * - `completed`: the run has ended. node-cron does not report whether the work has thrown.
    * - `unreported`: the run has neither its lock nor an end. Its process crashed or closed, or the
    *   run lost its lock.
@@ -294,10 +300,24 @@ export interface JobReport {
   readonly tookMs: number | null;
   /** The name of the lock that the run holds while it works. */
   readonly lock: string;
-  /** The longest of the last 8 gaps between starts of runs; `null` after one run, or for texts. */
+  /**
+   * For a schedule, the time from `fire` to `next`. Otherwise, the longest of the last 8 gaps
+   * between starts of runs; `null` after one run, or for texts.
+   */
   readonly intervalMs: number | null;
-  /** Whether the run started more than 1.1 times `intervalMs`, plus one minute, ago. */
+  /**
+   * A schedule is overdue one minute after `next`. Another job is overdue if its run started more
+   * than 1.1 times `intervalMs`, plus one minute, ago.
+   */
   readonly overdue: boolean;
+  /** Counts from 1 for each due time. */
+  readonly attempt?: number | undefined;
+  /** The due time after `fire`. */
+  readonly next?: number | undefined;
+  /** The first 200 characters of the message, if the attempt has failed. Escape it for display. */
+  readonly error?: string | undefined;
+  /** Whether this attempt has failed or has no end, and another one is expected before `next`. */
+  readonly retrying?: boolean | undefined;
 }
 
 /** The result of a steal. */

@@ -24,7 +24,7 @@ import type { MeshQuestion, Question } from './questions.ts';
 import { isJobsReport, isLocksReport, isMeshReport } from './report-shapes.ts';
 import { steal, stealTimeOf } from './steal.ts';
 import { listQueues } from './voter-queues.ts';
-import { listNamedRuns, listRuns } from './voter-runs.ts';
+import { hasLock, listNamedRuns, listRuns } from './voter-runs.ts';
 
 const linkLimits = { partBytes: 32 * 1024, receivedBytesMax: messageBytesMax, questionsMax: 128 };
 const observerLimits = { partBytes: 512 * 1024, receivedBytesMax: 16 * 1024, questionsMax: 8 };
@@ -161,7 +161,8 @@ export class Service implements ObserverService {
         return listNamedRuns(this.#parts, question.names);
       case 'locked': {
         const { queues } = this.#parts.core.driver.parts.node.tables;
-        return question.names.filter((name) => queues.has(name));
+        const { names, tokens } = question;
+        return names.filter((name, at) => hasLock(queues.get(name), tokens?.[at] ?? null));
       }
       default:
         return unreachable(question);

@@ -3,6 +3,7 @@
  */
 
 import type { Driver } from '../../peer/driver/driver.ts';
+import { nextStep } from '../../peer/jobs/next-step.ts';
 import { prefixOf, recordName } from '../../peer/jobs/record-names.ts';
 import type { LastRun, RunEnd } from '../../peer/jobs/run.ts';
 import {
@@ -20,6 +21,7 @@ import {
 } from '../../peer/options/shapes.ts';
 import type { PeerParts } from '../../peer/peer-parts.ts';
 import { Groups } from '../../protocol/model/groups.ts';
+import type { EntryQueue } from '../../protocol/voter/entry.ts';
 import type { Selection } from './questions.ts';
 import type { JobReport } from './report.ts';
 import { isJob } from './report-shapes.ts';
@@ -31,7 +33,7 @@ export interface KnownRun extends LastRun {
   readonly token: number;
   /** The time since the start of the run. It needs no wall clock. */
   readonly ageMs: number;
-  /** Whether this peer's voter has an entry for `lock`. Without any, a run has ended. */
+  /** Whether this peer's voter has the lock of the run. If no voter has, the run has ended. */
   readonly isLocked: boolean;
 }
 
@@ -115,7 +117,7 @@ function describe(run: KnownRun, wall: number): JobReport {
   // Whole seconds keep the time of a run the same from one report to the next.
   const shiftMs = wall - ageMs - startedAt;
   const shiftSeconds = Math.abs(shiftMs) < transitMs ? 0 : Math.round(shiftMs / 1_000);
-  return {
+  const report: JobReport = {
     name: job,
     fire: fire === '' ? null : fire,
     startedAt: startedAt + shiftSeconds * 1_000,
@@ -126,6 +128,43 @@ function describe(run: KnownRun, wall: number): JobReport {
     intervalMs,
     overdue: intervalMs !== null && ageMs > lateness.factor * intervalMs + lateness.ms,
   };
+  const { attempt, next } = run;
+  if (next === undefined) return report;
+  // A schedule may write an old run again (rule 15.17), so the record's age does not date the run.
+  const overdue = wall > next + lateness.ms;
+  const retrying = !overdue && expectsRetry(run, next, wall);
+  return Object.assign(report, { startedAt, overdue, attempt, next, error: end?.error, retrying });
+}
+
+/** A retry that is a minute late is given up: a deploy may have removed it. */
+function expectsRetry(last: KnownRun, next: number, wall: number): boolean {
+  const { attempt = 1, end, fire, isLocked, retries = 0, startedAt } = last;
+  if (end === null) return !isLocked && attempt <= retries;
+  const now = startedAt + end.afterMs;
+  const step = nextStep({
+    last,
+    ageMs: 0,
+    now,
+    due: Number(fire),
+    calledAt: now,
+    catchUpMs: 0,
+    retries,
+  });
+  return step.type === 'sleep' && now + step.ms < next && wall < now + step.ms + lateness.ms;
+}
+
+/**
+ * Whether a voter has the lock of a run. Other claims use the lock of a schedule too, so neither a
+ * waiter nor a later holder counts.
+ *
+ * @param token that of the run of a schedule; `null` for other jobs
+ */
+export function hasLock(queue: EntryQueue | undefined, token: number | null): boolean {
+  if (token === null) return queue !== undefined;
+  for (let place = queue?.first; place; place = place.next) {
+    if (place.item.committedAt !== null && place.item.token <= token) return true;
+  }
+  return false;
 }
 
 /** A voter knows the jobs of its groups. A member knows only some runs of its own. */
@@ -138,7 +177,8 @@ export function knownRuns(driver: Pick<Driver, 'parts' | 'time'>, now: number): 
     const run = record && parse(record.value);
     if (!run) return [];
     const ageMs = record.ageMs + sinceMs + (run.end?.afterMs ?? 0);
-    const isLocked = tables.queues.has(run.lock);
+    const token = run.next === undefined ? null : record.token;
+    const isLocked = hasLock(tables.queues.get(run.lock), token);
     const known = { job: name.slice(prefix.length), token: record.token, ageMs, isLocked };
     // In Node 20, a spread here doubles the time for all jobs.
     return Object.assign(run, known);

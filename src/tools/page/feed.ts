@@ -4,17 +4,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { LocksOptions, MeshView } from '../observer/observer.ts';
 import { permitNamed } from '../observer/permit-names.ts';
 import type { LocksReport, MeshReport } from '../observer/report.ts';
-import { isActive, type LockRow, lockRows } from '../report/lock-rows.ts';
+import { isActive, isBlocking, type LockRow, lockRows } from '../report/lock-rows.ts';
 import { History } from './history.ts';
 import { JobsFeed } from './jobs-feed.ts';
-import {
-  describeAbsent,
-  describeChosen,
-  describeList,
-  describeRow,
-  hasQueue,
-  rowsMax,
-} from './locks.ts';
+import { describeAbsent, describeChosen, describeList, describeRow, rowsMax } from './locks.ts';
 import { describeMesh } from './overview.ts';
 import { SharedAnswers } from './shared-answers.ts';
 import type { ChosenLock, Overview, Question, Snapshot } from './snapshot.ts';
@@ -50,7 +43,7 @@ export class Feed {
     ]);
     const rows = lockRows(found)
       .filter((row) => search !== '' || isActive(row))
-      .sort((one, other) => Number(hasQueue(other)) - Number(hasQueue(one)));
+      .sort((one, other) => Number(isBlocking(other)) - Number(isBlocking(one)));
     const key = lock || rows[0]?.lockName;
     return {
       ...look.overview,

@@ -72,7 +72,8 @@ export class JobsFeed {
 }
 
 function describeRow(job: JobReport, at: number): JobRow {
-  return { ...jobCells(job, at), health: healthOf[job.outcome], isOverdue: job.overdue };
+  const health = job.retrying ? 'warning' : healthOf[job.outcome];
+  return { ...jobCells(job, at), health, isOverdue: job.overdue };
 }
 
 const healthOf: Readonly<Record<JobReport['outcome'], Health | null>> = {

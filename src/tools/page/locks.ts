@@ -3,7 +3,14 @@
 import { printable, printableName } from '../../peer/api/printable.ts';
 import type { LocksReport, MeshReport } from '../observer/report.ts';
 import { explainLock } from '../report/explain-lock.ts';
-import { formatLongestWait, isInUse, type LockRow, lockCells } from '../report/lock-rows.ts';
+import {
+  formatLongestWait,
+  isBlocking,
+  isInUse,
+  type LockRow,
+  lockCells,
+  waitingCalls,
+} from '../report/lock-rows.ts';
 import { describeUnanswered } from '../report/summary.ts';
 import { commandFor, formatCount } from '../report/text.ts';
 import type { ChosenLock, Claim, Row } from './snapshot.ts';
@@ -11,15 +18,10 @@ import type { ChosenLock, Claim, Row } from './snapshot.ts';
 export const rowsMax = 13;
 const claimsMax = 6;
 
-/** The candidates of an election do not count: they wait for as long as the leader runs. */
-export function hasQueue({ holders, waiterCount }: LockRow): boolean {
-  return waiterCount > 0 && holders[0]?.kind !== 'leader';
-}
-
 export function describeRow(row: LockRow, { mesh }: MeshReport, { at }: LocksReport): Row {
   const [name, heldBy, age, waiting] = lockCells(row, at);
   const [, holder = heldBy, kind = ''] = /^(.*) \((.*)\)$/.exec(heldBy) ?? [];
-  const isStuck = hasQueue(row) && row.waiters.some(({ since }) => at - since > mesh.lease);
+  const isStuck = isBlocking(row) && waitingCalls(row).some(({ since }) => at - since > mesh.lease);
   // The key of a semaphore must not change when its oldest permit does.
   const key = row.permits ? `${row.name}#0` : row.name;
   return { key, name, holder, kind, age, waiting, isStuck };

@@ -5,10 +5,10 @@ import { hasQuorum } from '../observer/has-quorum.ts';
 import type { EventReport, LocksReport, MeshReport, PeerEntry } from '../observer/report.ts';
 import { addressRows, describeDiscovery } from '../report/discovery.ts';
 import { findFaults } from '../report/faults.ts';
-import { lockRows } from '../report/lock-rows.ts';
+import { isBlocking, lockRows } from '../report/lock-rows.ts';
 import { epochLines, type VoterRow, verdictOf, voterRows, waitLines } from '../report/summary.ts';
 import type { History } from './history.ts';
-import { describeQueue, describeRow, hasQueue } from './locks.ts';
+import { describeQueue, describeRow } from './locks.ts';
 import type { Discovery, Incident, MapPeer, Overview, Voter } from './snapshot.ts';
 
 const incidentsMax = 6;
@@ -27,7 +27,7 @@ const lostBecause: Readonly<Record<string, string>> = {
 export function describeMesh(report: MeshReport, locks: LocksReport, history: History): Overview {
   const { text, tone } = verdictOf(report);
   const [headline = '', ...votes] = text.split(/(?<=\.) /);
-  const worst = lockRows(locks).find(hasQueue);
+  const worst = lockRows(locks).find(isBlocking);
   const sum = (key: 'held' | 'waiting'): number => {
     return report.peers.reduce((total, peer) => total + (peer.report?.counts[key] ?? 0), 0);
   };

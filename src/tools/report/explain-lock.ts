@@ -11,6 +11,7 @@ import {
   isInUse,
   type LockRow,
   nameHolders,
+  waitingCalls,
 } from './lock-rows.ts';
 import { purposeOf } from './own-locks.ts';
 import { countWaiters, verdictOf } from './summary.ts';
@@ -96,7 +97,7 @@ function whyItStays(row: LockRow): string {
 /** Peers often wait for each other briefly, so only a wait of more than one lease counts. */
 function findDeadlock(row: LockRow, { locks, at }: LocksReport, lease: number): string | null {
   const holderThatWaits = (held: LockReport, wanted: LockReport): string | undefined => {
-    const waiters = wanted.waiters.filter(({ since }) => at - since > lease);
+    const waiters = waitingCalls(wanted).filter(({ since }) => at - since > lease);
     const holders = held.holders.filter(({ kind }) => kind === 'held');
     return holders.find(({ peer }) => waiters.some((waiter) => waiter.peer === peer))?.peer;
   };

@@ -14,6 +14,9 @@ export interface JobCells {
   readonly took: string;
   readonly outcome: string;
   readonly interval: string;
+  readonly next: string;
+  /** Empty without an error. */
+  readonly error: string;
 }
 
 export const noEndMeans = 'the process crashed or closed, or the run lost its lock';
@@ -27,9 +30,16 @@ export function jobCells(job: JobReport, at: number): JobCells {
     started: `${formatDuration(at - startedAt)} ago`,
     peer: printable(job.peer),
     took: tookMs === null ? '-' : formatDuration(tookMs),
-    outcome: outcome === 'unreported' ? 'no end' : outcome,
+    outcome: (outcome === 'unreported' ? 'no end' : outcome) + noteOnAttempt(job),
     interval: intervalMs === null ? '-' : formatDuration(roundInterval(intervalMs)),
+    next: job.next === undefined ? '-' : formatMoment(job.next, at),
+    error: printable(job.error ?? ''),
   };
+}
+
+function noteOnAttempt({ attempt = 1, retrying }: JobReport): string {
+  if (retrying) return ` (attempt ${attempt}, will retry)`;
+  return attempt > 1 ? ` (attempt ${attempt})` : '';
 }
 
 /** A measured hour may be a few milliseconds short, and must not read as 59 minutes. */
@@ -39,6 +49,11 @@ function roundInterval(ms: number): number {
 
 export function isTroubled({ outcome, overdue }: JobReport): boolean {
   return overdue || outcome === 'failed' || outcome === 'unreported';
+}
+
+/** Whether the last run went wrong, and no retry is expected to mend it. */
+export function hasFailed({ outcome, retrying }: JobReport): boolean {
+  return !retrying && (outcome === 'failed' || outcome === 'unreported');
 }
 
 /** `12 jobs: 1 overdue and 2 failed.` */

@@ -2,7 +2,7 @@
 
 import { printable, printableName } from '../../peer/api/printable.ts';
 import { describeList } from '../../peer/api/words.ts';
-import type { HolderReport, LockReport, LocksReport } from '../observer/report.ts';
+import type { HolderReport, LockReport, LocksReport, WaiterReport } from '../observer/report.ts';
 import { purposeOf } from './own-locks.ts';
 import { joinPermits } from './permits.ts';
 import { formatCount, formatDuration } from './text.ts';
@@ -13,13 +13,14 @@ export interface LockRow extends LockReport {
   readonly lockName: string;
 }
 
-/** Keeps the order of the report, except that blocking locks come before elections. */
+/** Blocking locks come first, by their longest wait. The others keep the order of the report. */
 export function lockRows({ locks }: LocksReport): LockRow[] {
   const rows = joinPermits(locks).map((lock) => {
     const { name, holders, permits } = lock;
     return { ...lock, lockName: permits ? `${name}#${holders[0]?.slot ?? 0}` : name };
   });
-  return rows.sort((one, other) => Number(isBlocking(other)) - Number(isBlocking(one)));
+  const rankOf = (row: LockRow): number => (isBlocking(row) ? firstCallAt(row) : Number.MAX_VALUE);
+  return rows.sort((one, other) => rankOf(one) - rankOf(other));
 }
 
 /** For example `2 of 5 permits`. */
@@ -28,9 +29,15 @@ export function countPermits({ holderCount, permits = [] }: LockReport): string 
   return `${holderCount.toLocaleString('en-US')} of ${all}`;
 }
 
-/** Whether calls wait. The candidates of an election do not count, because they always wait. */
-export function isBlocking({ holders, waiterCount }: LockReport): boolean {
+/** Whether calls wait. Candidates of elections and schedules do not count: their wait is normal. */
+export function isBlocking({ holders, waiterCount, waiters }: LockReport): boolean {
+  if (waiters.length > 0 && waiters.every(({ candidate }) => candidate)) return false;
   return waiterCount > 0 && holders[0]?.kind !== 'leader';
+}
+
+/** The listed waiters, except candidates. */
+export function waitingCalls({ waiters }: LockReport): WaiterReport[] {
+  return waiters.filter(({ candidate }) => !candidate);
 }
 
 export function isInUse({ kind }: HolderReport): boolean {
@@ -43,8 +50,12 @@ export function isActive({ holders, waiterCount }: LockReport): boolean {
 }
 
 /** The first waiter need not be the oldest: it may steal, or have passed a follower (rule 8.5). */
-export function formatLongestWait({ waiters }: LockReport, at: number): string {
-  return formatDuration(at - Math.min(at, ...waiters.map(({ since }) => since)));
+function firstCallAt(lock: LockReport): number {
+  return Math.min(Number.MAX_SAFE_INTEGER, ...waitingCalls(lock).map(({ since }) => since));
+}
+
+export function formatLongestWait(lock: LockReport, at: number): string {
+  return formatDuration(at - Math.min(at, firstCallAt(lock)));
 }
 
 /** The columns LOCK, HELD BY, FOR and WAITING. */

@@ -27,6 +27,7 @@ export function JobList({ jobs: { summary, rows, note }, search, onSearch }: Pro
             <th class="figure">Took</th>
             <th class="figure wide">Interval</th>
             <th class="wide">Fire</th>
+            <th>Next</th>
           </tr>
         </thead>
         <tbody>
@@ -40,22 +41,34 @@ export function JobList({ jobs: { summary, rows, note }, search, onSearch }: Pro
   );
 }
 
-function Row({ name, health, outcome, isOverdue, started, peer, took, interval, fire }: JobRow) {
+function Row(row: JobRow) {
+  const { name, health, outcome, isOverdue, started, peer, took, interval, fire, next, error } =
+    row;
   return (
-    <tr>
-      <th scope="row">
-        <code>{name}</code>
-      </th>
-      <td class="state">
-        {health ? <Sign health={health} /> : <span class="sign runs" />} {outcome}
-      </td>
-      <td class={isOverdue ? 'figure late warning' : 'figure'}>
-        {isOverdue && <span class="tag">overdue</span>} {started}
-      </td>
-      <td>{peer}</td>
-      <td class="figure">{took}</td>
-      <td class="figure wide dim">{interval}</td>
-      <td class="wide dim">{fire}</td>
-    </tr>
+    <>
+      <tr>
+        <th scope="row">
+          <code>{name}</code>
+        </th>
+        <td class="state">
+          {health ? <Sign health={health} /> : <span class="sign runs" />} {outcome}
+        </td>
+        <td class={isOverdue ? 'figure late warning' : 'figure'}>
+          {isOverdue && <span class="tag">overdue</span>} {started}
+        </td>
+        <td>{peer}</td>
+        <td class="figure">{took}</td>
+        <td class="figure wide dim">{interval}</td>
+        <td class="wide dim">{fire}</td>
+        <td class={next === '-' ? 'wide dim' : 'next'}>{next}</td>
+      </tr>
+      {error && (
+        <tr class="error">
+          <td colSpan={8}>
+            Error: <code>{error}</code>
+          </td>
+        </tr>
+      )}
+    </>
   );
 }
