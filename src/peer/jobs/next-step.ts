@@ -37,6 +37,9 @@ const untilNext: Step = { type: 'sleep', ms: Number.POSITIVE_INFINITY };
 const pausesMs = [1_000, 4_000, 16_000];
 const pauseMsMax = 60_000;
 
+/** The least time between two looks at a due time from before the call. */
+const lookMsMin = 10_000;
+
 export function nextStep(situation: Situation): Step {
   const { ageMs, due, last, now } = situation;
   // One clock that was far ahead must not end the job (rule 15.18).
@@ -52,11 +55,16 @@ export function nextStep(situation: Situation): Step {
   return ms > 0 ? { type: 'sleep', ms } : { type: 'attempt', attempt: last.attempt + 1, retries };
 }
 
-function firstStep({ calledAt, catchUpMs, due, retries }: Situation, last: LastRun | null): Step {
+function firstStep(situation: Situation, last: LastRun | null): Step {
+  const { calledAt, catchUpMs, due, now, retries } = situation;
   // A deploy at 5:00 that moves a job from 3:00 to 4:00 has missed nothing (rule 15.16).
   const wasExpected = (last?.next ?? due) <= due;
   const isOpen = due > calledAt || (wasExpected && calledAt - due < catchUpMs);
-  return isOpen ? { type: 'attempt', attempt: 1, retries } : untilNext;
+  if (isOpen) return { type: 'attempt', attempt: 1, retries };
+  if (retries === 0) return untilNext;
+  // An older instance may yet begin this due time, and end before its retries. So this one looks
+  // again, at doubling intervals (rule 15.16).
+  return { type: 'sleep', ms: Math.max(lookMsMin, now - calledAt) };
 }
 
 /** Any other run is that of a singleton with this name, and counts as finished. */
