@@ -83,7 +83,9 @@ async function tryBug(bug: Bug, withoutBug: Run): Promise<string> {
 
 function seedsOf(bug: Bug): readonly string[] {
   const recorded = readSeeds()[bug.name];
-  const isOfDiscovery = bug.rules.some((rule) => rule.startsWith('13') || rule === '14.7');
+  const isOfDiscovery =
+    bug.rules.some((rule) => rule.startsWith('13') || rule === '14.7') ||
+    runsOf(ofFixedVoters, flags.story).length === 0;
   const searched = runsOf(isOfDiscovery ? ofDiscovery : ofFixedVoters, flags.story, searchedCount);
   return recorded === undefined ? searched : [recorded, ...searched];
 }

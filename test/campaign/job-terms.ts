@@ -14,6 +14,14 @@ export type JobGoal =
   | 'a voter had no room for a fire'
   | 'a waiter ran the work after a crash'
   | 'a waiter ran the work after a throw'
+  | 'a late run followed skipped due times'
+  | 'a new instance caught up'
+  | 'a new instance continued a due time'
+  | 'a record from a wrong clock was ignored'
+  | 'a stop took an attempt back'
+  | 'an attempt began beside paused work'
+  | 'an attempt followed a crash'
+  | 'an attempt followed an error of the mesh'
   | 'instances called half a period apart';
 
 export interface Terms {

@@ -3,7 +3,7 @@
  * timeouts of discovery, and go on while the run is judged. All play with each source.
  */
 
-import type { SimNode } from '../../src/sim/index.ts';
+import type { SimNode, SimStopOptions } from '../../src/sim/index.ts';
 import { drainOf } from './chaos.ts';
 import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
 
@@ -126,7 +126,11 @@ function hasAnnounced(node: SimNode): boolean {
 }
 
 /** Unlike `deployment.remove`, this calls `close()` at once. */
-async function close(run: DeployedRun, node: SimNode, options = drainOf(run)): Promise<void> {
+export async function close(
+  run: DeployedRun,
+  node: SimNode,
+  options: SimStopOptions = drainOf(run),
+): Promise<void> {
   await Promise.all([node.stop(options), run.deployment.remove(node.id, options)]);
 }
 

@@ -15,6 +15,7 @@ import { storiesOfOrdinaryDays } from './stories-of-ordinary-days.ts';
 import { storiesOfPermits } from './stories-of-permits.ts';
 import { deployedResults, storiesOfResults } from './stories-of-results.ts';
 import { storiesOfRollouts } from './stories-of-rollouts.ts';
+import { deployedSchedules, storiesOfSchedules } from './stories-of-schedules.ts';
 import { storiesOfTakeover } from './stories-of-takeover.ts';
 import { storiesOfUse } from './stories-of-use.ts';
 import type { Story } from './story.ts';
@@ -39,6 +40,7 @@ export const ofFixedVoters: Stories<Story> = gather<Story>([
   [1 / 4, storiesOfJobs],
   [1 / 4, storiesOfResults],
   [1 / 4, storiesOfRollouts],
+  [1 / 4, storiesOfSchedules],
   [8, { 'random calls': randomCalls }],
 ]);
 
@@ -46,6 +48,7 @@ export const ofDiscovery: Stories<DeployedStory> = gather<DeployedStory>([
   [1 / 4, storiesOfDiscovery],
   [1 / 4, storiesOfFounding],
   [1 / 4, deployedResults],
+  [1, deployedSchedules],
   [1, storiesOfKubernetes],
   [1, storiesOfTakeover],
   [7, storiesOfOrdinaryDays],

@@ -41,7 +41,7 @@ interface JudgeSetup {
 
 export class Judge {
   readonly #setup: JudgeSetup;
-  readonly #model: MeshModel;
+  readonly model: MeshModel;
   readonly #goals: Goals;
   readonly #made: Fault[];
   /** The weakest options that a peer has had, for the assumptions. */
@@ -58,7 +58,7 @@ export class Judge {
     const onViolation = (violation: Violation): void => {
       if (this.#isPromised(violation.check)) setup.onViolation(violation);
     };
-    this.#model = model;
+    this.model = model;
     startCheckers(model, onViolation);
     setup.moreChecks?.(model, onViolation);
     watchDeadlockProgress({ ...setup, onViolation }, model);
@@ -95,11 +95,11 @@ export class Judge {
   }
 
   checkAtRest(): void {
-    for (const notify of this.#model.rested) notify();
+    for (const notify of this.model.rested) notify();
   }
 
   onDeath(host: Host): void {
-    this.#model.onDeath(host);
+    this.model.onDeath(host);
   }
 
   #isPromised(check: string): boolean {
