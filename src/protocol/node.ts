@@ -216,7 +216,7 @@ export class Node {
   }
 
   /** @internal The records that this peer has (section 14), as of its latest step. */
-  get records(): Pick<RecordTable, 'all' | 'get' | 'isSure' | 'names' | 'size'> {
+  get records(): Pick<RecordTable, 'all' | 'get' | 'isSure' | 'names' | 'resultLoad' | 'size'> {
     return this.#records.table;
   }
 

@@ -106,6 +106,7 @@ export class TraceMesh {
           recordsMax: count('records', defaultLimits.recordsMax),
           waitersMax: count('waiters', defaultLimits.waitersMax),
         },
+        resultPrefix: 'result',
         durableMark: isDurable ? stamp(0) : null,
         maxClockAheadMs: 3_600_000,
         deadlockProbeMs: count('probe', 1_000),

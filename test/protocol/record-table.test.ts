@@ -17,7 +17,7 @@ const dayMs = 24 * 3_600_000;
 
 function tableOf(limits: Partial<Limits> = {}) {
   const options = nodeOptions({ leaseMs }, limits);
-  const host = { options, at: nowOf(0) };
+  const host = { options: { ...options, resultPrefix: 'r' }, at: nowOf(0) };
   const locked = new Set<string>();
   const table = new RecordTable(host, (name) => locked.has(name));
   /** The names that are left at this time. */
@@ -194,4 +194,35 @@ test('history has its own limit of bytes, and the oldest goes first (rule 14.9)'
     table.merge(slotOf(name, { ...sized(100), keepMs, isHistory: true }));
   }
   expect(namesAt(2 * leaseMs)).toEqual(['y', 'z']);
+});
+
+describe('results (rule 14.9)', () => {
+  const limits = [{ recordsMax: 4 }, { recordBytesMax: 400 }];
+  const value = 'v'.repeat(98);
+
+  test.each(limits)('take half of %o, until they expire', (limit) => {
+    const { namesAt, table } = tableOf(limit);
+    table.merge(slotOf('r1', { value }));
+    expect([table.resultLoad, table.hasRoom('r2', recordOf({ value }))]).toEqual([0.5, true]);
+    table.merge(slotOf('r2', { value }));
+    expect([table.hasRoom('r3', null), table.hasRoom('x', null)]).toEqual([false, true]);
+    namesAt(leaseMs);
+    expect([table.resultLoad, table.hasRoom('r3', null)]).toEqual([0, true]);
+  });
+
+  test.each(limits)('leave the other half of %o, however many were copied', (limit) => {
+    const { table } = tableOf(limit);
+    for (const name of ['r1', 'r2', 'r3', 'r4', 'x1']) table.copy(slotOf(name, { value }));
+    expect(table.hasRoom('x2', recordOf({ value }))).toBe(true);
+    table.merge(slotOf('x2', { value }));
+    expect(table.hasRoom('x3', null)).toBe(false);
+  });
+
+  test.each([{ recordsMax: 10 }, { recordBytesMax: 200 }])('leave history first in %o', (limit) => {
+    const { namesAt, table } = tableOf(limit);
+    for (const [keepMs, name] of ['x1', 'r1', 'r2'].entries()) {
+      table.merge(slotOf(name, { value, keepMs, isHistory: true }));
+    }
+    expect(namesAt(dayMs)).toEqual(['x1', 'r2']);
+  });
 });

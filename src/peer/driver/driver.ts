@@ -20,6 +20,7 @@ import type { Input, Time } from '../../protocol/model/input.ts';
 import type { DiscoveryStart, FixedIdsOptions, NodeOptions } from '../../protocol/model/options.ts';
 import type { ClockAhead, Output, VoterState, WaitReport } from '../../protocol/model/output.ts';
 import type { Precedence } from '../../protocol/model/precedence.ts';
+import { resultPrefix } from '../../protocol/model/record.ts';
 import { Node, type NodeSizes } from '../../protocol/node.ts';
 import { addressBytesMax } from '../../protocol/wire/state.ts';
 import { ConfigError } from '../api/errors.ts';
@@ -509,6 +510,7 @@ function nodeOptionsOf(
   return {
     ...mesh,
     ...{ id, incarnation, prepareTimeoutMs, deadlockProbeMs, maxClockAheadMs, limits, durableMark },
+    resultPrefix,
     // A founder has no other voter to recover from. It has merged the clocks of all reports.
     ...(setBackFrom !== undefined && entry === undefined && { setBackFrom }),
     ...(hasFixedIds && { fixedIds: fixedIdsOf(options) }),

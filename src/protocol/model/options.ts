@@ -27,6 +27,8 @@ export interface NodeOptions extends MeshOptions {
   /** Set with `discover`. Repeat a `wait` claim if it fails with `no-quorum` (rule 13.15). */
   readonly discovery?: DiscoveryStart;
   readonly limits: Limits;
+  /** Marks the records that get only a share of the limits (rule 14.9). Older traces lack it. */
+  readonly resultPrefix?: string;
 }
 
 export interface FixedIdsOptions {

@@ -43,6 +43,9 @@ export function compareVersions(one: RecordVersion | null, other: RecordVersion 
   return (one?.token ?? 0) - (other?.token ?? 0) || (one?.serial ?? 0) - (other?.serial ?? 0);
 }
 
+/** The names of the results of `runOnce` begin with this text. */
+export const resultPrefix = 'lockmesh:once:';
+
 /** The size that counts against `recordBytesMax`. Names and values are mostly ASCII. */
 export function sizeOf(name: string, record: RecordContent | null): number {
   return name.length + (record?.value.length ?? 0);

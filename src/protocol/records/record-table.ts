@@ -58,6 +58,9 @@ const historyMs = 35 * 24 * 3_600_000;
 /** History may take this share of `recordsMax`, in addition to it. */
 const historyShare = 1 / 5;
 
+/** Results may take this share of both limits. The rest is always there for jobs (rule 14.9). */
+const resultShare = 1 / 2;
+
 /** The main record of a job is smaller, so a full voter never stops a job that it knows. */
 const smallBytesMax = 4_096;
 
@@ -67,11 +70,15 @@ export class RecordTable {
   readonly #live = new Table<string, Slot>();
   /** In the order of expiry. */
   readonly #history = new Table<string, Slot>();
+  /** The results among the history, which leave it first. */
+  readonly #pastResults = new Table<string, Slot>();
   /** Has each live slot once, at or before its expiry. */
   readonly #deadlines = new Deadlines<Slot>(() => true);
   /** Of the live slots. */
   #bytes = 0;
   #historyBytes = 0;
+  /** The results among the live slots. */
+  readonly #results = { count: 0, bytes: 0 };
 
   constructor(context: Pick<NodeContext, 'at' | 'options'>, isLocked: (name: string) => boolean) {
     this.#context = context;
@@ -81,6 +88,14 @@ export class RecordTable {
   /** The slots that count against `recordsMax`. */
   get size(): number {
     return this.#live.size;
+  }
+
+  /** How much of their room the results take. At 1, a new result is refused. */
+  get resultLoad(): number {
+    const { bytes, count } = this.#results;
+    if (count === 0) return 0;
+    const free = this.#freeFor(true);
+    return Math.max(count / (count + free.count), bytes / (bytes + free.bytes));
   }
 
   /** Large records come last, so a hand-over that is cut short has moved those of the jobs. */
@@ -117,13 +132,36 @@ export class RecordTable {
 
   /** Whether a voter may take a promise or a record for this name (rule 14.9). */
   hasRoom(name: string, record: RecordContent | null): boolean {
-    const { recordBytesMax, recordsMax } = this.#limits;
+    const free = this.#freeFor(this.#isResult(name));
     const slot = this.#find(name);
-    if (slot === undefined && this.#live.size >= recordsMax) return false;
+    if (slot === undefined && free.count === 0) return false;
     const bytes = sizeOf(name, record);
     if (slot !== undefined && bytes <= smallBytesMax) return true;
     const growth = bytes - (slot ? sizeOf(name, slot.record) : 0);
-    return growth <= 0 || this.#bytes + growth <= recordBytesMax;
+    return growth <= free.bytes;
+  }
+
+  #freeFor(isResult: boolean): { readonly count: number; readonly bytes: number } {
+    const { recordBytesMax, recordsMax } = this.#limits;
+    const freeOf = isResult ? freeForResults : freeForJobs;
+    return {
+      count: Math.max(0, freeOf(recordsMax, this.#live.size, this.#results.count)),
+      bytes: Math.max(0, freeOf(recordBytesMax, this.#bytes, this.#results.bytes)),
+    };
+  }
+
+  #isResult(name: string): boolean {
+    const { resultPrefix } = this.#context.options;
+    return resultPrefix !== undefined && name.startsWith(resultPrefix);
+  }
+
+  /** Adds a live slot to the sums, or subtracts it. */
+  #count({ name, record }: Slot, sign: 1 | -1): void {
+    const bytes = sign * sizeOf(name, record);
+    this.#bytes += bytes;
+    if (!this.#isResult(name)) return;
+    this.#results.count += sign;
+    this.#results.bytes += bytes;
   }
 
   /** Keeps the greater promise and the later record. That is safe for any write (rule 14.1). */
@@ -132,8 +170,9 @@ export class RecordTable {
     const slot = this.#revive(name);
     const next = newer(slot.record, record && dated(record, at.now));
     slot.isSure &&= compareVersions(next, slot.record) === 0;
-    this.#bytes += sizeOf(name, next) - sizeOf(name, slot.record);
+    this.#count(slot, -1);
     slot.record = next;
+    this.#count(slot, 1);
     slot.isCopy &&= record === null || record.token < slot.promised;
     slot.promised = greater(slot.promised, greater(promised, next?.token ?? noStamp));
     // A call that is made in time may need up to a lease to arrive (rule 14.8).
@@ -186,24 +225,27 @@ export class RecordTable {
     for (let slot = this.#history.firstValue(); slot; slot = this.#history.firstValue()) {
       const fits =
         this.#history.size <= historyShare * recordsMax && this.#historyBytes <= recordBytesMax;
-      if (fits && this.#isHistory(slot)) return;
-      this.#takeHistory(slot.name);
+      if (!this.#isHistory(slot)) this.#takeHistory(slot.name);
+      else if (fits) return;
+      else this.#takeHistory((this.#pastResults.firstValue() ?? slot).name);
     }
   }
 
   #retire(slot: Slot): void {
     this.#live.delete(slot.name);
-    this.#bytes -= sizeOf(slot.name, slot.record);
+    this.#count(slot, -1);
     if (this.#isHistory(slot)) this.#addHistory(slot);
   }
 
   #addHistory(slot: Slot): void {
     this.#history.set(slot.name, slot);
+    if (this.#isResult(slot.name)) this.#pastResults.set(slot.name, slot);
     this.#historyBytes += sizeOf(slot.name, slot.record);
   }
 
   #takeHistory(name: string): Slot | undefined {
     const slot = this.#history.delete(name);
+    this.#pastResults.delete(name);
     if (slot !== undefined) this.#historyBytes -= sizeOf(name, slot.record);
     return slot;
   }
@@ -228,7 +270,7 @@ export class RecordTable {
 
   #add(slot: Slot): Slot {
     this.#live.set(slot.name, slot);
-    this.#bytes += sizeOf(slot.name, slot.record);
+    this.#count(slot, 1);
     this.#deadlines.add(slot.expiresAt, slot);
     return slot;
   }
@@ -256,6 +298,15 @@ export class RecordTable {
       else this.#add(slot);
     }
   }
+}
+
+function freeForResults(limit: number, used: number, byResults: number): number {
+  return Math.min(limit - used, Math.ceil(resultShare * limit) - byResults);
+}
+
+/** Copies and revived history can bring results beyond their share. That costs jobs no room. */
+function freeForJobs(limit: number, used: number, byResults: number): number {
+  return limit - used + Math.max(0, byResults - Math.ceil(resultShare * limit));
 }
 
 function emptySlot(name: string): Slot {

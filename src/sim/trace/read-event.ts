@@ -271,6 +271,7 @@ const nodeOptions = object<NodeOptions & { name?: string }>({
     object<DiscoveryStart>({ clock: stamp, isFounder: flag, survivors: optional(list(peer)) }),
   ),
   limits: readLimits,
+  resultPrefix: optional(text),
 });
 
 const peerHead = object<Omit<RecordedStep, 'type'>>({
