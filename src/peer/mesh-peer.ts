@@ -184,7 +184,10 @@ export class MeshPeer extends CheckedEmitter implements Peer {
       observers: new ObserverGate(() => loadService(this, shared.log)),
       discoveryHooks: () => this.#discovery,
       onOutput: (output) => this.#onOutput(output),
-      onTurnEnding: () => this.#calls.onTurnEnding(),
+      onTurnEnding: () => {
+        this.#runOnce.checkRoom();
+        this.#calls.onTurnEnding();
+      },
       onRestarting: (keepsLocks) => this.#onRestarting(keepsLocks),
       // A listener may make a call, which a later part would give to the core a second time.
       onRestarted: (legacy) => this.#emitter.defer(() => this.#onRestarted(legacy)),

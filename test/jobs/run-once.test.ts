@@ -185,7 +185,7 @@ test.each([
   [['', never], 'a name must have 1 to 1024 bytes'],
   [['x', 'work'], 'the work must be a function, received "work"'],
   [['x', never, { keep: -1 }], 'keep must be 0 or more milliseconds, received -1'],
-  [['x', never, { ttl: 5 }], 'options may have holding, keep, signal, received "ttl"'],
+  [['x', never, { ttl: 5 }], 'options may have holding, keep, maxHold, signal, received "ttl"'],
 ])('invalid arguments are refused (%#)', async (args, why) => {
   const { peer } = await onePeer();
   const call = peer.runOnce(...(args as Parameters<typeof peer.runOnce>));
@@ -294,3 +294,38 @@ test('a call that has begun before a drain gets no replaced result', async () =>
   const [call] = [token(m, 'third', 1e6), m.close({ drain: 5_000 })];
   expect(await world.run(call, 1_000)).toBe('new');
 });
+
+test('waiters on the instance keep what is not enumerable, and others get the data', async () => {
+  const { world, a, b } = await meshOfThree();
+  const onWarning = vi.fn();
+  a.on('warning', onWarning);
+  const result = { grant: Object.defineProperty({ id: 1 }, 'claims', { value: () => 'own' }) };
+  const lock = await world.run(a.acquire('outer'));
+  const calls = [[], [], [lock]].map((holding) => {
+    return a.runOnce('x', () => result, { holding, keep: 1_000 });
+  });
+  for (const got of await world.run(Promise.all(calls))) expect(got).toBe(result);
+  expect(await world.run(b.runOnce('x', never, { keep: 1_000 }))).toEqual({ grant: { id: 1 } });
+  expect(onWarning.mock.calls).toMatchObject([
+    [{ type: 'run-once', message: expect.stringContaining('result.grant.claims') }],
+  ]);
+});
+
+test.each([{ recordsMax: 20 }, { recordBytesMax: 80_000 }])(
+  'results leave room for jobs, and a voter warns before it is full (%o)',
+  async (limits) => {
+    const { world, a, b, job } = await threeWithJob({ limits });
+    const log: string[] = [];
+    b.on('warning', ({ type }) => log.push(type));
+    for (let user = 0; user < 25; user++) {
+      const call = a.runOnce(`${user}`, () => 'x'.repeat(3_000), { keep: 1e6 });
+      log.push(await world.run(call.then(() => 'kept').catch(({ code }) => code)));
+    }
+    expect(log.join()).toMatch(/^(kept,)+run-once,(kept,)+(ERR_OVERLOADED,?)+$/);
+    expect(await job.fire([a, b], 'today')).toBe(1);
+    const work = vi.fn();
+    b.schedule('scheduled', 1_000, work);
+    await world.advance(1_500);
+    expect(work).toHaveBeenCalled();
+  },
+);

@@ -144,9 +144,14 @@ test('a semaphore, an election and a singleton do what they do without options',
   const campaign: Absent<CampaignOptions> = { signal: undefined };
   expect(await peer.elect('leader', elect).run(() => 'led', campaign)).toBe('led');
 
-  const fire: Absent<Omit<SingletonOptions, 'per'>> = { overlap: undefined, remember: undefined };
+  const fire: Absent<Omit<SingletonOptions, 'per'>> = {
+    maxHold: undefined,
+    overlap: undefined,
+    remember: undefined,
+  };
   expect(await peer.singleton('nightly', () => 'done', { per: 'fire', ...fire })()).toBe('done');
   const always: Absent<Omit<StandingSingletonOptions, 'per'>> = {
+    maxHold: undefined,
     overlap: undefined,
     remember: undefined,
   };

@@ -15,6 +15,9 @@ type Kind =
   | 'a job without the lock of its name'
   // It has no entry: the released tests of the clock import inner files, so they do not run here.
   | 'a clock that no longer throws'
+  // These two have no entry: no public test of a release expects the refusal, or fills the room.
+  | 'a drain that admits the calls of a holder'
+  | 'less room for results'
   | 'superseded by a later release';
 
 export interface Difference {

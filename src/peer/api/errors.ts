@@ -192,7 +192,8 @@ export type LostReason = 'lease' | 'max-hold' | 'restarted' | 'stolen' | 'failed
  * and the message says how to prevent the next loss.
  *
  * This error is the `reason` of the lock's `signal`. `throwIfLost()` throws it, and
- * `locks.request()` rejects with it.
+ * `locks.request()` rejects with it. The outcome of the callback is then unknown, because the
+ * callback may go on and commit.
  */
 export class LockLostError extends LockmeshError implements LockLostDetails {
   override readonly name: 'LockLostError' | 'AbortError' = 'LockLostError';

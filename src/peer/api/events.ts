@@ -218,8 +218,9 @@ export type WarningType =
    */
   | 'restarted'
   /**
-   * A result of `runOnce` did not reach the other instances, so the work may run again. `cause`
-   * says why. Return plain data of at most 64 KiB.
+   * A result of `runOnce` did not reach the other instances, so the work may run again, or only a
+   * part of it did. `cause` says why. Return plain data of at most 64 KiB. Without a `cause`,
+   * results take 80 % of their room: use fewer names or a shorter `keep`, or raise the `limits`.
    */
   | 'run-once'
   /**

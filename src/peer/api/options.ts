@@ -168,7 +168,8 @@ export interface PeerLimits {
    * The size of the names and values of all records that this peer keeps. A result of `runOnce`
    * takes a third more than its bytes. A call whose new name does not fit fails with
    * `ERR_OVERLOADED`. If only its result does not fit, the peer warns `run-once`, and the work may
-   * run again.
+   * run again. Results get at most half of this size, so that jobs have room. The peer warns
+   * `run-once` when they take 80 % of their room.
    *
    * @default 67_108_864
    */
@@ -177,7 +178,7 @@ export interface PeerLimits {
    * Records that this peer keeps: two for each job, and one for each remembered text and each
    * result of `runOnce`. Beyond this number, a call with a new name fails with `ERR_OVERLOADED`. A
    * job that the voters know still runs, except for fires that are texts, because each text needs a
-   * new record.
+   * new record. Results get at most half of this number.
    *
    * @default 100_000
    */

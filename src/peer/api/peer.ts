@@ -33,13 +33,17 @@ import type { Locks, LocksSnapshot, QueryOptions } from './web-locks.ts';
 export interface CloseOptions {
   /**
    * How long the application may finish its work with locks, in milliseconds. Until then, held
-   * locks stay held, and waiting claims may still be granted. New claims reject at once, also a
-   * holder's claim for a second lock. So does a query of the mesh. No campaign of an election
-   * begins to lead. The signal of a leader's work aborts at once, and the work may finish. The peer
-   * closes as soon as no lock is held and no claim waits. At the end of this time, waiting claims
-   * reject with {@link PeerClosedError}, and the signals of held locks abort. A larger value keeps
-   * a process alive for longer if a lock that it waits for is busy. A smaller value interrupts more
-   * work.
+   * locks stay held, and waiting claims may still be granted. Work that holds a lock may also make
+   * new calls for locks, permits, fires and results. Such a call comes from the callback of a
+   * held lock, as in `locks.request` or a job, or names a held lock in `holding`.
+   *
+   * Other new calls reject at once. So does a query of the mesh. No campaign of an election begins
+   * to lead. The signal of a leader's work aborts at once, and the work may finish.
+   *
+   * The peer closes as soon as no lock is held and no claim waits. So end a holder's endless loop
+   * by {@link Peer.closing}. At the end of this time, waiting claims reject with
+   * {@link PeerClosedError}, and the signals of held locks abort. A larger value keeps a process
+   * alive for longer if a lock that it waits for is busy. A smaller value interrupts more work.
    *
    * @default 0, the signals abort at once
    */
@@ -285,7 +289,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    *
    * A run lasts until its task ends, also beyond node-cron's `distributedLease`. A closing peer
    * waits for the run, so set a finite `drain` if the task may hang.
-   * {@link RunCoordinator.onComplete} has the exceptions.
+   * {@link RunCoordinator.onComplete} has the exceptions. A drain refuses the task's new calls for
+   * locks, because the task runs in no callback of the peer. Use {@link Peer.schedule} for that.
    *
    * @throws `TypeError` for an invalid option
    * @example
@@ -309,6 +314,10 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    *
    * So the work must be safe to repeat. If it uses up a refresh token, and crashes before it saves
    * the next token, you must authorize again.
+   *
+   * If a result has fields or methods that are not enumerable, the callers that wait on this
+   * instance share the original object. Later callers and other instances get only the enumerable
+   * data. The `warning` `run-once` reports that.
    *
    * A result travels to other peers. It can stay in their memory for up to 35 days after a renewal.
    * The page, the commands and traces never show a result.
@@ -461,9 +470,9 @@ export interface Peer extends AsyncDisposable, EventEmitter {
 
   /**
    * Leaves the mesh. {@link Peer.closing} aborts, and new claims reject at once. For
-   * `options.drain`, held locks and waiting claims may finish. Then the signals of the remaining
-   * locks abort, and the peer releases these locks. It does not wait for work under a lock from
-   * `acquire`.
+   * `options.drain`, held locks and waiting claims may finish, and work that holds a lock may take
+   * further ones. Then the signals of the remaining locks abort, and the peer releases these locks.
+   * It does not wait for work under a lock from `acquire`.
    *
    * It releases the lock of a callback (`locks.request`, a permit, a job or a leader) only once the
    * callback and all callbacks within it have ended. If that takes more than a second, the peer

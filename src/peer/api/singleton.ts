@@ -9,6 +9,15 @@ export interface SingletonOptions {
   /** `fire`: the work runs once for each time at which the instances call it. */
   readonly per: 'fire';
   /**
+   * The longest time of one run, in milliseconds. It counts from the grant of the run's lock, a
+   * round trip before the work starts. Then the lock's `signal` aborts, the call rejects with
+   * {@link LockLostError}, and later fires may run, even if the work goes on. The fire does not run
+   * again.
+   *
+   * @default Infinity
+   */
+  readonly maxHold?: number | undefined;
+  /**
    * How long the mesh remembers a run, in milliseconds. A due time that has come is remembered for
    * at least a day. For a text, this value must be longer than any call can be late. For
    * `setInterval`, it must be longer than the interval, because the instances start their intervals
@@ -54,15 +63,28 @@ export interface RunOnceOptions {
    * - A result is younger than `keep` at the time of the call, also after a pause. On a local
    *   network, allow 0.1 s more. For the drift of clocks, add 2 % of `keep` and of the call's wait.
    *   The time in which a machine is suspended may not count.
-   * - A new run replaces the result and its `keep`, within a second on all instances. So a call
-   *   with a short `keep` renews a revoked token.
-   * - A result that this peer has needs no quorum. A call may wait up to 250 ms while the peer asks
-   *   the voters for a newer result. See rule 15.9 of docs/internals/protocol.md.
+   * - A new run replaces the result and its `keep`. So a call with a short `keep` renews a revoked
+   *   token. That takes up to a second on all instances, if the voters answer in time.
+   * - A result that this peer has needs no quorum. A call may wait while the peer asks the voters
+   *   for a newer result. Without an answer in 250 ms, the older result may be served, as when the
+   *   voters are busy or unreachable. See rule 15.9 of docs/internals/protocol.md.
+   * - All kept results share half of `limits.recordsMax` and `limits.recordBytesMax`.
    *
    * @default 0, only the callers that wait for the work get its result
    */
   readonly keep?: number | undefined;
-  /** Ends the wait of this caller. It has no effect once this caller's own work has started. */
+  /**
+   * The longest time of this caller's work, in milliseconds. It includes the read and the write of
+   * the result. Then the lock's `signal` aborts, and the call rejects with {@link LockLostError}.
+   * The next waiter runs its own work, even if this work goes on.
+   *
+   * @default Infinity, work that hangs stops the callers on all instances
+   */
+  readonly maxHold?: number | undefined;
+  /**
+   * Ends the wait of this caller. It has no effect once this caller's own work has started. The
+   * waiters of failing work try one after the other, so `maxHold` alone does not bound a wait.
+   */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -70,6 +92,8 @@ export interface RunOnceOptions {
 export interface StandingSingletonOptions {
   /** `always`: the work runs on one instance at a time, while its peer is open. */
   readonly per: 'always';
+  /** Only for `per: 'fire'`. */
+  readonly maxHold?: undefined | undefined;
   /** Only for `per: 'fire'`. */
   readonly remember?: undefined | undefined;
   /** Only for `per: 'fire'`. */
@@ -99,9 +123,10 @@ export type UntimedFire = { currentRun(): DateLike | null } | ((...args: never[]
  *
  * **Without a time,** an instance skips one call for each run of another instance within
  * `remember`. The clocks must differ by less than `remember`, or than the gap between two fires. If
- * that gap is below `remember` plus the difference between the clocks, a deploy may skip one fire.
- * That is because a new instance cannot know which fire the last run was for. See rule 15.4 of
- * docs/internals/protocol.md.
+ * that gap is at most `remember` plus the difference between the clocks, a deploy may skip one
+ * fire. So a gap of exactly `remember` is too short, as for a job that is due every 10 s with the
+ * default. That is because a new instance cannot know which fire the last run was for. See rule
+ * 15.4 of docs/internals/protocol.md.
  *
  * **A backfill** may pass due times in any order, also beside the live schedule. A job keeps up to
  * 768 kB of times, in up to 16 further records. Rising times with equal gaps take almost no room.

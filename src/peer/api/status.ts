@@ -161,7 +161,7 @@ export interface PeerStatus {
    *   voter must also have copied the records of jobs.
    * - `unready`: the peer was ready before, and is not now. `voters` says which voters are missing,
    *   and `groups` which names can still be locked.
-   * - `closing`, `closed`: new claims reject. During a `drain`, waiting ones may be granted.
+   * - `closing`, `closed`: new claims reject. A `drain` still serves waiters and holders.
    */
   readonly state: 'starting' | 'ready' | 'unready' | 'closing' | 'closed';
   /** How many of a name's voters must agree. */

@@ -96,7 +96,9 @@ export interface Locks {
   /**
    * Waits for the lock, calls `callback` with it, and releases it once the promise that the
    * callback returns has settled. If the lock is lost before that, `lock.signal` aborts, and the
-   * call rejects at once, even if the callback still runs.
+   * call rejects at once, even if the callback still runs. The same happens if `close()` ends the
+   * lock. The outcome is then unknown: the callback may still commit, even behind a fence. Repeat
+   * the work only if that is safe, for example with an idempotency key.
    *
    * A request for the same name within the callback waits until the callback has ended, and causes
    * a `reentrant` warning. After one lease or more, it fails with a {@link ReentrantError}, except

@@ -27,15 +27,23 @@ export type Decided = Run | null | string;
 /** The lock of a peer that has crashed ends within so many leases. */
 const waitLeases = 1.25;
 
+/** What a call needs if it wins. `onRun` starts the work. */
+interface Runner {
+  readonly locks: RunLocks;
+  onRun(run: Run): void;
+}
+
 export class Decision {
   readonly #context: JobContext;
   readonly #locks: RunLocks;
   readonly #call: JobCall;
+  readonly #onRun: (run: Run) => void;
 
-  constructor(context: JobContext, locks: RunLocks, call: JobCall) {
+  constructor(context: JobContext, call: JobCall, { locks, onRun }: Runner) {
     this.#context = context;
     this.#locks = locks;
     this.#call = call;
+    this.#onRun = onRun;
   }
 
   /** @param hasWaited whether the call began earlier, so that a draining peer still serves it */
@@ -128,25 +136,25 @@ export class Decision {
     // `null`: another run has the lock, so nothing is recorded.
     // The work of a text may outlast its record, and is still the same fire.
     if (taken === null) return fire.kind === 'text' ? null : name;
-    await this.#record(lock, read, taken);
-    return this.#start(taken);
+    return await this.#recordAndStart(lock, read, taken);
   }
 
   /** An old peer has no records. It knows of a fire only while the fire's lock is held (15.8). */
   async #winBesideOldPeer(lock: HeldLock, read: Recorded): Promise<Run | null> {
-    const { fire, job, lockName } = this.#call;
+    const { fire, lockName } = this.#call;
     const taken = await this.#locks.take(this.#call, lockName);
     if (taken === null && fire.kind === 'untimed') return null;
     // A fire that the old peer has run is recorded too, because that peer's lock will end.
-    await this.#record(lock, read, taken);
-    taken?.ofFire?.rememberFor(job.rememberMs);
-    return taken && this.#start(taken);
+    return await this.#recordAndStart(lock, read, taken);
   }
 
-  /** Writes the call's run at a quorum. After an error, the locks of the run are released. */
-  async #record(lock: HeldLock, read: Recorded, taken: Taken | null): Promise<void> {
+  /**
+   * Writes the call's run at a quorum. After an error, the locks of the run are released. No
+   * `await` may follow the last check, because other work could close the peer there (rule 15.1).
+   */
+  async #recordAndStart(lock: HeldLock, read: Recorded, taken: Taken | null): Promise<Run | null> {
     // If the voters keep no records, the fire's lock alone decides (rule 15.8).
-    if (read.outcome === 'old-voters') return;
+    if (read.outcome === 'old-voters') return taken && this.#start(lock, read, taken);
     const { records } = this.#context;
     const call = this.#call;
     call.tokens.push(lock.token);
@@ -167,10 +175,16 @@ export class Decision {
       throw error;
     }
     lock.grant.endWork();
+    return taken && this.#start(lock, read, taken);
   }
 
-  #start({ end, main }: Taken): Run | null {
-    if (main !== null) return startRun(this.#context, this.#call, { lock: main.lock, end });
+  #start(ofRecord: HeldLock, read: Recorded, { end, main, ofFire }: Taken): Run | null {
+    const call = this.#call;
+    if (read.hasOldPeer) ofFire?.rememberFor(call.job.rememberMs);
+    // The work may block the event loop, and the losers wait for this lock.
+    void ofRecord.release();
+    if (main !== null)
+      return startRun(this.#context, call, { lock: main.lock, end, onRun: this.#onRun });
     // The fire stays recorded, so that no other instance runs it a moment later (rule 15.6).
     end();
     return this.#skip('overlap');

@@ -28,6 +28,8 @@ export interface Job {
   readonly rememberMs: number;
   /** Whether a run may begin while another one works. */
   readonly overlap: boolean;
+  /** Absent or `Infinity` without a bound. */
+  readonly maxHoldMs?: number;
 }
 
 export interface FireOfJob {

@@ -65,6 +65,22 @@ export function unsharedWarning(name: string, cause: unknown): PeerWarning {
   return { type: 'run-once', message, cause };
 }
 
+export function hiddenWarning(name: string, path: string): PeerWarning {
+  const cause = new Error(`${path} is not enumerable, or its key is a symbol`);
+  const message =
+    `Cannot share all of the result of ${describeNames([name])}: ${cause.message}. Only the ` +
+    'callers that have waited on this instance get that field. Return plain data.';
+  return { type: 'run-once', message, cause };
+}
+
+export function resultRoomWarning(load: number): PeerWarning {
+  const message =
+    `The results of runOnce take ${Math.floor(100 * load)} % of their room on this peer: ` +
+    'at most half of limits.recordsMax and limits.recordBytesMax. At 100 %, calls with new names ' +
+    'fail, or repeat their work. Use fewer names or a shorter keep, or raise these limits.';
+  return { type: 'run-once', message };
+}
+
 export function recordsWarning(missing: readonly string[]): PeerWarning {
   const message =
     `This voter could not copy the records of jobs from ${missing.join(', ')} for one lease, and ` +

@@ -12,9 +12,11 @@ import { Table } from '../../protocol/collections/table.ts';
 import { hashOfText } from '../../protocol/model/hash.ts';
 import { nameBytesMax } from '../../protocol/model/resources.ts';
 import type { LeaderWork } from '../api/election.ts';
+import { LockLostError } from '../api/errors.ts';
 import type { Lock } from '../api/lock.ts';
 import type { SingletonFire } from '../api/singleton.ts';
 import { unawaited } from '../events/unawaited.ts';
+import { maxHoldOf } from '../locks/lock-request.ts';
 import {
   flagOf,
   isRecord,
@@ -71,13 +73,14 @@ export class Jobs {
   /** `peer.singleton` with `per: 'fire'`. @throws `TypeError` for an invalid name or option */
   singleton<T>(name: string, work: (lock: Lock) => T, options: object): SingletonFire<T> {
     const { core, mesh, runtime } = this.context;
-    const raw = recordOf(options, { act, known: ['overlap', 'per', 'remember'] });
+    const raw = recordOf(options, { act, known: ['maxHold', 'overlap', 'per', 'remember'] });
     const { overlap = true, remember = mesh.options.leaseMs } = raw;
     const rememberMs = keptMs(msOf(remember, 'remember', act));
     const job = {
       name: nameOf(name, firedName),
       rememberMs,
       overlap: flagOf(overlap, 'overlap', act),
+      maxHoldMs: maxHoldOf(raw.maxHold, act),
     };
     // A pause that the peer misses makes a run look too old, so it must be short (rule 15.4).
     const checkEveryMs = rememberMs === 0 ? Infinity : Math.max(checkEveryMsMin, rememberMs / 4);
@@ -87,28 +90,35 @@ export class Jobs {
         core.driver.checkPauses(checkEveryMs);
         const fire = fireOf(given, runtime.wall());
         const lockName = fire.kind === 'untimed' ? name : nameOf(`${name}@${fire.value}`, withFire);
-        const run = await this.begin({ job, fire, lockName });
-        return run === null ? undefined : this.#work(run, work);
+        let working: Promise<Awaited<T>> | undefined;
+        await this.begin({ job, fire, lockName }, (run) => {
+          working = this.#work(run, work, job.maxHoldMs);
+        });
+        return working;
       });
   }
 
-  /** @returns `null` if this call must not run the fire */
-  begin(of: FireOfJob): Promise<Run | null> {
-    return this.context.calls.drain.include(this.#decide(of));
+  /**
+   * @param onRun called as soon as the fire is won, before other work can close the peer
+   * @returns `null` if this call must not run the fire
+   */
+  begin(of: FireOfJob, onRun: (run: Run) => void = () => {}): Promise<Run | null> {
+    return this.context.calls.drain.include(this.#decide(of, onRun));
   }
 
-  async #decide(of: FireOfJob): Promise<Run | null> {
-    const { runtime, warner } = this.context;
+  async #decide(of: FireOfJob, onRun: (run: Run) => void): Promise<Run | null> {
+    const { calls, runtime, warner } = this.context;
     const { fire, job } = of;
     if (fire.kind !== 'untimed' && typeof fire.value === 'number') {
       if (fire.value > runtime.wall() + aheadMsMax)
         warner.warnSeldom(futureWarning(job.name, fire), job.name);
     }
     const call = createCall(this.context, of, this.#useTally(job.name));
-    const decision = new Decision(this.context, this.#locks, call);
-    const turn = this.#queue(call);
+    const decision = new Decision(this.context, call, { locks: this.#locks, onRun });
+    const isAdmitted = calls.admits();
+    const turn = isAdmitted ? this.#queue(call) : undefined;
     const attempt = turn ? decision.attemptAfter(turn) : decision.attempt(false);
-    this.#latest.set(call.recordName, attempt);
+    if (isAdmitted) this.#latest.set(call.recordName, attempt);
     let decided: Decided;
     try {
       decided = await attempt;
@@ -123,8 +133,8 @@ export class Jobs {
     });
   }
 
-  /** The call rejects at once if the lock ends. The run ends only with its work. */
-  async #work<T>(run: Run, work: (lock: Lock) => T): Promise<Awaited<T>> {
+  /** The call rejects at once if the lock ends. Without `maxHold`, only the work ends the run. */
+  async #work<T>(run: Run, work: (lock: Lock) => T, maxHoldMs: number): Promise<Awaited<T>> {
     let hasStarted = false;
     const reported = async (lock: Lock): Promise<Awaited<T>> => {
       hasStarted = true;
@@ -140,13 +150,14 @@ export class Jobs {
     try {
       return await this.context.calls.scope.run(run.lock, reported);
     } finally {
-      if (!hasStarted) run.end('failed');
+      const isCut = maxHoldMs < Infinity && run.lock.grant.state instanceof LockLostError;
+      if (!hasStarted || isCut) run.end('failed');
     }
   }
 
   /** @returns what the call waits for. A tally needs the calls of its peer in their order. */
   #queue({ fire, recordName, start }: JobCall): Promise<unknown> | undefined {
-    if (this.context.life.state !== 'open') return undefined;
+    if (this.context.life.state !== 'open') return this.#latest.get(recordName);
     // Texts often come as a steady stream of events. An old peer's lock may end during a wait.
     const isBurst = this.#latest.size >= burst.size && fire.kind !== 'text' && !start.hasOldPeer;
     return this.#latest.get(recordName) ?? (isBurst ? this.#joinBurst(recordName) : undefined);

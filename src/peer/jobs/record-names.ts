@@ -8,6 +8,7 @@ import { nameBytesMax } from '../../protocol/model/resources.ts';
  * - `fire`: the same for one fire that is a text.
  * - `last`: the last run of a job, for people.
  * - `run`: the lock that one peer holds while it runs fires without a time, or one text (15.2).
+ *   Also the lock of one run with `maxHold`.
  * - `running`: the lock of the only run of a job with `overlap: false`.
  * - `once`: the result and the lock of `runOnce`.
  */

@@ -26,7 +26,7 @@ export function createRunCoordinator(
   jobs: Jobs,
   options: RunCoordinatorOptions | undefined,
 ): RunCoordinator {
-  const { life, runtime } = jobs.context;
+  const { core, life, runtime } = jobs.context;
   const act = 'make a run coordinator';
   const { overlap: given = true } = optionsOf(options, act, ['overlap']);
   const overlap = flagOf(given, 'overlap', act);
@@ -46,7 +46,9 @@ export function createRunCoordinator(
         throw error;
       });
       if (run === null) return false;
-      if (!run.lock.held) {
+      // The fire is recorded, so it must run here. A closing peer keeps its lock for the task.
+      const { claim, held, state } = run.lock.grant;
+      if (!held && !(isClosedByProgram(state) && core.driver.holds(claim))) {
         run.end('failed');
         return false;
       }

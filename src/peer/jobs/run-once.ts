@@ -11,12 +11,12 @@ import type { Peeked } from '../../protocol/model/output.ts';
 import { compareVersions } from '../../protocol/model/record.ts';
 import { LockLostError, type NoQuorumError } from '../api/errors.ts';
 import type { Lock } from '../api/lock.ts';
-import { decodeResult, encodeResult } from '../codec/result-codec.ts';
+import { decodeResult, encodeResult, hiddenIn } from '../codec/result-codec.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
-import type { ClaimRequest } from '../locks/lock-request.ts';
+import { type ClaimRequest, maxHoldOf } from '../locks/lock-request.ts';
 import { lockName, msOf, nameOf, optionsOf, requireWork, signalOf } from '../options/checks.ts';
 import { wait } from '../runtime/wait.ts';
-import { unsharedWarning } from './job-warnings.ts';
+import { hiddenWarning, resultRoomWarning, unsharedWarning } from './job-warnings.ts';
 import { type CallStart, claimOn, type JobContext, keptMs, withLock } from './record-access.ts';
 import { recordName } from './record-names.ts';
 
@@ -36,11 +36,18 @@ interface Call {
 interface Result {
   /** As the work has returned it, if it has run here. */
   readonly value?: unknown;
-  /** Each other caller decodes its own copy; `null` if the value cannot be encoded. */
+  /** Each other caller decodes its own copy; `null` if a copy would lack something. */
   text: string | null;
   /** By the monotonic clock. */
   readonly endedAt: number;
   readonly keepMs: number;
+}
+
+/** The calls for one name that have their own claims. */
+interface Claimants {
+  count: number;
+  /** The last result of this peer of which the record has only a part. */
+  whole: { readonly token: number; readonly value: unknown } | null;
 }
 
 interface Follower {
@@ -64,6 +71,9 @@ const waitAfterMs = 750;
 /** The wait has several steps, so that a blocked event loop uses up only one. */
 const answerWait = { steps: 5, stepMs: 50 };
 
+/** A peer warns when results fill so much of their room, and again after they have shrunk. */
+const resultLoads = { high: 0.8, low: 0.7 };
+
 const act = 'run once';
 
 export class RunOnce {
@@ -71,6 +81,8 @@ export class RunOnce {
   /** A name is here while a call leads. Its line has the calls that wait for that call. */
   readonly #lines = new Map<string, Table<number, Follower>>();
   #lastFollower = 0;
+  readonly #claimants = new Map<string, Claimants>();
+  #isRoomShort = false;
   /** The last question for each name, the oldest first. */
   readonly #asked = new Table<string, Question>();
   readonly #peeks = new Table<number, () => void>();
@@ -85,7 +97,7 @@ export class RunOnce {
     const { life, calls, records } = this.#context;
     const { recordName, request, signal, start } = call;
     signal?.throwIfAborted();
-    let kept = life.state === 'open' ? keptFor(call, start) : null;
+    let kept = calls.admits(request) ? keptFor(call, start) : null;
     const answer = kept === null ? null : this.#confirm(recordName, start);
     if (answer !== null) {
       // A drain must not end before this call has made its claim, which follows `answer` at once.
@@ -106,10 +118,12 @@ export class RunOnce {
   #callOf(given: unknown, work: (lock: Lock) => unknown, options: unknown): Call {
     const name = nameOf(given, { ...lockName, act });
     requireWork(work, act);
-    const { holding, keep = 0, signal } = optionsOf(options, act, ['holding', 'keep', 'signal']);
+    const known = ['holding', 'keep', 'maxHold', 'signal'];
+    const { holding, keep = 0, maxHold, signal } = optionsOf(options, act, known);
+    const maxHoldMs = maxHoldOf(maxHold, act);
     const checked = { keepMs: keptMs(msOf(keep, 'keep', act)), signal: signalOf(signal, act) };
     const ofRecord = recordName('once', name);
-    const claim = { ...claimOn(ofRecord, name), signal: checked.signal };
+    const claim = { ...claimOn(ofRecord, name), maxHoldMs, signal: checked.signal };
     const request = this.#context.calls.scope.withHolding(claim, holding);
     const start = this.#context.records.start(ofRecord);
     return { name, recordName: ofRecord, work, ...checked, request, start, lock: null };
@@ -137,8 +151,9 @@ export class RunOnce {
         if (isFresh(other, result, other.start.at - result.endedAt)) resolve(result);
       return result;
     } catch (error) {
-      // A fault of the mesh would meet each follower too. The work and the signal are this call's.
-      const isShared = call.lock === null && !signal?.aborted;
+      // A fault of the mesh would meet each follower too. The work and the options are this call's.
+      const isCut = error instanceof LockLostError && error.reason === 'max-hold';
+      const isShared = call.lock === null && !signal?.aborted && !isCut;
       if (isShared) for (const { reject } of [...line.values()]) reject(error);
       throw error;
     } finally {
@@ -147,16 +162,34 @@ export class RunOnce {
     }
   }
 
-  #lead(call: Call): Promise<Result> {
-    return withLock(
-      () => this.#context.calls.obtain(call.request),
-      (lock) => this.#readOrRun(call, lock),
-      // One call never starts its work twice.
-      (error) => call.lock === null && error instanceof LockLostError,
-    );
+  async #lead(call: Call): Promise<Result> {
+    const claimants = this.#claimants.get(call.name) ?? { count: 0, whole: null };
+    this.#claimants.set(call.name, claimants);
+    claimants.count += 1;
+    try {
+      return await withLock(
+        () => this.#context.calls.obtain(call.request),
+        (lock) => this.#readOrRun(call, lock, claimants),
+        // One call never starts its work twice.
+        (error) => call.lock === null && error instanceof LockLostError,
+      );
+    } finally {
+      if (--claimants.count === 0) this.#claimants.delete(call.name);
+      // A single voter can fill its room within one turn.
+      this.checkRoom();
+    }
   }
 
-  async #readOrRun(call: Call, lock: HeldLock): Promise<Result> {
+  /** Warns before results are refused (rule 14.9). A voter also keeps those of other peers. */
+  checkRoom(): void {
+    const { core, warner } = this.#context;
+    const load = core.driver.parts.node.records.resultLoad;
+    const wasShort = this.#isRoomShort;
+    this.#isRoomShort = load >= (wasShort ? resultLoads.low : resultLoads.high);
+    if (this.#isRoomShort && !wasShort) warner.warnSeldom(resultRoomWarning(load));
+  }
+
+  async #readOrRun(call: Call, lock: HeldLock, claimants: Claimants): Promise<Result> {
     const { calls, records, runtime, warner } = this.#context;
     const { outcome, record } = await records.read(lock, call.recordName);
     if (outcome === 'old-voters') throw this.#oldVotersError(lock);
@@ -166,7 +199,9 @@ export class RunOnce {
     const latest = compareVersions(known, record) === 0 ? known : record;
     const ageMs = latest === null ? 0 : records.ageAt(call.start, latest);
     if (record && isFresh(call, record, ageMs)) {
-      return { text: record.value, endedAt: call.start.at - ageMs, keepMs: record.keepMs };
+      const { whole } = claimants;
+      const text = whole?.token === record.token ? null : record.value;
+      return { value: whole?.value, text, endedAt: call.start.at - ageMs, keepMs: record.keepMs };
     }
     call.signal?.throwIfAborted();
     call.lock = lock;
@@ -178,11 +213,16 @@ export class RunOnce {
     const isHistory = !!record && (record.isHistory || record.keepMs - record.ageMs > call.keepMs);
     // The work has run, so its caller gets the result whatever happens here.
     try {
-      result.text = encodeResult(value);
+      const text = encodeResult(value);
+      const hidden = hiddenIn(value);
+      // A method may know its object by identity, so the waiters here get no copy.
+      if (hidden === null) result.text = text;
+      else claimants.whole = { token: lock.token, value };
       if (lock.grant.state === 'released') throw new Error('the work has released its lock');
-      const content = { value: result.text, keepMs: call.keepMs, isHistory };
+      const content = { value: text, keepMs: call.keepMs, isHistory };
       const { outcome } = await records.write(lock, call.recordName, content);
       if (outcome === 'old-voters') throw this.#oldVotersError(lock);
+      if (hidden !== null) warner.warnSeldom(hiddenWarning(call.name, hidden), call.name);
     } catch (error) {
       warner.warnSeldom(unsharedWarning(call.name, error), call.name);
     }

@@ -44,7 +44,7 @@ export interface LastRun {
 
 export interface Run {
   readonly lock: HeldLock;
-  /** Call this once, when the work has ended. */
+  /** Call this when the work has ended. Only the first call counts. */
   end(outcome: RunOutcome): void;
 }
 
@@ -60,19 +60,20 @@ export class RunLocks {
   readonly #context: JobContext;
   /** The runs of this peer that have no time share one lock for each job. */
   readonly #untimed = new Map<string, RunLock>();
+  #boundedCount = 0;
 
   constructor(context: JobContext) {
     this.#context = context;
   }
 
   /**
-   * Takes the lock of the fire, and with `overlap: false` the one lock of its job (rule 15.6).
+   * Takes the lock of the fire, and a second one if the work needs its own.
    *
    * @param name that of the fire's lock; `null` for none
    * @returns `null` if another claim holds the fire's lock
    */
   async take(call: FireOfJob, name: string | null): Promise<Taken | null> {
-    const { fire, job, lockName } = call;
+    const { fire, lockName } = call;
     const isUntimed = fire.kind === 'untimed';
     let ofFire: RunLock | null = null;
     if (name !== null) {
@@ -80,18 +81,31 @@ export class RunLocks {
       if (ofFire === null) return null;
     }
     try {
-      const ofJob = job.overlap
-        ? null
-        : await this.#try(claimOn(recordName('running', job.name), lockName));
+      const claim = this.#claimOfWork(call, ofFire);
+      const ofWork = claim && (await this.#try(claim));
+      if (ofWork && ofFire) ofWork.lock.grant.ofFire = ofFire.lock.grant;
       const end = (): void => {
         ofFire?.end();
-        ofJob?.end();
+        ofWork?.end();
       };
-      return { ofFire, main: job.overlap ? ofFire : ofJob, end };
+      return { ofFire, main: claim === null ? ofFire : ofWork, end };
     } catch (error) {
       ofFire?.end();
       throw error;
     }
+  }
+
+  /**
+   * Without overlap, all runs take one lock (rule 15.6). With `maxHold` alone, each run has its
+   * own, because the fire's lock may serve other runs, or stay for old peers (rule 15.1).
+   */
+  #claimOfWork({ job, lockName }: FireOfJob, ofFire: RunLock | null): ClaimRequest | null {
+    const { maxHoldMs = Infinity } = job;
+    if (job.overlap && maxHoldMs === Infinity) return null;
+    const name = job.overlap
+      ? recordName('run', `${ofFire?.lock.token}.${++this.#boundedCount}:${lockName}`)
+      : recordName('running', job.name);
+    return { ...claimOn(name, lockName), maxHoldMs };
   }
 
   async #share(name: string, shownAs: string): Promise<RunLock | null> {
@@ -181,10 +195,11 @@ const shownTextMax = 100;
 /** Runs without a time share a lock. The end of an earlier run must not replace a later run. */
 const latestRuns = new WeakMap<HeldLock, LastRun>();
 
+/** `onRun` starts the work */
 export function startRun(
   { mesh, options, records, runtime, warner }: JobContext,
   { fire, intervalMs, job, start }: JobCall,
-  { lock, end: endLocks }: { readonly lock: HeldLock; end(): void },
+  { lock, end: endLocks, onRun }: { readonly lock: HeldLock; end(): void; onRun(run: Run): void },
 ): Run {
   const value = fire.kind === 'untimed' ? null : fire.value;
   const run: LastRun = {
@@ -197,18 +212,24 @@ export function startRun(
   };
   const name = recordName('last', job.name);
   const startedMs = runtime.monotonic();
-  const lateMs = Math.round(startedMs - start.at);
-  if (lateMs > mesh.options.leaseMs) warner.warnSeldom(lateWarning(job.name, fire, lateMs));
   latestRuns.set(lock, run);
   records.send(lock, name, contentOfLastRun(run));
+  let hasEnded = false;
   const end = (outcome: RunOutcome): void => {
+    if (hasEnded) return;
+    hasEnded = true;
     const afterMs = Math.round(runtime.monotonic() - startedMs);
     if (latestRuns.get(lock) === run)
       records.send(lock, name, contentOfLastRun({ ...run, end: { outcome, afterMs } }));
     endLocks();
     runtime.meter?.onFire(job.name, outcome);
   };
-  return { lock, end };
+  const started = { lock, end };
+  onRun(started);
+  // Not before the work has started, because a listener may close the peer.
+  const lateMs = Math.round(startedMs - start.at);
+  if (lateMs > mesh.options.leaseMs) warner.warnSeldom(lateWarning(job.name, fire, lateMs));
+  return started;
 }
 
 function contentOfLastRun(run: LastRun): RecordContent {

@@ -103,6 +103,13 @@ export class Calls implements CoreAsker {
     }
   }
 
+  /** A drain still serves the calls that have begun, and those of work that holds a lock. */
+  admits(request?: ClaimRequest): boolean {
+    const { state } = this.#context.life;
+    if (state !== 'draining') return state === 'open';
+    return Boolean(request?.hasWaited || request?.outer?.length || this.scope.around().length);
+  }
+
   /** Every call goes this way, after its arguments were checked. */
   obtain(request: ClaimRequest): Promise<HeldLock>;
   obtain(request: ClaimRequest, nullIfBusy: boolean): Promise<HeldLock | null>;
@@ -122,10 +129,10 @@ export class Calls implements CoreAsker {
   /** Makes the error after an `await`, so that the error's stack shows the caller. */
   async #answer(request: ClaimRequest, nullIfBusy: boolean): Promise<HeldLock | null> {
     const { core, life, mesh, runtime } = this.#context;
+    const isAllowed = this.admits(request);
     // Only the simulator pauses here, to try other orders of calls.
-    const pause = runtime.watcher?.onAsk?.({ isRefused: life.state !== 'open' });
+    const pause = runtime.watcher?.onAsk?.({ isRefused: !isAllowed });
     if (pause !== undefined) await pause;
-    const isAllowed = life.state === 'open' || (life.state === 'draining' && request.hasWaited);
     if (!isAllowed) throw life.closedError(`Cannot acquire ${describeRequest(request)}`);
     const answer = await this.#ask(request);
     // A holder may block the event loop, so the news of its grant must leave first (rule 5.11).

@@ -38,12 +38,9 @@ export class Drain {
 
   /** A drain ignores these locks, and their waiters. */
   exempt(grants: readonly Grant[]): void {
-    this.#ofClosers.push(...grants);
-    // A job without overlap also holds the lock of its fire, and shows that name (rule 15.6).
-    const fires = grants.flatMap(({ isOfJob, names }) => (isOfJob ? names : []));
-    for (const grant of fires.length > 0 ? this.#grants.held.values() : []) {
-      const isOfFire = grant.isOfJob && grant.resources.some(({ name }) => fires.includes(name));
-      if (isOfFire) this.#ofClosers.push(grant);
+    for (const grant of grants) {
+      this.#ofClosers.push(grant);
+      if (grant.ofFire !== null) this.#ofClosers.push(grant.ofFire);
     }
     this.#grants.onChange?.();
   }

@@ -155,6 +155,8 @@ export class Grant implements HeldByCaller {
   scans = 0;
   /** Whether the work is done, and the lock is held only to keep other claims out for a while. */
   isRemembered = false;
+  /** The lock of a job's fire, if the work holds it beside this one (rules 15.1, 15.6). */
+  ofFire: Grant | null = null;
   /** How many callbacks and jobs run under this lock, nested ones included, even after its end. */
   workCount = 0;
   /** Both are made on first use, because a controller costs more than a lock. */

@@ -109,7 +109,8 @@ export interface MeshView {
    *
    * @example
    * ```ts
-   * await peer.singleton('report', () => work(), { per: 'fire' })('2026-03');
+   * const report = peer.singleton('report', () => work(), { per: 'fire' });
+   * await report('2026-03');
    * const { jobs } = await observer.jobs();
    * console.log(jobs.map(({ name, fire }) => [name, fire])); // => [['report', '2026-03']]
    * ```
