@@ -16,6 +16,7 @@ import { storiesOfPermits } from './stories-of-permits.ts';
 import { deployedResults, storiesOfResults } from './stories-of-results.ts';
 import { storiesOfRollouts } from './stories-of-rollouts.ts';
 import { deployedSchedules, storiesOfSchedules } from './stories-of-schedules.ts';
+import { storiesOfStops } from './stories-of-stops.ts';
 import { storiesOfTakeover } from './stories-of-takeover.ts';
 import { storiesOfUse } from './stories-of-use.ts';
 import type { Story } from './story.ts';
@@ -36,6 +37,7 @@ export const ofFixedVoters: Stories<Story> = gather<Story>([
   [1, storiesOfUse],
   [1, storiesOfFaults],
   [3 / 4, storiesOfChange],
+  [1 / 4, storiesOfStops],
   [1 / 2, storiesOfPermits],
   [1 / 4, storiesOfJobs],
   [1 / 4, storiesOfResults],
