@@ -195,6 +195,17 @@ describe('a stop', () => {
     expect(mesh.world.timers.size).toBe(0);
   });
 
+  test('does not wait for a read that gets no answer', async () => {
+    const { world, a } = await meshOfThree();
+    const { stop } = scheduleOn({ world, peer: a }, hour, { retries: 1 });
+    while (a.status().held === 0) await world.step();
+    world.network.silence('a', 'b', 'c');
+    await world.settle();
+    expect(a.status().held).toBe(1);
+    await world.run(stop());
+    expect(a.status().held).toBe(0);
+  });
+
   test('returns at once within the attempt', async () => {
     const mesh = await onePeer();
     const { stop } = scheduleOn(mesh, 2_000, { work: (): unknown => stop() });

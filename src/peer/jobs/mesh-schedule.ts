@@ -154,7 +154,8 @@ export class MeshSchedule implements Schedule {
   async #step(lock: HeldLock): Promise<number> {
     const { options, records, runtime } = this.#context;
     const { catchUpMs, retries, timetable } = this.#job;
-    const { outcome, record } = await records.read(lock, recordName('last', this.name));
+    const name = recordName('last', this.name);
+    const { outcome, record } = await records.read(lock, name, this.#stop.signal);
     if (outcome !== 'ok') throw records.noQuorumError(lock, oldVoters);
     this.#stop.signal.throwIfAborted();
     const last: LastRun | null = record && JSON.parse(record.value);

@@ -48,6 +48,12 @@ interface OpenCall {
   reject(error: Error): void;
 }
 
+/** What ends a call before its answer. */
+interface Ends {
+  readonly signal?: AbortSignal | undefined;
+  readonly when?: typeof whenEnded;
+}
+
 /** A voter may need a lease to recover, and another lease to copy its records (rule 14.5). */
 const leasesMax = 3;
 
@@ -135,9 +141,9 @@ export class RecordAccess {
     return (seesLock && !tables.queues.has(name) && records.get(name)?.record) || null;
   }
 
-  /** @throws as `write` */
-  read(lock: HeldLock, name: string): Promise<Recorded> {
-    return this.#ask(lock, { type: 'read', claim: lock.grant.claim, name });
+  /** @throws as `write`, or the reason of `signal` */
+  read(lock: HeldLock, name: string, signal?: AbortSignal): Promise<Recorded> {
+    return this.#ask(lock, { type: 'read', claim: lock.grant.claim, name }, { signal });
   }
 
   /**
@@ -153,7 +159,7 @@ export class RecordAccess {
    * begun work under the lock, so that the core keeps it for a moment.
    */
   writeThroughClose(lock: HeldLock, name: string, content: RecordContent): Promise<Recorded> {
-    return this.#ask(lock, writeOf(lock, name, content), whenGone);
+    return this.#ask(lock, writeOf(lock, name, content), { when: whenGone });
   }
 
   /** Writes a record, and waits for no answer. */
@@ -182,9 +188,13 @@ export class RecordAccess {
     return new NoQuorumError(`Cannot run ${describeNames(lock.names)}: ${why}`, details);
   }
 
-  #ask(lock: HeldLock, call: ReadRecord | WriteRecord, when = whenEnded): Promise<Recorded> {
+  #ask(
+    lock: HeldLock,
+    call: ReadRecord | WriteRecord,
+    { signal, when = whenEnded }: Ends = {},
+  ): Promise<Recorded> {
     const { core, mesh, runtime } = this.#context;
-    return wait({}, (resolve, reject) => {
+    return wait({ signal }, (resolve, reject) => {
       const stopListening = when(lock, reject);
       const askedAt = runtime.monotonic();
       this.#waiting.set(call.claim, { call, lock, askedAt, resolve, reject });

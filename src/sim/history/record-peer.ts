@@ -177,8 +177,8 @@ class RecordedPeer extends CheckedEmitter implements Peer {
     return this.#peer.runCoordinator(options);
   }
 
-  get schedule(): Peer['schedule'] {
-    return this.#peer.schedule;
+  schedule(...call: Parameters<Peer['schedule']>): ReturnType<Peer['schedule']> {
+    return this.#peer.schedule(...call);
   }
 
   get runOnce(): Peer['runOnce'] {
