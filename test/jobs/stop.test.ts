@@ -3,6 +3,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Lock } from '../../src/peer/api/lock.ts';
 import type { Peer } from '../../src/peer/api/peer.ts';
+import { runSim } from '../../src/sim/index.ts';
 import { errorOf, gate } from '../harness/waiting.ts';
 import { meshOfThree } from '../harness/world.ts';
 import { due } from './job-world.ts';
@@ -107,5 +108,29 @@ describe('close() within a job', () => {
     await world.run(Promise.allSettled([first, closer('today')]));
     const second = await world.run(b.runCoordinator().shouldRun('task', keep));
     expect([await first, second]).toEqual([true, false]);
+  });
+});
+
+test('a waiter does not overtake the write that takes a run back', async () => {
+  await runSim({ nodes: 5, seeds: [1, 2, 3] }, async (sim) => {
+    const runs: string[] = [];
+    const call = (id: string) =>
+      sim.node(id).run(({ peer }) => {
+        const job = peer.singleton('job', () => runs.push(id), { per: 'fire' });
+        job('today').catch(() => {});
+      });
+    const answers = [...'cde'].map((id) => sim.link(id, 'a'));
+    const writes = [...'cde'].map((id) => sim.link('a', id));
+    await Promise.all([sim.at('write sent', { node: 'a' }), call('a')]);
+    for (const link of answers) link.hold();
+    await call('b');
+    await sim.sleep(100);
+    for (const link of writes) link.hold();
+    const stopped = sim.node('a').stop();
+    await sim.sleep(100);
+    for (const link of [...answers, ...writes]) link.release();
+    await stopped;
+    await sim.sleep(1_000);
+    expect(runs).toEqual(['b']);
   });
 });

@@ -169,13 +169,23 @@ export class Decision {
     } catch (error) {
       // This peer starts no more work, so another instance must find the fire new (rule 15.1).
       const takesBack = error instanceof PeerClosedError && !call.hasOwnRun(read.record);
-      if (takesBack) records.send(lock, call.recordName, call.unchanged(read.record));
-      lock.grant.endWork();
       taken?.end();
+      if (takesBack) await this.#takeBack(lock, read);
+      lock.grant.endWork();
       throw error;
     }
     lock.grant.endWork();
     return taken && this.#start(lock, read, taken);
+  }
+
+  /** Waits for a quorum, because the next holder's read could overtake the write (rule 15.1). */
+  async #takeBack(lock: HeldLock, { record }: Recorded): Promise<void> {
+    const call = this.#call;
+    try {
+      await this.#context.records.writeThroughClose(lock, call.recordName, call.unchanged(record));
+    } catch {
+      // The peer has stopped waiting. The call rejects for the close in any case.
+    }
   }
 
   #start(ofRecord: HeldLock, read: Recorded, { end, main, ofFire }: Taken): Run | null {
