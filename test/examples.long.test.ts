@@ -96,10 +96,11 @@ describe('the examples', () => {
     ]);
   });
 
-  test('cron has each fire run by one', async () => {
-    const [fires, byHand] = await run('cron', String(await threeFreePorts()));
-    expect(fires).toMatch(/^by node-cron, each of [1-9] fires is run once: true$/);
-    expect(byHand).toBe('with singleton(), the job runs 1 time');
+  test('cron finishes a failed run by one more attempt', async () => {
+    expect(await run('cron', String(await threeFreePorts()))).toEqual([
+      'job-failed: Error: The mail server is busy',
+      expect.stringMatching(/^attempt 2 sends the report for \d{4}$/),
+    ]);
   });
 
   test('fenced-store refuses the late write', async () => {

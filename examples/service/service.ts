@@ -6,7 +6,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fastify } from 'fastify';
 import { createPeer } from 'lockmesh';
-import { schedule } from 'node-cron';
 import { type Payment, Store } from './store.ts';
 
 const { DATABASE = 'service.db', ID = 'a', SECRET, VOTERS } = process.env;
@@ -45,8 +44,7 @@ app.get('/health', async (_request, reply) => {
 });
 
 // Every second, one of the instances writes a report.
-const writeReport = peer.singleton('report', ({ name }) => store.report(name), { per: 'fire' });
-const reports = schedule('* * * * * *', writeReport);
+peer.schedule('report', '* * * * * *', ({ due }) => store.report(`report@${due.getTime()}`));
 
 // One of the instances keeps the revenue up to date.
 const election = peer.elect('revenue');
@@ -59,12 +57,11 @@ void election.run(async (signal, { token }) => {
   store.noteLeader('stops', token);
 });
 
-// Requests in flight still need locks, so the server closes before the peer does.
+// Requests in flight still need locks, and running work needs the store. That gives this order.
 let isStopping = false;
 process.once('SIGTERM', async () => {
   isStopping = true;
   await app.close();
-  await reports.destroy();
   await peer.close({ drain: 10_000 });
   store.close();
 });

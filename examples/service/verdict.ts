@@ -88,7 +88,7 @@ function wrongSums({ invoices, payments }: Book): string[] {
   });
 }
 
-/** The name of a report is that of its lock: `report@`, and when it was due, in milliseconds. */
+/** The name of a report is `report@`, and when it was due, in milliseconds. */
 function wrongReports({ reports }: Book, { seconds: [first, last] }: Run): string[] {
   const names = reports.map(({ name }) => name);
   const due = Array.from({ length: last - first + 1 }, (_, at) => `report@${first + at}000`);
