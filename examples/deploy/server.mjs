@@ -13,17 +13,21 @@ peer.on('close', (error) => {
 
 async function answer({ method, url }) {
   if (method !== 'POST' || url !== '/pay') return [404, 'not found'];
-  return peer.locks.request('invoice:42', { timeout: 5_000 }, async ({ signal, token }) => {
-    await sleep(100, undefined, { signal }); // your work
-    return [200, `paid with token ${token}`];
-  });
+  let failure = [503, 'try again later'];
+  try {
+    return await peer.locks.request('invoice:42', { timeout: 5_000 }, async ({ signal, token }) => {
+      failure = [500, 'the outcome is unknown']; // work can commit after its lock is lost
+      await sleep(100, undefined, { signal }); // your work
+      return [200, `paid with token ${token}`];
+    });
+  } catch (error) {
+    console.error(error.message);
+    return failure;
+  }
 }
 
 async function serve(request, response) {
-  const [status, text] = await answer(request).catch((error) => {
-    console.error(error.message);
-    return [503, 'try again later'];
-  });
+  const [status, text] = await answer(request);
   if (!server.listening) response.setHeader('Connection', 'close');
   response.writeHead(status).end(`${text}\n`);
 }
@@ -37,7 +41,7 @@ server.listen({ host: process.env.HOST, port: Number(process.env.PORT ?? 3000) }
 function stop() {
   // The server closes first, because its requests still need locks.
   server.close(async () => {
-    await peer.close({ drain: 10_000 });
+    await peer.close({ drain: 10_000 }); // close your database after this
     process.exit(); // under PM2, a process does not end by itself
   });
   setTimeout(() => server.closeAllConnections(), 10_000).unref();

@@ -21,6 +21,13 @@ async function work({ signal, fence }: { signal: AbortSignal; fence: number }) {
   return 'paid with token ' + fence + '\\n';
 }`;
 
+/** Stands for the end of a database, which running work needs until the peer has closed. */
+export const closeDatabase = `
+if (peer.status().state !== 'closed') {
+  console.error('The recipe closes the database before the peer');
+  process.exit(1);
+}`;
+
 export const compilerOptions: object = {
   emitDecoratorMetadata: true,
   experimentalDecorators: true,
@@ -44,14 +51,16 @@ export interface Server {
 interface Expected {
   /** A further check of each running instance. */
   readonly visit?: (origin: string) => Promise<unknown>;
-  /** The exit code or the signal with which the server ends after SIGTERM. */
-  readonly end: number | string;
+  /** The exit code with which the server ends after SIGTERM. */
+  readonly end: number;
 }
 
 export function inFastify(): Promise<void> {
   return Recipes.use([], async (recipes) => {
     symlinkSync(join(installed, 'fastify'), join(recipes.folder, 'node_modules/fastify'));
     recipes.write('main.ts', blocksOf('Fastify').join('') + work);
+    const plugin = `app.register(async (it) => void it.addHook('onClose', () => {${closeDatabase}}));`;
+    edit(recipes, 'main.ts', ['app.post(', `${plugin}\n$&`]);
     // libraries/migrations.ts runs this recipe with the real umzug.
     recipes.write('app.ts', 'export const umzug = { on(..._: unknown[]) {}, async up() {} };');
     await compileFolder(recipes);

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { freePorts } from '../harness/free-ports.ts';
 import {
   blocksOf,
+  closeDatabase,
   compilerOptions,
   edit,
   installed,
@@ -14,14 +15,13 @@ import {
 } from './frameworks.ts';
 import { pm2, withPm2 } from './pm2.ts';
 import { type Recipes, until } from './recipes.ts';
-import { periodMs } from './scheduled-notes.ts';
 
-export const nest: readonly string[] = [
-  '@nestjs/common@12.6.3',
-  '@nestjs/core@12.6.3',
-  '@nestjs/schedule@12.0.2',
+export const nest: readonly string[] = ['@nestjs/common@12.6.3', '@nestjs/core@12.6.3'];
+export const nestPackages: readonly string[] = [
+  ...nest,
+  '@nestjs/platform-express@12.6.3',
+  '@nestjs/testing@12.6.3',
 ];
-const packages = [...nest, '@nestjs/platform-express@12.6.3', '@nestjs/testing@12.6.3'];
 
 /** The page leaves controllers to its reader. */
 const controller = `
@@ -31,6 +31,9 @@ import type { Peer } from 'lockmesh';
 @Controller()
 class Pay {
   constructor(@Inject(PEER) private readonly peer: Peer) {}
+  onModuleDestroy() {
+    const { peer } = this;${closeDatabase}
+  }
   @Post('pay')
   pay() {
     return this.peer.locks.request('invoice:42', ({ token }) => 'paid with token ' + token);
@@ -39,34 +42,19 @@ class Pay {
 
 @Module({ controllers: [Pay],`;
 
-/** Each instance notes its calls, and the job notes its runs. A timer may end a little early. */
-const notedJob = `
-const fire = Math.floor((Date.now() + 100) / ${periodMs});
-const note = (type: string) => {
-  const line = JSON.stringify({ type, fire, pid: process.pid });
-  process.getBuiltinModule('fs').appendFileSync('fires', line + '\\n');
-};
-note('call');
-const job = () => note('run');`;
-
-interface Note {
-  readonly type: 'call' | 'run';
-  readonly fire: number;
-  readonly pid: number;
-}
+const noteRun = `process.getBuiltinModule('fs').appendFileSync('runs', due.getTime() + '\\n');`;
 
 export function inNest(type: 'module' | 'commonjs'): Promise<void> {
   return withPm2(async (recipes) => {
     writeProject(recipes, type);
     console.log(`NestJS as ${type}: ${await underPm2(recipes)}`);
-    // NestJS sends the signal to itself again, after its hooks.
-    await serveAndStop(recipes, { args: ['dist/main.js'], probe: '/readyz', end: 'SIGTERM' });
+    await serveAndStop(recipes, { args: ['dist/main.js'], probe: '/readyz', end: 0 });
     await inTestingModule(recipes);
-  }, packages);
+  }, nestPackages);
 }
 
 /** `nest build` is the compiler with the options that `nest new` writes. */
-function writeProject(recipes: Recipes, type: string): void {
+export function writeProject(recipes: Recipes, type: string): void {
   const scripts = { build: join(installed, '.bin/tsc') };
   const types = ['node', join(installed, 'vitest/globals')];
   const folders = { rootDir: 'src', outDir: 'dist', types };
@@ -75,13 +63,10 @@ function writeProject(recipes: Recipes, type: string): void {
   save(recipes, 'tsconfig.json', JSON.stringify(config));
   saveFiles(recipes, 'NestJS');
   edit(recipes, 'src/main.ts', ['@Module({', controller]);
-  edit(recipes, 'src/digest.ts', ['*/15', `*/${periodMs / 1_000}`]);
-  edit(recipes, 'src/digest.ts', [/const job = .*/, notedJob]);
-  save(recipes, 'fires', '');
 }
 
-/** Runs the commands of the page, and reloads the instances. Returns a summary. */
-async function underPm2(recipes: Recipes): Promise<string> {
+/** Runs the commands of the page, which build the project and start three instances. */
+export async function startProject(recipes: Recipes): Promise<void> {
   const [install, ...commands] = blocksOf('NestJS', 'sh').join('').split('\n');
   assert.equal(install, 'npm install pm2'); // done, with exact versions
   const [port] = await freePorts(1);
@@ -89,33 +74,32 @@ async function underPm2(recipes: Recipes): Promise<string> {
   await recipes.run('bash', '-ec', [own, ...commands].join('\n')).catch((error) => {
     assert.fail(`${error.stdout}${error.stderr}`);
   });
-  const notes = (type: Note['type']): Note[] => {
-    const lines = recipes.read('fires').split('\n').slice(0, -1);
-    return lines.map((line): Note => JSON.parse(line)).filter((note) => note.type === type);
-  };
-  const sharesTwoFires = async (): Promise<void> => {
-    const list: { pid: number }[] = JSON.parse((await recipes.run(pm2, 'jlist')).stdout);
-    assert.equal(list.length, 3);
-    await until('two fires have run that all three instances have called', () => {
-      const calls = notes('call').filter((call) => list.some(({ pid }) => pid === call.pid));
-      const isShared = ({ fire }: Note) => calls.filter((it) => it.fire === fire).length === 3;
-      return notes('run').filter(isShared).length >= 2;
-    });
-  };
-  await sharesTwoFires();
-  await recipes.run(pm2, 'reload', 'billing');
-  await sharesTwoFires();
-  await recipes.run(pm2, 'delete', 'billing');
-  assert.doesNotMatch(recipes.read('home/pm2.log'), /SIGKILL/);
-  const fires = notes('run').map(({ fire }) => fire);
-  assert.deepEqual(fires, [...new Set(fires)], 'A fire ran twice');
-  const due = new Set(notes('call').map(({ fire }) => fire)).size;
-  return `${fires.length} runs for ${notes('call').length} calls of ${due} fires under PM2`;
 }
 
-/** With an endless drain, the test ends only if `module.close()` does not wait for the lock. */
+/** Reloads the instances while their job is due each second. Returns a summary. */
+async function underPm2(recipes: Recipes): Promise<string> {
+  edit(recipes, 'src/digest.ts', ['*/15', '*']);
+  edit(recipes, 'src/digest.ts', [/console\.log.*/, noteRun]);
+  save(recipes, 'runs', '');
+  await startProject(recipes);
+  const runs = () => recipes.read('runs').split('\n').slice(0, -1).map(Number);
+  const runsTwice = async (): Promise<void> => {
+    const now = Date.now();
+    assert.equal(JSON.parse((await recipes.run(pm2, 'jlist')).stdout).length, 3);
+    await until('two more due times have run', () => runs().filter((due) => due > now).length >= 2);
+  };
+  await runsTwice();
+  await recipes.run(pm2, 'reload', 'billing');
+  await runsTwice();
+  await recipes.run(pm2, 'delete', 'billing');
+  assert.doesNotMatch(recipes.read('home/pm2.log'), /SIGKILL/);
+  assert.deepEqual(runs(), [...new Set(runs())], 'A due time ran twice');
+  return `${runs().length} runs under PM2`;
+}
+
 async function inTestingModule(recipes: Recipes): Promise<void> {
-  edit(recipes, 'dist/locks.module.js', ['drain: 10_000', 'drain: Infinity']);
+  const isClosed = "expect(peer.status().state).toBe('closed');";
+  edit(recipes, 'dist/locks.spec.js', ['await module.close();', `$& ${isClosed}`]);
   const vitest = [join(installed, '.bin/vitest'), 'run', '--globals', '--dir=dist'] as const;
   await recipes.run(...vitest, '--testTimeout=30000').catch((error) => {
     assert.fail(`${error.stdout}${error.stderr}`);

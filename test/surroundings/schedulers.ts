@@ -15,6 +15,7 @@ import { judge, type Note, notesFile, ofType, periodMs, schedulers } from './sch
 
 const packages = [
   ...nest,
+  '@nestjs/schedule@12.0.2',
   '@types/node-schedule@2.1.8',
   'cron@4.4.2',
   'croner@11.2.0',
@@ -28,12 +29,6 @@ const files = {
 declare const peer: import('lockmesh').Peer;
 declare function work(): Promise<void>;
 declare function refreshToken(signal: AbortSignal): Promise<string>;`,
-  'locks.module.ts': `
-import { Global, Module } from '@nestjs/common';
-export const PEER = Symbol('peer');
-@Global()
-@Module({ providers: [{ provide: PEER, useValue: peer }], exports: [PEER] })
-export class LocksModule {}`,
   'main.ts': `
 import './node-cron.js';
 import './node-schedule.js';
@@ -43,12 +38,35 @@ import './setInterval.js';
 import { Module } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { ScheduleModule } from '@nestjs/schedule';
-import { LocksModule } from './locks.module.js';
 import { Digest } from './nestjsschedule.js';
 export { accessToken } from './token.js';
-@Module({ imports: [LocksModule, ScheduleModule.forRoot()], providers: [Digest] })
+@Module({ imports: [ScheduleModule.forRoot()], providers: [Digest] })
 class AppModule {}
 export const app = await NestFactory.createApplicationContext(AppModule, { logger: ['error'] });`,
+};
+
+/** The uses that the page or the reference describe in words. */
+const described = {
+  'node-cron': `
+import { schedule } from 'node-cron';
+const options = { name: 'nightly', distributed: true, runCoordinator: peer.runCoordinator() };
+const task = schedule('0 3 * * *', () => work(), options);
+process.once('SIGTERM', () => task.stop());`,
+  '@nestjs/schedule': `
+import { Injectable } from '@nestjs/common';
+import { Cron } from '@nestjs/schedule';
+@Injectable()
+export class Digest {
+  @Cron('0 3 * * *')
+  async send() {
+    const run = peer.singleton('digest', () => work(), { per: 'fire' });
+    await run();
+  }
+}`,
+  setInterval: `
+const tidy = peer.singleton('tidy', () => work(), { per: 'fire', remember: ${1.5 * periodMs} });
+const timer = setInterval(() => tidy().catch((error) => console.error(error)), ${periodMs});
+process.once('SIGTERM', () => clearInterval(timer));`,
 };
 
 export function withSchedulers(): Promise<void> {
@@ -76,26 +94,21 @@ export function withSchedulers(): Promise<void> {
 function moduleOfRow(title: string, job: string): string {
   const [start = '', stop] = codeInRow('jobs.md', title);
   return `import { ${/(?:new )?(\w+)/.exec(start)?.[1]} } from '${title}';
-${snippet('jobs.md', '### Other schedulers').replace("'backup'", `'${job}'`)}
+${snippet('jobs.md', '## Keep your own scheduler').replace("'backup'", `'${job}'`)}
 const scheduled = ${start};
 process.once('SIGTERM', () => scheduled${stop});`;
 }
 
 function writeProgram(recipes: Recipes): void {
   const blocks = {
-    'node-cron': snippet('jobs.md', '### node-cron'),
-    '@nestjs/schedule': snippet('frameworks.md', '### @nestjs/schedule'),
-    setInterval: snippet('jobs.md', '### setInterval'),
+    ...described,
     token: snippet('jobs.md', '## Work that is done once'),
   };
   const rows = schedulers
     .filter(({ title }) => !(title in blocks))
     .map(({ job, title }) => [title, moduleOfRow(title, job)] as const);
   for (const [title, code] of [...Object.entries(blocks), ...rows]) {
-    const faster = code
-      .replace("console.log('sends the digest')", 'work()')
-      .replace(/'(0 3|\*\/15)[ *]+'/, `'*/${periodMs / 1_000} * * * * *'`)
-      .replace('interval = 60_000', `interval = ${periodMs}`);
+    const faster = code.replace('0 3 * * *', `*/${periodMs / 1_000} * * * * *`);
     recipes.write(`${title.replaceAll(/[^\w-]/g, '')}.ts`, faster);
   }
   for (const [file, text] of Object.entries(files)) recipes.write(file, text);

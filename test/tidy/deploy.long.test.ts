@@ -5,6 +5,7 @@
 
 import { expect, test } from 'vitest';
 import { freePorts } from '../harness/free-ports.ts';
+import { edit } from '../surroundings/frameworks.ts';
 import { answers, pay, Recipes, terminate } from '../surroundings/recipes.ts';
 import { snippetsOf } from './snippets.ts';
 import { filesIn, textOf } from './sources.ts';
@@ -35,17 +36,26 @@ test('deploy.md names the file that `npm pack` writes', () => {
   expect(textOf('docs/deploy.md')).toContain(`${name}-${version}.tgz`);
 });
 
-test('the server of deploy.md takes a lock, and ends on SIGTERM', async () => {
+test('the server of deploy.md takes a lock, admits an unknown outcome, and ends on SIGTERM', async () => {
   const [port] = await freePorts(1);
   const [variables = '', file = ''] = serve.trim().split(' node ');
   const env = Object.fromEntries(variables.split(' ').map((one) => one.split(/=(.*)/)));
   await Recipes.use([], async (recipes) => {
     const folder = env.LOCKMESH_DISCOVER.replace('$HOME', recipes.folder);
     const own = { PORT: `${port}`, LOCKMESH_DISCOVER: folder };
+    // The third call fails before its work, and the fourth loses its lock during the work.
+    const faults = 'const faults = [{}, {}, { signal: AbortSignal.abort() }, { maxHold: 200 }];';
+    edit(recipes, file, ['async function answer', `${faults}\n$&`]);
+    edit(recipes, file, ['timeout: 5_000', '$&, ...faults.shift()']);
+    edit(recipes, file, ['sleep(100', 'sleep(faults.length > 0 ? 0 : 60_000']);
     const child = recipes.start([file], { ...env, ...own });
     const origin = `http://127.0.0.1:${port}`;
     await answers(`${origin}/readyz`);
     expect(await pay(origin)).toBeLessThan(await pay(origin));
+    for (const expected of ['503 try again later\n', '500 the outcome is unknown\n']) {
+      const response = await fetch(`${origin}/pay`, { method: 'POST' });
+      expect(`${response.status} ${await response.text()}`).toBe(expected);
+    }
     await terminate(child);
   });
 });

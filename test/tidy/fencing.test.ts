@@ -1,6 +1,6 @@
 /**
- * The SQL of docs/guarantees.md refuses late writes. SQLite runs it here: all its statements are
- * valid there, too.
+ * The SQL of docs/guarantees.md refuses late writes. SQLite runs the statements that it knows.
+ * test/surroundings/fencing.ts runs all of them on the real servers.
  */
 
 import Database from 'libsql';
@@ -41,7 +41,7 @@ test('PostgreSQL: a row accepts its first holder, and refuses an older one', () 
 test('PostgreSQL: a table of tokens does the same for any write', () => {
   const database = createInvoices();
   database.exec(table);
-  const mark = database.prepare(statementsOf(names)[0] ?? '');
+  const mark = database.prepare(statementsOf(names).at(-1) ?? '');
   expect([5, 5, 7, 5, 8].map((token) => mark.run('stock', token).changes)).toEqual([1, 1, 1, 0, 1]);
 });
 
