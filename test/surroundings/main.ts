@@ -4,16 +4,19 @@
  * machine, so it runs as root.
  *
  * The recipes of examples/deploy also need docker-compose (2 or newer), dnsmasq and
- * systemd-analyze. Each argument selects the checks whose name contains it.
+ * systemd-analyze. The checks with a database need initdb, postgres, mariadb-install-db and
+ * mariadbd in PATH. Each argument selects the checks whose name contains it.
  */
 
 import { runChecks } from '../harness/run-checks.ts';
 import { withCompose } from './compose.ts';
+import { fenceInMariaDb, fenceInPostgres, knexAfterCrash } from './fencing.ts';
 import { inExpress, inFastify } from './frameworks.ts';
 import { onKubernetes } from './kubernetes.ts';
 import { withLibraries } from './libraries/libraries.ts';
 import { withNameServer } from './name-server.ts';
 import { inNest } from './nest.ts';
+import { completeRuns } from './nest-job.ts';
 import { inNext } from './next.ts';
 import { behindNginx } from './nginx.ts';
 import { pageChecks } from './page.ts';
@@ -37,9 +40,13 @@ const checks = {
   'the recipe for Express does the same': inExpress,
   'the recipe for NestJS does the same, runs a job once, and ends its test': () => inNest('module'),
   'NestJS as CommonJS does the same': () => inNest('commonjs'),
+  'a job of several steps completes through reloads, a kill, a pause and full stops': completeRuns,
   'the recipe for Next.js does the same, and keeps one peer through a reload': inNext,
   'the snippets for schedulers run each fire once, through an update and a crash': withSchedulers,
   'the recipes for umzug, tokens, tus, verrou and a move from Redis work': withLibraries,
+  'the SQL for PostgreSQL refuses a stale holder, and outlasts a silent one': fenceInPostgres,
+  'the SQL for MySQL does the same on MariaDB': fenceInMariaDb,
+  'knex migrates after a crash only if its own lock is freed': knexAfterCrash,
   'the recipe for S3 refuses a stale holder, and repeats a write after a conflict': withS3,
   'promtool accepts the alert rules, and each rule passes its test': withPromtool,
   'Prometheus scrapes three peers, and alerts while they have no quorum': underPrometheus,
