@@ -59,7 +59,7 @@ export function inFastify(): Promise<void> {
   return Recipes.use([], async (recipes) => {
     symlinkSync(join(installed, 'fastify'), join(recipes.folder, 'node_modules/fastify'));
     recipes.write('main.ts', blocksOf('Fastify').join('') + work);
-    const plugin = `app.register(async (it) => void it.addHook('onClose', () => {${closeDatabase}}));`;
+    const plugin = `app.register(async (it) => it.addHook('onClose', () => {${closeDatabase}}));`;
     edit(recipes, 'main.ts', ['app.post(', `${plugin}\n$&`]);
     // libraries/migrations.ts runs this recipe with the real umzug.
     recipes.write('app.ts', 'export const umzug = { on(..._: unknown[]) {}, async up() {} };');

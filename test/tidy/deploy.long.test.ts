@@ -36,7 +36,7 @@ test('deploy.md names the file that `npm pack` writes', () => {
   expect(textOf('docs/deploy.md')).toContain(`${name}-${version}.tgz`);
 });
 
-test('the server of deploy.md takes a lock, admits an unknown outcome, and ends on SIGTERM', async () => {
+test('the server of deploy.md pays, admits an unknown outcome, and ends on SIGTERM', async () => {
   const [port] = await freePorts(1);
   const [variables = '', file = ''] = serve.trim().split(' node ');
   const env = Object.fromEntries(variables.split(' ').map((one) => one.split(/=(.*)/)));
