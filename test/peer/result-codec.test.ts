@@ -43,7 +43,7 @@ test('values of another realm, as Node makes them under Jest, arrive as they are
   expect(() => encodeResult(subclass)).toThrow('would arrive changed');
 });
 
-test('a date from before the fake timers is a result, unless it would lose a field or a class', () => {
+test('under fake timers, a real date is a result, unless it has a field or a class', () => {
   const date = new Date(5);
   const special = [Object.assign(new Date(5), { zone: 'UTC' }), new (class Day extends Date {})(5)];
   vi.useFakeTimers();
