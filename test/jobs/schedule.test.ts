@@ -60,6 +60,19 @@ describe('a due time', () => {
     expect(warnings()).toEqual([{ type: 'job-skipped', message }]);
   });
 
+  test('lets the event loop turn first, if the last run has blocked it until then', async () => {
+    const mesh = await onePeer();
+    const { endOfTurn } = mesh.world.runtime('other');
+    const events: string[] = [];
+    const work = (): void => {
+      if (events.push('run') === 1) mesh.world.stall(2_000);
+      endOfTurn(() => events.push('turn'));
+    };
+    scheduleOn(mesh, 2_000, { work });
+    await mesh.world.advance(3_500);
+    expect(events).toEqual(['run', 'turn', 'run', 'turn']);
+  });
+
   test('waits for a run by hand, and warns that it is late', async () => {
     const mesh = await onePeer();
     const lock = await mesh.peer.acquire('job');

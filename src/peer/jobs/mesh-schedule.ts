@@ -93,6 +93,7 @@ export class MeshSchedule implements Schedule {
   }
 
   async #loop(): Promise<void> {
+    const { runtime, warner } = this.#context;
     const { catchUpMs, retries } = this.#job;
     // Only these options can open a due time from before the call (rule 15.16).
     let sleepMs = catchUpMs > 0 || retries > 0 ? 0 : never;
@@ -100,9 +101,11 @@ export class MeshSchedule implements Schedule {
       try {
         await this.#sleep(sleepMs);
         sleepMs = await this.#takeTurn();
+        // A single voter answers at once, so runs that block could keep out all other events.
+        if (runtime.wall() >= this.#wakeAt) await new Promise<void>((go) => runtime.endOfTurn(go));
       } catch (error) {
         if (this.#stop.signal.aborted) return;
-        this.#context.warner.warnSeldom(blockedWarning(this.name, error), 'blocked');
+        warner.warnSeldom(blockedWarning(this.name, error), 'blocked');
         this.#wakeAt = never;
         sleepMs = blockedMs;
       }
