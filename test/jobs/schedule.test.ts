@@ -105,6 +105,21 @@ describe('a failed attempt', () => {
     expect(warnings().at(-1)?.message).toMatch(/^Attempt 6 of 6 .* is away\. No attempt is left/);
   });
 
+  test.each<[string, unknown]>([
+    ['The database is away', new AggregateError([error])],
+    ['No such table', { message: 'No such table' }],
+    ['RangeError', new RangeError()],
+    ['busy', 'busy'],
+    ['the work threw undefined', undefined],
+    ['the work threw an object', Object.create(null)],
+  ])('is described as: %s', async (text, cause) => {
+    const mesh = await onePeer();
+    const { warnings } = scheduleOn(mesh, 5_000, { work: () => Promise.reject(cause) });
+    await mesh.world.advance(7_000);
+    const message = expect.stringContaining(`has failed: ${text}. No attempt`);
+    expect(warnings()).toEqual([{ type: 'job-failed', message, cause }]);
+  });
+
   test('gives way to the next due time', async () => {
     const mesh = await onePeer();
     const { starts } = scheduleOn(mesh, 4_000, { retries: 9, work: fail });

@@ -9,7 +9,6 @@
 
 import { unreachable } from '../../protocol/model/assert.ts';
 import type { Schedule, ScheduledRun } from '../api/schedule.ts';
-import { messageOf } from '../api/words.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
 import { bindMethods } from '../runtime/bind-methods.ts';
@@ -25,6 +24,7 @@ import {
   blockedWarning,
   cutError,
   delayedWarning,
+  describeFailure,
   failedWarning,
   missedWarning,
 } from './schedule-warnings.ts';
@@ -235,7 +235,7 @@ export class MeshSchedule implements Schedule {
 
   #reportFailure(run: Attempt, afterMs: number, error: unknown): RunEnd {
     this.#context.warner.warn(failedWarning(this.name, run, error), 'error');
-    const message = messageOf(error).slice(0, errorMax).toWellFormed();
+    const message = describeFailure(error).slice(0, errorMax).toWellFormed();
     return { outcome: 'failed', afterMs, error: message };
   }
 

@@ -1,7 +1,7 @@
 /** The messages about schedules. */
 
 import type { PeerWarning } from '../api/events.ts';
-import { describeMs, describeNames, messageOf } from '../api/words.ts';
+import { describeMs, describeNames, describeValue, messageOf } from '../api/words.ts';
 import { isoOf } from '../runtime/iso-time.ts';
 import type { Attempt } from './next-step.ts';
 
@@ -13,8 +13,16 @@ export function failedWarning(job: string, run: Attempt, cause: unknown): PeerWa
       : 'Another attempt follows, unless the next due time comes first.';
   const message =
     `Attempt ${attempt} of ${retries + 1} of job ${describeNames([job])}, due at ${isoOf(fire)}, ` +
-    `has failed: ${messageOf(cause).replace(/\.$/, '')}. ${then}`;
+    `has failed: ${describeFailure(cause).replace(/\.$/, '')}. ${then}`;
   return { type: 'job-failed', message, cause };
+}
+
+/** Work may throw any value. Node's error for a host with two addresses has only inner messages. */
+export function describeFailure(thrown: unknown): string {
+  const { errors, message, name } = Object(thrown);
+  const texts = [thrown, message, errors?.[0]?.message, name];
+  const text = texts.find((it) => typeof it === 'string' && it !== '');
+  return text ?? `the work threw ${describeValue(thrown)}`;
 }
 
 /** Stands for the error of an attempt that has recorded no end. */
