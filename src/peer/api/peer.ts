@@ -209,10 +209,10 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * all attempts have failed, or the next due time comes. Both need the mesh's records, which end
    * when all instances stop, and clocks that differ by less than an hour.
    *
-   * The work holds the lock `name`, so runs never overlap, and `locks.request(name, …)` runs the
-   * job by hand. After a long run or an outage, only the latest due time runs. A failed attempt
-   * gives the warning `job-failed`, and rejects nothing. The instance with the fastest clock tends
-   * to get the runs.
+   * The work holds the lock `name`, which no two runs hold at once. To run the job by hand, call
+   * its work in `locks.request(name, …)`. After a long run or an outage, only the latest due time
+   * runs. A failed attempt gives the warning `job-failed`, and rejects nothing. The instance with
+   * the fastest clock tends to get the runs.
    *
    * @param when a cron text of five fields, or of six that begin with the second. Or an interval
    * of 100 or more whole milliseconds, whose due times are its multiples since 1970
