@@ -7,6 +7,7 @@ import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { parentPort } from 'node:worker_threads';
 import type * as Lockmesh from '../../src/peer/index.ts';
+import { imitate } from './as-macos.ts';
 
 export interface HolderState {
   readonly id: string;
@@ -15,6 +16,8 @@ export interface HolderState {
   readonly voters: readonly string[];
   /** How many members have a link. */
   readonly members: number;
+  /** The addresses that neither answer nor refuse. */
+  readonly silent: readonly string[];
   readonly foundedAt: number | null | undefined;
   /** The token of each lock that is held, and whose signal has not aborted. */
   readonly tokens: Readonly<Record<string, number>>;
@@ -43,7 +46,8 @@ for (const channel of ['net.client.socket', 'net.server.socket']) {
   subscribe(channel, (message) => sockets.push((message as { socket: Socket }).socket));
 }
 
-const { library, ...options } = JSON.parse(process.argv[2] ?? '');
+const { library, system, ...options } = JSON.parse(process.argv[2] ?? '');
+if (system) imitate(system);
 const { createPeer }: typeof Lockmesh = await import(library);
 const peer = await createPeer({ ...options, logger: false });
 const file = join(options.discover, new URL(peer.url ?? '').host);
@@ -64,6 +68,8 @@ const calls: HolderCalls = {
       ...{ id, file, foundedAt: discovery?.foundedAt, leader: election?.current?.peer },
       voters: voters.flatMap(({ id, state }) => (state === 'voting' && change === null ? id : [])),
       members: members.length,
+      silent:
+        discovery?.addresses.flatMap((it) => (it.result === 'silent' ? it.address : [])) ?? [],
       tokens: Object.fromEntries(held.map(([name, { token }]) => [name, token])),
     };
   },

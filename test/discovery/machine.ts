@@ -9,11 +9,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import type { PeerOptions } from '../../src/peer/api/options.ts';
 import { projectRoot } from '../project-root.ts';
+import type { MacOs } from './as-macos.ts';
 import type { HolderCalls } from './holder-program.ts';
 
 interface HolderOptions extends Pick<PeerOptions, 'discoveryDelay' | 'lease'> {
   /** The file that exports `createPeer`. */
   readonly library?: string;
+  readonly system?: MacOs;
 }
 
 /** No story lasts for a lease. So no grant comes from an expiry, however slow the machine is. */
@@ -67,6 +69,8 @@ export class Holder {
 }
 
 export class Machine implements AsyncDisposable {
+  /** What the next processes imitate. */
+  system: MacOs | undefined;
   /** In /tmp, because the path of a socket must be short. */
   readonly #folder = mkdtempSync('/tmp/lockmesh-');
   readonly #build: string;
@@ -83,7 +87,9 @@ export class Machine implements AsyncDisposable {
     kind: 'process' | 'thread' = 'process',
   ): Promise<Holder> {
     const library = join(this.#build, 'index.cjs');
-    const argv = [JSON.stringify({ library, lease, discover: this.#folder, ...options })];
+    const argv = [
+      JSON.stringify({ library, lease, system: this.system, discover: this.#folder, ...options }),
+    ];
     const holder = this.#add(
       kind === 'thread'
         ? new Worker(program, { argv, execArgv: [] })

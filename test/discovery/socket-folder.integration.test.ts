@@ -16,6 +16,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { createPeer } from '../../src/peer/create-peer.ts';
 import type { Connection } from '../../src/peer/runtime/transport.ts';
 import { WebSocketTransport } from '../../src/peer/sockets/websocket-transport.ts';
+import { byRefusal } from '../../src/peer/sources/end-proof.ts';
 import { openSource } from '../../src/peer/sources/open-source.ts';
 import { SocketFolder } from '../../src/peer/sources/socket-folder.ts';
 import { dial, leaveSocket, temporaryFolder } from './real-sources.ts';
@@ -108,7 +109,7 @@ test('the list says why the file cannot return, until it can', async () => {
 
 test('a listener that closes while it restores its file leaves no file', async () => {
   const folder = temporaryFolder();
-  const files = new SocketFolder(folder);
+  const files = new SocketFolder(folder, byRefusal);
   const listener = await new WebSocketTransport({ files }).listen(() => {});
   rmSync(join(folder, ...readdirSync(folder)));
   files.stayListed(false);
@@ -217,19 +218,24 @@ describe('createPeer rejects', () => {
 
   test.runIf(process.platform === 'linux')('a folder on NFS', async () => {
     const folder = temporaryFolder();
-    const stats = { ...fs.statfsSync(folder), type: 0x6969 };
-    const spy = vi.spyOn(fs, 'statfsSync').mockReturnValue(stats);
-    syncBuiltinESMExports();
-    onTestFinished(() => {
-      spy.mockRestore();
-      syncBuiltinESMExports();
-    });
+    mountAs(0x6969);
     await expectRefusal(folder, /is on a network file system \(NFS\).* Choose a local folder/);
   });
-
-  test('a folder on Windows', async () => {
-    const spy = vi.spyOn(process, 'platform', 'get').mockReturnValue('win32');
-    onTestFinished(() => spy.mockRestore());
-    await expectRefusal(temporaryFolder(), /Node has none on Windows\. Set discover to a function/);
-  });
 });
+
+test('a bind mount of Docker Desktop works, and gives a warning', async () => {
+  mountAs(0x6a656a63);
+  const { discovery } = await listenIn(temporaryFolder());
+  expect((await discovery.list()).doubt).toMatch(/Docker Desktop.* not reach the host.* volume/);
+});
+
+/** Gives each folder this type of file system. */
+function mountAs(type: number): void {
+  const stats = { ...fs.statfsSync('.'), type };
+  const spy = vi.spyOn(fs, 'statfsSync').mockReturnValue(stats);
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    spy.mockRestore();
+    syncBuiltinESMExports();
+  });
+}

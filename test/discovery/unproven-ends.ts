@@ -15,6 +15,7 @@ type Story = (machine: Machine) => Promise<void>;
 export const unprovenEnds: Readonly<Record<string, Story>> = {
   'a paused process': paused(undefined, 'accepts'),
   'a full backlog': paused('with a full backlog', 'EAGAIN'),
+  'a full backlog on macOS': paused('with a full backlog', 'EAGAIN'),
   'a deleted file': paused('without its file', 'ENOENT'),
   'an ended thread': async (machine) => holdAndEnd(await machine.start({}, 'thread'), 'kill'),
   'a killed lockmesh run': async (machine) => (await machine.run('x')).end('kill'),
@@ -36,6 +37,7 @@ export const unprovenEnds: Readonly<Record<string, Story>> = {
  */
 export async function keepsLock(name: string, build?: string): Promise<boolean> {
   await using machine = new Machine(build);
+  if (name.endsWith('on macOS')) machine.system = 'macOS';
   const voter = await machine.start();
   await (unprovenEnds[name] ?? assert.fail(`No story is named ${name}`))(machine);
   await until('the link has ended', async () => (await voter.ask('state')).members === 0);

@@ -1,6 +1,7 @@
 /** Checks the option `discover`, and the options that belong to it or are excluded by it. */
 
 import { isIP } from 'node:net';
+import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import { folder, kubernetes, network, type Platform } from '../../protocol/discovery/platform.ts';
 import type { Wish } from '../../protocol/discovery/report.ts';
@@ -117,7 +118,9 @@ export function describeAddress(value: unknown): string {
 export function sourceOf(value: unknown): Source {
   if (isFunction(value)) return { kind: 'function', list: value };
   const text = typeof value === 'string' ? value : '';
-  if (/^(\/|\\\\|[a-z]:[\\/])/i.test(text)) return { kind: 'folder', path: folderOf(text) };
+  if (/^(~?\/|\\\\|[a-z]:[\\/])/i.test(text)) {
+    return { kind: 'folder', path: folderOf(text.replace(/^~/, homedir)) };
+  }
   // `kubernetes:7400` is a DNS name with its port.
   if (/^kubernetes:(?!\d+$)/i.test(text)) return podsOf(text);
   const [, name = '', digits] = /^([\w-][\w.-]{0,252}):(\d{1,5})$/.exec(text) ?? [];

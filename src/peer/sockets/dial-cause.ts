@@ -39,3 +39,16 @@ function lacksFamily({ address, code }: SocketError): boolean {
   if (!address?.includes(':')) return false;
   return code === 'EADDRNOTAVAIL' || code === 'EAFNOSUPPORT' || code === 'ENETUNREACH';
 }
+
+/** The error of a dial to a peer whose held file is free. */
+export function refusalBy(name: string): Error {
+  const error = new Error(`connect ECONNREFUSED ${name}`);
+  return Object.assign(error, { code: 'ECONNREFUSED', syscall: 'connect' });
+}
+
+/** The dialled peer still holds its file, so the error of the dial must not count as a refusal. */
+export function asRunning(error: NodeJS.ErrnoException): void {
+  if (error.code !== 'ECONNREFUSED' && error.code !== 'ENOENT') return;
+  error.code = 'EAGAIN';
+  error.message = 'its process runs, but takes no connection';
+}

@@ -2,9 +2,13 @@
 
 import { mkdirSync, readdirSync, statfsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { ConfigError } from '../api/errors.ts';
 import { printable } from '../api/printable.ts';
 import { codeOf, messageOf } from '../api/words.ts';
 import { describeDenial } from '../runtime/permission-model.ts';
+
+/** The address of a peer. */
+export const socketName: RegExp = /^[\da-f]{10}\.sock$/;
 
 /** Node 20 cuts a longer path of a socket without an error. */
 const pathBytesMax = 100;
@@ -38,12 +42,6 @@ export class FolderError extends Error {
 
 /** @throws {FolderError} if no process could reach a socket file with such a name there */
 export function checkPath(folder: string, name: string): void {
-  if (process.platform === 'win32') {
-    const fault =
-      'cannot hold socket files, because Node has none on Windows. Set discover to a function ' +
-      "that lists one port for each process, as in ['127.0.0.1:7401', '127.0.0.1:7402'].";
-    throw new FolderError(folder, fault);
-  }
   const bytes = Buffer.byteLength(folder);
   const bytesMax = pathBytesMax - `/${name}`.length;
   if (bytes <= bytesMax) return;
@@ -67,10 +65,13 @@ export function checkNotDeleted(folder: string): void {
 }
 
 /** Node's recursive `mkdirSync` never returns below /proc, where each new folder gives ENOENT. */
-function makeFolder(path: string, folder: string): void {
+export function makeFolder(path: string, folder: string): void {
   const exists = (): boolean =>
     statSync(path, { bigint: true, throwIfNoEntry: false })?.isDirectory() === true;
   if (exists()) return;
+  if (dirname(path) === path) {
+    throw new FolderError(folder, 'is on a drive that does not exist. Choose another folder.');
+  }
   try {
     makeFolder(dirname(path), folder);
   } catch (error) {
@@ -94,7 +95,9 @@ const ownerCure =
 /** Whether the folder has the sticky bit, or files of other programs. */
 function isShared(folder: string, mode: number): boolean {
   try {
-    return (mode & 0o1000) !== 0 || readdirSync(folder).some((it) => !/\.(sock|temp)$/.test(it));
+    return (
+      (mode & 0o1000) !== 0 || readdirSync(folder).some((it) => !/\.(held|sock|temp)$/.test(it))
+    );
   } catch {
     return false; // a peer of another user makes its folder unreadable
   }
@@ -126,6 +129,11 @@ function faultOf(folder: string): string | null {
   );
 }
 
+export function startErrorOf(folder: string, error: unknown): ConfigError {
+  const { message, cause } = folderErrorOf(folder, error);
+  return new ConfigError(`Cannot create peer: ${message}`, { field: 'discover', cause });
+}
+
 /** Explains an error of the file system. */
 export function folderErrorOf(folder: string, error: unknown): FolderError {
   if (error instanceof FolderError) return error;
@@ -145,6 +153,10 @@ function explain(code: unknown, message: string): string {
       return 'is on a read-only file system. Choose a writable folder, or mount a tmpfs there.';
     case 'EACCES':
     case 'EPERM':
+      // Windows has no numbers for users.
+      if (process.geteuid === undefined) {
+        return `cannot be used by this user (${message}). Choose one such as ~/.billing-locks.`;
+      }
       return (
         `is not accessible to user ${process.geteuid?.()} (${message}). Run as its owner, create ` +
         'it for this user, or choose another folder. If a peer under sudo made a folder above ' +

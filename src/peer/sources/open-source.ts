@@ -11,8 +11,10 @@ import {
 } from '../sockets/websocket-transport.ts';
 import { nextTurn } from './answer-time.ts';
 import { listName } from './dns-name.ts';
+import { byRefusal, HeldFiles, noProof } from './end-proof.ts';
 import { callList } from './list-function.ts';
 import { OwnAddresses } from './own-addresses.ts';
+import { PipeFolder } from './pipe-folder.ts';
 import { findServiceAccount } from './service-account.ts';
 import { SocketFolder } from './socket-folder.ts';
 
@@ -29,7 +31,7 @@ export function openSource(
   advertise?: string,
 ): OpenSource {
   if (source.kind === 'folder') {
-    const files = new SocketFolder(source.path);
+    const files = openFolder(source.path);
     return { discovery: files, transport: new WebSocketTransport({ ...options, files }) };
   }
   const address = options.listen && 'port' in options.listen ? options.listen : undefined;
@@ -43,6 +45,20 @@ export function openSource(
   const own = new OwnAddresses(address?.host, advertise);
   const addressesOf = (url: string) => own.update(url);
   return { discovery: { ...openList(source, own), addressesOf }, transport };
+}
+
+/** Each system has its own way to show that a process has ended (rule 13.13). */
+function openFolder(path: string): PipeFolder | SocketFolder {
+  switch (process.platform) {
+    case 'win32':
+      return new PipeFolder(path);
+    case 'darwin':
+      return new SocketFolder(path, new HeldFiles());
+    case 'linux':
+      return new SocketFolder(path, byRefusal);
+    default:
+      return new SocketFolder(path, noProof);
+  }
 }
 
 function openList(

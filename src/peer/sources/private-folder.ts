@@ -1,5 +1,6 @@
 /** Notices that one path stands for several folders, each of which would get its own mesh. */
 
+import { statfsSync } from 'node:fs';
 import { printable } from '../api/printable.ts';
 import { readProc, realPathOf } from './system-files.ts';
 
@@ -20,6 +21,9 @@ const platformVariables = [
   'NOMAD_ALLOC_ID',
 ];
 
+/** The type of its file system for bind mounts. */
+const dockerDesktop = 0x6a656a63;
+
 const containerCure =
   'Set discover to a DNS name or to kubernetes:SELECTOR:PORT. If all instances run on one ' +
   'machine, mount one folder of that machine in each.';
@@ -39,6 +43,13 @@ const doubts = {
 
 /** A warning if the folder is private. The workers of one service or pod may still share it. */
 export function doubtAbout(folder: string): string | undefined {
+  if (statfsSync(folder).type === dockerDesktop) {
+    return (
+      `The folder ${printable(folder)} is a bind mount of Docker Desktop, whose socket files do ` +
+      'not reach the host. Instances on the host form their own mesh, and can hold the same ' +
+      'locks. Run all instances in containers with one named volume, or all on the host.'
+    );
+  }
   const scope = privateScopeOf(realPathOf(folder), readProc('self/mountinfo'), process.env);
   if (scope === null) return undefined;
   return `The folder ${printable(folder)} is private to this ${scope}, ${doubts[scope]}`;

@@ -18,18 +18,26 @@ import {
   unlinkSync,
 } from 'node:fs';
 import { connect, type Socket } from 'node:net';
-import { basename, join } from 'node:path';
-import { ConfigError } from '../api/errors.ts';
+import { basename, dirname, join } from 'node:path';
 import { codeOf } from '../api/words.ts';
 import type { DiscoverySource, SourceAnswer } from '../runtime/discovery-source.ts';
 import { isMainThread, monotonicNow, randomHex } from '../runtime/node-runtime.ts';
 import { nodeTimers } from '../runtime/node-timers.ts';
 import { atExit } from '../runtime/process-exit.ts';
 import type { Listener } from '../runtime/transport.ts';
+import { asRunning } from '../sockets/dial-cause.ts';
 import { unmocked } from '../sockets/unmocked.ts';
 import type { SocketFiles } from '../sockets/websocket-transport.ts';
 import { nextTurn } from './answer-time.ts';
-import { checkNotDeleted, checkPath, folderErrorOf, prepareFolder } from './folder-checks.ts';
+import type { EndProof } from './end-proof.ts';
+import {
+  checkNotDeleted,
+  checkPath,
+  folderErrorOf,
+  prepareFolder,
+  socketName,
+  startErrorOf,
+} from './folder-checks.ts';
 import {
   describeHiddenListener,
   findPid,
@@ -38,7 +46,6 @@ import {
 } from './folder-listeners.ts';
 import { doubtAbout } from './private-folder.ts';
 
-const socketName = /^[\da-f]{10}\.sock$/;
 const temporaryName = /^[\da-f]{10}\.temp$/;
 
 /** From one check of a voter's file to the next. A founder waits for longer than this. */
@@ -59,6 +66,7 @@ type Open = (path: string) => Promise<Listener>;
 
 export class SocketFolder implements DiscoverySource, SocketFiles {
   readonly #path: string;
+  readonly #proof: EndProof;
   readonly #name = `${randomHex(5)}.sock`;
   /** `null` unless this peer listens. */
   #own: OwnFile | null = null;
@@ -70,8 +78,9 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
   /** The files that have refused this process. They stay a while, as a proof for other voters. */
   readonly #refusing = new Map<string, { readonly identity: string; readonly since: number }>();
 
-  constructor(path: string) {
+  constructor(path: string, proof: EndProof) {
     this.#path = path;
+    this.#proof = proof;
   }
 
   addressesOf(url: string): readonly string[] {
@@ -83,11 +92,11 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
   }
 
   /**
-   * The listener of a thread ends before its process. On macOS, a full backlog refuses. A process
-   * that has given up root can neither mark nor delete its file.
+   * The listener of a thread ends before its process. A process that has given up root can neither
+   * mark nor delete its file.
    */
   get showsOwnEnd(): boolean {
-    return isMainThread && process.platform === 'linux' && this.#own?.isOwner === true;
+    return isMainThread && this.#proof.isOffered && this.#own?.isOwner === true;
   }
 
   /** A missing file and a full backlog give other errors, and a paused process accepts. */
@@ -98,8 +107,9 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
       socket.once('connect', resolve).on('error', (error) => resolve(codeOf(error)));
     });
     socket.destroy();
-    const mode = Number(statsOf(join(this.#path, name))?.mode ?? 0) & 0o777;
-    return code === 'ECONNREFUSED' && mode === fileMode;
+    const path = join(this.#path, name);
+    const mode = Number(statsOf(path)?.mode ?? 0) & 0o777;
+    return code === 'ECONNREFUSED' && mode === fileMode && this.#proof.ownerOf(path) === 'ended';
   }
 
   pidAt(name: string): number | undefined {
@@ -125,7 +135,8 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
       checkNotDeleted(this.#path);
       for (const it of this.#refusing.keys()) if (!this.#hasRefused(it)) this.#refusing.delete(it);
       const answer = hasQuorum ? { list: this.#sockets(socketName) } : this.#listForFounder();
-      return { ...answer, doubt: this.#doubt };
+      const unlisted = this.#proof.findUnlisted?.(this.#path, answer.list) ?? [];
+      return { ...answer, list: [...answer.list, ...unlisted], doubt: this.#doubt };
     } catch (error) {
       throw folderErrorOf(this.#path, error);
     }
@@ -161,7 +172,7 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
 
   /** @throws {ConfigError} if the folder is unfit */
   async listen(open: Open): Promise<Listener> {
-    const own = new OwnFile(this.#path, this.#name, open);
+    const own = new OwnFile(join(this.#path, this.#name), open, this.#proof);
     try {
       checkPath(this.#path, this.#name);
       await own.keep();
@@ -169,8 +180,7 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
       this.#doubt = doubtAbout(this.#path);
     } catch (error) {
       await own.close();
-      const { message, cause } = folderErrorOf(this.#path, error);
-      throw new ConfigError(`Cannot create peer: ${message}`, { field: 'discover', cause });
+      throw startErrorOf(this.#path, error);
     }
     this.#own = own;
     const stopExitHook = atExit(({ isQuiet }) => isQuiet || own.markBusy());
@@ -191,10 +201,12 @@ export class SocketFolder implements DiscoverySource, SocketFiles {
     const path = join(this.#path, name);
     const identity = identityOf(path);
     return unmocked(() => connect(path)).once('error', (error: NodeJS.ErrnoException) => {
+      const owner = this.#proof.ownerOf(path);
+      if (owner === 'runs') return asRunning(error);
       // A file gets its name only after `listen`, so its listener has ended.
       if (error.code !== 'ECONNREFUSED' || this.#hasRefused(name)) return;
-      // On other systems, the owner may only be busy. It then restores its file.
-      if (process.platform !== 'linux') removeSocket(path);
+      // The owner may only be busy. It then restores its file.
+      if (owner === 'unknown') removeSocket(path);
       else this.#refusing.set(name, { identity, since: monotonicNow() });
     });
   }
@@ -231,14 +243,16 @@ class OwnFile {
   readonly #folder: string;
   readonly #path: string;
   readonly #open: Open;
+  readonly #proof: EndProof;
   readonly #user = process.geteuid?.();
   #placed: { readonly listener: Listener; readonly inode: bigint } | null = null;
   #placing: Promise<void> | null = null;
   #listenerCount = 0;
 
-  constructor(folder: string, name: string, open: Open) {
-    this.#folder = folder;
-    this.#path = join(folder, name);
+  constructor(path: string, open: Open, proof: EndProof) {
+    this.#folder = dirname(path);
+    this.#path = path;
+    this.#proof = proof;
     this.#open = open;
   }
 
@@ -262,7 +276,7 @@ class OwnFile {
 
   /** Resolves once the file is in its place. */
   async keep(): Promise<void> {
-    if (this.#isThere()) return;
+    if (this.#isThere()) return this.#proof.keep?.(this.#path);
     this.#placing ??= this.#restore().finally(() => {
       this.#placing = null;
     });
@@ -299,6 +313,7 @@ class OwnFile {
     // `keep` may run within a step of the peer, so this call comes only after an `await`.
     this.onHidden();
     this.markBusy();
+    this.#proof.release?.(this.#path);
     await placed.listener.close();
   }
 
@@ -314,6 +329,7 @@ class OwnFile {
       renameSync(temporary, this.#path);
       unused = this.#placed?.listener;
       this.#placed = { listener, inode };
+      this.#proof.keep?.(this.#path);
     } finally {
       await unused?.close();
     }
@@ -324,6 +340,7 @@ class OwnFile {
     // The process goes on, and the deletion may fail.
     this.markBusy();
     removeSocket(this.#path);
+    this.#proof.release?.(this.#path);
     await this.#placed?.listener.close();
   }
 }
