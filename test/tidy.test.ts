@@ -263,6 +263,13 @@ describe('README.md', () => {
     expect(firstLock.program).toBe(code);
   });
 
+  test('has no command with syntax that bash, zsh, cmd and PowerShell read differently', () => {
+    const blocks = textOf('README.md').matchAll(/^```sh\n([^`]+)|`((?:npm|node) [^`]+)`/gm);
+    const lines = [...blocks].flatMap(([, block, line = '']) => block?.trim().split('\n') ?? line);
+    expect(lines).toContain('npm test');
+    expect(lines.filter((line) => !/^\w+( [\w./-]+| "[^"$%!\\]+")+$/.test(line))).toEqual([]);
+  });
+
   test('shows an output in which three processes take turns', () => {
     expect(() => requireTurns(firstLock.output)).not.toThrow();
   });

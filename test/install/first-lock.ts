@@ -15,10 +15,10 @@ export const firstLock: Readonly<
   Record<'program' | 'install' | 'file' | 'start' | 'output', string>
 > = { program, install, start, output, file: /as `(\w+\.mjs)`/.exec(readme)?.[1] ?? '' };
 
-/** The program with another folder, so that two runs on one machine do not meet. */
+/** The program with another folder, so that the home stays clean, and two runs do not meet. */
 export function programIn(folder: string): string {
-  assert.match(program, /'\/tmp\/first-lock'/);
-  return program.replace('/tmp/first-lock', folder);
+  assert.match(program, /'~\/\.first-lock'/);
+  return program.replace("'~/.first-lock'", () => JSON.stringify(folder));
 }
 
 /** Requires that three processes had the lock one after the other, with rising tokens. */
