@@ -41,7 +41,7 @@ import { Tracer } from './trace/tracer.ts';
  *
  * // For one machine: a folder that this user owns, or may create.
  * // For several: { discover: 'billing-peers:7400', secret }
- * const peer = await createPeer({ discover: '/home/billing/locks' });
+ * const peer = await createPeer({ discover: '~/.billing-locks' });
  * await peer.locks.request('invoice:42', (lock) => work({ signal: lock.signal }));
  * await peer.close();
  * ```

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { freePorts } from '../harness/free-ports.ts';
 import { RealWorker } from './real-workers.ts';
 
-const line = "createPeer({ discover: '/home/USER/.my-app-locks' }) in each worker";
+const line = "createPeer({ discover: '~/.my-app-locks' }) in each worker";
 const host = '127.0.0.1';
 
 test('a worker without voters warns that it excludes nothing', async () => {

@@ -1,17 +1,19 @@
 /** The option `discover`, and the options beside it. */
 
+import { resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { resolveOptions } from '../../src/peer/options/resolve-options.ts';
 
+const drive = process.platform === 'win32' ? 'C:' : '';
 const secret = 'a long secret';
 const name = { discover: 'Billing-Peers:7400', secret };
-const folder = { discover: '/run/billing/../billing/locks/' };
+const folder = { discover: `${drive}/run/billing/../billing/locks/` };
 const list = (): string[] => [];
 const listed = { discover: list, listen: { port: 0 }, secret };
 
 test.each([
   [name, { kind: 'name', name: 'billing-peers', port: 7400 }, 30_000, { port: 7400 }],
-  [folder, { kind: 'folder', path: '/run/billing/locks' }, 250, null],
+  [folder, { kind: 'folder', path: resolve(`${drive}/run/billing/locks`) }, 250, null],
   [listed, { kind: 'function', list }, 30_000, { port: 0 }],
 ])('%j has its defaults', (options, source, delayMs, listen) => {
   expect(resolveOptions(options)).toMatchObject({ discovery: { source, delayMs }, listen });
@@ -24,7 +26,8 @@ test('a founder in a folder waits at least until a deleted socket file is back',
   expect([0, 1_000].map(delayOf)).toEqual([250, 1_000]);
 });
 
-test.each(['/srv/my app/locks', '/srv/shop #1', '/srv/büro'])('%s is a folder', (path) => {
+test.each(['/srv/my app/locks', '/srv/shop #1', '/srv/büro'])('%s is a folder', (text) => {
+  const path = resolve(drive + text);
   expect(resolveOptions({ discover: path }).discovery?.source).toEqual({ kind: 'folder', path });
 });
 
@@ -33,6 +36,18 @@ test('discoveryDelay and zone replace the defaults', () => {
   expect(discovery).toMatchObject({ delayMs: 0, zone: 'eu-1a' });
 });
 
+test.skipIf(process.platform === 'win32').each(['C:\\locks', '\\\\server\\locks'])(
+  '%s is refused outside Windows',
+  (discover) => {
+    const error = {
+      code: 'ERR_CONFIG',
+      field: 'discover',
+      message: expect.stringContaining('the Windows path'),
+    };
+    expect(() => resolveOptions({ discover })).toThrow(expect.objectContaining(error));
+  },
+);
+
 const server = { on() {}, address() {} };
 const forms = 'the absolute path of a folder';
 
@@ -40,7 +55,7 @@ test.each<[object, string, string]>([
   ...[
     'locks',
     './locks',
-    '~/locks',
+    '~ann/locks',
     '',
     'billing:0',
     'billing:65536',
@@ -49,10 +64,12 @@ test.each<[object, string, string]>([
     null,
     ['10.0.0.1:7400'],
   ].map((discover): [object, string, string] => [{ discover }, 'discover', forms]),
-  [{ discover: 'C:\\locks' }, 'discover', 'the Windows path'],
-  [{ discover: '\\\\server\\locks' }, 'discover', 'the Windows path'],
   ...['\r', '\n', ' ', '\u00a0', '\u200b', '\r/locks', ' /locks', ' # shared'].map(
-    (end): [object, string, string] => [{ discover: `/run/billing${end}` }, 'discover', 'Remove "'],
+    (end): [object, string, string] => [
+      { discover: `${drive}/run/billing${end}` },
+      'discover',
+      'Remove "',
+    ],
   ),
   [{ discover: '10.96.0.12:7400' }, 'discover', 'For fixed addresses, use a function'],
   [{ ...name, voters: { a: 'ws://a:7400' } }, 'voters', 'the peers choose their voters'],

@@ -38,12 +38,12 @@ test('each example is a block of TypeScript that compiles', () => {
 });
 
 describe.each([
-  { title: 'discover', mesh: inFolder, paths: ['', '/home/billing'] },
+  { title: 'discover', mesh: inFolder, paths: ['', '~/'] },
   { title: 'fixed voters', mesh: ofFixedVoters, paths: [''] },
   { title: 'TLS', mesh: withTls, paths: ['/etc/billing'] },
 ])('on three instances with $title', ({ mesh, paths }) => {
   const fitting = examplesFor('mesh').filter(({ code }) => {
-    return paths.includes(/\/(etc|home)\/billing/.exec(code)?.[0] ?? '');
+    return paths.includes(/\/etc\/billing|~\//.exec(code)?.[0] ?? '');
   });
   test.concurrent.each(fitting)('$path:$line works', ({ code }) => runInMesh(code, mesh));
 });

@@ -104,7 +104,7 @@ function onLoopback(ports: readonly number[], tls?: PeerOptions['tls']): ReturnT
 
 /**
  * Runs code on all three peers of a new mesh at once, as on three instances. No peer may warn.
- * The paths `/home/billing` and `/etc/billing` become a temporary folder, and 8080 a free port.
+ * `~/.billing-locks` and `/etc/billing` become temporary folders, and 8080 a free port.
  */
 export async function runInMesh(code: string, mesh: Mesh): Promise<void> {
   const folder = mkdtempSync('/tmp/lockmesh-');
@@ -122,7 +122,8 @@ export async function runInMesh(code: string, mesh: Mesh): Promise<void> {
       const needsObserver = /\bobserver\./.test(code);
       await using observer = needsObserver ? await observers.createObserver(access) : null;
       const local = code
-        .replaceAll(/\/(home|etc)\/billing/g, folder)
+        .replaceAll('~/.billing-locks', join(folder, 'locks'))
+        .replaceAll('/etc/billing', folder)
         .replaceAll('8080', String(ports[index]));
       await runCode(local, { peer, observer, work: () => sleep(10) });
     });

@@ -1,7 +1,7 @@
 /** Advice for the workers of node:cluster, which is also how PM2 runs several instances. */
 
 /** The line with which the processes and threads of one machine share their locks. */
-export const folderLine = "createPeer({ discover: '/home/USER/.my-app-locks' })";
+export const folderLine = "createPeer({ discover: '~/.my-app-locks' })";
 
 /** Only a child process can be a worker, so other programs do not load node:cluster. */
 export function isClusterWorker(): boolean {

@@ -1,14 +1,13 @@
 /** Checks the option `discover`, and the options that belong to it or are excluded by it. */
 
 import { isIP } from 'node:net';
-import { homedir } from 'node:os';
-import { resolve } from 'node:path';
 import { folder, kubernetes, network, type Platform } from '../../protocol/discovery/platform.ts';
 import type { Wish } from '../../protocol/discovery/report.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { ListAddresses } from '../api/options.ts';
 import { describeValue } from '../api/words.ts';
 import { numberOf, type RawOptions, refuseOption } from './checks.ts';
+import { folderOf, isFolderPath } from './folder-path.ts';
 import { parseAddress } from './ip-addresses.ts';
 import { listenOf, type ResolvedListen } from './resolve-access.ts';
 
@@ -118,9 +117,7 @@ export function describeAddress(value: unknown): string {
 export function sourceOf(value: unknown): Source {
   if (isFunction(value)) return { kind: 'function', list: value };
   const text = typeof value === 'string' ? value : '';
-  if (/^(~?\/|\\\\|[a-z]:[\\/])/i.test(text)) {
-    return { kind: 'folder', path: folderOf(text.replace(/^~/, homedir)) };
-  }
+  if (isFolderPath(text)) return { kind: 'folder', path: folderOf(text) };
   // `kubernetes:7400` is a DNS name with its port.
   if (/^kubernetes:(?!\d+$)/i.test(text)) return podsOf(text);
   const [, name = '', digits] = /^([\w-][\w.-]{0,252}):(\d{1,5})$/.exec(text) ?? [];
@@ -132,7 +129,7 @@ export function sourceOf(value: unknown): Source {
   if (port >= 1 && port <= 65_535) return { kind: 'name', name: name.toLowerCase(), port };
   const wanted =
     'a DNS name with a port, such as billing-peers:7400, the absolute path of a folder, such as ' +
-    '/home/billing/locks, pods, such as kubernetes:app=billing:7400, or a function that lists ' +
+    '~/.billing-locks, pods, such as kubernetes:app=billing:7400, or a function that lists ' +
     'addresses';
   return refuseOption('discover', wanted, describeValue(value));
 }
@@ -144,20 +141,6 @@ function podsOf(text: string): KubernetesSource {
   if (selector !== '' && port >= 1 && port <= 65_535) return { kind: 'kubernetes', selector, port };
   const wanted = 'a label selector and a port, in the form kubernetes:app=billing:7400';
   return refuseOption('discover', wanted, describeAddress(text));
-}
-
-/** Each of these slips names another folder than was meant, and so gives a second mesh. */
-function folderOf(text: string): string {
-  if (process.platform !== 'win32' && !text.startsWith('/')) {
-    const wanted = 'a path that begins with / on this system, such as /home/billing/locks';
-    refuseOption('discover', wanted, `the Windows path ${describeValue(text)}`);
-  }
-  const [slip] =
-    /[\p{Cc}\u200b\u200e\u200f\u202a-\u202e\u2060\ufeff]|\s(?=\/|#\s|$)/u.exec(text) ?? [];
-  if (slip === undefined) return resolve(text);
-  const wanted = 'a path without a hidden character, a comment, or a space at the end of a name';
-  const cure = `Remove ${describeValue(slip)} and any comment. Save env files with LF line ends`;
-  return refuseOption('discover', wanted, `${describeValue(text)}. ${cure}`);
 }
 
 function isFunction(value: unknown): value is ListAddresses {

@@ -1,5 +1,6 @@
 /** Validates the options of a simulation, and adds the defaults. */
 
+import { resolve } from 'node:path';
 import type { PeerOptions } from '../../peer/api/options.ts';
 import { type ResolvedOptions, resolveOptions } from '../../peer/options/resolve-options.ts';
 import { moreChecksOf, type StartChecks } from '../checks/checkers.ts';
@@ -218,7 +219,8 @@ export function instanceOf(
   const name = discovery?.source === 'kubernetes' ? 'kubernetes:app=service' : 'service-peers';
   const options: PeerOptions = {
     ...own,
-    discover: discovery?.source === 'folder' ? '/run/service/locks' : `${name}:7400`,
+    // On Windows, a folder needs a drive.
+    discover: discovery?.source === 'folder' ? resolve('/run/service/locks') : `${name}:7400`,
     insecure: true,
     logger: own.logger ?? false,
     zone: own.zone ?? `zone-${(index % (discovery?.zones ?? 1)) + 1}`,

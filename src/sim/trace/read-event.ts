@@ -1,5 +1,6 @@
 /** The schema of one line of a trace. It is strict, because a replay feeds the result to a core. */
 
+import { resolve } from 'node:path';
 import type { PeerOptions } from '../../peer/api/options.ts';
 import { encode } from '../../peer/codec/codec.ts';
 import { parseFrame } from '../../peer/codec/frame-codec.ts';
@@ -390,7 +391,7 @@ export function peerOptionsOf(options: NodeOptions): PeerOptions {
     deadlockProbeAfter: options.deadlockProbeMs,
     prepareTimeout: options.prepareTimeoutMs,
   };
-  if (options.discovery !== undefined) return { ...own, discover: '/placeholder' };
+  if (options.discovery !== undefined) return { ...own, discover: resolve('/placeholder') };
   // The option `replicas` must be odd, so it cannot stand for an even number of all voters.
   const replicas = options.replicas < voters.length ? { replicas: options.replicas } : {};
   const urls = voters.map((voter): [string, string] => [voter, `ws://${voter}.invalid:7400`]);

@@ -2,6 +2,7 @@
 
 import type { TlsOptions } from '../../peer/api/options.ts';
 import { messageOf } from '../../peer/api/words.ts';
+import { isFolderPath } from '../../peer/options/folder-path.ts';
 import { sourceOf } from '../../peer/options/resolve-discovery.ts';
 import { describeUrl, isList } from '../../peer/options/voter-url.ts';
 import { secretsFromEnv, tlsFromEnv } from '../env/access-from-env.ts';
@@ -86,12 +87,12 @@ function readDiscover({ discover, url }: MeshFlags, env: Environment): string | 
     return text;
   } catch (error) {
     // The peer's words show the value. A path has no password, but a url may have one.
-    if (/^([/\\]|[a-z]:[/\\]|kubernetes:)/i.test(text)) {
+    if (isFolderPath(text) || /^kubernetes:/i.test(text)) {
       refuseVariable('LOCKMESH_DISCOVER', messageOf(error).replace('Cannot create peer: ', ''));
     }
     const wanted =
-      'a DNS name with a port, as in billing-peers:7400, or an absolute path, or pods, as in ' +
-      'kubernetes:app=billing:7400';
+      'a DNS name with a port, as in billing-peers:7400, or an absolute path, as in ' +
+      '~/.billing-locks, or pods, as in kubernetes:app=billing:7400';
     const why = `the value must be ${wanted}. For one address, use --url`;
     return refuseVariable('LOCKMESH_DISCOVER', why);
   }

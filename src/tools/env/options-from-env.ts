@@ -92,7 +92,8 @@ import { votersFromEnv } from './voters-from-env.ts';
  *
  * - An empty variable, or an empty entry of a list. Unset a variable to get its default.
  * - Text that a shell or a template should have replaced: quotes, a `# comment`, `~/`, `$HOME`,
- *   `${NAME}`, `undefined` or `<no value>`. `docker --env-file` keeps quotes.
+ *   `${NAME}`, `undefined` or `<no value>`. `docker --env-file` keeps quotes. Only
+ *   `LOCKMESH_DISCOVER` may begin with `~/`.
  * - An ambiguous number, such as `100.000` or `0,05`.
  * - A name that `node --env-file` has joined with a byte-order mark, or with the line before it.
  * - An unknown name that begins with `LOCKMESH_`. The function ignores `LOCKMESH_URL`,
@@ -110,9 +111,9 @@ import { votersFromEnv } from './voters-from-env.ts';
  * import { optionsFromEnv } from 'lockmesh/env';
  *
  * // In a service: await createPeer(optionsFromEnv({ mesh: 'billing' }))
- * const env = { LOCKMESH_DISCOVER: '/home/billing/locks', LOCKMESH_LEASE: '5000' };
+ * const env = { LOCKMESH_DISCOVER: '~/.billing-locks', LOCKMESH_LEASE: '5000' };
  * const options = optionsFromEnv({ mesh: 'billing', lease: 20_000 }, env);
- * console.log(options); // => { mesh: 'billing', lease: 5_000, discover: '/home/billing/locks' }
+ * console.log(options); // => { mesh: 'billing', lease: 5_000, discover: '~/.billing-locks' }
  * ```
  */
 export function optionsFromEnv(

@@ -123,7 +123,10 @@ export function parsePath(text: string, variable: string): string {
 
 /** A DNS name with a port, a folder, or pods. The key of a label may have a slash. */
 export function parseSource(text: string, variable: string): string {
-  return /[/\\]/.test(text) && !text.startsWith('kubernetes:') ? parsePath(text, variable) : text;
+  if (!/[/\\]/.test(text) || text.startsWith('kubernetes:')) return text;
+  // The peer itself replaces this ~ with the home.
+  parsePath(text.replace(/^~(?=[/\\])/, ''), variable);
+  return text;
 }
 
 /** `false` turns off a trace that the code asks for. */

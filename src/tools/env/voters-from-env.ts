@@ -27,7 +27,7 @@ export function votersFromEnv(env: Environment, options: RawOptions): RawOptions
   // If the variables got lost, each instance would be a mesh of one, and grant every lock.
   const message =
     'Set LOCKMESH_DISCOVER, so that the instances find each other: to a DNS name such as ' +
-    'billing-peers:7400, or a folder such as /home/billing/locks. Do you use fixed voters? ' +
+    'billing-peers:7400, or a folder such as ~/.billing-locks. Do you use fixed voters? ' +
     `Check LOCKMESH_VOTERS: the variable is not set. It takes a list such as ${example}, or ` +
     '"alone" for a mesh of one process';
   throw new ConfigError(message, { field: 'LOCKMESH_VOTERS' });

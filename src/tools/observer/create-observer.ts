@@ -33,7 +33,7 @@ import { type ObserverSetup, RemoteObserver } from './remote-observer.ts';
  * ```ts
  * import { createObserver } from 'lockmesh/observer';
  *
- * await using observer = await createObserver({ discover: '/home/billing/locks' });
+ * await using observer = await createObserver({ discover: '~/.billing-locks' });
  * const { peers } = await observer.report();
  * console.log(peers.length); // => 3
  * ```

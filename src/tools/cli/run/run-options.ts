@@ -2,6 +2,7 @@
 
 import type { PeerOptions } from '../../../peer/api/options.ts';
 import { messageOf } from '../../../peer/api/words.ts';
+import { isFolderPath } from '../../../peer/options/folder-path.ts';
 import type { Identity } from '../../../peer/options/resolve-discovery.ts';
 import { newIdentity } from '../../../peer/runtime/identity.ts';
 import { peerId } from '../../../protocol/model/ids.ts';
@@ -70,7 +71,7 @@ export function readOptions(flags: RunFlags): PeerOptions {
 function outrankedBy({ discover, secret, secretFile, voters }: RunFlags): readonly RegExp[] {
   return [
     ...(discover === undefined ? [] : [ofFixedVoters, ofListener]),
-    ...(discover?.startsWith('/') ? [/^LOCKMESH_TLS_/] : []),
+    ...(isFolderPath(discover ?? '') ? [/^LOCKMESH_TLS_/] : []),
     ...(voters === undefined ? [] : [ofDiscovery, /^LOCKMESH_STATEFULSET_/]),
     ...((secret ?? secretFile) === undefined ? [] : [/^LOCKMESH_SECRET(_FILE)?$/]),
   ];
@@ -83,7 +84,7 @@ function memberOptions(own: PeerOptions, env: Environment): PeerOptions {
   if (!isOfSet && /^alone$/i.test(env.LOCKMESH_VOTERS?.trim() ?? 'alone')) {
     const mend =
       'Set --discover or --voters as the peers have it. ' +
-      'On one machine, any folder of yours will do: --discover "$HOME/.locks"';
+      'On one machine, any folder of yours will do: --discover ~/.locks';
     throw new Failure('usage', 'The mesh is missing', mend);
   }
   const port = isOfSet ? (env.LOCKMESH_STATEFULSET_PORT ?? env.LOCKMESH_LISTEN_PORT) : undefined;

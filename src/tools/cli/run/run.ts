@@ -11,6 +11,7 @@ import type { Peer } from '../../../peer/api/peer.ts';
 import { printableName } from '../../../peer/api/printable.ts';
 import { messageOf } from '../../../peer/api/words.ts';
 import { nameOf } from '../../../peer/options/checks.ts';
+import { folderOf, isFolderPath } from '../../../peer/options/folder-path.ts';
 import { unreachable } from '../../../protocol/model/assert.ts';
 import { Failure } from '../failure.ts';
 import { GuardedCommand, type Outcome } from './guarded-command.ts';
@@ -79,7 +80,8 @@ function requireUsable(name: string): void {
 /** Adds this lock to those of the calls around this one. A nested call would wait for itself. */
 function heldWith(name: string, { discover, mesh = 'lockmesh', voters }: PeerOptions): string {
   const text = typeof discover === 'string' ? discover : JSON.stringify(voters);
-  const key = JSON.stringify([text.startsWith('/') ? resolveLinks(text) : text, mesh, name]);
+  const source = isFolderPath(text) ? resolveLinks(folderOf(text)) : text;
+  const key = JSON.stringify([source, mesh, name]);
   const mark = createHash('sha256').update(key).digest('hex').slice(0, 16);
   const outer = process.env.LOCK_HELD?.split(',') ?? [];
   if (!outer.includes(mark)) return [...outer, mark].join(',');

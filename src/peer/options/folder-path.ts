@@ -1,0 +1,51 @@
+/** Turns a folder in `discover` into a path that does not depend on the working folder. */
+
+import { homedir } from 'node:os';
+import { resolve } from 'node:path';
+import { describeValue, messageOf } from '../api/words.ts';
+import { refuseOption } from './checks.ts';
+
+/** Whether the text is meant as a folder, on any system. */
+export function isFolderPath(text: string): boolean {
+  return /^(~|[a-z]:)?[\\/]/i.test(text);
+}
+
+/** Each of these slips names another folder than was meant, and so gives a second mesh. */
+export function folderOf(text: string): string {
+  if (process.platform !== 'win32' && !/^~?\//.test(text)) {
+    const wanted = 'a path that begins with / or ~/ on this system, such as ~/.billing-locks';
+    refuseOption('discover', wanted, `the Windows path ${describeValue(text)}`);
+  }
+  const path = text.replace(/^~/, () => homeFor(text));
+  if (!isFull(path)) {
+    const wanted = 'a path with a drive on Windows, or one in your home, such as ~/.billing-locks';
+    refuseOption('discover', wanted, `${describeValue(text)}. Each drive would get its own mesh`);
+  }
+  const [slip] =
+    /[\p{Cc}\u200b\u200e\u200f\u202a-\u202e\u2060\ufeff]|\s(?=\/|#\s|$)/u.exec(path) ?? [];
+  if (slip === undefined) return resolve(path);
+  const wanted = 'a path without a hidden character, a comment, or a space at the end of a name';
+  const cure = `Remove ${describeValue(slip)} and any comment. Save env files with LF line ends`;
+  return refuseOption('discover', wanted, `${describeValue(path)}. ${cure}`);
+}
+
+/** Node's `isAbsolute` also accepts `/tmp` on Windows, which is on the current drive. */
+function isFull(path: string): boolean {
+  if (process.platform !== 'win32') return path.startsWith('/');
+  return /^([a-z]:[\\/]|[\\/]{2}[^\\/]+[\\/]+[^\\/])/i.test(path);
+}
+
+function homeFor(text: string): string {
+  let found: string;
+  try {
+    const home = homedir();
+    if (isFull(home)) return home;
+    found = describeValue(home);
+  } catch (error) {
+    found = `unknown (${messageOf(error)})`;
+  }
+  const variable = process.platform === 'win32' ? 'USERPROFILE' : 'HOME';
+  const cure = `Set ${variable} to an absolute path, or write the full path of the folder`;
+  const wanted = `a path without ~ if the home is ${found}`;
+  return refuseOption('discover', wanted, `${describeValue(text)}. ${cure}`);
+}
