@@ -19,6 +19,9 @@ import { RollingHash } from '../world/rolling-hash.ts';
 import { discoveryOf } from './resolve-discovery.ts';
 import type { SimNodeOptions, SimOptions, SimPeerOptions } from './sim-options.ts';
 
+/** On Windows, `discover` needs this path with a drive. */
+const folder = '/run/service/locks';
+
 /** The validated options with their defaults, under internal names. */
 export interface ResolvedSim {
   readonly hasChecks: boolean;
@@ -219,8 +222,7 @@ export function instanceOf(
   const name = discovery?.source === 'kubernetes' ? 'kubernetes:app=service' : 'service-peers';
   const options: PeerOptions = {
     ...own,
-    // On Windows, a folder needs a drive.
-    discover: discovery?.source === 'folder' ? resolve('/run/service/locks') : `${name}:7400`,
+    discover: discovery?.source === 'folder' ? resolve(folder) : `${name}:7400`,
     insecure: true,
     logger: own.logger ?? false,
     zone: own.zone ?? `zone-${(index % (discovery?.zones ?? 1)) + 1}`,
@@ -373,7 +375,10 @@ function flagOf(name: string, value: unknown, usual: boolean): boolean {
 }
 
 /** A node without the fields that are not plain data. */
-function plainOf({ resolved: _, peer: { logger: __, ...peer }, ...node }: ResolvedNode): unknown {
+function plainOf({ resolved, peer: { logger: _, ...peer }, ...node }: ResolvedNode): unknown {
+  // A replay token must fit on every system.
+  if (resolved.discovery?.source.kind === 'folder')
+    return { ...node, peer: { ...peer, discover: folder } };
   return { ...node, peer };
 }
 
