@@ -213,8 +213,10 @@ describe('StateFile', () => {
     vi.spyOn(fs, 'rename').mockRejectedValue(busy);
     syncBuiltinESMExports();
     await expect(new StateFile(path).save(new Uint8Array([1]))).rejects.toThrow(
-      `Cannot write state file ${path}: it cannot be replaced. ` +
-        'If it is mounted by itself, mount its folder instead',
+      process.platform === 'win32'
+        ? 'virus scanner'
+        : `Cannot write state file ${path}: it cannot be replaced. ` +
+            'If it is mounted by itself, mount its folder instead',
     );
     expect(readdirSync(folder)).toEqual([]);
   });

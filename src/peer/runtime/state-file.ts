@@ -9,6 +9,7 @@ import { mkdir, open, readdir, readFile, readlink, realpath, rename, rm } from '
 import { basename, dirname, isAbsolute, join, sep } from 'node:path';
 import { promisify } from 'node:util';
 import { codeOf, messageOf } from '../api/words.ts';
+import { nodeTimers } from './node-timers.ts';
 import { describeDenial } from './permission-model.ts';
 import type { Storage } from './runtime.ts';
 
@@ -30,7 +31,7 @@ export class StateFile implements Storage {
       const path = await follow(this.#path);
       await this.#claim(path);
       await removeHalfWritten(path).catch(() => {});
-      return await readFile(path);
+      return await retryWhileOpen(() => readFile(path));
     } catch (error) {
       if (codeOf(error) === 'ENOENT') return undefined;
       throw new Error(`Cannot read state file ${this.#path}: ${explain(error)}`, { cause: error });
@@ -70,7 +71,7 @@ export class StateFile implements Storage {
       const fresh = `${path}.${randomUUID()}.new`;
       try {
         await writeDurably(fresh, bytes);
-        await rename(fresh, path);
+        await retryWhileOpen(() => rename(fresh, path));
       } catch (error) {
         await rm(fresh).catch(() => {});
         throw error;
@@ -81,6 +82,25 @@ export class StateFile implements Storage {
       const message = `Cannot write state file ${this.#path}: ${detail}`;
       throw Object.assign(new Error(message, { cause: error }), { detail });
     }
+  }
+}
+
+/** On Windows, a file that a virus scanner has open gives the same codes as a missing right. */
+function mayBeOpen(error: unknown): boolean {
+  return (
+    process.platform === 'win32' && ['EACCES', 'EBUSY', 'EPERM'].includes(String(codeOf(error)))
+  );
+}
+
+/** Gives up after about 2.5 s. */
+async function retryWhileOpen<T>(call: () => Promise<T>): Promise<T> {
+  for (let pauseMs = 10; ; pauseMs *= 2) {
+    try {
+      return await call();
+    } catch (error) {
+      if (!mayBeOpen(error) || pauseMs > 2_000) throw error;
+    }
+    await new Promise((resolve) => nodeTimers.setTimeout(resolve, pauseMs));
   }
 }
 
@@ -110,7 +130,9 @@ async function removeHalfWritten(path: string): Promise<void> {
   for (const name of await readdir(dirname(path))) {
     if (!name.startsWith(start)) continue;
     const end = name.slice(start.length);
-    if (/^([\da-f-]{36}\.)?new$/.test(end)) await rm(join(dirname(path), name));
+    if (/^([\da-f-]{36}\.)?new$/.test(end)) {
+      await retryWhileOpen(() => rm(join(dirname(path), name)));
+    }
   }
 }
 
@@ -149,6 +171,12 @@ async function syncFolder(path: string): Promise<void> {
 }
 
 function explain(error: unknown): string {
+  if (mayBeOpen(error)) {
+    return (
+      'permission was denied; it and its folder must be readable and writable. If a virus scanner ' +
+      'keeps it open, exclude the folder from its scans'
+    );
+  }
   switch (codeOf(error)) {
     case 'EACCES':
     case 'EPERM':
