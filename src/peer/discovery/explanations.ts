@@ -177,7 +177,11 @@ export function silentCure(cause: string | undefined, isInFolder: boolean, pid?:
   if (isInFolder) {
     const advice = 'may be busy or paused. If this lasts, resume or end it';
     if (pid !== undefined) return `The process with pid ${pid} ${advice}`;
-    return `That process ${advice}. To find it, look for the folder in ss -xlp or lsof -U`;
+    const where =
+      process.platform === 'win32'
+        ? 'the handles of Resource Monitor (resmon)'
+        : 'ss -xlp or lsof -U';
+    return `That process ${advice}. To find it, look for the folder in ${where}`;
   }
   if (isMute) {
     return (

@@ -5,12 +5,12 @@ Output, except for run:
   - Answers go to stdout. Questions and errors go to stderr. An error is one
     line. Times are in your time zone.
   - A pipe gets no colour, and whole names. A terminal gets long names cut in
-    the middle. NO_COLOR=1 turns its colour off.
+    the middle. Set NO_COLOR to 1 to turn its colour off.
   - Hidden characters appear as \\x1b or \\u202e. A space appears as \\x20 at
     either end of a name, or beside another space.
   - --json keeps the exit code. docs/internals/formats.md lists its fields.
 
-Put -- before a name that begins with -, as in: npx lockmesh locks -- -name
+Put -- before a name that begins with -, as in: npx lockmesh locks "--" -name
 
 Exit codes: 0 yes, 1 no, 2 invalid call, 3 no answer.
 For the flags and details of a command: npx lockmesh COMMAND --help`;
@@ -72,7 +72,7 @@ One lock:
   - The second line gives the reason for a wait, such as a silent holder, or
     two peers that have waited for each other for over a lease.
   - Only a holder that answers reports its process id. Look for that id on its
-    machine or in its container, with ps or pm2 list.
+    machine or in its container, as with pm2 list.
   - A lock is called free only if all its voters have answered.
 
 Exit codes:
@@ -159,7 +159,7 @@ releases it for the next waiter. A restart of the holder is safer.
   - Without --yes, steal needs a terminal, and asks you to type the name. It
     takes nothing if the holder has changed meanwhile. But a holder that gets
     the lock in the milliseconds after this check loses it.
-  - To take one permit of a semaphore, add its number: steal 'smtp#3'
+  - To take one permit of a semaphore, add its number: steal "smtp#3"
 
 Exit codes:
   0  the lock was taken, or was free
@@ -170,7 +170,7 @@ ${seeStatus}`;
 
 export const demo = `
 The demo scales, kills, pauses and replaces real processes, and serves their
-page until Ctrl-C. On Windows, run it in WSL.
+page until Ctrl-C.
 
 Exit codes:
   0    the lock never had two holders, and no orderly step lost it
@@ -253,7 +253,7 @@ Work can still outlast the lock, so fence your writes. The exceptions are:
   - A nested run ends its own command a moment later.
   - A write is already on its way.
 
-Differences from flock:
+Differences from flock (macOS has no setsid):
   - --timeout 5 means 5 ms. Write 5s.
   - nohup does not protect run from SIGHUP. Start run with setsid.
   - The command cannot open /dev/tty, so password prompts of sudo and ssh fail.

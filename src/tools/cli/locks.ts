@@ -109,7 +109,10 @@ async function refuseEscaped(view: MeshView, name: string): Promise<void> {
   const all = [...found.locks, ...lockRows(found)];
   const meant = all.find((lock) => lock.name !== name && printableName(lock.name) === name);
   if (meant === undefined) return;
-  const mend = `Quote it as in: ${commandFor('locks', meant.name)}`;
+  const mend =
+    process.platform === 'win32'
+      ? 'Choose it in: npx lockmesh watch'
+      : `Quote it as in: ${commandFor('locks', meant.name)}`;
   throw new Failure('usage', `The name of the lock ${name} has hidden characters`, mend);
 }
 

@@ -95,7 +95,7 @@ interface Decoder {
 
 /** Windows PowerShell writes UTF-16. The first character of a record is ASCII. */
 export function decoderFor(head: Buffer): Decoder {
-  if (isCompressed(head)) throw new Error('the file is compressed. Unpack it with gunzip');
+  if (isCompressed(head)) throw new Error('the file is compressed. Unpack it first');
   const [first, second] = head;
   const isLittle = (first === 0xff && second === 0xfe) || (first !== 0 && second === 0);
   const isBig = (first === 0xfe && second === 0xff) || (first === 0 && Boolean(second));
@@ -153,8 +153,8 @@ class Budget {
     throw new Failure(
       'usage',
       `Cannot read ${names.join(', ')}: the input has more than ${size}, the limit for this heap`,
-      'Select a shorter period of a trace with --from and --to. Or raise the limit: ' +
-        `NODE_OPTIONS=--max-old-space-size=MB, with ${heapPerByte} MB for each MB of input.`,
+      'Select a shorter period of a trace with --from and --to. Or raise the limit: set ' +
+        `NODE_OPTIONS to --max-old-space-size=MB, with ${heapPerByte} MB for each MB of input.`,
     );
   }
 }

@@ -35,7 +35,7 @@ export function requireWritable(files: readonly TraceFile[], inputs: readonly st
     const use =
       uses.get(identity) ?? (isRecording({ flag, path }, inputs) ? 'is a recording' : null);
     if (use !== null) {
-      const mend = `Name the new file right after the flag, as in: --${flag} NEW-FILE *.ndjson`;
+      const mend = `Name the new file right after the flag, as in: --${flag} NEW-FILE a.ndjson`;
       throw new Failure('usage', `--${flag} would overwrite ${path}, which ${use}`, mend);
     }
     uses.set(identity, `--${flag} writes`);

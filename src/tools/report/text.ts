@@ -7,7 +7,20 @@ import { printable } from '../../peer/api/printable.ts';
 
 /** A command that is safe to paste into a shell, whatever the name of the lock is. */
 export function commandFor(command: 'locks' | 'steal', name: string): string {
+  const isWindows = Reflect.get(globalThis, 'process')?.platform === 'win32';
+  if (isWindows) return `npx lockmesh ${command} ${windowsWords(name)}`;
   return `npx lockmesh ${command} ${name.startsWith('-') ? '-- ' : ''}${shellWord(name)}`;
+}
+
+/**
+ * cmd and PowerShell share only double quotes, and no escape. Both expand variables within quotes,
+ * and PowerShell may drop the quotes before npx.cmd reads the line. So some names are left out.
+ */
+function windowsWords(name: string): string {
+  if (/^[a-z][\w./:@+-]*$/i.test(name)) return name;
+  if (printable(name) !== name || /["“”„$`%!&|<>^]|\\$/.test(name)) return 'NAME';
+  // PowerShell takes a bare -- for itself.
+  return `${name.startsWith('-') ? '"--" ' : ''}"${name}"`;
 }
 
 function shellWord(text: string): string {
