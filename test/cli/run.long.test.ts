@@ -122,6 +122,14 @@ test('a nested call is refused the same lock through a link to a new folder', as
   });
 });
 
+test('a nested call is refused the same lock if only one call writes ~/', async () => {
+  const home = newFolder();
+  const call = (path: string) => ['run', 'job', '--discover', `${path}/new`, '--timeout=20s', '--'];
+  const inner = [process.execPath, 'dist/package/cli.cjs', ...call(home), 'echo', 'ran'];
+  const { stderr } = await run([...call('~'), ...inner], { HOME: home });
+  expect(stderr).toContain('around this one holds job already');
+});
+
 test('with the variables of a fixed voter, it is a member without its id and files', async () => {
   const { a, urls, env } = await startMesh({ members: true, lease: 5_000, mesh: 'billing' });
   const file = join(newFolder(), 'of-a');

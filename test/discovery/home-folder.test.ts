@@ -22,7 +22,7 @@ afterEach(() => {
 describe.each<[string, (discover: string) => object]>([
   ['code', (discover) => ({ discover })],
   ['a variable', (discover) => optionsFromEnv({}, { LOCKMESH_DISCOVER: discover })],
-  ['a flag', (discover) => ({ discover: readAccess({ discover }).discover })],
+  ['a flag', (discover) => ({ discover: readAccess({ discover, timeout: 1_000 }).discover })],
   ['a flag of run', (discover) => readOptions({ discover })],
 ])('in %s', (_, read) => {
   const sourceOf = (discover: string) => resolveOptions(read(discover)).discovery?.source;

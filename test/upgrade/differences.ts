@@ -18,6 +18,8 @@ type Kind =
   // These two have no entry: no public test of a release expects the refusal, or fills the room.
   | 'a drain that admits the calls of a holder'
   | 'less room for results'
+  // It has no entry: the released test that expects the refusal imports an inner file.
+  | 'a folder in the home that is no longer refused'
   | 'superseded by a later release';
 
 export interface Difference {
