@@ -49,6 +49,8 @@ export type WarningType =
    *   Kubernetes, or mount one folder of the machine in all containers. A container without a
    *   volume warns only with `NODE_ENV=production`, or in Kubernetes, ECS, Cloud Run, Container
    *   Apps or Nomad. With `NODE_ENV=test`, no container or `emptyDir` warns.
+   * - The folder is a bind mount of Docker Desktop, whose socket files do not reach the host. Run
+   *   all instances in containers with one named volume, or all on the host.
    * - The peer listens on all addresses, but is listed only on loopback. List another address. If
    *   all instances run on one machine, set `listen.host`.
    * - The peer has joined a mesh, but Kubernetes lists no pod for it. Correct the selector or the

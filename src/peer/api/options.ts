@@ -255,11 +255,14 @@ export interface PeerOptions {
    *   `containerPort`. The service account needs a Role with the verb `list` on `pods`. Leave its
    *   token mounted. The peer sends the token only to a server that the pod's `ca.crt` certifies,
    *   and uses no proxy.
-   * - `'/home/app/.billing-locks'`: a local folder, for the processes and worker threads of one
-   *   machine. Its absolute path has at most 84 bytes. It needs no port and no secret, because only
-   *   its user may write there.
-   * - A {@link ListAddresses} function. It needs `listen`. On Windows, a folder does not work.
-   *   There, list one loopback port for each process, and set `listen.host: '127.0.0.1'`.
+   * - `'~/.billing-locks'`: a local folder, for the processes and worker threads of one machine.
+   *   Write an absolute path, or `~/` for the user's home. Another user, as under `sudo`, has
+   *   another home, and so another mesh. A folder needs no port and no secret, because only its
+   *   user may write there. On Linux and macOS, its full path has at most 84 bytes.
+   *
+   *   On Windows, the path begins with `~/`, `~\` or a local drive. The peer cannot check there who
+   *   may write to the folder. So keep it in the home, or set a `secret`.
+   * - A {@link ListAddresses} function. It needs `listen`.
    *
    * Give each service its own source, because a listed instance with another `mesh` blocks a
    * founding.
@@ -279,7 +282,7 @@ export interface PeerOptions {
    * milliseconds. A peer waits this long before it forms a new mesh. A smaller value shortens a
    * cold start. If the value is too small, two meshes can form during a partition.
    *
-   * In a folder on Linux, it is also the time from a holder's crash to the next grant. A larger
+   * In a folder, it is also the time from a holder's crash to the next grant. A larger
    * value gives its last writes and its child processes more time to end. Set it in all processes.
    *
    * @default 30_000; with `kubernetes:` 2_000; in a folder 250, and never less
