@@ -173,8 +173,8 @@ async function syncFolder(path: string): Promise<void> {
 function explain(error: unknown): string {
   if (mayBeOpen(error)) {
     return (
-      'permission was denied; it and its folder must be readable and writable. If a virus scanner ' +
-      'keeps it open, exclude the folder from its scans'
+      'permission was denied; it and its folder must be readable and writable. If a virus ' +
+      'scanner keeps it open, exclude the folder from its scans'
     );
   }
   switch (codeOf(error)) {
