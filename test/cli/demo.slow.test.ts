@@ -1,9 +1,9 @@
 /** The demo gives its verdict, serves its page, and leaves no process behind. */
 
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { dirname, join } from 'node:path';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { eventually, run, start, startOnTerminal } from './command.ts';
 
 const variables = { NO_COLOR: '1', TMPDIR: mkdtempSync(join(tmpdir(), 'lockmesh-demo-test-')) };
@@ -62,6 +62,15 @@ test.each(['SIGTERM', 'SIGKILL'] as const)('%s also ends a paused worker', async
   demo.child.kill(signal);
   expect((await demo.ended).code).toBe(signal === 'SIGTERM' ? 130 : null);
   await eventually(() => expect(survivors(demo.stdout)).toEqual([]));
+});
+
+test('fails with the reason if a worker cannot create its peer', async () => {
+  const TMPDIR = join(mkdtempSync('/tmp/lockmesh-'), 'space ');
+  onTestFinished(() => rmSync(dirname(TMPDIR), { recursive: true }));
+  mkdirSync(TMPDIR);
+  const { code, stderr } = await run(['demo', '--once'], { ...variables, TMPDIR });
+  expect(stderr).toMatch(/a space at the end.*The demo failed: a worker ended/s);
+  expect(code).toBe(3);
 });
 
 test('ends with all its processes if its reader leaves', async () => {

@@ -7,6 +7,9 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import type { WorkerNews, WorkerOrder, WorkerSetup } from './messages.ts';
 
+/** On Windows, each signal kills. So orders pause and stop a worker there. */
+export const hasSignals: boolean = process.platform !== 'win32';
+
 /** A worker, with the news that it sends and the orders that it takes. */
 export class Child {
   readonly #process: ChildProcess;
@@ -15,7 +18,7 @@ export class Child {
   constructor(setup: WorkerSetup, onNews: (news: WorkerNews) => void) {
     // Other users can read the arguments of a process, so the setup goes into its environment.
     const env = { ...process.env, DEMO_SETUP: JSON.stringify(setup) };
-    const stdio = ['ignore', process.stderr, process.stderr, 'ipc'] as const;
+    const stdio = ['pipe', process.stderr, process.stderr, 'ipc'] as const;
     this.#process = fork(process.argv[1] ?? '', ['demo-worker'], { env, stdio: [...stdio] });
     this.#process.on('message', (news) => onNews(news as WorkerNews));
     this.#process.once('exit', (code, signal) => {
@@ -23,6 +26,7 @@ export class Child {
       if (!this.#mayExit) fail(new Error(`a worker ended with ${signal ?? `code ${code}`}`));
     });
     this.#process.on('error', (error) => fail(error));
+    this.#process.stdin?.on('error', (error) => fail(error));
     if (this.#process.pid !== undefined) running.add(this.#process);
   }
 
@@ -35,18 +39,21 @@ export class Child {
   }
 
   pause(): void {
-    this.#process.kill('SIGSTOP');
+    if (hasSignals) this.#process.kill('SIGSTOP');
+    else this.order({ type: 'block' });
   }
 
   resume(): void {
-    this.#process.kill('SIGCONT');
+    if (hasSignals) this.#process.kill('SIGCONT');
+    else this.#process.stdin?.write('\n');
   }
 
   /** Ends the process, and waits until it is gone. */
   async end(signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
     this.#mayExit = true;
     if (this.#process.exitCode !== null || this.#process.signalCode !== null) return;
-    this.#process.kill(signal);
+    if (hasSignals || signal === 'SIGKILL') this.#process.kill(signal);
+    else this.order({ type: 'stop' });
     await once(this.#process, 'exit');
   }
 }

@@ -10,6 +10,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { inspect } from 'node:util';
 import { messageOf } from '../../../peer/api/words.ts';
 import { createObserver } from '../../observer/index.ts';
 import { pageHandler } from '../../page/handler.ts';
@@ -29,8 +30,8 @@ export interface DemoFlags extends OutputFlags {
 const defaultPort = 7480;
 const storyMsMax = 120_000;
 
-/** The path of a socket file must be short. */
-const tmpdirBytesMax = 60;
+/** The path of a socket file must be short. Windows has none. */
+const tmpdirBytesMax = process.platform === 'win32' ? Infinity : 60;
 
 export async function demo(flags: DemoFlags): Promise<void> {
   if (flags.json) switchToJson();
@@ -39,7 +40,8 @@ export async function demo(flags: DemoFlags): Promise<void> {
   const folder = mkdtempSync(join(isShort ? tmpdir() : '/tmp', 'lockmesh-'));
   process.once('exit', () => {
     killAll();
-    rmSync(folder, { recursive: true, force: true });
+    // On Windows, a killed worker holds its file a moment longer.
+    rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
   });
   const interrupted = new Promise((resolve) => {
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, resolve);
@@ -87,7 +89,7 @@ async function run(stage: Stage, server: Server | null): Promise<boolean> {
   const { folder } = stage.options;
   title(`lockmesh: instances come and go, and share one lock. The lease is ${lease / 1_000} s`);
   say('register', `process ${process.pid}; takes writes with the greatest token only`);
-  say('demo', `Each instance calls createPeer({ discover: '${folder}' })`);
+  say('demo', `Each instance calls createPeer({ discover: ${inspect(folder)} })`);
   chapter('1  One instance starts, and founds a mesh');
   await stage.start();
   await stage.untilVoters(1);
@@ -109,7 +111,7 @@ async function keepRunning(stage: Stage, server: Server): Promise<never> {
     'demo',
     'import:catalog hangs. To see and free it, run in a second terminal, in this folder:',
   );
-  say('demo', `  export LOCKMESH_DISCOVER=${stage.options.folder}`);
+  for (const line of linesToSet(stage.options.folder)) say('demo', `  ${line}`);
   say('demo', '  npx lockmesh locks import:catalog');
   say('demo', 'A holder is killed about every 20 s. Ctrl-C ends the demo.');
   for (;;) {
@@ -118,6 +120,17 @@ async function keepRunning(stage: Stage, server: Server): Promise<never> {
     await stage.start();
     await Promise.race([sleep(15_000, null, { ref: false }), trouble]);
   }
+}
+
+function linesToSet(folder: string): readonly string[] {
+  if (process.platform === 'win32') {
+    return [
+      `in cmd:        set "LOCKMESH_DISCOVER=${folder}"`,
+      `in PowerShell: $env:LOCKMESH_DISCOVER = '${folder.replaceAll("'", "''")}'`,
+    ];
+  }
+  const word = /^[\w./-]+$/.test(folder) ? folder : `'${folder.replaceAll("'", "'\\''")}'`;
+  return [`export LOCKMESH_DISCOVER=${word}`];
 }
 
 function sayPage(server: Server): void {

@@ -21,6 +21,10 @@ export type WorkerOrder =
   | { readonly type: 'stay' }
   /** The register's answer to the latest request. */
   | { readonly type: 'answer'; readonly isAccepted: boolean }
+  /** In place of SIGSTOP: wait for a byte on the standard input. */
+  | { readonly type: 'block' }
+  /** In place of SIGTERM. */
+  | { readonly type: 'stop' }
   /** The worker that is paused now, if any. */
   | { readonly type: 'paused'; readonly pid: number | null };
 

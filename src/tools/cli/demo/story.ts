@@ -7,11 +7,15 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { hasSignals } from './children.ts';
 import { moment } from './messages.ts';
 import { bad, chapter, duration, good, say, table, title } from './screen.ts';
 import { lease, type Stage } from './stage.ts';
 
 const startedAt = moment();
+const words = hasSignals
+  ? { kill: 'SIGKILL', pause: 'SIGSTOP', resume: 'SIGCONT', stop: 'SIGTERM' }
+  : { kill: 'is killed', pause: 'is paused', resume: 'is resumed', stop: 'stops' };
 
 /** Begins after the start of the first worker. Resolves to the verdict. */
 export async function tellStory(stage: Stage): Promise<boolean> {
@@ -46,7 +50,7 @@ export async function killHolder(stage: Stage, name: string): Promise<void> {
   await sleep(300);
   const takenOver = stage.next('enter');
   const killedAt = moment();
-  say(name, 'SIGKILL');
+  say(name, words.kill);
   const [{ from, seenAt, token }] = await Promise.all([takenOver, stage.end(name, 'SIGKILL')]);
   say(from, `holds, token ${token}: ${good(`taken over after ${duration(seenAt - killedAt)}`)}`);
 }
@@ -58,14 +62,14 @@ async function pauseHolder(stage: Stage, name: string): Promise<boolean> {
   await sleep(300);
   const takenOver = stage.next('enter');
   const pausedAt = stage.pause(name);
-  say(name, 'SIGSTOP');
+  say(name, words.pause);
   const { from, seenAt, token } = await takenOver;
   say(from, `holds, token ${token}: ${good(`taken over after ${duration(seenAt - pausedAt)}`)}`);
   await sleep(Math.max(0, pausedAt + lease + 1_000 - moment()));
   const awake = stage.next('woke');
   const resumedAt = moment();
   stage.resume(name);
-  say(name, `SIGCONT after ${duration(resumedAt - pausedAt)}`);
+  say(name, `${words.resume} after ${duration(resumedAt - pausedAt)}`);
   const { at: wokeAt, held, abortedAt, reason, lateWriteTaken } = await awake;
   const isWell = !held && !lateWriteTaken && reason === 'ERR_LOCK_LOST';
   say(name, `awake after ${duration(wokeAt - resumedAt)}, and lock.held is ${shown(!held, held)}`);
@@ -95,7 +99,7 @@ async function stopHolder(stage: Stage, name: string): Promise<void> {
   const left = stage.next('leave', ({ from }) => from === name);
   const handedOver = stage.next('enter');
   const stopped = stage.end(name, 'SIGTERM');
-  say(name, 'SIGTERM: leaves the register, and its peer closes');
+  say(name, `${words.stop}: leaves the register, and its peer closes`);
   const [{ seenAt: leftAt }, { from, seenAt, token }] = await Promise.all([left, handedOver]);
   say(from, `holds, token ${token}: ${good(`handed over in ${duration(seenAt - leftAt)}`)}`);
   await stopped;

@@ -3,6 +3,7 @@
  * lock, until SIGTERM. All instances give `createPeer` the same options.
  */
 
+import { readSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LockmeshError } from '../../../peer/api/errors.ts';
 import { createPeer } from '../../../peer/create-peer.ts';
@@ -28,12 +29,19 @@ let onAnswer: (isAccepted: boolean) => void = () => {};
 
 export async function runWorker(): Promise<void> {
   if (!process.connected) return;
+  // The channel would keep a failed worker alive. It closes after the error is printed.
+  await work().finally(() => setImmediate(() => process.connected && process.disconnect?.()));
+}
+
+async function work(): Promise<void> {
   process.on('SIGTERM', () => stopping.abort());
   process.on('SIGINT', () => {}); // Ctrl-C reaches every process of the terminal: main decides
   process.on('disconnect', exit);
   process.on('message', (order: WorkerOrder) => {
     if (order.type === 'stay') shouldStay = true;
     else if (order.type === 'paused') pausedPid = order.pid;
+    else if (order.type === 'block') readSync(0, Buffer.alloc(1));
+    else if (order.type === 'stop') stopping.abort();
     else onAnswer(order.isAccepted);
   });
 
@@ -61,7 +69,6 @@ export async function runWorker(): Promise<void> {
     if (error !== stopping.signal.reason) throw error;
   }
   await peer.close(); // releases what is held: the next one has it at once
-  process.disconnect?.();
 }
 
 /** If main was killed, a paused worker must run again to notice that, and to end. */
