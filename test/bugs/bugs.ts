@@ -25,6 +25,9 @@ export interface Bug {
   readonly edits: readonly Edit[];
 }
 
+/** Begins a check that is a story of test/windows. */
+export const onWindows = 'on Windows, ';
+
 const folder = join(projectRoot(), 'test/bugs/planted');
 
 export const bugs: readonly Bug[] = readdirSync(folder)

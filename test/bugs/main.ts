@@ -6,9 +6,9 @@ import { parseArgs } from 'node:util';
 import { ofDiscovery, ofFixedVoters, runsOf } from '../campaign/stories.ts';
 import { unprovenEnds } from '../discovery/unproven-ends.ts';
 import { projectRoot } from '../project-root.ts';
-import { type Bug, bugNamed, bugs } from './bugs.ts';
+import { type Bug, bugNamed, bugs, onWindows } from './bugs.ts';
 import { plant } from './plant.ts';
-import { playStory, playStoryWith } from './real-processes.ts';
+import { playStory, withBuild } from './real-processes.ts';
 import { type Finding, type Run, search } from './search.ts';
 import { Thread } from './thread.ts';
 
@@ -62,7 +62,7 @@ async function tryBug(bug: Bug, withoutBug: Run): Promise<string> {
   // The compiler is slow, so it checks only a new bug. check-types.slow.test.ts checks them all.
   if (flags.search) (await import('./check-types.ts')).checkTypes(changes);
   if (bug.check in unprovenEnds) {
-    const withBug: Run = (story) => playStoryWith(changes, story);
+    const withBug: Run = (story) => withBuild(changes, (build) => playStory(story, build));
     const finding = await search(bug.check, [bug.check], { withBug, withoutBug: playStory });
     if (finding.seed === null) return describe(finding);
     found.push(bug);
@@ -90,9 +90,9 @@ function seedsOf(bug: Bug): readonly string[] {
   return recorded === undefined ? searched : [recorded, ...searched];
 }
 
-/** test/explore/mutants.long.test.ts runs the other bugs. */
+/** test/explore/mutants.long.test.ts and test/windows run the other bugs. */
 function isPlayedHere({ check }: Bug): boolean {
-  return check !== 'explorer';
+  return check !== 'explorer' && !check.startsWith(onWindows);
 }
 
 function runIn(thread: Thread): Run {

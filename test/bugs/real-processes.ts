@@ -1,7 +1,7 @@
 /** Plays a story of unproven-ends.ts, for a bug that only the kernel can show. */
 
 import { mkdtempSync, rmSync } from 'node:fs';
-import { join, relative } from 'node:path';
+import { join, relative, sep } from 'node:path';
 import { build } from 'rolldown';
 import { keepsLock } from '../discovery/unproven-ends.ts';
 import { projectRoot } from '../project-root.ts';
@@ -12,7 +12,11 @@ export async function playStory(check: string, build?: string): Promise<Failure 
   return (await keepsLock(check, build)) ? null : { check, message: 'The lock was granted again' };
 }
 
-export async function playStoryWith(changes: Changes, check: string): Promise<Failure | null> {
+/** @param use receives a folder with the changed library and command */
+export async function withBuild<Result>(
+  changes: Changes,
+  use: (build: string) => Promise<Result>,
+): Promise<Result> {
   const cwd = projectRoot();
   // Within the project, Node finds the dependencies.
   const dir = mkdtempSync(join(cwd, 'dist/planted-'));
@@ -29,7 +33,9 @@ export async function playStoryWith(changes: Changes, check: string): Promise<Fa
       input: { index: './src/peer/index.ts', cli: './src/tools/cli/main.ts' },
       platform: 'node',
       external: ['commander', 'pino', 'ws'],
-      plugins: [{ name: 'plant', load: (id) => changes.get(relative(cwd, id)) }],
+      plugins: [
+        { name: 'plant', load: (id) => changes.get(relative(cwd, id).replaceAll(sep, '/')) },
+      ],
       logLevel: 'silent',
       transform: {
         target: 'node20.19',
@@ -37,7 +43,7 @@ export async function playStoryWith(changes: Changes, check: string): Promise<Fa
       },
       output: { dir, format: 'cjs', entryFileNames: '[name].cjs', chunkFileNames: '[name].cjs' },
     });
-    return await playStory(check, dir);
+    return await use(dir);
   } finally {
     rmSync(dir, { recursive: true });
   }

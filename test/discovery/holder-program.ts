@@ -2,9 +2,10 @@
 
 import { spawn } from 'node:child_process';
 import { subscribe } from 'node:diagnostics_channel';
-import { unlinkSync } from 'node:fs';
+import { readSync, unlinkSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { parentPort } from 'node:worker_threads';
 import type * as Lockmesh from '../../src/peer/index.ts';
 import { imitate } from './as-macos.ts';
@@ -31,6 +32,8 @@ export interface HolderCalls {
   /** Holds the lock in a callback that ignores its signal, and never ends. */
   work(name: string): Promise<void>;
   lead(name: string): Promise<void>;
+  /** Resolves at the first run. */
+  runJob(name: string): Promise<void>;
   release(name: string): Promise<void> | undefined;
   isFree(name: string): Promise<boolean>;
   close(): Promise<void>;
@@ -38,9 +41,10 @@ export interface HolderCalls {
   exit(): void;
   crash(): void;
   /** Also ends all links, because a voter probes only a peer without a link. */
-  pause(how?: 'with a full backlog' | 'without its file'): void;
+  pause(how?: 'with a full backlog' | 'without its file' | 'without its pipe'): void;
 }
 
+const isWindows = process.platform === 'win32';
 const sockets: Socket[] = [];
 for (const channel of ['net.client.socket', 'net.server.socket']) {
   subscribe(channel, (message) => sockets.push((message as { socket: Socket }).socket));
@@ -48,7 +52,7 @@ for (const channel of ['net.client.socket', 'net.server.socket']) {
 
 const { library, system, ...options } = JSON.parse(process.argv[2] ?? '');
 if (system) imitate(system);
-const { createPeer }: typeof Lockmesh = await import(library);
+const { createPeer }: typeof Lockmesh = await import(pathToFileURL(library).href);
 const peer = await createPeer({ ...options, logger: false });
 const file = join(options.discover, new URL(peer.url ?? '').host);
 const locks = new Map<string, Lockmesh.Lock>();
@@ -87,6 +91,7 @@ const calls: HolderCalls = {
       election = peer.elect(name);
       election.run((_signal, lock) => keep(name, lock, resolve)).catch(reject);
     }),
+  runJob: (name) => new Promise((resolve) => peer.schedule(name, '* * * * * *', () => resolve())),
   release: (name) => locks.get(name)?.release(),
   async isFree(name) {
     await using lock = await peer.tryAcquire(name);
@@ -94,7 +99,7 @@ const calls: HolderCalls = {
   },
   close: () => peer.close(),
   // The child reads from the test, so it outlives this process but not the test.
-  startChild: () => void spawn('cat', { stdio: [4, 'ignore', 'ignore'] }),
+  startChild: () => void spawn(isWindows ? 'cmd' : 'cat', { stdio: [4, 'ignore', 'ignore'] }),
   exit: () => process.exit(),
   crash() {
     throw new Error('An uncaught exception');
@@ -102,6 +107,7 @@ const calls: HolderCalls = {
   pause(how) {
     const links = [...sockets];
     if (how === 'without its file') unlinkSync(file);
+    if (how === 'without its pipe') for (const it of links) Reflect.get(it, 'server')?.close();
     // Node listens with a backlog of 511.
     for (let left = how === 'with a full backlog' ? 520 : 0; left > 0; left--) {
       connect(file)
@@ -109,7 +115,8 @@ const calls: HolderCalls = {
         .destroy();
     }
     for (const link of links) link.destroy();
-    process.kill(process.pid, 'SIGSTOP');
+    if (isWindows) readSync(4, Buffer.alloc(1));
+    else process.kill(process.pid, 'SIGSTOP');
   },
 };
 

@@ -4,7 +4,9 @@ import assert from 'node:assert/strict';
 import { type ChildProcess, fork, spawn } from 'node:child_process';
 import { on, once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import type { PeerOptions } from '../../src/peer/api/options.ts';
@@ -12,7 +14,7 @@ import { projectRoot } from '../project-root.ts';
 import type { MacOs } from './as-macos.ts';
 import type { HolderCalls } from './holder-program.ts';
 
-interface HolderOptions extends Pick<PeerOptions, 'discoveryDelay' | 'lease'> {
+interface HolderOptions extends Pick<PeerOptions, 'discover' | 'discoveryDelay' | 'lease'> {
   /** The file that exports `createPeer`. */
   readonly library?: string;
   readonly system?: MacOs;
@@ -60,6 +62,12 @@ export class Holder {
     throw new Error(`${name}(${args}) got no answer. ${this.#printed}`);
   }
 
+  /** Ends a pause on Windows, where the process waits for this byte. */
+  wake(): void {
+    assert(!(this.#host instanceof Worker) && this.#host.stdio[4] instanceof Writable);
+    this.#host.stdio[4].write('1');
+  }
+
   async end(how: 'kill' | 'exit' | 'crash'): Promise<void> {
     if (how !== 'kill') this.tell(how);
     else if (this.#host instanceof Worker) await this.#host.terminate();
@@ -72,7 +80,9 @@ export class Machine implements AsyncDisposable {
   /** What the next processes imitate. */
   system: MacOs | undefined;
   /** In /tmp, because the path of a socket must be short. */
-  readonly #folder = mkdtempSync('/tmp/lockmesh-');
+  readonly folder: string = mkdtempSync(
+    join(process.platform === 'win32' ? tmpdir() : '/tmp', 'lockmesh-'),
+  );
   readonly #build: string;
   readonly #hosts = new Map<ChildProcess | Worker, Holder>();
 
@@ -88,7 +98,7 @@ export class Machine implements AsyncDisposable {
   ): Promise<Holder> {
     const library = join(this.#build, 'index.cjs');
     const argv = [
-      JSON.stringify({ library, lease, system: this.system, discover: this.#folder, ...options }),
+      JSON.stringify({ library, lease, system: this.system, discover: this.folder, ...options }),
     ];
     const holder = this.#add(
       kind === 'thread'
@@ -101,7 +111,7 @@ export class Machine implements AsyncDisposable {
 
   /** Resolves once a command runs under `lockmesh run`. This holder answers no calls. */
   async run(name: string): Promise<Holder> {
-    const args = ['run', name, '--discover', this.#folder, '--', 'sh', '-c', 'echo; exec cat'];
+    const args = ['run', name, '--discover', this.folder, '--', 'sh', '-c', 'echo; exec cat'];
     const child = spawn(process.execPath, [join(this.#build, 'cli.cjs'), ...args]);
     const holder = this.#add(child);
     await once(child.stdout, 'data', { signal: AbortSignal.timeout(patienceMs) });
@@ -113,7 +123,7 @@ export class Machine implements AsyncDisposable {
       await holder.end('kill');
       if (!(host instanceof Worker)) for (const pipe of host.stdio) pipe?.destroy();
     }
-    rmSync(this.#folder, { recursive: true, force: true });
+    rmSync(this.folder, { recursive: true, force: true, maxRetries: 5 });
   }
 
   #add(host: ChildProcess | Worker): Holder {
