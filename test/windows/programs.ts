@@ -54,7 +54,13 @@ export const programs: Stories = {
     assert.match(await cmd('npx lockmesh jobs'), /nightly/);
     await assert.rejects(cmd('npx lockmesh run x -- node -v'), /Run it in WSL/);
     holder.tell('pause');
-    await assert.rejects(cmd('npx lockmesh doctor'), { stdout: new RegExp(basename(file)) });
+    // The command must not wait for its dials. Only a process that has waited gets this event.
+    process.env.NODE_OPTIONS =
+      "--import=data:text/javascript,process.once('beforeExit',()=>process.exit(9))";
+    await assert.rejects(cmd('npx lockmesh doctor'), {
+      code: 3,
+      stdout: new RegExp(basename(file)),
+    });
   },
 
   async 'the demo is safe, and ends by itself'() {

@@ -12,7 +12,14 @@ const program = createProgram(args);
 const words = commandFirst(program, args);
 if (words[0] === 'run') keepOutputBlocking();
 exitWhenOutputFails();
-program.parseAsync(words, { from: 'user' }).catch(fail);
+program
+  .parseAsync(words, { from: 'user' })
+  .catch(fail)
+  .then(() => {
+    // On Windows, Node cannot cancel a dial to a paused peer, and would wait 30 s for it.
+    if (process.platform !== 'win32') return;
+    process.stdout.write('', () => process.stderr.write('', () => process.exit()));
+  });
 
 function fail(error: unknown): void {
   // The parser may have stopped before it came to `--json`.
