@@ -13,6 +13,7 @@ interface Kill {
   readonly waits: 'a lease' | 'a moment';
   /** An old founder waits until its own locks have expired. */
   readonly losesLocks?: true;
+  readonly system?: 'macOS';
 }
 
 const lease = 6_000;
@@ -29,15 +30,25 @@ const kills: readonly Kill[] = [
   { peers: ['new', 'old'], killed: 0, waits: 'a lease', losesLocks: true },
 ];
 
+/** On macOS, no release has a held file, or reads one. */
+const killsOnMacOs: readonly Kill[] = [
+  { peers: ['new', 'old'], killed: 1, waits: 'a lease' },
+  { peers: ['old', 'new'], killed: 1, waits: 'a lease' },
+  { peers: ['old', 'new'], killed: 0, waits: 'a moment' },
+];
+
 export async function requireKills({ canTakeOver, entry }: BuiltRelease): Promise<void> {
   for (const kill of kills) {
     const { peers, killed } = kill;
     await play(canTakeOver ? { peers, killed, waits: 'a moment' } : kill, entry);
   }
+  for (const kill of killsOnMacOs) await play({ ...kill, system: 'macOS' }, entry);
 }
 
-async function play({ peers, killed, waits, losesLocks }: Kill, library: string): Promise<void> {
+async function play(kill: Kill, library: string): Promise<void> {
+  const { peers, killed, waits, losesLocks, system } = kill;
   await using machine = new Machine();
+  machine.system = system;
   const start = (version: Version) =>
     machine.start({ lease, ...(version === 'old' && { library }) });
   const all: Holder[] = [];
