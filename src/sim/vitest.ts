@@ -96,6 +96,12 @@ function declaring(declare: Declare): DeclareSimTest {
 
 /** The command that repeats one run of one test. */
 function lineFor(token: string, { task }: TestContext): string {
+  if (process.platform === 'win32') {
+    // A dot matches each character that cmd or PowerShell would read, also the space.
+    const run = `npx vitest run "${task.file.name}" -t "${task.name.replace(/\W/g, '.')}"`;
+    const inCmd = `cmd: set "${replayVariable}=${token}" && ${run}`;
+    return `\n  ${inCmd}\n  PowerShell: $env:${replayVariable}='${token}'; ${run}`;
+  }
   const pattern = task.name.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&').replaceAll("'", "'\\''");
   return `${replayVariable}=${token} npx vitest run ${task.file.name} -t '${pattern}'`;
 }
