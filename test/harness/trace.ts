@@ -48,7 +48,10 @@ import { type Member, TraceMesh } from './trace-mesh.ts';
 /** The text of a trace, with the outputs as they are now. */
 export function playTrace(text: string, mesh: TraceMesh = new TraceMesh()): string {
   const player = new Player(mesh);
-  const blocks = text.trimEnd().split(/\n{2,}/);
+  const blocks = text
+    .replaceAll('\r\n', '\n')
+    .trimEnd()
+    .split(/\n{2,}/);
   return `${blocks.map((block) => playBlock(player, block)).join('\n\n')}\n`;
 }
 

@@ -48,7 +48,7 @@ export function exists(path: string): boolean {
 
 /** The text of a file; empty when there is none, so that a check names what is missing. */
 export function textOf(path: string): string {
-  return exists(path) ? readFileSync(join(root, path), 'utf8') : '';
+  return exists(path) ? readFileSync(join(root, path), 'utf8').replaceAll('\r\n', '\n') : '';
 }
 
 /** `path:line`, as editors open it. */
