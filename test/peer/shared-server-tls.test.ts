@@ -1,56 +1,41 @@
-/** On a shared server without a secret, only certificates from `tls.ca` get in. Needs openssl. */
+/** On a shared server without a secret, only certificates from `tls.ca` get in. */
 
-import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { createServer as createPlainServer } from 'node:http';
 import { createServer, type ServerOptions } from 'node:https';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
 import type { PeerOptions } from '../../src/peer/api/options.ts';
 import { createPeer } from '../../src/peer/create-peer.ts';
 import { warningsOf } from '../harness/waiting.ts';
 
-const cwd = mkdtempSync(join(tmpdir(), 'lockmesh-tls-'));
-afterAll(() => rmSync(cwd, { recursive: true }));
-
-const authority = 'basicConstraints=CA:TRUE';
-const leaf = 'basicConstraints=CA:FALSE';
-
-/** The subject is the name without its digits. */
-function issue(name: string, issuer: string | null, ...extensions: string[]) {
-  const words = [
-    'req -x509 -config /dev/null -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes',
-    `-subj /CN=${name.replace(/\d/, '')} -keyout ${name}.key -out ${name}.crt`,
-    ...(issuer === null ? [] : [`-CA ${issuer}.crt -CAkey ${issuer}.key`]),
-    ...extensions.map((extension) => `-addext ${extension}`),
-  ];
-  execFileSync('openssl', words.join(' ').split(' '), { cwd, stdio: 'pipe' });
-  const read = (end: string) => readFileSync(join(cwd, `${name}.${end}`), 'utf8');
-  return { cert: read('crt'), key: read('key') };
+/** `issue.sh`, in the same folder, says who has signed each certificate. */
+function stored(name: string) {
+  const pem = readFileSync(`test/peer/certificates/chains/${name}.pem`, 'utf8');
+  const start = pem.indexOf('-----BEGIN CERTIFICATE');
+  return { cert: pem.slice(start), key: pem.slice(0, start) };
 }
 
-const mesh = issue('mesh', null, authority);
-const shop = issue('shop', null, authority);
-const twin = issue('mesh2', null, authority);
-const team = issue('team', 'mesh', authority);
-const own = issue('own', 'mesh', leaf, 'subjectAltName=IP:127.0.0.1');
-const customer = issue('customer', 'shop', leaf);
+const mesh = stored('mesh');
+const shop = stored('shop');
+const twin = stored('mesh2');
+const team = stored('team');
+const own = stored('own');
+const customer = stored('customer');
 const chain = ({ cert, key }: typeof own, next: typeof own) => ({ cert: cert + next.cert, key });
 const tls = { ca: mesh.cert, ...own };
 
 const clients = {
   'of the mesh': own,
-  'of an intermediate authority': chain(issue('member', 'team', leaf), team),
+  'of an intermediate authority': chain(stored('of-team'), team),
   none: {},
   'of another authority': customer,
   'of another authority, with that of the mesh appended': chain(customer, mesh),
-  'of an authority with the same name': issue('b', 'mesh2', leaf, 'authorityKeyIdentifier=none'),
+  'of an authority with the same name': stored('of-twin'),
   'signed by itself': twin,
-  'signed by a certificate that is no authority': chain(issue('c', 'own', leaf), own),
-  'for servers only': issue('web', 'mesh', leaf, 'extendedKeyUsage=serverAuth'),
+  'signed by a certificate that is no authority': chain(stored('of-own'), own),
+  'for servers only': stored('web'),
 };
 
 async function serve(ofServer: ServerOptions, options: PeerOptions = {}) {
@@ -84,8 +69,8 @@ test.each<[string, ServerOptions]>([
   expect(admitted).toEqual(['of the mesh', 'of an intermediate authority']);
 });
 
-const unit = issue('unit', 'team', authority);
-const unordered = chain(chain(issue('d', 'unit', leaf), team), unit);
+const unit = stored('unit');
+const unordered = chain(chain(stored('of-unit'), team), unit);
 
 test('if the server trusts only the mesh, each chain that it accepts gets in', async () => {
   const { admits } = await serve({ ...asks, ca: mesh.cert });
