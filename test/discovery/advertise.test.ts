@@ -11,7 +11,7 @@ afterEach(() => vi.unstubAllEnvs());
 
 test.each([
   [undefined, '10.0.0.1:7400', 'set together with discover only'],
-  ['/run/locks', '10.0.0.1:7400', 'left out if discover is a folder'],
+  ['~/locks', '10.0.0.1:7400', 'left out if discover is a folder'],
   ['peers:7400', '10.0.0.1:7401', 'the port 7400, as in discover'],
   ['peers:7400', '10.0.0.1', 'IP address and port'],
   ['peers:7400', '0.0.0.0:7400', 'IP address and port'],

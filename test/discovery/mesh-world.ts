@@ -15,7 +15,7 @@ export const delay = 3_000;
 export const foundingMs: number = delay + lease + 1_500;
 
 export const folder: PeerOptions = {
-  discover: '/run/locks',
+  discover: '~/locks',
   discoveryDelay: 250,
   listen: undefined,
 };

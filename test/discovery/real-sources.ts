@@ -3,14 +3,16 @@
 import { once } from 'node:events';
 import { linkSync, mkdtempSync, rmSync } from 'node:fs';
 import { createServer, isIP } from 'node:net';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished, vi } from 'vitest';
 import type { Connection, Transport } from '../../src/peer/runtime/transport.ts';
 import { hostLookups } from '../../src/peer/sockets/websocket-transport.ts';
+import { isWindows } from '../harness/systems.ts';
 
 /** In /tmp, because the path of a socket is short, and the temporary folder of macOS is long. */
 export function temporaryFolder(): string {
-  const folder = mkdtempSync('/tmp/lockmesh-');
+  const folder = mkdtempSync(join(isWindows ? tmpdir() : '/tmp', 'lockmesh-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   return folder;
 }

@@ -1,10 +1,12 @@
 /** The commands find the voters by the same variables as a peer. */
 
+import { resolve } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
 import { readAccess } from '../../src/tools/cli/access.ts';
 
 afterEach(() => vi.unstubAllEnvs());
 
+const locks = resolve('/run/pay');
 const set = { STATEFULSET_NAME: 'pay', STATEFULSET_SERVICE: 'peers', STATEFULSET_SIZE: '2' };
 const tls = {
   TLS_CERT_FILE: 'test/peer/certificates/cert.pem',
@@ -26,10 +28,10 @@ test.each<[Record<string, string>, string]>([
 
 test.each<[Record<string, string>, object, string | undefined]>([
   [{ DISCOVER: 'pay:7400' }, {}, 'pay:7400'],
-  [{ DISCOVER: 'pay:7400' }, { discover: '/run/pay' }, '/run/pay'],
+  [{ DISCOVER: 'pay:7400' }, { discover: locks }, locks],
   [{ DISCOVER: 'pay:7400' }, { url: 'ws://a' }, undefined],
   [{ DISCOVER: 'pay:7400', URL: 'ws://a' }, {}, undefined],
-  [{ URL: 'ws://a' }, { discover: '/run/pay' }, '/run/pay'],
+  [{ URL: 'ws://a' }, { discover: locks }, locks],
 ])('with %j and the flags %j, a command discovers by %s', (env, flags, discover) => {
   for (const [name, text] of Object.entries(env)) vi.stubEnv(`LOCKMESH_${name}`, text);
   const urls = discover === undefined ? ['ws://a'] : [];
@@ -39,7 +41,7 @@ test.each<[Record<string, string>, object, string | undefined]>([
 test.each([
   [{ discover: 'pay' }, 'Check --discover: the value must be a DNS name with a port'],
   [{ discover: '10.0.0.1:7400' }, 'For one address, use --url'],
-  [{ discover: '/run/pay', url: 'ws://a' }, '--discover and --url exclude each other'],
+  [{ discover: locks, url: 'ws://a' }, '--discover and --url exclude each other'],
 ])('a command refuses the flags %j', (flags, message) => {
   expect(() => readAccess({ timeout: 1, ...flags })).toThrow(message);
 });

@@ -23,11 +23,11 @@ test.each([
   ['DISCOVERY_DELAY', '1000', false],
   ['LINGER', '100', false],
 ])('%s=%j warns: %s', (name, text, warns) => {
-  const env = { LOCKMESH_DISCOVER: '/locks', [`LOCKMESH_${name}`]: text };
+  const env = { LOCKMESH_DISCOVER: '~/locks', [`LOCKMESH_${name}`]: text };
   const warning = expect.stringMatching(`LOCKMESH_${name}: .* means ${Number(text)} ms`);
   expect(warningsOf(() => optionsFromEnv({}, env))).toEqual(warns ? [warning] : []);
 });
 
 test('a flag, which has its own warning, gets none about a variable', () => {
-  expect(warningsOf(() => readOptions({ discover: '/locks', lease: '120' }))).toEqual([]);
+  expect(warningsOf(() => readOptions({ discover: '~/locks', lease: '120' }))).toEqual([]);
 });

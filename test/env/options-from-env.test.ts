@@ -3,7 +3,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { inspect } from 'node:util';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { ConfigError, createPeer } from '../../src/peer/index.ts';
@@ -12,6 +12,7 @@ import { variables } from '../../src/tools/env/variables.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { errorOf } from '../harness/waiting.ts';
 
+const locks = resolve('/run/pay');
 const folder = mkdtempSync(join(tmpdir(), 'lockmesh-env-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
@@ -255,7 +256,7 @@ const named = { DISCOVER: 'pay-peers:7400', SECRET };
 
 test.each<[Environment, object]>([
   [named, { discover: 'pay-peers:7400', secret: SECRET }],
-  [{ DISCOVER: '/run/pay' }, { discover: '/run/pay' }],
+  [{ DISCOVER: locks }, { discover: locks }],
   [
     { ...named, DISCOVERY_DELAY: '5s', ZONE: 'eu-1a', LISTEN_HOST: '::' },
     {
@@ -275,8 +276,8 @@ test.each<[Environment, string]>([
   [{ STATEFULSET_SIZE: '3' }, 'STATEFULSET_SIZE: LOCKMESH_DISCOVER is set, too'],
   [{ ID: 'a' }, 'ID: LOCKMESH_DISCOVER is set, too'],
   [{ STATE_FILE: '/var/a' }, 'STATE_FILE: LOCKMESH_DISCOVER is set, too'],
-  [{ DISCOVER: '/run/pay', LISTEN_PORT: '1' }, 'LISTEN_PORT: LOCKMESH_DISCOVER is set, too'],
-  [{ DISCOVER: '/run/pay', ...tls }, 'TLS_CA_FILE: LOCKMESH_DISCOVER is set, too'],
+  [{ DISCOVER: locks, LISTEN_PORT: '1' }, 'LISTEN_PORT: LOCKMESH_DISCOVER is set, too'],
+  [{ DISCOVER: locks, ...tls }, 'TLS_CA_FILE: LOCKMESH_DISCOVER is set, too'],
   [{ DISCOVER: 'pay-peers' }, 'DISCOVER: discover must be a DNS name with a port'],
   [{ DISCOVER: '/run/$APP' }, 'DISCOVER: the path has a ~ or a variable'],
   [{ LISTEN_PORT: '81' }, 'LISTEN_PORT: listen.port must be 7400'],
@@ -291,7 +292,7 @@ test('a conflict between a variable and an option of the code names both', () =>
   expect(() => optionsFromEnv({ id: 'a' }, prefixed(named))).toThrow(
     'Check LOCKMESH_DISCOVER: the option id is set, too',
   );
-  expect(() => optionsFromEnv({ discover: '/run/pay' }, prefixed(voter))).toThrow(
+  expect(() => optionsFromEnv({ discover: locks }, prefixed(voter))).toThrow(
     'Check LOCKMESH_VOTERS: the option discover is set, too',
   );
 });

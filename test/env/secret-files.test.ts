@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { type Environment, optionsFromEnv } from '../../src/tools/env/index.ts';
 import { parseSecrets } from '../../src/tools/env/secret-list.ts';
+import { isWindows, skipOnWindows } from '../harness/systems.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lockmesh-secret-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -156,15 +157,25 @@ test.each([
   expect(() => read({ LOCKMESH_SECRET_FILE: file(bytes) })).toThrow(cause);
 });
 
-test.each(['SECRET', 'TLS_CA', 'TLS_CERT', 'TLS_KEY'])('the %s file has a limit', (name) => {
+const fileKinds = ['SECRET', 'TLS_CA', 'TLS_CERT', 'TLS_KEY'];
+
+test.each(fileKinds)('the %s file has a limit', (name) => {
   const huge = file('');
-  truncateSync(huge, 3_000_000_000);
-  for (const path of [huge, '/dev/zero']) {
-    expect(() => read({ [`LOCKMESH_${name}_FILE`]: path })).toThrow('larger than the limit of');
+  // On Windows, the empty part of a file takes space on the disk.
+  truncateSync(huge, isWindows ? 30_000_000 : 3_000_000_000);
+  expect(() => read({ [`LOCKMESH_${name}_FILE`]: huge })).toThrow('larger than the limit of');
+});
+
+test('a file without an end has a limit', (context) => {
+  skipOnWindows(context, 'needs /dev/zero');
+  for (const name of fileKinds) {
+    const env = { [`LOCKMESH_${name}_FILE`]: '/dev/zero' };
+    expect(() => read(env)).toThrow('larger than the limit of');
   }
 });
 
-test('the wait for a pipe without a writer ends', () => {
+test('the wait for a pipe without a writer ends', (context) => {
+  skipOnWindows(context, 'needs mkfifo');
   const pipe = join(folder, 'pipe');
   execFileSync('mkfifo', [pipe]);
   const wait = vi.spyOn(Atomics, 'wait').mockReturnValue('timed-out');

@@ -45,7 +45,7 @@ test.each<[PeerOptions, string[]]>([
   [{ discover, secret: 'sunshine', tls: { cert: pem, key: pem } }, ['weak-secret']],
   [{ discover, secret: 'sunshine', tls: { ca: pem, cert: pem, key: pem } }, []],
   [{ secret: 'sunshine', listen: { host: '127.0.0.1', port: 7400 } }, []],
-  [{ secret: 'sunshine', discover: '/run/locks' }, []],
+  [{ secret: 'sunshine', discover: '~/locks' }, []],
 ])('%o warns of %j', (options, types) => {
   expect(typesFor(options)).toEqual(types);
 });

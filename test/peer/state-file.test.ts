@@ -20,6 +20,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { StateFile } from '../../src/peer/runtime/state-file.ts';
+import { skipOnWindows } from '../harness/systems.ts';
+
+const needsLinks = 'needs symbolic links, which a plain user of Windows cannot make';
 
 /** Stands in for the system call that makes a file or folder durable. */
 function replaceSync(sync: (inode: number, isFolder: boolean) => void): void {
@@ -59,9 +62,14 @@ describe('StateFile', () => {
     expect([...((await new StateFile(path).load()) ?? [])]).toEqual([4]);
   });
 
-  test('leaves no other file behind, and keeps others out', async () => {
+  test('leaves no other file behind', async () => {
     await new StateFile(path).save(new Uint8Array([1]));
     expect(readdirSync(folder)).toEqual(['state']);
+  });
+
+  test('keeps other users out', async (context) => {
+    skipOnWindows(context, 'needs the modes of POSIX');
+    await new StateFile(path).save(new Uint8Array([1]));
     expect(statSync(path).mode & 0o077).toBe(0);
   });
 
@@ -121,7 +129,8 @@ describe('StateFile', () => {
     expect(readdirSync(folder).toSorted()).toEqual([...others, 'state'].toSorted());
   });
 
-  test('is used by one peer of a process at a time, whatever links lead to it', async () => {
+  test('is used by one peer of a process at a time, whatever links lead to it', async (context) => {
+    skipOnWindows(context, needsLinks);
     symlinkSync('state', join(folder, 'link'));
     const first = new StateFile(path);
     await first.load();
@@ -158,11 +167,12 @@ describe('StateFile', () => {
     expect(readdirSync(folder)).toEqual(['state']);
   });
 
-  test.each([
+  test.for<[string, string, string | undefined]>([
     ['a file', 'volume/state', 'old'],
     ['a file that is not there yet', 'volume/state', undefined],
     ['a file in a folder that is not there yet', 'volume/new/state', undefined],
-  ])('follows a link to %s, and keeps the link', async (_, target, old) => {
+  ])('follows a link to %s, and keeps the link', async ([, target, old], context) => {
+    skipOnWindows(context, needsLinks);
     const path = join(folder, 'app', 'state');
     for (const name of ['app', 'volume']) mkdirSync(join(folder, name));
     // The first link leads to the second, whose target is relative to its own folder.
@@ -178,7 +188,8 @@ describe('StateFile', () => {
     expect(readdirSync(join(folder, 'app'))).toEqual(['state']);
   });
 
-  test('follows a link out of a linked folder as the system does', async () => {
+  test('follows a link out of a linked folder as the system does', async (context) => {
+    skipOnWindows(context, needsLinks);
     mkdirSync(join(folder, 'disk', 'app'), { recursive: true });
     symlinkSync(join('disk', 'app'), join(folder, 'app'));
     symlinkSync(join('..', 'state'), join(folder, 'app', 'state'));
@@ -186,7 +197,8 @@ describe('StateFile', () => {
     expect(readFileSync(join(folder, 'disk', 'state'), 'utf8')).toBe('new');
   });
 
-  test('refuses links that lead nowhere', async () => {
+  test('refuses links that lead nowhere', async (context) => {
+    skipOnWindows(context, needsLinks);
     symlinkSync('state', path);
     symlinkSync('missing/../odd', join(folder, 'odd'));
     for (const name of ['state', 'odd']) {

@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { printable, printableJson, printableName } from '../../src/peer/api/printable.ts';
 import { commandFor, formatDuration } from '../../src/tools/report/text.ts';
+import { skipOnWindows } from '../harness/systems.ts';
 
 test.each([
   ['größe:漢字', 'größe:漢字'],
@@ -26,9 +27,10 @@ test.each([
   expect(printableName(name)).toBe(shown);
 });
 
-test.each(['a:1', "it's", '$(echo x) `echo y` *', 'a\nb', "\x1b'; echo \u202eä\\", '--yes', '~'])(
+test.for(['a:1', "it's", '$(echo x) `echo y` *', 'a\nb', "\x1b'; echo \u202eä\\", '--yes', '~'])(
   'a shell passes name %# on unchanged',
-  (name) => {
+  (name, context) => {
+    skipOnWindows(context, 'needs bash');
     const script = `npx() { shift 2; printf '%s|' "$@"; }; ${commandFor('locks', name)}`;
     const passed = execFileSync('bash', ['-c', script], { encoding: 'utf8' });
     expect(passed).toBe(name.startsWith('-') ? `--|${name}|` : `${name}|`);
@@ -48,6 +50,8 @@ test.each([
 });
 
 test('a command quotes hidden characters without TextEncoder, which Jest with jsdom lacks', () => {
+  const platform = vi.spyOn(process, 'platform', 'get').mockReturnValue('linux');
+  onTestFinished(() => platform.mockRestore());
   vi.stubGlobal('TextEncoder', undefined);
   onTestFinished(() => void vi.unstubAllGlobals());
   expect(commandFor('locks', "a:'%\n\u202e\ud800")).toBe(

@@ -1,0 +1,10 @@
+/** For the tests that cannot run on every system. */
+
+import type { TestContext } from 'vitest';
+
+export const isWindows: boolean = process.platform === 'win32';
+
+/** Ends the running test on Windows. The report shows it as skipped, with the reason. */
+export function skipOnWindows(context: TestContext, reason: string): void {
+  context.skip(isWindows, reason);
+}
