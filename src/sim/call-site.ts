@@ -3,7 +3,7 @@
  * because most places are never read.
  */
 
-import { isAbsolute, relative } from 'node:path';
+import { isAbsolute, normalize, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 /** The library's own files. This one is one folder deep, both in `src` and in the package. */
@@ -26,7 +26,8 @@ export function callSite(framesMax: number): CallSite {
   const trace: { stack?: unknown } = {};
   Error.captureStackTrace(trace, callSite);
   Error.stackTraceLimit = before;
-  const isOwn = (path: string): boolean => path.startsWith(own);
+  // On Windows, vitest writes the paths of a stack with forward slashes.
+  const isOwn = (path: string): boolean => normalize(path).startsWith(own);
   return { toString: () => firstPlace(trace.stack, isOwn) ?? 'an unknown place' };
 }
 
