@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import type { Peer } from '../../src/peer/api/peer.ts';
 import type { ScheduledRun, ScheduleOptions } from '../../src/peer/api/schedule.ts';
 import { gate, untilAborted, warningsOf } from '../harness/waiting.ts';
-import { isSettled, meshOfThree, onePeer, type World } from '../harness/world.ts';
+import { isSettled, meshOf, meshOfThree, onePeer, type World } from '../harness/world.ts';
 import { due as zero } from './job-world.ts';
 
 const hour = 3_600_000;
@@ -245,9 +245,9 @@ describe('a stop', () => {
   test.each(['stop', 'close', 'drain'])('by %s at any step uses up no attempt', async (how) => {
     const runners = new Set<string>();
     for (let steps = 0, isMore = true; isMore; steps++) {
-      const mesh = await meshOfThree();
+      const mesh = await meshOf(['a', 'b', 'c'], { lease: 600_000 }); // few heartbeats
       const work: Work = (_, peer) => runners.add(peer.closing.aborted ? 'closing' : peer.id);
-      const { jobs, starts, warnings } = scheduleOn(mesh, hour, {
+      const { jobs, starts, warnings } = scheduleOn({ ...mesh, peers: [mesh.a, mesh.b] }, hour, {
         catchUp: hour,
         retries: 1,
         work,
