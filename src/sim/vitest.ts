@@ -99,8 +99,10 @@ function lineFor(token: string, { task }: TestContext): string {
   if (process.platform === 'win32') {
     // A dot matches each character that cmd or PowerShell would read, also the space.
     const run = `npx vitest run "${task.file.name}" -t "${task.name.replace(/\W/g, '.')}"`;
-    const inCmd = `cmd: set "${replayVariable}=${token}" && ${run}`;
-    return `\n  ${inCmd}\n  PowerShell: $env:${replayVariable}='${token}'; ${run}`;
+    // Both shells keep a variable, so later runs would skip all other seeds.
+    const inCmd = `set "${replayVariable}=${token}" & ${run} & set "${replayVariable}="`;
+    const inPowerShell = `$env:${replayVariable}='${token}'; ${run}; $env:${replayVariable}=$null`;
+    return `\n  cmd: ${inCmd}\n  PowerShell: ${inPowerShell}`;
   }
   const pattern = task.name.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&').replaceAll("'", "'\\''");
   return `${replayVariable}=${token} npx vitest run ${task.file.name} -t '${pattern}'`;

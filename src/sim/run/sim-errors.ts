@@ -69,7 +69,7 @@ export interface SimFailureDetails {
    * `source` is `twice`.
    */
   readonly faults: readonly string[];
-  /** One line that says how to repeat the run. */
+  /** Says how to repeat the run. */
   readonly repeat: string;
   /** The seed that failed. */
   readonly seed: number;
@@ -96,7 +96,7 @@ export class SimFailure extends Error implements Omit<SimFailureDetails, 'cause'
    * `source` is `twice`.
    */
   readonly faults: readonly string[];
-  /** One line that says how to repeat the run. */
+  /** Says how to repeat the run. */
   readonly repeat: string;
   /** The seed that failed. */
   readonly seed: number;
