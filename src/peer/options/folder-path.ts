@@ -21,8 +21,9 @@ export function folderOf(text: string): string {
     const wanted = 'a path with a drive on Windows, or one in your home, such as ~/.billing-locks';
     refuseOption('discover', wanted, `${describeValue(text)}. Each drive would get its own mesh`);
   }
+  const slashed = process.platform === 'win32' ? path.replaceAll('\\', '/') : path;
   const [slip] =
-    /[\p{Cc}\u200b\u200e\u200f\u202a-\u202e\u2060\ufeff]|\s(?=\/|#\s|$)/u.exec(path) ?? [];
+    /[\p{Cc}\u200b\u200e\u200f\u202a-\u202e\u2060\ufeff]|\s(?=\/|#\s|$)/u.exec(slashed) ?? [];
   if (slip === undefined) return resolve(path);
   const wanted = 'a path without a hidden character, a comment, or a space at the end of a name';
   const cure = `Remove ${describeValue(slip)} and any comment. Save env files with LF line ends`;
