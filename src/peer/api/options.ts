@@ -260,8 +260,8 @@ export interface PeerOptions {
    *   another home, and so another mesh. A folder needs no port and no secret, because only its
    *   user may write there. On Linux and macOS, its full path has at most 84 bytes.
    *
-   *   On Windows, the path begins with `~/`, `~\` or a local drive. The peer cannot check there who
-   *   may write to the folder. So keep it in the home, or set a `secret`.
+   *   On Windows, the path begins with `~/` or a local drive. The peer cannot check there who
+   *   may write to the folder. So keep it in the home: a `secret` prevents only joining.
    * - A {@link ListAddresses} function. It needs `listen`.
    *
    * Give each service its own source, because a listed instance with another `mesh` blocks a

@@ -253,9 +253,10 @@ Work can still outlast the lock, so fence your writes. The exceptions are:
   - A nested run ends its own command a moment later.
   - A write is already on its way.
 
-Differences from flock (macOS has no setsid):
+Differences from flock:
   - --timeout 5 means 5 ms. Write 5s.
-  - nohup does not protect run from SIGHUP. Start run with setsid.
+  - nohup does not protect run from SIGHUP. Start run with setsid, which macOS
+    lacks.
   - The command cannot open /dev/tty, so password prompts of sudo and ssh fail.
     Use a login without a prompt.
   - The command can read the terminal on stdin, even in the background.
