@@ -2,7 +2,7 @@
  * The state file: whole, durable, and clear about what is wrong.
  */
 
-import callbackFs, {
+import {
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -14,7 +14,7 @@ import callbackFs, {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import fs from 'node:fs/promises';
+import fs, { type FileHandle, open } from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -25,13 +25,14 @@ import { skipOnWindows } from '../harness/systems.ts';
 const needsLinks = 'needs symbolic links, which a plain user of Windows cannot make';
 
 /** Stands in for the system call that makes a file or folder durable. */
-function replaceSync(sync: (inode: number, isFolder: boolean) => void): void {
-  vi.spyOn(callbackFs, 'fsync').mockImplementation((fd, done) => {
-    const stats = callbackFs.fstatSync(fd);
+async function replaceSync(sync: (inode: number, isFolder: boolean) => void): Promise<void> {
+  const handle = await open(tmpdir(), 'r');
+  const handles: FileHandle = Object.getPrototypeOf(handle);
+  await handle.close();
+  vi.spyOn(handles, 'sync').mockImplementation(async function (this: FileHandle) {
+    const stats = await this.stat();
     sync(stats.ino, stats.isDirectory());
-    done(null);
   });
-  syncBuiltinESMExports();
 }
 
 describe('StateFile', () => {
@@ -81,7 +82,7 @@ describe('StateFile', () => {
 
   test('makes the file durable, its name, and the names of new folders', async () => {
     const synced: number[] = [];
-    replaceSync((inode) => synced.push(inode));
+    await replaceSync((inode) => synced.push(inode));
     await new StateFile(join(folder, 'some', 'where', 'state')).save(new Uint8Array([1]));
     const wanted = ['', 'some', 'some/where', 'some/where/state'];
     const inodes = wanted.map((path) => statSync(join(folder, path)).ino);
@@ -91,7 +92,7 @@ describe('StateFile', () => {
   });
 
   test.each(['EPERM', 'EINVAL'])('saves where a folder cannot be synced: %s', async (code) => {
-    replaceSync((_, isFolder) => {
+    await replaceSync((_, isFolder) => {
       if (isFolder) throw Object.assign(new Error(`${code}: fsync`), { code });
     });
     const path = join(folder, 'new', 'state');
@@ -100,7 +101,7 @@ describe('StateFile', () => {
   });
 
   test('fails where the file itself cannot be synced', async () => {
-    replaceSync((_, isFolder) => {
+    await replaceSync((_, isFolder) => {
       if (!isFolder) throw Object.assign(new Error('EIO: fsync'), { code: 'EIO' });
     });
     const saved = new StateFile(path).save(new Uint8Array([1]));

@@ -5,7 +5,17 @@
 
 import { randomUUID } from 'node:crypto';
 import { fsync } from 'node:fs';
-import { mkdir, open, readdir, readFile, readlink, realpath, rename, rm } from 'node:fs/promises';
+import {
+  type FileHandle,
+  mkdir,
+  open,
+  readdir,
+  readFile,
+  readlink,
+  realpath,
+  rename,
+  rm,
+} from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join, sep } from 'node:path';
 import { promisify } from 'node:util';
 import { codeOf, messageOf } from '../api/words.ts';
@@ -136,16 +146,22 @@ async function removeHalfWritten(path: string): Promise<void> {
   }
 }
 
-/** Yarn's Plug'n'Play replaces `FileHandle` with a class whose `sync` throws. */
-function sync(fd: number): Promise<void> {
-  return promisify(fsync)(fd);
+async function sync(file: FileHandle): Promise<void> {
+  try {
+    await file.sync();
+  } catch (error) {
+    // After an error of the disk, a second try could succeed although the data is lost.
+    if (codeOf(error) !== undefined) throw error;
+    // Yarn's Plug'n'Play does not implement that method. Node's permission model denies this call.
+    await promisify(fsync)(file.fd);
+  }
 }
 
 async function writeDurably(path: string, bytes: Uint8Array): Promise<void> {
   const file = await open(path, 'w', 0o600);
   try {
     await file.writeFile(bytes);
-    await sync(file.fd);
+    await sync(file);
   } finally {
     await file.close();
   }
@@ -164,7 +180,7 @@ async function makeFolder(path: string): Promise<void> {
 async function syncFolder(path: string): Promise<void> {
   try {
     const folder = await open(path, 'r');
-    await sync(folder.fd).finally(() => folder.close());
+    await sync(folder).finally(() => folder.close());
   } catch (error) {
     if (!['EINVAL', 'EISDIR', 'EPERM'].includes(String(codeOf(error)))) throw error;
   }
