@@ -75,6 +75,6 @@ test('one in each worker thread warns, too', async () => {
   const heard: unknown[] = [];
   second.on('message', (message) => heard.push(message));
   await vi.waitFor(() => expect(heard).toHaveLength(2), { timeout: 20_000 });
-  expect(heard[1]).toMatch(/^A peer in another thread .* Use createPeer\({ discover: '\//);
+  expect(heard[1]).toMatch(/^A peer in another thread .* Use createPeer\({ discover: '~\//);
   await Promise.all([first.terminate(), second.terminate()]);
 });
