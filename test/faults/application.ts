@@ -48,6 +48,8 @@ export class Application {
     peer.on('warning', ({ type, message }) => {
       // A mesh with members has no quorum for one lease after its start. One kind causes overlaps.
       if (type === 'no-quorum' || type === 'job-skipped') return;
+      // Many callers of this process campaign for one name.
+      if (type === 'same-name') return;
       parent.report({ type: 'incident', what: message });
     });
     peer.on('voter', (voter, state) => {

@@ -120,9 +120,10 @@ describe('work of one name on one peer', () => {
   test.each(Object.entries(starts))('warns once if a new %s waits', async (kind, start) => {
     const { world, peer } = await onePeer();
     const warnings = warningsOf(peer);
-    for (let reloads = 0; reloads < 3; reloads++) {
-      start(peer);
+    for (let round = 0; round < 2; round++) {
+      const stops = [start(peer), start(peer), start(peer)];
       await world.settle();
+      await world.run(Promise.all(stops.map((stop) => stop())));
     }
     const message = expect.stringContaining(`The ${kind} "queue" waits`);
     expect(warnings).toEqual([{ type: 'same-name', message }]);

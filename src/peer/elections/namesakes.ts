@@ -7,9 +7,13 @@ import { describeNames } from '../api/words.ts';
 import type { Warner } from '../events/warnings.ts';
 import type { CampaignKind } from './term.ts';
 
+/** A program that does this for more names does it on purpose. */
+const warningsMax = 100;
+
 export class Namesakes {
   readonly #warner: Warner;
-  readonly #byName = new Map<string, { count: number; hasWarned: boolean }>();
+  readonly #byName = new Map<string, { count: number }>();
+  readonly #warned = new Set<string>();
 
   constructor(warner: Warner) {
     this.#warner = warner;
@@ -17,7 +21,7 @@ export class Namesakes {
 
   /** Counts a campaign until `stopped` aborts. */
   add(name: string, kind: CampaignKind, stopped: AbortSignal): void {
-    const entry = this.#byName.get(name) ?? { count: 0, hasWarned: false };
+    const entry = this.#byName.get(name) ?? { count: 0 };
     this.#byName.set(name, entry);
     stopped.addEventListener('abort', () => {
       if (--entry.count === 0) this.#byName.delete(name);
@@ -25,8 +29,8 @@ export class Namesakes {
     if (++entry.count === 1) return;
     // The program may stop the earlier campaign in its next line.
     void Promise.resolve().then(() => {
-      if (entry.count < 2 || entry.hasWarned) return;
-      entry.hasWarned = true;
+      if (entry.count < 2 || this.#warned.has(name) || this.#warned.size === warningsMax) return;
+      this.#warned.add(name);
       const message =
         `The ${kind} ${describeNames([name])} waits behind earlier work of that name on this ` +
         'peer, as after a hot reload. Restart the process, or end the earlier work first: call ' +
